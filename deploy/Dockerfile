@@ -2,7 +2,7 @@
 FROM node:24-slim
 WORKDIR /app
 ENV NODE_ENV=production
-# Skein may be installed from a file, such as skein-0.1.0.tgz.
+# Skein may be installed from a file, such as skein-<version>.tgz.
 COPY package*.json *.tgz ./
 RUN npm ci
 COPY . .

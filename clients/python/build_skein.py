@@ -8,7 +8,7 @@ import zipfile
 from pathlib import Path
 
 FOLDER = Path(__file__).resolve().parent
-VERSION = "0.1.0"
+VERSION = "0.4.0"
 NAME = f"skein_client-{VERSION}"
 METADATA = f"""Metadata-Version: 2.1
 Name: skein-client

@@ -40,11 +40,11 @@ beforeAll(async () => {
 	if (!canRun) return;
 	const program = join(folder, "my-app");
 	mkdirSync(join(program, "src"), { recursive: true });
-	copyFileSync(join(ROOT, "node_modules/skein.tgz"), join(program, "skein-0.1.0.tgz"));
+	copyFileSync(join(ROOT, "node_modules/skein.tgz"), join(program, "skein-0.4.0.tgz"));
 	copyFileSync(join(ROOT, "examples/hello/hello.ts"), join(program, "src/app.ts"));
 	copyFileSync(deployed(".dockerignore"), join(program, ".dockerignore"));
 	writeFileSync(join(program, "package.json"), '{ "name": "my-app", "version": "1.0.0", "type": "module" }');
-	const install = ["install", "--package-lock-only", "--prefer-offline", "--no-audit", "./skein-0.1.0.tgz"];
+	const install = ["install", "--package-lock-only", "--prefer-offline", "--no-audit", "./skein-0.4.0.tgz"];
 	expect(await runCommand("npm", install, { cwd: program })).toMatchObject({ code: 0 });
 	// `npm run test:image` gives one with Debian and Node 24.
 	const root = process.env.SKEIN_TEST_ROOT ?? join(folder, "root");

@@ -31,7 +31,7 @@ describe("the house rules", () => {
 		[
 			"a manifest that breaks the layers",
 			"packages/pool/package.json",
-			'{ "dependencies": { "@skein/node": "0.1.0" } }',
+			'{ "dependencies": { "@skein/node": "*" } }',
 			"pool must not depend on node",
 		],
 		[

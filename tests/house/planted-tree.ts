@@ -52,7 +52,7 @@ function emptyPackage(name: string): Record<string, string> {
 		name: npmName(name),
 		type: "module",
 		exports: { ".": { types: "./dist/index.d.ts", default: "./dist/index.js" } },
-		dependencies: Object.fromEntries(declared.map((other) => [npmName(other), "0.1.0"])),
+		dependencies: Object.fromEntries(declared.map((other) => [npmName(other), "*"])),
 	};
 	return {
 		"package.json": JSON.stringify(manifest),

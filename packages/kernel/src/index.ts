@@ -208,6 +208,7 @@ export { findSystemCalls } from "./system-calls.js";
 export { atTurnEnd, nextTurn } from "./turns.js";
 export type { ValueOfKind, valueKind } from "./values-sent.js";
 export { platformForms, SHARED_KIND, sendableForm } from "./values-sent.js";
+export { SKEIN_VERSION } from "./version.js";
 export { reconnectPause, untilAborted, wait } from "./waiting.js";
 export {
 	type CallSpan,

@@ -5,13 +5,14 @@
 
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
+import { SKEIN_VERSION } from "@skein/kernel";
 import { readTerms, type SentHeaders } from "../call-terms.js";
 import type { Client } from "../clients.js";
 import { parseJson } from "../json/parse-json.js";
 import { callTool, type Progress, type Tool, toolsOf } from "./tools.js";
 import { type AgentRequest, CODES, checkVersion, GREETING, InvalidRequest, META, VERSIONS } from "./versions.js";
 
-const SERVER = { name: "skein", version: "0.1.0" };
+const SERVER = { name: "skein", version: SKEIN_VERSION };
 const CAPABILITIES = { tools: {} };
 /** The tools change only when the gateway starts again, and each key may have other ones. */
 const KEPT_FOR = { ttlMs: 60_000, cacheScope: "private" };

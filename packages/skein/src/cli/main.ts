@@ -1,5 +1,5 @@
 /** The `skein` command. It finds the subcommand, and prints Skein's own errors without a stack. */
-import { isSkeinError, nearestName } from "@skein/kernel";
+import { isSkeinError, nearestName, SKEIN_VERSION } from "@skein/kernel";
 import { describeError } from "../internal/error-entry.js";
 import "../internal/services.js";
 import { UsageError } from "./parse-flags.js";
@@ -160,11 +160,16 @@ const usage = (): string =>
 			.map(({ does }) => `  ${does}`),
 		"",
 		"skein <command> --help says more",
+		"skein --version prints the release",
 	].join("\n");
 
 async function main([name = "--help", ...args]: string[]): Promise<number> {
 	if (name === "--help" || name === "-h") {
 		console.log(usage());
+		return 0;
+	}
+	if (name === "--version") {
+		console.log(SKEIN_VERSION);
 		return 0;
 	}
 	const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
