@@ -72,7 +72,7 @@ const deadlock = (calls: number) => ({
 	message: expect.stringContaining(
 		`${Array(calls + 1)
 			.fill("skein-e2e/Caller")
-			.join(" calls ")}, which waits`,
+			.join(" calls ")}, which is waiting`,
 	),
 });
 

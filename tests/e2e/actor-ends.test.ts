@@ -48,7 +48,10 @@ beforeEach(() => {
 });
 afterEach(() => cluster[Symbol.asyncDispose]());
 const run = <T>(body: () => T): T => cluster.program.run(body);
-const gone = (how: string) => ({ code: "SKEIN_ACTOR_GONE", message: expect.stringContaining(`${how} while it ran`) });
+const gone = (how: string) => ({
+	code: "SKEIN_ACTOR_GONE",
+	message: expect.stringContaining(`${how} while it was handling`),
+});
 
 it("who reads a stream of it is told, and methods that run beside the messages come to their end if it is stopped", async () => {
 	const guest = run(() => spawnActor(Guest));

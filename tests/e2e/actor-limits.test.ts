@@ -112,7 +112,7 @@ it("an actor by identity begins anew from its saved state, and answers the waiti
 	expect(await same.note(5)).toEqual([1, 2, 3, 4, 5]);
 	expect(log).toEqual(["asked to stop"]);
 	// The program and both nodes hear of it.
-	const reason = expect.stringMatching(/Cart "ann" begins anew: the method hang still runs 5000 ms after/);
+	const reason = expect.stringMatching(/Cart "ann" is restarted: the method hang is still running 5000 ms after/);
 	const event = { kind: "replaced", node: expect.stringMatching(/^node-/), reason };
 	expect(replaced).toEqual([event, event, event]);
 });
@@ -186,7 +186,9 @@ it("a spawned actor without restart goes on, and a warning names the method", as
 	await expect(plain.spin(50)).rejects.toMatchObject(late);
 	expect(await plain.note(1)).toEqual(["old", 50, 1]);
 	expect(warn.mock.calls.map(([message]) => message)).toEqual([
-		expect.stringMatching(/Plain: the method spin still runs 5000 ms after it was asked to stop, and messages wait/),
+		expect.stringMatching(
+			/Plain: the method spin is still running 5000 ms after it was asked to stop, and its mailbox is blocked/,
+		),
 	]);
 	warn.mockRestore();
 });

@@ -125,7 +125,7 @@ it("several states without names are refused", () =>
 	withStore(async () => {
 		await expect(actorOf(NamelessOrder, "a").read()).rejects.toMatchObject({
 			code: "SKEIN_ACTOR_STATE",
-			message: expect.stringContaining("saved by the names of their fields"),
+			message: expect.stringContaining("saves them under their field names"),
 		});
 	}));
 

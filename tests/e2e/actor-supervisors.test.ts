@@ -85,7 +85,7 @@ describe("a supervisor", () => {
 	it("refuses what is no description before any child starts (AB-011)", () => {
 		const wrong: [object, RegExp][] = [
 			[{ strategy: "all", children: {} }, /strategy must be one of oneForOne, oneForAll, restForOne, not all/],
-			[{ restart: { limit: 1, within: 0 }, children: {} }, /restart needs a whole number/],
+			[{ restart: { limit: 1, within: 0 }, children: {} }, /restart\.limit must be a whole number/],
 			[{ children: { a: [] } }, /a needs a class/],
 			[{ children: { a: { actor: [Mortal], restart: "always" } } }, /a: restart must be one of/],
 			[{ children: { a: { actor: [Mortal], shutdown: -1 } } }, /a: shutdown/],

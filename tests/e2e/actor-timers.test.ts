@@ -59,7 +59,7 @@ it("a period is counted from the end of the tick before, and a tick that fails i
 	await Promise.all([slow.every(5, 2), failing.every(5, 0)]);
 	expect(await ticksOf(slow, 3)).toEqual([5, 12, 19]);
 	expect(await ticksOf(failing, 3)).toEqual([5, 10, 15]);
-	expect(print).toHaveBeenCalledWith("skein-e2e/Clock: the function of a timer failed: a tick fails");
+	expect(print).toHaveBeenCalledWith("skein-e2e/Clock: a timer callback failed: a tick fails");
 	print.mockRestore();
 });
 
@@ -96,5 +96,5 @@ it("an actor knows itself, may stop itself, and does not wait for that (AB-160)"
 	const end = watchActor(clock).next();
 	await cluster.program.run(() => stopActor(self));
 	expect((await end).value).toEqual({ reason: "stopped" });
-	expect(() => currentActor()).toThrow(/no method of an actor runs here/);
+	expect(() => currentActor()).toThrow(/was called outside of an actor method/);
 });

@@ -55,7 +55,7 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 		await page.getByRole("row").nth(1).filter({ hasText: "Tilla stuck one3" }).waitFor();
 		const clerk = actorOf(Cashier, "ann");
 		// On a busy machine, a message may be out of time before it has begun.
-		const replaced = page.getByText(/^shop has replaced an actor: .*Cashier "ann" begins anew: the method wait/);
+		const replaced = page.getByText(/^shop has replaced an actor: .*Cashier "ann" is restarted: the method wait/);
 		await open("Cluster");
 		while ((await replaced.count()) === 0) await clerk.wait().outcome();
 	});

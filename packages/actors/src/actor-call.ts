@@ -73,7 +73,7 @@ export function deadlockOf(chain: CallChain, { id, name }: Callee, running: numb
 	const first = chain.findIndex(([actor, , message]) => actor === id && message === running);
 	if (first < 0) return undefined;
 	const names = [...chain.slice(first).map(([, link]) => link), name];
-	const message = `${names.join(" calls ")}, which waits for the answer: tell() does not wait, and methods named in \`reentrant\` run meanwhile`;
+	const message = `deadlock: ${names.join(" calls ")}, which is waiting for the reply; use tell(), which does not wait, or list the method in \`reentrant\``;
 	return new SkeinError("SKEIN_ACTOR_DEADLOCK", message, { details: { chain: names } });
 }
 

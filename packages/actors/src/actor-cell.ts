@@ -180,7 +180,10 @@ export class ActorCell {
 		}
 		this.#waiting ??= new MessageQueue();
 		if (this.#waiting.size >= MAILBOX)
-			throw new SkeinError("SKEIN_ACTOR_MAILBOX_FULL", `${MAILBOX} messages wait for the actor ${this.name}`);
+			throw new SkeinError(
+				"SKEIN_ACTOR_MAILBOX_FULL",
+				`the mailbox of the actor ${this.name} is full (${MAILBOX} messages)`,
+			);
 		const answer = this.#waiting.push({ turn, method, args });
 		if (this.#isOverdue) this.#giveWay();
 		return answer;
@@ -260,10 +263,10 @@ export class ActorCell {
 		if (this.#isReplaceable) {
 			this.isReplaced = true;
 			// An actor that is being stopped is not replaced. If it is an actor by identity, the next call makes it again.
-			const next = this.isOpen ? { cell: this.#createNext(task), why: `${who} begins anew: ${why}` } : undefined;
+			const next = this.isOpen ? { cell: this.#createNext(task), why: `${who} is restarted: ${why}` } : undefined;
 			this.end({ reason: "crashed", error: new SkeinError("SKEIN_TASK_DEADLINE", `${who}: ${why}`) }, next);
 		} else {
-			const message = `${who}: ${why}, and messages wait for it. With \`restart\`, the actor would begin anew`;
+			const message = `${who}: ${why}, and its mailbox is blocked. Set \`restart\` to have the actor restarted in this case`;
 			task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
 		}
 	}
@@ -282,7 +285,7 @@ export class ActorCell {
 	#goneWhileItRan({ reason, error }: ActorEnd): SkeinError {
 		const how = reason === "killed" ? "was killed" : reason;
 		const why = error === undefined ? "" : `: ${error instanceof Error ? error.message : String(error)}`;
-		return new SkeinError("SKEIN_ACTOR_GONE", `the actor ${this.name} ${how} while it ran the call${why}`, {
+		return new SkeinError("SKEIN_ACTOR_GONE", `the actor ${this.name} ${how} while it was handling the call${why}`, {
 			cause: error,
 		});
 	}

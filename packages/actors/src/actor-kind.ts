@@ -42,7 +42,7 @@ function partsOf({ id, entry, streams, limits, address: late, lastAddress, home,
 	const more: [limits?: CallLimits] = limits === undefined ? [] : [limits];
 	if (identityOf(id) !== undefined) return [id, name, module, streams, "", 0, "", 0, ...more];
 	const { address } = late;
-	if (address === undefined) throw new ValueNotReady("a reference to an actor that starts", late.known());
+	if (address === undefined) throw new ValueNotReady("a reference to an actor that is still starting", late.known());
 	// A reference to an actor that never started, or has ended, is a good one: calls to it say so.
 	const { node, key = 0 } = address instanceof Error ? (lastAddress ?? { node: home ?? "" }) : address;
 	return [id, name, module, streams, node, key, home ?? "", generation, ...more];

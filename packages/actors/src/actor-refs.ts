@@ -257,7 +257,7 @@ export const findRemote = (value: unknown): RemoteActor | undefined =>
 export function remoteOf(ref: object): RemoteActor {
 	const remote = findRemote(ref);
 	if (remote !== undefined) return remote;
-	throw new SkeinError("SKEIN_ACTOR_GONE", "this is no reference to an actor; spawnActor() gives one");
+	throw new SkeinError("SKEIN_ACTOR_GONE", "expected an actor reference, such as the one that spawnActor() returns");
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: any parameter list is inferred here

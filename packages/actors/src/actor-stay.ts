@@ -85,7 +85,7 @@ export async function endToLeave(cell: ActorCell | undefined, task: RunningTask)
 	try {
 		if (await endToMove(cell, task, true)) return;
 	} catch (error) {
-		task.log(`${cell.name}: the states were not saved before the node ends: ${error}`);
+		task.log(`${cell.name}: the actor's state could not be saved before the node shut down: ${error}`);
 	}
 	// Another instance may have replaced it meanwhile.
 	await cellsOn(task).get(cell.id)?.stop(true, task);

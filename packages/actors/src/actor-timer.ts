@@ -68,7 +68,7 @@ export class ActorTimer implements Disposable {
 		} catch (error) {
 			const message = error instanceof Error ? error.message : String(error);
 			// An actor that stops takes no messages.
-			if (!this.#isOver && cell.isOpen) task.log(`${cell.name}: the function of a timer failed: ${message}`);
+			if (!this.#isOver && cell.isOpen) task.log(`${cell.name}: a timer callback failed: ${message}`);
 		}
 		if (!repeats) this.cancel();
 		else if (!this.#isOver) this.#wait(this.#clock.now() + delay);

@@ -48,7 +48,7 @@ export function currentActor<T = unknown>(): CurrentActor<T> {
 	const task = findCurrentTask();
 	const turn = task?.heir;
 	if (task === undefined || !(turn instanceof ActorTurn))
-		throw new SkeinError("SKEIN_TASK_NONE", "currentActor(): no method of an actor runs here");
+		throw new SkeinError("SKEIN_TASK_NONE", "currentActor() was called outside of an actor method");
 	const { cell } = turn;
 	const start = (delay: Duration, name: string, repeats: boolean, run: () => unknown): ActorTimer =>
 		new ActorTimer({ cell, task, delay: parseDuration(delay, name), repeats, run });

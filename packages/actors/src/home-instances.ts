@@ -190,7 +190,7 @@ export class HomeInstances {
 		const actor = this.#options.find(id);
 		if (actor === undefined) return;
 		const isLost = leaves === true && actor.phase === "running" && actor.mayRestart;
-		this.#ended(actor, isLost ? { reason: "lost", error: new Error("its node stops") } : end, replaced);
+		this.#ended(actor, isLost ? { reason: "lost", error: new Error("its node is shutting down") } : end, replaced);
 	}
 
 	#onLost(stay: Stay, error: unknown): void {

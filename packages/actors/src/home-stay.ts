@@ -78,7 +78,7 @@ export class HomeStay<A> {
 	async #read(): Promise<void> {
 		try {
 			for await (const all of this.#news) for (const news of all) this.#options.onNews(news);
-			this.#lost(new Error("the thread has ended"));
+			this.#lost(new Error("the thread has exited"));
 		} catch (error) {
 			this.#lost(error);
 		}

@@ -149,10 +149,10 @@ export function describeLate(
 	method: string | undefined,
 ): { readonly who: string; readonly why: string } {
 	const key = identityOf(id)?.key;
-	const what = method === undefined ? "the function of a timer" : `the method ${method}`;
+	const what = method === undefined ? "a timer callback" : `the method ${method}`;
 	return {
 		who: key === undefined ? name : `${name} ${JSON.stringify(key)}`,
-		why: `${what} still runs ${classLimits(of).stopGrace} ms after it was asked to stop`,
+		why: `${what} is still running ${classLimits(of).stopGrace} ms after it was asked to stop`,
 	};
 }
 

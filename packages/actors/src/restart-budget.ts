@@ -17,7 +17,7 @@ export class RestartBudget {
 		this.#limit = limit;
 		this.#within = parseDuration(within, `${of}: restart.within`);
 		if (!Number.isInteger(limit) || limit < 0 || this.#within <= 0) {
-			const message = `${of}: restart needs a whole number as limit and a time above 0 as within, not ${JSON.stringify({ limit, within })}`;
+			const message = `${of}: restart.limit must be a whole number and restart.within a duration above 0, not ${JSON.stringify({ limit, within })}`;
 			throw new SkeinError("SKEIN_CONFIG_INVALID", message);
 		}
 	}

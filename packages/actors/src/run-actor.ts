@@ -122,7 +122,7 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Given
 
 function sayFailed(of: ActorClass, task: RunningTask, [, , method]: MessageHead, error: unknown): void {
 	const message = error instanceof Error ? error.message : String(error);
-	task.log(`${requireActor(of).id}: ${method}: ${message} (nobody waits for the answer)`);
+	task.log(`${requireActor(of).id}: ${method}: ${message} (no caller is waiting for the reply)`);
 }
 
 function make(

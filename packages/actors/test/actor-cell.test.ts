@@ -71,7 +71,7 @@ describe("a mailbox", () => {
 		const first = message([], "first");
 		void send(first.run);
 		const waiting = Array.from({ length: 10_000 }, (_, i) => send(() => i));
-		expect(() => send(() => "late")).toThrow(/10000 messages wait for the actor Room/);
+		expect(() => send(() => "late")).toThrow(/the mailbox of the actor Room is full \(10000 messages\)/);
 		first.end();
 		await stop(true);
 		expect(await Promise.all(waiting)).toEqual(Array.from({ length: 10_000 }, (_, i) => i));
@@ -141,7 +141,12 @@ describe("the end of an actor", () => {
 		await turn();
 		first.end();
 		await Promise.all([running, stopped]);
-		expect(log).toEqual(["first begins", "first ends", "cleaned up", "the actor Room stopped while it ran the call"]);
+		expect(log).toEqual([
+			"first begins",
+			"first ends",
+			"cleaned up",
+			"the actor Room stopped while it was handling the call",
+		]);
 	});
 
 	it("has the error of a clean-up that fails (AB-058)", async () => {

@@ -60,10 +60,10 @@ it("states of earlier releases are found, also after the server has ended", asyn
 it("a client that is not installed and a server that is away are named, without the password", async () => {
 	const address = "postgres://ann:secret@127.0.0.1:1/shop";
 	await expect(loadClient("no-such-client", address)).rejects.toThrow(
-		"actors save their states in postgres://127.0.0.1:1/shop, which needs the package no-such-client: `npm install no-such-client`",
+		"the actor store at postgres://127.0.0.1:1/shop needs the package no-such-client: `npm install no-such-client`",
 	);
 	for (const away of [address, "redis://ann:secret@127.0.0.1:1"])
 		await expect(openDatabaseStore(away)).rejects.toThrow(
-			/^the store of actors at \w+:\/\/127\.0\.0\.1:1(?:\/shop)? does not answer: connect ECONNREFUSED/,
+			/^the actor store at \w+:\/\/127\.0\.0\.1:1(?:\/shop)? is not responding: connect ECONNREFUSED/,
 		);
 });

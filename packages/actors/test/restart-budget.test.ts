@@ -27,5 +27,5 @@ it("refuses a rule that is none (AB-011)", () => {
 		{ limit: 1.5, within: "1s" },
 		{ limit: 1, within: 0 },
 	] as const)
-		expect(() => new RestartBudget(rule, "Room")).toThrow(/Room: restart needs a whole number/);
+		expect(() => new RestartBudget(rule, "Room")).toThrow(/Room: restart\.limit must be a whole number/);
 });

@@ -34,10 +34,10 @@ describe("a saved state", () => {
 		const text = Buffer.from(writeRecord(identity, { only: encodeState(5), named: new Map() })).toString("latin1");
 		const later = Buffer.from(text.replace('"version":1', '"version":3'), "latin1");
 		expect(() => readRecord(identity, later)).toThrow(
-			/a state of version 3 for the actor my-app\/Cart "ann"; this release reads the versions 1 and 2/,
+			/a state of version 3 for the actor my-app\/Cart "ann"; this release reads versions 1 and 2/,
 		);
 		for (const none of ["", "hello", "null\n", "{}\n"])
-			expect(() => readRecord(identity, Buffer.from(none))).toThrow(/something that is no saved state/);
+			expect(() => readRecord(identity, Buffer.from(none))).toThrow(/data that is not a saved state/);
 	});
 
 	it("has a name of its own for each key (AB-115)", () => {

@@ -11,7 +11,7 @@ import { findIdentity, seekIdentity } from "./identity-calls.js";
 
 /** The address that a reference has before somebody looks for its actor. */
 const NOWHERE = { node: "", key: 0, home: "", generation: 0 } as const;
-const NOT_SOUGHT = new SkeinError("SKEIN_UNSCHEDULABLE", "nobody has looked for the actor");
+const NOT_SOUGHT = new SkeinError("SKEIN_UNSCHEDULABLE", "the actor has not been located yet");
 
 /** A class whose actors have an identity. Its constructor gets the key. */
 export type IdentityClass = ActorClass & (new (key: string) => object);

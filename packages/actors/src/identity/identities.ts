@@ -65,7 +65,7 @@ export class Identities implements IdentityAnswers {
 		this.#clock = clock;
 		this.#nodes = new NodeNames(runtime, FIND);
 		this.#unmet = new UnmetNodes(runtime, clock);
-		this.#cut = new CutNetwork(runtime, "no actor by identity lives here");
+		this.#cut = new CutNetwork(runtime, "it hosts no actors by identity");
 		this.#directory = new Directory({
 			self: this.#nodes.self,
 			members: () => this.#nodes.members(),
@@ -248,7 +248,7 @@ export class Identities implements IdentityAnswers {
 			void this.#over(id, spot);
 		});
 		// If it were made again, it would only end again.
-		if (hasEnded) throw new SkeinError("SKEIN_ACTOR_GONE", `the actor ${entry} "${key}" ended while it began`);
+		if (hasEnded) throw new SkeinError("SKEIN_ACTOR_GONE", `the actor ${entry} "${key}" ended while it was starting`);
 		return address.key;
 	}
 
@@ -284,6 +284,6 @@ function unseen(id: string): SkeinError {
 	const { entry, key } = identityOf(id)!;
 	return new SkeinError(
 		"SKEIN_UNSCHEDULABLE",
-		`the actor ${entry} "${key}" lives on a node to which this one has no link`,
+		`the actor ${entry} "${key}" is on a node to which this node has no link`,
 	);
 }

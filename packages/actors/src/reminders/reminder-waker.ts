@@ -212,7 +212,7 @@ export class ReminderWaker implements Waker {
 			if (isSkeinError(error) && NOT_REACHED.test(error.code)) return again(RETRY, 0);
 			const isLast = failures >= MOST_FAILURES;
 			const why = error instanceof Error ? error.message : String(error);
-			const then = isLast ? "it is not called again" : "it is called again later";
+			const then = isLast ? "it will not be retried" : "it will be retried later";
 			process.emitWarning(`${entry} ${JSON.stringify(key)}: the reminder for ${method} failed: ${why}; ${then}`, {
 				type: "SkeinWarning",
 			});

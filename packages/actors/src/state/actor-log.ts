@@ -136,7 +136,7 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 
 	#required(): Fields {
 		if (this.#fields !== undefined) return this.#fields;
-		throw refusal("only actors by identity save their events: actorOf(Class, key) gives one");
+		throw refusal("only actors by identity can save events; get one with actorOf(Class, key)");
 	}
 
 	#apply(event: Uint8Array): void {
@@ -158,7 +158,7 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 function readKept(bytes: Uint8Array): Kept {
 	const stored = decodeState(bytes);
 	const isLog = Array.isArray(stored) && stored.length === 4 && typeof stored[0] === "number";
-	if (!isLog) throw unreadable("a state that is no log");
+	if (!isLog) throw unreadable("a state that is not an event log");
 	const [version, value, events, earlier] = stored as [number, Kept["value"], Kept["events"], Kept["earlier"]];
 	if (version !== VERSION) throw unreadable(`a log of version ${version}`);
 	return { value, events, earlier };
@@ -166,7 +166,7 @@ function readKept(bytes: Uint8Array): Kept {
 
 async function readEvents(name: string): Promise<readonly Uint8Array[]> {
 	const found = await callHere().spawnFn(loadState, name);
-	if (found === undefined) throw unreadable("no longer all events of this log");
+	if (found === undefined) throw unreadable("lost some events of this log");
 	const [version, events] = decodeState(found.bytes) as [number, readonly Uint8Array[]];
 	if (version !== VERSION) throw unreadable(`events of version ${version}`);
 	return events;

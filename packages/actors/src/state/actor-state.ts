@@ -116,7 +116,7 @@ class UnsavedState<T> implements ActorState<T> {
 	}
 
 	save(): Promise<void> {
-		return Promise.reject(refusal("only actors by identity save their state: actorOf(Class, key) gives one"));
+		return Promise.reject(refusal("only actors by identity can save their state; get one with actorOf(Class, key)"));
 	}
 
 	async clear(): Promise<void> {

@@ -13,7 +13,7 @@ export async function loadClient<T>(name: string, address: string): Promise<T> {
 }
 
 export function missingClient(name: string, address: string, cause: unknown): SkeinError {
-	const what = `actors save their states in ${withoutLogin(address)}, which needs the package ${name}: \`npm install ${name}\``;
+	const what = `the actor store at ${withoutLogin(address)} needs the package ${name}: \`npm install ${name}\``;
 	return withoutStack(new SkeinError("SKEIN_CONFIG_INVALID", what, { cause, details: { key: "actors.store" } }));
 }
 
@@ -21,6 +21,6 @@ export function missingClient(name: string, address: string, cause: unknown): Sk
 export function unreachable(address: string, cause: unknown): SkeinError {
 	const [error = cause] = cause instanceof AggregateError ? (cause.errors as unknown[]) : [];
 	const why = error instanceof Error ? error.message : String(error);
-	const message = `the store of actors at ${withoutLogin(address)} does not answer: ${why}`;
+	const message = `the actor store at ${withoutLogin(address)} is not responding: ${why}`;
 	return new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { cause });
 }

@@ -59,7 +59,7 @@ class NatsStore implements StateStore {
 			const written = await unlessOtherWrote(() => write(states));
 			if (written !== undefined || attempts === 1) return written;
 			// The record that is in the way may be that of the attempt which got no answer.
-			const what = "a NATS server was lost while it saved a state, which may have been saved or not";
+			const what = "the connection to a NATS server was lost during a save; the state may or may not have been saved";
 			throw new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", what);
 		});
 	}

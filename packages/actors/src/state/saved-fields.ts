@@ -178,7 +178,7 @@ export class SavedFields {
 			void cell.stop(false, task);
 			throw new SkeinError(
 				"SKEIN_ACTOR_STATE_CONFLICT",
-				`${entry} "${key}": another activation has saved its state meanwhile; this one ends, and the next call finds what was saved`,
+				`${entry} "${key}": another activation has saved the state in the meantime; this activation stops, and the next call loads the saved state`,
 			);
 		}
 		this.#revision = revision;
@@ -207,7 +207,7 @@ export class SavedFields {
 
 	#unnamed(): SkeinError {
 		return refusal(
-			`${this.#cell.name}: several states are saved by the names of their fields, so each must be a field of the instance that its constructor has, and none can begin with #`,
+			`${this.#cell.name}: an actor with several states saves them under their field names, so each must be an instance field that is set during construction and does not start with #`,
 		);
 	}
 }

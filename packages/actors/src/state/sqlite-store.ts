@@ -15,7 +15,7 @@ export async function openSqliteStore(address: string): Promise<StateStore> {
 	const worker = new Worker(new URL("./sqlite-thread.js", import.meta.url), options);
 	const waiting = new Map<number, { answer(value: unknown): void; fail(error: unknown): void }>();
 	let asked = 0;
-	let fault: unknown = new Error("its thread has ended");
+	let fault: unknown = new Error("its thread has exited");
 	let isOver = false;
 	worker.on("error", (error) => {
 		fault = error;

@@ -41,7 +41,7 @@ function open(file: string): Database {
 	const folder = dirname(file);
 	mkdirSync(folder, { recursive: true });
 	const network = networkOf(folder);
-	if (network !== undefined) throw new Error(`it is on a network file system (${network}), which would damage it`);
+	if (network !== undefined) throw new Error(`it is on a network file system (${network}), which would corrupt it`);
 	const database = openSqlite(file, { sync: "full", missing: () => new Missing() });
 	database.exec(TABLE);
 	return database;

@@ -61,10 +61,10 @@ export function readRecord({ entry, key }: Identity, bytes: Uint8Array): SavedPa
 		}
 		return { named };
 	}
-	const what = head?.version === undefined ? "something that is no saved state" : `a state of version ${head.version}`;
+	const what = head?.version === undefined ? "data that is not a saved state" : `a state of version ${head.version}`;
 	throw new SkeinError(
 		"SKEIN_ACTOR_STATE_FORMAT",
-		`the store has ${what} for the actor ${entry} "${key}"; this release reads the versions 1 and 2`,
+		`the store has ${what} for the actor ${entry} "${key}"; this release reads versions 1 and 2`,
 	);
 }
 
