@@ -45,11 +45,11 @@ console.log(run.id, await run.result());`),
 	});
 	const id = (await project.skein("run", "first.ts")).stdout.trim();
 	expect((await project.skein("run", "step.ts", "--", id)).stdout).toContain(
-		'step "charge" is stored, and the function asks for step "pay"',
+		'the journal has step "charge", but the function asks for step "pay"',
 	);
 	expect((await project.skein("durable", "retry", "17")).code).toBe(0);
 	expect((await project.skein("run", "other.ts")).stdout).toBe(
-		"[ 1, 'own' ]\nno node has the function shop/sell; if it has a new name, add the old id to its aliases\n",
+		"[ 1, 'own' ]\nno node has the function shop/sell; if it was renamed, add the old id to its aliases\n",
 	);
 	expect((await project.skein("run", "alias.ts")).stdout).toBe(`${id} [ 1, 'yes' ]\n`);
 });

@@ -135,7 +135,7 @@ it("a run is shown again with its errors, in a debugger too, without effects, an
 	);
 	expect(changed).toMatchObject({
 		code: 2,
-		stderr: expect.stringContaining('step "charge" is stored, and the function asks for step "pay"'),
+		stderr: expect.stringContaining('the journal has step "charge", but the function asks for step "pay"'),
 	});
 	expect(readFileSync(`${project.folder}/log`, "utf8")).toBe(effects);
 	expect((await project.skein("durable", "list", "--json")).stdout).toBe(listed);

@@ -179,7 +179,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		});
 		expect(await skein("show", "nobody")).toMatchObject({
 			code: 2,
-			stderr: expect.stringMatching(/^skein: no durable run .* is kept\n {2}see .*#skein_durable_unknown\n$/),
+			stderr: expect.stringMatching(/^skein: no workflow run .* is stored\n {2}see .*#skein_durable_unknown\n$/),
 		});
 		expect(await skein("lst")).toMatchObject({ code: 2, stderr: expect.stringContaining('did you mean "list"?') });
 	});

@@ -182,7 +182,7 @@ export class DurableService implements NodeService {
 		if (this.#server !== undefined) return this.#server;
 		throw new SkeinError(
 			"SKEIN_DURABLE_UNCONFIGURED",
-			'this node may have links to other machines, which do not see durable runs in a folder of this one; name a server, durable: { server: "nats://127.0.0.1:4222" } in skein.config.ts or SKEIN_DURABLE_SERVER, or say that only this machine runs them: durable: { store: "file:./.skein/durable" }',
+			'this node may be linked to other machines, which cannot see workflow runs in a local directory; set a server, durable: { server: "nats://127.0.0.1:4222" } in skein.config.ts or SKEIN_DURABLE_SERVER, or confirm that only this machine runs them: durable: { store: "file:./.skein/durable" }',
 		);
 	}
 }

@@ -144,7 +144,8 @@ async function many<const L extends readonly AnyCall[]>(
 	calls: L & CheckedCalls<L>,
 	options: Omit<DurableOptions, "key" | "cron" | "timeZone" | "missed"> = {},
 ): Promise<{ readonly [I in keyof L]: DurableRun<Arrived<Awaited<ReturnType<L[I][0]>>>> }> {
-	if ("key" in options || "cron" in options) throw refusal("key or cron", "absent for several calls", "there");
+	if ("key" in options || "cron" in options)
+		throw refusal("key or cron", "omitted when several calls are started together", "set");
 	const spawns = durable(options);
 	// Requests that are made in one turn are sent and stored together.
 	return Promise.all(calls.map(([fn, ...args]) => spawns.spawnFn(fn, ...args))) as never;
@@ -166,7 +167,7 @@ interface CheckedOptions {
 
 function checked(options: DurableOptions): CheckedOptions {
 	const { key, retries = 0, delay = 0, cron, timeZone = "UTC", missed = "run", priority = 0, limit } = options;
-	if (key !== undefined && !isKey(key)) throw refusal("key", "a text that is not empty, or a number", key);
+	if (key !== undefined && !isKey(key)) throw refusal("key", "a non-empty string or a number", key);
 	if (!Number.isInteger(retries) || retries < 0) throw refusal("retries", "a whole number of 0 or more", retries);
 	if (!Number.isSafeInteger(priority)) throw refusal("priority", "a whole number", priority);
 	if (missed !== "run" && missed !== "skip") throw refusal("missed", '"run" or "skip"', missed);
@@ -177,7 +178,7 @@ function checked(options: DurableOptions): CheckedOptions {
 		limit: limit && checkedLimit(limit),
 	};
 	if (cron === undefined) return { ...known, cron };
-	if (known.delay > 0) throw refusal("delay", "absent beside cron", delay);
+	if (known.delay > 0) throw refusal("delay", "omitted when cron is set", delay);
 	nextTick(cron, timeZone, 0);
 	return { ...known, cron: { expression: cron, timeZone, missed } };
 }
@@ -188,11 +189,11 @@ const isKey = (key: unknown): boolean =>
 function checkedLimit({ key, concurrency, rate, per = "1s" }: DurableLimit): LimitRule {
 	const isCount = (count: number | undefined, most: number): boolean =>
 		count === undefined || (Number.isInteger(count) && count >= 1 && count <= most);
-	if (!isKey(key)) throw refusal("limit.key", "a text that is not empty, or a number", key);
+	if (!isKey(key)) throw refusal("limit.key", "a non-empty string or a number", key);
 	if (!isCount(concurrency, MOST_LIMITED)) throw refusal("limit.concurrency", `from 1 to ${MOST_LIMITED}`, concurrency);
 	if (!isCount(rate, MOST_LIMITED)) throw refusal("limit.rate", `from 1 to ${MOST_LIMITED}`, rate);
 	if (concurrency === undefined && rate === undefined)
-		throw refusal("limit", "one with concurrency or rate", "without");
+		throw refusal("limit", "an object with concurrency or rate", "one without either");
 	return {
 		key: String(key),
 		per: parseDuration(per, "durable(): limit.per"),
@@ -205,7 +206,7 @@ function requireIdempotent(entry: RegisteredFunction): RegisteredFunction {
 	if (entry.options.idempotent === true) return entry;
 	throw new SkeinError(
 		"SKEIN_DURABLE_NOT_IDEMPOTENT",
-		`durable().spawnFn: ${entry.id} may run twice, when its node is lost for example; say that this does no harm: distributed({ idempotent: true }, fn)`,
+		`durable().spawnFn: ${entry.id} may run twice, for example when its node is lost; declare that this is safe: distributed({ idempotent: true }, fn)`,
 		{ details: { function: entry.id } },
 	);
 }

@@ -26,7 +26,7 @@ export function nextTick(cron: string, zone: string, after: number): number {
 		const due = ticksOf(day, fields, offset).filter((tick) => tick > after);
 		if (due.length > 0) return Math.min(...due);
 	}
-	throw refusal(`cron ${JSON.stringify(cron)} is never due`);
+	throw refusal(`cron ${JSON.stringify(cron)} never fires`);
 }
 
 function hasDay({ days, months, weekdays, isEitherDay }: CronFields, date: Date): boolean {
@@ -56,7 +56,7 @@ function offsetIn(zone: string): (at: number) => number {
 		const numeric = { year: "numeric", month: "numeric", day: "numeric", hour: "numeric", minute: "numeric" } as const;
 		format = new Intl.DateTimeFormat("en-US", { timeZone: zone, hourCycle: "h23", ...numeric });
 	} catch {
-		throw refusal(`there is no time zone ${JSON.stringify(zone)}; write for example "Europe/Berlin"`);
+		throw refusal(`unknown time zone ${JSON.stringify(zone)}; use a name such as "Europe/Berlin"`);
 	}
 	return (at) => {
 		const parts = new Map(format.formatToParts(at).map(({ type, value }) => [type, Number(value)]));
@@ -124,7 +124,7 @@ function valuesOf(text: string, field: Field, expression: string): number[] {
 		const from = range === "*" ? field.from : numberOf(first, field);
 		const to = range === "*" ? field.to : numberOf(last, field);
 		const isRight = from >= field.from && to <= field.to && from <= to && Number(step) > 0;
-		if (!isRight) throw refusedCron(expression, `"${part}" is no ${field.name}`);
+		if (!isRight) throw refusedCron(expression, `"${part}" is not a valid ${field.name}`);
 		for (let value = from; value <= to; value += Number(step)) values.add(value);
 	}
 	return [...values].sort((a, b) => a - b);

@@ -105,7 +105,7 @@ export class QueueServer {
 		if (this.#isTold) return;
 		this.#isTold = true;
 		const { message, code } = unreachable(error);
-		process.emitWarning(`durable calls wait for their server: ${message}`, { type: "SkeinWarning", code });
+		process.emitWarning(`workflows are waiting for their server: ${message}`, { type: "SkeinWarning", code });
 	}
 
 	/** The answer, or an error when no answer is waited for any more. */
@@ -158,11 +158,11 @@ function isOutage(error: unknown): boolean {
 }
 
 const silent = (): SkeinError =>
-	new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the store of the durable calls does not answer, and this node ends");
+	new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the workflow store is not responding, and this node is shutting down");
 
 function unreachable(error: unknown): SkeinError {
 	if (isSkeinError(error)) return error;
 	const why = error instanceof Error ? error.message : String(error);
-	const message = `the server of the durable calls does not answer: ${why}; does it run with JetStream?`;
+	const message = `the workflow server is not responding: ${why}; is JetStream enabled on it?`;
 	return new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { cause: error });
 }

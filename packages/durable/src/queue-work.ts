@@ -69,7 +69,7 @@ export class QueueCounter {
 		} catch (error) {
 			if (this.#isClosed || isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
 			this.#counts = undefined;
-			process.emitWarning(`durable calls: the queue is not counted: ${String(error)}`, { type: "SkeinWarning" });
+			process.emitWarning(`workflows: could not count the queued runs: ${String(error)}`, { type: "SkeinWarning" });
 		}
 		if (!this.#isClosed) this.#timer = this.#clock.schedule(PERIOD, () => void this.start());
 	}

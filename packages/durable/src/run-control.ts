@@ -79,11 +79,11 @@ export const runControl = {
 			for (const { id, bytes } of await queue.list(stream, Number.POSITIVE_INFINITY))
 				if (readRecord<RunHead>(bytes).head.key === key) ids.add(id);
 		if (ids.size > 0) return [...ids];
-		throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `no durable run with the key ${JSON.stringify(key)} is kept`);
+		throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run with the key ${JSON.stringify(key)} is stored`);
 	},
 
 	unknown: (id: string): SkeinError =>
-		new SkeinError("SKEIN_DURABLE_UNKNOWN", `no durable run ${id} is kept`, { details: { run: id } }),
+		new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${id} is stored`, { details: { run: id } }),
 
 	/**
 	 * Keeps the run from starting, or makes its signal fire if it is running. A failed run is removed from the list of
@@ -152,7 +152,7 @@ export const runControl = {
 			return;
 		}
 		if (failed === undefined)
-			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `no durable run ${id} has failed or sleeps`, {
+			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `there is no failed or sleeping workflow run ${id}`, {
 				details: { run: id },
 			});
 		const { head, body } = readRecord<RunHead>(failed.bytes);

@@ -47,7 +47,7 @@ export class RunWaker {
 				await this.#options.server.use((queue) => this.#watch(queue, signal));
 			} catch (error) {
 				if (isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
-				process.emitWarning(`durable calls: sleeping runs: ${String(error)}`, { type: "SkeinWarning" });
+				process.emitWarning(`workflows: could not check the sleeping runs: ${String(error)}`, { type: "SkeinWarning" });
 				await wait(this.#options.clock, RETRY);
 			}
 		}
@@ -105,7 +105,7 @@ export class RunWaker {
 			if (!isAwake) this.#tryAgain(run, Math.max(due, realDate() + RETRY));
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
-			process.emitWarning(`durable calls: ${id} was not woken: ${String(error)}`, { type: "SkeinWarning" });
+			process.emitWarning(`workflows: could not wake the run ${id}: ${String(error)}`, { type: "SkeinWarning" });
 			this.#tryAgain(run, realDate() + RETRY);
 		}
 	}

@@ -94,7 +94,7 @@ export class RunWorker {
 
 	/** Warns once, although several runs may be affected and each is tried again. */
 	warn(error: unknown): void {
-		const message = `durable calls: ${messageOf(error)}`;
+		const message = `workflows: ${messageOf(error)}`;
 		if (message === this.#warned) return;
 		this.#warned = message;
 		process.emitWarning(message, { type: "SkeinWarning" });
@@ -199,7 +199,7 @@ export class RunWorker {
 		const { server } = this.#options;
 		const put = (record: Uint8Array) => server.use((queue) => queue.put("progress", id, record));
 		await runProgress.store(progress, put).catch((error: unknown) => {
-			this.warn(`the progress of ${id} is not stored: ${messageOf(error)}`);
+			this.warn(`could not store the progress of ${id}: ${messageOf(error)}`);
 		});
 	}
 
@@ -209,7 +209,7 @@ export class RunWorker {
 		if (hasSteps || keptRun.isLong(begun.args))
 			await server
 				.use((queue) => keptRun.keep(queue, id, begun))
-				.catch((error: unknown) => this.warn(`the journal of a run that has ended is not kept: ${messageOf(error)}`));
+				.catch((error: unknown) => this.warn(`could not retain the journal of a finished run: ${messageOf(error)}`));
 		await this.#next.ended(work, "completed", valueBytes.ofResult(value));
 		if (hasSteps) await server.use((queue) => Promise.all([queue.clear("steps", id), queue.clear("signals", id)]));
 		await this.#forget(work.head);
@@ -276,4 +276,4 @@ const wasEvicted = (failure: unknown): boolean =>
 
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 const lostTooOften = (): SkeinError =>
-	new SkeinError("SKEIN_TASK_LOST", `the run ended its thread or node ${MOST_LOST} times`);
+	new SkeinError("SKEIN_TASK_LOST", `the run crashed its thread or node ${MOST_LOST} times`);

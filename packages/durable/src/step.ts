@@ -37,7 +37,7 @@ export const step = <T>(name: string, body: () => T, options: StepOptions = {}):
 	OwnWork.apart(() => makeStep(name, body, options));
 
 async function makeStep<T>(name: string, body: () => T, options: StepOptions): Promise<Awaited<T>> {
-	if (typeof name !== "string" || name === "") throw refusal("step(): the name must be a text that is not empty", name);
+	if (typeof name !== "string" || name === "") throw refusal("step(): the name must be a non-empty string", name);
 	const { retries = 0, timeout = 0 } = options;
 	if (!Number.isInteger(retries) || retries < 0)
 		throw refusal("step(): retries must be a whole number of 0 or more", retries);
@@ -88,7 +88,7 @@ export const sleepUntil = (time: Date | number): Promise<void> => OwnWork.apart(
 async function sleepTo(time: Date | number): Promise<void> {
 	const until = Number(time);
 	if (!Number.isFinite(until) || until - realDate() > LONGEST_SLEEP)
-		throw refusal("sleepUntil(): the time must be a date within a year, or its milliseconds since 1970", time);
+		throw refusal("sleepUntil(): the time must be within a year, as a Date or in milliseconds since 1970", time);
 	const journal = TaskJournal.find();
 	if (journal !== undefined) return journal.sleepUntil(until);
 	const alive = new KeepAlive();
@@ -117,8 +117,7 @@ export const waitFor = <T = unknown>(name: string, options: { readonly timeout?:
 	OwnWork.apart(() => nextSignal<T>(name, options), true);
 
 async function nextSignal<T>(name: string, options: { readonly timeout?: Duration }): Promise<T> {
-	if (typeof name !== "string" || name === "")
-		throw refusal("waitFor(): the name must be a text that is not empty", name);
+	if (typeof name !== "string" || name === "") throw refusal("waitFor(): the name must be a non-empty string", name);
 	const { timeout } = options;
 	const journal = TaskJournal.find();
 	if (journal === undefined) throw outside(`waitFor(${JSON.stringify(name)})`);
@@ -141,7 +140,7 @@ export const signalLink = (name: string): Promise<string> =>
 	});
 
 const outside = (what: string): SkeinError =>
-	new SkeinError("SKEIN_DURABLE_OUTSIDE", `${what}: only a durable call gets signals`);
+	new SkeinError("SKEIN_DURABLE_OUTSIDE", `${what}: only a workflow (a durable call) can receive signals`);
 
 const refusal = (what: string, value: unknown): SkeinError =>
 	new SkeinError("SKEIN_FUNCTION_OPTIONS", `${what}, not ${String(value)}`);

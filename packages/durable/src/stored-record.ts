@@ -32,10 +32,10 @@ export function readRecord<Head>(bytes: Uint8Array): StoredRecord<Head> {
 	const { version, ...head } = parse(TEXT.decode(bytes.subarray(0, Math.max(0, end))));
 	if (version === 1 || version === 2 || version === RECORD_VERSION)
 		return { head: head as Head, body: bytes.subarray(end + 1) };
-	const what = version === undefined ? "something that is no record" : `a record of version ${String(version)}`;
+	const what = version === undefined ? "data that is not a record" : `a record of version ${String(version)}`;
 	throw new SkeinError(
 		"SKEIN_DURABLE_FORMAT",
-		`the queue of durable calls holds ${what}; this release reads versions up to ${RECORD_VERSION}`,
+		`the workflow queue holds ${what}; this release reads versions up to ${RECORD_VERSION}`,
 	);
 }
 

@@ -45,12 +45,12 @@ it("has a time that the clocks leave out an hour later (Z1), and one that comes 
 
 it.each([
 	["0 9 * *", "4 fields"],
-	["60 9 * * *", '"60" is no minute'],
-	["0 9 * * fry", '"fry" is no day of the week'],
-	["0 9-8 * * *", '"9-8" is no hour'],
-	["*/0 * * * *", '"*/0" is no minute'],
-	["0 0 30 2 *", "never due"],
+	["60 9 * * *", '"60" is not a valid minute'],
+	["0 9 * * fry", '"fry" is not a valid day of the week'],
+	["0 9-8 * * *", '"9-8" is not a valid hour'],
+	["*/0 * * * *", '"*/0" is not a valid minute'],
+	["0 0 30 2 *", "never fires"],
 ])("%s is refused: %s", (cron, why) => {
 	expect(() => nextTick(cron, "UTC", 0)).toThrow(why);
-	expect(() => nextTick("* * * * *", "Mars/Olympus", 0)).toThrow("no time zone");
+	expect(() => nextTick("* * * * *", "Mars/Olympus", 0)).toThrow("unknown time zone");
 });

@@ -33,7 +33,9 @@ it("it is asked when the server is back, and the outage is told once", async () 
 	const { server, pass, comeBack } = start();
 	const asked = [1, 2, 3].map((number) => server.use(async () => number));
 	await pass(20_000);
-	expect(warn.mock.calls.map(([message]) => message)).toEqual([`durable calls wait for their server: ${away.message}`]);
+	expect(warn.mock.calls.map(([message]) => message)).toEqual([
+		`workflows are waiting for their server: ${away.message}`,
+	]);
 	comeBack();
 	await pass(2_000);
 	expect(await Promise.all(asked)).toEqual([1, 2, 3]);

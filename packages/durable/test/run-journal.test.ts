@@ -210,11 +210,11 @@ describe("the journal of a run", () => {
 		const run = newRun();
 		expect(await attempt(({ step, wait }) => step("old", () => 1).then(() => wait("signal", "s")), run)).toBe("parked");
 		const { failed } = (await attempt(({ step }) => step("new", () => 1), run)) as { readonly failed: Error };
-		expect(failed.message).toContain('step "old" is stored, and the function asks for step "new"');
+		expect(failed.message).toContain('the journal has step "old", but the function asks for step "new"');
 		const gone = (await attempt(({ step }) => Promise.race([step("new", () => 1), "done"]), run)) as {
 			readonly failed: Error;
 		};
-		expect(gone.failed.message).toContain('step "old" is stored, and the function asks for step "new"');
+		expect(gone.failed.message).toContain('the journal has step "old", but the function asks for step "new"');
 	});
 
 	it("J6 stores nothing when a later attempt has begun", async () => {

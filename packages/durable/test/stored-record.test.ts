@@ -62,8 +62,8 @@ it("what is written is read again, with line ends in the text and in the value",
 
 it.each([
 	["a later version", '{"version":4}\n', "a record of version 4"],
-	["text of others", "hello", "something that is no record"],
-	["nothing", "", "something that is no record"],
+	["text of others", "hello", "data that is not a record"],
+	["nothing", "", "data that is not a record"],
 ])("%s is refused", (_, text, named) => {
 	expect(() => readRecord(Buffer.from(text))).toThrow(named);
 	expect(() => readRecord(Buffer.from(text))).toThrow(expect.objectContaining({ code: "SKEIN_DURABLE_FORMAT" }));

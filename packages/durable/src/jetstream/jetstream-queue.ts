@@ -277,11 +277,13 @@ const storedOf = ({ seq, data, time }: StoredMsg): Stored => ({
 });
 
 const notStored = (error: JetStreamApiError): SkeinError =>
-	new SkeinError("SKEIN_DURABLE_FULL", `the server does not store a durable call: ${error.message}`, { cause: error });
+	new SkeinError("SKEIN_DURABLE_FULL", `the server refused to store a durable call: ${error.message}`, {
+		cause: error,
+	});
 
 const tooLarge = (bytes: number, most: number): SkeinError =>
 	new SkeinError(
 		"SKEIN_DURABLE_TOO_LARGE",
-		`${bytes} bytes of a durable call are more than the ${most} that its server takes; store large data elsewhere and send its address, or raise max_payload of the server`,
+		`a durable call of ${bytes} bytes exceeds the server's limit of ${most}; store large data elsewhere and pass its address, or raise the server's max_payload`,
 		{ details: { bytes, most } },
 	);

@@ -32,7 +32,7 @@ export function changed(stored: string, asked: readonly string[]): SkeinError {
 	const instead = asked.length === 0 ? "nothing more" : asked.join(", ");
 	return new SkeinError(
 		"SKEIN_DURABLE_CHANGED",
-		`the code of the run has changed: ${stored} is stored, and the function asks for ${instead}; run it with the earlier code, or cancel it`,
+		`replay failed because the workflow's code has changed: the journal has ${stored}, but the function asks for ${instead}; run it with the earlier code, or cancel the run`,
 		{ details: { stored, asked } },
 	);
 }

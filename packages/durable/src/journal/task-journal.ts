@@ -114,7 +114,7 @@ export class TaskJournal {
 		return this.#journal.ask("signal", wait, () => {
 			this.#signals.push({ name, wait });
 			void this.#hearSignals();
-			const late = new SkeinError("SKEIN_DURABLE_TIMEOUT", `no signal ${JSON.stringify(name)} came in time`);
+			const late = new SkeinError("SKEIN_DURABLE_TIMEOUT", `timed out waiting for the signal ${JSON.stringify(name)}`);
 			const end = { group: "signal", name: wait, failed: true, bytes: valueBytes.ofError(late) } as const;
 			if (time !== undefined) void this.#endAt(wait, time, end);
 		});
@@ -259,12 +259,12 @@ export class TaskJournal {
 
 function requireId(run: string): string {
 	if (run !== "") return run;
-	const message = "the node that took this run is of a release without steps; update it";
+	const message = "the node that took this run has an older release that does not support steps; update it";
 	throw new SkeinError("SKEIN_DURABLE_FORMAT", message);
 }
 
 const sleeps = (run: string, why: Parked["why"], waits: Partial<Parked> = {}): SkeinError =>
-	new SkeinError("SKEIN_DURABLE_SLEEPS", `the run ${run} sleeps`, { details: { why, ...waits } });
+	new SkeinError("SKEIN_DURABLE_SLEEPS", `the run ${run} is suspended`, { details: { why, ...waits } });
 
 export const cancelledRun = (run: string, name: string): SkeinError =>
 	new SkeinError("SKEIN_DURABLE_CANCELLED", `the run ${run} of ${name} was cancelled`);
@@ -272,6 +272,6 @@ export const cancelledRun = (run: string, name: string): SkeinError =>
 const doubleName = (name: string): SkeinError =>
 	new SkeinError(
 		"SKEIN_DURABLE_STEP",
-		`two steps of this run are called ${JSON.stringify(name)}; give each its own name`,
+		`two steps of this run are named ${JSON.stringify(name)}; give each a unique name`,
 		{ details: { step: name } },
 	);

@@ -51,12 +51,12 @@ export function openDatabase({ folder, sync }: DatabaseOptions): Database {
 	database.close();
 	throw new SkeinError(
 		"SKEIN_DURABLE_FORMAT",
-		`${folder} has durable runs of version ${version}; this release reads versions up to ${FORMAT}`,
+		`${folder} has workflow runs of version ${version}; this release reads versions up to ${FORMAT}`,
 	);
 }
 
 function missing(cause: unknown): SkeinError {
-	const message = `durable calls need SQLite here, which Node ${process.versions.node} does not have: use Node 22.13 or later, or \`npm install libsql\`; or name a server, durable: { server: "nats://127.0.0.1:4222" }`;
+	const message = `workflows need SQLite here, which Node ${process.versions.node} does not have: use Node 22.13 or later, or \`npm install libsql\`; or set a server, durable: { server: "nats://127.0.0.1:4222" }`;
 	return new SkeinError("SKEIN_DURABLE_UNCONFIGURED", message, { cause });
 }
 
@@ -65,7 +65,7 @@ function refuseRemote(folder: string): void {
 	if (system === undefined) return;
 	throw new SkeinError(
 		"SKEIN_DURABLE_UNCONFIGURED",
-		`${folder} is on a network file system (${system}), on which several machines would damage the runs; name a server instead, durable: { server: "nats://host:4222" }, or a folder of this machine as durable.store`,
+		`${folder} is on a network file system (${system}), where several machines would corrupt the runs; set a server instead, durable: { server: "nats://host:4222" }, or a local directory as durable.store`,
 	);
 }
 

@@ -39,7 +39,7 @@ async function startThread(workerData: ThreadData): Promise<HostLink> {
 		new Promise<"open" | NonNullable<Answer["error"]>>((heard) => {
 			hear = heard;
 		}),
-		closed.then(() => ({ code: "SKEIN_TRANSPORT_UNREACHABLE", message: `the store of durable calls ended: ${fault}` })),
+		closed.then(() => ({ code: "SKEIN_TRANSPORT_UNREACHABLE", message: `the workflow store stopped: ${fault}` })),
 	]);
 	// From now on it does not keep the process alive. It would do so again if it got its listener later.
 	worker.unref();

@@ -189,7 +189,7 @@ export class SqliteQueue extends RunQueue {
 	async putValue(): Promise<string> {
 		throw new SkeinError(
 			"SKEIN_DURABLE_TOO_LARGE",
-			`a durable call can have ${LARGEST / 2} bytes; store large data elsewhere and send its address`,
+			`a durable call can have at most ${LARGEST / 2} bytes; store large data elsewhere and pass its address`,
 		);
 	}
 
@@ -270,4 +270,4 @@ export class SqliteQueue extends RunQueue {
 }
 
 const gone = (): SkeinError =>
-	new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the thread with the durable calls has ended");
+	new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the thread of the workflow store has exited");

@@ -146,8 +146,8 @@ export function told(error: unknown): NonNullable<Answer["error"]> {
 	const { message } = error as Error;
 	if (isSkeinError(error)) return { code: error.code, message };
 	if (/full/i.test(message))
-		return { code: "SKEIN_DURABLE_FULL", message: `the disk has no room for durable calls: ${message}` };
+		return { code: "SKEIN_DURABLE_FULL", message: `the disk of the workflow store is full: ${message}` };
 	if (/too big/i.test(message))
 		return { code: "SKEIN_DURABLE_TOO_LARGE", message: `a durable call is larger than SQLite can store: ${message}` };
-	return { code: "SKEIN_TRANSPORT_UNREACHABLE", message: `the store of durable calls does not answer: ${message}` };
+	return { code: "SKEIN_TRANSPORT_UNREACHABLE", message: `the workflow store is not responding: ${message}` };
 }

@@ -57,7 +57,8 @@ const mayCall = async ({ functions }: Client, runs: StoredRuns, run: string): Pr
 	functions.ids.includes(await runs.functionOf(run));
 
 /** The same for a run that is not there and for one that the client may not know. */
-const unknown = (run: string): SkeinError => new SkeinError("SKEIN_DURABLE_UNKNOWN", `no durable run ${run} is kept`);
+const unknown = (run: string): SkeinError =>
+	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${run} is stored`);
 
 /** JSON, the fields of a form, or else text. Undefined for an empty body. */
 async function readValue(request: IncomingMessage, maxBody: number): Promise<unknown> {
