@@ -109,7 +109,7 @@ it("skein.lock has the methods, and tells of one that no longer fits its callers
 	expect((await skein("check", "--accept")).code).toBe(0);
 	const lock = readFileSync(join(folder, "skein.lock"), "utf8");
 	for (const id of METHODS) expect(lock).toContain(`function ${id}\n`);
-	// The second release has recorded a shared value like this, and programs that it has built check for it.
+	// Release 0.2.0 recorded a shared value like this, and programs that it has built check for it.
 	expect(lock).toContain('ValueKind<"skein.object">');
 	write("src/room.ts", ROOM.replace("user: string; text?", "user: string; text"));
 	const checked = await skein("check");

@@ -159,7 +159,7 @@ describe.each([
 	});
 });
 
-it("a typed call of an earlier release gets the address of a shared value, which is not collected (W261)", async () => {
+it("a typed call of 0.2.0 gets the address of a shared value, which is not collected (W261)", async () => {
 	let answer: (payload: Buffer) => void;
 	const link = await dialStranger(addressOf("dist"), (bytes, start, end) => {
 		const { view } = frameIn(bytes);

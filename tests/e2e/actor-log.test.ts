@@ -59,7 +59,7 @@ it("events make the value, and all of them are there after a restart", async () 
 	});
 });
 
-/** What the first release with logs has stored: two events in a record of their own, the value after them, and one more event. */
+/** What 0.3.0 has stored: two events in a record of their own, the value after them, and one more event. */
 const EARLIER = "ogGi5wEX3B4ChmFtb3VudIJhdAHhAAAAAAAA8D/nARfcHgKGYW1vdW50gmF0AuEAAAAAAAAAQA==";
 const RECORD =
 	"eyJ2ZXJzaW9uIjoyLCJhY3RvciI6InNob3AvQWNjb3VudCIsImtleSI6ImFubiIsImZpZWxkcyI6W1siYm9va2luZ3MiLDQyXSxbIm93bmVyIiw0XV19CqQB5wEBA6HnARfcHgKGYW1vdW50gmF0BOEAAAAAAAAQQKGHZXZlbnRzMYNBbm4=";

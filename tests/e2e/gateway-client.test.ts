@@ -50,7 +50,7 @@ afterAll(async () => {
 describe("the client for web pages", () => {
 	it.each([
 		["of this release", () => join(project.folder, "client.mjs")],
-		["that was saved from the second release", () => SAVED_CLIENT],
+		["that was saved from 0.2.0", () => SAVED_CLIENT],
 	])("%s calls functions, reads streams, and throws what went wrong", async (_, file) => {
 		const { connect, SkeinError } = await import(pathToFileURL(file()).href);
 		const program = connect(origin);

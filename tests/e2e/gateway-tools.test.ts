@@ -76,7 +76,7 @@ async function grpcurl(words: string[], flags: string[] = [], to = gateway, opti
 const call = (name: string, data: object, ...flags: string[]): Promise<string> =>
 	grpcurl([`my_app.Functions/${name}`], ["-emit-defaults", "-d", JSON.stringify(data), ...flags]);
 
-/** Calls `add(0, 2)` as a client that was generated from the definitions of an earlier release. */
+/** Calls `add(0, 2)` as a client that was generated from the definitions of 0.2.0. */
 async function addAsEarlier({ grpc }: StartedGateway): Promise<number | string> {
 	const session = connect(`http://${grpc}`);
 	const headers = { ":method": "POST", "content-type": "application/grpc", te: "trailers" };

@@ -116,7 +116,7 @@ async function timed(call: PromiseLike<unknown>): Promise<unknown[]> {
 	return [await endOf(call), Math.floor((performance.now() - made) / 100)];
 }
 
-// Programs for the first two releases rely on this.
+// Programs written for 0.2.0 rely on this.
 it("withTimeout neither ends an actor whose start takes longer, nor the calls that wait for this start", () =>
 	once(async ({ cluster }) => {
 		for (const node of NODES) cluster.delay("program", node, "600ms");

@@ -40,7 +40,7 @@ pub struct Mapping {
     start: *mut AtomicI32,
     pub words: usize,
     pub slots: u32,
-    /// The bytes of the longest message. Programs of earlier releases do not say this.
+    /// The bytes of the longest message. Programs older than 0.3.0 do not say this.
     pub longest: Option<usize>,
     pub trace_bytes: usize,
     /// The number of this end in the states of slots.

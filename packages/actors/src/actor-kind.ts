@@ -16,7 +16,7 @@ type Parts = readonly [
 	key: number,
 	home: string,
 	generation: number,
-	/** Absent if the class names none. Earlier releases do not read it. */
+	/** Absent if the class names none. Releases before 0.3.0 do not read it. */
 	limits?: CallLimits,
 ];
 

@@ -35,7 +35,7 @@ export const findActor = distributed(
 	(id: string, left?: number): Promise<ActorAddress> => home().find(id, left),
 );
 
-/** Answers at once. Undefined if the actor lives, or if its end is forgotten. Earlier releases do not have this function. */
+/** Answers at once. Undefined if the actor lives, or if its end is forgotten. Releases before 0.3.0 do not have this function. */
 export const endedAgo = distributed({ id: "skein/actors/ended-ago", ...service }, (id: string): number | undefined =>
 	home().endedAgo(id),
 );

@@ -54,7 +54,7 @@ export class HomeStay<A> {
 		return this.#calls.spawnFn(entry as ActorEntry, ...call);
 	}
 
-	/** Threads of earlier releases do not know this question. Their actors may have something to do. */
+	/** Threads older than 0.3.0 do not know this question. Their actors may have something to do. */
 	async rests(): Promise<boolean> {
 		const answer = await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, ["rests", this.id]).outcome();
 		return answer.status === "ok" && answer.value === true;

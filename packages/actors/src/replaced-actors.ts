@@ -7,7 +7,7 @@ export interface ReplacedActor {
 	/** The name of its node. */
 	readonly node: string;
 	readonly reason: string;
-	/** Set if the actor has moved there. Earlier releases do not read it. */
+	/** Set if the actor has moved there. Releases before 0.3.0 do not read it. */
 	readonly hasMoved?: boolean;
 }
 
@@ -51,7 +51,7 @@ export class ReplacedActors {
 			const news = [...this.#untold];
 			const links = new Set(runtime.links());
 			const others = runtime.nodes().filter(({ instance = "" }) => links.has(instance));
-			// Nodes of earlier releases do not know the function.
+			// Nodes older than 0.3.0 do not know the function.
 			await Promise.all(
 				others.map(({ name }) =>
 					callAt({ node: name }, TELLING, runtime.place()).spawnFn(tellReplaced, news).outcome(),

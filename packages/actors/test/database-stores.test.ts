@@ -30,8 +30,8 @@ async function textIn(store: StateStore, name: string): Promise<unknown> {
 	return [Buffer.from(bytes).toString(), revision];
 }
 
-/** What the first release with these stores has written, in the words of each database. */
-it("states of earlier releases are found, also after the server has ended", async (context) => {
+/** What 0.3.0 has written, in the words of each database. */
+it("states that 0.3.0 stored are found, also after the server has ended", async (context) => {
 	if (postgres.missing ?? redis.missing) context.skip(postgres.missing ?? redis.missing);
 	const [inPostgres, inRedis, inSqlite] = await Promise.all([postgres.uri, redis.uri, sqlite].map(openDatabaseStore));
 	const { default: pg } = await import("pg" as string);

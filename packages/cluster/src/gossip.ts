@@ -6,7 +6,7 @@
  *     has missed all the same it gets by an `Exchange`.
  * G4  A program that nobody can dial tells no node about others. It may call nodes of two clusters, and these must stay
  *     separate.
- * G5  Nodes of earlier releases are told only about nodes that live, because they want a link to each node that they
+ * G5  Nodes older than 0.2.0 are told only about nodes that live, because they want a link to each node that they
  *     know.
  */
 import { type Clock, type Link, MAX_NAME, type MemberNews, MOST_MEMBERS, type Random, type Timer } from "@skein/kernel";
@@ -109,7 +109,7 @@ export class Gossip {
 	hear(peer: Member, members: readonly MemberNews[], digest?: number): void {
 		if (this.#isClosed) return;
 		const { instance, address = () => "", mayDial, findPeer, onTold } = this.#options;
-		// Nobody dials a node that does not listen. A node of an earlier release does not know that this one exists.
+		// Nobody dials a node that does not listen. A node older than 0.2.0 does not know that this one exists.
 		const isAtOnce = this.#expected.has(peer) || address() === "";
 		const answers: MemberNews[] = [];
 		const living: string[] = [];
@@ -205,7 +205,7 @@ export class Gossip {
 		return answer;
 	}
 
-	/** A node of an earlier release does not announce itself. The nodes that have a link to it do this. */
+	/** A node older than 0.2.0 does not announce itself. The nodes that have a link to it do this. */
 	#vouchFor({ dialsLate, instance, saidName: name, address }: Member): void {
 		if (dialsLate || address === "") return;
 		const { status, incarnation = 0 } = this.roster.last(instance) ?? { status: "alive" };
@@ -271,7 +271,7 @@ export class Gossip {
 		this.#options.onRound();
 	}
 
-	/** A peer of an earlier release is told only about nodes that live. It knows this node from its hello. */
+	/** A peer older than 0.2.0 is told only about nodes that live. It knows this node from its hello. */
 	#tell(link: Link, news: readonly MemberNews[], isGreeting = false, digest?: number): void {
 		if (link.peer.dialsLate === true) tell(link, news, isGreeting, digest);
 		else {

@@ -3,7 +3,7 @@
  * links to its neighbours and to the nodes that it calls.
  *
  * N1  If nobody uses a link, the side that dialled it closes it. The other side never does.
- * N2  Nodes of earlier releases know only nodes that they have a link to. So every node keeps a link to them.
+ * N2  Nodes older than 0.2.0 know only nodes that they have a link to. So every node keeps a link to them.
  */
 import type { Clock, Link, MemberNews, Timer } from "@skein/kernel";
 import type { Contacts } from "./contacts.js";

@@ -96,7 +96,7 @@ describe("a node with one address", () => {
 		expect(membership.peers().map(({ name }) => name)).toEqual(["a", "b"]);
 	});
 
-	it("does not wait for a node of an earlier release, which tells of nobody (W120)", async () => {
+	it("does not wait for a node older than 0.2.0, which tells of nobody (W120)", async () => {
 		const { membership, answers } = setUp({ seeds: ["memory://a"] });
 		const old = linkTo("a");
 		answers.set("memory://a", async () => old);

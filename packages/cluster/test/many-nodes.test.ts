@@ -82,7 +82,7 @@ describe("of 60 nodes with one address", () => {
 		},
 	);
 
-	it("one of an earlier release gets a link from each, and keeps it (N2) (W128)", async () => {
+	it("one older than 0.2.0 gets a link from each, and keeps it (N2) (W128)", async () => {
 		const all = await cluster(60);
 		const old = all.start("old", ["node-5"], { tellsMembers: false, dialsLate: false });
 		await all.pass(120_000);

@@ -72,7 +72,7 @@ class End implements Link {
 	}
 
 	control(message: ControlMessage): void {
-		// Nodes of earlier releases do not know these messages.
+		// Nodes older than 0.2.0 do not know these messages.
 		if (message.kind === "members" && this.other.peer.tellsMembers !== true) return;
 		this.#all.sent += 1;
 		this.#carry(() => this.other.#hear(message));

@@ -17,7 +17,7 @@ export interface RunHead {
 	readonly retries: number;
 	/** How many attempts have failed. Absent if none has. */
 	readonly failures?: number;
-	/** How many attempts have begun. Absent in the records of the first release, where it is the same as `failures`. */
+	/** How many attempts have begun. Absent in records older than 0.2.0, where it is the same as `failures`. */
 	readonly attempts?: number;
 	/** The errors of the last attempts, the latest at the end. */
 	readonly errors?: readonly RunError[];
@@ -37,7 +37,7 @@ export interface RunHead {
 	readonly cron?: CronRule;
 	/** Set while the run waits for a signal, another run or a time, and may be woken by them. */
 	readonly isParked?: true;
-	/** Set if the journal has more than earlier releases know. Those leave the run to others. */
+	/** Set if the journal has more than releases before 0.3.0 know. Those leave the run to others. */
 	readonly hasJournal?: true;
 	/** The run that has made this call. It may wait for the result. */
 	readonly parent?: string;
@@ -89,7 +89,7 @@ export interface EndHead {
 
 /**
  * Makes the id of a run from its function and its key.
- * @param of the id of the function. Without it, the id is the one that the first two releases gave to the key.
+ * @param of the id of the function. Without it, the id is the one that 0.2.0 gave to the key.
  */
 export const runId = (key: string, of?: string): string =>
 	createHash("sha256")

@@ -45,7 +45,7 @@ export const runSchedule = {
 		const at = due - now > EARLY ? now : due;
 		if (now - at < LATE || cron.missed === "run") {
 			const key = `${head.key} at ${new Date(at).toISOString()}`;
-			// Nodes of an earlier release may wake a schedule that it has stored, and must make the same run.
+			// Nodes older than 0.3.0 may wake a schedule that it has stored, and must make the same run.
 			const isEarlier = id === runId(head.key);
 			await runSchedule.once(queue, runId(key, isEarlier ? undefined : head.function), { head: { ...run, key }, body });
 		}

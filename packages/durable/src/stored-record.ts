@@ -3,7 +3,7 @@
  * encoding.
  *
  * Version 2 has its value in the server's object store. Version 3 belongs to a run whose journal has more than the results of
- * steps. Records of later versions are refused, so that a node of an earlier release leaves them to others.
+ * steps. Records of later versions are refused, so that an older node leaves them to others.
  */
 
 import { ByteWriter, decodeArguments, decodeValue, encodeArguments, encodeError, encodeValue } from "@skein/codec";
@@ -21,7 +21,7 @@ export interface StoredRecord<Head> {
 }
 
 export function writeRecord(head: object, body: Uint8Array): Uint8Array {
-	// Earlier releases read version 1, so only those records that they would misread have another one.
+	// Every release reads version 1, so only records that 0.2.0 would misread have another one.
 	const version = "group" in head || "hasJournal" in head ? 3 : "value" in head ? 2 : 1;
 	return Buffer.concat([Buffer.from(`${JSON.stringify({ version, ...head })}\n`), body]);
 }

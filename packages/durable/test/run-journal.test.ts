@@ -283,7 +283,7 @@ describe("the journal of a run", () => {
 		expect(effects).toEqual(["reserve", "charge", "reserve"]);
 	});
 
-	it("gives the results of steps that an earlier release has stored, in any order", async () => {
+	it("gives the results of steps that a release before 0.3.0 has stored, in any order", async () => {
 		const run = newRun();
 		const old = (name: string, number: number): JournalEntry => ({
 			...{ group: "step", name, number, bytes: valueBytes.ofResult(`old ${name}`) },

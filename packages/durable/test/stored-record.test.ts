@@ -4,7 +4,7 @@ import type { RunHead } from "../src/run-records.js";
 import { rankOf } from "../src/run-records.js";
 import { readRecord, valueBytes, writeRecord } from "../src/stored-record.js";
 
-/** The first release has written this. It is the call `sendInvoice({ id: "1001", euros: 20 })`. */
+/** A build older than 0.2.0 wrote this. It is the call `sendInvoice({ id: "1001", euros: 20 })`. */
 const VERSION_1 =
 	"eyJ2ZXJzaW9uIjoxLCJmdW5jdGlvbiI6InNob3Avc2VuZEludm9pY2UiLCJrZXkiOiIxMDAxIiwicmV0cmllcyI6NX0KAdwHAoJpZIVldXJvc4QxMDAxFA==";
 

@@ -80,7 +80,7 @@ const OFFERED: FileState = { kind: "folder", size: 0, modified: 0, version: "" }
 /** The beginning of a path in its offered folder. */
 const innerOf = (top: string): string => String(top).split("/").slice(1).join("/");
 
-/** @param top what the caller has mounted, if it wants links and rights. Nodes of earlier releases do not look at it. */
+/** @param top what the caller has mounted, if it wants links and rights. Nodes older than 0.3.0 do not look at it. */
 export const statOffered = distributed(
 	{ id: "skein/files/stat", ...origin },
 	async (path: string, top?: string): Promise<FileState> => {

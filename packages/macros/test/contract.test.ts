@@ -240,7 +240,7 @@ describe("a changed function serves those who called the old one", () => {
 			"argument 1, .next.n: callers give number, the function takes string",
 		],
 		[
-			"files, which earlier releases could not send",
+			"files, which 0.2.0 could not send",
 			['[Unsendable<"a Blob">?]', "null"],
 			['[ValueKind<"skein.blob">?]', "null"],
 			SAME,

@@ -25,7 +25,7 @@ export interface Loan {
 	readonly giver: string | undefined;
 	/** Nodes of the same machine can use the bytes where they are. */
 	readonly memory?: MemoryFile | undefined;
-	/** Otherwise they can ask it for a file with the bytes. Earlier releases do not say this. */
+	/** Otherwise they can ask it for a file with the bytes. Releases before 0.3.0 do not say this. */
 	readonly lender?: Neighbour | undefined;
 }
 

@@ -45,7 +45,7 @@ export interface OwnObject {
 	readonly id: string;
 	/** Names the call whose result it is. */
 	readonly of?: string | undefined;
-	/** Earlier releases do not say who they are. */
+	/** Releases before 0.3.0 do not say who they are. */
 	readonly owner?: ObjectOwner | undefined;
 	/** Shared memory in which threads say that they read the object. */
 	readonly used?: Int32Array;

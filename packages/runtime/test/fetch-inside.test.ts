@@ -3,7 +3,7 @@ import { fetchToSend } from "../src/kept/fetch-inside.js";
 import type { StoredObject } from "../src/kept/object-store.js";
 import { SharedValue } from "../src/kept/shared-value.js";
 
-/** The check of `number[] | Shared<T>` as the first two releases generated it: every array is taken for the first option. */
+/** The check of `number[] | Shared<T>` as 0.2.0 generated it: every array is taken for the first option. */
 const check = (value: unknown): string | undefined =>
 	Array.isArray(value) && value.some((item) => typeof item !== "number") ? "expected number" : undefined;
 
@@ -23,7 +23,7 @@ it("a result has the contents of a shared value if its contract takes them", asy
 	expect(await fetchToSend(sharedWith([1]), check)).toEqual([1]);
 });
 
-it("a result has the address if a contract of an earlier release takes only that", async () => {
+it("a result has the address if a contract of 0.2.0 takes only that", async () => {
 	const shared = sharedWith(["a text"]);
 	expect(await fetchToSend(shared, check)).toBe(shared.object);
 });

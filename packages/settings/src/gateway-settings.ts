@@ -78,7 +78,7 @@ export const gatewayTable = {
 	callsPerSecond: whole({ default: 0 }),
 	/**
 	 * Whether gRPC's service `Functions` refuses a message that lacks a number which the function needs, as `FunctionsV2` does. Otherwise that number is 0, with
-	 * a warning, because clients that were generated for an earlier release send 0 in this way. Default false.
+	 * a warning, because clients that were generated for 0.2.0 send 0 in this way. Default false.
 	 */
 	strictNumbers: yesNo({ default: false }),
 	/** How long the answer to a request with an idempotency key is kept for its repetitions. Default 10 m. */

@@ -36,7 +36,7 @@ async function askFor(
 	const there = callAt({ node }, { background: true });
 	const ticket = randomUUID();
 	const call = there.spawnFn(holdPermits, name, total, count, ticket);
-	// A node of an earlier release knows only this way to release them.
+	// A node older than 0.2.0 knows only this way to release them.
 	const release = async (): Promise<void> => {
 		if ((await there.spawnFn(releasePermits, ticket).outcome()).status !== "ok") call.abort();
 	};

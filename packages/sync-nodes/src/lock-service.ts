@@ -41,7 +41,7 @@ interface Wanted {
 	readonly name: string;
 	readonly total: number;
 	readonly count: number;
-	/** Names what is held, to release it. Callers of earlier releases have none, and release by aborting the call. */
+	/** Names what is held, to release it. Callers older than 0.2.0 have none, and release by aborting the call. */
 	readonly ticket: string | undefined;
 }
 

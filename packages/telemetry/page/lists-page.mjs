@@ -159,7 +159,7 @@ const LISTS = {
 	files,
 	actors: {
 		heads: ["Actor", "Key", "Messages#", "Restarts#", "Node", "Thread#", "Made by"],
-		// Nodes of an earlier release name no supervisors.
+		// Nodes older than 0.2.0 name no supervisors.
 		rowsOf: ({ node, answer: { actors, supervisors = [] } }) =>
 			[...actors, ...supervisors].map((one) => ({ ...one, node, at: `${node} ${one.id}` })),
 		weigh: ({ messages = 0 }) => messages,

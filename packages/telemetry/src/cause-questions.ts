@@ -22,12 +22,12 @@ import { version, versionOfProgram } from "./version.js";
 export interface Report extends Symptoms {
 	/** The other nodes with which something is wrong, and why this one is not in its cluster, if it is not. */
 	readonly cluster: Pick<ClusterTable, "nodes" | "apart"> & {
-		/** The nodes that have ended properly in the last minutes. Earlier releases do not name them. */
+		/** The nodes that have ended properly in the last minutes. Releases before 0.3.0 do not name them. */
 		readonly left?: readonly KnownNode[];
 	};
 	/** The version of the program, if it has one, and for how many milliseconds it has run. */
 	readonly program: { readonly name?: string; readonly version?: string; readonly up: number };
-	/** Absent for a program that does not listen, and in earlier releases. */
+	/** Absent for a program that does not listen, and in releases before 0.3.0. */
 	readonly self?: OwnState;
 }
 
@@ -86,7 +86,7 @@ export const lookAtCall = distributed(
 		const sight = runtime.insight?.call(task);
 		const { node } = sight?.task ?? {};
 		if (sight?.sentAs === undefined || node === undefined) return sight;
-		// A node of an earlier release does not say it, nor does one that this program may not ask.
+		// A node older than 0.3.0 does not say it, nor does one that this program may not ask.
 		const { answers } = await askEach(runtime, [{ name: node }], lookInside, ...sight.sentAs);
 		const inside = answers[0]?.answer;
 		return inside === undefined ? sight : { ...sight, inside };

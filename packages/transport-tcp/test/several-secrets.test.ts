@@ -20,7 +20,7 @@ async function listen(trust: Trust): Promise<number> {
 	return (server.address() as AddressInfo).port;
 }
 
-/** Listens like a node of the first release, which knows one secret, and one name for it. */
+/** Listens like a node older than 0.3.0, which knows one secret, and one name for it. */
 async function listenAsBefore(secret: string): Promise<number> {
 	const psk = await keyOf(secret);
 	const pskCallback = (_: TLSSocket, name: string) => (name === "skein" ? psk : null);
@@ -77,7 +77,7 @@ it("nodes link during each step of a change of the secret, and no others do", as
 	expect(await dial(trustOf(OLD), ports.after!)).toMatch(/another `secret`/);
 });
 
-it("a node with two secrets links to a node of the first release that has either", async () => {
+it("a node with two secrets links to a node older than 0.3.0 that has either", async () => {
 	for (const secret of [NEW, OLD]) {
 		const port = await listenAsBefore(secret);
 		const trust = trustOf(NEW, OLD);
@@ -89,7 +89,7 @@ it("a node with two secrets links to a node of the first release that has either
 	}
 });
 
-it("a node of the first release is taken to have the last secret", async () => {
+it("a node older than 0.3.0 is taken to have the last secret", async () => {
 	const port = await listen(trustOf(NEW, OLD));
 	const psk = await keyOf(OLD);
 	const socket = connect({

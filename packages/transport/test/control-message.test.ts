@@ -67,7 +67,7 @@ describe("what nodes tell each other", () => {
 		["takes calls of a line back", "7a08080110ffffffff07"],
 		["says what was taken back", "820106080110071801"],
 		["aborts a call of a line", "8a010a08011081804018032002"],
-	])("is skipped when a peer of an earlier release %s (W44)", (_, bytes) => {
+	])("is skipped when a peer of 0.1.0 %s (W44)", (_, bytes) => {
 		expect(decodeControl(Buffer.from(bytes, "hex"))).toBeUndefined();
 	});
 

@@ -201,7 +201,7 @@ export class Identities implements IdentityAnswers {
 	/** Asks a node what lives there. The nodes that it sees have to be asked, too, so this one waits until it has met them. */
 	async #hear(member: string, members: readonly string[]): Promise<Entry[]> {
 		for (;;) {
-			// Nodes of earlier releases do not know this question.
+			// Nodes older than 0.3.0 do not know this question.
 			const seen = await this.#nodes.at(member).spawnFn(nameMembers).outcome();
 			if (seen.status !== "ok" || !this.#unmet.areAwaited(seen.value)) break;
 			await wait(this.#clock, LOOK);

@@ -20,7 +20,7 @@ export interface Wanted {
 	readonly isMissed: boolean;
 	/** True if an actor that does not live is not made. */
 	readonly isSought?: boolean;
-	/** The instances of the nodes that the caller sees. Earlier releases do not send them. */
+	/** The instances of the nodes that the caller sees. Releases before 0.3.0 do not send them. */
 	readonly members?: readonly string[];
 }
 

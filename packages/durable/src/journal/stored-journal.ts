@@ -141,7 +141,7 @@ export const storedJournal = {
 		{ bytes, group, ...entry }: NewEntry & { readonly token: number },
 		last: number,
 	): Promise<number | undefined> {
-		// Earlier releases read what they can: results of steps, and the ends of sleeps.
+		// Releases before 0.3.0 read what they can: results of steps, and the ends of sleeps.
 		const isOld = entry.failed !== true && (group === "step" || (group === "time" && typeof entry.name === "number"));
 		const record = writeRecord(isOld ? entry : { ...entry, group }, bytes);
 		const number = await queue.put("steps", run, record, { sequence: last });

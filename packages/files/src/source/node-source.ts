@@ -103,7 +103,7 @@ export class NodeSource implements FileSource {
 		} catch (error) {
 			const { cause } = error as Error;
 			if (!isSkeinError(cause) || cause.code !== "SKEIN_FUNCTION_UNKNOWN") throw error;
-			const why = "it offers no folders, or has an earlier release of Skein";
+			const why = "it offers no folders, or runs a Skein older than 0.3.0";
 			throw fileError("EROFS", `node ${this.#node} takes no files: ${why}`, cause);
 		}
 	}

@@ -116,7 +116,7 @@ export function addService(
 	}
 }
 
-/** Clients that were generated from the definitions of an earlier release leave out a number that is 0. */
+/** Clients that were generated from the definitions of 0.2.0 leave out a number that is 0. */
 function zeroWithWarning(path: string): Beside["absent"] {
 	let hasWarned = false;
 	return ({ name }) => {

@@ -8,7 +8,7 @@ import { asRequest, type MessageType, messageType } from "./message-type.js";
 export interface FunctionService {
 	/** Such as `my_app.Functions`. */
 	readonly name: string;
-	/** Such as `my_app.FunctionsV2`. It has the same methods, and no client of an earlier release calls it. */
+	/** Such as `my_app.FunctionsV2`. It has the same methods, and no client older than 0.3.0 calls it. */
 	readonly strictName: string;
 	/** Such as `my_app.proto`. */
 	readonly file: string;

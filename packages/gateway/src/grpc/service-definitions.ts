@@ -21,7 +21,7 @@ export function protoText({ name, strictName, methods }: FunctionService): strin
 	const head = `syntax = "proto3";\n\npackage ${folder};\n\nimport "google/protobuf/struct.proto";\n`;
 	const messages = messagesOf(methods).map(messageText).join("");
 	const body = `{${calls.join("\n")}\n}\n`;
-	const note = `// The same for clients of earlier releases: a number that is not there may count as 0. New clients use ${strict}.`;
+	const note = `// The same for clients older than 0.3.0: a number that is not there may count as 0. New clients use ${strict}.`;
 	return `${head}\nservice ${strict} ${body}\n${note}\nservice ${earlier} ${body}${messages}`;
 }
 

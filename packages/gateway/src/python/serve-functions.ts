@@ -29,7 +29,7 @@ export const longestAnswer = ({ maxBody }: Pick<GatewaySettings, "maxBody">): nu
 interface Described {
 	readonly functions: readonly string[];
 	readonly calls: number;
-	/** Clients of earlier releases do not. */
+	/** Clients older than 0.3.0 do not. */
 	readonly readsMemory?: boolean;
 	readonly node: NonNullable<Parameters<typeof resolveConfig>[0]["node"]>;
 }

@@ -61,7 +61,7 @@ export interface MemberNews {
 	 * it has something new to say of itself, or when it contradicts others. Default 0.
 	 */
 	readonly incarnation?: number;
-	/** What the node says of itself. If absent, every node has to dial it, as it is with nodes of earlier releases. */
+	/** What the node says of itself. If absent, every node has to dial it, as it is with nodes older than 0.2.0. */
 	readonly node?: NodeDescription;
 	/** Identifies the list of its functions: nodes with the same list have the same text here. */
 	readonly functions?: string;
@@ -95,7 +95,7 @@ export type NodeNews =
 	 */
 	| { readonly kind: "members"; readonly members: readonly MemberNews[]; readonly digest?: number };
 
-/** Questions that nodes of earlier releases send each other. Nodes of this release use calls instead. */
+/** Questions that nodes older than 0.2.0 send each other. Newer nodes use calls instead. */
 export type NodeQuestion =
 	/** Asks the receiver to change its description. The receiver answers with its next description. */
 	| { readonly kind: "manage"; readonly change: NodeChange }

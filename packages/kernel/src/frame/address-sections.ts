@@ -42,7 +42,7 @@ export interface Fence {
 	readonly token: number;
 	/** 0 for the first one. */
 	readonly attempt: number;
-	/** The id of the run. It is empty if a node of the first release has made the call. */
+	/** The id of the run. It is empty if a node older than 0.2.0 made the call. */
 	readonly run: string;
 }
 

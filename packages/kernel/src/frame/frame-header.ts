@@ -151,7 +151,7 @@ export const setFrameTyped = (view: DataView, at: number): void => view.setUint8
 /** Like `setFrameTyped`, for a call. */
 export const setCallTyped = (view: DataView, at: number): void =>
 	view.setUint8(at + OFFSET.flags, TYPED | TAKES_CONTENTS);
-/** False for typed calls of the first two releases. Where a contract names `Shared`, they accept only an address. */
+/** False for typed calls of releases before 0.3.0. Where a contract names `Shared`, they accept only an address. */
 export const callTakesContents = (view: DataView, at: number): boolean =>
 	(view.getUint8(at + OFFSET.flags) & TAKES_CONTENTS) !== 0;
 /** A typed frame has no attachments, because whatever travels beside a message makes the frame a generic one. */

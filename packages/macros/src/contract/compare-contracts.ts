@@ -128,7 +128,7 @@ class Comparison {
 }
 
 /**
- * Earlier releases could not send files and what a plain `function*` gives. Nobody can rely on values that never
+ * Releases before 0.3.0 could not send files and what a plain `function*` gives. Nobody can rely on values that never
  * travelled.
  */
 const becameSendable = (a: TypeModel, b: TypeModel): boolean =>

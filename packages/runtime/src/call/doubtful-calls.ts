@@ -56,7 +56,7 @@ const ROUND_TRIP = 50;
 const PATIENCE = 3;
 /** They never wait for more milliseconds. Nodes remember for twice as long how many calls they have read. */
 const LONGEST_PATIENCE = 300_000;
-/** Nodes of earlier releases do not have these functions, or have only the first one. */
+/** Nodes older than 0.2.0 do not have these functions, or have only the first one. */
 const QUESTION = "$skein/callsRead";
 const SECOND_QUESTION = "$skein/callsUnbegun";
 

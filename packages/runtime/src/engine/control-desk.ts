@@ -3,7 +3,7 @@
  *
  * A node that does not know a task asks each node that it knows and that the asker does not know. These do not ask any
  * further. So a question reaches the program that made the call through any node of its cluster, and each node is asked
- * only once. Nodes ask by calls. Those of earlier releases ask by control messages, and are asked in this way.
+ * only once. Nodes ask by calls. Those older than 0.2.0 ask by control messages, and are asked in this way.
  */
 import type { Member, Membership } from "@skein/cluster";
 import {
@@ -141,11 +141,11 @@ export class ControlDesk {
 		this.#options.change(change, by);
 	}
 
-	/** Undefined for a node of an earlier release, which does not answer such calls. */
+	/** Undefined for a node older than 0.2.0, which does not answer such calls. */
 	#questionsTo(peer: Member): Questions | undefined {
 		const { questions } = this.#options;
 		if (questions === undefined) return undefined;
-		// Only nodes of this release can be members without a link.
+		// Only nodes of 0.2.0 and later can be members without a link.
 		const isAsked = peer.connection.link === undefined || isAskedByCalls((id) => peer.offer(id));
 		return isAsked ? questions(peer.name) : undefined;
 	}

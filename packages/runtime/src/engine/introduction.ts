@@ -151,7 +151,7 @@ export function fitsIn(functions: FunctionTable): Fits {
 
 /**
  * Whether both are the default export of one file. If the nodes run different builds, the file may be in another folder.
- * Nodes of the first release do not say which file it is.
+ * Nodes older than 0.3.0 do not say which file it is.
  */
 function isSameFile({ id, fullId }: RegisteredFunction, offered: OfferedFunction): boolean {
 	if (fullId === undefined || offered.id !== id) return true;

@@ -98,7 +98,7 @@ export class LinkRouter implements ReplySink {
 			this.#link.control({ kind: "reserved", id, reason: problem ?? "" });
 		} else if (message.kind === "release") node.release(this, message.id);
 		else if (message.kind === "reserved") dispatcher.gangs.onReserved(this.#link, message.id, message.reason);
-		// Nodes of earlier releases ask by messages. A node that may not ask gets no answer.
+		// Nodes older than 0.2.0 ask by messages. A node that may not ask gets no answer.
 		else if (message.kind === "manage" && access?.may("change") === false) return;
 		else if (message.kind === "explain" && access?.may("read") === false) return;
 		else onControl(this.#peer, message);

@@ -67,7 +67,7 @@ const callsUnbegun = distributed({ id: "$skein/callsUnbegun", ...own }, (first: 
 	answers().callsUnbegun(first),
 );
 
-/** Whether the node answers such calls. Nodes of earlier releases are asked by control messages. */
+/** Whether the node answers such calls. Nodes older than 0.2.0 are asked by control messages. */
 export const isAskedByCalls = (offers: (id: string) => unknown): boolean => offers("$skein/explainTask") !== undefined;
 
 /** The questions as calls to one node. */

@@ -10,7 +10,7 @@ export function fetchInside<T>(value: T): Promise<T> | undefined {
 
 /**
  * Like `fetchInside`, for a result that is sent. Shared memory is copied, because it cannot go to another node.
- * @param check the contract of the result. If one of the first two releases has built it, it may take the contents for another
+ * @param check the contract of the result. If a release before 0.3.0 built it, it may take the contents for another
  * option of a union, and refuse them. Then the addresses are sent.
  */
 export function fetchToSend(value: unknown, check?: (value: unknown) => unknown): Promise<unknown> | undefined {

@@ -148,7 +148,7 @@ class DrainedNode {
 	}
 
 	async moveActors(): Promise<void> {
-		// Nodes of earlier releases cannot do this.
+		// Nodes older than 0.3.0 cannot do this.
 		if (this.#view()?.functions?.has("skein/actors/vacate") === false) return;
 		try {
 			await this.#calls().spawnFn(vacateNode);

@@ -5,7 +5,7 @@
  * S1 A session counts only if its own handshake has asked for the key. A session that OpenSSL resumes by itself gets no
  *    link.
  * S2 While the secret changes, a node has several. It accepts all of them, and uses the first one for new links.
- * S3 A peer of the first release says only that it has a secret, and not which. It is taken to have the last one.
+ * S3 A peer older than 0.3.0 says only that it has a secret, and not which. It is taken to have the last one.
  * S4 No message contains the secret or the key.
  */
 import { createHmac } from "node:crypto";
