@@ -1,4 +1,5 @@
 import { defineConfig } from "vitest/config";
+import { testProjects } from "./tools/test-projects.mjs";
 
 // By its path, because the name leads to the root of this repository from here, and not to the installed package.
 const plugin = new URL("./node_modules/skein/dist/vitest.js", import.meta.url).href;
@@ -6,32 +7,45 @@ const { skein } = (await import(plugin)) as typeof import("skein/vitest");
 
 for (const name of Object.keys(process.env)) if (name.startsWith("AWS_")) delete process.env[name];
 
-// Built packages are imported by node itself, so that tests, worker threads and child processes share one build.
+const everyProject = {
+	// Built packages are imported by node itself, so that tests, worker threads and child processes share one build.
+	server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
+	// No test may ask Amazon or the metadata service of its machine, or use the credentials of whoever runs it. An address
+	// "none" is refused before any request, so each test has to name a server of its own.
+	env: {
+		AWS_EC2_METADATA_DISABLED: "true",
+		AWS_ENDPOINT_URL: "none",
+		AWS_ENDPOINT_URL_STS: "none",
+		AWS_ENDPOINT_URL_SSO: "none",
+		AWS_ENDPOINT_URL_SSO_OIDC: "none",
+		AWS_CONFIG_FILE: "/dev/null",
+		AWS_SHARED_CREDENTIALS_FILE: "/dev/null",
+	},
+	pool: "forks",
+	testTimeout: 120_000,
+	hookTimeout: 120_000,
+	// The default is a second, which a busy machine passes.
+	expect: { poll: { timeout: 60_000 } },
+};
+
 export default defineConfig({
-	// What is tested here are programs, which have threads.
-	plugins: [skein({ threads: true })],
 	test: {
-		include: ["packages/*/test/**/*.test.ts", "tests/**/*.test.ts"],
-		server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
 		globalSetup: "tests/support/prepare.ts",
-		// No test may ask Amazon or the metadata service of its machine, or use the credentials of whoever runs it. An address
-		// "none" is refused before any request, so each test has to name a server of its own.
-		env: {
-			AWS_EC2_METADATA_DISABLED: "true",
-			AWS_ENDPOINT_URL: "none",
-			AWS_ENDPOINT_URL_STS: "none",
-			AWS_ENDPOINT_URL_SSO: "none",
-			AWS_ENDPOINT_URL_SSO_OIDC: "none",
-			AWS_CONFIG_FILE: "/dev/null",
-			AWS_SHARED_CREDENTIALS_FILE: "/dev/null",
-		},
-		pool: "forks",
 		// Tests wait half of their time, for processes that they start or for time limits. So two workers leave half of two
 		// cores idle.
 		maxWorkers: 3,
-		testTimeout: 120_000,
-		hookTimeout: 120_000,
-		// The default is a second, which a busy machine passes.
-		expect: { poll: { timeout: 60_000 } },
+		coverage: {
+			provider: "v8",
+			// A package's tests import its source, and the built files of other packages, which source maps lead back from.
+			include: ["packages/*/src/**/*.ts", "packages/*/dist/**/*.js"],
+			exclude: ["**/generated/**"],
+			reporter: ["html", "json-summary"],
+			reportOnFailure: true,
+		},
+		projects: testProjects.map(({ name, include, exclude = [] }) => ({
+			// What is tested here are programs, which have threads.
+			plugins: [skein({ threads: true })],
+			test: { ...everyProject, name, include, exclude: ["**/node_modules/**", ...exclude] },
+		})),
 	},
 });

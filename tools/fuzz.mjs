@@ -27,7 +27,7 @@ const groups = [
 	{ files: "packages/runtime/test/fuzz", rounds: values.rounds },
 	{ files: "packages/transport-nats/test/hostile", rounds: values.rounds },
 	{ files: "packages/transport-tcp/test/hostile-peers", rounds: values.sockets },
-	{ files: "tests/e2e/hostile-streams", rounds: values.sockets },
+	{ files: "tests/e2e/calls/hostile-streams", rounds: values.sockets },
 ];
 
 console.log(`seed ${values.seed}`);

@@ -27,7 +27,7 @@ const pipes: TransportKind = {
 };
 
 let names = 0;
-// tests/e2e/extension-suites.test.ts does the same with encrypted links.
+// tests/e2e/extensions/extension-suites.test.ts does the same with encrypted links.
 const make = (onWrite: () => void) => ({
 	transport: createAddedTransport(pipes, { observer: { onWrite } }),
 	address: () => `pipe://${names++}`,

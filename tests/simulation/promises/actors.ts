@@ -199,13 +199,13 @@ export const ACTOR_PROOFS: Proofs = {
 		if (isCalm(world)) expect(entries).toEqual([1, 2, 3]);
 		else expect(entries).toEqual(expect.arrayContaining([1, 2, 3]));
 	},
-	Mailbox: real("more messages than a run has time for", "tests/e2e/actor-waiting.test.ts"),
+	Mailbox: real("more messages than a run has time for", "tests/e2e/actors/actor-waiting.test.ts"),
 	async Start(world) {
 		const unborn = spawnActor(Unborn);
 		for (const end of await Promise.all([unborn.greet(), unborn.greet()].map(endOf)))
 			expectAnswer(world, end, new RangeError("no licence"));
 	},
-	Crash: real("threads", "tests/e2e/actor-restarts.test.ts"),
+	Crash: real("threads", "tests/e2e/actors/actor-restarts.test.ts"),
 	async Restart(world) {
 		const clerk = spawnActor(Clerk);
 		await insist(() => clerk.handle(1, 5));
@@ -240,8 +240,8 @@ export const ACTOR_PROOFS: Proofs = {
 		await pause(1);
 		expect([await endOf(world.program.run(() => copy.handle(2, 0))), staysOf(2)]).toEqual(["SKEIN_ACTOR_GONE", []]);
 	},
-	"End of a program": real("a process", "tests/e2e/actor-program-end.test.ts"),
-	"`runtime.shutdown()`": real("threads", "tests/e2e/actor-state-fields.test.ts"),
+	"End of a program": real("a process", "tests/e2e/actors/actor-program-end.test.ts"),
+	"`runtime.shutdown()`": real("threads", "tests/e2e/actors/actor-state-fields.test.ts"),
 	async "Several runtimes"(world) {
 		const clerk = spawnActor(Clerk);
 		await insist(() => clerk.count());

@@ -79,7 +79,7 @@ export const CALL_PROOFS: Proofs = {
 			else expect([end, isCalm(world)]).toEqual([{ status: "lost", mayHaveRun: true }, false]);
 		}
 	},
-	"No task keeps a thread": real("threads", "tests/e2e/runaway-tasks.test.ts"),
+	"No task keeps a thread": real("threads", "tests/e2e/calls/runaway-tasks.test.ts"),
 
 	async "At least once"(world) {
 		expect(await Promise.all(CALLS.map((call) => spawnFn(workAgain, call, 3 * call)))).toEqual(CALLS);
@@ -116,14 +116,14 @@ export const CALL_PROOFS: Proofs = {
 		const order = stays.map(({ call }) => call);
 		expect(order).toEqual(ascending(order));
 	},
-	"A NATS server that is away": real("a NATS server", "tests/e2e/nats-outage.test.ts"),
+	"A NATS server that is away": real("a NATS server", "tests/e2e/cluster/nats-outage.test.ts"),
 
 	async Errors() {
 		const error = await endOf(spawnFn(decline, 1));
 		expect(error).toBeInstanceOf(Declined);
 		expect(error).toMatchObject({ message: "no money", amount: 7, cause: expect.any(RangeError) });
 	},
-	"A failure that nobody awaits": real("the output of a process", "tests/e2e/manners.test.ts"),
+	"A failure that nobody awaits": real("the output of a process", "tests/e2e/programs/manners.test.ts"),
 	"An error that nobody catches": real("threads", "packages/pool/test/outlive-errors.test.ts"),
 	"A module that fails to load": real("threads", "packages/pool/test/failed-imports.test.ts"),
 
@@ -167,7 +167,7 @@ export const CALL_PROOFS: Proofs = {
 		if (!wasEnded(world, "node-2")) expect(stays.filter(({ isAborted }) => isAborted)).toEqual([]);
 	},
 	"A thread that ends": real("threads", "packages/pool/test/overdue-tasks.test.ts"),
-	"Programs that a task has started": real("processes", "tests/e2e/started-programs.test.ts"),
+	"Programs that a task has started": real("processes", "tests/e2e/calls/started-programs.test.ts"),
 	async "Few tasks at a time"(world) {
 		const ends = await Promise.all(CALLS.map((call) => endOf(spawnFn(workAlone, call, 20))));
 		for (const [at, end] of ends.entries()) expectEnd(world, end, CALLS[at]);
@@ -217,12 +217,12 @@ export const CALL_PROOFS: Proofs = {
 		expectEnd(world, await endOf(Promise.race([held, pause(1_000, "SKEIN_TASK_LOST")])), "SKEIN_TASK_LOST");
 		held.abort();
 	},
-	"A busy node": real("a main loop that is blocked", "tests/e2e/busy-node.test.ts"),
-	"A program that starts": real("a program that starts", "tests/e2e/start-beside-frozen.test.ts"),
-	"Equal names": real("nodes with other names", "tests/e2e/same-names.test.ts"),
+	"A busy node": real("a main loop that is blocked", "tests/e2e/cluster/busy-node.test.ts"),
+	"A program that starts": real("a program that starts", "tests/e2e/cluster/start-beside-frozen.test.ts"),
+	"Equal names": real("nodes with other names", "tests/e2e/cluster/same-names.test.ts"),
 
-	"The end of a program": real("a process", "tests/e2e/command.test.ts"),
-	"Top-level statements": real("threads", "tests/e2e/which-code-runs.test.ts"),
-	"Nothing stays behind": real("processes", "tests/e2e/started-by-npm.test.ts"),
-	Printing: real("the output of a process", "tests/e2e/lost-output.test.ts"),
+	"The end of a program": real("a process", "tests/e2e/programs/command.test.ts"),
+	"Top-level statements": real("threads", "tests/e2e/programs/which-code-runs.test.ts"),
+	"Nothing stays behind": real("processes", "tests/e2e/install/started-by-npm.test.ts"),
+	Printing: real("the output of a process", "tests/e2e/programs/lost-output.test.ts"),
 };

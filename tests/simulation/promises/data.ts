@@ -86,7 +86,7 @@ export const DATA_PROOFS: Proofs = {
 		expect(staysOf(0)).toEqual([]);
 	},
 	Types: real("a built program", "tests/compiler/streamed-functions.test.ts"),
-	"Large data": real("threads", "tests/e2e/large-data.test.ts"),
+	"Large data": real("threads", "tests/e2e/calls/large-data.test.ts"),
 
 	async "Order, and one end"(world) {
 		const read: number[] = [];
@@ -128,7 +128,7 @@ export const DATA_PROOFS: Proofs = {
 		const isWhole = expectEnd(world, await endOf(handle), undefined);
 		expect(read).toEqual(numbers(isWhole ? CALLS.length : read.length));
 	},
-	"Output of a task": real("threads", "tests/e2e/logs.test.ts"),
+	"Output of a task": real("threads", "tests/e2e/calls/logs.test.ts"),
 
 	async Resources(world) {
 		const own = numbers(4).map((call) => place().withResources({ cpu: 3 }).spawnFn(workAgain, call, 30));
@@ -172,6 +172,6 @@ export const DATA_PROOFS: Proofs = {
 		if (isCalm(world)) expect(stays.flatMap(({ isAborted }) => isAborted ?? [])).toEqual([true, false]);
 		expect(await Promise.all(low)).toEqual(numbers(3));
 	},
-	Overload: real("other limits", "tests/e2e/overload.test.ts"),
-	"A task that starves its calls": real("the warnings of a process", "tests/e2e/starved-calls.test.ts"),
+	Overload: real("other limits", "tests/e2e/calls/overload.test.ts"),
+	"A task that starves its calls": real("the warnings of a process", "tests/e2e/cluster/starved-calls.test.ts"),
 };

@@ -115,7 +115,7 @@ export const DURABLE_PROOFS: Proofs = {
 		// A node that stands still uses up the time.
 		if (isCalm(world) || quick !== "SKEIN_TASK_DEADLINE") expect(quick).toBe(1);
 	},
-	Poison: real("threads", "tests/e2e/durable.test.ts"),
+	Poison: real("threads", "tests/e2e/workflows/durable.test.ts"),
 	async Attempts() {
 		tokens = [];
 		await (await durable({ retries: 1 }).spawnFn(noteToken)).result();

@@ -1,0 +1,107 @@
+// What an actor and its callers see when it ends, on a simulated cluster.
+import { actor, currentActor, killActor, spawnActor, stopActor, supervise, watchActor } from "skein";
+import { createTestCluster, type TestCluster } from "skein/testing";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { advanceUntil } from "../../support/simulated-time.js";
+
+/** What the actors did, wherever they live: all nodes are in this process. */
+const log: string[] = [];
+const pause = (seconds: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
+
+@actor({ reentrant: ["beside"] })
+class Guest {
+	readonly #name: string;
+	constructor(name = "guest") {
+		this.#name = name;
+		log.push(`${name} comes`);
+	}
+	async work(): Promise<string> {
+		await pause(1);
+		return "done";
+	}
+	async beside(seconds: number): Promise<string> {
+		await pause(seconds);
+		return "done";
+	}
+	async *silent(): AsyncGenerator<string> {
+		yield "begun";
+		await new Promise(() => undefined);
+	}
+	tick(): void {
+		currentActor().every("100ms", () => log.push("tick"));
+	}
+	async leave(drain: boolean): Promise<void> {
+		await stopActor(currentActor().ref, { drain });
+	}
+	async [Symbol.asyncDispose](): Promise<void> {
+		// It is an actor until its end.
+		expect(currentActor().signal.aborted).toBe(false);
+		await pause(1);
+		log.push(`${this.#name} goes`);
+	}
+}
+
+let cluster: TestCluster;
+beforeEach(() => {
+	cluster = createTestCluster({ nodes: 2, seed: 9 });
+	log.length = 0;
+});
+afterEach(() => cluster[Symbol.asyncDispose]());
+const run = <T>(body: () => T): T => cluster.program.run(body);
+const gone = (how: string) => ({
+	code: "SKEIN_ACTOR_GONE",
+	message: expect.stringContaining(`${how} while it was handling`),
+});
+
+it("who reads a stream of it is told, and methods that run beside the messages come to their end if it is stopped", async () => {
+	const guest = run(() => spawnActor(Guest));
+	const stream = guest.silent();
+	expect((await stream.next()).value).toBe("begun");
+	const [next, beside] = [stream.next(), guest.beside(5)];
+	await advanceUntil(cluster, () => beside.status === "running");
+	await stopActor(guest);
+	expect(await beside).toBe("done");
+	await expect(next).rejects.toMatchObject(gone("stopped"));
+});
+
+it("all of that fails at once when it is killed", async () => {
+	const guest = run(() => spawnActor(Guest));
+	const stream = guest.silent();
+	await stream.next();
+	const [next, beside] = [stream.next(), guest.beside(1_000_000)];
+	await advanceUntil(cluster, () => beside.status === "running");
+	killActor(guest);
+	for (const call of [next, beside]) await expect(call).rejects.toMatchObject(gone("was killed"));
+});
+
+it("it may stop itself, and work off what waits before", async () => {
+	for (const drain of [true, false]) {
+		const guest = run(() => spawnActor(Guest));
+		const [leaving, waiting] = [guest.leave(drain), guest.work().outcome()];
+		await leaving;
+		expect((await waiting).status).toBe(drain ? "ok" : "threw");
+	}
+});
+
+it("its timers are quiet while it stops", async () => {
+	const print = vi.spyOn(console, "log").mockImplementation(() => undefined);
+	const guest = run(() => spawnActor(Guest));
+	await guest.tick();
+	await advanceUntil(cluster, () => log.includes("tick"));
+	await stopActor(guest);
+	expect([log.at(-1), print.mock.calls]).toEqual(["guest goes", []]);
+	print.mockRestore();
+});
+
+it("a child that stops itself comes back if it is permanent, and stays away if it is transient", async () => {
+	const team = run(() =>
+		supervise({ children: { a: [Guest, "a"], b: { actor: [Guest, "b"], restart: "transient" } } }),
+	);
+	const { a, b } = team.children;
+	const end = run(() => watchActor(b)).next();
+	await Promise.all([a.leave(false), b.leave(false)]);
+	expect((await end).value).toEqual({ reason: "stopped" });
+	expect(await a.work()).toBe("done");
+	await stopActor(team);
+	expect(log.filter((line) => line.endsWith("comes"))).toEqual(["a comes", "b comes", "a comes"]);
+});

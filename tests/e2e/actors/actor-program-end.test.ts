@@ -1,0 +1,30 @@
+// Tests how programs with actors end. No one tells them to.
+import type { ChildProcess } from "node:child_process";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { fixture } from "../../support/start-node.js";
+
+const run = async (...args: string[]): Promise<string[]> => {
+	const onStart = (child: ChildProcess): void => onTestFinished(() => void child.kill("SIGKILL"));
+	const { stdout, stderr } = await runCommand(process.execPath, [fixture("program-end.mjs"), ...args], { onStart });
+	return `${stdout}${stderr}`.trim().split("\n");
+};
+
+it("a program ends when neither it nor its actors have anything to do, and each actor cleans up", async () => {
+	const [plain, work, tick, serve] = await Promise.all([run(), run("work"), run("tick"), run("serve")]);
+	expect(plain).toEqual(["1", "ended at 1"]);
+	expect(work).toEqual(["1", "worked", "ended at 1"]);
+	expect(tick).toEqual(["1", "ticked", "ended at 4"]);
+	expect(serve).toEqual(["1", "served", "ended at 1"]);
+});
+
+it("actors by identity save when their program ends", async () => {
+	const folder = await mkdtemp(join(tmpdir(), "skein-end-"));
+	onTestFinished(() => rm(folder, { recursive: true }));
+	process.env.SKEIN_ACTORS_STORE = `file:${folder}`;
+	onTestFinished(() => void delete process.env.SKEIN_ACTORS_STORE);
+	expect([await run("visit"), await run("visit")]).toEqual([["1"], ["2"]]);
+});

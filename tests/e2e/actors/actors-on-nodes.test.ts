@@ -1,0 +1,124 @@
+// Tests actors by identity on real nodes, which keep their states in files.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type ActorRef, actorOf, actorsOf, createRuntime } from "skein";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI, fixture, startNode } from "../../support/start-node.js";
+import { Cart, StuckCart } from "../fixtures/carts.js";
+import { untilAborted } from "../fixtures/functions.js";
+
+it("lives on nodes and not in a program that uses them, and goes on elsewhere with its saved state after kill -9 and `skein drain`", async () => {
+	const folder = await mkdtemp(join(tmpdir(), "skein-carts-"));
+	onTestFinished(() => rm(folder, { recursive: true }));
+	process.env.SKEIN_ACTORS_STORE = `file:${folder}`;
+	// Nodes would take so long to decide whether the network is cut. They know that a process of their machine has ended.
+	process.env.SKEIN_LIMITS_IDLE_TIMEOUT = "10m";
+	const start = (name: string, ...flags: string[]) =>
+		startNode(name, "tcp://127.0.0.1:0", "--entry", fixture("carts.ts"), ...flags);
+	const first = await start("first");
+	const others = await Promise.all(["second", "third"].map((name) => start(name, "--seed", first.address)));
+	delete process.env.SKEIN_ACTORS_STORE;
+	delete process.env.SKEIN_LIMITS_IDLE_TIMEOUT;
+	for (const node of others) onTestFinished(() => node.kill());
+	await using runtime = await createRuntime({
+		pool: { threads: 1 },
+		discovery: { static: [first.address, ...others.map(({ address }) => address)] },
+	});
+	await runtime.run(async () => {
+		const carts: ActorRef<Cart>[] = [];
+		const nodes = new Set<string>();
+		while (carts.length < 8 || nodes.size < 3) {
+			const cart = actorOf(Cart, `cart ${carts.length}`);
+			expect(await cart.add("pear")).toBe(1);
+			nodes.add(await cart.node());
+			carts.push(cart);
+		}
+		expect([...nodes].toSorted()).toEqual(["first", "second", "third"]);
+		const flags = ["--class", "Cart", "--json", "--seed", others[0]!.address];
+		const { stdout } = await runCommand(process.execPath, [CLI, "actors", ...flags]);
+		const listed = JSON.parse(stdout) as { key: string; node: string; messages: number }[];
+		expect(listed.map(({ key }) => key).toSorted()).toEqual(carts.map((_, at) => `cart ${at}`).toSorted());
+		expect(new Set(listed.map(({ node }) => node))).toEqual(nodes);
+		const lost = runtime.events();
+		await first.kill();
+		for await (const { kind } of lost) if (kind === "lost") break;
+		expect(await Promise.all(carts.map((cart) => cart.add("plum")))).toEqual(carts.map(() => 2));
+		expect(await Promise.all(carts.map((cart) => cart.node()))).not.toContain("first");
+		// Nobody calls the carts while they move.
+		await runCommand(process.execPath, [CLI, "drain", "second", "--seed", others[1]!.address]);
+		const places: string[] = [];
+		for await (const { node } of actorsOf(Cart)) places.push(node);
+		expect(places).toEqual(carts.map(() => "third"));
+		expect(await Promise.all(carts.map((cart) => cart.read()))).toEqual(carts.map(() => ["pear", "plum"]));
+	});
+});
+
+it("moves with what its new instance has changed, if it is replaced while `skein drain` waits for it", async () => {
+	const folder = await mkdtemp(join(tmpdir(), "skein-carts-"));
+	onTestFinished(() => rm(folder, { recursive: true }));
+	const start = (name: string, ...addresses: string[]) =>
+		createRuntime({
+			node: { name },
+			transport: "tcp://127.0.0.1:0",
+			pool: { threads: 1 },
+			actors: { store: `file:${folder}` },
+			discovery: { static: addresses },
+		});
+	await using first = await start("first");
+	const cart = first.run(() => actorOf(StuckCart, "ann"));
+	await cart.add("pear");
+	const [hung, put] = [cart.hang(), cart.put("fig")];
+	await using second = await start("second", first.address);
+	const look = async () => (await second.run(() => actorsOf(StuckCart).next())).value;
+	await vi.waitFor(async () => expect(await look()).toMatchObject({ waiting: 2 }), { timeout: 30_000 });
+	const drained = runCommand(process.execPath, [CLI, "drain", "first", "--seed", first.address], {
+		onStart: (child) => onTestFinished(() => void child.kill()),
+	});
+	// The request to move waits like a message.
+	await vi.waitFor(async () => expect(await look()).toMatchObject({ waiting: 3 }), { timeout: 30_000 });
+	hung.abort();
+	await put;
+	expect(await drained).toMatchObject({ code: 0 });
+	expect([await cart.node(), await cart.read()]).toEqual(["second", ["pear", "fig"]]);
+});
+
+it("answers the calls that had not begun when its thread ended, also if the next thread has the same number", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 1 }, actors: { store: "memory:stuck" } });
+	const cart = runtime.run(() => actorOf(StuckCart, "ann"));
+	await cart.add("pear");
+	const [ending, ...waiting] = [cart.endThread(), cart.add("fig"), cart.add("plum")];
+	expect(await ending.outcome()).toMatchObject({ status: "lost" });
+	expect(await Promise.all(waiting)).toEqual([2, 3]);
+});
+
+it("stays where it is if no other node takes it, and `skein drain` waits only for the other calls", async () => {
+	vi.stubEnv("SKEIN_ACTORS_STORE", "memory:");
+	await using node = await startNode("only", "tcp://127.0.0.1:0", "--entry", fixture("carts.ts")).finally(() =>
+		vi.unstubAllEnvs(),
+	);
+	await using runtime = await createRuntime({ pool: { threads: 0 }, discovery: { static: [node.address] } });
+	await runtime.run(async () => {
+		const carts = ["one", "two"].map((key) => actorOf(Cart, key));
+		for (const cart of carts) await cart.add("pear");
+		const call = runtime.spawnFn(untilAborted);
+		const seen = () => runtime.nodes().find(({ name }) => name === "only")!;
+		await vi.waitFor(() => expect(seen().running).toBe(2), { timeout: 30_000 });
+		const drain = (...flags: string[]) =>
+			runCommand(process.execPath, [CLI, "drain", "only", "--seed", node.address, ...flags], {
+				onStart: (child) => onTestFinished(() => void child.kill()),
+			});
+		const drained = drain().then((result) => ({ ...result, wasEarly: !call.isFinished() }));
+		await vi.waitFor(() => expect(seen().taints).toHaveLength(1), { timeout: 30_000 });
+		// The command has time to end too early.
+		await runCommand(process.execPath, [CLI, "nodes", "--seed", node.address]);
+		call.abort();
+		await call.outcome();
+		const stdout =
+			"only takes no new calls, and keeps 2 actors that no other node takes; `skein uncordon only` lets it take calls again\n";
+		expect(await drained).toMatchObject({ code: 0, stdout, stderr: "", wasEarly: false });
+		expect(await drain("--grace", "1h")).toMatchObject({ code: 0, stdout });
+		expect(await Promise.all(carts.map((cart) => cart.add("plum")))).toEqual([2, 2]);
+	});
+});

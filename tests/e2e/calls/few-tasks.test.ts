@@ -1,0 +1,109 @@
+// Tests how many tasks are under way in one thread, and that none of them stands still.
+import { createRuntime, type Runtime } from "skein";
+import { afterEach, describe, expect, it } from "vitest";
+import {
+	addQuickly,
+	awaitAll,
+	churn,
+	descend,
+	descendWithMuch,
+	fewAtOnce,
+	holdMuch,
+	manyAtOnce,
+	meet,
+	stopChurning,
+	useTable,
+} from "../fixtures/few-tasks.js";
+
+let runtime: Runtime;
+afterEach(() => runtime.shutdown());
+
+const many = async (call: () => PromiseLike<number>): Promise<number> =>
+	Math.max(...(await Promise.all(Array.from({ length: 40 }, call))));
+
+describe("the tasks of a function with `tasks: 2`", () => {
+	it("are two in each thread, and let other functions pass", async () => {
+		runtime = await createRuntime({ pool: { threads: 1 } });
+		const ends: string[] = [];
+		const all = many(() => runtime.spawnFn(fewAtOnce)).then((most) => ends.push(`${most} at a time`));
+		await runtime.spawnFn(addQuickly, 1, 2).then(() => ends.push("add"));
+		await all;
+		expect(ends).toEqual(["add", "2 at a time"]);
+	});
+});
+
+describe("the tasks of a pool with `tasks: 3`", () => {
+	it("are three in each thread", async () => {
+		runtime = await createRuntime({ pool: { threads: 2, tasks: 3 } });
+		expect(await many(() => runtime.spawnFn(manyAtOnce))).toBe(3);
+	});
+});
+
+describe("tasks for which nobody has set a number", () => {
+	const MIB = 1024 * 1024;
+
+	it("are few in each thread if they hold much memory", async () => {
+		runtime = await createRuntime({ pool: { threads: 2 } });
+		// A function that has run before is known to begin quickly, so nothing else holds its calls back.
+		await runtime.spawnFn(holdMuch, 0);
+		const calls = Array.from({ length: 60 }, () => runtime.spawnFn(holdMuch, 300));
+		// Four fit, and a thread tries twice as many now and then. Garbage may hide some of them at first.
+		expect(Math.max(...(await Promise.all(calls)))).toBeLessThanOrEqual(16);
+	});
+
+	it("let other functions pass meanwhile, and never stand still", async () => {
+		runtime = await createRuntime({ pool: { threads: 1 } });
+		const calls = Array.from({ length: 10 }, () => runtime.spawnFn(awaitAll, 10, 16 * MIB));
+		expect(await runtime.spawnFn(addQuickly, 1, 2)).toBe(3);
+		expect(runtime.metrics().queued).toBeGreaterThan(0);
+		expect(await Promise.all(calls)).toEqual(calls.map(() => 16 * MIB));
+	});
+
+	it("are thousands if they hold little", async () => {
+		runtime = await createRuntime({ pool: { threads: 1 } });
+		const calls = Array.from({ length: 4_000 }, () => runtime.place().withTimeout("30s").spawnFn(awaitAll, 4_000, 1));
+		expect(await Promise.all(calls)).toHaveLength(4_000);
+	});
+
+	// If the thread held these calls back, 200 of them would need more than five pauses of five seconds.
+	it("are not held back by the garbage of another function", async () => {
+		runtime = await createRuntime({ pool: { threads: 1 } });
+		const other = runtime.spawnFn(churn);
+		await Promise.all(Array.from({ length: 200 }, () => runtime.place().withTimeout("25s").spawnFn(awaitAll, 200, 1)));
+		await runtime.spawnFn(stopChurning);
+		expect((await other.outcome()).status).toBe("ok");
+	});
+
+	it("are not held back by what their module keeps", async () => {
+		runtime = await createRuntime({ pool: { threads: 1 } });
+		await runtime.spawnFn(addQuickly, 1, 2);
+		// A pause would take longer than this.
+		const calls = Array.from({ length: 4 }, () => runtime.place().withTimeout("4900ms").spawnFn(useTable, 4));
+		expect(await Promise.all(calls)).toEqual(calls.map(() => 80 * MIB));
+	});
+
+	it("do not count while they wait for Skein, whatever they hold", async () => {
+		runtime = await createRuntime({ pool: { threads: 1 } });
+		// If they counted, only the pauses of five seconds would let further ones begin, and this needs four of them.
+		expect(await runtime.place().withTimeout("19s").spawnFn(descendWithMuch, 50)).toBe(50);
+	});
+});
+
+it("a number that is set counts instead of the memory", async () => {
+	runtime = await createRuntime({ pool: { threads: 1, tasks: 40 } });
+	const calls = Array.from({ length: 40 }, () =>
+		runtime
+			.place()
+			.withTimeout("10s")
+			.spawnFn(awaitAll, 40, 16 * 1024 * 1024),
+	);
+	expect(await Promise.all(calls)).toHaveLength(40);
+});
+
+describe("tasks that wait for Skein", () => {
+	it.each([{}, { tasks: 1 }])("do not count, so those that wait for each other go on, with pool %j", async (pool) => {
+		runtime = await createRuntime({ pool: { threads: 1, ...pool } });
+		expect(await runtime.spawnFn(descend, 20)).toBe(20);
+		expect(await Promise.all([runtime.spawnFn(meet, true), runtime.spawnFn(meet, false)])).toEqual(["met", "met"]);
+	});
+});

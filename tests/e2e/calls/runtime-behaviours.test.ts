@@ -1,0 +1,37 @@
+// Behaviours of tokio's runtime that a runtime of Skein has, too: its start and end, and work that blocks.
+import { createRuntime, type JoinHandle, type Runtime } from "skein";
+import { expect, it } from "vitest";
+import { blockFor, blockInside, neverEnd, sleepFor } from "../fixtures/blocking-work.js";
+
+const start = (threads: number): Promise<Runtime> => createRuntime({ pool: { threads } });
+
+it("blocking work can start more of it (TB-061), and can wait for timers (TB-062)", async () => {
+	await using runtime = await start(2);
+	expect(await runtime.spawnBlocking(blockInside)).toBe(6);
+	expect(await runtime.spawnBlocking(sleepFor, 5)).toBe(5);
+});
+
+it("a shutdown waits neither for timers (TB-052) nor for a thread that is blocked (TB-050), and every handle settles (TB-011)", async () => {
+	const runtime = await start(2);
+	const sleeps = runtime.spawnFn(sleepFor, 3_600_000);
+	await sleeps.progress.next();
+	const blocked = runtime.spawnFn(neverEnd);
+	await blocked.progress.next();
+	const during: JoinHandle<number>[] = [];
+	const over = runtime.shutdown({ grace: "100ms" });
+	let isOver = false;
+	void over.then(() => {
+		isOver = true;
+	});
+	while (!isOver) {
+		during.push(runtime.spawnFn(blockFor, 0));
+		await new Promise((resolve) => setTimeout(resolve, 5));
+	}
+	for (const handle of [sleeps, blocked]) expect(await handle.outcome()).toEqual({ status: "cancelled" });
+	for (const handle of during) expect(["ok", "cancelled"]).toContain((await handle.outcome()).status);
+	// Who spawns afterwards is told why (TB-010), by a code of its own (TB-023).
+	await expect(runtime.spawnFn(blockFor, 0)).rejects.toMatchObject({
+		code: "SKEIN_TASK_CANCELLED",
+		cause: { code: "SKEIN_RUNTIME_CLOSED" },
+	});
+});

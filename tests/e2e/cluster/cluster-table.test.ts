@@ -1,0 +1,93 @@
+// Tests what a node knows of its cluster, and that `/ready`, the metrics, `skein nodes` and the first calls go by it.
+import { mkdtempSync, rmSync } from "node:fs";
+import { connect, createServer, type Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type ClusterEvent, createRuntime, type Runtime, type SkeinConfig } from "skein";
+import { afterAll, expect, it, onTestFinished, vi } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI, startNode } from "../../support/start-node.js";
+import { whereAmI } from "../fixtures/functions.js";
+
+const folder = mkdtempSync(join(tmpdir(), "skein-table-"));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const at = (name: string): string => `unix://${join(folder, name)}`;
+
+async function start(name: string, seeds: readonly string[], more: SkeinConfig = {}): Promise<Runtime> {
+	const runtime = await createRuntime({
+		node: { name },
+		pool: { threads: 0 },
+		control: "127.0.0.1:0",
+		discovery: { static: seeds },
+		...more,
+	});
+	onTestFinished(() => runtime.shutdown());
+	return runtime;
+}
+
+async function ask(runtime: Runtime, path: string): Promise<string> {
+	const answer = await fetch(new URL(path, runtime.dashboard));
+	return `${answer.status} ${await answer.text()}`;
+}
+
+it("a node is ready when it has met one of its addresses, and stays ready when that one ends", async () => {
+	vi.spyOn(process, "emitWarning").mockReturnValue();
+	const node = await start("late", [at("nobody"), at("early")], { transport: at("late") });
+	expect(await ask(node, "/ready")).toMatch(/^503 The node has met none .*nobody \(cannot reach .*: there is no such/);
+	const early = await createRuntime({ transport: at("early"), node: { name: "early" }, pool: { threads: 0 } });
+	await expect.poll(() => ask(node, "/ready"), { timeout: 20_000 }).toBe("200 ready\n");
+	expect(node.cluster().nodes).toEqual([{ name: "early", address: at("early"), state: "met" }]);
+	await early.shutdown();
+	await expect.poll(() => node.cluster().nodes).toMatchObject([{ name: "early", state: "left" }]);
+	expect(await ask(node, "/ready")).toBe("200 ready\n");
+});
+
+it("a node that finds only itself at its address is ready", async () => {
+	const node = await start("alone", [at("alone")], { transport: at("alone") });
+	expect(await ask(node, "/ready")).toBe("200 ready\n");
+	expect(node.missing()).toEqual([]);
+});
+
+it("a node with another secret is not ready, and tells why", async () => {
+	vi.spyOn(process, "emitWarning").mockReturnValue();
+	const secret = "a-secret-of-the-cluster";
+	const right = await start("right", [], { transport: "tcp://127.0.0.1:0", secret });
+	const wrong = await start("wrong", [right.address], { transport: "tcp://127.0.0.1:0", secret: `not-${secret}` });
+	expect(await ask(wrong, "/ready")).toMatch(/^503 The node was refused: .* it has another `secret`/);
+	const events: ClusterEvent[] = [];
+	for await (const event of wrong.events()) if (events.push(event) === 1) break;
+	expect(events).toEqual([
+		{ kind: "refused", node: right.address, reason: expect.stringContaining("it has another `secret`") },
+	]);
+});
+
+it("a program's first call reaches a node that only its far seed knows", async () => {
+	const first = await startNode("first", at("first"), "--label", "zone=eu-1");
+	onTestFinished(() => first.kill());
+	const second = await startNode("second", at("second"), "--label", "zone=eu-2", "--seed", first.address);
+	onTestFinished(() => second.kill());
+	const far = createServer((near) => {
+		const node = connect(join(folder, "first"));
+		const carry = (from: Socket, to: Socket): void => {
+			from.on("data", (data) => void setTimeout(() => to.write(data), 150));
+			from.on("close", () => void setTimeout(() => to.destroy(), 150));
+			from.on("error", () => undefined);
+		};
+		carry(near, node);
+		carry(node, near);
+	}).listen(join(folder, "far"));
+	onTestFinished(() => void far.close());
+	const program = await start("program", [at("far")]);
+	expect(await program.place().inZone("eu-2").spawnFn(whereAmI)).toMatchObject({ node: "second" });
+
+	await second.kill();
+	await expect.poll(() => ask(program, "/metrics")).toContain("\nskein_nodes_lost 1\n");
+	const nodes = [CLI, "nodes", "--seed", first.address];
+	const cwd = import.meta.dirname;
+	const { stdout } = await runCommand(process.execPath, nodes, { cwd });
+	expect(stdout).toMatch(/^first .* ready /m);
+	expect(stdout).toMatch(/^second .* lost at 20[\dT:-]+Z /m);
+	const { stdout: text } = await runCommand(process.execPath, [...nodes, "--json"], { cwd });
+	const gone = JSON.parse(text).find(({ name }: { name: string }) => name === "second");
+	expect(gone).toMatchObject({ state: "lost", threads: 0, lostAt: expect.stringMatching(/^20/) });
+});

@@ -1,0 +1,36 @@
+// Tests machines with the same configuration file. Their nodes, their callers, or both then have the same node.name.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createRuntime, type Runtime } from "skein";
+import { afterEach, expect, it } from "vitest";
+import { type NodeProcess, startNode } from "../../support/start-node.js";
+import { whereAmI } from "../fixtures/functions.js";
+
+const directory = mkdtempSync(join(tmpdir(), "skein-names-"));
+let nodes: NodeProcess[] = [];
+let callers: Runtime[] = [];
+
+afterEach(async () => {
+	await Promise.all(callers.map((caller) => caller.shutdown()));
+	await Promise.all(nodes.map((node) => node.kill()));
+	rmSync(directory, { recursive: true, force: true });
+});
+
+it("two nodes and two callers of one name work side by side, and no call is lost", async () => {
+	nodes = await Promise.all([1, 2].map((n) => startNode("service", `unix://${join(directory, `${n}.sock`)}`)));
+	const config = {
+		node: { name: "service" },
+		pool: { threads: 0 },
+		discovery: { static: nodes.map(({ address }) => address) },
+	};
+	callers = await Promise.all([createRuntime(config), createRuntime(config)]);
+	const pids = nodes.map(({ child }) => child.pid);
+	for (let round = 0; round < 20; round += 1) {
+		for (const caller of callers) {
+			const places = await Promise.all(Array.from({ length: 20 }, () => caller.spawnFn(whereAmI)));
+			expect(new Set(places.map(({ pid }) => pid))).toEqual(new Set(pids));
+		}
+	}
+	expect(callers[0]!.nodes().map(({ name }) => name)).toEqual(["service", "service#2", "service#3"]);
+});

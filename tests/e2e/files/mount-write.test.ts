@@ -1,0 +1,248 @@
+// Tests mounts that are written, with ordinary programs, in a separate mount namespace.
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { type RealStore, startRealStore } from "@skein/testkit";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI, fixture, type NodeProcess, REGISTER, startNode } from "../../support/start-node.js";
+
+const place = mkdtempSync(join(tmpdir(), "skein-mount-write-"));
+const skein = `'${process.execPath}' '${CLI}'`;
+/** SKEIN_TEST_SEED and SKEIN_TEST_STEPS choose other and more random calls. */
+const { SKEIN_TEST_SEED: seed = "1", SKEIN_TEST_STEPS: steps = "700" } = process.env;
+const mounts: ChildProcess[] = [];
+let logged = "";
+let far: NodeProcess;
+let store: RealStore;
+/** Keeps the namespace open. */
+let holder: ChildProcess;
+let missing: string | undefined;
+
+const command = (...words: string[]): string[] => {
+	const variables = Object.entries(store.env).map(([name, value]) => `${name}=${value}`);
+	return ["-t", String(holder.pid), "-m", "--", "env", ...variables, ...words];
+};
+async function shell(line: string, program = "sh"): Promise<string> {
+	const { stdout, stderr } = await runCommand("nsenter", command(program, "-c", `cd '${place}'; ${line}`));
+	return stdout + stderr;
+}
+
+async function startMount(address: string, name: string, ...more: string[]): Promise<void> {
+	mkdirSync(join(place, name));
+	const flags = ["--write", "--seed", far.address, "--cache", join(place, "cache"), ...more];
+	const child = spawn("nsenter", command(process.execPath, CLI, "mount", address, join(place, name), ...flags));
+	mounts.push(child);
+	child.stderr.on("data", (text) => (logged += text));
+	const [said] = await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
+	expect(String(said), logged).toContain("is at");
+}
+
+beforeAll(async () => {
+	store = await startRealStore();
+	const canMount = process.getuid?.() === 0 && existsSync("/dev/fuse");
+	missing = canMount ? store.missing : "missing /dev/fuse, or the rights of root: mounts need them";
+	if (missing !== undefined) return;
+	chmodSync(place, 0o755);
+	for (const name of ["data", "data/part", "fixed"]) mkdirSync(join(place, name));
+	const files = { data: { folder: "data", write: true }, fixed: "fixed" };
+	writeFileSync(join(place, "far.json"), JSON.stringify({ files }));
+	far = await startNode("far", "tcp://127.0.0.1:0", "--config", join(place, "far.json"));
+	await store.send("PUT", "/bucket");
+	holder = spawn("unshare", ["-m", "sleep", "1000"], { stdio: "ignore" });
+	// When the process is `sleep`, it is in its namespace.
+	while (!(await runCommand("cat", [`/proc/${holder.pid}/comm`])).stdout.startsWith("sleep"));
+	await Promise.all([
+		startMount("skein://far/data", "node", "--allow-others"),
+		startMount("skein://far/data/part", "part"),
+		startMount("s3://bucket", "store"),
+	]);
+});
+afterAll(async () => {
+	await Promise.all(mounts.map((child) => child.kill() && once(child, "exit")));
+	holder?.kill();
+	await Promise.all([far?.kill(), store.stop()]);
+	rmSync(place, { recursive: true });
+});
+beforeEach((context) => {
+	if (missing !== undefined) context.skip(missing);
+});
+
+describe.each(["node", "store"])("in a mount of a %s", (kind) => {
+	it("random calls have the results and errors that they have in a local folder", { timeout: 600_000 }, async () => {
+		const calls = `'${process.execPath}' '${fixture("random-file-steps.mjs")}' right-${kind} ${kind}/random ${seed} ${steps} ${kind}`;
+		const errors = await shell(`mkdir right-${kind} ${kind}/random; ${calls}`);
+		expect(errors, logged).toMatch(/^(?:E[A-Z]+\s){5,}$/);
+		const fetch = kind === "node" ? "cp -r data/random" : `${skein} cp -r s3://bucket/random`;
+		expect(await shell(`${fetch} stored-${kind}; diff -r right-${kind} stored-${kind} && echo same`)).toBe("same\n");
+	});
+
+	it("the usual programs work", { timeout: 600_000 }, async () => {
+		const git = "git -c user.name=ann -c user.email=ann@example.com";
+		const lines = [
+			"mkdir -p one/two; seq 1300000 > one/two/large; touch one/empty; echo a > one/x; echo b >> one/x",
+			"sed -i s/a/c/ one/x; cp -p one/x one/y; mv one moved; tar -cf all.tar moved; rm -r moved; tar -xf all.tar",
+			"cat moved/y; md5sum < moved/two/large; find moved | sort",
+			`sqlite3 base.db "create table t(a); insert into t values (1), (2)"; sqlite3 base.db "select sum(a) from t"`,
+			// git asks for hundreds of names, which takes long in a store.
+			kind === "node"
+				? `git init -q --template= moved; cd moved; git add x y; ${git} commit -qm first; git log --format=%s; git fsck`
+				: "echo first",
+		].join("\n");
+		const expected = await shell(`mkdir usual-${kind}; cd usual-${kind}; ${lines}`);
+		expect(expected).toMatch(/^c\nb\n.*\n3\nfirst\n$/s);
+		expect(await shell(`mkdir ${kind}/usual; cd ${kind}/usual; ${lines}`), logged).toBe(expected);
+	});
+});
+
+describe("a file of a mount", () => {
+	it.each(["sh", "bash"])("is stored by its last close, and not by those that %s makes before", async (program) => {
+		const look = "cat data/last";
+		const line = `echo old > node/last; { echo one; /bin/echo two; ${look} >&2; echo three; } > node/last; ${look}`;
+		expect(await shell(line, program)).toBe("one\ntwo\nthree\nold\n");
+		expect(await shell(`exec 3> node/last; echo half >&3; cat node/last 3>&-; ${look}`, program)).toMatch(
+			/^one\n.*three\ncat: node\/last: Device or resource busy\n$/s,
+		);
+		expect(await shell(look)).toBe("half\n");
+	});
+
+	const perl = (text: string): string => `perl -e '$| = 1; ${text}'`;
+
+	it("has one writer, and its close fails if somebody has written the file elsewhere", async () => {
+		const writes = perl(`open(F, ">", "node/race"); syswrite(F, "mine");
+			system("echo second >> node/race"); system("echo elsewhere > data/race"); close(F) or print "$!\\n"`);
+		expect(await shell(`${writes}; cat node/race`)).toMatch(
+			/^Stale file handle\nelsewhere\n.*Device or resource busy\n$/,
+		);
+		await expect.poll(() => logged).toContain("data/race was not stored, because somebody else has written");
+	});
+
+	it("stays as it was when a signal ends its writer, unless that has called fsync", async () => {
+		const killed = (name: string, before = ""): string =>
+			perl(`use IO::Handle; open(F, ">", "node/${name}"); syswrite(F, "half"); ${before} kill 9, $$`);
+		const all = [killed("kept"), killed("new"), killed("synced", "F->sync;")].join("; ");
+		const found = await shell(
+			`echo old > node/kept; (${all}; true) 2>/dev/null; cat node/kept data/kept data/synced node/new`,
+		);
+		expect(found).toBe("old\nold\nhalfcat: node/new: No such file or directory\n");
+		await expect.poll(() => logged).toContain("kept was not stored, because a signal has ended the program");
+	});
+
+	it("can only be read by other users, and is no link", async () => {
+		const other = "setpriv --reuid 65534 --regid 65534 --clear-groups sh -c";
+		const found = await shell(
+			`echo own > node/own; chmod 666 node/own; ${other} 'cat node/own; echo x > node/own; rm -f node/own; mkdir node/x'`,
+		);
+		expect([found.split("\n")[0], found.match(/Permission denied/g)?.length]).toEqual(["own", 3]);
+		expect(await shell("ln -s own node/link")).toContain("Operation not permitted");
+		expect(await shell(`touch node/${"n".repeat(256)}`)).toContain("File name too long");
+	});
+});
+
+describe("a link that leads out of the mount, to another place of the offered folder", () => {
+	it("is not followed by programs that change all files, and is removed without its folder", async () => {
+		await shell("cd data; mkdir keep part/tmp; echo precious > keep/data; ln -s ../../keep part/tmp/latest");
+		const rights = await shell("stat -c %a data/keep data/keep/data");
+		expect(await shell("cd part; chmod -R go-r tmp; find tmp -type f -exec sed -i s/p/P/ {} +")).toBe("");
+		expect(await shell("cat part/tmp/latest/data")).toContain("Permission denied");
+		expect(await shell("cd part; rm -r tmp; cat ../data/keep/data; test -e ../data/part/tmp || echo gone")).toBe(
+			"precious\ngone\n",
+		);
+		expect(await shell("stat -c %a data/keep data/keep/data")).toBe(rights);
+	});
+
+	it("is renamed and removed without its file", async () => {
+		await shell("cd data; echo kept > t1; cd part; ln -s ../t1 l1");
+		expect(await shell("cd part; mv l1 l3; readlink ../data/part/l3; rm l3; cat ../data/t1")).toBe("../t1\nkept\n");
+	});
+
+	it("shows no file of the mount for a second time", async () => {
+		await shell("cd data; mkdir -p ring/in; echo once > ring/in/once; ln -s ../.. ring/in/up");
+		await startMount("skein://far/data/ring/in", "ring");
+		expect(await shell("cd ring; find . -name once; stat -c %F up")).toBe("./once\nsymbolic link\n");
+	});
+});
+
+describe("a link in the node's folder", () => {
+	const LINKS = `mkdir keep tmp; echo precious > keep/data; echo other > tmp/x; echo same > t; ln -s ../keep tmp/latest
+		ln -s t l; ln -s ../t tmp/l; ln -s none dangling; ln -s circle circle`;
+
+	it.each([
+		"readlink l tmp/latest dangling; stat -c '%F %s' l tmp/l; cat l tmp/latest/data dangling circle",
+		"find . -type f -exec md5sum {} + | sort -r | awk 'seen[$1]++ { print $2 }' | xargs rm -f; cat l",
+		"rm -r tmp; rm l dangling circle",
+		"sed -i s/p/P/ tmp/latest/data; mv tmp/x tmp/latest; rm tmp/latest/x; sed -i s/s/S/ l",
+		"mv l t; mv tmp/l t; mv l keep; mv tmp/latest moved; mv circle tmp/x",
+		"echo more >> l; echo made > dangling; chmod 600 tmp/l",
+		"tar --sort=name --mtime=@0 -cf - * | md5sum",
+	])("is a link for `%s`", async (line) => {
+		const name = basename(mkdtempSync(join(place, "data", "links-")));
+		await shell(`mkdir ${name}; (cd ${name}; ${LINKS}); cd data/${name}; ${LINKS}`);
+		const after = "find * -printf '%p %y %m %l\\n' | sort; find * -type f | sort | xargs cat";
+		expect(await shell(`(cd node/${name}; ${line}); cd data/${name}; ${after}`), logged).toBe(
+			await shell(`cd ${name}; ${line}; ${after}`),
+		);
+	});
+
+	it("stays in the mount if it names a path of the node, and cannot be followed out of the offered folder", async () => {
+		const links = `ln -s '${place}/data/paths/t' whole; ln -s ../../data/paths/t around
+			ln -s '${place}/fixed/secret' out; ln -s ../../fixed/secret up; ln -s .. top; ln -s top/../fixed/secret twice`;
+		await shell(`echo secret > fixed/secret; mkdir data/paths; cd data/paths; echo kept > t; ${links}`);
+		expect(await shell("cd node/paths; readlink whole around; cat whole around")).toBe("t\nt\nkept\nkept\n");
+		const tried = "for name in out up twice; do cat $name; readlink -v $name; echo x | tee $name >/dev/null; done";
+		expect(await shell(`cd node/paths; ${tried}`)).toMatch(/^(?:.*Permission denied\n){9}$/);
+		expect(await shell("rm -r node/paths; cat fixed/secret; ls data/paths")).toMatch(/^secret\nls: .*No such file/);
+	});
+
+	it("is itself replaced by a file that is renamed while it is open", async () => {
+		await shell("cd data; echo kept > t4; ln -s t4 l4");
+		const writes = `perl -e 'open(F, ">", "open"); syswrite(F, "a"); rename("open", "l4"); syswrite(F, "b"); close(F)'`;
+		expect(await shell(`cd node; ${writes}; cd ../data; cat t4 l4`)).toBe("kept\nab");
+	});
+
+	it("hinders nothing if the address of the mount names it", async () => {
+		await shell("cd data; mkdir -p release/in; touch release/in/a release/b; ln -s release current");
+		await startMount("skein://far/data/current", "current");
+		expect(await shell("mv current/b current/in/c; rm -r current/in; ls data/release")).toBe("");
+	});
+});
+
+it.each([
+	["sed -i s/a/b/ f", "600", "600 7"],
+	["sed -i s/a/b/ f", "755", "755 7"],
+	["sed -i s/a/b/ link; mv link f", "640", "640 7"],
+	["sed -i.bak s/a/b/ f", "600", "600 7"],
+	["mv f f~; echo b > f; chmod --reference=f~ f", "750", "750 7"],
+	["chmod 640 f", "755", "640 7"],
+	["exec 3< f; chmod u+x f; cat <&3 >/dev/null", "644", "744 7"],
+	["exec 3>> f; chmod 444 f; echo b >&3; exec 3>&-", "644", "444 7"],
+	["exec 3>> f; echo b >&3; chmod 400 f; exec 3>&-", "644", "400 7"],
+	["rm f; cp private f", "644", "600 0"],
+	["rm f; umask 027; mkdir f", "644", "750 0"],
+	["mv private f", "644", "600 0"],
+	["mv program f", "644", "755 7"],
+])("after `%s`, a file with the rights %s has the rights and owner %s", async (line, before, after) => {
+	const name = basename(mkdtempSync(join(place, "data", "rights-")));
+	const others = "ln -s f link; touch private program; chmod 600 private; chmod 755 program";
+	await shell(`cd data/${name}; echo a > f; chown 7 f; chmod ${before} f; ${others}`);
+	expect(await shell(`cd node/${name}; ${line}; stat -c '%a %u' ../../data/${name}/f`)).toBe(`${after}\n`);
+});
+
+it("a program that was made executable runs, and a store says that it keeps no rights", async () => {
+	const line = "echo 'echo runs' > program; chmod +x program; ./program";
+	expect(await shell(`cd node; ${line}`)).toBe("runs\n");
+	expect(await shell(`cd store; ${line}`)).toContain("Permission denied");
+	await expect.poll(() => logged).toContain("store: changes of rights are not kept in this mount");
+});
+
+it("a folder that is offered for reading is not mounted for writing", async () => {
+	const said = await shell(`mkdir no; ${skein} mount skein://far/fixed no --write --seed ${far.address} --cache cache`);
+	expect(said).toContain('needs files: { fixed: { folder: "…", write: true } }');
+});
+
+it("a program writes into its own mount, and starts others meanwhile", async () => {
+	const words = `'${process.execPath}' --import '${REGISTER}' '${fixture("write-in-mount.ts")}'`;
+	expect(await shell(`mkdir own at; ${words} own at; cat own/*`)).toBe("[]\n0123456789whole\n");
+});

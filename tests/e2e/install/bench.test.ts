@@ -1,0 +1,47 @@
+// Runs `npm run bench` on a machine without some of the programs. Their rows must say so, and the other rows must still
+// be measured.
+import { fileURLToPath } from "node:url";
+import { beforeAll, describe, expect, it } from "vitest";
+import { type CommandResult, runCommand } from "../../support/run-command.js";
+
+const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+const WITHOUT = new URL("../fixtures/without-nats-server.mjs", import.meta.url).href;
+
+/** Returns the text of the three rows that need nats-server. */
+async function benchNats(env: NodeJS.ProcessEnv): Promise<{ result: CommandResult; said: string[] }> {
+	const args = ["benchmarks/dist/main.js", "--quick", "--rounds", "1", "--match", "NATS"];
+	const result = await runCommand(process.execPath, args, {
+		cwd: ROOT,
+		env: { NODE_OPTIONS: `--import ${WITHOUT}`, ...env },
+	});
+	const rows = result.stdout.split("\n").filter((line) => line.startsWith("| remote"));
+	return { result, said: rows.map((row) => row.split(" | ")[1]!) };
+}
+
+describe("the benchmarks", () => {
+	beforeAll(async () => {
+		const build = await runCommand(process.execPath, ["node_modules/typescript7/bin/tsc", "-b", "benchmarks"], {
+			cwd: ROOT,
+		});
+		expect(build).toMatchObject({ code: 0, stdout: "" });
+	});
+
+	it("skip the rows that need nats-server where it is not installed", async () => {
+		const { result, said } = await benchNats({});
+		expect(said).toEqual(Array(3).fill("skipped: nats-server is not installed"));
+		expect(result.stderr).toContain("over NATS, one thread, 1 in flight, p50: skipped: nats-server is not installed");
+		expect(result.code).toBe(0);
+	});
+
+	it("name a commit that does not exist", async () => {
+		const args = ["benchmarks/dist/main.js", "--against", "no-such-commit"];
+		const result = await runCommand(process.execPath, args, { cwd: ROOT });
+		expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining("git knows no such commit") });
+	});
+
+	it("keep their results when a contestant fails", async () => {
+		const { result, said } = await benchNats({ FOUND_BY_PARENT: "1" });
+		expect(said, result.stderr).toEqual(Array(3).fill(expect.stringMatching(/^failed: skein: .*missing nats-server/)));
+		expect(result.code).toBe(1);
+	});
+});

@@ -1,0 +1,112 @@
+// Tests the metrics of a node with Prometheus. It checks their text, and answers typical queries.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createRuntime, type Runtime } from "skein";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { add, throwText } from "../fixtures/functions.js";
+
+const PROMETHEUS = "/usr/bin/prometheus";
+const folder = mkdtempSync(join(tmpdir(), "skein-metrics-"));
+let runtime: Runtime;
+let control: string;
+beforeAll(async () => {
+	runtime = await createRuntime({ control: "127.0.0.1:0", pool: { threads: 1 } });
+	control = new URL(runtime.dashboard).host;
+	await Promise.all([
+		runtime.spawnFn(add, 1, 2),
+		runtime.spawnFn(add, 3, 4),
+		runtime.spawnFn(throwText, "no").outcome(),
+	]);
+});
+afterAll(async () => {
+	await runtime.shutdown();
+	rmSync(folder, { recursive: true, force: true });
+});
+
+async function promtool(args: readonly string[], input = ""): Promise<readonly [said: string, code: number | null]> {
+	const check = spawn("promtool", args, { stdio: ["pipe", "pipe", "pipe"] });
+	const said: string[] = [];
+	for (const output of [check.stdout, check.stderr]) output.on("data", (piece) => said.push(String(piece)));
+	check.stdin.end(input);
+	const [code] = await once(check, "close");
+	return [said.join(""), code];
+}
+
+it("finds nothing to complain of in the text", async (context) => {
+	if (!existsSync(PROMETHEUS)) context.skip("missing prometheus: apt-get install prometheus");
+	const text = await (await fetch(`http://${control}/metrics`)).text();
+	expect(await promtool(["check", "metrics"], text)).toEqual(["", 0]);
+	expect(text).toMatch(/^skein_build_info\{version="\d+\.\d+\.\d+"\} 1$/m);
+	expect(text).toMatch(/^skein_function_run_seconds_count\{function="skein-e2e\/add"\} 2$/m);
+});
+
+const grafana = readFileSync(new URL("../../../deploy/grafana.json", import.meta.url), "utf8");
+/** The questions of the dashboard for Grafana. */
+const questions = (JSON.parse(grafana) as { panels: { targets: { expr: string }[] }[] }).panels.flatMap(({ targets }) =>
+	targets.map(({ expr }) => expr.replaceAll("$__rate_interval", "1m")),
+);
+
+it("accepts the rules for alerts, which use only series that exist", async (context) => {
+	if (!existsSync(PROMETHEUS)) context.skip("missing prometheus: apt-get install prometheus");
+	const page = readFileSync(new URL("../../../docs/ALERTS.md", import.meta.url), "utf8");
+	const [, rules = ""] = /```yaml\n(.*?)```/s.exec(page) ?? [];
+	const file = join(folder, "skein.rules.yml");
+	writeFileSync(file, rules);
+	expect(await promtool(["check", "rules", file])).toEqual([expect.stringMatching(/SUCCESS: [1-9]\d* rules found/), 0]);
+	const text = await (await fetch(`http://${control}/metrics`)).text();
+	// This node has no certificate.
+	const series = (rules.match(/\bskein_\w+/g) ?? []).filter((name) => name !== "skein_certificate_remaining_seconds");
+	for (const name of series) expect(text).toContain(`\n${name}`);
+});
+
+it("scrapes a node and answers how often and how long functions ran, and all that the dashboard for Grafana asks", async (context) => {
+	if (!existsSync(PROMETHEUS)) context.skip("missing prometheus: apt-get install prometheus");
+	const config = {
+		scrape_configs: [{ job_name: "skein", scrape_interval: "1s", static_configs: [{ targets: [control] }] }],
+	};
+	writeFileSync(join(folder, "prometheus.yml"), JSON.stringify(config));
+	const address = `127.0.0.1:${await findPort()}`;
+	const files = [`--config.file=${join(folder, "prometheus.yml")}`, `--storage.tsdb.path=${join(folder, "data")}`];
+	const server = spawn(PROMETHEUS, [...files, `--web.listen-address=${address}`, "--log.level=error"], {
+		stdio: "inherit",
+	});
+	try {
+		const ask = async (question: string): Promise<unknown> => {
+			const response = await fetch(`http://${address}/api/v1/query?${new URLSearchParams({ query: question })}`);
+			const { data } = (await response.json()) as { data: { result: { value: [number, string] }[] } };
+			return data.result.map(({ value }) => Number(value[1]));
+		};
+		const inTime = { timeout: 60_000, interval: 200 };
+		await vi.waitFor(async () => {
+			expect(await ask('skein_calls_total{function="skein-e2e/add",outcome="ok"}')).toEqual([2]);
+		}, inTime);
+		expect(await ask('sum(skein_calls_total{outcome="threw"})')).toEqual([1]);
+		for (const question of questions)
+			await vi.waitFor(async () => expect(await ask(question), question).not.toEqual([]), inTime);
+		expect(await ask("histogram_quantile(0.99, skein_call_run_seconds_bucket) > 0")).toHaveLength(1);
+	} finally {
+		server.kill();
+		await once(server, "exit");
+	}
+});
+
+/**
+ * Returns a port below those that the system gives to connections, so that no connection takes it before the server
+ * does.
+ */
+async function findPort(): Promise<number> {
+	const port = 20_000 + Math.floor(Math.random() * 10_000);
+	const probe = createServer().listen(port, "127.0.0.1");
+	const isFree = await Promise.race([
+		once(probe, "listening").then(() => true),
+		once(probe, "error").then(() => false),
+	]);
+	if (!isFree) return findPort();
+	probe.close();
+	await once(probe, "close");
+	return port;
+}

@@ -1,0 +1,65 @@
+// Tests what a node writes about itself into its output and its log file.
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createRuntime } from "skein";
+import { expect, it, onTestFinished } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI, fixture } from "../../support/start-node.js";
+import { ignoreAll } from "../fixtures/last-words.js";
+
+interface Line {
+	readonly level: string;
+	readonly node: string;
+	readonly message: string;
+}
+
+const linesOf = (text: string): Line[] =>
+	text
+		.trimEnd()
+		.split("\n")
+		.map((line) => JSON.parse(line));
+
+it.each(["json", "text"])(
+	"with `logs: %s` a node tells who changed it, why it ends and what it cuts off",
+	async (form) => {
+		const folder = mkdtempSync(join(tmpdir(), "skein-node-log-"));
+		onTestFinished(() => rmSync(folder, { recursive: true }));
+		const [address, file] = [`unix://${join(folder, "a")}`, join(folder, "a.log")];
+		const args = ["node", "--name", "a", "--transport", address, "--entry", fixture("last-words.ts"), "--grace", "1s"];
+		let stop = (): void => undefined;
+		const env = { SKEIN_LOGS: form, SKEIN_LOGS_LEVEL: "info", SKEIN_LOGS_FILE: file };
+		const ended = runCommand(process.execPath, [CLI, ...args, "--threads", "1"], {
+			env,
+			onStart: (child) => {
+				stop = () => void child.kill("SIGTERM");
+			},
+		});
+		await expect.poll(() => existsSync(file) && readFileSync(file, "utf8"), { timeout: 30_000 }).toMatch(/a runs/);
+		const program = await createRuntime({
+			node: { name: "batch" },
+			pool: { threads: 0 },
+			discovery: { static: [address] },
+		});
+		await program.changeNode("a", { setLabels: { disk: "ssd" } });
+		const begun = join(folder, "begun");
+		const cut = program.spawnFn(ignoreAll, begun).outcome();
+		await expect.poll(() => existsSync(begun), { timeout: 30_000 }).toBe(true);
+		stop();
+		const { stdout, stderr, code } = await ended;
+		expect(code).toBe(0);
+		expect((await cut).status).toBe("lost");
+		await program.shutdown();
+
+		const runs = `node a runs and listens on ${address}`;
+		const late = "node a ends, and 1 call (1 of skein-e2e/ignoreAll for batch) did not finish within 1000 ms";
+		const wanted = [runs, "node a changed: +disk=ssd, by batch", "node a ends, because it got SIGTERM"];
+		const lines = linesOf(readFileSync(file, "utf8"));
+		expect(lines.map(({ message }) => message)).toEqual([...wanted, expect.stringContaining(late)]);
+		const printed = lines.slice(0, -1);
+		expect(printed.map(({ level }) => level)).toEqual(["info", "info", "info"]);
+		if (form === "json") expect(linesOf(stdout)).toEqual(printed);
+		else expect(stdout).toBe(`${runs}\n`);
+		expect(stderr).toContain(late);
+	},
+);

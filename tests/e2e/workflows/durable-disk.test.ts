@@ -1,0 +1,62 @@
+// Tests durable calls while the disk of their server is full. The disk is a small one in memory, which only root can make.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { startNatsServer } from "@skein/testkit";
+import { createRuntime } from "skein";
+import { durable } from "skein/durable";
+import { expect, it } from "vitest";
+import { doubleText } from "../fixtures/invoices.js";
+
+const MEGABYTE = 1_000_000;
+
+/** Returns the path of an empty disk, which is there until `end` is called. Undefined if this process may not make one. */
+async function mountDisk(): Promise<{ readonly path: string; readonly end: () => void } | undefined> {
+	const folder = mkdtempSync(join(tmpdir(), "skein-disk-"));
+	const script = 'mount -t tmpfs -o size=16m none "$1" && echo mounted && exec sleep infinity';
+	const holder = spawn("unshare", ["--mount", "sh", "-c", script, "sh", folder]);
+	const end = (): void => {
+		holder.kill("SIGKILL");
+		rmSync(folder, { recursive: true, force: true });
+	};
+	const isThere = await Promise.race([
+		once(holder.stdout, "data").then(() => true),
+		once(holder, "error").then(() => false),
+		once(holder, "exit").then(() => false),
+	]);
+	if (isThere) return { path: `/proc/${holder.pid}/root${folder}`, end };
+	end();
+	return undefined;
+}
+
+it("no stored call is lost when the server's disk is full, and calls go on when it has room again", async (context) => {
+	const disk = await mountDisk();
+	if (disk === undefined) return context.skip("missing: the right to mount a disk");
+	context.onTestFinished(disk.end);
+	const store = join(disk.path, "store");
+	const server = await startNatsServer({ configuration: `jetstream { store_dir: "${store}", max_file: 64M }` });
+	if (server.missing !== undefined) return context.skip(server.missing);
+	const runtime = await createRuntime({ pool: { threads: 1 }, durable: { server: server.uri } });
+	await runtime.run(async () => {
+		const before = await durable({ delay: "1s" }).spawnFn(doubleText, "before ");
+		const fill = join(disk.path, "fill");
+		expect(() => writeFileSync(fill, Buffer.alloc(20 * MEGABYTE))).toThrow("ENOSPC");
+		const trouble = once(process, "warning");
+		const text = "x".repeat(MEGABYTE / 10);
+		const calls = Array.from({ length: 10 }, () => durable().spawnFn(doubleText, text));
+		// Some servers refuse the calls, and others no longer answer.
+		await Promise.race([trouble, Promise.all(calls).catch(() => undefined)]);
+		rmSync(fill);
+		await server.kill();
+		await server.restart();
+		expect(await before.result()).toBe("before before ");
+		for (const call of await Promise.allSettled(calls))
+			if (call.status === "fulfilled") expect(await call.value.result()).toBe(text + text);
+			else expect(call.reason).toMatchObject({ code: "SKEIN_DURABLE_FULL" });
+		expect(await (await durable().spawnFn(doubleText, "after ")).result()).toBe("after after ");
+	});
+	await runtime.shutdown();
+	await server.stop();
+});

@@ -1,0 +1,105 @@
+// Tests durable calls without a setting: the runs are in a folder, which the programs and nodes started there share.
+import { existsSync, writeFileSync } from "node:fs";
+import { createRuntime } from "skein";
+import { durable } from "skein/durable";
+import { expect, it } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI } from "../../support/start-node.js";
+import { userProject } from "../../support/user-project.js";
+import { refuse } from "../fixtures/invoices.js";
+
+const FILES = {
+	"orders.ts": `import { appendFileSync } from "node:fs";
+import { currentTask, distributed } from "skein";
+import { step } from "skein/durable";
+
+export const sell = distributed({ idempotent: true }, async (order: number): Promise<string> => {
+	await step("charge", () => appendFileSync("log", \`charge \${order}\\n\`));
+	return \`sold \${order} on \${currentTask().node}\`;
+});
+`,
+	"main.ts": `import { durable } from "skein/durable";
+import { sell } from "./orders.ts";
+
+const run = await durable({ key: "17" }).spawnFn(sell, 17);
+console.log(await run.result());
+`,
+	"store.ts": `import { durable } from "skein/durable";
+import { sell } from "./orders.ts";
+
+console.log((await durable({ key: "18" }).spawnFn(sell, 18)).id);
+process.exit(0);
+`,
+	"hello.ts": `import { distributed, spawnFn } from "skein";
+export const hello = distributed(() => "hello");
+console.log(await spawnFn(hello));
+`,
+};
+
+it("a program makes durable calls without a server or a setting, and gets the same results when it starts again", async () => {
+	using project = userProject(FILES);
+	const first = await project.skein("run", "main.ts");
+	expect(first).toMatchObject({ code: 0, stderr: "", stdout: expect.stringMatching(/^sold 17 on /) });
+	expect((await project.skein("run", "main.ts")).stdout).toBe(first.stdout);
+	expect(project.lines("log")).toEqual(["charge 17"]);
+	expect((await project.skein("durable", "show", "17")).stdout).toContain("sold 17");
+});
+
+it("a program without durable calls makes no folder, and a look at the runs makes none either", async () => {
+	using project = userProject(FILES);
+	expect((await project.skein("run", "hello.ts")).stdout).toBe("hello\n");
+	const { code, stderr } = await project.skein("durable", "list");
+	expect([code, stderr]).toEqual([2, expect.stringContaining("there are no durable runs in file:./.skein/durable")]);
+	expect(existsSync(`${project.folder}/.skein`)).toBe(false);
+});
+
+it("a node that was started before the first durable call of its folder takes the run of a program that has ended", async () => {
+	using project = userProject(FILES);
+	const args = [CLI, "node", "--name", "early", "--entry", "orders.ts"];
+	const options = { cwd: project.folder, env: { SKEIN_POOL_THREADS: "1" } };
+	let hasStored = false;
+	const node = runCommand(process.execPath, args, {
+		...options,
+		async onOutput(all, child) {
+			if (hasStored || !all.includes("runs")) return;
+			hasStored = true;
+			const stored = await runCommand(process.execPath, [CLI, "run", "store.ts"], {
+				...options,
+				env: { SKEIN_POOL_THREADS: "0" },
+			});
+			expect(stored.stderr).toBe("");
+			const shown = async () => (await project.skein("durable", "show", "18")).stdout;
+			await expect.poll(shown).toContain("sold 18 on early");
+			child.kill("SIGTERM");
+		},
+	});
+	expect((await node).code).toBe(0);
+});
+
+it("a node that may have links to other machines refuses, unless somebody has said where the runs are", async () => {
+	const listening = { transport: "tcp://0.0.0.0:0", insecure: true, pool: { threads: 0 } } as const;
+	using project = userProject({});
+	const refused = await createRuntime(listening);
+	await expect(refused.run(() => durable().spawnFn(refuse, 1))).rejects.toMatchObject({
+		code: "SKEIN_DURABLE_UNCONFIGURED",
+		message: expect.stringContaining("SKEIN_DURABLE_SERVER"),
+	});
+	await refused.shutdown();
+	const chosen = await createRuntime({ ...listening, durable: { store: `file:${project.folder}/runs` } });
+	const run = await chosen.run(() => durable().spawnFn(refuse, 1));
+	expect(await chosen.run(() => run.status())).toBe("waiting");
+	await chosen.shutdown();
+});
+
+it("a folder of a later release is refused with the versions", async () => {
+	using project = userProject({ ...FILES, ".skein/durable/runs.sqlite": "" });
+	const sql = "new (require('libsql'))('.skein/durable/runs.sqlite').exec('PRAGMA user_version = 99')";
+	const libsql = new URL("../../../node_modules/", import.meta.url).pathname;
+	writeFileSync(`${project.folder}/change.cjs`, sql.replace("'libsql'", `'${libsql}libsql'`));
+	expect((await project.node("change.cjs")).stderr).toBe("");
+	const { code, stderr } = await project.skein("run", "main.ts");
+	expect([code, stderr]).toEqual([
+		1,
+		expect.stringContaining("workflow runs of version 99; this release reads versions up to 1"),
+	]);
+});

@@ -1,0 +1,52 @@
+// @ts-check
+/**
+ * The vitest projects of this repository, and which command runs each. The directory of a test file decides its project.
+ *
+ * - `quick`: `npm test` runs it. `npm run test:all` runs every project.
+ * - `node24`: `npm run test:all` runs it again on Node 24. Node's versions differ in how they load modules, and in
+ *   threads, memory, sockets, streams and SQLite, so the projects about these have the mark.
+ *
+ * @typedef {{ name: string, include: string[], exclude?: string[], quick?: true, node24?: true }} TestProject
+ */
+
+/** Tests of one package that start servers or compilers, or try thousands of orders or inputs. */
+const SLOW = "packages/*/test/{slow,fuzz}/**/*.test.ts";
+
+/** @param {string} directory below `tests`; its last part names the project */
+const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`tests/${directory}/**/*.test.ts`] });
+
+/** @type {readonly TestProject[]} */
+export const testProjects = [
+	{ name: "packages", include: ["packages/*/test/**/*.test.ts"], exclude: [SLOW], quick: true, node24: true },
+	{ name: "packages-slow", include: [SLOW] },
+	{ ...under("house"), quick: true },
+	{ ...under("e2e/smoke"), quick: true, node24: true },
+	{ ...under("e2e/actors"), node24: true },
+	{ ...under("e2e/calls"), node24: true },
+	{ ...under("e2e/channels"), node24: true },
+	{ ...under("e2e/extensions"), node24: true },
+	{ ...under("e2e/objects"), node24: true },
+	{ ...under("e2e/processes"), node24: true },
+	{ ...under("e2e/programs"), node24: true },
+	{ ...under("e2e/testing"), node24: true },
+	{ ...under("e2e/workflows"), node24: true },
+	under("e2e/cluster"),
+	under("e2e/files"),
+	under("e2e/gateway"),
+	under("e2e/install"),
+	under("e2e/mesh"),
+	under("e2e/operations"),
+	under("bundlers"),
+	under("chaos"),
+	under("compiler"),
+	under("hosts"),
+	under("peers"),
+	under("simulation"),
+	under("upgrade"),
+];
+
+/**
+ * Returns the arguments with which vitest runs the projects that `isChosen` accepts.
+ * @param {(project: TestProject) => boolean | undefined} isChosen
+ */
+export const projectFlags = (isChosen) => testProjects.filter(isChosen).map(({ name }) => `--project=${name}`);
