@@ -7,9 +7,9 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { installDebianPackage } from "@skein/testkit";
+import { installDebianPackages } from "@skein/testkit";
 
-if (!existsSync("/usr/sbin/debootstrap")) installDebianPackage("debootstrap");
+if (!existsSync("/usr/sbin/debootstrap")) installDebianPackages("debootstrap");
 const root = mkdtempSync(join(tmpdir(), "skein-debian-"));
 // The program in the image is not root.
 chmodSync(root, 0o755);

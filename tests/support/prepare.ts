@@ -1,9 +1,8 @@
-/**
- * Runs once before all tests. It installs what they need besides the packages from npm, if this is possible.
- */
+/** Runs once before all tests. It installs what they need besides the packages from npm, and says so first. */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { installDebianPackage, installNatsServer, installRealStore } from "@skein/testkit";
+import { join } from "node:path";
+import { findNatsServer, installDebianPackages, installFromCondaForge } from "@skein/testkit";
 import type { TestProject } from "vitest/node";
 import { installOutside } from "./install-outside.js";
 import { hasPythonGrpc, PYTHON_PACKAGES } from "./python-grpc.js";
@@ -25,11 +24,17 @@ const PROGRAMS = {
 };
 
 export async function setup(project: TestProject): Promise<void> {
-	project.provide("installed", await installOutside());
-	await installNatsServer();
-	installRealStore();
 	const missing = Object.entries(PROGRAMS).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
-	// Rust is often installed in the folder of the user.
+	if (findNatsServer() === undefined) missing.push("nats-server");
+	// Rust is often installed in the home directory.
 	if (spawnSync("cargo", ["--version"]).status !== 0) missing.push("cargo");
-	installDebianPackage(...missing, ...(hasPythonGrpc() ? [] : PYTHON_PACKAGES));
+	installDebianPackages(...missing, ...(hasPythonGrpc() ? [] : PYTHON_PACKAGES));
+	installFromCondaForge("minio", "minio-server");
+	installFromCondaForge("grpcurl");
+	installFromCondaForge("actionlint");
+
+	const endToEnd = join(project.config.root, "tests/");
+	if (project.vitest.state.getPaths().some((path) => path.startsWith(endToEnd))) {
+		project.provide("installed", await installOutside());
+	}
 }

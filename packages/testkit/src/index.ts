@@ -8,17 +8,16 @@ export {
 export { type StateStoreSuiteOptions, stateStoreConformance } from "./extension/state-store-conformance.js";
 export { type CorpusEntry, createMutator, type FuzzRounds, type Mutator, readCorpus, readFuzzRounds } from "./fuzz.js";
 export { heldBytes } from "./held-bytes.js";
-export { installDebianPackage } from "./install-debian-package.js";
+export { condaProgram, installDebianPackages, installFromCondaForge } from "./install-programs.js";
 export {
 	findNatsServer,
-	installNatsServer,
 	type NatsServer,
 	type NatsServerOptions,
 	startNatsCluster,
 	startNatsServer,
 	unpackNatsServer,
 } from "./nats-server.js";
-export { installRealStore, type RealStore, startRealStore } from "./real-store.js";
+export { type RealStore, startRealStore } from "./real-store.js";
 export { savedAgain } from "./saved-again.js";
 export { createSeededRandom, type SeededRandom } from "./seeded-random.js";
 export type {

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { delimiter, dirname, join, resolve } from "node:path";
-import { installDebianPackage } from "./install-debian-package.js";
+import { delimiter, dirname, join } from "node:path";
+import { PROGRAM_CACHE } from "./install-programs.js";
 
 export interface NatsServer {
 	/** `nats://127.0.0.1:port`. It stays the same after `restart`. */
@@ -118,17 +118,13 @@ const STEP_TIMEOUT = 120_000;
 export const findNatsServer = (): string | undefined =>
 	findIn([...(process.env.PATH ?? "").split(delimiter), "/usr/sbin"]);
 
-/** Installs it if it is missing and this process may do that. */
-export function installNatsServer(): void {
-	if (findNatsServer() === undefined) installDebianPackage("nats-server");
-}
-
 /** A server of version 2.11 or later. Undefined if there is none and none can be unpacked. */
 export function unpackNatsServer(): string | undefined {
 	const installed = findNatsServer();
 	if (installed !== undefined && isRecent(installed)) return installed;
-	const program = resolve("node_modules/.cache/skein", `nats-server-of-${RELEASE}`);
-	if (!existsSync(program)) {
+	const program = join(PROGRAM_CACHE, `nats-server-of-${RELEASE}`);
+	if (!existsSync(program) && existsSync(KEYS)) {
+		console.log(`Unpacking from Debian ${RELEASE} into ${PROGRAM_CACHE}, for the tests: nats-server`);
 		mkdirSync(dirname(program), { recursive: true });
 		// Other tests may do the same now.
 		const folder = mkdtempSync(`${program}-`);

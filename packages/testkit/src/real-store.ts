@@ -1,12 +1,13 @@
 /** Starts MinIO, a real S3-compatible store, on this machine's loopback address. It comes from conda-forge. */
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { createHash, createHmac } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
-import { homedir, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { realClock, wait } from "@skein/kernel";
+import { condaProgram } from "./install-programs.js";
 
 export interface RealStore {
 	/** Why there is no store. Tests skip with this text. */
@@ -23,16 +24,8 @@ export interface RealStore {
 	stop(): Promise<void>;
 }
 
-const PLACE = join(homedir(), ".cache", "skein-tests", "minio");
-const PROGRAM = join(PLACE, "bin", "minio");
+const PROGRAM = condaProgram("minio");
 const [USER, PASSWORD] = ["tester", "only-for-tests"];
-
-/** Does nothing if it is there, or if `micromamba` is not. */
-export function installRealStore(): void {
-	if (existsSync(PROGRAM)) return;
-	const words = ["create", "-y", "-q", "-p", PLACE, "--override-channels", "-c", "conda-forge", "minio-server"];
-	spawnSync("micromamba", words, { stdio: "ignore", timeout: 600_000 });
-}
 
 export async function startRealStore(): Promise<RealStore> {
 	const missing = existsSync(PROGRAM) ? undefined : "missing minio: the tests install it if micromamba is on PATH";
