@@ -6,12 +6,13 @@
  * failures.
  *
  * All secrets of the tests contain a marker. If somebody prints this marker or a private key, that is a failure, too.
- * @typedef {{ passed: number, failures: Outcome[], skips: Outcome[] }} Totals
- * @typedef {{ name: string, reason: string | undefined, file?: string }} Outcome
+ * @typedef {{ passed: number, failures: Outcome[], skips: Skip[] }} Totals
+ * @typedef {{ name: string, reason: string | undefined }} Outcome
+ * @typedef {Outcome & { file: string, node: number }} Skip `node` is the major version
  */
 const SECRET = /marker[- ]of[- ]a[- ]secret|-----BEGIN (?:\w+ )?PRIVATE KEY-----/;
-/** A text of that kind may come in two pieces. */
-const MOST = 40;
+/** A secret may be split over two writes, so each is searched with the end of the one before. */
+const OVERLAP = 40;
 
 export default class TotalsReporter {
 	#hasLeak = false;
@@ -24,7 +25,7 @@ export default class TotalsReporter {
 			stream.write = (/** @type {string | Uint8Array} */ piece, /** @type {any[]} */ ...rest) => {
 				const text = end + (typeof piece === "string" ? piece : Buffer.from(piece).toString("latin1"));
 				this.#hasLeak ||= SECRET.test(text);
-				end = text.slice(-MOST);
+				end = text.slice(-OVERLAP);
 				return Reflect.apply(write, stream, [piece, ...rest]);
 			};
 		}
@@ -39,9 +40,9 @@ export default class TotalsReporter {
 		const totals = { passed: 0, failures: strayErrors.map(failure("an error outside of the tests")), skips: [] };
 		for (const module of modules) {
 			const file = module.relativeModuleId;
-			totals.failures.push(...module.errors().map(failure(file, file)));
+			totals.failures.push(...module.errors().map(failure(file)));
 			for (const suite of module.children.allSuites()) {
-				totals.failures.push(...suite.errors().map(failure(`${file} > ${suite.fullName}`, file)));
+				totals.failures.push(...suite.errors().map(failure(`${file} > ${suite.fullName}`)));
 			}
 			for (const test of module.children.allTests()) countTest(totals, test);
 		}
@@ -58,17 +59,16 @@ function countTest(totals, test) {
 	const file = test.module.relativeModuleId;
 	const name = `${file} > ${test.fullName}`;
 	if (result.state === "passed") totals.passed += 1;
-	else if (result.state === "failed") totals.failures.push(failure(name, file)(result.errors[0]));
-	else totals.skips.push({ name, reason: skipReason(test) });
+	else if (result.state === "failed") totals.failures.push(failure(name)(result.errors[0]));
+	else totals.skips.push({ name, reason: skipReason(test), file, node: Number.parseInt(process.versions.node, 10) });
 }
 
 /**
  * @param {string} name
- * @param {string} [file]
  * @returns {(error: { message?: string } | undefined) => Outcome}
  */
-function failure(name, file) {
-	return (error) => ({ name, reason: error?.message?.split("\n", 1)[0], ...(file === undefined ? {} : { file }) });
+function failure(name) {
+	return (error) => ({ name, reason: error?.message?.split("\n", 1)[0] });
 }
 
 /** @param {import("vitest/node").TestCase} test */

@@ -1,19 +1,21 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { plantTree, runScript } from "./planted-tree.js";
+import { execFileSync } from "node:child_process";
+import { matchesGlob } from "node:path";
+import { describe, expect, it } from "vitest";
+import { testProjects } from "../../tools/test-projects.mjs";
+import { plantTree, repository, runScript } from "./planted-tree.js";
 
+const ALLOWS_NODE_20_SKIPS = process.version.startsWith("v20.");
 const scripts = (build: string) => JSON.stringify({ scripts: { build, check: "true", "typecheck:tests": "true" } });
 const testFile = (body: string) =>
 	`import { beforeAll, describe, expect, it } from "vitest";\nit("passes", () => {});\n${body}\n`;
 
 function runTests(files: Record<string, string>, ...args: string[]) {
-	const { code, stdout, output } = runScript(plantTree(files), "tools/test.mjs", ...args);
+	const config = { "vitest.config.mjs": 'export default { test: { name: "packages" } };' };
+	const { code, stdout, output } = runScript(plantTree({ ...config, ...files }), "tools/test.mjs", ...args);
 	return { code, output, lastLine: stdout.trimEnd().split("\n").at(-1) };
 }
 
 describe("npm test", () => {
-	beforeEach(() => void vi.stubEnv("TEST_NOTHING_MISSING", ""));
-	afterEach(() => void vi.unstubAllEnvs());
-
 	it("ends with the totals and succeeds when every step does", () => {
 		const run = runTests({ "package.json": scripts("true"), "a.test.ts": testFile("") });
 		expect(run).toMatchObject({ code: 0, lastLine: "1 passed, 0 failed, 0 skipped" });
@@ -38,16 +40,16 @@ describe("npm test", () => {
 		expect([code, lastLine], output).toEqual([1, "3 passed, 5 failed, 1 skipped"]);
 	});
 
-	it("runs a file once more that has failed, and says so if it passes then", () => {
+	it("counts a test as failed that would pass a second time", () => {
 		const body = `import { existsSync, writeFileSync } from "node:fs";
-			it("is disturbed", () => {
+			it("is flaky", () => {
 				const was = existsSync("was-here");
 				writeFileSync("was-here", "");
 				expect(was).toBe(true);
 			});`;
 		const { code, output, lastLine } = runTests({ "a.test.ts": testFile(body) }, "--tests-only");
-		expect([code, lastLine]).toEqual([0, "2 passed, 0 failed, 0 skipped"]);
-		expect(output).toContain("passed only when it ran alone: a.test.ts > is disturbed: expected false to be true");
+		expect([code, lastLine]).toEqual([1, "1 passed, 1 failed, 0 skipped"]);
+		expect(output).toContain("failed: a.test.ts > is flaky: expected false to be true");
 	});
 
 	const speaks = (text: string) => `import { spawnSync } from "node:child_process";
@@ -79,8 +81,27 @@ describe("npm test", () => {
 		expect(run.output).toContain("skipped: a.test.ts > asks a server: missing nats-server: not on PATH");
 	});
 
-	it("with TEST_NOTHING_MISSING counts what is missing here as failed", () => {
-		vi.stubEnv("TEST_NOTHING_MISSING", "1");
-		expect(runTests(skips, "--tests-only")).toMatchObject({ code: 1, lastLine: "1 passed, 1 failed, 2 skipped" });
+	it("with --strict counts each skip as failed that is not listed with its file and its reason", () => {
+		const listed = testFile(`
+			it("needs SQLite", (context) => context.skip("this Node has no SQLite of its own"));
+			it("has another reason", (context) => context.skip("needs root"));
+		`);
+		const files = { ...skips, "packages/durable/test/open-database.test.ts": listed, "b.test.ts": listed };
+		const run = runTests(files, "--tests-only", "--strict");
+		const lastLine = ALLOWS_NODE_20_SKIPS ? "3 passed, 6 failed, 1 skipped" : "3 passed, 7 failed, 0 skipped";
+		expect(run).toMatchObject({ code: 1, lastLine });
+		expect(run.output).toContain("failed: a.test.ts > closes half: skipped (memory links close at once), and tools/");
 	});
+});
+
+it("each test file belongs to exactly one project", () => {
+	const tracked = execFileSync("git", ["ls-files", "-co", "--exclude-standard", "*.test.ts"], { cwd: repository });
+	const files = tracked.toString().trim().split("\n");
+	const projectsOf = (file: string) =>
+		testProjects.filter(({ include, exclude = [] }) => {
+			const matches = (glob: string) => matchesGlob(file, glob);
+			return include.some(matches) && !exclude.some(matches);
+		});
+	expect(files.length).toBeGreaterThan(500);
+	expect(files.filter((file) => projectsOf(file).length !== 1)).toEqual([]);
 });
