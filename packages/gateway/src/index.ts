@@ -4,4 +4,5 @@ export { type GrpcGateway, serveGrpc } from "./grpc/serve-grpc.js";
 export type { StoredRuns } from "./http/answer-signal.js";
 export { type FunctionDesk, openFunctionDesk } from "./http/open-function-desk.js";
 export { type HttpGateway, serveHttp } from "./http/serve-http.js";
+export { readArguments } from "./json/read-arguments.js";
 export { serveAgent } from "./mcp/agent-desk.js";

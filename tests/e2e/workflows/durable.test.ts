@@ -154,7 +154,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			const run = await durable({ key }).spawnFn(refuseWithout, log, join(folder, "stock"));
 			await expect(run.result()).rejects.toThrow("there is no stock");
 			const list = await skein("list");
-			expect(list.stdout).toMatch(/order 9 \[2J +skein-e2e\/refuseWithout +failed .* there is no stock\n/);
+			expect(list.stdout).toMatch(/order 9\\u001b\[2J +skein-e2e\/refuseWithout +failed .* there is no stock\n/);
 			const shown = JSON.parse((await skein("show", key, "--json")).stdout) as object;
 			expect(shown).toMatchObject({
 				id: run.id,

@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { SkeinError } from "@skein/kernel";
 import type { Client, Clients } from "../clients.js";
-import { parseJson } from "../json/parse-json.js";
+import { parseUntypedJson } from "../json/parse-json.js";
 import type { CallLimits } from "./call-limits.js";
 import { decodeText, readBody } from "./read-body.js";
 
@@ -79,8 +79,9 @@ async function readValue(request: IncomingMessage, maxBody: number): Promise<unk
 	const text = decodeText(body, type);
 	if (text === "") return undefined;
 	try {
-		return parseJson(text);
+		return parseUntypedJson(text);
 	} catch (cause) {
+		if (!(cause instanceof SyntaxError)) throw cause;
 		if (!/json/i.test(type)) return text;
 		throw new SkeinError("SKEIN_GATEWAY_BODY", `the body is not JSON: ${(cause as Error).message}`, { cause });
 	}

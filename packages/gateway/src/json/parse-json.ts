@@ -2,6 +2,7 @@
  * Parses JSON. Integers that a number cannot represent exactly are kept as they were written, so that code which knows
  * their type can still read them.
  */
+import { SkeinError } from "@skein/kernel";
 
 /** A whole number that JavaScript would write with other digits, such as 2^53 + 1. */
 export class LongInteger {
@@ -40,16 +41,37 @@ export function parseJson(text: string): unknown {
 	return /\d{16}/.test(text) ? new ExactReader(text).read() : value;
 }
 
+/**
+ * Parses JSON for a receiver whose type is unknown, so that a long integer cannot be read as a `bigint`.
+ * @throws SyntaxError; SKEIN_CONTRACT_VIOLATION for an integer that a number would round
+ */
+export function parseUntypedJson(text: string): unknown {
+	const value: unknown = JSON.parse(text);
+	return /\d{16}/.test(text) ? new ExactReader(text, requireNumber).read() : value;
+}
+
+function requireNumber({ digits, number }: LongInteger): number {
+	if (number !== undefined) return number;
+	const shown = digits.length > 100 ? `an integer of ${digits.length} digits` : digits;
+	throw new SkeinError(
+		"SKEIN_CONTRACT_VIOLATION",
+		`${shown} would be rounded as a JavaScript number; put it in double quotes to send it as a string`,
+		{ details: { pointer: "#" } },
+	);
+}
+
 const DEEPEST = 1_000;
 
 /** Reads text that is known to be valid JSON. */
 class ExactReader {
 	readonly #text: string;
+	readonly #readLong: (long: LongInteger) => unknown;
 	#at = 0;
 	#depth = 0;
 
-	constructor(text: string) {
+	constructor(text: string, readLong = (long: LongInteger): unknown => long) {
 		this.#text = text;
+		this.#readLong = readLong;
 	}
 
 	read(): unknown {
@@ -112,6 +134,6 @@ class ExactReader {
 		if (digits === undefined || String(value) === digits) return value;
 		// Whoever writes a point means a number that may be rounded.
 		const isNumber = Number.isFinite(value) && (fraction !== undefined || BigInt(value) === BigInt(digits));
-		return new LongInteger(digits, isNumber ? value : undefined);
+		return this.#readLong(new LongInteger(digits, isNumber ? value : undefined));
 	}
 }

@@ -48,8 +48,8 @@ export function writeJson(value: unknown, isPlain: boolean, buffers?: Buffer[]):
 	);
 }
 
-/** `JSON.stringify` has already called `toJSON`, but `this` still has the original value. */
-function inJson(this: Readonly<Record<string, unknown>>, key: string, written: unknown): unknown {
+/** The replacer for `JSON.stringify`, which has already called `toJSON`. `this` still has the original value. */
+export function inJson(this: Readonly<Record<string, unknown>>, key: string, written: unknown): unknown {
 	const value = this[key];
 	if (typeof value === "bigint" || value instanceof RegExp) return String(value);
 	if (typeof value !== "object" || value === null) return written;

@@ -1,14 +1,20 @@
 /** `skein call my-app/fib 30` calls a function of a running node and prints the result. */
 
-import { inspect } from "node:util";
-import { isSkeinError, type NodeView, nearestName } from "@skein/kernel";
+import { isSkeinError, KeepAlive, type NodeView, nearestName } from "@skein/kernel";
 import { registerFunction } from "@skein/registry";
+import { parseValue } from "../internal/parse-value.js";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
-import { parseFlags, UsageError } from "./parse-flags.js";
+import { listOf, parseFlags, UsageError } from "./parse-flags.js";
+import { formatValue, plainText, print, printError, printJson, printValue } from "./terminal.js";
 
 const FLAGS = {
 	...CLUSTER_FLAGS,
 	timeout: { type: "string", help: "how long the call may take; default 30s" },
+	entry: {
+		type: "string",
+		multiple: true,
+		help: "a module that declares the function; its parameter types turn JSON into bigint, Date, Map and Set",
+	},
 	json: { type: "boolean", help: "print the result as JSON" },
 } as const;
 
@@ -17,26 +23,30 @@ const USAGE = "usage: skein call <function> [arguments] [options]; an argument i
 export async function callCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [id, ...texts] = positionals;
 	if (id === undefined) throw new UsageError(`which function?\n${USAGE}`);
+	const entries = listOf(flags.entry);
+	const values = entries.length === 0 ? texts.map(parseValue) : await readTypedArguments(entries, id, texts);
 	return askCluster(flags, async ({ runtime, nodes, silence }) => {
 		if (nodes.length === 0) throw new UsageError(silence);
 		requireOffered(nodes, id);
 		const options = { timeout: (flags.timeout as string | undefined) ?? "30s" };
 		const fn = registerFunction((..._args: unknown[]): unknown => undefined, { id, options });
+		let result: unknown;
 		try {
-			const result = await runtime.spawnFn(fn, ...texts.map(argumentOf));
-			printResult(result, flags.json === true);
-			return 0;
+			result = await runtime.spawnFn(fn, ...values);
 		} catch (error) {
 			if (isSkeinError(error)) throw error;
 			// This is the task's own error, and its stack is that of the function and not of this tool.
-			console.error(error instanceof Error ? error.stack : error);
+			const text = error instanceof Error ? error.stack : error;
+			printError(typeof text === "string" ? text : formatValue(error));
 			return 1;
 		}
+		printResult(result, flags.json === true);
+		return 0;
 	});
 }
 
@@ -45,24 +55,36 @@ function requireOffered(nodes: readonly NodeView[], id: string): void {
 	if (offered.has(id)) return;
 	if (offered.size === 0) throw new UsageError(`no node has functions: ${nodes.map(({ name }) => name).join(", ")}`);
 	const nearest = nearestName(id, [...offered]);
-	const known = [...offered].sort().join("\n  ");
+	const known = [...offered].sort().map(plainText).join("\n  ");
 	throw new UsageError(
 		`no node has a function "${id}"${nearest === undefined ? "" : `; did you mean "${nearest}"?`}\n  ${known}`,
 	);
 }
 
-/** Reads a value as people write it behind a command. */
-export function argumentOf(text: string): unknown {
-	try {
-		return JSON.parse(text);
-	} catch {
-		return text;
-	}
+/**
+ * Reads the arguments by the types of the function's parameters, as the gateway does.
+ * @throws UsageError, SKEIN_CONTRACT_VIOLATION
+ */
+async function readTypedArguments(
+	entries: readonly string[],
+	id: string,
+	texts: readonly string[],
+): Promise<unknown[]> {
+	const [{ entryFile }, { knownFunctions }, { findTypes, readArguments }] = await Promise.all([
+		import("./offer-entries.js"),
+		import("@skein/macros"),
+		import("@skein/gateway"),
+	]);
+	const files = entries.map(entryFile);
+	const declared = knownFunctions(files).functions.filter((one) => one.id === id);
+	// The thread that reads the types does not keep the process alive.
+	const alive = new KeepAlive();
+	alive.hold();
+	const types = await findTypes(files, declared, { orWritten: true }).finally(() => alive.close());
+	const typed = types.find((one) => one.id === id);
+	if (typed === undefined) throw new UsageError(`${id} is not declared in ${entries.join(", ")} or its imports`);
+	return readArguments(typed, texts);
 }
 
-export function printResult(result: unknown, asJson: boolean): void {
-	const text = asJson
-		? (JSON.stringify(result) ?? "null")
-		: inspect(result, { depth: 6, colors: process.stdout.isTTY });
-	console.log(text);
-}
+export const printResult = (result: unknown, asJson: boolean): void =>
+	asJson ? printJson(result) : printValue(result);

@@ -23,7 +23,9 @@ import {
 import { matchContract } from "@skein/registry";
 import { loadConfig } from "@skein/runtime/config";
 import type { OpenedProject } from "./open-project.js";
-import { askQueue, plainText } from "./stored-runs.js";
+import { truncate } from "./printing.js";
+import { askQueue } from "./stored-runs.js";
+import { plainText } from "./terminal.js";
 
 /** So many runs are named in a line. */
 const NAMED = 5;
@@ -83,7 +85,7 @@ const aliasesOf = ({ aliases }: Readonly<Record<string, unknown>>): readonly str
 const namesOf = (runs: readonly FoundRun[]): string =>
 	runs
 		.slice(0, NAMED)
-		.map(({ key }) => plainText(key))
+		.map(({ key }) => plainText(truncate(key)))
 		.join(", ") + (runs.length > NAMED ? ` and ${runs.length - NAMED} others` : "");
 
 const GROUPS: ReadonlySet<string> = new Set<WorkflowAsk["group"]>(["step", "signal", "sleep", "call"]);

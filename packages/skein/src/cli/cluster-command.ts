@@ -9,7 +9,8 @@ import { dirname, resolve } from "node:path";
 import { KeepAlive, parseDuration, realClock, realRandom, wait } from "@skein/kernel";
 import { Runtime } from "@skein/runtime";
 import { loadConfig } from "@skein/runtime/config";
-import { argumentOf, printResult } from "./call-command.js";
+import { parseValue } from "../internal/parse-value.js";
+import { printResult } from "./call-command.js";
 import { causeFaults, FAULTS } from "./cause-faults.js";
 import { clusterLog, findCluster, isAlive, removeClusterFiles, requireCluster } from "./cluster-file.js";
 import { keepCluster } from "./local-cluster.js";
@@ -137,7 +138,7 @@ async function inject([name, input, ...more]: readonly string[], flags: FlagValu
 		const { importJob, injectJob } = await import("./cluster-jobs.js");
 		const job = await importJob(name);
 		await withCluster(async (runtime) => {
-			const given = { file: name, job, input: input === undefined ? undefined : argumentOf(input) };
+			const given = { file: name, job, input: input === undefined ? undefined : parseValue(input) };
 			printResult(await injectJob(runtime, given, options), flags.json === true);
 		});
 		return;

@@ -1,5 +1,4 @@
 /** `skein durable` shows the durable runs on a server, retries or cancels them, and drains the queue. */
-import { inspect } from "node:util";
 import {
 	type FoundRun,
 	hasRuns,
@@ -14,10 +13,11 @@ import {
 } from "@skein/durable/service";
 import { nearestName, realClock, wait } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
-import { jsonOrText, unheardSignal } from "../internal/job-desk.js";
+import { signalValue, unheardSignal } from "../internal/job-desk.js";
 import { configFlags, listOf, parseFlags, UsageError, unknownWord, wholeNumber } from "./parse-flags.js";
-import { printTable } from "./printing.js";
-import { askQueue, plainText, writeJournalLine } from "./stored-runs.js";
+import { printTable, truncate } from "./printing.js";
+import { askQueue, writeJournalLine } from "./stored-runs.js";
+import { plainText, print, printError, printJson, printValue } from "./terminal.js";
 
 const FLAGS = {
 	...configFlags(),
@@ -56,8 +56,7 @@ interface Filters {
 interface Asked {
 	readonly queue: RunQueue;
 	readonly id: string;
-	/** What follows the name of the run. */
-	readonly rest: readonly string[];
+	readonly signal: { readonly name: string; readonly payload: unknown };
 	readonly json: boolean;
 	readonly all: boolean;
 	readonly limit: number;
@@ -71,8 +70,8 @@ type Later = (config: ResolvedConfig, entries: readonly string[]) => Promise<num
 const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined>>> = {
 	async list({ queue, json, ...asked }) {
 		const runs = await chosenRuns(queue, asked);
-		if (queue.isDrained) console.error("the queue is drained: no node takes a run before `skein durable resume`");
-		if (json) console.log(JSON.stringify(runs.map(withoutBody), null, 2));
+		if (queue.isDrained) printError("the queue is drained: no node takes a run before `skein durable resume`");
+		if (json) printJson(runs.map(withoutBody), 2);
 		else printTable(runs.map(rowOf));
 	},
 	async show({ queue, id, json }) {
@@ -83,16 +82,16 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 		const value = holds === "arguments" ? valueBytes.toArguments(body) : body.length > 0 && valueBytes.toValue(body);
 		const journal = journalLines(await runControl.journal(queue, run));
 		const shown = { ...withoutBody(run), ...(holds === "nothing" ? {} : { [holds]: value }) };
-		if (json) console.log(JSON.stringify({ ...shown, ...(journal.length === 0 ? {} : { journal }) }, null, 2));
+		if (json) printJson({ ...shown, ...(journal.length === 0 ? {} : { journal }) }, 2);
 		else {
-			console.log(inspect(shown, { depth: 6, colors: process.stdout.isTTY }));
-			for (const line of journal) console.log(writeJournalLine(line));
+			printValue(shown);
+			for (const line of journal) print(writeJournalLine(line));
 		}
 	},
-	async signal({ queue, id, rest: [name = "", text = ""] }) {
-		const value = valueBytes.ofResult(jsonOrText(text));
+	async signal({ queue, id, signal: { name, payload } }) {
+		const value = valueBytes.ofResult(payload);
 		if (!(await runControl.signal(queue, id, name, value))) throw new UsageError(unheardSignal(id, name));
-		console.log(`${id} is told`);
+		print(`${id} is told`);
 	},
 	async retry({ queue, id, step }) {
 		if (step !== undefined && (await runControl.find(queue, id)).status === "running")
@@ -100,10 +99,10 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 		if (step !== undefined && !(await storedJournal.tryStepAgain(queue, id, step)))
 			throw new UsageError(`${id} has no error of a step ${JSON.stringify(step)}`);
 		await runControl.retry(queue, id);
-		console.log(`${id} is made again`);
+		print(`${id} is made again`);
 	},
 	async cancel({ queue, id }) {
-		console.log(`${id} ${(await runControl.cancel(queue, id)) ? "is cancelled" : "had ended before"}`);
+		print(`${id} ${(await runControl.cancel(queue, id)) ? "is cancelled" : "had ended before"}`);
 	},
 	async replay({ queue, id }) {
 		const run = await runControl.find(queue, id);
@@ -119,11 +118,11 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 	async drain({ queue }) {
 		await queueDrain.set(queue, true);
 		while (await runControl.areRunning(queue)) await wait(realClock, LOOK);
-		console.log("no durable run is running, and no node takes one; `skein durable resume` lets them");
+		print("no durable run is running, and no node takes one; `skein durable resume` lets them");
 	},
 	async resume({ queue }) {
 		await queueDrain.set(queue, false);
-		console.log("nodes take durable runs");
+		print("nodes take durable runs");
 	},
 };
 const STATUSES: readonly string[] = ["waiting", "running", "sleeping", "failed", "completed", "cancelled"];
@@ -134,7 +133,7 @@ const MANY: readonly string[] = ["retry", "cancel"];
 export async function durableCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [verb = "", name, ...rest] = positionals;
@@ -163,13 +162,14 @@ export async function durableCommand(args: string[]): Promise<number> {
 		);
 	const limit = wholeNumber(flags.limit, "limit") ?? 100;
 	const step = flags.step as string | undefined;
-	const asked = { rest, json: flags.json === true, all: flags.all === true, limit, filters, step };
+	const signal = { name: rest[0] ?? "", payload: signalValue(rest[1] ?? "") };
+	const asked = { signal, json: flags.json === true, all: flags.all === true, limit, filters, step };
 	const later = await askQueue(durable, async (queue) => {
 		const found = isForMany ? (await chosenRuns(queue, asked)).map(({ id }) => id) : [];
 		const ids = isForMany ? found : [name === undefined ? "" : await idOf(queue, name)];
 		let last: Later | undefined;
 		for (const id of ids) last = await run({ queue, id, ...asked });
-		if (ids.length === 0) console.log("no run fits");
+		if (ids.length === 0) print("no run fits");
 		return last;
 	});
 	return later === undefined ? 0 : later(config, flags.entry === undefined ? config.entry : listOf(flags.entry));
@@ -209,7 +209,7 @@ async function idOf(queue: RunQueue, name: string): Promise<string> {
 	const [id = "", ...others] = await runControl.withKey(queue, name);
 	if (others.length === 0) return id;
 	const runs = await Promise.all([id, ...others].map((one) => runControl.find(queue, one)));
-	const known = runs.map((one) => `${one.id} of ${one.function}`).join(", ");
+	const known = runs.map((one) => `${one.id} of ${plainText(one.function)}`).join(", ");
 	throw new UsageError(`several runs have the key ${name}; name one by its id: ${known}`);
 }
 
@@ -228,11 +228,11 @@ const withoutBody = ({
 });
 
 const rowOf = ({ key, function: name, status, since, due, failures = 0, errors = [], problem }: FoundRun) => ({
-	key: plainText(key),
-	function: plainText(name),
+	key: truncate(key),
+	function: truncate(name),
 	status,
 	since,
 	due: due === undefined ? "" : new Date(due).toISOString(),
 	failures: String(failures),
-	error: plainText(problem ?? errors.at(-1)?.message ?? "", 300),
+	error: truncate(problem ?? errors.at(-1)?.message ?? "", 300),
 });

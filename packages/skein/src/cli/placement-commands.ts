@@ -6,7 +6,8 @@ import { askAround, sayInside } from "@skein/telemetry/sight";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { placementRequest } from "./placement-words.js";
-import { plainText, printTable } from "./printing.js";
+import { printTable } from "./printing.js";
+import { plainText } from "./terminal.js";
 
 const PLACE_FLAGS = {
 	"dry-run": { type: "boolean", help: "required: nothing is called, only placed" },

@@ -1,5 +1,6 @@
 /** Commands print their tables, times and sizes with these functions. */
 import { type NodeView, realClock, wait } from "@skein/kernel";
+import { plainText, print } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
 /** Prints rows as a table. */
@@ -14,16 +15,12 @@ export function printTable(rows: readonly Readonly<Record<string, string>>[]): v
 			.map((cell, at) => cell.padEnd(widths[at]!))
 			.join("  ")
 			.trimEnd();
-	console.log(line(names.map((name) => name.toUpperCase())));
-	for (const cells of shown) console.log(line(cells));
+	print(line(names.map((name) => name.toUpperCase())));
+	for (const cells of shown) print(line(cells));
 }
 
-/** Names come from other machines: what would steer a terminal, or turn the order of letters around, is written out. */
-export const plainText = (text: string): string =>
-	text.replace(
-		/[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu,
-		(sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, "0")}`,
-	);
+export const truncate = (text: string, maxLength = 60): string =>
+	text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
 
 export function writeTime(milliseconds: number): string {
 	if (milliseconds < 1) return milliseconds > 0 ? "<1ms" : "0";
@@ -61,13 +58,13 @@ function share(free = 0, all = 0, unit: number, name: string): string {
 	return all === 0 ? "-" : `${write(all - free)}/${write(all)}${name}`;
 }
 
-const PAUSE = 1_000;
-/** Clears the screen behind the cursor, which goes home. */
+const REFRESH_MS = 1_000;
+/** Clears the screen and moves the cursor to the top left. */
 const HOME = "\x1b[H\x1b[J";
 
 /**
- * Shows something once, or each second anew until the command is told to stop: in place on a terminal, one below the other elsewhere.
- * @param show answers the exit code
+ * Shows something once, or every second until the command is stopped: in place on a terminal, one below the other elsewhere.
+ * @param show returns the exit code
  */
 export async function eachSecond(isRepeated: boolean, show: () => Promise<number>): Promise<number> {
 	if (!isRepeated) return show();
@@ -78,7 +75,7 @@ export async function eachSecond(isRepeated: boolean, show: () => Promise<number
 	if (process.stdout.isTTY) process.stdout.write(HOME);
 	let code = await show();
 	while (!isOver) {
-		await Promise.race([stop, wait(realClock, PAUSE)]);
+		await Promise.race([stop, wait(realClock, REFRESH_MS)]);
 		if (isOver) break;
 		if (process.stdout.isTTY) process.stdout.write(HOME);
 		code = await show();

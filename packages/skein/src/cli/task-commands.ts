@@ -5,7 +5,8 @@ import { callAt } from "@skein/runtime/seam";
 import { lookAround, readLogs, type Sight } from "@skein/telemetry/sight";
 import { askCluster, CLUSTER_FLAGS, type ClusterAnswer } from "./ask-cluster.js";
 import { type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
-import { eachSecond, plainText, printTable, writeBytes, writeTime } from "./printing.js";
+import { eachSecond, printTable, writeBytes, writeTime } from "./printing.js";
+import { plainText, print, printError, printJson } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
 const TASKS_FLAGS = {
@@ -31,7 +32,7 @@ interface Row extends Omit<TaskView, "status">, Partial<Pick<EndedTask, "ran" | 
 export async function tasksCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, TASKS_FLAGS, TASKS_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${TASKS_USAGE}`);
@@ -39,8 +40,8 @@ export async function tasksCommand(args: string[]): Promise<number> {
 	return askCluster(flags, (answer) =>
 		eachSecond(flags.watch === true, async () => {
 			const { sights, ...others } = await lookAround(answer.runtime, filter);
-			if (flags.json === true) printJson(sights, filter, flags.watch === true);
-			else print(sights, filter);
+			if (flags.json === true) printTasksAsJson(sights, filter, flags.watch === true);
+			else printTasks(sights, filter);
 			return complain(answer, others);
 		}),
 	);
@@ -73,13 +74,13 @@ function rowsOf(sights: readonly Sight[], most: number): Row[] {
 const sum = (sights: readonly Sight[], key: "running" | "pending"): number =>
 	sights.reduce((all, one) => all + one[key], 0);
 
-function printJson(sights: readonly Sight[], { most }: { most: number }, isLine: boolean): void {
+function printTasksAsJson(sights: readonly Sight[], { most }: { most: number }, isLine: boolean): void {
 	const all = { running: sum(sights, "running"), waiting: sum(sights, "pending"), tasks: rowsOf(sights, most) };
-	console.log(JSON.stringify(all, null, isLine ? undefined : 2));
+	printJson(all, isLine ? undefined : 2);
 }
 
-function print(sights: readonly Sight[], { most }: { most: number }): void {
-	console.log(`${sum(sights, "running")} running, ${sum(sights, "pending")} waiting`);
+function printTasks(sights: readonly Sight[], { most }: { most: number }): void {
+	print(`${sum(sights, "running")} running, ${sum(sights, "pending")} waiting`);
 	printTable(
 		rowsOf(sights, most).map(({ state, node = "-", waited, ran, age, received, ...task }) => ({
 			state,
@@ -101,10 +102,10 @@ export function complain(
 	{ missing, nodes, silence }: ClusterAnswer,
 	{ silent, denials }: Pick<Awaited<ReturnType<typeof lookAround>>, "silent" | "denials">,
 ): number {
-	for (const reason of missing) console.error(reason);
-	for (const name of silent) console.error(`node ${name} did not say what it does`);
-	for (const reason of denials) console.error(reason);
-	if (nodes.length === 0) console.error(silence);
+	for (const reason of missing) printError(reason);
+	for (const name of silent) printError(`node ${plainText(name)} did not say what it does`);
+	for (const reason of denials) printError(reason);
+	if (nodes.length === 0) printError(silence);
 	return nodes.length === 0 ? 1 : 0;
 }
 
@@ -120,20 +121,20 @@ const LOGS_USAGE = 'usage: skein logs [options]; nodes keep their logs with `log
 export async function logsCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, LOGS_FLAGS, LOGS_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${LOGS_USAGE}`);
 	return askCluster(flags, async ({ runtime, nodes, missing, silence }) => {
-		for (const reason of missing) console.error(reason);
+		for (const reason of missing) printError(reason);
 		const asked = nodes.filter(({ name }) => flags.node === undefined || name === flags.node);
 		if (asked.length === 0) {
-			console.error(nodes.length === 0 ? silence : `no node "${String(flags.node)}" answered`);
+			printError(nodes.length === 0 ? silence : `no node "${String(flags.node)}" answered`);
 			return 1;
 		}
 		const show = (text: string): void => {
 			const line = JSON.parse(text) as LogLine;
-			if (flags.task === undefined || line.taskId === flags.task) console.log(flags.json === true ? text : write(line));
+			if (flags.task === undefined || line.taskId === flags.task) print(flags.json === true ? text : write(line));
 		};
 		const streams = asked.map(({ name }) =>
 			callAt({ node: name }, undefined, runtime.place()).spawnStream(readLogs, flags.follow === true),
@@ -148,7 +149,7 @@ export async function logsCommand(args: string[]): Promise<number> {
 				for await (const text of stream) show(text);
 				return true;
 			} catch (error) {
-				if (!isOver) console.error((error as Error).message);
+				if (!isOver) printError((error as Error).message);
 				return isOver;
 			}
 		};

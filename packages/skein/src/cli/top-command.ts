@@ -11,8 +11,9 @@ import {
 } from "@skein/telemetry/sight";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
-import { eachSecond, plainText, printTable, writeHeld } from "./printing.js";
+import { eachSecond, printTable, writeHeld } from "./printing.js";
 import { complain } from "./task-commands.js";
+import { plainText } from "./terminal.js";
 
 const USAGE = "usage: skein top [options]; where the output is no terminal, it looks for a second and prints once";
 /** Rows of each table. */

@@ -4,6 +4,7 @@ import type { StoredRuns } from "@skein/gateway";
 import { SkeinError } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { callHere } from "@skein/runtime/seam";
+import { parseValue } from "./parse-value.js";
 
 /** The runs on the server of this program, in the form in which pages get the answers of nodes. */
 export async function listDurable(runtime: Runtime): Promise<object> {
@@ -49,6 +50,9 @@ export const storedRuns = (runtime: Runtime): StoredRuns => ({
 	},
 });
 
+/** A signal without text has no value. */
+export const signalValue = (text: string): unknown => (text === "" ? undefined : parseValue(text));
+
 export const unheardSignal = (run: string, signal: string): string =>
 	`the run ${run} has ended, so nobody will get the signal ${JSON.stringify(signal)}`;
 
@@ -58,7 +62,7 @@ export async function changeDurable(runtime: Runtime, asked: URLSearchParams): P
 	const how = asked.get("how");
 	if (how === "signal") {
 		const text = asked.get("value") ?? "";
-		await storedRuns(runtime).signal(asked.get("id") ?? "", asked.get("name") ?? "", jsonOrText(text));
+		await storedRuns(runtime).signal(asked.get("id") ?? "", asked.get("name") ?? "", signalValue(text));
 		return;
 	}
 	if (how !== "retry" && how !== "cancel")
@@ -67,15 +71,6 @@ export async function changeDurable(runtime: Runtime, asked: URLSearchParams): P
 			`a run can be retried, cancelled and told something, and not "${how}"`,
 		);
 	await callHere(runtime.place()).spawnFn(changeRun, asked.get("id") ?? "", how);
-}
-
-/** What people write as a value: JSON, or else text. The result is undefined for nothing. */
-export function jsonOrText(text: string): unknown {
-	try {
-		return text === "" ? undefined : JSON.parse(text);
-	} catch {
-		return text;
-	}
 }
 
 /** How many of the words are sent to the page. */
