@@ -10,7 +10,7 @@ interface Client {
 	unref(): void;
 	destroy(): void;
 	close(): Promise<void>;
-	withTypeMapping(mapping: object): { sendCommand(words: readonly (string | Uint8Array)[]): Promise<unknown> };
+	sendCommand(words: readonly (string | Uint8Array)[], options: object): Promise<unknown>;
 }
 interface Redis {
 	createClient(options: object): Client;
@@ -18,8 +18,11 @@ interface Redis {
 
 /** In milliseconds. */
 const CONNECT_TIMEOUT = 5_000;
-/** With this, texts that the server sends arrive as bytes. */
-const AS_BYTES = { 36: Buffer };
+/**
+ * With this, strings that the server sends (type `$`, 36) arrive as bytes. It is passed with each command, because
+ * `sendCommand` of redis 5 ignores `withTypeMapping`.
+ */
+const AS_BYTES = { typeMapping: { 36: Buffer } };
 const keyOf = (name: string): string => `skein:state:${name}`;
 
 /**
@@ -63,7 +66,7 @@ export async function openRedisStore(address: string): Promise<StateStore> {
 			() => false,
 		);
 		if (!isReady && opened === before) opened = connect();
-		return (await opened).withTypeMapping(AS_BYTES).sendCommand(words);
+		return (await opened).sendCommand(words, AS_BYTES);
 	};
 	const change = async (name: string, ...values: readonly (string | Uint8Array)[]): Promise<number | undefined> => {
 		const revision = await send("EVAL", CHANGE, "1", keyOf(name), ...values);
