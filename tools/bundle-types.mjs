@@ -2,11 +2,13 @@
 /**
  * Writes the declarations of the entries of `skein`: a file for each entry, and a few that they share. Hundreds of small files would take
  * four times the room on a disk. The folder counts as CommonJS, whose types TypeScript lets both kinds of modules import.
+ * `import` gets `NAME.d.mts`, which only re-exports `NAME.d.ts`. So a class is one type in a program with both kinds of modules.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { rollup } from "rollup";
 import { dts } from "rollup-plugin-dts";
+import { refuseInternal, stripInternal } from "./strip-internal.mjs";
 
 const OURS = /(?<=\b(?:from|import|module)\s*\(?\s*")(?:@skein\/|#)[^"]+(?=")/g;
 
@@ -31,19 +33,21 @@ export async function bundleTypes({ packages, names, folder }) {
 			if (!EXPECTED.test(message)) throw new Error(message);
 		},
 	});
-	await build.write({
+	const { output } = await build.write({
 		dir: folder,
 		entryFileNames: "[name].d.ts",
 		chunkFileNames: ({ name }) => `internal/${name.replace(/\.d$/, "")}.d.ts`,
 	});
 	await build.close();
+	for (const file of output) if (file.type === "chunk") refuseInternal(file.code);
+	for (const name of names) writeFileSync(join(folder, `${name}.d.mts`), `export * from "./${name}.js";\n`);
 	writeFileSync(join(folder, "package.json"), '{ "type": "commonjs" }\n');
 	// TypeScript lets a program add to an interface of another module only if the module exports it in this way.
 	const extend = join(folder, "extend.d.ts");
 	writeFileSync(extend, readFileSync(extend, "utf8").replace("export { PlaceVerbs } from", "export * from"));
 
 	function withRelativePaths(/** @type {string} */ file) {
-		return readFileSync(file, "utf8").replace(OURS, (name) => {
+		return stripInternal(readFileSync(file, "utf8")).replace(OURS, (name) => {
 			const path = relative(dirname(file), typesOf(name)).split(sep).join("/");
 			return `./${path.replace(/\.d\.ts$/, ".js")}`;
 		});

@@ -29,7 +29,10 @@ export class ActorTimer implements Disposable {
 	#timer: Timer | undefined;
 	#isOver = false;
 
-	/** @internal `currentActor()` makes them */
+	/**
+	 * @internal `currentActor()` makes them
+	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
+	 */
 	constructor(options: TimerOptions) {
 		this.#options = options;
 		this.#clock = options.task.clock;

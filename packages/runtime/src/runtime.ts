@@ -119,12 +119,16 @@ export class Runtime implements AsyncDisposable {
 	/**
 	 * @internal Resolves when this node is in its cluster, or has tried to join it for `discovery.joinTimeout`. What must be
 	 * unique in the cluster begins after that.
+	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
 	get settled(): Promise<void> {
 		return this.#opened.then(({ settled }) => settled);
 	}
 
-	/** @internal The clock of this node, for what services do although nobody has called them. */
+	/**
+	 * @internal The clock of this node, for what services do although nobody has called them.
+	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
+	 */
 	get clock(): Clock {
 		return this.#caller.clock;
 	}
@@ -158,7 +162,10 @@ export class Runtime implements AsyncDisposable {
 		return this.#spawner.place(cluster);
 	}
 
-	/** @internal Makes calls for one address, as `callAt` of `@skein/runtime/seam` does. */
+	/**
+	 * @internal Makes calls for one address, as `callAt` of `@skein/runtime/seam` does.
+	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
+	 */
 	at(...words: Parameters<Spawner["at"]>): AddressedSpawns {
 		return this.#spawner.at(...words);
 	}
@@ -174,7 +181,10 @@ export class Runtime implements AsyncDisposable {
 		return this.#engine?.membership.view.nodes ?? [];
 	}
 
-	/** @internal The nodes to which this one has a link now, by their instances. `nodes()` may have others, too. */
+	/**
+	 * @internal The nodes to which this one has a link now, by their instances. `nodes()` may have others, too.
+	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
+	 */
 	links(): readonly string[] {
 		return this.#engine?.membership.peers().map(({ instance }) => instance) ?? [];
 	}
@@ -250,22 +260,34 @@ export class Runtime implements AsyncDisposable {
 		return listTasks(this.#listed(), typeof filter === "number" ? { most: filter } : filter);
 	}
 
-	/** @internal For people who look for the cause of a trouble. Undefined while the runtime starts. */
+	/**
+	 * @internal For people who look for the cause of a trouble. Undefined while the runtime starts.
+	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
+	 */
 	get insight(): Insight | undefined {
 		return this.#engine && new Insight(this.#engine, this.#listed());
 	}
 
-	/** @internal Takes over `secret`, `access` and `tls.revoked` of a configuration that was read again. */
+	/**
+	 * @internal Takes over `secret`, `access` and `tls.revoked` of a configuration that was read again.
+	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
+	 */
 	async renew(config: ResolvedConfig): Promise<void> {
 		await this.#engine?.renew(config);
 	}
 
-	/** @internal Tells the readers of `events()` that an actor on that node has a new instance, or has moved there. */
+	/**
+	 * @internal Tells the readers of `events()` that an actor on that node has a new instance, or has moved there.
+	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
+	 */
 	noteReplaced(node: string, reason: string, hasMoved = false): void {
 		this.#events.tell({ kind: hasMoved ? "moved" : "replaced", node, reason });
 	}
 
-	/** @internal */
+	/**
+	 * @internal
+	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
+	 */
 	countDeadLetter(): void {
 		this.#deadLetters += 1;
 	}
