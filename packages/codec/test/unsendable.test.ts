@@ -86,10 +86,13 @@ describe("a value that cannot be sent is named with its path", () => {
 		["argument 1: an instance of class Account cannot cross threads; send a plain object", [new Account()]],
 		["argument 1: an instance of class Stack cannot cross threads; send a plain object", [new Stack()]],
 		[
-			"argument 1, .price: an instance of class Decimal cannot cross threads; send its text, toString(), and make it anew there",
+			"argument 1, .price: an instance of class Decimal cannot cross threads; send its toString(), and rebuild it on the other side",
 			[{ price: new Decimal() }],
 		],
-		["argument 1: an instance of class M cannot cross threads; send its toDate(), and make it anew there", [new M()]],
+		[
+			"argument 1: an instance of class M cannot cross threads; send its toDate(), and rebuild it on the other side",
+			[new M()],
+		],
 		["argument 1: an instance of class Row cannot cross threads; send its toJSON()", [new Row()]],
 		["argument 1: an object with a prototype of its own cannot cross threads; send a plain object", [new Unnamed()]],
 		["argument 1: a boxed String cannot cross threads; send the primitive", [Object("x")]],
@@ -108,11 +111,11 @@ describe("a value that cannot be sent is named with its path", () => {
 			[(function* () {})()],
 		],
 		[
-			"argument 1, .signal: an instance of class AbortSignal cannot cross threads; the task has its own one, currentTask().signal, which handle.abort() aborts",
+			"argument 1, .signal: an instance of class AbortSignal cannot cross threads; the task has its own signal, currentTask().signal, which handle.abort() aborts",
 			[{ signal: new AbortController().signal }],
 		],
 		[
-			"argument 1: an instance of class Headers cannot cross threads; send [...headers], and make them anew there: new Headers(entries)",
+			"argument 1: an instance of class Headers cannot cross threads; send [...headers], and rebuild them on the other side: new Headers(entries)",
 			[new Headers()],
 		],
 		[

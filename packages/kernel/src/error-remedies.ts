@@ -14,7 +14,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_ACTOR_MAILBOX_FULL: "Send more slowly, or spread the work over several keys.",
 	SKEIN_ACTOR_METHOD:
 		"Check the name. Methods that start with `#` or are `private` cannot be called from outside the actor.",
-	SKEIN_ACTOR_STATE: "Only actors obtained with `actorOf` have saved state. Put each state in its own instance field, whose name does not start with `#`.",
+	SKEIN_ACTOR_STATE:
+		"Only actors obtained with `actorOf` have saved state. Put each state in its own instance field, whose name does not start with `#`.",
 	SKEIN_ACTOR_STATE_CONFLICT: "Call the method again. It then starts from the saved state.",
 	SKEIN_ACTOR_STATE_FORMAT: "Upgrade this node to the release that wrote the state.",
 	SKEIN_CHANNEL_BLOCKING:

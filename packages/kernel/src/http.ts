@@ -39,9 +39,7 @@ export async function listenHttp(server: Server, { name, written, host, port }: 
 		await once(server, "listening");
 	} catch (cause) {
 		const isTaken = (cause as NodeJS.ErrnoException).code === "EADDRINUSE";
-		const why = isTaken
-			? "is taken by another program; port 0 takes a free one"
-			: `cannot be used: ${(cause as Error).message}`;
+		const why = isTaken ? "is already in use; port 0 picks a free port" : `cannot be used: ${(cause as Error).message}`;
 		throw new SkeinError(isTaken ? "SKEIN_TRANSPORT_IN_USE" : "SKEIN_TRANSPORT_ADDRESS", `${name} ${written} ${why}`, {
 			cause,
 		});
@@ -66,12 +64,11 @@ export function refuseForeign(
 ): string | undefined {
 	const { host = "", origin, "sec-fetch-site": site } = headers;
 	if (!isKnownHost(host) && !origins.has(`http://${host}`) && !origins.has(`https://${host}`))
-		return "This address answers to localhost and IP addresses only.";
+		return "This server only accepts requests for localhost or an IP address.";
 	if (origin !== undefined && origins.has(origin)) return undefined;
-	if (origin !== undefined && origin !== `${scheme}://${host}`)
-		return "A page of another origin may not ask this address.";
+	if (origin !== undefined && origin !== `${scheme}://${host}`) return "Cross-origin requests are not allowed.";
 	if (site !== undefined && site !== "same-origin" && site !== "none")
-		return "A page of another site may not ask this address. Open it from the address bar.";
+		return "Cross-site requests are not allowed. Open this URL from the address bar.";
 	return undefined;
 }
 

@@ -36,7 +36,7 @@ export class SchemeTable<T extends { readonly scheme: string }> {
 			const shown = JSON.stringify(scheme) ?? String(scheme);
 			throw refuse(`scheme must be lower-case letters and digits without a colon, such as "redis", got ${shown}`);
 		}
-		if (own.includes(scheme)) throw refuse(`"${scheme}" is a scheme of Skein itself; choose another one`);
+		if (own.includes(scheme)) throw refuse(`"${scheme}" is a built-in scheme; choose another one`);
 		const missing = methods.find((name) => typeof (part as Record<string, unknown>)[name] !== "function");
 		if (missing !== undefined) throw refuse(`"${scheme}" has no function ${missing}`);
 		this.#parts.set(scheme, part);

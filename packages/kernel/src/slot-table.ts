@@ -62,7 +62,7 @@ export class SlotTable<T> {
 		if (this.#entries.length >= MAX_SLOTS) {
 			throw new SkeinError(
 				"SKEIN_OVERLOADED",
-				`${MAX_SLOTS} calls are in flight already; await some before spawning more`,
+				`${MAX_SLOTS} calls are already in flight; await some before spawning more`,
 			);
 		}
 		this.#entries.push(undefined);

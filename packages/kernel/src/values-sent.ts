@@ -19,19 +19,19 @@ export const SHARED_KIND = "skein.object";
 
 /** The program and the compiler use these, so both suggest the same. */
 export const platformForms: Readonly<Record<string, string>> = {
-	AbortSignal: "the task has its own one, currentTask().signal, which handle.abort() aborts",
+	AbortSignal: "the task has its own signal, currentTask().signal, which handle.abort() aborts",
 	AbortController: "the task has a signal, currentTask().signal, which handle.abort() aborts",
-	Headers: "send [...headers], and make them anew there: new Headers(entries)",
+	Headers: "send [...headers], and rebuild them on the other side: new Headers(entries)",
 	FormData: "send its entries, [...form]; files among them are sent, too",
 	Request: "send what the task needs of it, such as request.url and await request.arrayBuffer()",
 	Response: "send what the task needs of it, such as response.status and await response.arrayBuffer()",
 };
 
 const FORMS: readonly (readonly [method: string, advice: string])[] = [
-	["toDate", "send its toDate(), and make it anew there"],
-	["toJSDate", "send its toJSDate(), and make it anew there"],
+	["toDate", "send its toDate(), and rebuild it on the other side"],
+	["toJSDate", "send its toJSDate(), and rebuild it on the other side"],
 	["toObject", "send its toObject()"],
-	["toString", "send its text, toString(), and make it anew there"],
+	["toString", "send its toString(), and rebuild it on the other side"],
 	["toJSON", "send its toJSON()"],
 ];
 

@@ -71,7 +71,7 @@ describe("sections", () => {
 			[strange, wanted],
 			[wanted, strange],
 		]) {
-			expect(() => find(order)).toThrow(/section 99 is mandatory and not known here/);
+			expect(() => find(order)).toThrow(/section 99 is mandatory, but this node does not support it/);
 		}
 	});
 
@@ -82,8 +82,8 @@ describe("sections", () => {
 	it.each([
 		["a length beyond the sections", section(UNKNOWN, new Uint8Array(4), { length: 5 }), /longer than its frame/],
 		["the longest length", section(UNKNOWN, new Uint8Array(4), { length: 0xffff_ffff }), /longer than its frame/],
-		["half a section header", new Uint8Array(SECTION_HEADER_BYTES - 1), /cut short/],
-		["a tail behind a length too small", section(UNKNOWN, new Uint8Array(4), { length: 1 }), /cut short/],
+		["half a section header", new Uint8Array(SECTION_HEADER_BYTES - 1), /truncated/],
+		["a tail behind a length too small", section(UNKNOWN, new Uint8Array(4), { length: 1 }), /truncated/],
 	])("with %s break the protocol (W12)", (_, malformed, message) => {
 		try {
 			find([malformed]);

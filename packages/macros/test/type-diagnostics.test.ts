@@ -58,7 +58,7 @@ describe("at its exact place is reported", () => {
 			"a class of a library that gives its values as text",
 			"class Decimal { #digits = 1; toString(): string { return String(this.#digits); } }\nexport const f = distributed((price: «Decimal»): void => {});",
 			"error SKEIN_MACRO_UNSENDABLE",
-			"argument 1 (price): an instance of class Decimal cannot cross threads; send its text, toString(), and make it anew there",
+			"argument 1 (price): an instance of class Decimal cannot cross threads; send its toString(), and rebuild it on the other side",
 		],
 		[
 			"a WeakMap as the result",

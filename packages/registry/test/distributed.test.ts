@@ -246,19 +246,19 @@ describe("options", () => {
 	});
 
 	it.each([
-		["module", { module: 5 }, "5 is not text"],
-		["aliases", { aliases: "a" }, '"a" is not a list of texts'],
+		["module", { module: 5 }, "5 is not a string"],
+		["aliases", { aliases: "a" }, '"a" is not a list of strings'],
 		["idempotent", { idempotent: "yes" }, '"yes" is not true or false'],
 		["resources", { resources: 3 }, "3 is not an object of amounts"],
-		["gpu", { gpu: { count: 1, model: 7 } }, '{"count":1,"model":7} is not a request whose model is text'],
+		["gpu", { gpu: { count: 1, model: 7 } }, '{"count":1,"model":7} is not a request whose model is a string'],
 		["resources.gpu", { resources: { gpu: { count: 1, model: 7 } } }, '{"count":1,"model":7} is not a request'],
-		["nodeSelector", { nodeSelector: "disk=ssd" }, '"disk=ssd" is not an object of texts'],
-		["nodeSelector", { nodeSelector: { disk: 1 } }, '{"disk":1} is not an object of texts'],
+		["nodeSelector", { nodeSelector: "disk=ssd" }, '"disk=ssd" is not an object of strings'],
+		["nodeSelector", { nodeSelector: { disk: 1 } }, '{"disk":1} is not an object of strings'],
 		["affinity", { affinity: { required: [], preferred: {} } }, '{"required":[],"preferred":{}} is not an object with'],
 		["tolerations", { tolerations: "a:NoSchedule" }, '"a:NoSchedule" is not a list of tolerations'],
 		["spread", { spread: "random" }, '"random" is not one of spread, pack, balanced, locality'],
-		["priority", { priority: 0.5 }, "0.5 is not a whole number"],
-		["priority", { priority: "high" }, '"high" is not a whole number'],
+		["priority", { priority: 0.5 }, "0.5 is not a 32-bit integer"],
+		["priority", { priority: "high" }, '"high" is not a 32-bit integer'],
 	])("refuse a %s of the wrong kind, and show it: %j", (name, options, message) => {
 		const id = freshId();
 		const refused = (): unknown => distributed({ id, module: MODULE, ...(options as object) }, () => 1);

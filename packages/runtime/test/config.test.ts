@@ -62,7 +62,7 @@ describe("a configuration", () => {
 			'"keep-majority" or "static-quorum" or "keep-oldest" or "down-all" or "lease-majority" or "keep-all", got "maj',
 		);
 		expect(() => read({ strategy: "lease-majority" })).toThrow("cluster.split.lease must be");
-		expect(() => read({ strategy: "static-quorum" })).toThrow("cluster.split.quorum must be a number from 1");
+		expect(() => read({ strategy: "static-quorum" })).toThrow("cluster.split.quorum must be a number of 1");
 		const variables = { SKEIN_CLUSTER_SPLIT_STRATEGY: "static-quorum", SKEIN_CLUSTER_SPLIT_QUORUM: "3" };
 		const config = configFromEnvironment(variables, (message) => expect.unreachable(message));
 		expect(resolveConfig(config, "environment").split).toEqual({ strategy: "static-quorum", quorum: 3 });
@@ -158,9 +158,7 @@ describe("a configuration", () => {
 		expect(refuse({ gpus, resources: { gpu: 1 } })).toContain(
 			"node.resources.gpu must be the number of node.gpus, which is 2, got 1",
 		);
-		expect(refuse({ gpus: [{ index: 1 }, {}] })).toContain(
-			"node.gpus must be devices with an index of their own, got 1",
-		);
+		expect(refuse({ gpus: [{ index: 1 }, {}] })).toContain("node.gpus must be devices with unique indexes, got 1");
 		expect(refuse({ gpus: [{ memory: "much" }] })).toContain('node.gpus[0].memory: "much" is not an amount');
 		expect(refuse({ gpus: "H200" })).toContain("node.gpus must be a list of objects");
 		expect(refused({ node: { gpus: [{ modle: "H200" }] } }, "SKEIN_CONFIG_UNKNOWN_KEY")).toContain(
@@ -181,7 +179,10 @@ describe("a configuration", () => {
 		[{ transprot: "x" }, 'my.json: unknown key "transprot"; did you mean "transport"?'],
 		[{ node: { lables: {} } }, 'my.json: unknown key "node.lables"; did you mean "labels"?'],
 		[{ pool: { resourceLimits: { maxOldGenerationSize: 1 } } }, 'did you mean "maxOldGenerationSizeMb"?'],
-		[{ pool: { qqqqqqqqq: 1 } }, 'my.json: unknown key "pool.qqqqqqqqq"; known are threads, tasks, resourceLimits'],
+		[
+			{ pool: { qqqqqqqqq: 1 } },
+			'my.json: unknown key "pool.qqqqqqqqq"; known keys are threads, tasks, resourceLimits',
+		],
 		[{ toString: 1 }, 'my.json: unknown key "toString"'],
 		[{ pool: { constructor: 1 } }, 'my.json: unknown key "pool.constructor"'],
 	])("with an unknown key %j is refused with the place and the nearest key", (config, message) => {
@@ -191,17 +192,17 @@ describe("a configuration", () => {
 	it.each([
 		[[], "the configuration must be an object, got []"],
 		[null, "the configuration must be an object, got null"],
-		[{ entry: 1 }, "entry must be text or a list of texts, got 1"],
-		[{ entry: ["a", 1] }, "entry must be text or a list of texts"],
-		[{ transport: 7420 }, "transport must be text, got 7420"],
-		[{ secret: [undefined] }, "secret must be a text of at least 16 characters, or a list of such texts"],
+		[{ entry: 1 }, "entry must be a string or a list of strings, got 1"],
+		[{ entry: ["a", 1] }, "entry must be a string or a list of strings"],
+		[{ transport: 7420 }, "transport must be a string, got 7420"],
+		[{ secret: [undefined] }, "secret must be a string of at least 16 characters, or a list of such strings"],
 		[{ insecure: "yes" }, 'insecure must be true or false, got "yes"'],
-		[{ discovery: { static: "memory://a" } }, "discovery.static must be a list of texts"],
-		[{ discovery: { joinTimeout: true } }, "discovery.joinTimeout must be a number or text"],
+		[{ discovery: { static: "memory://a" } }, "discovery.static must be a list of strings"],
+		[{ discovery: { joinTimeout: true } }, "discovery.joinTimeout must be a number or a string"],
 		[{ node: 5 }, "node must be an object, got 5"],
-		[{ node: { labels: { zone: 1 } } }, "node.labels must be an object of texts"],
-		[{ node: { resources: { gpu: true } } }, "node.resources must be an object of numbers or texts"],
-		[{ node: { name: "" } }, 'node.name must be a text that is not empty, got ""'],
+		[{ node: { labels: { zone: 1 } } }, "node.labels must be an object of strings"],
+		[{ node: { resources: { gpu: true } } }, "node.resources must be an object of numbers or strings"],
+		[{ node: { name: "" } }, 'node.name must be a non-empty string, got ""'],
 		[{ pool: { threads: 1.5 } }, "pool.threads must be a whole number of 0 or more, got 1.5"],
 		[{ pool: { threads: -1 } }, "pool.threads must be a whole number of 0 or more, got -1"],
 		[{ pool: { threads: "4" } }, 'pool.threads must be a whole number of 0 or more, got "4"'],
@@ -218,7 +219,7 @@ describe("a configuration", () => {
 			{ limits: { idleTimeout: "2s" } },
 			'limits.idleTimeout must be longer than limits.pingInterval (2000 ms), got "2s"',
 		],
-		[{ nats: { prefix: "a b" } }, "nats.prefix must be words of letters"],
+		[{ nats: { prefix: "a b" } }, "nats.prefix must be dot-separated tokens of letters"],
 		[{ limits: { maxFrame: "big" } }, 'limits.maxFrame: "big" is not an amount'],
 		[{ discovery: { dns: ["tcp://a:7420"] } }, "discovery.dns must be names such as"],
 		[{ discovery: { dns: ["a:70000"] } }, "discovery.dns must be names such as"],
@@ -384,7 +385,7 @@ describe("the environment", () => {
 		const warnings: string[] = [];
 		const secret = '"a secret of the cluster"';
 		expect(configFromEnvironment({ SKEIN_SECRET: secret }, (text) => warnings.push(text))).toEqual({ secret });
-		expect(warnings).toEqual([expect.stringContaining("SKEIN_SECRET has quotes")]);
+		expect(warnings).toEqual([expect.stringContaining("SKEIN_SECRET has surrounding quotes")]);
 	});
 
 	it("says nothing of variables of others, of its own that are not configuration, and of unset ones", () => {
@@ -406,7 +407,7 @@ describe("the environment", () => {
 		);
 		expect(read).toEqual({ node: { name: "a" } });
 		expect(warnings).toEqual([
-			'environment: SKEIN_TRANSPROT is not a variable of skein and is ignored; did you mean "SKEIN_TRANSPORT"?',
+			'environment: SKEIN_TRANSPROT is not a skein variable and is ignored; did you mean "SKEIN_TRANSPORT"?',
 		]);
 	});
 
@@ -424,7 +425,7 @@ describe("the environment", () => {
 			SKEIN_NODE_SERVICE_HOST: "10.0.0.12",
 		};
 		expect(configFromEnvironment(variables, (text) => warnings.push(text))).toEqual({});
-		expect(warnings).toEqual([expect.stringContaining(`${Object.keys(variables).join(", ")}: not variables of skein`)]);
+		expect(warnings).toEqual([expect.stringContaining(`${Object.keys(variables).join(", ")}: not skein`)]);
 	});
 
 	it.each([

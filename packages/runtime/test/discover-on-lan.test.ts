@@ -10,7 +10,7 @@ const resolve = (config: SkeinConfig) => resolveConfig(config, "my.json");
 
 it("is refused without a secret or certificates, also with `insecure`", () => {
 	const code = "SKEIN_TRANSPORT_INSECURE";
-	const message = expect.stringContaining("my.json: discovery.lan finds nodes of other machines");
+	const message = expect.stringContaining("my.json: discovery.lan finds nodes on other machines");
 	for (const config of [{ discovery }, { discovery, insecure: true }])
 		expect(() => resolve(config)).toThrow(expect.objectContaining({ code, message }));
 });

@@ -130,7 +130,7 @@ describe("a configuration file", () => {
 		const warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
 		const path = write("skein.config.json", "\n");
 		expect((await load()).entry).toEqual([]);
-		expect(warnings.mock.calls.map(([text]) => text)).toEqual([`${path} is empty: no setting comes from it`]);
+		expect(warnings.mock.calls.map(([text]) => text)).toEqual([`${path} is empty, so it provides no settings`]);
 		write("skein.config.json", "{}");
 		await load();
 		expect(warnings).toHaveBeenCalledOnce();

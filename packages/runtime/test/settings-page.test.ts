@@ -1,4 +1,4 @@
-// The page about settings has each row of their table. `npx vitest run packages/runtime/test/settings-page.test.ts --update` writes it anew.
+// The page about settings has each row of their table. `npx vitest run packages/runtime/test/settings-page.test.ts --update` regenerates it.
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { isSetting, type Setting, settingsOf, type Table, variableOf } from "@skein/settings";

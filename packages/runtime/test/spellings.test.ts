@@ -118,7 +118,7 @@ it("what cannot be used is named with what to write", async () => {
 	expect(() => checkPath("sqlite:~/a.db", "my.json", "actors.store")).toThrow(/replaces: "sqlite:\/.*\/a\.db"/);
 	const warned = new Promise<Error>((resolve) => process.once("warning", resolve));
 	resolveConfig({ files: { data: `${import.meta.dirname}/fuz` } }, "my.json");
-	expect((await warned).message).toMatch(/^my\.json: files\.data: there is no folder .*\/fuz; did you mean fuzz\?$/);
+	expect((await warned).message).toMatch(/^my\.json: files\.data: there is no directory .*\/fuz; did you mean fuzz\?$/);
 	const misspelt = new Promise<Error>((resolve) => process.once("warning", resolve));
 	resolveConfig({ functions: { "app/pay": { retires: 2 } as object } }, "my.json");
 	expect((await misspelt).message).toBe(
@@ -129,6 +129,6 @@ it("what cannot be used is named with what to write", async () => {
 	const inTheWay = new Promise<Error>((resolve) => process.once("warning", resolve));
 	resolveConfig({ durable: { store: `file:${import.meta.dirname}/spellings.test.ts/runs` } }, "my.json");
 	expect((await inTheWay).message).toMatch(
-		/^my\.json: durable\.store: .*\/runs cannot be used, because .*\.ts is no folder/,
+		/^my\.json: durable\.store: .*\/runs cannot be used, because .*\.ts is not a directory that/,
 	);
 });

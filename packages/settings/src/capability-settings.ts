@@ -26,8 +26,8 @@ export const fileSources = new SchemeTable<FileSourceKind>({
 
 const processTable = {
 	/**
-	 * Programs that this node may start for callers: names as in `"node"`, or paths. `*` stands for any characters except
-	 * `/`, and `"*"` alone for every program. Default: none, but every program on nodes of `skein run`.
+	 * Programs that this node may start for callers: names such as `"node"`, or paths. `*` matches any characters except
+	 * `/`, and `"*"` alone matches every program. Default: none, but every program on nodes started by `skein run`.
 	 */
 	allow: texts({ default: [] }),
 };
@@ -36,19 +36,19 @@ const processTable = {
 interface Tables {
 	readonly actors: typeof actorTable;
 	/**
-	 * Calls that continue after their caller or their node has ended. All programs and nodes that share them need the
-	 * same settings. By default, those that were started in the same folder share them.
+	 * Durable calls and workflows, which survive the exit of their caller or node. All programs and nodes that share them
+	 * need the same settings. By default, processes started in the same directory share them.
 	 */
 	readonly durable: typeof durableTable;
 	readonly processes: typeof processTable;
-	/** The room that this node has for shared objects, its own ones and copies of others. */
+	/** This node's storage for shared objects, including copies of other nodes' objects. */
 	readonly objects: typeof objectTable;
-	/** What `skein gateway` offers to programs that are not nodes, and to people. */
+	/** What `skein gateway` exposes to clients that are not nodes. */
 	readonly gateway: typeof gatewayTable;
 	/**
-	 * Folders that this node offers, by the names that others use: `{ data: "/srv/data" }` is `skein://node/data`.
-	 * Everybody who may call the node may read them. With `{ data: { folder: "/srv/data", write: true } }` they may write
-	 * there, too; a rule of `access` then needs `use: "files/data:write"`. Default: none.
+	 * Directories that this node serves, by name: `{ data: "/srv/data" }` is `skein://node/data`. Anyone who may call the
+	 * node may read them. `{ data: { folder: "/srv/data", write: true } }` also allows writing; an `access` rule then needs
+	 * `use: "files/data:write"`. Default: none.
 	 */
 	readonly files: typeof folders;
 }

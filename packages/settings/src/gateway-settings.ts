@@ -42,12 +42,12 @@ const clientKeys: Setting<Keys, Keys | undefined> = {
 };
 
 export const gatewayTable = {
-	/** Ids of functions that may be called. `*` stands for any text, as in `my-app/*`. Default: none. */
+	/** Ids of the functions that clients may call. `*` is a wildcard, as in `my-app/*`. Default: none. */
 	expose: textOrTexts({
 		default: [],
 		flag: ["expose", 'ids of functions that may be called, such as "my-app/*"; default: none'],
 	}),
-	/** Ids of functions that Python processes may serve. `*` stands for any text, as in `vision/*`. Default: none. */
+	/** Ids of the functions that Python processes may serve. `*` is a wildcard, as in `vision/*`. Default: none. */
 	serve: textOrTexts({
 		default: [],
 		flag: [
@@ -55,35 +55,30 @@ export const gatewayTable = {
 			'ids of functions that Python processes may serve, such as "vision/*"; needs --grpc; default: none',
 		],
 	}),
-	/** The clients that may use the gateway, by names of your choice. Default: whoever reaches it. */
+	/** The API keys of the gateway's clients, under names of your choice. Default: none, so anyone who can reach the gateway may use it. */
 	keys: clientKeys,
-	/**
-	 * Other sites whose pages may use the gateway, such as `https://app.example`, and names under which the gateway
-	 * is reached. Default: none.
-	 */
+	/** Allowed origins (CORS), such as `https://app.example`, and the host names under which the gateway is reached. Default: none. */
 	origins: refined(
 		texts({ default: [] }),
 		(all, source, key): ReadonlySet<string> => new Set(all.map((one) => originOf(one, source, key))),
 	),
-	/** The longest request in bytes, or as text such as `"64Mi"`. Default 16 MiB. */
+	/** The maximum size of a request body, in bytes or as a string such as `"64Mi"`. Default 16 MiB. */
 	maxBody: bytes({ default: "16Mi" }),
-	/**
-	 * How long a call may take. The function's own `timeout` applies as well. For streams only the latter applies.
-	 * Default 60 s.
-	 */
+	/** The timeout of a call. The function's own `timeout` applies as well, and is the only one that applies to streams. Default 60 s. */
 	timeout: duration({ default: "60s" }),
-	/** How many calls may be under way at the same time. Default 1,000. */
+	/** The maximum number of calls in flight. Default 1,000. */
 	maxCalls: whole({ default: 1_000 }),
-	/** How many calls one client address may make in a second. Default 0, which means no limit. */
+	/** The rate limit for each client address, in calls per second. Default 0, which means no limit. */
 	callsPerSecond: whole({ default: 0 }),
 	/**
-	 * Whether gRPC's service `Functions` refuses a message that lacks a number which the function needs, as `FunctionsV2` does. Otherwise that number is 0, with
-	 * a warning, because clients that were generated for 0.2.0 send 0 in this way. Default false.
+	 * Whether the gRPC service `Functions` rejects a message that omits a required number, as `FunctionsV2` does. Otherwise
+	 * the number is read as 0, with a warning, because clients generated for 0.2.0 send 0 that way. Default
+	 * false.
 	 */
 	strictNumbers: yesNo({ default: false }),
-	/** How long the answer to a request with an idempotency key is kept for its repetitions. Default 10 m. */
+	/** How long the response to a request with an idempotency key is cached for retries. Default 10 m. */
 	keepAnswers: duration({ default: "10m" }),
-	/** Bytes for these answers, or text such as `"1Gi"`. If they are used up, new keys are refused. Default 64 MiB. */
+	/** The memory for cached responses, in bytes or as a string such as `"1Gi"`. When it is full, new keys are rejected. Default 64 MiB. */
 	answerMemory: bytes({ default: "64Mi" }),
 };
 

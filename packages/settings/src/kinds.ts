@@ -28,11 +28,11 @@ export function text<D extends string | undefined = undefined>({
 	...options
 }: Options<string, D> & { removes?: true } = {}): Setting<string, Or<string, D>> {
 	const resolve = removes ? (written: string) => (written === "" ? undefined : written) : asWritten;
-	return { wants: "text", fits: isText, read: lastOf, resolve: resolve as () => Or<string, D>, ...options };
+	return { wants: "a string", fits: isText, read: lastOf, resolve: resolve as () => Or<string, D>, ...options };
 }
 
 export const secret: Setting<string, string | undefined> = {
-	wants: "a text of at least 16 characters",
+	wants: "a string of at least 16 characters",
 	fits: (value) => isText(value) && value.trim().length >= 16,
 	// Quotes may belong to it.
 	read: (texts) => texts.at(-1)!,
@@ -101,7 +101,7 @@ function readNumber(texts: readonly string[], source: string, key: string): numb
 }
 
 const isAmount = (value: unknown): boolean => typeof value === "number" || isText(value);
-const amount = { wants: "a number or text", fits: isAmount, read: lastOf };
+const amount = { wants: "a number or a string", fits: isAmount, read: lastOf };
 
 /** Bytes, or a text such as `"64Mi"`. */
 export function bytes<D extends number | string | undefined = undefined>({
@@ -141,7 +141,7 @@ export function duration<D extends Duration | undefined = undefined>({
 }
 
 type Texts = readonly string[];
-const list = { wants: "a list of texts", fits: isTexts, read: (texts: Texts) => texts, resolve: asWritten };
+const list = { wants: "a list of strings", fits: isTexts, read: (texts: Texts) => texts, resolve: asWritten };
 
 /** A variable has commas or line ends between them. */
 export const texts = <D extends Texts | undefined = undefined>(
@@ -163,7 +163,7 @@ export const textOrTexts = <D extends Texts | undefined = undefined>(
 	options: Options<string | Texts, D> = {},
 ): Setting<string | Texts, Or<Texts, D>> => ({
 	...list,
-	wants: "text or a list of texts",
+	wants: "a string or a list of strings",
 	fits: (value) => isText(value) || isTexts(value),
 	split: itemsOf,
 	resolve: (written) => [written].flat(),
@@ -174,7 +174,7 @@ export const textOrTexts = <D extends Texts | undefined = undefined>(
 export const textMap = <D extends Labels | undefined = undefined>(
 	options: Options<Labels, D> = {},
 ): Setting<Labels, Or<Labels, D>> => ({
-	wants: "an object of texts",
+	wants: "an object of strings",
 	fits: (value) => isRecord(value) && Object.values(value).every(isText),
 	read: readPairs,
 	split: itemsOf,

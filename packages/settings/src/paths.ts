@@ -33,7 +33,9 @@ export function checkOwnFolder(written: string, source: string, key: string): st
 	let place = folder;
 	while (!existsSync(place)) place = dirname(place);
 	if (!mayWriteTo(place))
-		warn(`${source}: ${key}: ${folder} cannot be used, because ${place} is no folder to which this user may write`);
+		warn(
+			`${source}: ${key}: ${folder} cannot be used, because ${place} is not a directory that this user can write to`,
+		);
 	return written;
 }
 
@@ -74,7 +76,7 @@ function isOffered(value: unknown): boolean {
 export const folders: Setting<Folders, Folders | undefined> = {
 	read: readPairs,
 	split: textMap().split!,
-	wants: "an object of paths, under names without a slash; a folder for writing is { folder: path, write: true }",
+	wants: "an object that maps names without a slash to paths; a writable directory is { folder: path, write: true }",
 	fits: (value) =>
 		isRecord(value) && Object.entries(value).every(([name, one]) => /^[^/]+$/.test(name) && isOffered(one)),
 	anchor: (written, anchor) =>
@@ -89,7 +91,7 @@ export const folders: Setting<Folders, Folders | undefined> = {
 			const folder = checkPath(folderOf(one), source, `${key}.${name}`);
 			// Somebody may mount it later, so this is no error.
 			if (!existsSync(folder))
-				warn(`${source}: ${key}.${name}: there is no folder ${folder}${nearestFileHint(folder)}`);
+				warn(`${source}: ${key}.${name}: there is no directory ${folder}${nearestFileHint(folder)}`);
 		}
 		return written;
 	},

@@ -21,7 +21,7 @@ export const stateStores = new SchemeTable<StateStoreKind>({
 
 const stateStore: Setting<string | StateStore, string | StateStore | undefined> = {
 	...text({ removes: true }),
-	wants: "text or an object",
+	wants: "a string or an object",
 	fits: (value) => typeof value === "string" || isRecord(value),
 	resolve(written, source, key) {
 		if (written === "") return undefined;
@@ -32,7 +32,7 @@ const stateStore: Setting<string | StateStore, string | StateStore | undefined> 
 			(written === "sqlite:" || stateStores.find(written) === undefined)
 		) {
 			const added = stateStores.all.map(({ scheme }) => `, "${scheme}:…"`).join("");
-			throw invalid(source, key, `"file:" and a folder${added}, "nats://host:port" or "memory:"`, written);
+			throw invalid(source, key, `"file:" and a directory${added}, "nats://host:port" or "memory:"`, written);
 		}
 		return (written.startsWith("file:") ? checkOwnFolder : checkPath)(written, source, key);
 	},
@@ -40,9 +40,11 @@ const stateStore: Setting<string | StateStore, string | StateStore | undefined> 
 
 export const actorTable = {
 	/**
-	 * Where actors save their states: `file:` and a folder, `sqlite:` and a file, `postgres://…`, `redis://…`, `nats://host:port`
-	 * of a server with JetStream, or `memory:` of this process. Default `file:./.skein/state`. It may also be an address of a store that `defineStateStore` of
-	 * `skein/extend` has added, or a store itself, which belongs to this node and is closed with it.
+	 * Where actors save their state: `file:` and a directory, `sqlite:` and a file, `postgres://…`, `redis://…`,
+	 * `nats://host:port` (with JetStream), or `memory:` (in this process). Default `file:./.skein/state`.
+	 *
+	 * It can also be the address of a store added with `defineStateStore` from `skein/extend`, or a store object, which this
+	 * node then owns and closes.
 	 */
 	store: stateStore,
 };
@@ -51,35 +53,35 @@ export const actorTable = {
 function checkStore(store: StateStore, source: string): StateStore {
 	const missing = (["load", "save", "delete", "close"] as const).find((name) => typeof store[name] !== "function");
 	if (missing === undefined) return store;
-	const why = `actors.store has no function ${missing}; a store has load, save, delete and close`;
+	const why = `actors.store has no function ${missing}; a store needs load, save, delete and close`;
 	throw new SkeinError("SKEIN_CONFIG_INVALID", `${source}: ${why}`, { details: { key: "actors.store" } });
 }
 
 export const durableTable = {
 	/**
-	 * Where the runs are without a server: `file:` and a folder of this machine, or `memory:` of this process. All
-	 * processes that name the same folder share them. Default `file:./.skein/durable`.
+	 * Where runs are stored if there is no server: `file:` and a local directory, or `memory:` (in this process). All
+	 * processes that use the same directory share the runs. Default `file:./.skein/durable`.
 	 */
 	store: refined(text({ removes: true, anchor: anchorFile }), (store, source, key) => {
 		if (!/^(?:memory:|file:.)/.test(store))
-			throw invalid(source, key, '"file:" and a folder, or "memory:"; a NATS server is durable.server', store);
+			throw invalid(source, key, '"file:" and a directory, or "memory:"; for a NATS server, set durable.server', store);
 		return store.startsWith("file:") ? checkOwnFolder(store, source, key) : store;
 	}),
-	/** A NATS server with JetStream that stores them instead, for nodes on several machines: `nats://host:port`. */
+	/** A NATS server with JetStream that stores the runs instead, for nodes on several machines: `nats://host:port`. */
 	server: refined(text({ removes: true }), (server) => {
 		parseAddress(server, "nats");
 		return server;
 	}),
 	/**
-	 * How long a run is kept after its end. During that time, a call with the same key does not run again. On a server, the
-	 * value is used when the streams are created. Default 7 d.
+	 * How long a finished run is retained. During that time, a call with the same key does not run again. On a server, the
+	 * value applies when the streams are created. Default 7 d.
 	 */
 	keep: duration({ default: "7d", least: 1_000 }),
-	/** How long after a node's last sign of life another node takes over its runs. Default 10 s. */
+	/** How long after a node's last heartbeat another node takes over its runs. Default 10 s. */
 	lease: duration({ default: "10s", least: 1_000 }),
 	/**
-	 * What a machine that loses power may lose of `store`: with `"normal"` the last calls, and with `"full"` nothing, but
-	 * storing takes longer. Default `"normal"`.
+	 * The durability of `store` on power loss: `"normal"` can lose the latest calls, and `"full"` loses nothing but writes
+	 * more slowly. Default `"normal"`.
 	 */
 	sync: choice(["normal", "full"], { default: "normal" }),
 };
@@ -107,12 +109,12 @@ export const resolveDurable = (
 });
 
 export const objectTable = {
-	/** Bytes of memory, or text such as `"4Gi"`. Default: 30 % of this machine's memory. */
+	/** The memory for objects, in bytes or as a string such as `"4Gi"`. Default: 30 % of this machine's memory. */
 	memory: bytes(),
-	/** Bytes on disk for objects that do not fit into that memory. Default 10 GiB. */
+	/** The disk space, in bytes, to which objects spill when that memory is full. Default 10 GiB. */
 	disk: bytes(),
-	/** The folder for them. Default `./.skein/objects`. */
+	/** The directory for spilled objects. Default `./.skein/objects`. */
 	folder: refined(path({ removes: true }), checkOwnFolder),
-	/** How long kept results wait for room when memory and disk are full and nothing is freed. Default 30 s. */
+	/** How long a kept result waits for space when memory and disk are full and nothing is freed. Default 30 s. */
 	wait: duration(),
 };

@@ -136,7 +136,7 @@ function parse(table: Table, written: object | undefined, source: string, path: 
 
 function unknownKey(source: string, here: string, key: string, known: readonly string[]): SkeinError {
 	const nearest = nearestName(key, known);
-	const hint = nearest === undefined ? `; known are ${known.join(", ")}` : `; did you mean "${nearest}"?`;
+	const hint = nearest === undefined ? `; known keys are ${known.join(", ")}` : `; did you mean "${nearest}"?`;
 	return new SkeinError("SKEIN_CONFIG_UNKNOWN_KEY", `${source}: unknown key "${here}"${hint}`, {
 		details: { key: here, nearest },
 	});

@@ -71,7 +71,7 @@ describe("the settings of capabilities", () => {
 	it("are refused with their key if they cannot work", () => {
 		expect(refusal({ actors: { store: "redis://a" } })).toMatch(/^my\.json: actors\.store must be "file:"/);
 		expect(refusal({ durable: { server: "nats://a:1", lease: 999 } })).toMatch(/^my\.json: durable\.lease must be 1 s/);
-		expect(refusal({ durable: { store: "nats://a:1" } })).toMatch(/a NATS server is durable\.server/);
+		expect(refusal({ durable: { store: "nats://a:1" } })).toMatch(/a NATS server, set durable\.server/);
 		expect(refusal({ objects: { disk: "much" } })).toMatch(/^my\.json: objects\.disk: "much" is not an amount/);
 	});
 

@@ -151,7 +151,7 @@ describe("the envelope of a call", () => {
 		expect(kind).toBe(FrameKind.refused);
 		expect(value).toMatchObject({
 			code: "SKEIN_LINK_FRAME",
-			message: `section ${tag} is mandatory and not known here`,
+			message: `section ${tag} is mandatory, but this node does not support it`,
 		});
 	});
 });

@@ -92,7 +92,7 @@ const refused: readonly (readonly [row: string, made: string, code: string, word
 		"`AbortSignal`, `Headers`, `FormData`, `Request`, `Response`",
 		"signal",
 		"SKEIN_CODEC_UNSENDABLE",
-		/AbortSignal cannot cross threads; the task has its own one, currentTask\(\)\.signal/,
+		/AbortSignal cannot cross threads; the task has its own signal, currentTask\(\)\.signal/,
 	],
 ];
 

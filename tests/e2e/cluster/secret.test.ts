@@ -53,7 +53,7 @@ it("the command takes the secret from the environment, and shows it nowhere", as
 	const right = await runCommand(process.execPath, nodes, { cwd, env: { SKEIN_SECRET: SECRET } });
 	expect(right.stdout).toContain("guarded");
 	const short = await runCommand(process.execPath, nodes, { cwd, env: { SKEIN_SECRET: "marker-of-a" } });
-	expect([short.code, short.stderr]).toEqual([2, expect.stringContaining("a text of at least 16 characters")]);
+	expect([short.code, short.stderr]).toEqual([2, expect.stringContaining("a string of at least 16 characters")]);
 	expect(right.stdout + right.stderr + short.stdout + short.stderr).not.toContain("marker-of-a");
 });
 

@@ -126,9 +126,9 @@ it("the program and its threads read files from a source that the configuration 
 it("a definition that cannot work is refused where it is written", () => {
 	const open = openMap;
 	expect(() => defineStateStore({ scheme: "redis://", open })).toThrow('such as "redis", got "redis://"');
-	expect(() => defineStateStore({ scheme: "file", open })).toThrow('"file" is a scheme of Skein itself');
+	expect(() => defineStateStore({ scheme: "file", open })).toThrow('"file" is a built-in scheme');
 	expect(() => defineStateStore({ scheme: "redis" } as never)).toThrow('"redis" has no function open');
-	expect(() => defineSource({ scheme: "s3" } as never)).toThrow('defineSource: "s3" is a scheme of Skein itself');
+	expect(() => defineSource({ scheme: "s3" } as never)).toThrow('defineSource: "s3" is a built-in scheme');
 	expect(() => defineScore({ name: "load", prepare: () => undefined })).toThrow("is the name of more than one");
 	expect(() => defineScore({ name: "mine" } as never)).toThrow('"mine" has no function prepare');
 });

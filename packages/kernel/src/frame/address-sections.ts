@@ -31,7 +31,7 @@ export function findAddress({ bytes, view, start }: Frame): CallAddress | undefi
 	if (frameSections(view, start) === 0) return undefined;
 	const content = findSection(bytes, view, start, SectionTag.address);
 	if (content === undefined) return undefined;
-	if (content.length < 4) throw new SkeinError("SKEIN_LINK_FRAME", "the address of a call is cut short");
+	if (content.length < 4) throw new SkeinError("SKEIN_LINK_FRAME", "the address section of a call is truncated");
 	const key = new DataView(content.buffer, content.byteOffset, 4).getUint32(0, true);
 	const node = Buffer.from(content.buffer, content.byteOffset + 4, content.length - 4).toString("utf8");
 	return key === NO_KEY ? { node } : { node, key };

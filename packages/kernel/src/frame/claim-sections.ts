@@ -47,7 +47,7 @@ export function readClaim({ bytes, view, start }: Frame): CallClaim | undefined 
 		if (tag === SectionTag.priority && (flags & PREEMPTS) !== 0) claim.preempts = true;
 	});
 	const problem = claim && findClaimProblem(claim);
-	if (problem !== undefined) throw malformed(`the claim of a call: ${problem}`);
+	if (problem !== undefined) throw malformed(`invalid resource claim in a call: ${problem}`);
 	return claim;
 }
 
@@ -55,22 +55,22 @@ const READERS: Readonly<Record<number, (claim: Draft, content: Uint8Array) => vo
 	[SectionTag.resources](claim, content) {
 		const amounts = parse(content, "the resources of a call");
 		if (!isRecord(amounts) || !Object.values(amounts).every(isAmount)) {
-			throw malformed("the resources of a call are not amounts of 0 or more");
+			throw malformed("the resources of a call must be amounts of 0 or more");
 		}
 		claim.amounts = amounts as NonNullable<CallClaim["amounts"]>;
 	},
 	[SectionTag.devices](claim, content) {
-		if (content.length % 4 !== 0) throw malformed("the devices of a call are cut short");
+		if (content.length % 4 !== 0) throw malformed("the device section of a call is truncated");
 		const gpus = devicesIn(content);
-		if (new Set(gpus).size !== gpus.length) throw malformed("a call names a device twice");
+		if (new Set(gpus).size !== gpus.length) throw malformed("a call lists the same device twice");
 		if (gpus.length > 0) claim.gpus = gpus;
 	},
 	[SectionTag.claim](claim, content) {
-		const said = parse(content, "the words of a call");
+		const said = parse(content, "the placement terms of a call");
 		const { labels, preemptible, avoids, tolerations, stopGrace, tasks } = isRecord(said) ? (said as CallClaim) : {};
 		const texts = labels === undefined || (isRecord(labels) && Object.values(labels).every(isText));
 		if (!isRecord(said) || !texts || !isListOfTerms(avoids) || !isListOfRecords(tolerations)) {
-			throw malformed("the claim of a call is not one");
+			throw malformed("the resource claim of a call is malformed");
 		}
 		if (labels !== undefined) claim.labels = labels;
 		if (preemptible === true) claim.preemptible = true;
@@ -94,7 +94,7 @@ function parse(content: Uint8Array, what: string): unknown {
 	try {
 		return JSON.parse(Buffer.from(content).toString("utf8"));
 	} catch (cause) {
-		throw new SkeinError("SKEIN_LINK_FRAME", `${what} are not JSON`, { cause });
+		throw new SkeinError("SKEIN_LINK_FRAME", `${what} are not valid JSON`, { cause });
 	}
 }
 

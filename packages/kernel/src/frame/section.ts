@@ -76,14 +76,14 @@ export function eachSection(
 ): void {
 	const end = at + HEADER_BYTES + frameSections(view, at);
 	for (let position = at + HEADER_BYTES; position < end; ) {
-		if (end - position < SECTION_HEADER_BYTES) throw malformed("a section is cut short");
+		if (end - position < SECTION_HEADER_BYTES) throw malformed("a frame section is truncated");
 		const length = view.getUint32(position + 4, true);
 		const start = position + SECTION_HEADER_BYTES;
 		if (length > end - start) throw malformed("a section is longer than its frame");
 		const here = view.getUint8(position);
 		if (isKnown(here)) visit(here, bytes.subarray(start, start + length), view.getUint8(position + 1));
 		else if ((view.getUint8(position + 1) & MANDATORY) !== 0) {
-			throw malformed(`section ${here} is mandatory and not known here`);
+			throw malformed(`section ${here} is mandatory, but this node does not support it`);
 		}
 		position = start + length;
 	}

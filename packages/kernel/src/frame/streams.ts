@@ -82,7 +82,10 @@ export function findStreams(bytes: Uint8Array, view: DataView, at: number): Stre
 	if (content === undefined) return undefined;
 	const count = (content.length - HEAD_BYTES) / ARGUMENT_BYTES;
 	if (!Number.isInteger(count) || count < 0 || count > MAX_ARGUMENT_STREAMS) {
-		throw new SkeinError("SKEIN_LINK_FRAME", `streams of a call in ${content.length} bytes`);
+		throw new SkeinError(
+			"SKEIN_LINK_FRAME",
+			`the stream section of a call has an invalid length of ${content.length} bytes`,
+		);
 	}
 	const fields = new DataView(content.buffer, content.byteOffset, content.length);
 	const window = { items: fields.getUint32(0, true), bytes: fields.getUint32(4, true) };

@@ -42,7 +42,7 @@ export function splitTail(frame: Frame): Uint8Array[] {
 	pieces.push(new Uint8Array(table.buffer));
 	length += table.byteLength;
 	if (length > 0xffff_ffff) {
-		throw new SkeinError("SKEIN_LINK_FRAME", `a frame of ${length} bytes is longer than a frame can be (4 GiB)`);
+		throw new SkeinError("SKEIN_LINK_FRAME", `a frame of ${length} bytes exceeds the maximum frame size (4 GiB)`);
 	}
 	const header = new DataView(head.buffer, head.byteOffset);
 	header.setUint8(FLAGS_AT, header.getUint8(FLAGS_AT) | TAILED);

@@ -9,11 +9,11 @@ export function checkOptions(id: string, options: DistributedOptions): void {
 	checkOptionValues(id, options);
 	if (options.idempotent === true) return;
 	const refuse = (option: string, because: string): never => {
-		const why = `${option} needs idempotent: true, because ${because}; say that running it twice does no harm`;
+		const why = `${option} needs idempotent: true, because ${because}; set it if the function is safe to run twice`;
 		throw new SkeinError("SKEIN_FUNCTION_OPTIONS", `${id}: ${why}`, { details: { id, option } });
 	};
 	if ((options.retries ?? 0) > 0) refuse("retries", "a lost call may have run");
-	if (options.preemptible === true) refuse("preemptible", "a call that was stopped is made again");
+	if (options.preemptible === true) refuse("preemptible", "a preempted call is retried");
 }
 
 /** Throws, or says what the value should be. The result is undefined if the value is right. */
@@ -28,7 +28,7 @@ const wants =
 	(value) =>
 		fits(value) ? undefined : what;
 
-const text = wants("text", isText);
+const text = wants("a string", isText);
 
 const duration: Check = (value, where) => void parseDuration(value as number | string, where);
 
@@ -39,7 +39,7 @@ const gpu: Check = (value, where) => {
 	const { count, model, memory } = value;
 	parseQuantity(count as number, `${where}.count`);
 	if (memory !== undefined) parseQuantity(memory as number | string, `${where}.memory`);
-	return model === undefined || isText(model) ? undefined : "a request whose model is text";
+	return model === undefined || isText(model) ? undefined : "a request whose model is a string";
 };
 
 const resources: Check = (value, where) => {
@@ -66,7 +66,7 @@ const isNeighbours = (value: unknown): boolean =>
 
 const neighbours = wants("an object with `required: []` or `preferred: []`", isNeighbours);
 const yesOrNo = wants("true or false", (value) => typeof value === "boolean");
-const texts = wants("an object of texts", (value) => isRecord(value) && Object.values(value).every(isText));
+const texts = wants("an object of strings", (value) => isRecord(value) && Object.values(value).every(isText));
 
 /** The number must fit into the frame of a call. */
 const isPriority = (value: unknown): boolean => Number.isInteger(value) && ((value as number) | 0) === value;
@@ -76,7 +76,7 @@ const STRATEGIES: readonly unknown[] = ["spread", "pack", "balanced", "locality"
 const CHECKS: Readonly<Record<keyof DistributedOptions, Check>> = {
 	id: text,
 	module: text,
-	aliases: wants("a list of texts", (value) => Array.isArray(value) && value.every(isText)),
+	aliases: wants("a list of strings", (value) => Array.isArray(value) && value.every(isText)),
 	version: text,
 	service: wants("a name", (value) => isText(value) && value !== ""),
 	timeout: duration,
@@ -91,9 +91,9 @@ const CHECKS: Readonly<Record<keyof DistributedOptions, Check>> = {
 	gpu,
 	nodeSelector: texts,
 	affinity: wants("an object with `required: { terms: [] }` or `preferred: []`", isAffinity),
-	tolerations: wants("a list of tolerations or texts", isTolerations),
+	tolerations: wants("a list of tolerations or strings", isTolerations),
 	spread: wants("one of spread, pack, balanced, locality", (value) => STRATEGIES.includes(value)),
-	priority: wants("a whole number of 32 bits", isPriority),
+	priority: wants("a 32-bit integer", isPriority),
 	preemptible: yesOrNo,
 	labels: texts,
 	topologySpread: wants("a list of constraints", (value) => Array.isArray(value) && value.every(isRecord)),

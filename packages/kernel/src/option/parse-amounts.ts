@@ -46,7 +46,7 @@ function advice(value: unknown): string {
 	if (meanings !== undefined) return `it could be ${meanings}; write the one that you mean`;
 	const digits = typeof value === "string" ? /^\s*(\d+)\s*$/.exec(value)?.[1] : undefined;
 	if (digits !== undefined) return `add the unit: "${digits}ms", "${digits}s" or "${digits}m"`;
-	return 'write milliseconds as a number, or text such as "250ms", "30s", "5m", "2h"';
+	return 'write milliseconds as a number, or a string such as "250ms", "30s", "5m", "2h"';
 }
 
 /** `m` is a thousandth, as in Kubernetes. All others may also be written like `GB`, `gb`, `GiB` and `gib`. */
@@ -77,7 +77,7 @@ export function parseQuantity(value: number | string, where: string, examples = 
 	const meanings = bothMeanings(value);
 	const advice =
 		meanings === undefined
-			? `write a number of 0 or more, or text such as ${examples}`
+			? `write a number of 0 or more, or a string such as ${examples}`
 			: `it could be ${meanings}; write the one that you mean`;
 	throw new SkeinError(
 		"SKEIN_CONFIG_INVALID",

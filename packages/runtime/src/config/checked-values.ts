@@ -30,7 +30,7 @@ type Amounts = Readonly<Record<string, number | string>>;
 
 export const notEmpty = (setting: Setting<string, string | undefined>): Setting<string, string | undefined> =>
 	refined(setting, (written, source, key) => {
-		if (written === "") throw invalid(source, key, "a text that is not empty", written);
+		if (written === "") throw invalid(source, key, "a non-empty string", written);
 		return written;
 	});
 
@@ -66,7 +66,7 @@ export function warnOfOptions(functions: OptionsById, source: string): OptionsBy
 /** While the secret changes, there is a list. The variable of one of them may not be set. */
 export const secrets: Setting<Secrets, readonly string[] | undefined> = {
 	...secret,
-	wants: `${secret.wants}, or a list of such texts`,
+	wants: `${secret.wants}, or a list of such strings`,
 	fits: (value) =>
 		Array.isArray(value) ? value.some(isSet) && value.filter(isSet).every(secret.fits) : secret.fits(value),
 	resolve: (written) => [written].flat().filter((one) => one !== undefined),
@@ -83,13 +83,13 @@ export function checkDnsNames(written: readonly string[], source: string, key: s
 
 export const subject: Setting<string, string | undefined> = {
 	...text(),
-	wants: "words of letters, digits, '_' and '-' with dots between them",
+	wants: "dot-separated tokens of letters, digits, '_' and '-'",
 	fits: (value) => typeof value === "string" && /^[\w-]+(\.[\w-]+)*$/.test(value),
 };
 
 export const amounts: Setting<Amounts, Readonly<Record<string, number>> | undefined> = {
 	...(textMap() as Pick<Setting<Amounts>, "read" | "split">),
-	wants: "an object of numbers or texts",
+	wants: "an object of numbers or strings",
 	fits: (value) => isRecord(value) && Object.values(value).every((one) => ["number", "string"].includes(typeof one)),
 	resolve: (written, source, key) =>
 		Object.fromEntries(
@@ -160,7 +160,7 @@ export const gpuDevices: Setting<readonly GpuDescription[], readonly GpuDevice[]
 		});
 		const indexes = devices.map(({ index }) => index);
 		const double = indexes.find((index, place) => indexes.indexOf(index) !== place);
-		if (double !== undefined) throw invalid(source, key, "devices with an index of their own", double);
+		if (double !== undefined) throw invalid(source, key, "devices with unique indexes", double);
 		return devices;
 	},
 };

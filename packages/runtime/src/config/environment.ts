@@ -44,11 +44,11 @@ export function configFromEnvironment(
 		const [path, setting] = known;
 		setAt(config, path, readTexts(setting, setting.split?.(value) ?? [value], "environment", variable));
 		if (setting.isSecret && unquoted(value) !== value)
-			warn(`environment: ${variable} has quotes or a line end of Windows around it, which are part of the secret`);
+			warn(`environment: ${variable} has surrounding quotes or a Windows line ending, which become part of the secret`);
 	}
 	if (ofServices.length > 0) {
 		warn(
-			`environment: ${ofServices.join(", ")}: not variables of skein, ignored. Kubernetes sets such for a Service; the Pod's "enableServiceLinks: false" turns them off`,
+			`environment: ${ofServices.join(", ")}: not skein variables, ignored. Kubernetes sets these for a Service; set "enableServiceLinks: false" on the Pod to turn them off`,
 		);
 	}
 	return config;
@@ -57,7 +57,7 @@ export function configFromEnvironment(
 function unknownVariable(variable: string): string {
 	const nearest = nearestName(variable, [...VARIABLES.keys()]);
 	const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
-	return `environment: ${variable} is not a variable of skein and is ignored${hint}`;
+	return `environment: ${variable} is not a skein variable and is ignored${hint}`;
 }
 
 /** Reads the texts of a variable or a flag. @throws SKEIN_CONFIG_INVALID */

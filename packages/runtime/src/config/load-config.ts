@@ -150,7 +150,7 @@ async function readJson(file: string): Promise<SkeinConfig> {
 	} catch {
 		const { parseJsonc } = await import("@skein/macros");
 		const written = parseJsonc(text, file);
-		if (written === undefined) warn(`${file} is empty: no setting comes from it`, "SKEIN_CONFIG_LOAD");
+		if (written === undefined) warn(`${file} is empty, so it provides no settings`, "SKEIN_CONFIG_LOAD");
 		return withoutSchema(written ?? {});
 	}
 }

@@ -52,51 +52,48 @@ export const clusterTable = {
 	/** Nodes of clusters with different names do not connect, even if they have the same secret. Default "skein". */
 	name: notEmpty(text()),
 	/**
-	 * Which side of a cut network goes on with what must be unique, such as actors by identity. The other side ends
-	 * its own until it reaches the nodes again. All nodes and programs need the same rules. Default: `keep-majority`,
-	 * but in a cluster of two nodes each one goes on.
+	 * Split-brain resolution: which side of a network partition keeps running what must be unique, such as actors by
+	 * identity. The other side stops its own until the partition heals. All nodes and programs need the same rules. Default:
+	 * `keep-majority`, except that in a two-node cluster both nodes keep running.
 	 */
 	split: {
 		/**
-		 * `keep-majority`: the side with more nodes, and of two halves that with the first name. `static-quorum`: the side
-		 * with at least `quorum` nodes. `keep-oldest`: the side of the oldest node. `down-all`: none. `lease-majority`: the
-		 * side that gets a lease on the server `lease`, for which the larger one asks first. `keep-all`: each side, and
-		 * after the cut one of two actors for the same key ends.
+		 * Which side survives. `keep-majority`: the side with more nodes; in a tie, the side with the first node name.
+		 * `static-quorum`: the side with at least `quorum` nodes. `keep-oldest`: the side with the oldest node. `down-all`:
+		 * neither. `lease-majority`: the side that acquires a lease on the `lease` server; the larger side tries first.
+		 * `keep-all`: both, and when the partition heals, one of any two actors with the same key is stopped.
 		 */
 		strategy: choice(["keep-majority", "static-quorum", "keep-oldest", "down-all", "lease-majority", "keep-all"]),
-		/** `nats://host:port` of a server with JetStream. Its login is that of `nats`. */
+		/** The server for `lease-majority`: `nats://host:port`, with JetStream. It uses the credentials in `nats`. */
 		lease: text(),
-		/** More than half of all nodes that there can be. */
+		/** The quorum for `static-quorum`: more than half of the maximum number of nodes. */
 		quorum: whole(),
-		/** Only nodes count whose label `role` has this value. Default: all. */
+		/** Counts only nodes whose `role` label has this value. Default: all nodes. */
 		role: text(),
-		/** Whether the oldest node ends when it is cut off alone from two or more. Default true. */
+		/** For `keep-oldest`: whether the oldest node gives up when it alone is cut off from two or more others. Default true. */
 		downIfAlone: yesNo(),
 	},
 };
 
 export const logTable = {
-	/** With `json` the output of the node has lines of JSON with a level, the task and its trace; with `text` it stays as it is. Default `"text"`. */
+	/** With `json`, the node prints JSON lines with the level, the task and its trace. With `text`, output is unchanged. Default `"text"`. */
 	form: choice(["text", "json"], { default: "text", variable: "SKEIN_LOGS" }),
-	/** Lines below this level are left out. Default `"debug"`. */
+	/** Lines below this level are dropped. Default `"debug"`. */
 	level: choice(LOG_LEVELS, { default: "debug" }),
-	/** The file in which the lines are kept as JSON. */
+	/** A file to which the lines are written as JSON. */
 	file: path(),
-	/**
-	 * Begins a new file when one has reached `size`, and keeps `keep` earlier ones.
-	 * The earlier files are `skein.log.1`, `skein.log.2` and so on.
-	 */
+	/** Rotates the file when it reaches `size`, and retains `keep` older files: `skein.log.1`, `skein.log.2` and so on. */
 	rotate: {
-		/** Default 50 MiB. */
+		/** The size at which the file is rotated. Default 50 MiB. */
 		size: bytes({ default: "50Mi" }),
-		/** Default 5. */
+		/** How many rotated files are retained. Default 5. */
 		keep: whole({ default: 5 }),
 	},
 };
 
 export const ownTable = {
-	/** Modules with the functions that a node offers. Paths are relative to the configuration file. */
-	entry: paths({ flag: ["entry", "module whose functions are offered; several allowed"] }),
+	/** Modules with the functions that the node serves. Paths are relative to the configuration file. */
+	entry: paths({ flag: ["entry", "module with the functions to serve; repeatable"] }),
 	/**
 	 * Where this node listens: `memory://`, `unix:///path.sock`, `tcp://host:port`, `nats://host:port`. Default
 	 * `memory://`, which does not listen. Nodes on one NATS server find each other there.
@@ -106,52 +103,52 @@ export const ownTable = {
 		listenAddress,
 	),
 	/**
-	 * A text that all nodes of the cluster know, and nobody else. With it, links over TCP are encrypted, and both sides
-	 * prove that they know it. At least 16 characters. It is best kept in the environment, as `SKEIN_SECRET`.
+	 * A shared secret of at least 16 characters. With it, TCP links are encrypted and mutually authenticated. Prefer to set
+	 * it in the environment, as `SKEIN_SECRET`.
 	 *
-	 * While it changes, it is a list: the first one is for new links, and all are accepted. Entries that are `undefined` are
-	 * left out.
+	 * To rotate it, set a list: new links use the first entry, and all entries are accepted. `undefined` entries are
+	 * ignored.
 	 */
 	secret: secrets,
 	/**
-	 * PEM files, which are read again when they change. With them, links over TCP are encrypted, and each side is known by the URI
-	 * or DNS name in its certificate. They are also used if a `secret` is set. `skein certs` makes them.
+	 * PEM files for mutual TLS, reloaded when they change. With them, TCP links are encrypted, and each side is identified
+	 * by the URI or DNS name in its certificate. They are used even if `secret` is set. `skein certs` creates them.
 	 */
 	tls: {
-		/** The authority whose certificates are accepted. */
+		/** The certificate authority (CA) to trust. */
 		ca: path(),
 		/** This node's certificate. */
 		cert: path(),
-		/** The key of the certificate. */
+		/** The certificate's private key. */
 		key: path(),
 		/**
-		 * Names, serial numbers and fingerprints of certificates that are no longer accepted. `file:path` stands for a file
-		 * with one on each line. Links whose certificate is added there are closed within 5 s.
+		 * Names, serial numbers and fingerprints of revoked certificates. `file:path` reads them from a file, one per line.
+		 * When a certificate is added to that file, its links are closed within 5 s.
 		 */
 		revoked: texts({ anchor: (all, anchor) => all.map((one) => anchorFile(one, anchor)) }),
 	},
 	/**
-	 * Rules about who may do what on this node. Without rules, every peer that can connect may do everything. With rules, it may do
-	 * only what one of them allows. The rules do not apply to processes of the same user on this machine.
+	 * Access rules for this node. Without rules, every peer that can connect may do everything. With rules, a peer may do
+	 * only what a rule allows. The rules do not apply to processes of the same user on this machine.
 	 */
 	access: records<AccessRule>(),
-	/**
-	 * Allows a listener that other machines can reach without a secret, so that nothing authenticates its peers.
-	 * Default false.
-	 */
-	insecure: yesNo({ default: false, flag: ["insecure", "allow addresses that other machines can reach"] }),
+	/** Allows listening on an address that other machines can reach without a secret, so that peers are not authenticated. Default false. */
+	insecure: yesNo({
+		default: false,
+		flag: ["insecure", "allow unauthenticated addresses that other machines can reach"],
+	}),
 	discovery: {
-		/** Addresses of nodes to which a link is kept. The address of a NATS server stands for all nodes there. */
+		/** Seed addresses: nodes that this node stays connected to. The address of a NATS server stands for all nodes on it. */
 		static: refined(
 			addresses({
 				default: [],
-				flag: ["seed", "address of another node; several allowed; default: those of the configuration"],
+				flag: ["seed", "address of another node; repeatable; default: from the configuration"],
 			}),
 			checkSeeds,
 		),
 		/**
-		 * Names in DNS that lead to nodes. They are looked up again every 30 s. `host:port` uses all addresses of a host, such as those
-		 * of a headless service in Kubernetes. A name without a port uses its SRV records.
+		 * DNS names that resolve to nodes, refreshed every 30 s. `host:port` uses all addresses of the host, such as those of
+		 * a headless Service in Kubernetes. A name without a port uses its SRV records.
 		 */
 		dns: refined(names(), checkDnsNames),
 		/**
@@ -159,34 +156,34 @@ export const ownTable = {
 		 * certificates. Default false.
 		 */
 		lan: yesNo({ default: false }),
-		/** How long a call waits for a node that could run it, while an address does not answer. Default 10 s. */
+		/** How long a call waits for a suitable node while a seed address is not responding. Default 10 s. */
 		joinTimeout: duration({ default: "10s" }),
 	},
-	/** How this node logs in to a NATS server. User and password are in the address. */
+	/** Credentials for a NATS server. A user name and password go in the address. */
 	nats: {
 		/** The path of a file with the JWT and the seed of a user, as `nsc` writes it (`.creds`). */
 		credentials: refined(text(), checkPath),
 		/** The path of a file with the seed of an nkey. */
 		nkey: refined(text(), checkPath),
 		/**
-		 * The paths of PEM files. If the server requires TLS, it is used even without these, with the certificate
-		 * authorities of the machine.
+		 * Paths of PEM files. If the server requires TLS, it is used even without these, with the system's certificate
+		 * authorities.
 		 *
-		 * Some servers wait for TLS before they say anything (`handshake_first`). They need `handshakeFirst: true`.
+		 * For a server that expects the TLS handshake first (`handshake_first`), set `handshakeFirst: true`.
 		 */
 		tls: {
-			/** The authority whose certificates are accepted. */
+			/** The certificate authority (CA) to trust. */
 			ca: refined(text(), checkPath),
 			/** This node's certificate. */
 			cert: refined(text(), checkPath),
-			/** The key of the certificate. */
+			/** The certificate's private key. */
 			key: refined(text(), checkPath),
-			/** Whether the server waits for TLS before it says anything. Default false. */
+			/** Whether the server expects the TLS handshake before it sends anything. Default false. */
 			handshakeFirst: yesNo(),
 		},
 		/**
-		 * The first part of all subjects. Default `skein`: an account needs the right to publish and subscribe to `skein.>`.
-		 * Nodes with different prefixes do not see each other.
+		 * The prefix of all subjects. Default `skein`, for which an account needs permission to publish and subscribe to
+		 * `skein.>`. Nodes with different prefixes do not see each other.
 		 */
 		prefix: subject,
 	},
@@ -201,114 +198,118 @@ export const ownTable = {
 	 */
 	health: text({ removes: true }),
 	/**
-	 * People who may read tasks also see the arguments of the calls that this program and its tasks make, on the dashboard.
-	 * Arguments may be secret, so the default is false.
+	 * Shows the arguments of calls made by this program and its tasks on the dashboard, to everyone who may read tasks.
+	 * Arguments can contain secrets, so the default is false.
 	 */
 	showArguments: yesNo(),
 	node: {
-		/** Default: host name, process id and random characters. */
+		/** The node's name. Default: host name, process id and random characters. */
 		name: notEmpty(text({ flag: ["name", "name of the node; default: host name, process id and random characters"] })),
-		/** What calls may ask for, such as `zone: "eu-1"`. */
-		labels: textMap({ default: {}, flag: ["label", "key=value; several allowed"] }),
-		/** What keeps calls away that do not tolerate it: `"key=value:Effect"`. */
-		taints: refined(names({ default: [], flag: ["taint", "key=value:Effect; several allowed"] }), parseTaints),
-		/** `cpu`, `memory`, `gpu` and names of your own. Default: the cores and memory of this machine, or those that the container may use. */
+		/** Labels by which calls select nodes, such as `zone: "eu-1"`. */
+		labels: textMap({ default: {}, flag: ["label", "key=value; repeatable"] }),
+		/** Taints, which keep away calls that do not tolerate them: `"key=value:Effect"`. */
+		taints: refined(names({ default: [], flag: ["taint", "key=value:Effect; repeatable"] }), parseTaints),
+		/**
+		 * The node's capacity: `cpu`, `memory`, `gpu` and custom resources. Default: the cores and memory of this machine, or
+		 * the container's limits.
+		 */
 		resources: amounts,
 		/**
-		 * The GPUs of the node, needed if calls ask for a model or for memory; at most 1,000. `index` is the number
-		 * that a task gets, by default the position in this list. Without this list there are as many GPUs as
-		 * `resources.gpu` says, and nothing else is known about them.
+		 * The node's GPUs, at most 1,000. Needed if calls request a GPU model or GPU memory. `index` is the device number that
+		 * a task gets, by default the position in this list. Without this list the node has `resources.gpu` GPUs of unknown
+		 * model and memory.
 		 */
 		gpus: gpuDevices,
-		/** How many calls may be admitted at the same time. Default 1,000,000. */
+		/** The maximum number of calls that the node admits at once. Default 1,000,000. */
 		maxCalls: whole({ default: 1_000_000 }),
 		/**
-		 * How much time a task has to end after its deadline, after it was aborted, and after the node stops it because of
-		 * a taint or a call of higher priority. Then its thread is replaced if the task blocks it, and other calls that had
-		 * started in that thread are lost. `stopGrace` of a function replaces it. Default 10 s.
+		 * The grace period in which a task must end after its deadline, an abort, or an eviction by a taint or a call of
+		 * higher priority. If the task still blocks its thread after that, the thread is replaced, and other calls that had
+		 * started in it are lost. A function's `stopGrace` overrides this. Default 10 s.
 		 */
 		stopGrace: duration({ default: "10s" }),
 	},
 	pool: {
-		/** The number of worker threads. They run functions and actors. With 0, this node only makes calls. Default: as many as `cpu` in `node.resources` has by default. */
+		/**
+		 * The number of worker threads, which run functions and actors. With 0, this node only makes calls. Default: the same
+		 * as the default of `cpu` in `node.resources`.
+		 */
 		threads: whole({ flag: ["threads", "worker threads; default: the cores of this machine"] }),
 		/**
-		 * How many tasks may be under way in one thread, at least 1. Those that wait for Skein do not count: for another call,
-		 * an actor, a channel, a lock or a sleep. Neither do messages to actors. Default: 4,096, and fewer of a function whose tasks hold much memory.
+		 * The maximum number of concurrent tasks in one thread. Tasks that are waiting on Skein (another call, an actor, a
+		 * channel, a lock or a sleep) do not count, and neither do messages to actors. Default: 4,096, or fewer for a function
+		 * whose tasks use a lot of memory.
 		 */
 		tasks: whole({ least: 1 }),
-		/**
-		 * The memory of each thread. In a process that was started with `--max-old-space-size`, threads get that value
-		 * instead, and a warning says so.
-		 */
+		/** The heap limits of each thread. If the process was started with `--max-old-space-size`, that value applies instead, with a warning. */
 		resourceLimits: {
-			/** MiB for values that live long. Default: what Node.js chooses. */
+			/** The size of the old generation in MiB. Default: chosen by Node.js. */
 			maxOldGenerationSizeMb: whole(),
-			/** MiB for new values. Default: what Node.js chooses. */
+			/** The size of the young generation in MiB. Default: chosen by Node.js. */
 			maxYoungGenerationSizeMb: whole(),
 		},
 	},
 	/**
-	 * The number of further nodes in this process, connected over `memory://` and named `node-1`, `node-2`, …. Each has
+	 * The number of additional nodes in this process, connected over `memory://` and named `node-1`, `node-2`, …. Each has
 	 * the resources of `node`, but the GPUs are divided among them. Default 0.
 	 */
 	localNodes: whole({ default: 0 }),
 	limits: {
-		/** The longest frame in bytes, or as text such as `"64Mi"`. Default 2 GiB. */
+		/** The maximum frame size, in bytes or as a string such as `"64Mi"`. Default 2 GiB. */
 		maxFrame: bytes({ default: defaultLinkLimits.maxFrame, least: 64 * 1024, most: LARGEST }),
 		/** How many calls may wait for a node. Default 1,000,000. */
 		maxPending: whole({ default: 1_000_000 }),
-		/** How many calls a link carries without an answer. Further calls wait. Default 16,384. */
+		/** The maximum number of calls in flight on one link. Further calls wait. Default 16,384. */
 		window: whole({ default: 16_384, least: 1 }),
-		/** How many values of one stream may be under way to its reader. Default 1,024. */
+		/** The flow control window of a stream, in values. Default 1,024. */
 		streamItems: whole({ default: defaultStreamWindow.items, least: 1 }),
-		/**
-		 * How many bytes of one stream may be under way to its reader, plus one more value, or a text such as `"4Mi"`.
-		 * Default 1 MiB.
-		 */
+		/** The flow control window of a stream, in bytes or as a string such as `"4Mi"`. It can be exceeded by one value. Default 1 MiB. */
 		streamBytes: bytes({ default: defaultStreamWindow.bytes, least: 1, most: LARGEST }),
-		/** How many calls with streams a node runs for one link. Further ones are refused. Default 1,024. */
+		/** The maximum number of streaming calls that a node runs for one link. Further ones are rejected. Default 1,024. */
 		maxStreams: whole({ default: 1_024 }),
 		/**
-		 * How many handshakes of this node's listener may be under way. When there are more, the newest replaces the
-		 * oldest. As many connections may wait to begin theirs, and further ones are turned away. Default 1,024.
+		 * The maximum number of inbound handshakes in progress. Beyond that, the newest replaces the oldest. The same number
+		 * of connections may wait to start a handshake, and further ones are rejected. Default 1,024.
 		 */
 		maxHandshakes: whole({ default: defaultLinkLimits.maxHandshakes, least: 1 }),
-		/**
-		 * How many handshakes this node's listener begins in a second when many peers connect. The others wait up to a
-		 * second. Default 500.
-		 */
+		/** How many inbound handshakes start per second when many peers connect. The others wait up to a second. Default 500. */
 		handshakesPerSecond: whole({ default: defaultLinkLimits.handshakesPerSecond, least: 1 }),
-		/** The time limit for connecting and the handshake. Default 5 s. */
+		/** The timeout for connecting and the handshake. Default 5 s. */
 		handshakeTimeout: duration({ default: defaultLinkLimits.handshakeTimeout, least: 1 }),
-		/** Within this time, a frame that has begun to arrive must be complete or have grown by 64 KiB. Default 5 s. */
+		/** A partly received frame must complete, or grow by 64 KiB, within this time. Default 5 s. */
 		frameTimeout: duration({ default: defaultLinkLimits.frameTimeout, least: 1 }),
 		/** A link is pinged after this much silence. Default 2 s. */
 		pingInterval: duration({ default: defaultLinkLimits.pingInterval, least: 1 }),
 		/** A link is closed after this much silence. Default 10 s. */
 		idleTimeout: duration({ default: defaultLinkLimits.idleTimeout }),
-		/** A link to a busy node is closed after this much silence. Default 5 m, and never less than `idleTimeout`. */
+		/**
+		 * The idle timeout of a link to a busy node, which sends heartbeats although its main thread is blocked. Default 5 m,
+		 * and never less than `idleTimeout`.
+		 */
 		busyTimeout: duration({ default: defaultLinkLimits.busyTimeout }),
-		/** How many bytes may wait for a peer before a sender is told to wait. Default 4 MiB. */
+		/** How many bytes may be buffered for a peer before backpressure applies. Default 4 MiB. */
 		highWaterMark: bytes({ default: defaultLinkLimits.highWaterMark, least: 1 }),
 	},
-	/** Tenants by name: their shares of the turns when calls wait here, and what a tenant's calls may hold together, also on this node. */
+	/**
+	 * Tenants by name: each one's fair share when calls are queued here, and its quota, which limits the resources that its
+	 * calls hold in total, including on this node.
+	 */
 	tenants: data<Readonly<Record<string, TenantOptions>>>("an object", isRecord),
-	/** Services that the node answers itself, besides running functions. Default: the services that Skein provides. */
+	/** Services that the node serves on its main thread, in addition to running functions. Default: Skein's built-in services. */
 	services: value<readonly ServiceOf<never>[]>(
 		"a list of services, each with name, functions, runsOn, module, start, drain and close",
 		(all) => Array.isArray(all) && all.every(isService),
 	),
 	/**
-	 * `AsyncLocalStorage` instances whose values go with each call and are there in its task, for example the id of a request. They
-	 * are exported by a module that this configuration file and the functions import, because threads import this file, too, to get
-	 * the same instances. All nodes and programs need the same list. A value that cannot be sent fails the call.
+	 * `AsyncLocalStorage` instances whose values, such as a request id, are propagated from each call to its task. Export
+	 * them from a module that both this configuration file and the functions import: threads import this file too, to get
+	 * the same instances. All nodes and programs need the same list. A value that cannot be serialized fails the call.
 	 */
 	context: value<readonly AsyncLocalStorage<unknown>[]>(
 		"a list of AsyncLocalStorage instances",
 		(all) => Array.isArray(all) && all.every((one) => one instanceof AsyncLocalStorage),
 	),
-	/** Options of functions by id. They replace those of the definition, and `place()` replaces them. */
+	/** Options for functions, by id. They override the options of the definition, and `place()` overrides them. */
 	functions: refined(data<Readonly<Record<string, DistributedOptions>>>("an object", isRecord), warnOfOptions),
 };
 

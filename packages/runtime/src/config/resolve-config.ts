@@ -73,14 +73,14 @@ function logsOf({ logs }: SkeinConfig, source: string): Pick<ResolvedConfig, "lo
 	if (typeof logs !== "object") return {};
 	const { form, level, file, rotate } = valuesOf(logTable, logs, source, "logs");
 	if (logs.rotate !== undefined && file === undefined)
-		throw invalid(source, "logs.file", "set, because logs.rotate is", file);
+		throw invalid(source, "logs.file", "set when logs.rotate is set", file);
 	return { logs: form, log: { level, ...(file && { file }), ...(logs.rotate && { rotate }) } };
 }
 
 /** Returns the name of the cluster. Everybody on the network can say that they are a node of it, so they have to prove it. */
 function findOnLan({ secret, tls, cluster }: SkeinConfig, source: string): string {
 	if (secret !== undefined || tls !== undefined) return cluster?.name ?? "skein";
-	const message = `${source}: discovery.lan finds nodes of other machines, and nothing authenticates them: give all nodes the same \`secret\`, or certificates (\`tls\`)`;
+	const message = `${source}: discovery.lan finds nodes on other machines, but nothing authenticates them: give all nodes the same \`secret\`, or certificates (\`tls\`)`;
 	throw new SkeinError("SKEIN_TRANSPORT_INSECURE", message, { details: { key: "discovery.lan" } });
 }
 

@@ -93,7 +93,7 @@ export function resolveSplitRules({ cluster = {} }: SkeinConfig, source: string)
 		throw invalid(source, "cluster.split.strategy", clusterTable.split.strategy.wants, strategy);
 	if (strategy === "keep-all") return undefined;
 	if (strategy === "static-quorum" && !quorum)
-		throw invalid(source, "cluster.split.quorum", "a number from 1 for static-quorum", quorum);
+		throw invalid(source, "cluster.split.quorum", "a number of 1 or more for static-quorum", quorum);
 	if (strategy === "lease-majority") {
 		if (!split.lease?.startsWith("nats://"))
 			throw invalid(source, "cluster.split.lease", '"nats://host:port" for lease-majority', split.lease);
@@ -138,7 +138,13 @@ export function resolveTrust(
 
 function resolveTls({ ca, cert, key, revoked }: Partial<CertificateOptions>, source: string): CertificateOptions {
 	for (const [name, path] of Object.entries({ ca, cert, key })) {
-		if (!path) throw invalid(source, `tls.${name}`, "the path of a PEM file, as ca, cert and key go together", path);
+		if (!path)
+			throw invalid(
+				source,
+				`tls.${name}`,
+				"the path of a PEM file, because ca, cert and key are needed together",
+				path,
+			);
 	}
 	return { ca: ca!, cert: cert!, key: key!, revoked };
 }

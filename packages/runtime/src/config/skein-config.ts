@@ -9,10 +9,10 @@ export interface SkeinConfig extends Written<typeof ownTable>, CapabilityConfig 
 		readonly split?: { readonly strategy: NonNullable<WrittenSplit["strategy"]> };
 	};
 	/**
-	 * The node keeps what tasks write with `console`, for `skein logs` and the dashboard. With `json` its output has lines
-	 * of JSON with a level, the task and its trace; with `text` it stays as it is. Default: nothing is kept.
+	 * Makes the node retain the `console` output of tasks, for `skein logs` and the dashboard. With `json`, the node prints
+	 * JSON lines with the level, the task and its trace. With `text`, output is unchanged. Default: nothing is retained.
 	 *
-	 * As an object it also says what is left out, and in which file the lines are kept as JSON.
+	 * As an object, it also sets the minimum level and a log file.
 	 */
 	readonly logs?: "text" | "json" | Written<typeof logTable>;
 }
