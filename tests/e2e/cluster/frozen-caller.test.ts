@@ -47,5 +47,6 @@ it.each([
 	// Here its silence ends the link after one second. By default it takes ten.
 	await expect.poll(counts, { timeout: 8_000 }).toEqual({ started: started + 2, stopped: stopped + 1 });
 	expect(callee.nodes().map(({ name }) => name)).not.toContain("caller");
-	expect(callee.metrics().running).toBe(1);
+	// The thread counts a task when its signal fires. The node counts it until its reply has arrived, which is later.
+	await expect.poll(() => callee.metrics().running).toBe(1);
 });
