@@ -33,7 +33,7 @@ export async function setup(project: TestProject): Promise<void> {
 	installFromCondaForge("grpcurl");
 	installFromCondaForge("actionlint");
 
-	const endToEnd = join(project.config.root, "tests/");
+	const endToEnd = join(project.config.root, "tests/e2e/");
 	if (project.vitest.state.getPaths().some((path) => path.startsWith(endToEnd))) {
 		project.provide("installed", await installOutside());
 	}
