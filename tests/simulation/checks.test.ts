@@ -52,13 +52,13 @@ describe("promises that nobody awaits", () => {
 
 	it("another promise that fails", async () => {
 		const message = await found("unawaited", (_, isWrong) => spawnFn(forget, isWrong));
-		expect(message).toMatch(/^a promise that nobody awaits fails with Error: no card/);
+		expect(message).toMatch(/^an unhandled promise rejection: Error: no card/);
 	});
 
 	it("a check can be turned off, and one with a wrong name is refused", async () => {
 		await explore((world) => unanswered(world, true), { runs: 1, checks: { unawaited: false } });
 		const { message } = await errorOf(explore(() => undefined, { checks: { speed: false } as Checks }));
-		expect(message).toContain('there is no check "speed"; there are unawaited');
+		expect(message).toContain('unknown check "speed"; the checks are unawaited');
 	});
 });
 
@@ -70,7 +70,9 @@ it("a handle that never settles", async () => {
 		await Promise.race([handle, pause(1_000)]);
 		if (!isWrong) handle.abort();
 	};
-	expect(await found("unsettled", program)).toMatch(/^the program calls never, which has no outcome ten minutes after/);
+	expect(await found("unsettled", program)).toMatch(
+		/^the program calls never, which has not settled ten minutes after/,
+	);
 });
 
 const move = distributed(async (first: string, second: string): Promise<void> => {
@@ -101,7 +103,7 @@ describe("deadlocks", () => {
 		const program: Program = (_, isWrong) =>
 			Promise.allSettled([actorOf(Account, "ann").pay("bob"), actorOf(Account, "bob").pay(isWrong ? "ann" : "eve")]);
 		expect(await found("deadlocks", program)).toContain(
-			"Account.receive waits until Account.pay of the same actor has ended; Account.pay waits for its call of Account.receive; Account.receive waits until",
+			"Account.receive waits for Account.pay of the same actor to finish; Account.pay waits for its call of Account.receive; Account.receive waits for",
 		);
 	});
 });
@@ -149,13 +151,13 @@ describe("answers of an actor that no order explains", () => {
 
 	it("a change that was answered and not saved", async () => {
 		expect(await found("order", (world, isWrong) => sellTwice(world, !isWrong))).toMatch(
-			/^no single order .* of Tickets "opera"\. After note\('ann'\) gives 1, .*: sell\(false\) gives 1, but an actor that loses nothing gives 2/,
+			/^no single order .* of Tickets "opera"\. After note\('ann'\) returns 1, .*: sell\(false\) returns 1, but an actor that loses nothing returns 2/,
 		);
 	});
 
 	it("reentrant methods that overwrite each other", async () => {
 		const program: Program = (_, isWrong) => Promise.all([1, 2, 3].map(() => actorOf(Counter, "c").add(isWrong)));
-		expect(await found("order", program)).toContain("add(true) gives 1, but an actor that loses nothing gives 2");
+		expect(await found("order", program)).toContain("add(true) returns 1, but an actor that loses nothing returns 2");
 	});
 
 	it("nothing is said of an actor whose answers depend on the time", () =>
@@ -198,5 +200,5 @@ it("a run keeps nothing of its cluster, although its actors and nodes are never 
 
 it("memory that is kept", async () => {
 	const message = await found("memory", (_, isWrong) => spawnFn(render, isWrong), { runs: 80 });
-	expect(message).toMatch(/^each run keeps about [4-6]\d\d kB of memory/);
+	expect(message).toMatch(/^each run leaks about [4-6]\d\d kB of memory/);
 });

@@ -21,7 +21,7 @@ it("finds a payment that is made twice, and its message repeats the run", async 
 		'  1  a node runs step "charge" of sell, which calls bank.charge',
 		"  2  a node is killed before the result is stored",
 		'  3  a node runs step "charge" of sell again, which calls bank.charge again',
-		`The same faults on real nodes: npx skein cluster chaos --replay ${seed}`,
+		`Replay the same faults on real nodes: npx skein cluster chaos --replay ${seed}`,
 	]);
 	vi.stubEnv("SKEIN_TEST_SEED", seed);
 	const again = await errorOf(nobodyPaysTwice(sell, {})).finally(() => vi.unstubAllEnvs());
@@ -43,7 +43,7 @@ it("says that a module keeps something between runs", async () => {
 		expect(log.length).toBeLessThan(4);
 	};
 	const { message } = await errorOf(explore(program));
-	expect(message).toContain("a module of the program keeps something between runs");
+	expect(message).toContain("a module of the program keeps state between runs");
 });
 
 const readHere = distributed({ idempotent: true, retries: 9 }, async (): Promise<string> => {
@@ -78,7 +78,7 @@ it("loses answers of a service where the program tries again", async () => {
 	};
 	const { message } = await errorOf(explore(program, { runs: 1_000 }));
 	expect(message).toMatch(
-		/runs step "charge" of chargeWithRetries, which calls bank\.charge; the answer of bank\.charge is lost/,
+		/runs step "charge" of chargeWithRetries, which calls bank\.charge; the reply of bank\.charge is lost/,
 	);
 });
 
@@ -126,7 +126,7 @@ it("says what a program waits for that never ends", async () => {
 	// An hour of one node is shorter than that of three.
 	const { message } = await errorOf(once(program, { nodes: 1 }));
 	expect(message).toContain(
-		"has not ended after an hour of simulated time, and waits for the result of a durable call",
+		"has not finished after an hour of simulated time, and waits for the result of a durable call",
 	);
 });
 
@@ -147,11 +147,9 @@ it("actors live on the nodes", () =>
 	}));
 
 it("says what is wrong with an option, a service or a seed", async () => {
-	expect((await errorOf(explore(() => undefined, { runs: 0 }))).message).toContain(
-		"runs must be a whole number from 1",
-	);
+	expect((await errorOf(explore(() => undefined, { runs: 0 }))).message).toContain("runs must be a whole number of 1");
 	const unknown = once(async (world) => void world.calls("bank.refund"));
-	expect((await errorOf(unknown)).message).toContain('there is no method "bank.refund" of a service; there are none');
+	expect((await errorOf(unknown)).message).toContain('no service has a method "bank.refund"; the methods are none');
 	vi.stubEnv("SKEIN_TEST_SEED", "xyz");
 	const seed = await errorOf(explore(() => undefined)).finally(() => vi.unstubAllEnvs());
 	expect(seed.message).toContain("SKEIN_TEST_SEED must be a seed");

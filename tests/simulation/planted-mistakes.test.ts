@@ -12,7 +12,7 @@ it.each(MISTAKES)("finds $name", async ({ program }) => {
 	const { message } = await errorOf(explore(program, { runs: 1_000 }));
 	if (process.env.SKEIN_TEST_SHOW) console.log(message);
 	expect(message).toMatch(/Run \d+ of 1,000 failed/);
-	expect(message).not.toContain("keeps something between runs");
+	expect(message).not.toContain("keeps state between runs");
 	setWrong(false);
 	await explore(program, { runs: RUNS });
 });

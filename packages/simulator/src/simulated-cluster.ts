@@ -258,7 +258,7 @@ export class SimulatedCluster implements TestCluster {
 
 	#check(node: string, others: readonly string[] = []): void {
 		const known = [...this.names, ...others];
-		if (!known.includes(node)) throw invalid(`there is no node "${node}"; there are ${known.join(", ")}`);
+		if (!known.includes(node)) throw invalid(`unknown node "${node}"; the nodes are ${known.join(", ")}`);
 	}
 }
 

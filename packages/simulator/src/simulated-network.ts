@@ -116,7 +116,7 @@ export class SimulatedNetwork implements Road {
 				if (!this.isOpen(from.name, name) || !this.isOpen(name, from.name)) return;
 				const door = this.#doors.get(name);
 				if (door === undefined) {
-					reject(new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `cannot reach ${uri}: nobody listens there`));
+					reject(new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `cannot reach ${uri}: nothing is listening there`));
 					return;
 				}
 				const peer = this.#machineOf(name);

@@ -110,7 +110,7 @@ let isSimulated = false;
  */
 export function simulateRealm(find: Find): () => void {
 	if (isSimulated) {
-		const message = "there is a test cluster in this process already: dispose of that one first";
+		const message = "this process already has a test cluster; dispose of it first";
 		throw new SkeinError("SKEIN_CONFIG_INVALID", message);
 	}
 	isSimulated = true;

@@ -108,9 +108,9 @@ it("lets a slow way take its time", async () => {
 
 it("says what is wrong with a name, a number or a second cluster", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
-	expect(() => cluster.kill("node-3")).toThrow('there is no node "node-3"; there are node-1, node-2');
-	expect(() => createTestCluster()).toThrow("dispose of that one first");
-	expect(() => createTestCluster({ nodes: 0 })).toThrow("nodes must be a whole number from 1, not 0");
+	expect(() => cluster.kill("node-3")).toThrow('unknown node "node-3"; the nodes are node-1, node-2');
+	expect(() => createTestCluster()).toThrow("dispose of it first");
+	expect(() => createTestCluster({ nodes: 0 })).toThrow("nodes must be a whole number of 1 or more, not 0");
 });
 
 it("runs no call twice when packets arrive twice, which ends links (W1)", async () => {

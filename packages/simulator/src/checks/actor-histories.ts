@@ -63,7 +63,7 @@ export class ActorHistories {
 			this.#deadlocks.begin({
 				by,
 				targets: () => first().map(idOf),
-				text: () => `waits until ${first().map((one) => this.#calls.nameOf(one))} of the same actor has ended`,
+				text: () => `waits for ${first().map((one) => this.#calls.nameOf(one))} of the same actor to finish`,
 				isOpen: () => !hasBegun && by.task?.isOver === false && !by.task.aborted,
 			});
 		const begin = (run: () => unknown): unknown => {

@@ -34,7 +34,7 @@ export async function findDisorder(history: History): Promise<string | undefined
 	const before = order.slice(-SHOWN).map((one) => `${callOf(one)}${one.answer ? ` ${endOf(one.answer)}` : ""}`);
 	const after =
 		order.length === 0 ? "As its first message" : `After ${order.length > SHOWN ? "…, " : ""}${before.join(", ")}`;
-	return `no single order of its messages explains the answers of ${history.name}. ${after}: ${callOf(operation)} ${endOf(operation.answer!)}, but an actor that loses nothing ${endOf(answer)}. Save what a method changes before it answers, and keep reentrant methods from changing the same thing`;
+	return `no single order of its messages explains the replies of ${history.name}. ${after}: ${callOf(operation)} ${endOf(operation.answer!)}, but an actor that loses nothing ${endOf(answer)}. Save what a method changes before it replies, and do not let reentrant methods change the same data`;
 }
 
 class Search {
@@ -109,4 +109,4 @@ class Search {
 const show = (value: unknown): string => inspect(value, { breakLength: Number.POSITIVE_INFINITY, maxArrayLength: 12 });
 const callOf = ({ method, args }: Operation): string => `${method}(${args.map(show).join(", ")})`;
 const endOf = (answer: Answer): string =>
-	"error" in answer ? `throws ${show(answer.error)}` : `gives ${show(answer.value)}`;
+	"error" in answer ? `throws ${show(answer.error)}` : `returns ${show(answer.value)}`;

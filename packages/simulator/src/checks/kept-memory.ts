@@ -30,7 +30,7 @@ export class KeptMemory {
 		for (let run = 0; run < FIRST; run += 1) await repeat();
 		const kept = (measure() - before) / FIRST;
 		if (kept < NOTICED) return undefined;
-		return `each run keeps about ${Math.round(kept / 1_000).toLocaleString("en")} kB of memory after its end. A variable of a module grows with the calls, such as a cache without a limit or a list of listeners`;
+		return `each run leaks about ${Math.round(kept / 1_000).toLocaleString("en")} kB of memory. A module-level variable grows with every call, such as an unbounded cache or a list of listeners`;
 	}
 }
 

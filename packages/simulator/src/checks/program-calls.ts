@@ -79,13 +79,13 @@ export class ProgramCalls {
 	findUnawaited(): string | undefined {
 		const question = [...this.#unasked].find(isAlive);
 		if (question !== undefined)
-			return `${this.nameOf(question)} calls ${question.method} and does not await it. Await it, or add .catch(…) if its end does not matter`;
+			return `${this.nameOf(question)} calls ${question.method} and does not await it. Await it, or add .catch(…) if its outcome does not matter`;
 		const failed = this.all.find(
 			({ call, ...doer }) =>
 				call.status === "threw" && !call.awaited && !call.detached && !isSkeinError(call.value) && isAlive(doer),
 		);
 		if (failed === undefined) return undefined;
-		return `${this.nameOf(failed)} calls ${this.calledBy(failed)} and does not await it, so nobody gets its error (${String(failed.call.value)}). Await it, or call detach() on its handle`;
+		return `${this.nameOf(failed)} calls ${this.calledBy(failed)} and does not await it, so its error is unhandled (${String(failed.call.value)}). Await it, or call detach() on its handle`;
 	}
 
 	/** The calls without an outcome that are not meant to go on. */

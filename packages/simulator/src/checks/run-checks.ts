@@ -34,7 +34,7 @@ const SETTLING = 600_000;
 
 export const mistake = (check: keyof Checks, text: string, cause?: unknown): Error =>
 	new Error(
-		`${text}.\nIf this is meant: explore(program, { checks: { ${check}: false } })`,
+		`${text}.\nIf this is intended: explore(program, { checks: { ${check}: false } })`,
 		cause === undefined ? {} : { cause },
 	);
 
@@ -79,7 +79,7 @@ export class RunChecks {
 			const machine = event === "unhandledRejection" ? Machine.here() : undefined;
 			if (machine === undefined) return Reflect.apply(this.#emit, process, [event, ...args]);
 			if (wanted.unawaited !== false && !machine.isOver && !leavesModel())
-				found(mistake("unawaited", `a promise that nobody awaits fails with ${String(args[0])}`, args[0]));
+				found(mistake("unawaited", `an unhandled promise rejection: ${String(args[0])}`, args[0]));
 			return true;
 		}) as typeof process.emit;
 	}
@@ -126,7 +126,7 @@ export class RunChecks {
 		) {
 			const [call] = calls.unsettled();
 			if (waited >= SETTLING)
-				return `${calls.nameOf(call!)} calls ${calls.calledBy(call!)}, which has no outcome ten minutes after the end of the program. Abort it, or call detach() on its handle`;
+				return `${calls.nameOf(call!)} calls ${calls.calledBy(call!)}, which has not settled ten minutes after the program ended. Abort it, or call detach() on its handle`;
 			await wait(outside, pause);
 		}
 		return undefined;

@@ -39,11 +39,12 @@ function textOf({ run, runs, seed, hasFaults, story, isRepeatable, realWork }: F
 		lines.push(`Another run may end differently, because the program ${realWork.join(", and ")}.`);
 	else if (!isRepeatable)
 		lines.push(
-			"The same seed ended differently when it ran again: a module of the program keeps something between runs. Make it new in the explored function.",
+			"The same seed gave a different result when it ran again: a module of the program keeps state between runs. Create that state inside the explored function.",
 		);
 	if (story.length > 0)
 		lines.push("What happened:", ...story.map((line, at) => `${String(at + 1).padStart(3)}  ${line}`));
-	if (hasFaults && isRepeatable) lines.push(`The same faults on real nodes: npx skein cluster chaos --replay ${seed}`);
+	if (hasFaults && isRepeatable)
+		lines.push(`Replay the same faults on real nodes: npx skein cluster chaos --replay ${seed}`);
 	return lines.join("\n");
 }
 

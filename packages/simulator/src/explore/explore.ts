@@ -42,10 +42,11 @@ const SEEDS = 2 ** 24;
 export async function explore(program: Explored, options: ExploreOptions = {}): Promise<void> {
 	const { runs = 100, seed = 1, nodes = 3, checks = {} } = options;
 	for (const [name, value] of Object.entries({ runs, nodes }))
-		if (!Number.isInteger(value) || value < 1) throw invalid(`${name} must be a whole number from 1, not ${value}`);
+		if (!Number.isInteger(value) || value < 1)
+			throw invalid(`${name} must be a whole number of 1 or more, not ${value}`);
 	if (!Number.isInteger(seed)) throw invalid(`seed must be a whole number, not ${seed}`);
 	const unknown = Object.keys(checks).find((name) => !CHECKS.includes(name));
-	if (unknown !== undefined) throw invalid(`there is no check "${unknown}"; there are ${CHECKS.join(", ")}`);
+	if (unknown !== undefined) throw invalid(`unknown check "${unknown}"; the checks are ${CHECKS.join(", ")}`);
 	const restore = simulateRealm(() => Machine.here());
 	const speak = silence();
 	try {

@@ -127,7 +127,7 @@ export class Faults implements Harm {
 		story.killed(node, cluster.running(node));
 		cluster.kill(node);
 		return () => {
-			story.happened(`${node} starts again`, true);
+			story.happened(`${node} restarts`, true);
 			cluster.restart(node);
 		};
 	}
@@ -135,21 +135,21 @@ export class Faults implements Harm {
 	/** The node gives back what it cannot finish, so calls of idempotent functions are made again, also without `retries`. */
 	#stop(node: string): () => void {
 		const { cluster, story } = this.#options;
-		story.killed(node, cluster.running(node), "is told to stop");
+		story.killed(node, cluster.running(node), "is shut down");
 		void cluster.enter(node, () => cluster.runtimeOf(node)?.shutdown({ grace: STOP_GRACE }));
 		return () => {
-			story.happened(`${node} starts again`, true);
+			story.happened(`${node} restarts`, true);
 			cluster.restart(node);
 		};
 	}
 
 	#isolate(node: string): () => void {
 		const { cluster, story } = this.#options;
-		story.happened(`${node} is cut off from the others`, false);
+		story.happened(`${node} is partitioned from the others`, false);
 		this.#cutOff.add(node);
 		cluster.partition([node]);
 		return () => {
-			story.happened(`${node} reaches the others again`, true);
+			story.happened(`${node} is reconnected to the others`, true);
 			this.#cutOff.delete(node);
 			cluster.heal();
 			for (const other of this.#cutOff) cluster.partition([other]);
@@ -158,10 +158,10 @@ export class Faults implements Harm {
 
 	#pause(node: string): () => void {
 		const { cluster, story } = this.#options;
-		story.happened(`${node} stands still`, false);
+		story.happened(`${node} is paused`, false);
 		cluster.pause(node);
 		return () => {
-			story.happened(`${node} goes on`, true);
+			story.happened(`${node} resumes`, true);
 			cluster.resume(node);
 		};
 	}

@@ -46,7 +46,7 @@ export class OutsideWorld {
 		const client = Object.entries(methods).map(([key, method]) => {
 			const full = `${name}.${key}`;
 			if (this.#calls.has(full))
-				throw new SkeinError("SKEIN_CONFIG_INVALID", `explore: there are two services "${name}"`);
+				throw new SkeinError("SKEIN_CONFIG_INVALID", `explore: two services are named "${name}"`);
 			this.#calls.set(full, []);
 			const { checks } = this.#options;
 			return [key, (...args: unknown[]) => checks.asked(full, () => this.#ask(full, method.bind(methods), args))];
@@ -60,7 +60,7 @@ export class OutsideWorld {
 		const known = [...this.#calls.keys()].join(", ") || "none";
 		throw new SkeinError(
 			"SKEIN_CONFIG_INVALID",
-			`explore: there is no method "${method}" of a service; there are ${known}`,
+			`explore: no service has a method "${method}"; the methods are ${known}`,
 		);
 	}
 
@@ -93,7 +93,7 @@ export class OutsideWorld {
 
 /** The same as for a connection that breaks. */
 const lost = (method: string): Error =>
-	Object.assign(new Error(`the connection has ended before ${method} has answered`), { code: "ECONNRESET" });
+	Object.assign(new Error(`the connection was closed before ${method} responded`), { code: "ECONNRESET" });
 
 function copyOf<T>(value: T): T {
 	if (typeof value !== "object" || value === null) return value;

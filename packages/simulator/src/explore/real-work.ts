@@ -11,7 +11,7 @@ const REQUESTS = new Set(["FSReqCallback", "FSReqPromise", "GetAddrInfoReqWrap",
 const KINDS: Readonly<Record<string, string>> = {
 	FSREQCALLBACK: "uses a file",
 	FSREQPROMISE: "uses a file",
-	GETADDRINFOREQWRAP: "looks for a host",
+	GETADDRINFOREQWRAP: "resolves a host name",
 	TCPCONNECTWRAP: "opens a connection",
 	PIPECONNECTWRAP: "opens a connection",
 	PROCESSWRAP: "starts a program",

@@ -132,5 +132,5 @@ function endless(program: Runtime): Error {
 			id === "skein/durable/end" ? "the result of a durable call" : id.slice(id.lastIndexOf("/") + 1),
 		);
 	const waits = names.length === 0 ? "" : `, and waits for ${[...new Set(names)].join(", ")}`;
-	return new Error(`the program has not ended after an hour of simulated time${waits}`);
+	return new Error(`the program has not finished after an hour of simulated time${waits}`);
 }

@@ -147,7 +147,7 @@ function textOf(event: Action | Fault): string {
 	const { task, name, isAgain, asked, onTheWay, lost } = event;
 	const again = isAgain ? " again" : "";
 	const calls = asked.size === 0 ? "" : `, which calls ${[...asked].join(", ")}${again}`;
-	const late = onTheWay.length === 0 ? "" : `; the call of ${onTheWay.join(", ")} has not arrived at the end`;
-	const unanswered = lost.length === 0 ? "" : `; the answer of ${lost.join(", ")} is lost`;
+	const late = onTheWay.length === 0 ? "" : `; the call of ${onTheWay.join(", ")} was still in flight at the end`;
+	const unanswered = lost.length === 0 ? "" : `; the reply of ${lost.join(", ")} is lost`;
 	return `${task.node} runs ${name}${again}${calls}${unanswered}${late}`;
 }
