@@ -127,8 +127,8 @@ export class TableOfCluster {
 		const refusal = asked.find(({ state }) => state === "refused");
 		if (refusal !== undefined) return `The node was refused: ${refusal.reason}`;
 		if (this.#hasMet || asked.some(({ state }) => state === "met")) return undefined;
-		const each = asked.map(({ uri, reason = "it has not answered so far" }) => `${uri} (${reason})`);
-		return `The node has met none of the configured addresses: ${each.join(", ")}`;
+		const each = asked.map(({ uri, reason = "no response yet" }) => `${uri} (${reason})`);
+		return `The node has not reached any of the configured addresses: ${each.join(", ")}`;
 	}
 }
 
@@ -142,7 +142,7 @@ export function fateOfError(error: unknown): Fate {
 }
 
 function fateOfMember({ busy, silent, connection }: Member): Fate {
-	if (silent || (busy && connection.link !== undefined)) return { state: "silent", reason: "it does not answer" };
+	if (silent || (busy && connection.link !== undefined)) return { state: "silent", reason: "it is not responding" };
 	return { state: connection.link === undefined ? "known" : "met" };
 }
 

@@ -91,7 +91,7 @@ export class Contacts {
 		const { mayDial = () => true, address = () => "" } = this.#options;
 		if (mayDial(news.address, peer)) return true;
 		// That node will not dial this one either.
-		if (address() === "") this.warn(news, new Error("that address is for its own machine or server alone"));
+		if (address() === "") this.warn(news, new Error("that address is only reachable from its own machine or server"));
 		return false;
 	}
 
@@ -237,7 +237,7 @@ class Contact {
 		const { dial, isLinked, onUnreachable } = this.#options;
 		if (isLinked(member)) {
 			this.#end();
-			throw new Error(`node ${member.name} has a link already`);
+			throw new Error(`node ${member.name} is already linked`);
 		}
 		const link = await dial(uri);
 		const { instance, node } = link.peer;
@@ -245,7 +245,7 @@ class Contact {
 		if (instance === member.instance || node.name === member.name) return link;
 		this.#end();
 		await link.close();
-		const error = new Error(`the node that answers there is ${node.name}`);
+		const error = new Error(`the node at that address is ${node.name}`);
 		onUnreachable(member, error);
 		throw error;
 	}

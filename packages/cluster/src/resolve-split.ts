@@ -157,7 +157,7 @@ function quorumOf({ split: { quorum } }: SplitView): number {
 	if (quorum !== undefined && Number.isInteger(quorum) && quorum > 0) return quorum;
 	throw new SkeinError(
 		"SKEIN_CONFIG_INVALID",
-		`the strategy static-quorum needs a quorum, a whole number from 1, not ${quorum}`,
+		`the strategy static-quorum needs a quorum that is a whole number of 1 or more, not ${quorum}`,
 	);
 }
 

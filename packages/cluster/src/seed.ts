@@ -206,7 +206,7 @@ export class Network {
 	async #ask(): Promise<void> {
 		try {
 			this.#end = await this.#options.discover(this.uri, (address) => this.#want(address));
-			this.lastError = new Error("no other node is there");
+			this.lastError = new Error("no other node was found there");
 			this.#hasAnswered = true;
 			if (this.#closed) this.#end();
 		} catch (error) {

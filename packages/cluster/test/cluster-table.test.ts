@@ -50,7 +50,11 @@ it.each([
 	["no address", {}, undefined],
 	["only its own address", { "tcp://self:1": refuse("itself") }, undefined],
 	["its own address and one where nobody is", { "tcp://self:1": refuse("itself"), "tcp://b:1": nobody }, undefined],
-	["an address where nobody is", { "tcp://b:1": nobody }, /^The node has met none .* tcp:\/\/b:1 \(nobody listens\)$/],
+	[
+		"an address where nobody is",
+		{ "tcp://b:1": nobody },
+		/^The node has not reached any .* tcp:\/\/b:1 \(nobody listens\)$/,
+	],
 	[
 		"its own address and one that refuses it",
 		{ "tcp://self:1": refuse("itself"), "tcp://b:1": refuse("refused") },

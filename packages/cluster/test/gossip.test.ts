@@ -199,7 +199,7 @@ describe("a node that others tell of", () => {
 		await pass(600_000);
 		expect(membership.peers().map(({ name }) => name)).toEqual(["a"]);
 		expect([dialled.length, stranger.closeAsked]).toEqual([1, true]);
-		expect(unreachable).toEqual(["memory://b: the node that answers there is stranger"]);
+		expect(unreachable).toEqual(["memory://b: the node at that address is stranger"]);
 	});
 
 	it("is not dialled at an address that means another node here", async () => {
@@ -211,7 +211,7 @@ describe("a node that others tell of", () => {
 		const program = setUp({ address: () => "", mayDial: () => false });
 		program.membership.accept(talker("a"));
 		for (let times = 0; times < 3; times += 1) tell(program.membership, "a", member("b"));
-		expect(program.unreachable).toEqual(["memory://b: that address is for its own machine or server alone"]);
+		expect(program.unreachable).toEqual(["memory://b: that address is only reachable from its own machine or server"]);
 	});
 
 	it("is dialled again when its link was lost, also after it was started again, but not when it left (W123)", async () => {

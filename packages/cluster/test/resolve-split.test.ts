@@ -75,7 +75,7 @@ describe("of a partition", () => {
 
 	it("a quorum must be said", () => {
 		expect(() => decide("a", "b", { strategy: "static-quorum" })).toThrow(
-			"needs a quorum, a whole number from 1, not undefined",
+			"needs a quorum that is a whole number of 1 or more, not undefined",
 		);
 	});
 });

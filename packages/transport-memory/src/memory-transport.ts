@@ -27,13 +27,13 @@ export function createMemoryTransport(options: TransportOptions = {}): Transport
 
 function knock(doors: Doors, uri: string): ByteStream {
 	const { name } = parseAddress(uri, "memory");
-	if (name === "") throw createAddressError(uri, "the name to dial is missing", "memory://a");
+	if (name === "") throw createAddressError(uri, "the name to connect to is missing", "memory://a");
 	const door = doors.get(name);
 	if (door === undefined) {
-		const known = [...doors.keys()].map((key) => `memory://${key}`).join(", ") || "nobody listens";
+		const known = [...doors.keys()].map((key) => `memory://${key}`).join(", ") || "none";
 		throw new SkeinError(
 			"SKEIN_TRANSPORT_UNREACHABLE",
-			`cannot reach ${uri}: nobody listens there; there are: ${known}`,
+			`cannot reach ${uri}: nothing is listening there; listeners: ${known}`,
 			{
 				details: { uri },
 			},
@@ -48,7 +48,7 @@ function open(doors: Doors, uri: string, onStream: (stream: ByteStream) => void)
 	const { name: wanted } = parseAddress(uri, "memory");
 	const name = wanted === "" ? freeName(doors) : wanted;
 	if (doors.has(name)) {
-		throw new SkeinError("SKEIN_TRANSPORT_IN_USE", `${uri} is taken by another listener of this process`, {
+		throw new SkeinError("SKEIN_TRANSPORT_IN_USE", `${uri} is already in use by another listener of this process`, {
 			details: { uri },
 		});
 	}

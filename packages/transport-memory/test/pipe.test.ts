@@ -60,8 +60,8 @@ it("two transports are two networks", async () => {
 	await one.listen("memory://a", createSetup("a"), () => {});
 	await expect(other.dial("memory://a", createSetup("b"))).rejects.toMatchObject({
 		code: "SKEIN_TRANSPORT_UNREACHABLE",
-		message: expect.stringMatching(/there are: nobody listens/),
+		message: expect.stringMatching(/listeners: none/),
 	});
-	await expect(one.dial("memory://b", createSetup("b"))).rejects.toThrow(/there are: memory:\/\/a/);
+	await expect(one.dial("memory://b", createSetup("b"))).rejects.toThrow(/listeners: memory:\/\/a/);
 	await expect(one.dial("memory://", createSetup("b"))).rejects.toMatchObject({ code: "SKEIN_TRANSPORT_ADDRESS" });
 });

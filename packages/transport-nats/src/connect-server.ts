@@ -169,7 +169,7 @@ export function createServerError(shown: string, cause: Error): SkeinError {
 	const details = { uri: shown };
 	if (cause instanceof errors.AuthorizationError || cause instanceof errors.UserAuthenticationExpiredError) {
 		const message =
-			`the NATS server at ${shown} does not accept this node: ${cause.message}; give it nats://user:password@host:port, ` +
+			`the NATS server at ${shown} rejected this node: ${cause.message}; give it nats://user:password@host:port, ` +
 			"or nats.credentials, nats.nkey or nats.tls in the configuration";
 		return new SkeinError("SKEIN_TRANSPORT_DENIED", message, { cause, details });
 	}
@@ -177,7 +177,7 @@ export function createServerError(shown: string, cause: Error): SkeinError {
 }
 
 export function createDeniedError(shown: string, cause: Error): SkeinError {
-	const message = `the NATS server at ${shown} denies this node a subject that it needs: ${cause.message}`;
+	const message = `the NATS server at ${shown} denies this node access to a subject that it needs: ${cause.message}`;
 	return new SkeinError("SKEIN_TRANSPORT_DENIED", message, { cause, details: { uri: shown } });
 }
 
@@ -189,11 +189,11 @@ export const createAwayError = (shown: string, last: Error | undefined): SkeinEr
 	);
 
 const REASONS: Readonly<Record<string, string>> = {
-	ECONNREFUSED: "no NATS server listens there",
-	ENOTFOUND: "the host has no address",
-	EHOSTUNREACH: "there is no way to the host",
-	ENETUNREACH: "there is no way to the network",
-	ETIMEDOUT: "the host does not answer",
+	ECONNREFUSED: "no NATS server is listening there",
+	ENOTFOUND: "the host name could not be resolved",
+	EHOSTUNREACH: "there is no route to the host",
+	ENETUNREACH: "the network is unreachable",
+	ETIMEDOUT: "the host is not responding",
 };
 
 function describe(cause: Error): string {
@@ -201,8 +201,8 @@ function describe(cause: Error): string {
 	const known = REASONS[(inner as NodeJS.ErrnoException).code ?? ""];
 	if (known !== undefined) return known;
 	if (cause instanceof errors.TimeoutError) {
-		return "the server does not answer; if it waits for TLS, set nats.tls.handshakeFirst";
+		return "the server is not responding; if it expects TLS first, set nats.tls.handshakeFirst";
 	}
-	if (/unexpected response|JSON/.test(inner.message)) return "what answers there is no NATS server";
-	return inner.message === "" ? "the connection broke" : inner.message;
+	if (/unexpected response|JSON/.test(inner.message)) return "the server at that address is not a NATS server";
+	return inner.message === "" ? "the connection was lost" : inner.message;
 }

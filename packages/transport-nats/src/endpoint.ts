@@ -126,7 +126,10 @@ export class Endpoint {
 					};
 					const door = this.#subject("door", name);
 					this.#openings.set(token, { stream, door, resolve, reject: fail });
-					signal.addEventListener("abort", () => this.#openings.has(token) && fail(new Error("it took too long")));
+					signal.addEventListener(
+						"abort",
+						() => this.#openings.has(token) && fail(new Error("the connection attempt timed out")),
+					);
 					const open = createGreeting(MessageType.open, this.#session.connectionId);
 					this.#session.publish(door, open, this.#subject("link", this.#id, token));
 				}),
@@ -142,7 +145,7 @@ export class Endpoint {
 			const door = this.#subject("door", name);
 			if (await this.#isHeld(door)) {
 				const { shown } = this.#options;
-				const message = `a node of the name "${name}" listens at ${shown} already`;
+				const message = `a node named "${name}" is already listening at ${shown}`;
 				throw new SkeinError("SKEIN_TRANSPORT_IN_USE", message, { details: { uri: shown, name } });
 			}
 			const close = this.#session.subscribe(door, (message) => this.#onKnock(message, onStream));

@@ -180,7 +180,7 @@ export class NatsStream implements ByteStream {
 				? this.#outgoing.repeat(message.delivered)
 				: this.#outgoing.confirm(message.delivered);
 		if (!known) {
-			this.fail(`the peer confirms message ${message.delivered}, which was never sent`);
+			this.fail(`the peer acknowledged message ${message.delivered}, which was never sent`);
 			return;
 		}
 		if (message.type === MessageType.data) this.#take(message);
@@ -224,7 +224,7 @@ export class NatsStream implements ByteStream {
 		if (this.#grace !== grace) return;
 		this.#grace = undefined;
 		if (answer === undefined || answer === "gone")
-			this.#close(new Error(`the peer has had no connection to the server for ${PEER_GRACE} ms`));
+			this.#close(new Error(`the peer has been disconnected from the server for ${PEER_GRACE} ms`));
 	}
 
 	/** Ends the stream and tells the peer the reason. */
@@ -236,7 +236,7 @@ export class NatsStream implements ByteStream {
 
 	#take(message: NatsMessage): void {
 		const arrival = this.#incoming.take(message);
-		if (arrival === "over the window") this.fail("the peer sent more than the window allows");
+		if (arrival === "over the window") this.fail("the peer sent more than the flow control window allows");
 		else if (arrival === "behind a gap" && this.#gapToldAt !== this.#incoming.arrived) this.#askAgain(false);
 	}
 

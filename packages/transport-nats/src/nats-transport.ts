@@ -57,7 +57,8 @@ export function createNatsTransport(options: NatsTransportOptions = {}): Transpo
 		hangUpHint: trust === undefined ? WANTS_TRUST : undefined,
 		async connect(uri, signal) {
 			const address = parseAddress(uri, "nats");
-			if (address.name === "") throw createAddressError(uri, "the node to dial is missing", `${EXAMPLE}/name`);
+			if (address.name === "")
+				throw createAddressError(uri, "the name of the node to connect to is missing", `${EXAMPLE}/name`);
 			await trust?.ready();
 			const shown = `${formatServer(address)}/${address.name}`;
 			return tryOffers(trust, shown, async (offer) => {
@@ -161,7 +162,7 @@ const formatServer = ({ servers }: NatsAddress): string => `nats://${servers.joi
 
 function createInsecureError(shown: string): SkeinError {
 	const message =
-		`the NATS server at ${shown} lets everybody in who can reach it, and whoever is in can make calls: give the server ` +
-		"users or TLS certificates, or allow it with { insecure: true } inside a network that you trust";
+		`the NATS server at ${shown} requires no authentication, so anyone who can reach it can make calls: give the server ` +
+		"users or TLS certificates, or allow it with { insecure: true } on a network that you trust";
 	return new SkeinError("SKEIN_TRANSPORT_INSECURE", message, { details: { uri: shown } });
 }

@@ -42,7 +42,7 @@ describe("a server that asks who comes", () => {
 		await expectLink(withLogin("ann:p%40ss%3Aw"));
 		const denied = failure(
 			"SKEIN_TRANSPORT_DENIED",
-			/^the NATS server at nats:\/\/127\.0\.0\.1:\d+ does not accept this node/,
+			/^the NATS server at nats:\/\/127\.0\.0\.1:\d+ rejected this node/,
 		);
 		await expect(listen(withLogin("ann:wrong"))).rejects.toMatchObject(denied);
 		await expect(listen(server.uri)).rejects.toMatchObject(denied);
@@ -119,7 +119,7 @@ describe("a server that asks who comes", () => {
 		const uri = server.uri.replace("//", "//a:b@");
 		const denied = (words: RegExp) => failure("SKEIN_TRANSPORT_DENIED", words);
 		await expect(createNatsTransport().dial(`${uri}/x`, createSetup("a"))).rejects.toMatchObject(
-			denied(/denies this node a subject .*Publish to "skein\.door\.x"/i),
+			denied(/denies this node access to a subject .*Publish to "skein\.door\.x"/i),
 		);
 		await expect(listen(uri)).rejects.toMatchObject(denied(/"skein\.door\./));
 		await expectLink(uri, { prefix: "other.skein" });
@@ -142,7 +142,9 @@ describe("a server that lets everybody in", () => {
 		if (server.missing !== undefined) return;
 		// This address leads to this machine, but Skein does not recognise it as a loopback address.
 		const uri = server.uri.replace("127.0.0.1", "127.1");
-		await expect(listen(uri)).rejects.toMatchObject(failure("SKEIN_TRANSPORT_INSECURE", /lets everybody in/));
+		await expect(listen(uri)).rejects.toMatchObject(
+			failure("SKEIN_TRANSPORT_INSECURE", /requires no authentication, so anyone/),
+		);
 	});
 
 	const outside = Object.values(networkInterfaces())
@@ -153,7 +155,9 @@ describe("a server that lets everybody in", () => {
 		if (outside === undefined) context.skip("this machine has no address beside loopback");
 		const open = await start(context, { host: "0.0.0.0" });
 		const uri = `nats://${outside}:${open.port}`;
-		await expect(listen(uri)).rejects.toMatchObject(failure("SKEIN_TRANSPORT_INSECURE", /lets everybody in/));
+		await expect(listen(uri)).rejects.toMatchObject(
+			failure("SKEIN_TRANSPORT_INSECURE", /requires no authentication, so anyone/),
+		);
 		await (await listen(uri, {}, true)).close();
 		const guarded = await start(context, { host: "0.0.0.0", configuration: `authorization { token: "t" }` });
 		await (await listen(`nats://t@${outside}:${guarded.port}`)).close();

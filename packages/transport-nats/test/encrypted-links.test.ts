@@ -58,9 +58,9 @@ describe("nodes with one secret", () => {
 
 describe("a node on the same server", () => {
 	it.each([
-		["another secret", "another secret over nats", SECRET, /another `secret`/, /it has another secret/],
-		["no secret", undefined, SECRET, /secret/, /it does not encrypt/],
-		["a secret, at one without", SECRET, undefined, /secret/, /it encrypts, and this node has no `secret`/],
+		["a different secret", "another secret over nats", SECRET, /a different `secret`/, /it has a different secret/],
+		["no secret", undefined, SECRET, /secret/, /it does not use TLS/],
+		["a secret, at one without", SECRET, undefined, /secret/, /it uses TLS, but this node has no `secret`/],
 	])("with %s gets no link, and both sides are told", async (_, near, far, atNear, atFar) => {
 		const { listener, links } = await listen(far);
 		await expect(transportOf(near).dial(listener.address, createSetup("near"))).rejects.toThrow(atNear);

@@ -61,7 +61,7 @@ const users = (rights: string) =>
 it("a node that was killed is lost long before its silence is over, because the server is asked (W191)", async (context) => {
 	const server = await start(context, users(""));
 	const error = await loseNode(server, 600_000);
-	expect(error).toMatchObject({ cause: { message: "the peer has had no connection to the server for 3000 ms" } });
+	expect(error).toMatchObject({ cause: { message: "the peer has been disconnected from the server for 3000 ms" } });
 });
 
 it("a node that may not ask the server learns it from the silence (W191)", async (context) => {

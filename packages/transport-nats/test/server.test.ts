@@ -24,7 +24,7 @@ describe("while somebody listens to all subjects", () => {
 		await listener.flush();
 		const [one, other] = [createNatsTransport(), createNatsTransport()];
 		const first = await one.listen(`${server.uri}/a`, createSetup("a"), () => {});
-		const taken = failure("SKEIN_TRANSPORT_IN_USE", /a node of the name "a" listens/);
+		const taken = failure("SKEIN_TRANSPORT_IN_USE", /a node named "a" is already listening/);
 		await expect(other.listen(`${server.uri}/a`, createSetup("b"), () => {})).rejects.toMatchObject(taken);
 		const second = await other.listen(`${server.uri}/b`, createSetup("b"), () => {});
 		await Promise.all([first.close(), second.close(), listener.close()]);
@@ -35,7 +35,7 @@ describe("while the server is away", () => {
 	it("to listen and to dial fail at once, with the address and what to do about it (W109)", async () => {
 		await server.kill();
 		const transport = createNatsTransport();
-		const words = new RegExp(`cannot reach ${server.uri}: no NATS server listens there`);
+		const words = new RegExp(`cannot reach ${server.uri}: no NATS server is listening there`);
 		const unreachable = failure("SKEIN_TRANSPORT_UNREACHABLE", words);
 		await expect(transport.listen(server.uri, createSetup("a"), () => {})).rejects.toMatchObject(unreachable);
 		await expect(transport.dial(`${server.uri}/b`, createSetup("a"))).rejects.toMatchObject(unreachable);
@@ -143,7 +143,7 @@ describe("a peer that is killed", () => {
 		const { error } = await near.closed;
 		expect(error).toMatchObject({
 			code: "SKEIN_LINK_CLOSED",
-			cause: { message: /no connection to the server for 3000 ms/ },
+			cause: { message: /been disconnected from the server for 3000 ms/ },
 		});
 	});
 });

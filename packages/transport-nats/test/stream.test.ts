@@ -143,7 +143,7 @@ describe("a stream", () => {
 		pair.near.stream.peerAway();
 		clock.advance(3_000);
 		await settle();
-		expect(pair.near.closes).toMatchObject([{ message: "the peer has had no connection to the server for 3000 ms" }]);
+		expect(pair.near.closes).toMatchObject([{ message: "the peer has been disconnected from the server for 3000 ms" }]);
 		expect(clock.pending).toBe(0);
 	});
 
@@ -171,7 +171,7 @@ describe("a stream", () => {
 		clock.advance(3_000);
 		await settle();
 		expect(asked).toEqual(["SERVER 2", "SERVER 2", "SERVER 2", "SERVER 7"]);
-		expect(pair.near.closes).toMatchObject([{ message: "the peer has had no connection to the server for 3000 ms" }]);
+		expect(pair.near.closes).toMatchObject([{ message: "the peer has been disconnected from the server for 3000 ms" }]);
 	});
 
 	it("gives a peer that lives more time, and none to one that is gone (W105)", async () => {
@@ -193,15 +193,15 @@ describe("a stream", () => {
 		for (let written = 0; written < 300; written += 1) pair.near.stream.write([Buffer.alloc(10_000)]);
 		pair.pass(Number.POSITIVE_INFINITY);
 		await settle();
-		expect(pair.far.closes).toMatchObject([{ message: "the peer sent more than the window allows" }]);
-		expect(pair.near.closes).toMatchObject([{ message: /more than the window allows/ }]);
+		expect(pair.far.closes).toMatchObject([{ message: "the peer sent more than the flow control window allows" }]);
+		expect(pair.near.closes).toMatchObject([{ message: /more than the flow control window allows/ }]);
 	});
 
 	it("ends with an error when the peer confirms what was never sent (W104)", async () => {
 		const pair = createStreamPair({ clock: createVirtualClock() });
 		pair.inject("near", { type: "ack", delivered: 7 });
 		await settle();
-		expect(pair.near.closes).toMatchObject([{ message: /confirms message 7, which was never sent/ }]);
+		expect(pair.near.closes).toMatchObject([{ message: /acknowledged message 7, which was never sent/ }]);
 	});
 
 	it("holds the process until it is told not to, or is closed", async () => {

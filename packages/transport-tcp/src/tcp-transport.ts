@@ -42,7 +42,7 @@ export function createTcpTransport({ trust, ...options }: TcpTransportOptions = 
 		hangUpHint: trust === undefined ? WANTS_TRUST : undefined,
 		async connect(uri, signal) {
 			const { host, port } = parseAddress(uri, "tcp");
-			if (port === 0) throw createAddressError(uri, "port 0 cannot be dialled", EXAMPLE);
+			if (port === 0) throw createAddressError(uri, "cannot connect to port 0", EXAMPLE);
 			await trust?.ready();
 			const options = { host, port, ...SOCKET };
 			return tryOffers(trust, uri, (offer) => connectSocket({ uri, signal, trust: offer, options }));
@@ -61,7 +61,7 @@ async function listen(
 	if (trust === undefined && !isLoopback(host)) {
 		if (!insecure) throw createInsecureError(uri);
 		warn(
-			`${uri} is open to everybody who reaches it, because of "insecure: true". Give all nodes a secret, or certificates, instead`,
+			`${uri} is open to anyone who can reach it, because of "insecure: true". Give all nodes a secret or certificates instead`,
 		);
 	}
 	await trust?.ready();
@@ -79,15 +79,18 @@ async function listen(
 
 function createInsecureError(uri: string): SkeinError {
 	const message =
-		`${uri} can be reached from other machines and nothing authenticates who connects: ` +
+		`${uri} can be reached from other machines, and connections are not authenticated: ` +
 		"give all nodes the same `secret`, or certificates (`tls`), or listen on 127.0.0.1 or [::1]; " +
-		"{ insecure: true } allows it inside a network that you trust";
+		"{ insecure: true } allows it on a network that you trust";
 	return new SkeinError("SKEIN_TRANSPORT_INSECURE", message, { details: { uri } });
 }
 
 function createListenError(uri: string, cause: NodeJS.ErrnoException): SkeinError {
 	if (cause.code === "EADDRINUSE") {
-		return new SkeinError("SKEIN_TRANSPORT_IN_USE", `${uri} is taken by another listener`, { cause, details: { uri } });
+		return new SkeinError("SKEIN_TRANSPORT_IN_USE", `${uri} is already in use by another listener`, {
+			cause,
+			details: { uri },
+		});
 	}
 	return createAddressError(uri, PROBLEMS[cause.code ?? ""] ?? cause.message, EXAMPLE);
 }
@@ -97,6 +100,6 @@ const warn = (message: string): void =>
 
 const PROBLEMS: Readonly<Record<string, string>> = {
 	EADDRNOTAVAIL: "the host is not an address of this machine",
-	ENOTFOUND: "the host has no address",
-	EACCES: "this user may not listen on that port",
+	ENOTFOUND: "the host name could not be resolved",
+	EACCES: "this user is not permitted to listen on that port",
 };

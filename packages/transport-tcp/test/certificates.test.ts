@@ -93,11 +93,11 @@ describe("a listener with a certificate tells a peer, and those who run it, why 
 		return write("self", { cert, key });
 	};
 	it.each([
-		["signed by itself", self, /is signed by itself/],
-		["of another authority", () => issue({ by: stranger }), /is of another authority/],
+		["signed by itself", self, /is self-signed/],
+		["not signed by", () => issue({ by: stranger }), /is not signed by/],
 		["that has expired", () => issue({ from: inDays(-3), until: inDays(-1) }), /has expired: issue a new one/],
 		["that is not valid yet", () => issue({ from: inDays(1) }), /is not valid yet/],
-		["that names nobody", () => issue({ names: [] }), /names nobody/],
+		["that names nobody", () => issue({ names: [] }), /has no name/],
 	])("with a certificate %s", async (_, make, why) => {
 		const address = await listen(transportOf(await issue({ names: ["far"] })));
 		const error = await failure(transportOf(await make()).dial(address, near));
@@ -111,11 +111,11 @@ describe("a listener with a certificate tells a peer, and those who run it, why 
 
 describe("who dials refuses a listener, and both sides say why", () => {
 	it.each<[string, { by?: string } & Partial<Issuing>, RegExp, string?]>([
-		["of another authority", { by: "stranger" }, /is of another authority/],
+		["not signed by", { by: "stranger" }, /is not signed by/],
 		["that has expired", { names: ["far"], from: inDays(-3), until: inDays(-1) }, /has expired/],
-		["of a client", { names: ["far"], use: "client" }, /is not for this side of a link/],
-		["of another host", { names: ["far"] }, /is that of far, and not of localhost/],
-		["of another address", { names: ["far", "127.0.0.2"] }, /is that of far, and not of 127\.0\.0\.1/, "127.0.0.1"],
+		["of a client", { names: ["far"], use: "client" }, /has the wrong key usage/],
+		["of another host", { names: ["far"] }, /was issued for far, not for localhost/],
+		["of another address", { names: ["far", "127.0.0.2"] }, /was issued for far, not for 127\.0\.0\.1/, "127.0.0.1"],
 	])("with a certificate %s", async (_, { by, ...issuing }, why, host = "localhost") => {
 		// This node listens although its certificate does not allow it, as a false node would.
 		const tls = await issue({ ...issuing, ...(by && { by: stranger }) });
@@ -144,7 +144,7 @@ describe("strangers at a port with certificates", () => {
 		const files = await issue({ names: ["far"] });
 		const port = Number(new URL(await listen(transportOf(files))).port);
 		const common: ConnectionOptions = { port, host: "127.0.0.1", rejectUnauthorized: false };
-		expect(await heard(connectTls(common))).toMatch(/this node shows no certificate: set `tls`/);
+		expect(await heard(connectTls(common))).toMatch(/this node presented no certificate: set `tls`/);
 		expect(await heard(connectTls({ ...common, maxVersion: "TLSv1.2" }))).toBe("");
 		const plain = connect(port, "127.0.0.1");
 		plain.write("GET / HTTP/1.1\r\n\r\n");
@@ -153,7 +153,7 @@ describe("strangers at a port with certificates", () => {
 		const first = connectTls({ ...common, ...good });
 		const session = await new Promise<Buffer>((resolve) => first.once("session", resolve));
 		first.destroy();
-		expect(await heard(connectTls({ ...common, ...good, session }))).toMatch(/the session is an earlier one/);
+		expect(await heard(connectTls({ ...common, ...good, session }))).toMatch(/the TLS session was resumed/);
 		expect(links).toEqual([]);
 	});
 
@@ -163,10 +163,12 @@ describe("strangers at a port with certificates", () => {
 		const atEncrypted = await failure(plain.dial(await listen(encrypted), near));
 		expect(atEncrypted.message).toMatch(/certificates/);
 		const atPlain = await failure(encrypted.dial(await listen(plain), near));
-		expect(atPlain.message).toMatch(/Where only one side has certificates \(`tls`\), give both some of one authority/);
+		expect(atPlain.message).toMatch(
+			/If only one side has certificates \(`tls`\), give both certificates from the same CA/,
+		);
 		expect(warnings).toEqual([
-			expect.stringMatching(/it does not encrypt: it has no certificate \(`tls`\)/),
-			expect.stringMatching(/it encrypts, and this node has no `secret` and no certificates \(`tls`\)/),
+			expect.stringMatching(/it does not use TLS: it has no certificate \(`tls`\)/),
+			expect.stringMatching(/it uses TLS, but this node has no `secret` and no certificates \(`tls`\)/),
 		]);
 	});
 
@@ -175,14 +177,17 @@ describe("strangers at a port with certificates", () => {
 		const secret = { secret: "marker of a secret over tcp", cluster: "skein" };
 		const secretive = createTcpTransport({ trust: createTrust({ secret, observer }) });
 		expect((await failure(secretive.dial(await listen(certified), near))).message).toMatch(
-			/it has certificates \(`tls`\), and this/,
+			/it has certificates \(`tls`\), but this/,
 		);
 		expect((await failure(certified.dial(await listen(secretive), near))).message).toMatch(
 			/it may have a `secret` instead/,
 		);
 		await expect
 			.poll(() => warnings)
-			.toEqual([expect.stringMatching(/it shows no certificate/), expect.stringMatching(/it may have certificates/)]);
+			.toEqual([
+				expect.stringMatching(/it presented no certificate/),
+				expect.stringMatching(/it may have certificates/),
+			]);
 	});
 });
 
@@ -231,14 +236,14 @@ describe("files that change", () => {
 			/is revoked/,
 		);
 		await stays.close();
-		expect(warnings[0]).toMatch(/revoked:1: "has left:" is no name, serial number or fingerprint of a certificate/);
+		expect(warnings[0]).toMatch(/revoked:1: "has left:" is not a certificate's name, serial number or fingerprint/);
 	});
 
 	it("keep a node from starting if a line of the revoked ones is not understood", async () => {
 		const tls = { ...(await issue({})), revoked: ["goes", "node-b has left"] };
 		await expect(listen(transportOf(tls))).rejects.toMatchObject({
 			code: "SKEIN_CONFIG_LOAD",
-			message: expect.stringContaining('"node-b has left" is no name'),
+			message: expect.stringContaining('"node-b has left" is not a certificate\'s name'),
 		});
 	});
 });
@@ -247,5 +252,5 @@ it("a certificate that cannot be read, or is not that of its key, is told at onc
 	const [one, other] = [await issue({}), await issue({})];
 	const loads = (tls: typeof one) => listen(transportOf(tls));
 	await expect(loads({ ...one, cert: "/nowhere.pem" })).rejects.toMatchObject({ code: "SKEIN_CONFIG_LOAD" });
-	await expect(loads({ ...one, key: other.key })).rejects.toThrow(/make no certificate with its key/);
+	await expect(loads({ ...one, key: other.key })).rejects.toThrow(/are not a matching certificate and key/);
 });

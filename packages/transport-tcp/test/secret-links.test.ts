@@ -55,25 +55,25 @@ describe("a listener with a secret", () => {
 	});
 
 	it.each([
-		["another secret", of("marker of a secret over udp")],
+		["a different secret", of("marker of a secret over udp")],
 		["the same secret in a cluster of another name", of(SECRET, "test")],
 	])("refuses a peer with %s, and both sides are told", async (_, transport) => {
 		const error = await failure(transport.dial(address, near));
 		expect(error.code).toBe("SKEIN_TRANSPORT_UNREACHABLE");
-		expect(error.message).toMatch(/it has another `secret`, or belongs to a cluster of another name$/);
+		expect(error.message).toMatch(/it has a different `secret`, or a different cluster name$/);
 		await failure(transport.dial(address, near));
 		expect(refused).toHaveLength(2);
 		expect(warnings).toEqual([
-			"a peer at 127.0.0.1 was refused: it has another secret, or belongs to a cluster of another name",
+			"a peer at 127.0.0.1 was refused: it has a different secret, or a different cluster name",
 		]);
 		expect(links).toEqual([]);
 	});
 
 	it("refuses a node without one, which is told what it may lack", async () => {
 		const error = await failure(createTcpTransport().dial(address, near));
-		expect(error.message).toMatch(/may want the `secret` of its cluster/);
+		expect(error.message).toMatch(/may require the `secret` of its cluster/);
 		expect(warnings).toEqual([
-			"a peer at 127.0.0.1 was refused: it does not encrypt: it has no secret, or it is no node",
+			"a peer at 127.0.0.1 was refused: it does not use TLS: it has no secret, or it is not a Skein node",
 		]);
 	});
 
@@ -169,7 +169,7 @@ describe("a listener with a secret", () => {
 it("a node with a secret makes no link to a listener that does not encrypt", async () => {
 	const plain = await createTcpTransport().listen("tcp://127.0.0.1:0", createSetup("far"), () => undefined);
 	expect((await failure(of(SECRET).dial(plain.address, near))).message).toMatch(
-		/it hung up\. Where only one side has a `secret`, give both the same$/,
+		/it closed the connection\. If only one side has a `secret`, give both the same one$/,
 	);
 	await plain.close();
 });

@@ -73,8 +73,9 @@ it("nodes link during each step of a change of the secret, and no others do", as
 		}
 	}
 	expect(said).not.toHaveBeenCalled();
-	for (const name of Object.keys(steps)) expect(await dial(trustOf(OTHER), ports[name])).toMatch(/another `secret`/);
-	expect(await dial(trustOf(OLD), ports.after!)).toMatch(/another `secret`/);
+	for (const name of Object.keys(steps))
+		expect(await dial(trustOf(OTHER), ports[name])).toMatch(/a different `secret`/);
+	expect(await dial(trustOf(OLD), ports.after!)).toMatch(/a different `secret`/);
 });
 
 it("a node with two secrets links to a node older than 0.3.0 that has either", async () => {

@@ -23,7 +23,7 @@ describe("a listener that other machines could reach", () => {
 	it.each(["tcp://0.0.0.0:0", "tcp://[::]:0", "tcp://192.0.2.1:0", "tcp://some-host:0", "tcp://[::ffff:10.0.0.1]:0"])(
 		"is refused on %s",
 		async (uri) => {
-			const words = /nothing authenticates who connects.*insecure: true/;
+			const words = /connections are not authenticated.*insecure: true/;
 			await expect(listen(uri)).rejects.toMatchObject(failure("SKEIN_TRANSPORT_INSECURE", words));
 			await expect(listen(uri, false)).rejects.toMatchObject({ code: "SKEIN_TRANSPORT_INSECURE" });
 		},
@@ -32,7 +32,7 @@ describe("a listener that other machines could reach", () => {
 	it("is made when that is asked for, under an address that can be dialled", async () => {
 		const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 		const listener = await listen("tcp://0.0.0.0:0", true);
-		expect(warn.mock.calls.join()).toMatch(/is open to everybody who reaches it/);
+		expect(warn.mock.calls.join()).toMatch(/is open to anyone who can reach it/);
 		warn.mockRestore();
 		expect(listener.address).toMatch(/^tcp:\/\/[\d.]+:\d+$/);
 		expect(listener.address).not.toMatch(/0\.0\.0\.0/);
@@ -59,7 +59,7 @@ describe("a listener on this machine", () => {
 		await new Promise<void>((resolve) => other.listen(0, "127.0.0.1", resolve));
 		const { port } = other.address() as AddressInfo;
 		await expect(listen(`tcp://127.0.0.1:${port}`)).rejects.toMatchObject(
-			failure("SKEIN_TRANSPORT_IN_USE", /is taken/),
+			failure("SKEIN_TRANSPORT_IN_USE", /is already in use/),
 		);
 		other.close();
 	});
@@ -76,7 +76,7 @@ describe("a dial", () => {
 	});
 
 	it("to a port where nobody listens says so", async () => {
-		const words = /cannot reach tcp:\/\/127\.0\.0\.1:1: nobody listens there/;
+		const words = /cannot reach tcp:\/\/127\.0\.0\.1:1: nothing is listening there/;
 		await expect(dial("tcp://127.0.0.1:1")).rejects.toMatchObject(failure("SKEIN_TRANSPORT_UNREACHABLE", words));
 	});
 });

@@ -39,7 +39,11 @@ function socketPath(uri: string): string {
 	const { path } = parseAddress(uri, "unix");
 	const bytes = Buffer.byteLength(path);
 	if (bytes <= PATH_LIMIT) return path;
-	throw createAddressError(uri, `the path has ${bytes} bytes and a socket's has ${PATH_LIMIT} at most`, EXAMPLE);
+	throw createAddressError(
+		uri,
+		`the path has ${bytes} bytes, but a socket path can have at most ${PATH_LIMIT}`,
+		EXAMPLE,
+	);
 }
 
 async function listen(
@@ -61,7 +65,7 @@ async function bind(uri: string, path: string, target: ServerTarget): Promise<Se
 		if (!isInUse(error)) throw createListenError(uri, error as NodeJS.ErrnoException);
 	}
 	if ((await clearPath(path)) === "no socket")
-		throw createAddressError(uri, "the path is a file that is no socket", EXAMPLE);
+		throw createAddressError(uri, "the path exists and is not a socket", EXAMPLE);
 	return listenServer(target).catch((error) => {
 		throw createListenError(uri, error);
 	});
@@ -71,7 +75,10 @@ const isInUse = (error: unknown): boolean => (error as NodeJS.ErrnoException).co
 
 function createListenError(uri: string, cause: NodeJS.ErrnoException): SkeinError {
 	if (isInUse(cause)) {
-		return new SkeinError("SKEIN_TRANSPORT_IN_USE", `${uri} is taken by another listener`, { cause, details: { uri } });
+		return new SkeinError("SKEIN_TRANSPORT_IN_USE", `${uri} is already in use by another listener`, {
+			cause,
+			details: { uri },
+		});
 	}
 	return createAddressError(uri, describeProblem(socketPath(uri), cause), EXAMPLE);
 }
@@ -79,5 +86,5 @@ function createListenError(uri: string, cause: NodeJS.ErrnoException): SkeinErro
 /** libuv reports a missing directory as missing permission. */
 function describeProblem(path: string, cause: NodeJS.ErrnoException): string {
 	if (!existsSync(dirname(path))) return "the directory of the socket does not exist";
-	return cause.code === "EACCES" ? "the directory of the socket cannot be written to" : cause.message;
+	return cause.code === "EACCES" ? "the directory of the socket is not writable" : cause.message;
 }

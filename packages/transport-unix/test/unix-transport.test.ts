@@ -28,7 +28,7 @@ it("only the user of the process can connect, and the file goes with the listene
 it("the socket of a dead process is taken over", async () => {
 	const path = `${createFolder()}/a.sock`;
 	leaveStaleSocket(path);
-	await expect(dial(path)).rejects.toMatchObject(failure("SKEIN_TRANSPORT_UNREACHABLE", /nobody listens there/));
+	await expect(dial(path)).rejects.toMatchObject(failure("SKEIN_TRANSPORT_UNREACHABLE", /nothing is listening there/));
 	const listener = await listen(path);
 	await (await dial(path)).close();
 	await listener.close();
@@ -42,22 +42,22 @@ it("of many that take over one socket at a time one wins, and it is reachable", 
 	expect(winners).toHaveLength(1);
 	for (const result of results) {
 		if (result.status === "rejected")
-			expect(result.reason).toMatchObject(failure("SKEIN_TRANSPORT_IN_USE", /is taken/));
+			expect(result.reason).toMatchObject(failure("SKEIN_TRANSPORT_IN_USE", /is already in use/));
 	}
 	await (await dial(path)).close();
 	await winners[0]?.close();
 });
 
-it("a file that is no socket is left alone", async () => {
+it("exists and is not a socket is left alone", async () => {
 	const path = `${createFolder()}/notes.txt`;
 	writeFileSync(path, "precious");
-	await expect(listen(path)).rejects.toMatchObject(failure("SKEIN_TRANSPORT_ADDRESS", /a file that is no socket/));
+	await expect(listen(path)).rejects.toMatchObject(failure("SKEIN_TRANSPORT_ADDRESS", /exists and is not a socket/));
 	expect(readFileSync(path, "utf8")).toBe("precious");
 });
 
 it("a path that the system cannot take is refused with its length", async () => {
 	const path = (length: number) => `/tmp/${"x".repeat(length - 5)}`;
-	const words = /the path has 108 bytes and a socket's has 107 at most/;
+	const words = /the path has 108 bytes, but a socket path can have at most 107/;
 	await expect(listen(path(108))).rejects.toMatchObject(failure("SKEIN_TRANSPORT_ADDRESS", words));
 	await expect(dial(path(108))).rejects.toMatchObject(failure("SKEIN_TRANSPORT_ADDRESS", words));
 	await (await listen(path(107))).close();
@@ -70,7 +70,7 @@ it("a path has fewer bytes on macOS, and is refused with its length there, too",
 	const { createUnixTransport } = await import("../src/unix-transport.js");
 	Object.defineProperty(process, "platform", { value: platform });
 	const uri = `unix:///tmp/${"x".repeat(99)}`;
-	const words = /the path has 104 bytes and a socket's has 103 at most/;
+	const words = /the path has 104 bytes, but a socket path can have at most 103/;
 	await expect(createUnixTransport().dial(uri, createSetup("near"))).rejects.toMatchObject(
 		failure("SKEIN_TRANSPORT_ADDRESS", words),
 	);

@@ -63,7 +63,7 @@ async function listen(kind: TransportKind, uri: string, acceptor: Acceptor): Pro
 	const { trust, onStream, isFull, insecure = false } = acceptor;
 	schemeOf(uri, [kind.scheme]);
 	if (trust === undefined && kind.isLocal !== true && !insecure) {
-		const why = "nothing authenticates who connects: give all nodes the same `secret`, or certificates (`tls`)";
+		const why = "connections are not authenticated: give all nodes the same `secret`, or certificates (`tls`)";
 		throw new SkeinError("SKEIN_TRANSPORT_INSECURE", `${uri}: ${why}`, { details: { uri } });
 	}
 	await trust?.ready();
@@ -83,7 +83,7 @@ async function listen(kind: TransportKind, uri: string, acceptor: Acceptor): Pro
 		return await kind.listen(uri, accept);
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code === "EADDRINUSE")
-			throw explained(error, "SKEIN_TRANSPORT_IN_USE", `${uri} is taken by another listener`);
+			throw explained(error, "SKEIN_TRANSPORT_IN_USE", `${uri} is already in use by another listener`);
 		if (isSkeinError(error)) throw error;
 		throw createAddressError(uri, error instanceof Error ? error.message : String(error), `${kind.scheme}://…`);
 	}

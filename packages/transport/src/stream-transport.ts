@@ -94,7 +94,7 @@ function connectWithin(dialler: Dialler, uri: string, timeout: number): Promise<
 	return new Promise((resolve, reject) => {
 		const timer = (dialler.clock ?? realClock).schedule(timeout, () => {
 			late.abort();
-			reject(new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `${uri} did not answer within ${timeout} ms`));
+			reject(new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `${uri} did not respond within ${timeout} ms`));
 		});
 		dialler
 			.connect(uri, late.signal)
@@ -111,7 +111,7 @@ async function listen(acceptor: Acceptor, uri: string, options: ListenOptions): 
 		address: listener.address,
 		async close() {
 			const closed = listener.close();
-			reception.cancelAll(`${listener.address} takes no more links`);
+			reception.cancelAll(`${listener.address} no longer accepts links`);
 			await closed;
 		},
 	};

@@ -22,8 +22,8 @@ describe("addresses", () => {
 	});
 
 	it.each([
-		["", /begins with one of memory:\/\/, unix:\/\/, tcp:\/\//],
-		["/run/a.sock", /begins with one of/],
+		["", /must begin with one of memory:\/\/, unix:\/\/, tcp:\/\//],
+		["/run/a.sock", /must begin with one of/],
 		["localhost:7420", /write for example tcp:\/\/localhost:7420$/],
 		["tpc://a:1", /"tpc" is not a known scheme; did you mean tcp:\/\/\?/],
 		["mem://a", /"mem" is not a known scheme/],
@@ -31,19 +31,19 @@ describe("addresses", () => {
 		["memory://a/b", /letters, digits.*memory:\/\/a$/],
 		["unix://run/a.sock", /three slashes.*unix:\/\/\/run\/skein\/a.sock$/],
 		["unix:///run/", /names a directory/],
-		["unix:///a\0b", /zero byte/],
+		["unix:///a\0b", /NUL byte/],
 		["tcp://host", /the port is missing.*tcp:\/\/127.0.0.1:7420$/],
 		["tcp://host:", /the port is missing/],
 		["tcp://:7420", /the host is missing/],
 		["tcp://host:65536", /port 65536 is not a number from 0 to 65535/],
 		["tcp://host:-1", /port -1 is not/],
 		["tcp://host:7e3", /port 7e3 is not/],
-		["tcp://::1:7420", /IPv6 host stands in brackets/],
+		["tcp://::1:7420", /IPv6 host must be in brackets/],
 		["tcp://[fe80::1%]:1", /"fe80::1%" is not an IPv6 address/],
 		["tcp://[zz]:1", /"zz" is not an IPv6 address/],
 		["tcp://user@host:1", /only a host and a port/],
 		["tcp://host:1/path", /port 1\/path is not/],
-		["tcp://a b:1", /no blanks/],
+		["tcp://a b:1", /cannot contain spaces/],
 	])("%j is refused with what is wrong and an example", (uri, words) => {
 		expect(() => parseAddress(uri)).toThrow(
 			expect.objectContaining({ code: "SKEIN_TRANSPORT_ADDRESS", message: expect.stringMatching(words) }),

@@ -48,7 +48,7 @@ describe("closing", () => {
 		const bytes = callFrame(1).length + CLOSE.length;
 		expect((await link.closed).error).toMatchObject({
 			code: "SKEIN_LINK_TIMEOUT",
-			message: `node "there" did not take the last ${bytes} bytes of a closing link`,
+			message: `node "there" did not read the last ${bytes} bytes of a closing link`,
 		});
 	});
 

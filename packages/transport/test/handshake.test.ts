@@ -31,13 +31,13 @@ describe("strangers", () => {
 			/began with "GET \/ HTTP.*\(an HTTP request\)/,
 		],
 		["a TLS client", Buffer.from("16030100c2010000be0303", "hex"), /hex 16 03 01 00 c2.*\(a TLS client\)/],
-		["an SSH client", Buffer.from("SSH-2.0-OpenSSH_9.2\r\n"), /SSH-2\.0.*\(an SSH greeting\)/],
-		["a length of 4 GiB", withLength(0xffff_ffff), /does not speak Skein: it began with hex ff ff ff ff/],
-		["a length of 9 MiB", withLength(9 * 1024 * 1024), /does not speak Skein/],
-		["a length of 0", withLength(0), /does not speak Skein/],
-		["a length of 23", withLength(23), /does not speak Skein/],
+		["an SSH client", Buffer.from("SSH-2.0-OpenSSH_9.2\r\n"), /SSH-2\.0.*\(an SSH banner\)/],
+		["a length of 4 GiB", withLength(0xffff_ffff), /does not speak the Skein protocol: it began with hex ff ff ff ff/],
+		["a length of 9 MiB", withLength(9 * 1024 * 1024), /does not speak the Skein protocol/],
+		["a length of 0", withLength(0), /does not speak the Skein protocol/],
+		["a length of 23", withLength(23), /does not speak the Skein protocol/],
 		["another magic", frame(FrameKind.hello, Buffer.from("SKN9....")), /began with "SKN9"/],
-		["a data frame", frame(FrameKind.call, Buffer.alloc(100)), /does not speak Skein/],
+		["a data frame", frame(FrameKind.call, Buffer.alloc(100)), /does not speak the Skein protocol/],
 	])("%s is named and closed at once, without an answer (W32)", async (_, bytes, words) => {
 		const { node, stream, error } = await meet(bytes);
 		expect(isSkeinError(error, "SKEIN_LINK_HANDSHAKE"), `${error}`).toBe(true);
@@ -139,7 +139,7 @@ describe("a listener", () => {
 		const node = createNode("here");
 		const stream = await node.accept();
 		await (await node.listener()).close();
-		expect(reasonOf(stream.written())).toMatch(/fake:\/\/node takes no more links/);
+		expect(reasonOf(stream.written())).toMatch(/fake:\/\/node no longer accepts links/);
 		stream.feed(await greetingOf("there"));
 		expect(node.links).toEqual([]);
 		expect(node.refusals).toHaveLength(1);
@@ -217,7 +217,7 @@ describe("a dialler", () => {
 		expect(here.links.map(({ peer }) => peer.node.name)).toEqual(["there"]);
 		await here.accept();
 		expect(second.isDestroyed).toBe(false);
-		expect(here.refusals).toMatchObject([{ message: "3 newer handshakes were under way" }]);
+		expect(here.refusals).toMatchObject([{ message: "3 newer handshakes were in progress" }]);
 	});
 });
 
@@ -261,7 +261,10 @@ describe("many who come at once", () => {
 		await accept(here, 1);
 		const streams = await accept(here, 4);
 		expect(destroyed(streams)).toEqual([false, false, false, true]);
-		expect(here.refusals.at(-1)).toMatchObject({ code: "SKEIN_LINK_HANDSHAKE", message: "3 handshakes wait already" });
+		expect(here.refusals.at(-1)).toMatchObject({
+			code: "SKEIN_LINK_HANDSHAKE",
+			message: "3 handshakes are already pending",
+		});
 		here.clock.advance(500);
 		expect(await begun(streams)).toEqual([2]);
 		expect(destroyed(await accept(here, 2))).toEqual([false, true]);
@@ -288,7 +291,7 @@ describe("many who come at once", () => {
 		expect(await begun(streams)).toEqual([0, 4, 5, 6, 7, 8]);
 		expect(destroyed(streams)).toEqual([false, true, true, true, false, false, false, false, false]);
 		expect(here.refusals.map(({ message }) => message)).toEqual(
-			Array.from({ length: 3 }, () => "others came for 1000 ms, and were heard first"),
+			Array.from({ length: 3 }, () => "the handshake waited 1000 ms while others were served first"),
 		);
 		here.clock.advance(10_000);
 		expect(here.clock.pending).toBe(0);
@@ -299,7 +302,7 @@ describe("many who come at once", () => {
 		const streams = await accept(here, 3);
 		await (await here.listener()).close();
 		expect(streams.map(({ hasEnded }) => hasEnded)).toEqual(streams.map(() => true));
-		for (const stream of streams) expect(reasonOf(stream.written())).toContain("takes no more links");
+		for (const stream of streams) expect(reasonOf(stream.written())).toContain("no longer accepts links");
 		for (const stream of streams) stream.endByPeer();
 		expect(destroyed(streams)).toEqual(streams.map(() => true));
 		here.clock.advance(10_000);

@@ -33,13 +33,17 @@ const hostile: readonly (readonly [string, Buffer, RegExp])[] = [
 	["a length of one more than the limit", patched(0, 2_147_483_649), /declares 2147483649 bytes/],
 	["a length of 0", patched(0, 0), /declares 0 bytes, less than its header/],
 	["a length of 23", patched(0, 23), /declares 23 bytes, less than its header/],
-	["more sections than there is room", patched(20, 11), /declares 11 bytes of sections and has room for 10/],
-	["kind 0", frame(0), /a frame of kind 0/],
-	["a kind of lanes between threads", frame(FrameKind.started), /a frame of kind 13/],
-	["a kind that does not exist", frame(200), /a frame of kind 200/],
+	["more sections than there is room", patched(20, 11), /declares 11 bytes of sections but has space for only 10/],
+	["kind 0", frame(0), /a frame has the unknown kind 0/],
+	["a kind of lanes between threads", frame(FrameKind.started), /a frame has the unknown kind 13/],
+	["a kind that does not exist", frame(200), /a frame has the unknown kind 200/],
 	["a second hello", frame(FrameKind.hello, Buffer.from("SKN1")), /second handshake/],
 	["a late reject", frame(FrameKind.reject, Buffer.from("SKN1")), /second handshake/],
-	["a beat without a port", frame(FrameKind.control, Buffer.from([0x2a, 0x00])), /a beat has a port from 1 to 65535/],
+	[
+		"a beat without a port",
+		frame(FrameKind.control, Buffer.from([0x2a, 0x00])),
+		/the heartbeat port must be from 1 to 65535/,
+	],
 	["a control message that is none", frame(FrameKind.control, Buffer.from([0xff, 0xff])), /malformed control message/],
 ];
 
@@ -64,9 +68,9 @@ describe("a link", () => {
 	});
 
 	it.each([
-		["loses a frame", [0, 1, 3], /frame 3 came where 2 was due/],
-		["doubles a frame", [0, 1, 1], /frame 1 came where 2 was due/],
-		["swaps two frames", [0, 1, 3, 2], /frame 3 came where 2 was due/],
+		["loses a frame", [0, 1, 3], /received frame 3 but expected 2/],
+		["doubles a frame", [0, 1, 1], /received frame 1 but expected 2/],
+		["swaps two frames", [0, 1, 3, 2], /received frame 3 but expected 2/],
 	])("under which the wire %s ends at that place, and says so (W1)", async (_, order, words) => {
 		const { link, stream } = await createLinked();
 		const calls = listenTo(link);
@@ -124,7 +128,7 @@ describe("a link", () => {
 		stream.feed(part(100_001, 1_000_000), Buffer.alloc(1));
 		expect(grown()).toBeLessThan(16 * 100_001 + 256 * 1024);
 		stream.feed(Buffer.alloc(999_999), part(1_100_001, 1024 * 1024 + 1));
-		await expectFrameError(link.closed, /a part of 1048577 bytes is above the limit of 1048576/);
+		await expectFrameError(link.closed, /a frame fragment of 1048577 bytes is above the limit of 1048576/);
 	});
 
 	it.each(hostile)("allocates next to nothing for %s", async (_, bytes) => {
@@ -138,7 +142,7 @@ describe("a link", () => {
 	it("tells the peer why it ends", async () => {
 		const { stream } = await createLinked();
 		stream.feed(frame(77));
-		expect(stream.written().toString("latin1")).toMatch(/SKEIN_LINK_FRAME.*a frame of kind 77/s);
+		expect(stream.written().toString("latin1")).toMatch(/SKEIN_LINK_FRAME.*a frame has the unknown kind 77/s);
 	});
 
 	it("that loses its peer in the middle of a frame ends with an error and without the frame", async () => {
@@ -148,7 +152,10 @@ describe("a link", () => {
 		stream.feed(callFrame(0), callFrame(1, 500).subarray(0, 300));
 		stream.endByPeer();
 		const { error } = await link.closed;
-		expect(error).toMatchObject({ code: "SKEIN_LINK_CLOSED", message: expect.stringMatching(/"there" went away/) });
+		expect(error).toMatchObject({
+			code: "SKEIN_LINK_CLOSED",
+			message: expect.stringMatching(/"there" was lost unexpectedly/),
+		});
 		expect(calls).toEqual([0]);
 	});
 

@@ -197,7 +197,7 @@ describe("a peer that does not answer and has a thread that speaks for it", () =
 		expect(stream.isDestroyed).toBe(true);
 		expect((await link.closed).error).toMatchObject({
 			code: "SKEIN_LINK_TIMEOUT",
-			message: 'node "there" lives, but has not come to its links for 20000 ms',
+			message: 'node "there" sends heartbeats, but its event loop has been blocked for 20000 ms',
 		});
 	});
 

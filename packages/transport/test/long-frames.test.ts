@@ -281,25 +281,33 @@ describe("a part", () => {
 	};
 
 	it.each([
-		["without its preamble", [frame(FrameKind.part, new Uint8Array(15))], /without its preamble/],
-		["of a lane that does not exist", [part(3, 132, 0, inner)], /a part of lane 3/],
+		["without its preamble", [frame(FrameKind.part, new Uint8Array(15))], /frame fragment has no preamble/],
+		["of a lane that does not exist", [part(3, 132, 0, inner)], /a frame fragment has the invalid lane 3/],
 		["of a frame above the limit", [part(0, 0xffff_ffff, 0, inner)], /above the limit/],
-		["that does not begin at the beginning", [part(0, 132, 1, inner.subarray(1))], /does not follow/],
+		["that does not begin at the beginning", [part(0, 132, 1, inner.subarray(1))], /frame fragment is out of sequence/],
 		[
 			"that leaves a gap",
 			[part(0, 132, 0, inner.subarray(0, 50)), part(0, 132, 60, inner.subarray(60))],
-			/does not follow/,
+			/frame fragment is out of sequence/,
 		],
 		[
 			"that changes the length",
 			[part(0, 132, 0, inner.subarray(0, 50)), part(0, 133, 50, inner.subarray(50))],
-			/does not follow/,
+			/frame fragment is out of sequence/,
 		],
-		["that is empty", [part(0, 132, 0, new Uint8Array())], /does not follow/],
-		["that goes beyond the frame", [part(0, 100, 0, inner)], /does not follow/],
-		["of a frame with another length in its header", [part(0, 130, 0, inner.subarray(0, 130))], /no frame of data/],
-		["of a frame of the link's own", [part(0, 32, 0, frame(FrameKind.ping))], /no frame of data/],
-		["with sections", [withSections(part(0, 132, 0, inner))], /a part with sections/],
+		["that is empty", [part(0, 132, 0, new Uint8Array())], /frame fragment is out of sequence/],
+		["that goes beyond the frame", [part(0, 100, 0, inner)], /frame fragment is out of sequence/],
+		[
+			"of a frame with another length in its header",
+			[part(0, 130, 0, inner.subarray(0, 130))],
+			/the fragments do not add up to a data frame/,
+		],
+		[
+			"of a frame of the link's own",
+			[part(0, 32, 0, frame(FrameKind.ping))],
+			/the fragments do not add up to a data frame/,
+		],
+		["with sections", [withSections(part(0, 132, 0, inner))], /a frame fragment has sections/],
 		["of less than a header", [part(0, 8, 0, new Uint8Array(8))], /less than its header/],
 	])("%s ends the link (W18, W20)", async (_, frames, words) => {
 		const { link, stream } = await createLinked();

@@ -104,7 +104,9 @@ describe("a list of revoked certificates", () => {
 	])("names the line %j, which it does not understand, and uses the others", async (line) => {
 		const { has, problems } = await read(`node-a\n${line}\nnode-b.example`);
 		expect(has).toEqual([true, true]);
-		expect(problems).toEqual([expect.stringMatching(/^tls\.revoked: \/revoked\.txt:[23]: ".* is no name, serial/)]);
+		expect(problems).toEqual([
+			expect.stringMatching(/^tls\.revoked: \/revoked\.txt:[23]: ".* is not a certificate's name, serial/),
+		]);
 	});
 
 	it.each<readonly [string, Uint8Array]>([

@@ -38,7 +38,7 @@ describe("a frame", () => {
 		expect(lived).toBeLessThanOrEqual(10);
 		expect((await node.link.closed).error).toMatchObject({
 			code: "SKEIN_LINK_TIMEOUT",
-			message: 'node "there" began a frame and hardly went on for 5000 ms',
+			message: 'node "there" stalled in the middle of a frame for 5000 ms',
 		});
 	});
 

@@ -86,7 +86,7 @@ it("one of another authority does not, and says what is wrong", async () => {
 		cert: join(cwd, "others/node-a.pem"),
 		key: join(cwd, "others/node-a.key"),
 	});
-	await expect(program.spawnFn(add, 40, 2)).rejects.toThrow(/certificate of this node is of another authority/);
+	await expect(program.spawnFn(add, 40, 2)).rejects.toThrow(/certificate of this node is not signed by/);
 });
 
 it("`skein certs` replaces nothing unasked, and lets nobody else read a key", async () => {

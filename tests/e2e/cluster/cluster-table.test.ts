@@ -33,7 +33,9 @@ async function ask(runtime: Runtime, path: string): Promise<string> {
 it("a node is ready when it has met one of its addresses, and stays ready when that one ends", async () => {
 	vi.spyOn(process, "emitWarning").mockReturnValue();
 	const node = await start("late", [at("nobody"), at("early")], { transport: at("late") });
-	expect(await ask(node, "/ready")).toMatch(/^503 The node has met none .*nobody \(cannot reach .*: there is no such/);
+	expect(await ask(node, "/ready")).toMatch(
+		/^503 The node has not reached any .*nobody \(cannot reach .*: there is no such/,
+	);
 	const early = await createRuntime({ transport: at("early"), node: { name: "early" }, pool: { threads: 0 } });
 	await expect.poll(() => ask(node, "/ready"), { timeout: 20_000 }).toBe("200 ready\n");
 	expect(node.cluster().nodes).toEqual([{ name: "early", address: at("early"), state: "met" }]);
@@ -53,11 +55,11 @@ it("a node with another secret is not ready, and tells why", async () => {
 	const secret = "a-secret-of-the-cluster";
 	const right = await start("right", [], { transport: "tcp://127.0.0.1:0", secret });
 	const wrong = await start("wrong", [right.address], { transport: "tcp://127.0.0.1:0", secret: `not-${secret}` });
-	expect(await ask(wrong, "/ready")).toMatch(/^503 The node was refused: .* it has another `secret`/);
+	expect(await ask(wrong, "/ready")).toMatch(/^503 The node was refused: .* it has a different `secret`/);
 	const events: ClusterEvent[] = [];
 	for await (const event of wrong.events()) if (events.push(event) === 1) break;
 	expect(events).toEqual([
-		{ kind: "refused", node: right.address, reason: expect.stringContaining("it has another `secret`") },
+		{ kind: "refused", node: right.address, reason: expect.stringContaining("it has a different `secret`") },
 	]);
 });
 

@@ -89,7 +89,7 @@ describe("nodes on a NATS server", () => {
 		await server.kill();
 		await expect(startProgram()).rejects.toMatchObject({
 			code: "SKEIN_TRANSPORT_UNREACHABLE",
-			message: `cannot reach ${server.uri}: no NATS server listens there`,
+			message: `cannot reach ${server.uri}: no NATS server is listening there`,
 		});
 	});
 });

@@ -91,7 +91,7 @@ it("the secret and its key are in no output, error, metric, page or inspected ob
 	stop();
 	await ended;
 	// The output contains something of each kind.
-	for (const word of [/skein_/, /guarded/, /another `secret`/, /a peer at 127/, /at least 16/])
+	for (const word of [/skein_/, /guarded/, /a different `secret`/, /a peer at 127/, /at least 16/])
 		expect(said).toMatch(word);
 	for (const mark of MARKS) expect(said.includes(mark), "what must not be said").toBe(false);
 });

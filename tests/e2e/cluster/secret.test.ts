@@ -35,8 +35,8 @@ it("calls go to a node that has the same secret", async () => {
 });
 
 it.each([
-	["another secret", "some-other-secret-0000", /it has another `secret`/],
-	["none", undefined, /may want the `secret` of its cluster/],
+	["a different secret", "some-other-secret-0000", /it has a different `secret`/],
+	["none", undefined, /may require the `secret` of its cluster/],
 ])("a call from a program with %s fails, and says what to change", async (_, secret, words) => {
 	const warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
 	const program = await programOf(secret);
@@ -93,7 +93,7 @@ it("a node reads a new secret at SIGHUP, and the calls that run there go on", as
 	await vi.waitFor(() => expect(said.join("")).toContain("was read again"), 10_000);
 	expect(await (await start([after, before])).spawnFn(add, 1, 2)).toBe(3);
 	vi.spyOn(process, "emitWarning").mockReturnValue();
-	await expect((await start(before)).spawnFn(add, 1, 2)).rejects.toThrow(/another `secret`/);
+	await expect((await start(before)).spawnFn(add, 1, 2)).rejects.toThrow(/a different `secret`/);
 	await running;
 	expect(said.join("")).not.toContain(after);
 });

@@ -82,15 +82,15 @@ const PARSERS: { readonly [S in OwnScheme]: (uri: string, rest: string) => Addre
 
 function parseMemory(uri: string, name: string): MemoryAddress {
 	if (/^[\w.-]*$/.test(name)) return { scheme: "memory", name };
-	throw createAddressError(uri, "a name has letters, digits, '.', '_' and '-' only", EXAMPLES.memory);
+	throw createAddressError(uri, "a name may contain only letters, digits, '.', '_' and '-'", EXAMPLES.memory);
 }
 
 function parseUnix(uri: string, path: string): UnixAddress {
 	if (!path.startsWith("/")) {
-		throw createAddressError(uri, "the path of a socket is absolute, so three slashes follow the colon", EXAMPLES.unix);
+		throw createAddressError(uri, "a socket path must be absolute, so three slashes follow the colon", EXAMPLES.unix);
 	}
 	if (path.endsWith("/")) throw createAddressError(uri, "the path names a directory, not a socket", EXAMPLES.unix);
-	if (path.includes("\0")) throw createAddressError(uri, "the path holds a zero byte", EXAMPLES.unix);
+	if (path.includes("\0")) throw createAddressError(uri, "the path contains a NUL byte", EXAMPLES.unix);
 	return { scheme: "unix", path };
 }
 
@@ -111,11 +111,11 @@ function parseNats(uri: string, rest: string, example: string): NatsParts {
 	const shown = at < 0 ? uri : uri.replace(rest.slice(0, at), "…");
 	const [hosts = "", name = "", ...more] = rest.slice(at + 1).split("/");
 	if (more.length > 0 || !/^[\w-]*$/.test(name)) {
-		throw createAddressError(shown, "the name of a node has letters, digits, '_' and '-' only", `${example}/a`);
+		throw createAddressError(shown, "a node name may contain only letters, digits, '_' and '-'", `${example}/a`);
 	}
 	const servers = hosts.split(",").map((server) => {
 		const { host, port } = parseTcp(shown, server, example);
-		if (port === 0) throw createAddressError(shown, "a NATS server has no port 0", example);
+		if (port === 0) throw createAddressError(shown, "the port of a NATS server cannot be 0", example);
 		return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 	});
 	return { servers, name, ...(at < 0 ? {} : parseLogin(shown, rest.slice(0, at), example)) };
@@ -127,7 +127,7 @@ function parseLogin(shown: string, login: string, example: string): Pick<NatsPar
 		if (colon < 0) return { token: decodeURIComponent(login) };
 		return { user: decodeURIComponent(login.slice(0, colon)), password: decodeURIComponent(login.slice(colon + 1)) };
 	} catch {
-		throw createAddressError(shown, "a '%' before the @ is written %25", example);
+		throw createAddressError(shown, "a '%' before the @ must be escaped as %25", example);
 	}
 }
 
@@ -149,7 +149,9 @@ function parseTcp(uri: string, rest: string, example: string): HostAndPort {
 		const ipv6 = colons > 1 && !rest.startsWith("[");
 		const scheme = example.slice(0, example.indexOf("//") + 2);
 		throw refuse(
-			ipv6 ? `an IPv6 host stands in brackets, as in ${scheme}[::1]:7420` : `only a host and a port follow ${scheme}`,
+			ipv6
+				? `an IPv6 host must be in brackets, as in ${scheme}[::1]:7420`
+				: `only a host and a port may follow ${scheme}`,
 		);
 	}
 	// The zone of an IPv6 address may be written as in a URL: `%25eth0`. A lone `%25` names the interface with number
@@ -158,7 +160,7 @@ function parseTcp(uri: string, rest: string, example: string): HostAndPort {
 	if (host === "") throw refuse("the host is missing");
 	if (parts[1] !== undefined && !/^[\da-fA-F:.]+(%[^%\s/]+)?$/.test(host))
 		throw refuse(`"${host}" is not an IPv6 address`);
-	if (/\s/.test(host)) throw refuse("a host has no blanks");
+	if (/\s/.test(host)) throw refuse("a host cannot contain spaces");
 	if (parts[3] === undefined || parts[3] === "") throw refuse("the port is missing");
 	const port = Number(parts[3]);
 	if (!/^\d+$/.test(parts[3]) || port > 65_535) throw refuse(`port ${parts[3]} is not a number from 0 to 65535`);

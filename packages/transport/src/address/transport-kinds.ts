@@ -43,7 +43,7 @@ export function schemeOf(uri: string, known: readonly string[]): string {
 	if (scheme === undefined) {
 		const host = known.includes("tcp") ? /^\s*((?:\[[^\]]+\]|[\w.-]+):\d+)/.exec(String(uri))?.[1] : undefined;
 		const example = host === undefined ? `${known[0] ?? "tcp"}://…` : `tcp://${host}`;
-		throw createAddressError(uri, `an address begins with one of ${list}`, example);
+		throw createAddressError(uri, `an address must begin with one of ${list}`, example);
 	}
 	if (known.includes(scheme)) return scheme;
 	const nearest = nearestName(scheme, known);

@@ -32,13 +32,13 @@ export function findHeaderProblem(view: DataView, at: number, limit: number): Sk
 	}
 	const kind = frameKind(view, at);
 	if (kind === 0 || (kind > LAST_KIND && kind !== FrameKind.part && !isStreamKind(kind)))
-		return refuse(`a frame of kind ${kind}, which is none of a link's`, { kind });
-	if (kind === FrameKind.part && length < PART_HEAD) return refuse("a part without its preamble", { length });
+		return refuse(`a frame has the unknown kind ${kind}`, { kind });
+	if (kind === FrameKind.part && length < PART_HEAD) return refuse("a frame fragment has no preamble", { length });
 	const sections = frameSections(view, at);
-	if (kind === FrameKind.part && sections > 0) return refuse("a part with sections", { sections });
+	if (kind === FrameKind.part && sections > 0) return refuse("a frame fragment has sections", { sections });
 	if (sections > length - HEADER_BYTES) {
 		const room = length - HEADER_BYTES;
-		return refuse(`a frame declares ${sections} bytes of sections and has room for ${room}`, { sections, room });
+		return refuse(`a frame declares ${sections} bytes of sections but has space for only ${room}`, { sections, room });
 	}
 	return undefined;
 }
@@ -50,7 +50,10 @@ export function findHeaderProblem(view: DataView, at: number, limit: number): Sk
 export function findNumberProblem(view: DataView, at: number, due: number): SkeinError | undefined {
 	const number = frameNumber(view, at);
 	if (number === due) return undefined;
-	return refuse(`frame ${number} came where ${due} was due: some were lost, doubled or swapped`, { number, due });
+	return refuse(`received frame ${number} but expected ${due}: frames were lost, duplicated or reordered`, {
+		number,
+		due,
+	});
 }
 
 const refuse = (message: string, details: Readonly<Record<string, unknown>>): SkeinError =>

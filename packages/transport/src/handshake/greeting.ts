@@ -55,7 +55,7 @@ function mayBeGreeting(bytes: Buffer, size: number): boolean {
 function createStrangerError(seen: Uint8Array): SkeinError {
 	const magic = seen.subarray(HEADER_BYTES);
 	const shown = describeBytes(magic.length > 0 && seen[KIND_END - 1] === FrameKind.hello ? magic : seen);
-	return new SkeinError("SKEIN_LINK_HANDSHAKE", `the peer does not speak Skein: it began with ${shown}`, {
+	return new SkeinError("SKEIN_LINK_HANDSHAKE", `the peer does not speak the Skein protocol: it began with ${shown}`, {
 		details: { seen: shown },
 	});
 }
@@ -65,9 +65,9 @@ const SHOWN = 24;
 const FAMILIAR: readonly (readonly [RegExp, string])[] = [
 	[/^HTTP\//, "an HTTP response"],
 	[/^[A-Z]{3,7} [/*h]/, "an HTTP request"],
-	[/^SSH-/, "an SSH greeting"],
+	[/^SSH-/, "an SSH banner"],
 	[/^hex 16 03/, "a TLS client"],
-	[/^hex 15 03/, "a TLS alert: the node there may want the `secret` of its cluster, or certificates"],
+	[/^hex 15 03/, "a TLS alert: the node there may require the `secret` of its cluster, or certificates"],
 	[/^(INFO|CONNECT) \{/, "a NATS greeting"],
 ];
 

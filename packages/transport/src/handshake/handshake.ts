@@ -26,7 +26,7 @@ import { createGreeting, type Greeting, HELLO_LIMIT, MAGIC, PROTOCOL_VERSION } f
 
 /** Begins the reason that a peer gave. */
 export const REFUSED_BY_PEER = "the peer refused the link: ";
-export const BROKE = "the connection broke before the peer's hello";
+export const BROKE = "the connection was lost before the peer's hello";
 export const HUNG_UP = "the peer closed the connection before its hello";
 
 export interface HandshakeOptions {
@@ -218,7 +218,8 @@ const DIALLED_ITSELF = "dialled itself";
  */
 function findRefusal(own: Hello, peer: Hello): string | undefined {
 	const missing = own.features.filter((feature) => !peer.features.includes(feature));
-	if (missing.length > 0) return `node ${name(peer)} lacks the features ${missing.join(", ")} of node ${name(own)}`;
+	if (missing.length > 0)
+		return `node ${name(peer)} lacks the features ${missing.join(", ")} that node ${name(own)} requires`;
 	const unknown = peer.features.filter((feature) => !own.features.includes(feature));
 	if (unknown.length > 0) return `node ${name(peer)} needs the features ${unknown.join(", ")}, unknown to ${name(own)}`;
 	return own.instance === peer.instance ? `node ${name(own)} ${DIALLED_ITSELF}` : undefined;

@@ -45,7 +45,7 @@ export class Reception {
 
 	add(handshake: Handshake): void {
 		if (this.isFull) {
-			handshake.drop(`${this.#limit} handshakes wait already`);
+			handshake.drop(`${this.#limit} handshakes are already pending`);
 			return;
 		}
 		this.#waiting.push({ handshake, since: this.#clock.now() });
@@ -90,7 +90,7 @@ export class Reception {
 		const now = this.#clock.now();
 		for (let oldest = this.#waiting[0]; oldest !== undefined; oldest = this.#waiting[0]) {
 			if (now - oldest.since < LONGEST_WAIT) return;
-			oldest.handshake.drop(`others came for ${LONGEST_WAIT} ms, and were heard first`);
+			oldest.handshake.drop(`the handshake waited ${LONGEST_WAIT} ms while others were served first`);
 		}
 	}
 
@@ -101,7 +101,7 @@ export class Reception {
 	#makeRoom(): void {
 		for (const oldest of this.#begun) {
 			if (this.#begun.size < this.#limit) return;
-			oldest.drop(`${this.#limit} newer handshakes were under way`);
+			oldest.drop(`${this.#limit} newer handshakes were in progress`);
 			this.#begun.delete(oldest);
 		}
 	}

@@ -18,7 +18,7 @@ export function readClose(message: CloseMessage, peer: string): SkeinError | und
 }
 
 export const createLostError = (peer: string, cause?: Error): SkeinError =>
-	new SkeinError("SKEIN_LINK_CLOSED", `the connection to node "${peer}" went away without a close`, {
+	new SkeinError("SKEIN_LINK_CLOSED", `the connection to node "${peer}" was lost unexpectedly`, {
 		cause,
 		details: { peer },
 	});
@@ -26,17 +26,17 @@ export const createLostError = (peer: string, cause?: Error): SkeinError =>
 /** @param busy true if the peer is busy, and has been for longer than allowed */
 export function createSilenceError(peer: string, limits: LinkLimits, busy: boolean): SkeinError {
 	const message = busy
-		? `node "${peer}" lives, but has not come to its links for ${limits.busyTimeout} ms`
+		? `node "${peer}" sends heartbeats, but its event loop has been blocked for ${limits.busyTimeout} ms`
 		: `node "${peer}" sent nothing for ${limits.idleTimeout} ms`;
 	return new SkeinError("SKEIN_LINK_TIMEOUT", message, { details: { peer, busy } });
 }
 
 export const createSlowFrameError = (peer: string, milliseconds: number): SkeinError =>
-	new SkeinError("SKEIN_LINK_TIMEOUT", `node "${peer}" began a frame and hardly went on for ${milliseconds} ms`, {
+	new SkeinError("SKEIN_LINK_TIMEOUT", `node "${peer}" stalled in the middle of a frame for ${milliseconds} ms`, {
 		details: { peer },
 	});
 
 export const createUnwrittenError = (peer: string, bytes: number): SkeinError =>
-	new SkeinError("SKEIN_LINK_TIMEOUT", `node "${peer}" did not take the last ${bytes} bytes of a closing link`, {
+	new SkeinError("SKEIN_LINK_TIMEOUT", `node "${peer}" did not read the last ${bytes} bytes of a closing link`, {
 		details: { peer, bytes },
 	});

@@ -43,16 +43,16 @@ export class BulkReceiver {
 		const view = new DataView(preamble.buffer, preamble.byteOffset, preamble.byteLength);
 		const lane = view.getUint32(0, true);
 		const length = view.getUint32(4, true);
-		if (lane >= LANES) throw malformed(`a part of lane ${lane}`);
+		if (lane >= LANES) throw malformed(`a frame fragment has the invalid lane ${lane}`);
 		if (length > this.#limit) throw malformed(`a frame of ${length} bytes is above the limit of ${this.#limit}`);
-		if (length < HEADER_BYTES) throw malformed(`parts of a frame of ${length} bytes, less than its header`);
+		if (length < HEADER_BYTES) throw malformed(`a fragmented frame declares ${length} bytes, less than its header`);
 		const known = this.#assemblies[lane];
 		const before = known?.size ?? 0;
 		const isNext = view.getUint32(8, true) === before && length === (known?.length ?? length);
 		if (!isNext || size === 0 || size > length - before) {
-			throw malformed("a part that does not follow the one before it");
+			throw malformed("a frame fragment is out of sequence");
 		}
-		if (size > MOST_OF_PART) throw malformed(`a part of ${size} bytes is above the limit of ${MOST_OF_PART}`);
+		if (size > MOST_OF_PART) throw malformed(`a frame fragment of ${size} bytes is above the limit of ${MOST_OF_PART}`);
 		const assembly = known ?? { bytes: new Uint8Array(), length, size: 0 };
 		if (before + size > assembly.bytes.length) assembly.bytes = grown(assembly, before + size);
 		this.#assemblies[lane] = assembly;
@@ -83,7 +83,7 @@ function grown({ bytes, length, size }: Assembly, needed: number): Uint8Array {
 		larger.set(bytes.subarray(0, size));
 		return larger;
 	} catch (cause) {
-		throw new SkeinError("SKEIN_LINK_FRAME", `no memory for a frame of ${length} bytes`, { cause });
+		throw new SkeinError("SKEIN_LINK_FRAME", `out of memory for a frame of ${length} bytes`, { cause });
 	}
 }
 
@@ -92,7 +92,7 @@ function checked({ bytes, length }: Assembly, limit: number): Uint8Array {
 	const problem = findHeaderProblem(view, 0, limit);
 	if (problem !== undefined) throw problem;
 	if (view.getUint32(0, true) !== length || !isDataKind(view.getUint8(4))) {
-		throw malformed("parts that are together no frame of data");
+		throw malformed("the fragments do not add up to a data frame");
 	}
 	return bytes;
 }

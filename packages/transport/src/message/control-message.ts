@@ -130,7 +130,8 @@ function fromWire(message: wire.Control["message"]): ControlMessage | CloseMessa
 		case "state":
 			return { kind: "state", state: toState(message.value) };
 		case "beat":
-			if (message.value.port < 1 || message.value.port > MAX_PORT) throw new Error("a beat has a port from 1 to 65535");
+			if (message.value.port < 1 || message.value.port > MAX_PORT)
+				throw new Error("the heartbeat port must be from 1 to 65535");
 			return { kind: "beat", port: message.value.port };
 		case "goodbye":
 			return { kind: "goodbye", reason: cut(message.value.reason) };

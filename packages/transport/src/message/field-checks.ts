@@ -66,7 +66,7 @@ function countUntil(reader: BinaryReader, end: number, rules: FieldRules): void 
 		const [field, type] = reader.tag();
 		const count = (counts.get(field) ?? 0) + 1;
 		const rule = rules[field] ?? UNKNOWN;
-		if (count > rule.max) throw new RangeError(`field ${field} stands more than ${rule.max} times`);
+		if (count > rule.max) throw new RangeError(`field ${field} occurs more than ${rule.max} times`);
 		counts.set(field, count);
 		if (type === WireType.StartGroup || type === WireType.EndGroup) throw new RangeError(`field ${field} is a group`);
 		if (type === WireType.LengthDelimited && rule.fields !== undefined) {

@@ -86,7 +86,7 @@ export function toNode(node: wire.NodeDescription | undefined): NodeDescription 
 
 function toDevices(devices: readonly wire.GpuDevice[]): GpuDevice[] {
 	if (new Set(devices.map(({ index }) => index)).size < devices.length) {
-		throw new RangeError("two devices of node.gpus have one index");
+		throw new RangeError("two devices of node.gpus have the same index");
 	}
 	return devices.map(({ index, model, memory, island }) => ({
 		index,
@@ -189,6 +189,6 @@ function fromTerm({ topologyKey, selector }: CallAffinityTerm): wire.CallTerm {
 
 function toTerm({ topologyKey, function: id, labels }: wire.CallTerm): CallAffinityTerm {
 	const selector = { ...(id === undefined ? {} : { function: id }), ...(labels === undefined ? {} : { labels }) };
-	checkName(topologyKey, "the label that calls keep others away by");
+	checkName(topologyKey, "the topology key of an anti-affinity term");
 	return id === undefined && labels === undefined ? { topologyKey } : { topologyKey, selector };
 }

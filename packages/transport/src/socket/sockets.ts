@@ -44,7 +44,7 @@ export function connectSocket({ uri, options, signal, trust }: SocketTarget): Pr
 			return socket.unref();
 		});
 		const onError = (error: NodeJS.ErrnoException) => reject(createUnreachableError(uri, error, trust));
-		const onAbort = () => void socket.destroy(new Error("it took too long"));
+		const onAbort = () => void socket.destroy(new Error("the connection attempt timed out"));
 		socket.once("error", onError);
 		signal.addEventListener("abort", onAbort, { once: true });
 		socket.once(trust === undefined ? "connect" : "secureConnect", () => {
@@ -74,15 +74,15 @@ function connectEncrypted(
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-	ECONNREFUSED: "nobody listens there",
+	ECONNREFUSED: "nothing is listening there",
 	ENOENT: "there is no such socket",
 	ENOTSOCK: "it is not a socket",
 	EACCES: "access to it is denied",
-	ENOTFOUND: "the host has no address",
-	EHOSTUNREACH: "there is no way to the host",
-	ENETUNREACH: "there is no way to the network",
-	ETIMEDOUT: "the host does not answer",
-	ECONNRESET: "it hung up",
+	ENOTFOUND: "the host name could not be resolved",
+	EHOSTUNREACH: "there is no route to the host",
+	ENETUNREACH: "the network is unreachable",
+	ETIMEDOUT: "the host is not responding",
+	ECONNRESET: "it closed the connection",
 };
 
 function createUnreachableError(uri: string, cause: NodeJS.ErrnoException, trust?: TrustOffer["offer"]): SkeinError {

@@ -62,7 +62,7 @@ export class CertificateFiles {
 			return createSecureContext({ ...PROTOCOL, ...texts });
 		} catch (cause) {
 			const why = cause instanceof Error ? cause.message : String(cause);
-			const message = `tls: ${cert} and ${key} make no certificate with its key, or the authority is none: ${why}`;
+			const message = `tls: ${cert} and ${key} are not a matching certificate and key, or the CA is invalid: ${why}`;
 			throw new SkeinError("SKEIN_CONFIG_LOAD", message, { cause });
 		}
 	}

@@ -31,27 +31,29 @@ const LOOK_INTERVAL = 1_000;
 const FAULTS: Readonly<Record<string, string>> = {
 	CERT_HAS_EXPIRED: "has expired: issue a new one",
 	CERT_NOT_YET_VALID: "is not valid yet: the clocks of the two machines may differ",
-	DEPTH_ZERO_SELF_SIGNED_CERT: "is signed by itself, not by the authority of the cluster (`tls.ca`)",
-	SELF_SIGNED_CERT_IN_CHAIN: "is of another authority than that of the cluster (`tls.ca`)",
-	UNABLE_TO_GET_ISSUER_CERT_LOCALLY: "is of another authority than that of the cluster (`tls.ca`)",
-	UNABLE_TO_GET_ISSUER_CERT: "is of another authority than that of the cluster (`tls.ca`)",
-	UNABLE_TO_VERIFY_LEAF_SIGNATURE: "is of another authority than that of the cluster (`tls.ca`)",
-	CERT_SIGNATURE_FAILURE: "is of another authority than that of the cluster (`tls.ca`)",
-	INVALID_PURPOSE: "is not for this side of a link: that of a node must be for servers and for clients",
+	DEPTH_ZERO_SELF_SIGNED_CERT: "is self-signed, not signed by the cluster's CA (`tls.ca`)",
+	SELF_SIGNED_CERT_IN_CHAIN: "is not signed by the cluster's CA (`tls.ca`)",
+	UNABLE_TO_GET_ISSUER_CERT_LOCALLY: "is not signed by the cluster's CA (`tls.ca`)",
+	UNABLE_TO_GET_ISSUER_CERT: "is not signed by the cluster's CA (`tls.ca`)",
+	UNABLE_TO_VERIFY_LEAF_SIGNATURE: "is not signed by the cluster's CA (`tls.ca`)",
+	CERT_SIGNATURE_FAILURE: "is not signed by the cluster's CA (`tls.ca`)",
+	INVALID_PURPOSE: "has the wrong key usage: a node's certificate must allow both server and client authentication",
 };
 
 /** Why a node that dialled was refused, in the log of the listener. */
 const REFUSED: Readonly<Record<string, string>> = {
-	ERR_SSL_WRONG_VERSION_NUMBER: "it does not encrypt: it has no certificate (`tls`), or it is no node",
+	ERR_SSL_WRONG_VERSION_NUMBER: "it does not use TLS: it has no certificate (`tls`), or it is not a Skein node",
 	ERR_SSL_HTTP_REQUEST: "it sent an HTTP request",
-	ERR_SSL_UNSUPPORTED_PROTOCOL: "it does not speak TLS 1.3",
+	ERR_SSL_UNSUPPORTED_PROTOCOL: "it does not support TLS 1.3",
 };
 
-const SECRETIVE = "it has no certificate: it may have a `secret` instead. Give both the same of the two";
+const SECRETIVE = "it has no certificate: it may have a `secret` instead. Configure both nodes the same way";
 /** Why a dial failed, in the error of the node that dialled. */
 const FAILED: Readonly<Record<string, string>> = {
-	ECONNRESET: "it hung up. Where only one side has certificates (`tls`), give both some of one authority",
-	ERR_SSL_WRONG_VERSION_NUMBER: "it does not encrypt, and this node has certificates. Give both some of one authority",
+	ECONNRESET:
+		"it closed the connection. If only one side has certificates (`tls`), give both certificates from the same CA",
+	ERR_SSL_WRONG_VERSION_NUMBER:
+		"it does not use TLS, but this node has certificates. Give both certificates from the same CA",
 	ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: SECRETIVE,
 	// Node 24 has this code.
 	"ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE": SECRETIVE,
@@ -129,7 +131,7 @@ export class CertificateTrust implements Trust {
 	identify(socket: TLSSocket, host?: string): string {
 		const certificate = socket.getPeerX509Certificate();
 		if (certificate === undefined)
-			throw new Distrust("it shows no certificate", "this node shows no certificate: set `tls`");
+			throw new Distrust("it presented no certificate", "this node presented no certificate: set `tls`");
 		const name = certificateName(certificate);
 		const fault = this.#findFault(socket, certificate) ?? findMisnaming(certificate, name, host);
 		if (fault !== undefined) throw new Distrust(`its certificate ${fault}`, `the certificate of this node ${fault}`);
@@ -144,13 +146,13 @@ export class CertificateTrust implements Trust {
 	}
 
 	#findFault(socket: TLSSocket, certificate: X509Certificate): string | undefined {
-		if (socket.isSessionReused()) return "was not shown: the session is an earlier one";
+		if (socket.isSessionReused()) return "was not presented: the TLS session was resumed";
 		if (this.#files.revoked.has(certificate)) return "is revoked";
 		if (socket.authorized) return undefined;
 		const code = certificate.checkIssued(certificate)
 			? "DEPTH_ZERO_SELF_SIGNED_CERT"
 			: String(socket.authorizationError);
-		return FAULTS[code] ?? `is not good (${code})`;
+		return FAULTS[code] ?? `is invalid (${code})`;
 	}
 
 	/** Checks the files as long as there are links or listeners. */
@@ -171,7 +173,7 @@ export class CertificateTrust implements Trust {
 			}
 		} catch (error) {
 			const { message } = error as Error;
-			this.#refusals.warn(message, `${message}. The certificate that was read before goes on`);
+			this.#refusals.warn(message, `${message}. The previously loaded certificate stays in use`);
 		}
 		for (const [socket, certificate] of this.#links) {
 			if (this.#files.revoked.has(certificate))
@@ -190,7 +192,7 @@ function findMisnaming(
 	name: string | undefined,
 	host: string | undefined,
 ): string | undefined {
-	if (name === undefined) return "names nobody: it needs a URI or a DNS name";
+	if (name === undefined) return "has no name: it needs a URI or a DNS name";
 	if (host === undefined || fitsHost(certificate, host)) return undefined;
-	return `is that of ${name}, and not of ${host}`;
+	return `was issued for ${name}, not for ${host}`;
 }

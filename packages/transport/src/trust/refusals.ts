@@ -34,7 +34,8 @@ export class Refusals {
 }
 
 /** The hint for a node that does not encrypt, when a peer hangs up without a reason. */
-export const WANTS_TRUST = "It may want the `secret` of its cluster, or certificates (`tls`), and this node has none";
+export const WANTS_TRUST =
+	"It may require the `secret` of its cluster, or certificates (`tls`), and this node has neither";
 
 /**
  * Makes a listener also print on the error output when a handshake failed because only one side encrypts, or because
@@ -52,7 +53,9 @@ export function sayDistrust(observer: TransportObserver | undefined): TransportO
 			const { seen } = error.details as { seen?: string };
 			if (error.message.startsWith(REFUSED_BY_PEER)) refusals.tell(error.message);
 			else if (seen?.includes("a TLS client")) {
-				refusals.tell("it encrypts, and this node has no `secret` and no certificates (`tls`). Give both the same");
+				refusals.tell(
+					"it uses TLS, but this node has no `secret` and no certificates (`tls`). Configure both nodes the same way",
+				);
 			}
 		},
 	};

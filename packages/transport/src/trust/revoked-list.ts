@@ -96,7 +96,7 @@ function withFingerprints(text: string): string {
 function problemOf(line: string, place: string): string {
 	const shown = JSON.stringify(line.length > 80 ? `${line.slice(0, 80)}…` : line);
 	return (
-		`tls.revoked: ${place}${shown} is no name, serial number or fingerprint of a certificate. ` +
-		"Write one on each line, a file as file:path, and remarks after #"
+		`tls.revoked: ${place}${shown} is not a certificate's name, serial number or fingerprint. ` +
+		"Write one per line, a file as file:path, and comments after #"
 	);
 }

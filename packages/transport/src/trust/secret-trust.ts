@@ -49,20 +49,20 @@ const MOST_REMEMBERED = 10_000;
 const WRONG_KEY = "ERR_SSL_BINDER_DOES_NOT_VERIFY";
 /** Why a node that dialled was refused, in the log of the listener. */
 const REFUSED: Readonly<Record<string, string>> = {
-	[WRONG_KEY]: "it has another secret, or belongs to a cluster of another name",
-	ERR_SSL_WRONG_VERSION_NUMBER: "it does not encrypt: it has no secret, or it is no node",
+	[WRONG_KEY]: "it has a different secret, or a different cluster name",
+	ERR_SSL_WRONG_VERSION_NUMBER: "it does not use TLS: it has no secret, or it is not a Skein node",
 	ERR_SSL_HTTP_REQUEST: "it sent an HTTP request",
-	ERR_SSL_UNSUPPORTED_PROTOCOL: "it does not speak TLS 1.3",
-	ERR_SSL_NO_SHARED_CIPHER: "it does not offer the key of a secret: it may have certificates (`tls`) instead",
+	ERR_SSL_UNSUPPORTED_PROTOCOL: "it does not support TLS 1.3",
+	ERR_SSL_NO_SHARED_CIPHER: "it does not offer a pre-shared key: it may have certificates (`tls`) instead of a secret",
 	ERR_SSL_NO_SUITABLE_SIGNATURE_ALGORITHM:
-		"it does not offer the key of a secret: it may have certificates (`tls`) instead",
+		"it does not offer a pre-shared key: it may have certificates (`tls`) instead of a secret",
 };
 
-const ANOTHER = "it has another `secret`, or belongs to a cluster of another name";
+const ANOTHER = "it has a different `secret`, or a different cluster name";
 /** Why a dial failed, in the error of the node that dialled. */
 const FAILED: Readonly<Record<string, string>> = {
-	ECONNRESET: "it hung up. Where only one side has a `secret`, give both the same",
-	ERR_SSL_WRONG_VERSION_NUMBER: "it does not encrypt, and this node has a `secret`. Give both the same",
+	ECONNRESET: "it closed the connection. If only one side has a `secret`, give both the same one",
+	ERR_SSL_WRONG_VERSION_NUMBER: "it does not use TLS, but this node has a `secret`. Give both the same one",
 	ERR_SSL_SSLV3_ALERT_ILLEGAL_PARAMETER: ANOTHER,
 	ERR_SSL_TLSV1_ALERT_DECRYPT_ERROR: ANOTHER,
 	ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: ANOTHER,
@@ -140,7 +140,8 @@ export class SecretTrust implements Trust {
 			...PROTOCOL,
 			secureContext: CONTEXT,
 			pskCallback: () => ({ psk: key, identity: name }),
-			checkServerIdentity: () => new Error("the peer showed a certificate, and not that it has the secret"),
+			checkServerIdentity: () =>
+				new Error("the peer presented a certificate instead of proving that it has the secret"),
 			// `identify` refuses the peer instead, so that the peer gets the reason.
 			rejectUnauthorized: false,
 		});
@@ -181,10 +182,10 @@ export class SecretTrust implements Trust {
 
 	identify(socket: TLSSocket): string {
 		if (socket.authorized) return SECRET_IDENTITY;
-		const message = "it has certificates (`tls`), and this node has a `secret`. Give both the same of the two";
+		const message = "it has certificates (`tls`), but this node has a `secret`. Configure both nodes the same way";
 		throw new Distrust(
 			message,
-			"it has a `secret`, and this node has certificates (`tls`). Give both the same of the two",
+			"it has a `secret`, but this node has certificates (`tls`). Configure both nodes the same way",
 		);
 	}
 
