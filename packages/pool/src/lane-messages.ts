@@ -49,6 +49,21 @@ export interface LaneOpening {
 	readonly functions: Readonly<Record<string, DistributedOptions>>;
 	/** True if the thread is the program's own. It has the functions already, and always uses their newest versions. */
 	readonly isOwnThread?: boolean;
+	readonly surroundings?: ThreadSurroundings;
+}
+
+/** What a worker thread cannot find out about its process by itself. */
+export interface ThreadSurroundings {
+	/** Undefined if the output is not a terminal. */
+	readonly stdout: TerminalSize | undefined;
+	readonly stderr: TerminalSize | undefined;
+	/** Under `node --eval`, `process.argv[1]` is not a file but the first argument, if there is one. */
+	readonly firstArgument?: readonly string[];
+}
+
+export interface TerminalSize {
+	readonly columns: number;
+	readonly rows: number;
 }
 
 /** The part that belongs to the thread's own lane. */

@@ -10,6 +10,7 @@ export { StreamInbox } from "./stream/stream-inbox.js";
 export { StreamSender, sharedInResults } from "./stream/stream-sender.js";
 export type { LogEntry } from "./stream/task-logs.js";
 export { formOf, isAsyncIterable, TaskStreams } from "./stream/task-streams.js";
+export { adoptSurroundings } from "./thread/adopt-surroundings.js";
 export { type CallContext, contextSection, mayHaveContext, takeContext, useContext } from "./thread/call-context.js";
 export { type LaneServer, type NestedCalls, serveLane } from "./thread/lane-server.js";
 export { outliveErrors } from "./thread/outlive-errors.js";

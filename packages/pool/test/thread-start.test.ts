@@ -12,6 +12,18 @@ describe("a thread", () => {
 		expect(stdout).toMatch(/^ended after \d+ threads$/m);
 	});
 
+	it("starts only when the arguments of the program are known, and calls wait for it", async () => {
+		let tell!: (args: readonly string[]) => void;
+		const args = new Promise<readonly string[]>((resolve) => {
+			tell = resolve;
+		});
+		await using pool = startPool(1, { programArgs: () => args });
+		const { reply } = pool.call("args");
+		await new Promise(setImmediate);
+		tell(["--dry-run"]);
+		expect((await reply).value).toEqual(["--dry-run"]);
+	});
+
 	it.each([
 		[
 			"module cannot be loaded",

@@ -8,3 +8,10 @@ export { explainConfig, type LoadOptions, loadConfig } from "./config/load-confi
 export { mergeConfig } from "./config/merge-config.js";
 export { resolveConfig } from "./config/resolve-config.js";
 export type { ResolvedConfig } from "./config/resolved-config.js";
+export {
+	findSurroundings,
+	openSurroundings,
+	readSurroundings,
+	type Surroundings,
+	surroundingsOrder,
+} from "./config/run-surroundings.js";

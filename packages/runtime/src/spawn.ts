@@ -4,11 +4,15 @@ import { type Clock, SkeinError } from "@skein/kernel";
 import { findCurrentTask } from "@skein/pool/thread";
 import type { Cluster, ClusterSchema } from "@skein/scheduler";
 import type { JoinHandle } from "./call/task-handle.js";
+import { findOrders, publishSurroundings } from "./config/run-surroundings.js";
 import type { GivesValue, Placer, Spawnable, Streamable } from "./place/placer.js";
 import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
 import { Runtime, setDefaultRuntime } from "./runtime.js";
 import type { Spawner } from "./spawner.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
+
+// The nodes of `skein run` may resume stored work before the program starts a runtime. The top of its entry runs in this turn.
+if (findOrders() !== undefined) setImmediate(publishSurroundings);
 
 /**
  * Runs a distributed function where the scheduler places it: on a thread of this node, or on another node.

@@ -18,6 +18,7 @@ import type { Worker } from "node:worker_threads";
 import type { Piscina } from "piscina";
 import type { LaneEnds, LaneOpening, OpenHere } from "../lane-messages.js";
 import { LEAVES } from "../thread/outlive-errors.js";
+import { describeSurroundings, withWorkerOptions } from "./worker-options.js";
 
 export interface ThreadHostOptions {
 	readonly threads: number;
@@ -28,6 +29,8 @@ export interface ThreadHostOptions {
 	readonly opening: Omit<LaneOpening, keyof LaneEnds>;
 	/** If given, tasks run in this thread and no other one is started. */
 	readonly openHere?: OpenHere | undefined;
+	/** Returns the threads' `process.argv.slice(2)`. It is called before they start, and they wait for it. Default: none. */
+	readonly programArgs?: (() => readonly string[] | Promise<readonly string[]>) | undefined;
 	readonly resourceLimits?: { readonly maxOldGenerationSizeMb?: number; readonly maxYoungGenerationSizeMb?: number };
 }
 
@@ -63,6 +66,33 @@ export function createThreadHost<L extends HostedLane>(
 	options: ThreadHostOptions,
 	owner: ThreadHostOwner<L>,
 ): ThreadHost {
+	const args = options.programArgs?.() ?? [];
+	if (!(args instanceof Promise)) return startThreads(options, owner, args);
+	// Until then the pool has no lanes, and queues its calls.
+	let host: ThreadHost | undefined;
+	let isClosed = false;
+	args
+		.then((known) => {
+			if (!isClosed) host = startThreads(options, owner, known);
+		})
+		.catch(owner.onFailed);
+	return {
+		get threads() {
+			return host?.threads ?? 0;
+		},
+		replace: (lane) => host!.replace(lane),
+		async close() {
+			isClosed = true;
+			await host?.close();
+		},
+	};
+}
+
+function startThreads<L extends HostedLane>(
+	options: ThreadHostOptions,
+	owner: ThreadHostOwner<L>,
+	args: readonly string[],
+): ThreadHost {
 	const opened = new WeakSet<Worker>();
 	const openedIds = new Set<number>();
 	let failures = 0;
@@ -70,7 +100,7 @@ export function createThreadHost<L extends HostedLane>(
 	let closing = false;
 	/** Lanes whose threads were already replaced. */
 	const replaced = new Set<HostedLane>();
-	const piscina = startPiscina({
+	const piscina = startPiscina(args, {
 		filename: fileURLToPath(new URL("../thread/start-thread.cjs", import.meta.url)),
 		// A thread may load the loader before its lane opens, and the loader needs these values, too.
 		workerData: { entry: options.entry.href, slicedEntry: options.opening.slicedEntry },
@@ -102,7 +132,7 @@ export function createThreadHost<L extends HostedLane>(
 			else if (failures < options.threads * 3) openLane();
 			else owner.onFailed(cause);
 		};
-		const opening: LaneOpening = { ...options.opening, ...lane.ends };
+		const opening: LaneOpening = { ...options.opening, ...lane.ends, surroundings: describeSurroundings() };
 		piscina.run(opening, { transferList: [opening.port] }).then(
 			(threadId: number) => {
 				failures = 0;
@@ -160,9 +190,9 @@ export function createThreadHost<L extends HostedLane>(
  * Loading piscina takes nearly as long as loading all the rest of the runtime, and many programs start no threads, or
  * start them later.
  */
-function startPiscina(options: PiscinaOptions): Piscina {
+function startPiscina(args: readonly string[], options: PiscinaOptions): Piscina {
 	const { Piscina } = createRequire(import.meta.url)("piscina") as typeof import("piscina");
-	return new Piscina(options);
+	return withWorkerOptions(args, options.resourceLimits, (worker) => new Piscina({ ...options, ...worker }));
 }
 
 type PiscinaOptions = NonNullable<ConstructorParameters<typeof Piscina>[0]>;

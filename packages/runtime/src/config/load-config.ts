@@ -22,6 +22,7 @@ import { inFull, mergeConfig } from "./merge-config.js";
 import { settings } from "./own-settings.js";
 import { resolveConfig } from "./resolve-config.js";
 import type { ResolvedConfig } from "./resolved-config.js";
+import { findOrders } from "./run-surroundings.js";
 import type { SkeinConfig } from "./skein-config.js";
 
 const NAMES = ["ts", "js", "mjs", "json"].map((kind) => `skein.config.${kind}`);
@@ -71,10 +72,6 @@ async function readFile(options: LoadOptions): Promise<{ file: string | undefine
 	checkShape(written, settings, file);
 	return { file, written: anchored(written, file) };
 }
-
-/** What `skein run` has told this process alone. `skein/register` has stored it. */
-const findOrders = (): string | undefined =>
-	(globalThis as unknown as Record<symbol, string | undefined>)[Symbol.for("skein.orders")];
 
 const byRun = (): SkeinConfig => (findOrders() === undefined ? {} : capabilitiesOfRun);
 

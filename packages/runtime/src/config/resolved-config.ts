@@ -24,6 +24,8 @@ export interface ResolvedConfig extends ServiceSettings, TrustSettings {
 	readonly entry: readonly string[];
 	/** The files whose statements no thread runs. Default: the file with which the process was started. */
 	readonly program?: readonly string[];
+	/** Called before threads start. Returns the arguments of the program that this node works for, if it works for only one. */
+	readonly programArgs?: (() => readonly string[] | Promise<readonly string[]>) | undefined;
 	/** If given, threads load the modules of functions through the macro, except those with these URLs. */
 	readonly built?: readonly string[];
 	/** Undefined if this node does not listen. */

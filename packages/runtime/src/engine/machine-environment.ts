@@ -15,6 +15,7 @@ import { createTcpTransport } from "@skein/transport-tcp";
 import { createUnixTransport } from "@skein/transport-unix";
 import { findIdleRules } from "../access/decide-access.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
+import { publishSurroundings } from "../config/run-surroundings.js";
 import { nameOffered, programFiles, sliced } from "../find-names.js";
 import { providedServices } from "../service/provided-services.js";
 import { CallHosts } from "./call-hosts.js";
@@ -52,6 +53,7 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		throw new SkeinError("SKEIN_CONFIG_INVALID", NO_THREADS);
 	}
 	warnOfSystem();
+	publishSurroundings();
 	const time = { clock: realClock, random: realRandom };
 	const program = programFiles(config.program);
 	nameOffered();

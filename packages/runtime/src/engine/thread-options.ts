@@ -6,7 +6,7 @@ import type { ResolvedConfig } from "../config/resolved-config.js";
 
 /** @param program the URLs of the files whose statements no thread runs */
 export function threadOptions(
-	{ node, pool, functions, streams, logs, log, built }: ResolvedConfig,
+	{ node, pool, functions, streams, logs, log, built, programArgs, program: entries }: ResolvedConfig,
 	program: ReadonlySet<string>,
 ): ThreadHostOptions {
 	return {
@@ -25,6 +25,8 @@ export function threadOptions(
 			built,
 			...loader(built !== undefined),
 		},
+		// The command line of `skein node` is not that of a program.
+		programArgs: programArgs ?? (() => (entries === undefined ? process.argv.slice(2) : [])),
 		openHere: isOwnThread() ? openHere : undefined,
 		...(pool.resourceLimits === undefined ? {} : { resourceLimits: pool.resourceLimits }),
 	};

@@ -1,7 +1,14 @@
 /** Opens the lane of a worker thread, and makes `spawnFn` inside its tasks use the node. */
 import { threadId } from "node:worker_threads";
 import { callClock } from "@skein/kernel";
-import { type LaneOpening, outliveErrors, printAtOnce, serveLane, tellLogs } from "@skein/pool/thread";
+import {
+	adoptSurroundings,
+	type LaneOpening,
+	outliveErrors,
+	printAtOnce,
+	serveLane,
+	tellLogs,
+} from "@skein/pool/thread";
 import { setThreadSpawner } from "../spawn.js";
 import { Spawner } from "../spawner.js";
 import { openTracing } from "../trace/open-tracing.js";
@@ -16,6 +23,7 @@ const MARK = Symbol.for("skein.thread");
 /** The pool calls this once. It returns the thread's id. */
 export function openLane(opening: LaneOpening): number {
 	printAtOnce();
+	adoptSurroundings(opening);
 	openTracing();
 	if (opening.logs !== undefined) tellLogs(opening.node, opening.logs, opening.logLevel);
 	(globalThis as unknown as Record<symbol, boolean>)[MARK] = true;

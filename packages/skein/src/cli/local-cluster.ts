@@ -5,22 +5,23 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { closeSync, mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { findMachine, realClock, type Timer } from "@skein/kernel";
+import { openSurroundings, surroundingsOrder } from "@skein/runtime/config";
+import { PER_PROCESS } from "./adopt-program.js";
 import { faultFolder, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
 
 const CLI = fileURLToPath(new URL("../../bin/skein.js", import.meta.url));
-/** The variables that belong to one process. The nodes have all others from the program. */
-const OWN =
-	/^SKEIN_(?:(?:NODE_(?:NAME|TAINTS|GPUS)|TRANSPORT|CONTROL|HEALTH|ENTRY|POOL_THREADS|LOCAL_NODES|LOGS_(?:FILE|ROTATE_\w+)|ORDERS|SLICED_ENTRY|PROCESS)$|GATEWAY_|DISCOVERY_)/;
 
 export interface LocalCluster {
 	/** The environment for the program that uses the nodes. */
 	readonly environment: Readonly<Record<string, string>>;
+	/** The file in which the program tells the nodes its environment. Undefined if no node needs it. */
+	readonly surroundings?: number | undefined;
 	/** It is empty if the nodes are in the program's own process. */
 	readonly nodes: readonly KeptNode[];
 	stop(): Promise<void>;
@@ -35,6 +36,10 @@ export interface LocalClusterOptions {
 	readonly config: string | undefined;
 	/** The folder in which `skein cluster chaos` tells the nodes of their faults. */
 	readonly faults?: string;
+	/** The arguments of the program, if the nodes work for only one. */
+	readonly args?: readonly string[];
+	/** The flags of Node.js for the nodes. Default: those of this process. */
+	readonly nodeFlags?: readonly string[];
 }
 
 /** @throws UsageError */
@@ -46,12 +51,15 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 	}
 	const directory = createSocketFolder(`node-${options.nodes}.sock`);
 	const nodes: KeptNode[] = [];
+	let surroundings = options.args && openSurroundings(join(directory, "surroundings"), options.args);
 	// On a server that others use as well, the nodes of this run must find each other and nobody else.
 	const prefix = options.transport.startsWith("nats://")
 		? { SKEIN_NATS_PREFIX: `${process.env.SKEIN_NATS_PREFIX ?? "skein"}.run-${randomUUID().slice(0, 8)}` }
 		: undefined;
 	const stop = async (): Promise<void> => {
 		await Promise.all(nodes.map((node) => node.stop()));
+		if (surroundings !== undefined) closeSync(surroundings);
+		surroundings = undefined;
 		rmSync(directory, { recursive: true, force: true });
 	};
 	try {
@@ -60,7 +68,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 			const first = listenAddress(options.transport, directory, index);
 			const launch = (listen = first): ChildProcess => {
 				const seeds = addressesOf(nodes).filter((address) => address !== listen);
-				return startNode(options, { name, listen, seeds, prefix, share: `${index}/${options.nodes}` });
+				return startNode(options, { name, listen, seeds, prefix, surroundings, share: `${index}/${options.nodes}` });
 			};
 			nodes[index - 1] = await keepNode(name, launch);
 		};
@@ -79,6 +87,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 				...prefix,
 				SKEIN_DISCOVERY_STATIC: addressesOf(nodes).join(","),
 			},
+			surroundings,
 			nodes,
 			stop,
 		};
@@ -103,11 +112,13 @@ interface LocalNode {
 	readonly listen: string;
 	readonly seeds: readonly string[];
 	readonly prefix: Readonly<Record<string, string>> | undefined;
+	readonly surroundings: number | undefined;
 	/** The part of the machine's GPUs that the node gets. */
 	readonly share: string;
 }
 
-function startNode(options: LocalClusterOptions, { name, listen, seeds, prefix, share }: LocalNode): ChildProcess {
+function startNode(options: LocalClusterOptions, node: LocalNode): ChildProcess {
+	const { name, listen, seeds, prefix, surroundings, share } = node;
 	const threads = Math.max(1, Math.floor(findMachine().cores / options.nodes));
 	const args = [
 		"node",
@@ -125,13 +136,15 @@ function startNode(options: LocalClusterOptions, { name, listen, seeds, prefix, 
 	if (options.faults !== undefined) args.push("--faults", options.faults);
 	if (options.config !== undefined) args.push("--config", options.config);
 	for (const seed of seeds) args.push("--seed", seed);
-	const environment = Object.entries(process.env).filter(([key]) => !OWN.test(key));
+	const environment = Object.entries(process.env).filter(([key]) => !PER_PROCESS.test(key));
+	const order = surroundings === undefined ? {} : surroundingsOrder("readSurroundings", surroundings, 4);
 	// The addresses `control` and `health` of the configuration are for the program, because only one process can use a port.
 	return fork(CLI, args, {
-		stdio: ["ignore", "inherit", "inherit", "ipc"],
+		stdio: ["ignore", "inherit", "inherit", "ipc", surroundings ?? "ignore"],
+		execArgv: [...(options.nodeFlags ?? process.execArgv)],
 		env: {
 			...Object.fromEntries(environment),
-			SKEIN_ORDERS: JSON.stringify({ ...prefix, SKEIN_CONTROL: "", SKEIN_HEALTH: "" }),
+			SKEIN_ORDERS: JSON.stringify({ ...prefix, ...order, SKEIN_CONTROL: "", SKEIN_HEALTH: "" }),
 		},
 		// Ctrl-C reaches the whole process group of the terminal. Nodes have groups of their own, so that the parent
 		// can decide the order in which they end.

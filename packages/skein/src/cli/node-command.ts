@@ -9,6 +9,7 @@ import { GpuService, readGpus } from "@skein/process/gpus";
 import { Runtime, type SkeinConfig } from "@skein/runtime";
 import { configFromFlags, type LoadOptions, loadConfig, mergeConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { sayInLog } from "@skein/runtime/seam";
+import { adoptProgram } from "./adopt-program.js";
 import { findStopGrace } from "./cluster-file.js";
 import { offerEntries } from "./offer-entries.js";
 import { configFlags, type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
@@ -40,6 +41,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const grace = parseDuration((flags.grace as string | undefined) ?? "10s", "--grace");
 	outliveOutput();
 	takeOrders();
+	const programArgs = adoptProgram();
 	const stop = toldToStop();
 	const alive = new KeepAlive();
 	const asked = {
@@ -51,7 +53,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const config = await withOwnGpus(written, flags["gpu-share"] as string | undefined);
 	if (config.logs === "json") tellLogs(config.node.name, "json", config.log?.level);
 	const { files, built } = offerEntries(config.entry);
-	const offered = { ...config, program: files, built };
+	const offered = { ...config, program: files, built, programArgs };
 	const runtime =
 		flags.faults === undefined
 			? new Runtime(offered)

@@ -8,8 +8,9 @@ import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { resolve } from "node:path";
 import { realClock } from "@skein/kernel";
-import { loadConfig } from "@skein/runtime/config";
+import { loadConfig, surroundingsOrder } from "@skein/runtime/config";
 import { startLocalCluster } from "./local-cluster.js";
+import { loadEnvFiles, takeNodeFlags } from "./node-flags.js";
 import { configFlags, noFile, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { npmEnds } from "./told-to-stop.js";
 
@@ -26,12 +27,12 @@ const FLAGS = {
 /** The address of the dashboard if the configuration names no control address. */
 const DASHBOARD = "127.0.0.1:7400";
 
-const USAGE = "usage: skein run app.ts [options] [-- arguments of the program]";
+const USAGE = "usage: skein run app.ts [options] [flags of Node.js] [-- arguments of the program]";
 
 export async function runCommand(args: string[]): Promise<number> {
 	const split = args.indexOf("--");
-	const own = split < 0 ? args : args.slice(0, split);
-	const { flags, positionals, help } = parseFlags(own, FLAGS, USAGE);
+	const nodeFlags = takeNodeFlags(split < 0 ? args : args.slice(0, split), Object.keys(FLAGS));
+	const { flags, positionals, help } = parseFlags(nodeFlags.others, FLAGS, USAGE);
 	if (help !== undefined) {
 		console.log(help);
 		return 0;
@@ -45,20 +46,25 @@ export async function runCommand(args: string[]): Promise<number> {
 	const config = flags.config as string | undefined;
 	if (config !== undefined && !existsSync(config)) throw noFile(resolve(config));
 	const transport = (flags.transport as string | undefined) ?? "unix";
+	loadEnvFiles(nodeFlags.program);
 	if (flags.dashboard === true) process.env.SKEIN_LOGS = (await loadConfig({ file: config })).logs ?? "text";
 	const witness = new GroupWitness();
 	const stopping = stopSignal(witness);
-	const cluster = nodes === 0 ? undefined : await startLocalCluster({ nodes, transport, entry, config });
+	const program = { entry, args: split < 0 ? [] : args.slice(split + 1) };
+	const options = { ...program, nodes, transport, config, nodeFlags: nodeFlags.nodes };
+	const cluster = nodes === 0 ? undefined : await startLocalCluster(options);
+	const surroundings = cluster?.surroundings;
 	try {
 		const orders = {
 			...cluster?.environment,
+			...(surroundings === undefined ? {} : surroundingsOrder("writeSurroundings", surroundings, 3)),
 			// A program without nodes of its own uses the nodes that are on the server.
 			...(nodes === 0 && transport.startsWith("nats://") ? { SKEIN_DISCOVERY_STATIC: transport } : {}),
 			...(config === undefined ? {} : { SKEIN_CONFIG: resolve(config) }),
 			...(flags.dashboard === true ? { SKEIN_CONTROL: (await loadConfig({ file: config })).control ?? DASHBOARD } : {}),
 		};
-		const environment = { ...process.env, SKEIN_ORDERS: JSON.stringify(orders) };
-		return await runProgram(entry, split < 0 ? [] : args.slice(split + 1), environment, stopping);
+		const env = { ...process.env, SKEIN_ORDERS: JSON.stringify(orders) };
+		return await runProgram({ ...program, nodeFlags: nodeFlags.program, env, surroundings }, stopping);
 	} finally {
 		await cluster?.stop();
 		await witness.close();
@@ -86,15 +92,21 @@ function stopSignal(witness: GroupWitness): StopSignal {
 	return stop;
 }
 
-async function runProgram(
-	entry: string,
-	args: readonly string[],
-	env: NodeJS.ProcessEnv,
-	stop: StopSignal,
-): Promise<number> {
+interface Program {
+	readonly entry: string;
+	readonly args: readonly string[];
+	readonly nodeFlags: readonly string[];
+	readonly env: NodeJS.ProcessEnv;
+	/** The file in which it tells the nodes its environment. */
+	readonly surroundings: number | undefined;
+}
+
+async function runProgram({ entry, args, nodeFlags, env, surroundings }: Program, stop: StopSignal): Promise<number> {
 	if (stop.asked !== undefined) return 128 + constants.signals[stop.asked];
-	const child = spawn(process.execPath, ["--import", import.meta.resolve("@skein/macros/register"), entry, ...args], {
-		stdio: "inherit",
+	// The loader comes first, so that modules which the flags preload may be TypeScript.
+	const loader = ["--import", import.meta.resolve("@skein/macros/register")];
+	const child = spawn(process.execPath, [...loader, ...nodeFlags, entry, ...args], {
+		stdio: ["inherit", "inherit", "inherit", surroundings ?? "ignore"],
 		env,
 	});
 	stop.onAsk = (signal) => child.kill(signal);

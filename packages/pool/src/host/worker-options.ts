@@ -1,0 +1,56 @@
+/**
+ * The options that give a worker thread the surroundings of its program. Node.js copies the environment when the thread starts,
+ * and passes on the flags by itself. `thread/adopt-surroundings.ts` is the thread's side.
+ */
+import type { ResourceLimits } from "node:worker_threads";
+import type { ThreadSurroundings } from "../lane-messages.js";
+
+export interface WorkerOptions {
+	/** Modules that are preloaded with `--import` or `--require` see these, too. */
+	readonly argv: string[];
+	/** Absent if the thread inherits the flags of the process. */
+	readonly execArgv?: string[];
+	readonly resourceLimits: ResourceLimits;
+}
+
+/** Node.js gives a thread a stack of this size. */
+const DEFAULT_STACK_MB = 4;
+
+/** Calls `start`, and calls it again without the flags that Node.js refuses for a thread. */
+export function withWorkerOptions<T>(
+	args: readonly string[],
+	limits: ResourceLimits | undefined,
+	start: (options: WorkerOptions) => T,
+): T {
+	const options = { argv: [...args], resourceLimits: { ...stackLimit(), ...limits } };
+	// A thread that inherits `--input-type` refuses to load a file.
+	const isInputType = (flag: string, at: number): boolean =>
+		flag.startsWith("--input-type") || process.execArgv[at - 1] === "--input-type";
+	if (!process.execArgv.some(isInputType)) return start(options);
+	const execArgv = process.execArgv.filter((flag, at) => !isInputType(flag, at));
+	try {
+		return start({ ...options, execArgv });
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code !== "ERR_WORKER_INVALID_EXEC_ARGV") throw error;
+		// These are flags of the whole process, such as those of V8, so they apply to the thread anyway.
+		const refused = (error as Error).message.replace(/^.*?flags: /, "").split(", ");
+		return start({ ...options, execArgv: execArgv.filter((flag) => !refused.includes(flag)) });
+	}
+}
+
+/** `--stack-size` applies only to the main thread. A thread's limit also covers what Node.js itself needs. */
+function stackLimit(): ResourceLimits {
+	const flag = process.execArgv.findLast((one) => /^--stack[-_]size=\d+$/.test(one));
+	const stackSizeMb = flag === undefined ? 0 : Math.ceil(Number(flag.split("=")[1]) / 1024) + 1;
+	return stackSizeMb > DEFAULT_STACK_MB ? { stackSizeMb } : {};
+}
+
+export function describeSurroundings(): ThreadSurroundings {
+	const sizeOf = ({ isTTY, columns, rows }: NodeJS.WriteStream) => (isTTY ? { columns, rows } : undefined);
+	const isEval = process.execArgv.some((flag) => /^(?:-e|-p|-pe|--eval|--print)(?:=|$)/.test(flag));
+	return {
+		stdout: sizeOf(process.stdout),
+		stderr: sizeOf(process.stderr),
+		...(isEval ? { firstArgument: process.argv.slice(1, 2) } : {}),
+	};
+}

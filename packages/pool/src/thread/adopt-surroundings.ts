@@ -1,0 +1,39 @@
+/** Makes a worker thread look like the program's main thread to the code that it loads: its arguments and its terminal. */
+import { fileURLToPath } from "node:url";
+import type { LaneOpening, TerminalSize } from "../lane-messages.js";
+import { currentTaskStore } from "./running-task.js";
+
+export function adoptSurroundings({ surroundings, logs }: LaneOpening): void {
+	// Checks for the main module compare this with their own file, and some resolve it first. So it is a file that
+	// exists, and whose name no file of a program has. Piscina's is called `worker.js`.
+	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
+	denyMainModule();
+	if (logs === "json") return;
+	if (surroundings?.stdout !== undefined) actAsTerminal("stdout", surroundings.stdout);
+	if (surroundings?.stderr !== undefined) actAsTerminal("stderr", surroundings.stderr);
+}
+
+/** `if (!module.parent)` is a check for the main module, too, and a CommonJS module that is loaded by `import()` has no parent. */
+function denyMainModule(): void {
+	const Module = process.getBuiltinModule("node:module");
+	const prototype = Module.prototype as unknown as { _compile(source: string, ...more: unknown[]): unknown };
+	const { _compile: compile } = prototype;
+	prototype._compile = function (this: NodeJS.Module, source, ...more) {
+		if (source.includes("module.parent")) this.parent ??= new Module(fileURLToPath(import.meta.url));
+		return compile.call(this, source, ...more);
+	};
+}
+
+/** Libraries that find `isTTY` also expect the methods of a terminal. These only read the environment, or call `write`. */
+function actAsTerminal(output: "stdout" | "stderr", size: TerminalSize): void {
+	const { getColorDepth, hasColors, getWindowSize, cursorTo, moveCursor, clearLine, clearScreenDown } =
+		process.getBuiltinModule("node:tty").WriteStream.prototype;
+	const methods = { getColorDepth, hasColors, getWindowSize, cursorTo, moveCursor, clearLine, clearScreenDown };
+	const stream = Object.assign(process[output], size, methods);
+	Object.defineProperty(stream, "isTTY", {
+		configurable: true,
+		// The output of a task whose caller reads its logs does not go to the terminal.
+		get: () => currentTaskStore.getStore()?.write(output, "") !== true,
+		set: (value) => void Object.defineProperty(stream, "isTTY", { value, writable: true }),
+	});
+}

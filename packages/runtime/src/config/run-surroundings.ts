@@ -1,0 +1,70 @@
+/**
+ * Passes the arguments and the environment of a program to the nodes of `skein run`. These start before the program, so they
+ * do not inherit what it sets itself, for example with `dotenv.config()`.
+ *
+ * The processes share an open file that has no name, so secrets never stay on disk. Each line is a JSON record, and the last one
+ * counts. The program appends one after its first turn, and one when each of its runtimes starts.
+ */
+import { appendFileSync, fstatSync, openSync, readSync, unlinkSync } from "node:fs";
+
+export interface Surroundings {
+	readonly args: readonly string[];
+	/** Absent until the program has written a record. */
+	readonly env?: NodeJS.ProcessEnv;
+}
+
+/** The keys of the orders that name the file. Their values are `descriptor:inode`. */
+type Role = "writeSurroundings" | "readSurroundings";
+
+/** What `skein run` has told this process alone. `skein/register` has stored it. */
+export const findOrders = (): string | undefined =>
+	(globalThis as unknown as Record<symbol, string | undefined>)[Symbol.for("skein.orders")];
+
+/** Creates the file, and removes its name. Returns its descriptor. */
+export function openSurroundings(path: string, args: readonly string[]): number {
+	const file = openSync(path, "ax+", 0o600);
+	unlinkSync(path);
+	append(file, { args });
+	return file;
+}
+
+/** The orders for a child process that inherits `file` as the descriptor `inheritedAs`. */
+export const surroundingsOrder = (role: Role, file: number, inheritedAs: number): Record<string, string> => ({
+	[role]: `${inheritedAs}:${fstatSync(file).ino}`,
+});
+
+/** Undefined if this process does not have the file. */
+export function findSurroundings(role: Role): number | undefined {
+	const order = (JSON.parse(findOrders() ?? "{}") as Partial<Record<Role, string>>)[role];
+	if (order === undefined) return undefined;
+	const [file = -1, inode] = order.split(":").map(Number);
+	try {
+		// A process in between, such as `node --watch-path`, passes on the orders but not the descriptor.
+		return fstatSync(file).ino === inode ? file : undefined;
+	} catch {
+		return undefined;
+	}
+}
+
+let published = "";
+
+/** Does nothing unless `skein run` has started nodes for this program. */
+export function publishSurroundings(): void {
+	const file = findSurroundings("writeSurroundings");
+	if (file === undefined) return;
+	const record = { args: process.argv.slice(2), env: process.env };
+	if (JSON.stringify(record) !== published) published = append(file, record);
+}
+
+export function readSurroundings(file: number): Surroundings {
+	const bytes = Buffer.alloc(fstatSync(file).size);
+	const text = bytes.toString("utf8", 0, readSync(file, bytes, 0, bytes.length, 0));
+	// What follows the last line break is still being written.
+	return JSON.parse(text.split("\n").at(-2)!) as Surroundings;
+}
+
+function append(file: number, record: Surroundings): string {
+	const line = JSON.stringify(record);
+	appendFileSync(file, `${line}\n`);
+	return line;
+}
