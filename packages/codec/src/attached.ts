@@ -13,6 +13,7 @@ import { type Attachment, SkeinError } from "@skein/kernel";
 import type { AttachedBytes, Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
 import { readCount, writeCount } from "./numbers.js";
+import { isDetached } from "./refusal.js";
 import { ATTACHED_BUFFER, ATTACHED_VIEW } from "./tags.js";
 
 /** A buffer of at least this many bytes travels beside its message. */
@@ -104,6 +105,7 @@ const marked: WeakSet<ArrayBuffer> = realm[KEY];
  * `value`. A thread of this node gets it without a copy, another node gets its bytes; here it is detached (length 0)
  * as soon as `spawnFn`, or the function that returned it, is done. A view moves the whole buffer under it.
  *
+ * Memory that Node cannot transfer, such as that of WebAssembly or of a native addon, is copied whole and stays usable.
  * A SharedArrayBuffer needs no `transfer`: threads of this node share it.
  *
  * @example
@@ -129,12 +131,24 @@ export function transfer<T extends ArrayBufferLike | ArrayBufferView>(value: T):
 export const isMarked = (buffer: ArrayBufferLike): boolean => marked.has(buffer as ArrayBuffer);
 
 /**
- * Detaches the marked buffers of a message on the sender's side, if moving them has not already done so. Each one is
- * replaced in the list by a new buffer with the same memory.
+ * Makes a message the only owner of its attachments. Call this before the message is passed on: a link or a queue may
+ * read the buffers much later. Each marked buffer is detached, and replaced in the list by a new one with its memory.
+ * @throws SKEIN_CODEC_UNSENDABLE if a buffer was detached while the message was encoded; the others are then unchanged
  */
 export function detachMarked(attachments: Attachment[]): void {
+	if (attachments.some(isDetached)) {
+		throw new SkeinError("SKEIN_CODEC_UNSENDABLE", "a transferred buffer was detached before it could be sent");
+	}
 	for (const [i, buffer] of attachments.entries()) {
-		if (!(buffer instanceof ArrayBuffer) || !marked.delete(buffer) || buffer.byteLength === 0) continue;
-		attachments[i] = structuredClone(buffer, { transfer: [buffer] });
+		if (marked.delete(buffer as ArrayBuffer)) attachments[i] = moveOrCopy(buffer as ArrayBuffer);
+	}
+}
+
+/** Node 20 copies memory that it cannot transfer, such as that of WebAssembly or of a native addon. Later versions throw. */
+function moveOrCopy(buffer: ArrayBuffer): ArrayBuffer {
+	try {
+		return structuredClone(buffer, { transfer: [buffer] });
+	} catch {
+		return buffer.slice(0);
 	}
 }

@@ -108,9 +108,10 @@ export class ByteWriter {
 		this.position = 0;
 	}
 
-	/** Discards the message, so that the next one can be written. */
+	/** Discards the message and its attachments, so that the next one can be written. */
 	reset(): void {
 		this.position = 0;
+		this.dropAttachments();
 		if (this.bytes.length > KEPT_BYTES) this.#use(Math.min(this.#initialBytes, KEPT_BYTES));
 	}
 

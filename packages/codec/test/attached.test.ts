@@ -1,4 +1,5 @@
 import { runInThisContext } from "node:vm";
+import { markAsUntransferable } from "node:worker_threads";
 import {
 	ATTACH_FROM,
 	type AttachedBytes,
@@ -126,6 +127,30 @@ describe("transfer", () => {
 		detachMarked(attachments);
 		expect([view.length, buffer.byteLength]).toEqual([0, 0]);
 		expect(attachments.map(({ byteLength }) => byteLength)).toEqual([32, 4]);
+	});
+
+	it("copies memory that Node cannot transfer", () => {
+		const fixed = transfer(new Uint8Array([1, 2, 3])).buffer;
+		markAsUntransferable(fixed);
+		const attachments: Attachment[] = [fixed];
+		detachMarked(attachments);
+		new Uint8Array(fixed).fill(9);
+		expect([...new Uint8Array(attachments[0]!)]).toEqual([1, 2, 3]);
+	});
+
+	it("detaches nothing if one buffer of the message is gone", () => {
+		const [whole, gone] = [transfer(new ArrayBuffer(8)), transfer(new ArrayBuffer(8))];
+		structuredClone(gone, { transfer: [gone] });
+		expect(() => detachMarked([whole, gone])).toThrow(/detached before it could be sent/);
+		expect(whole.byteLength).toBe(8);
+	});
+
+	it("leaves no buffer of an abandoned message to the next one", () => {
+		const writer = new ByteWriter();
+		writer.attachments = [];
+		encodeValue(writer, transfer(new ArrayBuffer(8)), "value");
+		writer.reset();
+		expect(writer.takeFrame().attachments).toBeUndefined();
 	});
 
 	it.each([[7], ["text"], [{}], [null]])("refuses %j", (value) => {

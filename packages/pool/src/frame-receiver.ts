@@ -55,7 +55,7 @@ export class PostedFrames {
 	}
 
 	/**
-	 * The next posted frame. The argument is the part of it that stands in the ring. The result is either that part
+	 * Completes a posted frame. The argument is the part of it that stands in the ring. The result is either that part
 	 * with its attachments, valid only as long as the ring keeps it, or a large frame of its own. Undefined if the
 	 * message is still being posted and will be delivered later.
 	 */
@@ -65,6 +65,8 @@ export class PostedFrames {
 			if (next === undefined) return undefined;
 			this.receive(next.message as LaneMessage);
 		}
+		// Messages come in the order of their frames. If the next one is for a later frame, this frame's message was lost.
+		if (this.#frames[0]!.at !== start) return { bytes, view, start, end, attachments: undefined };
 		const { frame, attachments } = this.#frames.shift()!;
 		return frame === undefined ? { bytes, view, start, end, attachments } : frameIn(frame, attachments);
 	}
@@ -75,6 +77,8 @@ export class PostedFrames {
  * message is `null`, which means: look into the ring.
  */
 export interface PostedFrame {
+	/** Identifies the frame: the offset of its header in the ring. */
+	readonly at: number;
 	/** The whole frame, from the beginning of its buffer. Undefined if the frame is in the ring. */
 	readonly frame: Uint8Array | undefined;
 	readonly attachments: Attachment[] | undefined;

@@ -8,6 +8,8 @@
  *     it by itself.
  * S3  a frame for which there is no room is kept, together with those after it, until the receiver has made room.
  * S4  a call that is kept can always be taken back, because the receiver has never seen it.
+ * S5  a posted message names its frame, and every posted frame gets exactly one message, even if posting fails. So a
+ *     failure concerns that frame alone, and `send` does not throw.
  */
 import type { MessagePort } from "node:worker_threads";
 import {
@@ -20,6 +22,7 @@ import {
 	keepFrame,
 	LARGE_FRAME,
 	setFrameLength,
+	setFrameSections,
 } from "@skein/kernel";
 import type { PostedFrame } from "./frame-receiver.js";
 import { IN_RING, ringFlags } from "./ring/ring-memory.js";
@@ -165,14 +168,34 @@ export class FrameSender {
 	 */
 	#post(frame: Frame): number {
 		const position = this.#write(frame, inlineLength(frame), IN_RING.posted);
-		this.#showAll();
+		const at = this.#ring.offsetOf(position);
 		const { attachments } = frame;
-		const moved = attachments?.filter((part) => part instanceof ArrayBuffer) ?? [];
-		if (isLarge(frame)) {
-			const { bytes } = keepFrame(frame);
-			this.#tell({ frame: bytes, attachments }, [bytes.buffer as ArrayBuffer, ...moved]);
-		} else this.#tell({ frame: undefined, attachments }, moved);
+		const bytes = isLarge(frame) ? frame.bytes.subarray(frame.start, frame.end) : undefined;
+		// The header in the ring must be a valid frame by itself, in case its message cannot be posted.
+		if (bytes !== undefined) setFrameSections(this.#ring.memory.view, at, 0);
+		this.#showAll();
+		try {
+			this.#moveOrCopy({ at, frame: bytes, attachments });
+		} catch (error) {
+			// The frame arrives without its buffers, so decoding it fails its call.
+			this.#tell({ at, frame: undefined, attachments: undefined });
+			const message = `the buffers of a call could not be passed between threads, so the call fails: ${String(error)}`;
+			process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" });
+		}
 		return position;
+	}
+
+	#moveOrCopy(message: PostedFrame): void {
+		const buffers = [message.frame?.buffer, ...(message.attachments ?? [])];
+		try {
+			this.#tell(
+				message,
+				buffers.filter((part) => part instanceof ArrayBuffer),
+			);
+		} catch {
+			// Node has refused to transfer one of the buffers, and has left all of them as they were.
+			this.#tell(message);
+		}
 	}
 
 	#showInTime(): void {
@@ -196,9 +219,9 @@ export class FrameSender {
 	}
 
 	#tell(message: PostedFrame | null, moved?: ArrayBuffer[]): void {
-		this.messages += 1;
 		if (moved === undefined) this.#port.postMessage(message);
 		else this.#port.postMessage(message, moved);
+		this.messages += 1;
 	}
 }
 

@@ -149,6 +149,7 @@ export class RuntimeCaller implements Caller {
 		try {
 			const isPlain = call.to === undefined && call.span === undefined && call.context === undefined;
 			frame = this.#encoder.encode(call, args, isPlain ? undefined : ownSections(call, node.description.name));
+			if (frame.attachments !== undefined) detachMarked(frame.attachments);
 		} catch (error) {
 			dispatcher.pending.remove(call);
 			// Another call may get the number while this one waits for its arguments.
@@ -160,11 +161,7 @@ export class RuntimeCaller implements Caller {
 			call.planAgain(preferCopies(call.plan, args));
 			call.hold(args, frame, before);
 		}
-		const { attachments } = frame;
 		dispatcher.dispatch(call, frame);
-		// If a thread took the call, it has these buffers already. If the call is still in a queue, the caller still
-		// has them and must lose them now.
-		if (attachments !== undefined) detachMarked(attachments);
 	}
 
 	#keep(call: OutgoingCall, args: readonly unknown[]): void {

@@ -1,5 +1,5 @@
 import { HEADER_BYTES, type LinkHandlers } from "@skein/kernel";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { decodeControl } from "../src/message/control-message.js";
 import { numbered } from "./support/frame-numbering.js";
 import { callFrame, createLinked, settle } from "./support/node.js";
@@ -43,6 +43,36 @@ describe("writing", () => {
 		]);
 		expect(chunks?.[1]?.buffer).toBe(large.buffer);
 		expect(stream.written().equals(numbered(small, large, last))).toBe(true);
+	});
+
+	it("rolls back a frame that fails between its pieces, so that the next frame is not taken for its rest (W7)", async () => {
+		const { link, stream } = await createLinked();
+		const [before, failing, after] = [callFrame(1, 100), callFrame(2, 10_000), callFrame(3, 100)];
+		send(link, before);
+		// The second piece does not fit into the writer's first buffer.
+		const allocate = vi.spyOn(Buffer, "allocUnsafeSlow").mockImplementationOnce(() => {
+			throw new RangeError("out of memory");
+		});
+		expect(() => link.send(failing, 0, 64, [failing.subarray(64)])).toThrow("out of memory");
+		allocate.mockRestore();
+		send(link, after);
+		await settle();
+		expect(stream.written().equals(numbered(before, after))).toBe(true);
+	});
+
+	it.each([
+		["before the write", 20_000],
+		["between its parts", 3 * KIB * KIB],
+	])("ends the link if the memory of a frame is detached %s (W7)", async (_when, size) => {
+		const { link, stream } = await createLinked();
+		const frame = callFrame(1, size);
+		const rest = new Uint8Array(frame.subarray(64));
+		stream.block();
+		link.send(frame, 0, 64, [rest]);
+		structuredClone(rest.buffer, { transfer: [rest.buffer] });
+		stream.take();
+		await settle();
+		expect(stream.isDestroyed).toBe(true);
 	});
 
 	it("numbers frames in the order in which they leave, one by one or in a run, and leaves the sender's bytes as they are (W1)", async () => {

@@ -4,12 +4,13 @@ import { decodeError, failureFrame } from "@skein/codec";
 import {
 	bareFrame,
 	type Clock,
+	copyBytes,
 	FailingRunners,
 	type Frame,
 	FrameKind,
+	frameIn,
 	frameKind,
 	isSkeinError,
-	keepFrame,
 	LostCause,
 	type PoolCall,
 	type PoolOwner,
@@ -86,7 +87,7 @@ class FailedImports {
 		// The pause is at least as long as the attempt took. Otherwise a slow machine would do little else.
 		const next = again ? Math.min(LONGEST_PAUSE, Math.max(FIRST_PAUSE, 2 * before.pause, at - before.at)) : 0;
 		const pause = Math.max(next, before?.pause ?? 0);
-		this.#failures.set(target, { reply: keepFrame(reply), since: before?.since ?? at, at, pause });
+		this.#failures.set(target, { reply: copyOf(reply), since: before?.since ?? at, at, pause });
 		this.size = this.#failures.size;
 		return true;
 	}
@@ -99,9 +100,12 @@ class FailedImports {
 	/** The answer for a call of the function. Undefined if a thread may try to import it. */
 	answer(target: number): Frame | undefined {
 		const failure = this.#failures.get(target);
-		return failure !== undefined && this.#clock.now() < failure.at + failure.pause ? failure.reply : undefined;
+		return failure !== undefined && this.#clock.now() < failure.at + failure.pause ? copyOf(failure.reply) : undefined;
 	}
 }
+
+/** Whoever gets a large frame may transfer its memory, so each call needs its own. */
+const copyOf = ({ bytes, start, end }: Frame): Frame => frameIn(copyBytes(bytes, start, end));
 
 const isImportFailure = ({ bytes, view, start, end }: Frame): boolean =>
 	frameKind(view, start) === FrameKind.refused &&

@@ -10,7 +10,15 @@
  */
 import { type AttachedBytes, checkWhole, completeValue, decodeValue, takeLate } from "@skein/codec";
 import type { MessageRange, StreamValues } from "@skein/codec/typed";
-import { type Frame, findPayload, frameTarget, SkeinError, type StreamWindow, TYPED_VALUE } from "@skein/kernel";
+import {
+	type Frame,
+	findPayload,
+	frameRemaining,
+	frameTarget,
+	SkeinError,
+	type StreamWindow,
+	TYPED_VALUE,
+} from "@skein/kernel";
 
 const LENGTH_BYTES = 4;
 
@@ -110,6 +118,8 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 		if (this.#end !== undefined) return;
 		const { bytes, view } = frame;
 		const { start, end, attachments } = findPayload(frame);
+		if (start === end && frameRemaining(view, frame.start) > 0)
+			throw new SkeinError("SKEIN_LINK_FRAME", "a frame of a stream arrived without its values");
 		const beside = sizeOf(attachments);
 		for (let at = start; at < end; ) {
 			const head = end - at < LENGTH_BYTES ? end : view.getUint32(at, true);

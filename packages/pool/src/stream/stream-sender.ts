@@ -193,8 +193,10 @@ export class StreamSender {
 		try {
 			isTyped = this.#route.type?.encode?.(writer, value) ?? false;
 			if (!isTyped) encodeValue(writer, value, "a value of the stream");
+			if (writer.attachments!.length > 0) detachMarked(writer.attachments!);
 		} catch (error) {
 			writer.position = at;
+			writer.dropAttachments();
 			const ready = ValueNotReady.in(error)?.ready;
 			if (ready === undefined || typeof ready === "function") throw error;
 			return ready;
@@ -217,7 +219,6 @@ export class StreamSender {
 		const fields = { kind, call: call(), target: stream, remaining: this.#count };
 		writeHeader(writer.view, 0, fields, writer.position - HEADER_BYTES);
 		const frame = writer.takeFrame();
-		const { attachments } = frame;
 		this.#count = 0;
 		this.#isNew = false;
 		try {
@@ -225,9 +226,7 @@ export class StreamSender {
 		} catch (error) {
 			this.#failure ??= { error };
 			this.#resume();
-			return;
 		}
-		if (attachments !== undefined) detachMarked(attachments);
 	}
 
 	#paused(): Promise<void> {

@@ -68,8 +68,8 @@ class Server implements LaneServer {
 	readonly #loader: FunctionLoader;
 	readonly #ring: RingReader;
 	readonly #frames: FrameReceiver;
-	/** Posted calls that were seen and not started. */
-	readonly #postedCalls: Frame[] = [];
+	/** Posted calls that were seen and not started, by the offsets of their headers in the ring. */
+	readonly #postedCalls = new Map<number, Frame>();
 	readonly #sender: FrameSender;
 	readonly #hold = new ReplyHold();
 	readonly #tasks: Tasks;
@@ -170,7 +170,7 @@ class Server implements LaneServer {
 			const frame = at < 0 ? undefined : this.#frames.take(at);
 			if (at >= 0 && frame === undefined) return false;
 			ring.seen = ring.after(ring.seen);
-			if (frame !== undefined) this.#lookAt(frame);
+			if (frame !== undefined) this.#lookAt(frame, at);
 		}
 		return true;
 	}
@@ -184,10 +184,10 @@ class Server implements LaneServer {
 		nextTurn(this.#turn);
 	}
 
-	#lookAt(frame: Frame): void {
+	#lookAt(frame: Frame, at: number): void {
 		const kind = frameKind(frame.view, frame.start);
 		if (kind === FrameKind.call) {
-			if (!this.#frames.isLent(frame)) this.#postedCalls.push(frame);
+			if (!this.#frames.isLent(frame)) this.#postedCalls.set(at, frame);
 		} else if (kind === FrameKind.abort) this.#stop(frame);
 		else if (kind >= FrameKind.itemsDown) this.#tasks.receive(frame);
 		else if (kind === FrameKind.define) this.#define(decodeDefinition(frame));
@@ -236,7 +236,8 @@ class Server implements LaneServer {
 				}
 				const posted = (ringFlags(memory.view, at) & IN_RING.posted) !== 0;
 				const mine = claim(memory, at, IN_RING.started);
-				const frame = posted ? this.#postedCalls.shift()! : this.#frames.lend(at);
+				const frame = posted ? this.#postedCalls.get(at)! : this.#frames.lend(at);
+				if (posted) this.#postedCalls.delete(at);
 				if (mine) this.#tasks.start(fn, target, frame);
 				if (kindLoading !== undefined) this.#waitFor(kindLoading);
 				if (mine && fn instanceof SkeinError && fn.code === "SKEIN_FUNCTION_LOAD") {

@@ -1,5 +1,5 @@
 /** Encodes outcomes and sends them. Header and payload are written only once. */
-import { ByteWriter, encodeError, kindsWritten, ValueNotReady } from "@skein/codec";
+import { ByteWriter, detachMarked, encodeError, kindsWritten, ValueNotReady } from "@skein/codec";
 import type { FunctionCodec } from "@skein/codec/typed";
 import {
 	bareFrame,
@@ -61,8 +61,9 @@ export class ReplyWriter {
 			return;
 		}
 		const fetched = kindsWritten === before ? undefined : fetchOrHold(value, codec);
-		if (fetched === undefined) this.#end(FrameKind.ok, call, microseconds, typed);
-		else this.#later(call, fetched, codec, microseconds);
+		if (fetched !== undefined) this.#later(call, fetched, codec, microseconds);
+		else if (writer.attachments.length === 0 || this.#takeOver(call, microseconds))
+			this.#end(FrameKind.ok, call, microseconds, typed);
 	}
 
 	/** Answers a call whose caller has taken over the result where it is. */
@@ -87,10 +88,19 @@ export class ReplyWriter {
 		this.#end(kind, call, microseconds);
 	}
 
+	/** Takes the transferred buffers of the result from the task. Returns false if the call has failed instead. */
+	#takeOver(call: number, microseconds: number): boolean {
+		try {
+			detachMarked(this.#writer.attachments!);
+			return true;
+		} catch (error) {
+			this.threw(call, error, microseconds);
+			return false;
+		}
+	}
+
 	/** The value may wait for other calls, which need this thread. So the call gives its place back. */
 	#later(call: number, value: Promise<unknown>, codec: ReplyCodec, microseconds: number): void {
-		// The next reply must not get the buffers that were encoded so far.
-		this.#writer.takeAttachments();
 		this.bare(FrameKind.started, call, microseconds);
 		this.#sender.send(bareFrame(FrameKind.started, call, TaskNews.rests));
 		value.then(

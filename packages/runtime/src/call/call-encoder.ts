@@ -21,6 +21,7 @@ import type { OutgoingCall } from "./outgoing-call.js";
 export class CallEncoder {
 	readonly #writer = attaching(new ByteWriter(4096));
 	readonly #origin: number;
+	#isEncoding = false;
 
 	constructor(origin: number) {
 		this.#origin = origin;
@@ -38,7 +39,17 @@ export class CallEncoder {
 	 */
 	encode(call: OutgoingCall, args: readonly unknown[], extra?: Uint8Array): Frame {
 		stationWatch.pass?.("codec");
-		const writer = this.#writer;
+		// A getter of an argument may make a call, which must not overwrite the one that is being encoded.
+		if (this.#isEncoding) return this.#write(attaching(new ByteWriter(512)), call, args, extra);
+		this.#isEncoding = true;
+		try {
+			return this.#write(this.#writer, call, args, extra);
+		} finally {
+			this.#isEncoding = false;
+		}
+	}
+
+	#write(writer: ByteWriter, call: OutgoingCall, args: readonly unknown[], extra: Uint8Array | undefined): Frame {
 		const sections = (call.plan.sections?.length ?? 0) + (extra?.length ?? 0);
 		writer.reset();
 		writer.ensure(HEADER_BYTES + sections);

@@ -4,7 +4,6 @@
  * The dispatcher decides what happens to a call that has failed or was lost.
  */
 import type { Member } from "@skein/cluster";
-import { detachMarked } from "@skein/codec";
 import {
 	AbortMode,
 	bareFrame,
@@ -83,8 +82,6 @@ export class LinkCalls {
 			this.#owner.failed(call, overloaded(all));
 			return;
 		}
-		// The link reads these buffers after this turn.
-		if (frame.attachments !== undefined) detachMarked(frame.attachments);
 		setFrameTarget(frame.view, frame.start, offer.index);
 		call.enter(name, frame, this.#options.log.moment);
 		this.#kept.keep(call.call, frame);
@@ -158,7 +155,6 @@ export class LinkCalls {
 			else this.#owner.failed(call, noNode(call.entry.id, name, names));
 		} else if (all >= this.#options.maxPending) this.#owner.failed(call, overloaded(all));
 		else {
-			if (frame.attachments !== undefined) detachMarked(frame.attachments);
 			this.queued += 1;
 			this.#unlinked.wait(call, frame, peer);
 		}

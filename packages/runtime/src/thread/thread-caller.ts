@@ -97,14 +97,13 @@ export class ThreadCaller implements Caller, NestedCalls {
 				const copies = copiesOf(args);
 				if (copies !== undefined) frame = this.#encoder.encode(call, args, sectionsOf(call, trace, copies));
 			}
+			if (frame.attachments !== undefined) detachMarked(frame.attachments);
 			// Its result may be kept, and then lost.
 			if (call.plan.idempotent) call.remember(frame);
 			setFrameOrigin(frame.view, frame.start, parent === undefined || parent.isOver ? NO_CALL : parent.call);
 			call.phase = "running";
-			const { attachments } = frame;
 			server.send(frame);
 			if (call.isKept) this.#tell(call, AbortMode.keep);
-			if (attachments !== undefined) detachMarked(attachments);
 		} catch (error) {
 			this.#remove(call);
 			throw error;
@@ -190,11 +189,11 @@ export class ThreadCaller implements Caller, NestedCalls {
 
 	#define(entry: RegisteredFunction): void {
 		if (this.#defined.has(entry.index)) return;
-		this.#defined.add(entry.index);
 		if (entry.module === undefined)
 			throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", `${entry.id}: its module is not known`);
 		const { index, id, fullId = id, module, options, contract, serves, calls, isForeign } = entry;
 		this.#server!.send(encodeDefinition({ index, id: fullId, module, options, contract, serves, calls, isForeign }));
+		this.#defined.add(index);
 	}
 }
 

@@ -11,6 +11,8 @@
  * W5 After `append` has returned false, `onAllSent` is called once, when everything was sent.
  * W6 If `readsFirst` asks for it, the frames of a turn are sent only after the event loop has read what the peer has
  *    sent.
+ * W7 A frame is written whole or not at all, because the peer would take the next frames for its missing bytes. If
+ *    adding it throws, it is rolled back. If its memory is gone before it is written, the stream is destroyed.
  */
 import {
 	atTurnEnd,
@@ -45,6 +47,9 @@ const LOOP_LIMIT = 128;
 /** Copying a small frame may overwrite this many bytes after it. */
 const SPARE = 3;
 const viewOf = ({ buffer, byteOffset, length }: Uint8Array): DataView => new DataView(buffer, byteOffset, length);
+
+/** No chunk is empty when it is added, so the memory of an empty one was detached since. */
+const isGone = ({ length }: Uint8Array): boolean => length === 0;
 
 export interface FrameWriter {
 	/** The bytes that were appended and not yet taken by the layer below the stream. */
@@ -119,7 +124,8 @@ class Writer implements FrameWriter {
 		for (let at = start; at < end; ) {
 			const next = Math.min(at + Math.max(frameLength(source.view, at), HEADER_BYTES), end);
 			source.start = at;
-			this.gatherFrame(source, next - at);
+			if (next - at <= COPY_LIMIT) this.gatherFrame(source, next - at);
+			else this.gatherWhole(source, next - at, []);
 			at = next;
 		}
 		return this.appended();
@@ -127,9 +133,25 @@ class Writer implements FrameWriter {
 
 	appendPieces(pieces: readonly Uint8Array[]): boolean {
 		const [head, ...others] = pieces;
-		this.gatherFrame(frameIn(head!), head!.length);
-		for (const piece of others) this.gather(piece, 0, piece.length);
+		const source = frameIn(head!);
+		const size = pieces.reduce((sum, { length }) => sum + length, 0);
+		if (size === frameLength(source.view, 0)) this.gatherWhole(source, head!.length, others);
+		else this.stream.destroy();
 		return this.appended();
+	}
+
+	/** Adds a frame that takes several steps (W7). */
+	private gatherWhole(head: Frame, size: number, others: readonly Uint8Array[]): void {
+		const { room, roomView, cut, used, gathered, number } = this;
+		const chunks = this.chunks.length;
+		try {
+			this.gatherFrame(head, size);
+			for (const piece of others) this.gather(piece, 0, piece.length);
+		} catch (error) {
+			Object.assign(this, { room, roomView, cut, used, gathered, number });
+			this.chunks.length = chunks;
+			throw error;
+		}
 	}
 
 	/** Adds a frame of this many bytes, or the first piece of one. */
@@ -183,7 +205,8 @@ class Writer implements FrameWriter {
 		this.chunks = [];
 		this.gathered = 0;
 		this.frames = 0;
-		this.stream.write(chunks);
+		if (chunks.some(isGone)) this.stream.destroy();
+		else this.stream.write(chunks);
 		if (this.stream.pending === 0) this.cut = this.used = 0;
 		this.options.onWrite?.(gathered);
 	}

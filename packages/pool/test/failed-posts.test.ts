@@ -1,0 +1,78 @@
+// A posted frame is sent in two steps: its header in the ring, and then a message. These tests make the second step fail.
+import { MessageChannel, type MessagePort } from "node:worker_threads";
+import { type Frame, FrameKind, findPayload, frameIn, HEADER_BYTES, LARGE_FRAME, writeHeader } from "@skein/kernel";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import { FrameReceiver } from "../dist/frame-receiver.js";
+import { FrameSender } from "../dist/frame-sender.js";
+import { allocateRing, openRing } from "../dist/ring/ring-memory.js";
+import { RingReader } from "../dist/ring/ring-reader.js";
+import { RingWriter } from "../dist/ring/ring-writer.js";
+
+const SECTION_BYTES = 8;
+
+/** Every byte of the payload and of the attachment is the number of the call. */
+function frameOf(call: number, size: number): Frame {
+	const frame = frameIn(new Uint8Array(HEADER_BYTES + size).fill(call), [new Uint8Array(8).fill(call).buffer]);
+	writeHeader(frame.view, 0, { kind: FrameKind.call, call, sections: SECTION_BYTES }, size);
+	return frame;
+}
+
+type Post = (post: () => void, transfers: boolean) => void;
+
+/** Sends calls 1, 2 and 3, of which the second is posted by `second`. Returns the distinct bytes that each one brings. */
+function sendThree(size: number, second: Post): { payload: number[]; attached: number[] }[] {
+	const { port1, port2 } = new MessageChannel();
+	const shared = allocateRing();
+	let post: Post | undefined;
+	const postMessage: MessagePort["postMessage"] = (message, moved) => {
+		const real = (): void => port1.postMessage(message, moved);
+		if (post === undefined || message.attachments === undefined) real();
+		else post(real, moved !== undefined);
+	};
+	const sender = new FrameSender(new RingWriter(openRing(shared)), { postMessage }, 0);
+	for (const call of [1, 2, 3]) {
+		post = call === 2 ? second : undefined;
+		sender.send(frameOf(call, size));
+	}
+	const reader = new RingReader(openRing(shared));
+	const receiver = new FrameReceiver(reader.memory, port2);
+	const received = [];
+	for (; reader.seen !== reader.tail(); reader.seen = reader.after(reader.seen)) {
+		const { bytes, start, end, attachments = [] } = findPayload(receiver.take(reader.at(reader.seen))!);
+		expect(start).toBeLessThanOrEqual(end);
+		const attached = attachments.flatMap((buffer) => [...new Uint8Array(buffer as ArrayBuffer)]);
+		received.push({ payload: [...new Set(bytes.subarray(start, end))], attached: [...new Set(attached)] });
+	}
+	port1.close();
+	return received;
+}
+
+const whole = (call: number) => ({ payload: [call], attached: [call] });
+
+afterEach(() => vi.restoreAllMocks());
+
+describe.each([
+	["a small frame", 64, [2]],
+	["a large frame", 2 * LARGE_FRAME, []],
+])("%s with an attachment (S5)", (_kind, size, payload) => {
+	it("is copied if Node refuses to transfer its memory", () => {
+		const refuse: Post = (post, transfers) => {
+			if (transfers) throw new DOMException("Cannot transfer object of unsupported type.", "DataCloneError");
+			post();
+		};
+		expect(sendThree(size, refuse)).toEqual([whole(1), whole(2), whole(3)]);
+	});
+
+	it("arrives without its buffers if it cannot be posted at all, and a warning names the cause", () => {
+		const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		const fail: Post = () => {
+			throw new RangeError("out of memory");
+		};
+		expect(sendThree(size, fail)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
+		expect(warn.mock.calls).toEqual([[expect.stringContaining("out of memory"), expect.anything()]]);
+	});
+
+	it("does not get the buffers of the next frame if its message is lost", () => {
+		expect(sendThree(size, () => undefined)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
+	});
+});
