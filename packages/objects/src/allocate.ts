@@ -54,12 +54,12 @@ export const allocate = async (size: number | string | AllocateOptions): Promise
 
 export async function allocateBy(placer: Placer, given: number | string | AllocateOptions): Promise<RemoteMemory> {
 	const { size, persist, ...unknown } = typeof given === "object" ? given : { size: given };
-	for (const key of Object.keys(unknown)) throw invalid(`there is no option "${key}"`);
+	for (const key of Object.keys(unknown)) throw invalid(`unknown option "${key}"`);
 	const byteLength = parseBytes(size, "allocate(size)");
 	const isKept = persist !== undefined;
-	if (!Number.isSafeInteger(byteLength)) throw invalid(`${size} is no whole number of bytes`);
+	if (!Number.isSafeInteger(byteLength)) throw invalid(`${size} is not a whole number of bytes`);
 	// A file without bytes is not memory yet.
-	if (isKept && byteLength === 0) throw invalid("memory with a name has at least one byte");
+	if (isKept && byteLength === 0) throw invalid("named memory must have at least one byte");
 	return isKept ? keepBytes(placer, persist, byteLength) : holdBytes(placer, byteLength);
 }
 
@@ -80,7 +80,7 @@ async function holdBytes(placer: Placer, byteLength: number): Promise<RemoteMemo
 }
 
 async function keepBytes(placer: Placer, name: string, size: number): Promise<RemoteMemory> {
-	if (!isName(name)) throw invalid("persist is a text of 1 to about 200 characters");
+	if (!isName(name)) throw invalid("persist must be a string of 1 to about 200 characters");
 	const here = callHere(placer);
 	const { at, node } = await openByName(placer, name, size);
 	const calls = callAt({ node }, {}, placer);
@@ -122,7 +122,7 @@ async function openByName(placer: Placer, name: string, size: number): Promise<O
 		const opening = where.spawnFn(openMemory, name, size);
 		const at = await opening;
 		if (at.byteLength !== size)
-			throw invalid(`node ${at.node} has memory with the name "${name}" and ${at.byteLength} bytes, not ${size}`);
+			throw invalid(`node ${at.node} already has the named memory "${name}" with ${at.byteLength} bytes, not ${size}`);
 		await here.spawnFn(tellOfMemory, name, at, true);
 		return { at, node: opening.node ?? at.node };
 	} finally {

@@ -37,7 +37,7 @@ export async function* inParts<T>(
 export function checkBounds(size: number, offset: number, length: number): void {
 	const isInside = isCount(offset) && isCount(length) && offset <= size && length <= size - offset;
 	if (isInside) return;
-	const message = `${String(length)} bytes from ${String(offset)} on are not inside of remote memory of ${size} bytes`;
+	const message = `${String(length)} bytes at offset ${String(offset)} are out of bounds of remote memory of ${size} bytes`;
 	throw new SkeinError("SKEIN_MEMORY_BOUNDS", message, { details: { size, offset, length } });
 }
 
@@ -62,7 +62,7 @@ export async function writeWhole(file: FileHandle, bytes: Uint8Array, at: number
 export async function readWhole(file: FileHandle, bytes: Uint8Array, at: number): Promise<void> {
 	for (let done = 0; done < bytes.length; ) {
 		const { bytesRead } = await file.read(bytes, done, bytes.length - done, at + done);
-		if (bytesRead === 0) throw new Error("somebody has made a file of this node shorter");
+		if (bytesRead === 0) throw new Error("a backing file of this node was truncated by another process");
 		done += bytesRead;
 	}
 }

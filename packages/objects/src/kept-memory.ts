@@ -105,7 +105,7 @@ export class KeptMemory {
 				() => 0,
 			);
 		if (taken + size <= this.#limit) return;
-		const message = `no room on disk for ${size} bytes of memory: the others have ${taken} of ${this.#limit} bytes (objects.disk)`;
+		const message = `not enough disk space for ${size} bytes of memory: ${taken} of ${this.#limit} bytes are in use (objects.disk)`;
 		throw new SkeinError("SKEIN_MEMORY_FULL", message, { details: { size, taken, limit: this.#limit } });
 	}
 
@@ -116,7 +116,7 @@ export class KeptMemory {
 }
 
 const gone = (name: string): SkeinError =>
-	new SkeinError("SKEIN_MEMORY_GONE", `there is no memory with the name "${name}" on this node: it was freed`);
+	new SkeinError("SKEIN_MEMORY_GONE", `this node has no memory named "${name}": it was freed`);
 
 /** The version of the format of notes. Each version has a folder of its own. */
 const NOTES_VERSION = 1;

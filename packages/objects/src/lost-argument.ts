@@ -33,7 +33,7 @@ export function readArgument(address: ObjectAddress): unknown {
 /** @param news where the result of the task is, or the id of an object that is lost */
 export function tellCaller(task: RunningTask, news: KeptOffer | string): void {
 	const writer = new ByteWriter(256);
-	encodeValue(writer, news, "the news");
+	encodeValue(writer, news, "the notification");
 	task.tellOfKept(copyBytes(writer.bytes, 0, writer.position));
 }
 

@@ -19,7 +19,7 @@ export interface SharedView {
 export function mapPrivately(file: number, from: number, byteLength: number): ArrayBuffer {
 	const at = findRoom(from, byteLength);
 	const memory = findSystemCalls()!.map(file, byteLength, PRIVATE_WITHOUT_RESERVE, from, at)?.memory;
-	if (memory === undefined) throw new Error(`the system maps no ${byteLength} bytes`);
+	if (memory === undefined) throw new Error(`the operating system could not map ${byteLength} bytes`);
 	// The memory ends with this buffer, so it cannot go to another one.
 	const value = (length?: number): ArrayBuffer => memory.slice(0, length);
 	Object.defineProperties(memory, { transfer: { value }, transferToFixedLength: { value } });

@@ -104,9 +104,9 @@ export class ObjectRooms {
 		const { memory, disk } = { memory: this.#memory, disk: this.disk };
 		const why =
 			cause === undefined
-				? "free objects that nobody needs, or raise the limits"
+				? "free objects that are no longer needed, or raise the limits"
 				: `the disk cannot be used: ${(cause as Error).message}`;
-		const message = `no room for a shared object of ${size} bytes: the others have ${memory.taken} of ${memory.limit} bytes of memory (objects.memory) and ${disk.taken} of ${disk.limit} bytes on disk (objects.disk); ${why}`;
+		const message = `not enough space for a shared object of ${size} bytes: ${memory.taken} of ${memory.limit} bytes of memory (objects.memory) and ${disk.taken} of ${disk.limit} bytes on disk (objects.disk) are in use; ${why}`;
 		throw new SkeinError("SKEIN_OBJECT_FULL", message, {
 			cause,
 			details: { size, memory: memory.limit, disk: disk.limit },

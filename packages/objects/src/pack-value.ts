@@ -79,7 +79,7 @@ export function unpackValue(memory: ArrayBufferLike, from = 0): { readonly value
 	const head = new DataView(memory, from);
 	const version = head.getUint32(0, true);
 	if (version !== VERSION) {
-		const message = `a shared object has version ${version}, and this node reads version ${VERSION}; run one release of skein on all nodes`;
+		const message = `a shared object has version ${version}, and this node reads version ${VERSION}; run the same release of skein on all nodes`;
 		throw new SkeinError("SKEIN_CODEC_MALFORMED", message);
 	}
 	const count = head.getUint32(4, true);
@@ -100,7 +100,7 @@ export function allocateShared(size: number): SharedArrayBuffer {
 	try {
 		memory = new SharedArrayBuffer(size);
 	} catch (cause) {
-		throw new SkeinError("SKEIN_CODEC_LIMIT", `no memory for a shared object of ${size} bytes`, { cause });
+		throw new SkeinError("SKEIN_CODEC_LIMIT", `out of memory for a shared object of ${size} bytes`, { cause });
 	}
 	askForHugePages(memory);
 	return memory;

@@ -48,7 +48,7 @@ export const isNear = (other: Neighbour | undefined): other is Neighbour =>
 export async function withFileOf(bytes: Uint8Array, use: (file: PassedFile) => Promise<unknown>): Promise<void> {
 	const { bavail, bsize } = await statfs(FOLDER);
 	// Other programs need room there too, and containers have little.
-	if (2 * bytes.length > bavail * bsize) throw new Error(`${FOLDER} has no room for ${bytes.length} bytes`);
+	if (2 * bytes.length > bavail * bsize) throw new Error(`${FOLDER} has no space for ${bytes.length} bytes`);
 	const id = randomUUID();
 	const file = await open(pathOf(id), "wx", 0o600);
 	try {
@@ -63,7 +63,7 @@ export async function withFileOf(bytes: Uint8Array, use: (file: PassedFile) => P
 /** Fills `into`. @throws if the file cannot be opened, or is another one */
 export async function readFileOf(owner: Neighbour, { file: number, id }: PassedFile, into: Uint8Array): Promise<void> {
 	const check = async (path: string): Promise<void> => {
-		if ((await readlink(path)) !== `${pathOf(id)} (deleted)`) throw new Error(`${path} is not the file of the object`);
+		if ((await readlink(path)) !== `${pathOf(id)} (deleted)`) throw new Error(`${path} is not the object's file`);
 	};
 	const path = `/proc/${Number(owner.process)}/fd/${Number(number)}`;
 	await check(path);

@@ -38,7 +38,7 @@ export function createMemory(access: MemoryAccess): RemoteMemory {
 	let isFree = false;
 	const underWay = new Set<Promise<unknown>>();
 	const gone = (cause?: unknown): SkeinError => {
-		const message = isFree ? "was freed" : "is gone with its node";
+		const message = isFree ? "was freed" : "was lost with its node";
 		const options = { details: { node }, ...(cause === undefined ? {} : { cause }) };
 		return new SkeinError("SKEIN_MEMORY_GONE", `${byteLength} bytes of memory on node ${node}: it ${message}`, options);
 	};
@@ -98,7 +98,7 @@ function bytesOf(given: ArrayBufferView | ArrayBufferLike): Uint8Array {
 	if (given instanceof Uint8Array && !(given.buffer instanceof SharedArrayBuffer)) return given;
 	if (ArrayBuffer.isView(given)) return copied(new Uint8Array(given.buffer, given.byteOffset, given.byteLength));
 	if (given instanceof ArrayBuffer || given instanceof SharedArrayBuffer) return copied(new Uint8Array(given));
-	throw new SkeinError("SKEIN_CODEC_UNSENDABLE", `write(offset, bytes): bytes is ${typeof given}, and no buffer`);
+	throw new SkeinError("SKEIN_CODEC_UNSENDABLE", `write(offset, bytes): bytes must be a buffer, not ${typeof given}`);
 }
 
 /** Shared memory cannot be sent to other nodes, so it is copied. */

@@ -129,7 +129,7 @@ async function find(name: string, { nodes, exclude, silent: before }: Keepers): 
 const byAge = (a: { readonly since: number }, b: { readonly since: number }): number => b.since - a.since;
 
 export function memoryAway(name: string, node: string, cause?: unknown): SkeinError {
-	const message = `node ${node} does not answer, and has the memory "${name}" or may have it; try again when it is back, or name another node, which then gets new memory: place().onNode(…).allocate(…)`;
+	const message = `node ${node}, which has or may have the memory "${name}", is not responding; try again when it is back, or allocate new memory on another node: place().onNode(…).allocate(…)`;
 	return new SkeinError("SKEIN_MEMORY_AWAY", message, { details: { node }, cause });
 }
 

@@ -63,7 +63,7 @@ it("an object that fits neither into memory nor on disk is refused, and has room
 	for (let i = 0; i < 5; i += 1) all.push(await shareOn(node, i));
 	const full = {
 		code: "SKEIN_OBJECT_FULL",
-		message: expect.stringMatching(/no room for a shared object of \d+ bytes: .*objects.memory.*objects.disk/),
+		message: expect.stringMatching(/not enough space for a shared object of \d+ bytes: .*objects.memory.*objects.disk/),
 	};
 	await expect(shareOn(node, 9)).rejects.toMatchObject(full);
 	await all[2]!.free();

@@ -116,7 +116,7 @@ export class Reaper {
 		});
 		shell.stdin.on("error", () => undefined);
 		shell.on("error", ({ message }) => {
-			const why = `programs that this node starts may outlive it when it is killed: there is no shell to watch it (${message})`;
+			const why = `programs that this node starts may outlive it if it is killed: the watchdog shell could not be started (${message})`;
 			process.emitWarning(why, { type: "SkeinWarning" });
 		});
 		// Somebody has killed the shell. The next program starts another one, which is told about the running programs.

@@ -78,10 +78,7 @@ export class RemoteRun implements ProcessRun {
 
 	kill(signal: NodeJS.Signals = "SIGTERM"): void {
 		if (!Object.hasOwn(constants.signals, signal))
-			throw new SkeinError(
-				"SKEIN_PROCESS_OPTIONS",
-				`kill: there is no signal "${signal}"; write "SIGTERM" or the like`,
-			);
+			throw new SkeinError("SKEIN_PROCESS_OPTIONS", `kill: unknown signal "${signal}"; use a name such as "SIGTERM"`);
 		this.#asked ??= signal;
 		if (this.#started === undefined && this.#call.status === "pending") this.#call.abort();
 		else void this.#steer(signal);
@@ -157,6 +154,6 @@ export class RemoteRun implements ProcessRun {
 function explained(error: unknown): unknown {
 	const isUnknown = /the service process|offer skein\/process\/run/;
 	if (!isSkeinError(error, "SKEIN_UNSCHEDULABLE") || !isUnknown.test(error.message)) return error;
-	const hint = 'a node starts the programs that its configuration allows, such as processes: { allow: ["node"] }';
+	const hint = 'a node starts only the programs that its configuration allows, such as processes: { allow: ["node"] }';
 	return new SkeinError(error.code, `${error.message}; ${hint}`, { cause: error, details: error.details });
 }

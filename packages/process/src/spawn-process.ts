@@ -88,18 +88,18 @@ const FORMS: Readonly<Record<keyof ProcessOptions, readonly [fits: (value: unkno
 	memory: [() => true, ""],
 	gpu: [() => true, ""],
 	timeout: [() => true, ""],
-	env: [(value) => typeof value === "object" && value !== null, "an object of texts"],
+	env: [(value) => typeof value === "object" && value !== null, "an object of strings"],
 	cwd: [isText, "the path of a directory"],
 	sandbox: [(value) => typeof value === "boolean", "true or false"],
-	stdin: [isStdin, "text, bytes or an async iterable of both, such as a stream"],
+	stdin: [isStdin, "a string, bytes or an async iterable of either, such as a stream"],
 };
 
 /** @throws SKEIN_PROCESS_OPTIONS, SKEIN_CONFIG_INVALID */
 function orderOf(program: string, args: readonly string[], options: ProcessOptions): Omit<ProgramOrder, "id"> {
 	if (!isText(program) || program === "") throw wrong("the program", "a name or a path", program);
-	if (!Array.isArray(args)) throw wrong(`${program}: the arguments`, "a list of texts", args);
+	if (!Array.isArray(args)) throw wrong(`${program}: the arguments`, "an array of strings", args);
 	const at = args.findIndex((arg) => !isText(arg));
-	if (at >= 0) throw wrong(`${program}: argument ${at}`, "text without NUL", args[at]);
+	if (at >= 0) throw wrong(`${program}: argument ${at}`, "a string without NUL", args[at]);
 	for (const [name, value] of Object.entries(options)) {
 		const form = Object.hasOwn(FORMS, name) ? FORMS[name as keyof ProcessOptions] : undefined;
 		if (form === undefined) throw unknown(program, name);
@@ -120,7 +120,7 @@ function environmentOf(program: string, given: ProcessOptions["env"] = {}): Reco
 	const env: Record<string, string> = {};
 	for (const [name, value] of Object.entries(given)) {
 		if (value === undefined) continue;
-		if (!isText(value)) throw wrong(`${program}: env.${name}`, "text without NUL", value);
+		if (!isText(value)) throw wrong(`${program}: env.${name}`, "a string without NUL", value);
 		env[name] = value;
 	}
 	return env;
@@ -133,6 +133,7 @@ function wrong(what: string, wants: string, value: unknown): SkeinError {
 
 function unknown(program: string, name: string): SkeinError {
 	const nearest = nearestName(name, Object.keys(FORMS));
-	const hint = nearest === undefined ? `; known are ${Object.keys(FORMS).join(", ")}` : `; did you mean "${nearest}"?`;
-	return new SkeinError("SKEIN_PROCESS_OPTIONS", `spawnProcess: ${program}: there is no option "${name}"${hint}`);
+	const hint =
+		nearest === undefined ? `; the options are ${Object.keys(FORMS).join(", ")}` : `; did you mean "${nearest}"?`;
+	return new SkeinError("SKEIN_PROCESS_OPTIONS", `spawnProcess: ${program}: unknown option "${name}"${hint}`);
 }

@@ -34,8 +34,8 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 	const file = findProgram(program, cwd);
 	// A caller who may not start a program must not learn whether it exists.
 	if (!isAllowed(allow, file ?? resolve(cwd, program))) throw denied(program, node, allow);
-	if (file === undefined) throw failed(program, node, "there is no such program that can be run");
-	if (!existsSync(cwd)) throw failed(program, node, `there is no directory ${cwd}`);
+	if (file === undefined) throw failed(program, node, "no such executable was found");
+	if (!existsSync(cwd)) throw failed(program, node, `the directory ${cwd} does not exist`);
 	const writes = order.cwd === undefined ? undefined : cwd;
 	const own = await programGpus(gpus);
 	const sandbox = { node, writes, gpus: own.files };
@@ -61,7 +61,7 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 
 function denied(program: string, node: string, allow: readonly string[]): SkeinError {
 	const allowed = allow.length === 0 ? "no program" : allow.join(", ");
-	const message = `node ${node} does not start "${program}": its configuration allows ${allowed}; add it there: processes: { allow: ["${program}"] }`;
+	const message = `node ${node} is not allowed to start "${program}": its configuration allows ${allowed}; add it there: processes: { allow: ["${program}"] }`;
 	return new SkeinError("SKEIN_PROCESS_DENIED", message, { details: { program, node } });
 }
 

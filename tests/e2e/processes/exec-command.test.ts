@@ -54,7 +54,9 @@ it("ends the program when the reader of its output leaves, as `head` does", asyn
 it("answers as shells do for what is not allowed, not there, or out of time", async () => {
 	const [, denied, code] = await run("", "--", "true");
 	expect([denied, code]).toEqual([
-		expect.stringMatching(/^skein: node b does not start "true": .*\n {2}see .*ERRORS\.md#skein_process_denied\n$/),
+		expect.stringMatching(
+			/^skein: node b is not allowed to start "true": .*\n {2}see .*ERRORS\.md#skein_process_denied\n$/,
+		),
 		126,
 	]);
 	expect(await run("", "--timeout", "200ms", "--", "sleep", "600")).toEqual(["", "", 124]);

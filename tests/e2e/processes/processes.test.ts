@@ -244,15 +244,17 @@ describe("what cannot be started is refused with its reason", () => {
 		for (const program of ["true", `${folder}/bad`, `${folder}/jobs/../bad`, `${folder}/node`, "/not/there"])
 			await expect(start(program)).rejects.toMatchObject({
 				code: "SKEIN_PROCESS_DENIED",
-				message: expect.stringContaining(`node b does not start "${program}": its configuration allows node, sh, `),
+				message: expect.stringContaining(
+					`node b is not allowed to start "${program}": its configuration allows node, sh, `,
+				),
 			});
 	});
 
 	it("programs and directories that are not there", async () => {
-		await expect(start(`${folder}/jobs/none`)).rejects.toThrow(/node b could not start .*there is no such program/);
+		await expect(start(`${folder}/jobs/none`)).rejects.toThrow(/node b could not start .*no such executable was found/);
 		await expect(start("node", { cwd: "/no/where" })).rejects.toMatchObject({
 			code: "SKEIN_PROCESS_START",
-			message: 'node b could not start "node": there is no directory /no/where',
+			message: 'node b could not start "node": the directory /no/where does not exist',
 		});
 		const run = runtime.place().onNode("b").spawnProcess("true");
 		await expect(text(run.stdout)).rejects.toMatchObject({ code: "SKEIN_PROCESS_DENIED" });
@@ -270,11 +272,13 @@ describe("what cannot be started is refused with its reason", () => {
 			(options: object): (() => unknown) =>
 			() =>
 				start("node", options);
-		expect(wrong({ timout: 1 })).toThrow('spawnProcess: node: there is no option "timout"; did you mean "timeout"?');
+		expect(wrong({ timout: 1 })).toThrow('spawnProcess: node: unknown option "timout"; did you mean "timeout"?');
 		expect(wrong({ timeout: "soon" })).toThrow('node: timeout: "soon" is not a duration');
-		expect(wrong({ env: { A: 1 } })).toThrow("node: env.A must be text without NUL, not a value of type number");
-		expect(wrong({ stdin: 5 })).toThrow("node: stdin must be text, bytes or an async iterable of both");
-		expect(() => runtime.place().spawnProcess("node", "-v" as never)).toThrow("the arguments must be a list of texts");
+		expect(wrong({ env: { A: 1 } })).toThrow("node: env.A must be a string without NUL, not a value of type number");
+		expect(wrong({ stdin: 5 })).toThrow("node: stdin must be a string, bytes or an async iterable of either");
+		expect(() => runtime.place().spawnProcess("node", "-v" as never)).toThrow(
+			"the arguments must be an array of strings",
+		);
 	});
 });
 
