@@ -36,7 +36,7 @@ function readTimeout(header: unknown): number {
 	if (header === undefined) return Number.POSITIVE_INFINITY;
 	const [, amount, unit] = /^(\d{1,8})([HMSmun])$/.exec(String(header)) ?? [];
 	if (unit !== undefined) return Number(amount) * UNITS[unit]!;
-	const what = "the header grpc-timeout is a whole number and a unit, such as 500m (milliseconds), 10S, 5M or 1H";
+	const what = "the grpc-timeout header must be a whole number and a unit, such as 500m (milliseconds), 10S, 5M or 1H";
 	throw new SkeinError("SKEIN_GATEWAY_BODY", what);
 }
 

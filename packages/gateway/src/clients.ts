@@ -50,7 +50,8 @@ export class Clients {
 		const [, secret = ""] = /^bearer +(\S+)\s*$/i.exec(authorization ?? "") ?? [];
 		const found = this.#byKey.get(digestOf(secret));
 		if (found !== undefined) return found;
-		const what = secret === "" ? "needs a key: send it as `authorization: Bearer …`" : "does not know this key";
+		const what =
+			secret === "" ? "requires an API key: send it as `authorization: Bearer …`" : "does not recognize this API key";
 		throw new SkeinError("SKEIN_GATEWAY_ACCESS", `the gateway ${what}`);
 	}
 }

@@ -85,7 +85,7 @@ export function offerFunctions({ runtime, known, types, settings, tenant }: Offe
 			}
 			const nearest = nearestName(id, ids);
 			const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
-			throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", `no function "${id}" is offered here${hint}`);
+			throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", `this gateway exposes no function "${id}"${hint}`);
 		},
 		all: () => all,
 	};
@@ -95,7 +95,7 @@ function offer(one: ManifestFunction, place: () => Placer, timeout: number): Off
 	const { id, parameters, documentation, type, types } = one;
 	const [given, result] = [types?.parameters, types?.result].map((text) => parseTypeText(text ?? ""));
 	if (given?.kind !== "tuple" || result === undefined)
-		throw new SkeinError("SKEIN_GATEWAY_TYPES", `the manifest does not say the types of ${id}; build it again`);
+		throw new SkeinError("SKEIN_GATEWAY_TYPES", `the manifest does not contain the types of ${id}; rebuild it`);
 	const readArguments = compileReader(given);
 	// This may change when a thread has loaded the function, because its options may be more than its source text
 	// shows.
@@ -130,7 +130,10 @@ function offer(one: ManifestFunction, place: () => Placer, timeout: number): Off
 		},
 		stream: (args, { deadline, trace, key }) => {
 			if (key !== undefined)
-				throw new SkeinError("SKEIN_GATEWAY_KEY", `${id} gives a stream, which no idempotency key can repeat`);
+				throw new SkeinError(
+					"SKEIN_GATEWAY_KEY",
+					`${id} returns a stream, which cannot be replayed for an idempotency key`,
+				);
 			const entry = realmFunctions.findById(id)!;
 			const left = timeLeft(id, deadline);
 			const own = left < Math.min(ownTimeout(entry), LONGEST_TIMER) ? place().withTimeout(left) : place();
@@ -150,7 +153,7 @@ function timeLeft(id: string, deadline: number | undefined): number {
 	if (deadline === undefined) return Number.POSITIVE_INFINITY;
 	const left = Math.ceil(deadline - realClock.now());
 	if (left > 0) return left;
-	throw new SkeinError("SKEIN_TASK_DEADLINE", `${id} did not begin, because the time of its client was over`);
+	throw new SkeinError("SKEIN_TASK_DEADLINE", `${id} was not started, because its client's deadline had passed`);
 }
 
 /** Makes a regular expression of ids of functions in which `*` stands for any text. An empty list fits nothing. */

@@ -25,7 +25,7 @@ describe("the limits of a gateway", () => {
 	it("let as many calls be under way as there may be", () => {
 		const limits = new CallLimits({ maxCalls: 1, callsPerSecond: 0 });
 		limits.enter("a");
-		expect(() => limits.enter("b")).toThrow(/1 calls are under way/);
+		expect(() => limits.enter("b")).toThrow(/1 calls are in flight/);
 		limits.leave();
 		limits.enter("b");
 	});

@@ -16,8 +16,8 @@ it("the oldest long errors make room for new ones, and the last one stays whatev
 	const statuses = new ErrorStatuses();
 	const lengthOf = (id: string): number => JSON.parse(statuses.whole(id)).detail.length;
 	const [first, second, third] = [1, 2, 3].map(() => idOf(statuses, "a".repeat(6e6))) as [string, string, string];
-	expect(() => lengthOf(first)).toThrow("keeps only the latest");
+	expect(() => lengthOf(first)).toThrow("the gateway retains only the latest ones");
 	expect([second, third].map(lengthOf)).toEqual([6e6, 6e6]);
 	expect(lengthOf(idOf(statuses, "a".repeat(20e6)))).toBe(20e6);
-	expect(() => lengthOf(third)).toThrow("keeps only the latest");
+	expect(() => lengthOf(third)).toThrow("the gateway retains only the latest ones");
 });

@@ -67,23 +67,27 @@ describe("an argument as people send it", () => {
 
 	it.each([
 		["number", '"3"', '#/0: : expected number, got string "3"'],
-		["number", BIG, `#/0: : expected number, got ${BIG}, which no number holds exactly`],
+		["number", BIG, `#/0: : expected number, got ${BIG}, which a number cannot represent exactly`],
 		[
 			"unknown",
 			`{ "a": ${BIG} }`,
-			`#/0/a: , .a: expected a number, or text, got ${BIG}, which no number holds exactly`,
+			`#/0/a: , .a: expected a number or a string, got ${BIG}, which a number cannot represent exactly`,
 		],
 		["number", "1e999", "#/0: : expected number, got number Infinity"],
 		["string", "3", "#/0: : expected string, got number 3"],
-		["bigint", "1.5", "#/0: : expected bigint as text or a whole number, got number 1.5"],
+		["bigint", "1.5", "#/0: : expected bigint as a string or a whole number, got number 1.5"],
 		["{ a: number }", "{}", "#/0/a: , .a: expected number, got nothing"],
-		["{ width?: number }", '{ "widht": 1 }', '#/0/widht: , .widht: the type has no such member; did you mean "width"?'],
+		[
+			"{ width?: number }",
+			'{ "widht": 1 }',
+			'#/0/widht: , .widht: the type has no such property; did you mean "width"?',
+		],
 		["Array<{ b: boolean }>", '[{ "b": true }, { "b": 1 }]', "#/0/1/b: , [1].b: expected boolean, got number 1"],
 		['{ "a/b~": number }', '{ "a/b~": null }', '#/0/a~1b~0: , ["a/b~"]: expected number, got null'],
 		["[number, string?]", '[1, "a", 2]', "#/0/2: , [2]: expected nothing more, got number 2"],
 		["unknown", '{ "__proto__": { "a": 1 } }', "#/0/__proto__: , .__proto__: expected nothing more, got object"],
-		["Uint8Array", "[256]", "#/0: : expected Uint8Array as base64 text or a list of bytes, got array of 1"],
-		["Int8Array", "[128]", "#/0: : expected Int8Array as a list of numbers that it can hold, got array of 1"],
+		["Uint8Array", "[256]", "#/0: : expected Uint8Array as a base64 string or an array of bytes, got array of 1"],
+		["Int8Array", "[128]", "#/0: : expected Int8Array as an array of numbers within its range, got array of 1"],
 		[
 			'{ kind: "circle"; r: number } | { kind: "square"; a: number }',
 			'{ "r": "1", "kind": "circle" }',
@@ -101,7 +105,7 @@ describe("an argument as people send it", () => {
 	it.each(["2024-05-01T10:00:00", "01/05/2024", "1.5.2024", "2024-02-30", "2024-05-01T25:00Z", "today", ""])(
 		"of type Date does not take %j, which may mean several days or none",
 		(text) => {
-			expect(read("Date", JSON.stringify(text))).toMatch(/^#\/0: : expected Date as text with its time zone/);
+			expect(read("Date", JSON.stringify(text))).toMatch(/^#\/0: : expected Date as a string with a time zone/);
 		},
 	);
 
@@ -113,7 +117,7 @@ describe("an argument as people send it", () => {
 
 	it("is refused when it is too deep, or fits in too many ways to try", () => {
 		const deep = `${"[".repeat(600)}${"]".repeat(600)}`;
-		expect(read("unknown", deep)).toMatch(/there is more than can be looked through$/);
+		expect(read("unknown", deep)).toMatch(/the value is too complex to validate$/);
 		const manyWays = "Recursive<{ a: Self<0> } | { a: Self<0>; b?: number } | null>";
 		const nested = `${'{ "a": '.repeat(60)}1${" }".repeat(60)}`;
 		expect(read(manyWays, nested)).toMatch(/^#\/0/);

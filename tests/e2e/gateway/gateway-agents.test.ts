@@ -142,8 +142,10 @@ describe.each([
 			/argument 2 \(days\): expected number, got string "2"/,
 		);
 		expect(await textOf({ day: "2024-02-28" })).toMatch(/argument 2 \(days\): expected number, got nothing/);
-		expect(await textOf({ day: "2024-02-28", dyas: 2 })).toMatch(/no argument "dyas"; it has day, days, labels/);
-		await expect(agent.callTool({ name: "my-app_nothing" })).rejects.toThrow(/there is no tool my-app_nothing/);
+		expect(await textOf({ day: "2024-02-28", dyas: 2 })).toMatch(
+			/unknown argument "dyas"; the arguments are day, days, labels/,
+		);
+		await expect(agent.callTool({ name: "my-app_nothing" })).rejects.toThrow(/unknown tool my-app_nothing/);
 	});
 
 	it("hears what a task reports, and each value of a stream, before the result", async () => {

@@ -97,7 +97,7 @@ describe("with grpcurl", () => {
 		expect(await call("add", { b: 2 })).toMatch(/InvalidArgument\s.*argument 1 \(a\): expected number, got nothing/);
 		expect(await call("area", { box: { width: 2 } })).toMatch(/\.height: expected number, got nothing/);
 		expect(await addAsEarlier(gateway)).toBe(2);
-		await expect.poll(gateway.errors).toContain("/my_app.Functions/add got no a, and takes 0");
+		await expect.poll(gateway.errors).toContain("/my_app.Functions/add was called without a, which defaults to 0");
 	});
 
 	it("a client that has only the file with the definitions is refused a missing number by FunctionsV2", async () => {
@@ -113,11 +113,11 @@ describe("with grpcurl", () => {
 
 	it("a long error arrives: its beginning, its end and an id for the rest, or all of it if the client has room", async () => {
 		const cut = await call("fail", { length: 20_000 });
-		expect(cut).toMatch(/Code: Unknown\s+Message: first é😀.* characters are left out .*😀 last\n/u);
+		expect(cut).toMatch(/Code: Unknown\s+Message: first é😀.* characters omitted .*😀 last\n/u);
 		expect(encodeURI(cut).length).toBeLessThan(8_192);
 		const problemOf = (id: string | undefined): Promise<string> =>
 			grpcurl(["skein.gateway.v1.GatewayService/GetProblem"], ["-d", JSON.stringify({ id })]);
-		const { problem } = JSON.parse(await problemOf(/with the id ([\w-]+)/.exec(cut)?.[1]));
+		const { problem } = JSON.parse(await problemOf(/returns the full message for the id ([\w-]+)/.exec(cut)?.[1]));
 		expect(JSON.parse(problem)).toMatchObject({ status: 500, detail: `first ${"é😀".repeat(20_000)} last` });
 		expect(await problemOf("other")).toContain("NotFound");
 		const whole = await call("fail", { length: 20_000 }, "-H", "skein-error-bytes: 1000000");
@@ -147,7 +147,7 @@ describe("with grpcurl", () => {
 		const [result, error] = [await draw("a", "one"), await draw("", "two")];
 		expect([result, error]).toEqual([expect.stringContaining('"result"'), expect.stringContaining("Aborted")]);
 		expect([await draw("a", "one"), await draw("", "two")]).toEqual([result, error]);
-		expect(await draw("b", "one")).toContain("came with other input");
+		expect(await draw("b", "one")).toContain("was already used with different input");
 		expect((await post("draw", ["a"], { "idempotency-key": "one" })).status).toBe(422);
 		const ask = (key: string) =>
 			askAsAgent({ name: "my-app_draw", arguments: { name: "a" } }, { "idempotency-key": key });

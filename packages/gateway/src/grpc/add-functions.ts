@@ -52,7 +52,7 @@ export function addFunctions(calls: GrpcCalls, { runtime, share, findMemory, mos
 		if (call === undefined) {
 			// A process that only serves functions has no use for it.
 			if (asker.client.functions.ids.length === 0)
-				throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", "no function is offered here that could use a shared value");
+				throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", "this gateway exposes no function that could use a shared value");
 			yield { id: await held.hold(asker, async () => share(readExact(value ?? { json: "null", buffers: [] }))) };
 			return;
 		}
@@ -121,8 +121,11 @@ function zeroWithWarning(path: string): Beside["absent"] {
 	let hasWarned = false;
 	return ({ name }) => {
 		const remedy =
-			"generate the client again and use the service FunctionsV2, or set gateway.strictNumbers, to have such calls refused";
-		if (!hasWarned) process.emitWarning(`${path} got no ${name}, and takes 0; ${remedy}`, { type: "SkeinWarning" });
+			"regenerate the client and use the service FunctionsV2, or set gateway.strictNumbers, to reject such calls";
+		if (!hasWarned)
+			process.emitWarning(`${path} was called without ${name}, which defaults to 0; ${remedy}`, {
+				type: "SkeinWarning",
+			});
 		hasWarned = true;
 		return 0;
 	};
@@ -157,7 +160,9 @@ function sent({ json, buffers }: generic.Value = { json: "[]", buffers: [] }): S
 	try {
 		return { list: parseJson(json), length: json.length, buffers };
 	} catch (cause) {
-		throw new SkeinError("SKEIN_GATEWAY_BODY", `the arguments are not JSON: ${(cause as Error).message}`, { cause });
+		throw new SkeinError("SKEIN_GATEWAY_BODY", `the arguments are not valid JSON: ${(cause as Error).message}`, {
+			cause,
+		});
 	}
 }
 

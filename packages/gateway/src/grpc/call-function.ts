@@ -26,8 +26,10 @@ export interface StreamValue {
 /** @throws SKEIN_STREAM_EXPECTED */
 export function expectKind({ id, result }: OfferedFunction, wantsStream: boolean): void {
 	if ((result.kind === "stream") === wantsStream) return;
-	const what = wantsStream ? "one value, and was called for a stream" : "a stream, and was called for one value";
-	throw new SkeinError("SKEIN_STREAM_EXPECTED", `${id} gives ${what}`);
+	const what = wantsStream
+		? "a single value, but was called as a stream"
+		: "a stream, but was called for a single value";
+	throw new SkeinError("SKEIN_STREAM_EXPECTED", `${id} returns ${what}`);
 }
 
 /** Resolves with the message that `write` makes of the result. Rejects with the function's own errors, too. */

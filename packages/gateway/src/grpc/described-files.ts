@@ -50,7 +50,7 @@ export class DescribedFiles {
 			return symbols.some((symbol) => `${asked.value}.`.startsWith(`${symbol}.`));
 		});
 		if (found === undefined)
-			return { $case: "errorResponse", value: { errorCode: NOT_FOUND, errorMessage: "nothing here is called so" } };
+			return { $case: "errorResponse", value: { errorCode: NOT_FOUND, errorMessage: "symbol or file not found" } };
 		return { $case: "fileDescriptorResponse", value: { fileDescriptorProto: [Buffer.from(found.bytes)] } };
 	}
 }

@@ -66,7 +66,10 @@ export class ErrorStatuses {
 	whole(id: string): string {
 		const found = this.#whole.get(id);
 		if (found !== undefined) return found;
-		throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", "this gateway has no problem with this id; it keeps only the latest");
+		throw new SkeinError(
+			"SKEIN_GATEWAY_UNKNOWN",
+			"no problem details were found for this id; the gateway retains only the latest ones",
+		);
 	}
 
 	#keep(problem: Problem): string {
@@ -86,7 +89,7 @@ export class ErrorStatuses {
 /** Keeps the beginning and the end. */
 function cut(text: string, length: number, id: string): string {
 	const half = length >> 1;
-	const left = `${text.length - 2 * half} characters are left out (GatewayService/GetProblem has all, with the id ${id})`;
+	const left = `${text.length - 2 * half} characters omitted (GatewayService/GetProblem returns the full message for the id ${id})`;
 	return `${text.slice(0, half)} … ${left} … ${text.slice(text.length - half)}`;
 }
 

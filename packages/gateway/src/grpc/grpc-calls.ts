@@ -151,7 +151,7 @@ export class GrpcCalls {
 	async #limited<T>(call: Requested, gone: AbortSignal, run: (asker: Asker) => Promise<T>): Promise<T> {
 		const { request: bytes } = call;
 		if (bytes.length > this.#longest) {
-			const what = `the request has ${bytes.length} bytes, and gateway.maxBody allows ${this.#longest}`;
+			const what = `the request has ${bytes.length} bytes, but gateway.maxBody allows ${this.#longest}`;
 			throw new SkeinError("SKEIN_GATEWAY_SIZE", what);
 		}
 		const client = this.#clientOf(call);
@@ -187,7 +187,7 @@ export function decode<Q>(read: Read<Q>, bytes: Uint8Array): Q {
 	try {
 		return read.decode(bytes);
 	} catch (cause) {
-		const what = `the request is no message of this method: ${(cause as Error).message}`;
+		const what = `the request is not a valid message for this method: ${(cause as Error).message}`;
 		throw new SkeinError("SKEIN_GATEWAY_BODY", what, { cause });
 	}
 }
@@ -211,7 +211,7 @@ function methodOf<Q, A>(
 }
 
 function onlyForClients(): never {
-	throw new TypeError("a server does not write requests, and does not read answers");
+	throw new TypeError("a server does not encode requests or decode responses");
 }
 
 function goneOf(call: { on(event: "cancelled", listener: () => void): unknown }): AbortSignal {

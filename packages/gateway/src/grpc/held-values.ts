@@ -49,7 +49,7 @@ export class HeldValues {
 	 */
 	async hold({ client, gone }: Asker, make: () => Promise<Shared<unknown>>, type?: TypeModel): Promise<string> {
 		if (this.#count >= this.#most) {
-			const what = `clients have ${this.#most} shared values at this gateway, as many as gateway.maxCalls allows`;
+			const what = `clients hold ${this.#most} shared values at this gateway, which is the limit (gateway.maxCalls)`;
 			throw new SkeinError("SKEIN_OVERLOADED", what);
 		}
 		this.#count += 1;
@@ -120,7 +120,10 @@ export class HeldValues {
 	#find(id: string, { client }: Asker): Held {
 		const held = this.#values.get(id);
 		if (held?.owner === client.name) return held;
-		throw new SkeinError("SKEIN_OBJECT_GONE", "the shared value was freed, or its connection to the gateway has ended");
+		throw new SkeinError(
+			"SKEIN_OBJECT_GONE",
+			"the shared value was freed, or its connection to the gateway was closed",
+		);
 	}
 }
 

@@ -105,7 +105,7 @@ function addHealth(calls: GrpcCalls, names: readonly string[], closing: AbortSig
 	const isKnown = (service: string): boolean => service === "" || names.includes(service);
 	calls.value([`/${HEALTH}/Check`, HealthCheckRequest, HealthCheckResponse], async ({ service }) => {
 		if (isKnown(service)) return { status: closing.aborted ? NOT_SERVING : SERVING };
-		throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", `there is no service ${service}`);
+		throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", `unknown service ${service}`);
 	});
 	calls.stream([`/${HEALTH}/Watch`, HealthCheckRequest, HealthCheckResponse], async function* ({ service }, { gone }) {
 		if (!closing.aborted) yield { status: isKnown(service) ? SERVING : SERVICE_UNKNOWN };

@@ -103,7 +103,7 @@ function readList(fn: OfferedFunction, text: string): unknown[] {
 	try {
 		value = text.trim() === "" ? [] : parseJson(text);
 	} catch (cause) {
-		throw new SkeinError("SKEIN_GATEWAY_BODY", `the body is not JSON: ${(cause as Error).message}`, { cause });
+		throw new SkeinError("SKEIN_GATEWAY_BODY", `the body is not valid JSON: ${(cause as Error).message}`, { cause });
 	}
 	if (Array.isArray(value)) return fn.read(value, text.length);
 	throw new SkeinError("SKEIN_GATEWAY_BODY", `the body must be a JSON array of the arguments: ${fn.type}`);

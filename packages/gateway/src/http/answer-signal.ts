@@ -68,7 +68,11 @@ async function readValue(request: IncomingMessage, maxBody: number): Promise<unk
 		const fields = await new Response(body, { headers: { "content-type": type } })
 			.formData()
 			.catch((cause: unknown) => {
-				throw new SkeinError("SKEIN_GATEWAY_BODY", "the body is not a form as its content-type says", { cause });
+				throw new SkeinError(
+					"SKEIN_GATEWAY_BODY",
+					"the body is not valid form data, although its content-type says so",
+					{ cause },
+				);
 			});
 		const values = [...fields].map(async ([name, value]) => [
 			name,
@@ -83,6 +87,6 @@ async function readValue(request: IncomingMessage, maxBody: number): Promise<unk
 	} catch (cause) {
 		if (!(cause instanceof SyntaxError)) throw cause;
 		if (!/json/i.test(type)) return text;
-		throw new SkeinError("SKEIN_GATEWAY_BODY", `the body is not JSON: ${(cause as Error).message}`, { cause });
+		throw new SkeinError("SKEIN_GATEWAY_BODY", `the body is not valid JSON: ${(cause as Error).message}`, { cause });
 	}
 }

@@ -31,13 +31,13 @@ export class CallLimits {
 		if (callsPerSecond > 0 && !this.#take(client, callsPerSecond))
 			throw new Refusal(
 				"SKEIN_GATEWAY_RATE",
-				`${client} has made more than ${callsPerSecond} calls in a second, which gateway.callsPerSecond allows`,
+				`${client} has exceeded the rate limit of ${callsPerSecond} calls per second (gateway.callsPerSecond)`,
 				limitHeaders("calls", `q=${callsPerSecond};w=1`),
 			);
 		if (this.#running >= maxCalls)
 			throw new Refusal(
 				"SKEIN_OVERLOADED",
-				`${maxCalls} calls are under way through this gateway, as many as gateway.maxCalls allows`,
+				`${maxCalls} calls are in flight through this gateway, which is the limit (gateway.maxCalls)`,
 				limitHeaders("running", `q=${maxCalls};qu="concurrent-requests"`),
 			);
 		this.#running += 1;

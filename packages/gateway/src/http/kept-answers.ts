@@ -54,7 +54,7 @@ export class KeptAnswers {
 		if (kept.input === call.input) return kept.answer;
 		throw new SkeinError(
 			"SKEIN_GATEWAY_KEY",
-			"this idempotency key came with other input before; use a new key for another call",
+			"this idempotency key was already used with different input; use a new key for a different call",
 		);
 	}
 
@@ -63,7 +63,7 @@ export class KeptAnswers {
 		if (this.#used + BESIDE > answerMemory)
 			throw new SkeinError(
 				"SKEIN_OVERLOADED",
-				`the answers that are kept for idempotency keys use the ${answerMemory} bytes that gateway.answerMemory allows`,
+				`the responses cached for idempotency keys have reached the limit of ${answerMemory} bytes (gateway.answerMemory)`,
 			);
 		const answer = run().then(({ answer, hasBegun }) => {
 			this.#running.delete(key);
@@ -135,7 +135,7 @@ export function answerOnce(
 	answer: (result: unknown) => Answer,
 ): Promise<Answer> {
 	if (key === "" || key.length > LONGEST_KEY)
-		throw new SkeinError("SKEIN_GATEWAY_KEY", `an idempotency key has 1 to ${LONGEST_KEY} characters`);
+		throw new SkeinError("SKEIN_GATEWAY_KEY", `an idempotency key must have 1 to ${LONGEST_KEY} characters`);
 	const input = createHash("sha256").update(`${type}\n`).update(body).digest("base64");
 	const run = async (): Promise<{ answer: Answer; hasBegun: boolean }> => {
 		let handle: JoinHandle<unknown> | undefined;

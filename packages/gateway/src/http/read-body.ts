@@ -37,11 +37,11 @@ export function checkHeaders({ headers }: IncomingMessage, longest: number): voi
 	if (Number(headers["content-length"] ?? 0) > longest) throw tooLong(longest);
 	const packed = headers["content-encoding"] ?? "identity";
 	if (packed !== "identity")
-		throw new SkeinError("SKEIN_GATEWAY_ENCODING", `the body is packed (${packed}); send it as it is`);
+		throw new SkeinError("SKEIN_GATEWAY_ENCODING", `the body is compressed (${packed}); send it uncompressed`);
 }
 
 const tooLong = (longest: number): SkeinError =>
-	new SkeinError("SKEIN_GATEWAY_SIZE", `the body is longer than ${longest} bytes, which gateway.maxBody allows`);
+	new SkeinError("SKEIN_GATEWAY_SIZE", `the body exceeds the limit of ${longest} bytes (gateway.maxBody)`);
 
 /**
  * If the header and the bytes disagree about the encoding, the bytes decide.
@@ -56,13 +56,14 @@ export function decodeText(bytes: Buffer, type: string | undefined): string {
 		return (encoding === "utf-8" ? utf8 : new TextDecoder(encoding, { fatal: true })).decode(bytes);
 	} catch (cause) {
 		if (cause instanceof RangeError)
-			throw new SkeinError(
-				"SKEIN_GATEWAY_ENCODING",
-				`the body's charset is ${encoding}, which is not known; send UTF-8`,
-			);
-		throw new SkeinError("SKEIN_GATEWAY_BODY", `the body is not ${encoding}; send UTF-8, or say its charset`, {
-			cause,
-		});
+			throw new SkeinError("SKEIN_GATEWAY_ENCODING", `the body's charset ${encoding} is not supported; send UTF-8`);
+		throw new SkeinError(
+			"SKEIN_GATEWAY_BODY",
+			`the body is not valid ${encoding}; send UTF-8, or declare its charset`,
+			{
+				cause,
+			},
+		);
 	}
 }
 

@@ -59,7 +59,7 @@ export async function serveHttp(
 		try {
 			const foreign = refuseForeign(request.headers, settings.origins);
 			if (foreign !== undefined)
-				throw new SkeinError("SKEIN_GATEWAY_FOREIGN", `${foreign} gateway.origins names others that may.`);
+				throw new SkeinError("SKEIN_GATEWAY_FOREIGN", `${foreign} Use gateway.origins to allow other origins.`);
 			accept?.();
 			await route(request, response, headers);
 		} catch (error) {
@@ -101,7 +101,7 @@ export async function serveHttp(
 		}
 		const file = pageFiles.get(path) ?? (await describedText(path, clients.find(authorization)));
 		if (file !== undefined) return file;
-		throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", `there is nothing at ${path}; functions are at /call/<function>`);
+		throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", `${path} was not found; functions are at /call/<function>`);
 	}
 
 	return {
@@ -117,7 +117,7 @@ export async function serveHttp(
 
 function requireMethod({ method = "" }: IncomingMessage, ...allowed: readonly string[]): void {
 	if (allowed.includes(method)) return;
-	throw new Refusal("SKEIN_GATEWAY_METHOD", `${method} is not answered here; use ${allowed[0]}`, {
+	throw new Refusal("SKEIN_GATEWAY_METHOD", `the method ${method} is not allowed here; use ${allowed[0]}`, {
 		allow: allowed.join(", "),
 	});
 }

@@ -42,7 +42,7 @@ export function compileReader(type: TypeModel, around: Around = []): Reader {
 		}
 		case "bigint":
 			return (json, reading) =>
-				readBigint(json) ?? reading.refuse(isLong(json) ? SHORTER : "bigint as text or a whole number", json);
+				readBigint(json) ?? reading.refuse(isLong(json) ? SHORTER : "bigint as a string or a whole number", json);
 		case "literal": {
 			const { value } = type;
 			const read = typeof value === "bigint" ? readBigint : withNumber;
@@ -76,7 +76,7 @@ export function compileReader(type: TypeModel, around: Around = []): Reader {
 			return (json, reading) => meant!.reader(json, reading);
 		}
 		default:
-			return (_json, reading) => reading.refuse(`${name}, which JSON has no form for`, _json);
+			return (_json, reading) => reading.refuse(`${name}, which JSON cannot represent`, _json);
 	}
 }
 
@@ -87,7 +87,7 @@ function nameOf(type: TypeModel): string {
 
 function readPart(read: Reader, json: unknown, step: string | number, reading: Reading): unknown {
 	reading.path.push(step);
-	const value = reading.mayGoOn() ? read(json, reading) : reading.refuseAs("there is more than can be looked through");
+	const value = reading.mayGoOn() ? read(json, reading) : reading.refuseAs("the value is too complex to validate");
 	reading.path.pop();
 	return value;
 }
@@ -181,7 +181,7 @@ function readObject({ members, index }: ObjectModel, around: Around, name: strin
 	const refuseUnknown = (key: string): Reader => {
 		const nearest = nearestName(key, [...readers.keys()]);
 		const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
-		return (_json, reading) => reading.refuseAs(`the type has no such member${hint}`);
+		return (_json, reading) => reading.refuseAs(`the type has no such property${hint}`);
 	};
 	return (json, reading) => {
 		if (!isObject(json)) return reading.refuse(name, json);
@@ -254,7 +254,7 @@ function nearestOf(misfits: readonly Misfit[]): Misfit {
 
 /** For an unknown type, every JSON value is accepted, as long as nothing in it is lost. */
 function readPlain(json: unknown, reading: Reading): unknown {
-	if (json instanceof LongInteger) return json.number ?? reading.refuse("a number, or text", json);
+	if (json instanceof LongInteger) return json.number ?? reading.refuse("a number or a string", json);
 	if (typeof json !== "object" || json === null) return json;
 	for (const [key, part] of Object.entries(json)) {
 		if (NEVER.has(key)) return readPart(refuseMore, part, key, reading);

@@ -79,7 +79,7 @@ class ExactReader {
 		if (first === '"') return JSON.parse(this.#takeString());
 		if (first !== "[" && first !== "{") return this.#takeWord();
 		this.#depth += 1;
-		if (this.#depth > DEEPEST) throw new SyntaxError(`it is nested deeper than ${DEEPEST} values`);
+		if (this.#depth > DEEPEST) throw new SyntaxError(`it is nested more than ${DEEPEST} levels deep`);
 		this.#at += 1;
 		const read = first === "[" ? this.#items() : this.#members();
 		this.#depth -= 1;

@@ -19,7 +19,7 @@ const bytesOf = (json: unknown): Buffer | undefined => {
 };
 
 const bytes = (name: string, wrap: (buffer: Buffer) => unknown): BuiltInForm => ({
-	expected: `${name} as base64 text or a list of bytes`,
+	expected: `${name} as a base64 string or an array of bytes`,
 	read: (json) => {
 		const read = bytesOf(json);
 		return read === undefined ? undefined : wrap(read);
@@ -50,7 +50,7 @@ export function numbersOf(json: unknown): ArrayLike<number> | undefined {
 }
 
 const numbers = (name: string, type: NumberArray, isWhole: boolean): BuiltInForm => ({
-	expected: `${name} as a list of numbers that it can hold`,
+	expected: `${name} as an array of numbers within its range`,
 	read: (json) => {
 		if (json instanceof type) return json;
 		const all = numbersOf(json);
@@ -61,7 +61,7 @@ const numbers = (name: string, type: NumberArray, isWhole: boolean): BuiltInForm
 });
 
 const bigints = (name: string, type: typeof BigInt64Array | typeof BigUint64Array): BuiltInForm => ({
-	expected: `${name} as a list of whole numbers, as texts where they are long`,
+	expected: `${name} as an array of whole numbers, with large ones as strings`,
 	read: (json) => {
 		if (json instanceof type) return json;
 		const list = Array.isArray(json) ? json.map(readBigint) : [undefined];
@@ -72,17 +72,17 @@ const bigints = (name: string, type: typeof BigInt64Array | typeof BigUint64Arra
 });
 
 const never = (name: string): BuiltInForm => ({
-	expected: `${name}, which JSON has no form for`,
+	expected: `${name}, which JSON cannot represent`,
 	read: () => undefined,
 });
 
 export const builtInForms: Readonly<Record<BuiltInName, BuiltInForm>> = {
 	Date: {
-		expected: 'Date as text with its time zone, such as "2024-05-01T10:00:00Z"',
+		expected: 'Date as a string with a time zone, such as "2024-05-01T10:00:00Z"',
 		read: (json) => (typeof json === "string" ? readDate(json) : undefined),
 	},
 	URL: {
-		expected: "URL as text",
+		expected: "URL as a string",
 		read: (json) => (typeof json === "string" && URL.canParse(json) ? new URL(json) : undefined),
 	},
 	RegExp: never("RegExp"),

@@ -70,7 +70,7 @@ function shown(value: unknown): string {
 	if (!(value instanceof LongInteger)) return violation("", "", value).got;
 	const { digits, number } = value;
 	if (digits.length > 100) return `a number of ${digits.length} digits`;
-	return number === undefined ? `${digits}, which no number holds exactly` : `number ${digits}`;
+	return number === undefined ? `${digits}, which a number cannot represent exactly` : `number ${digits}`;
 }
 
 /** Written as in RFC 6901 for a URI. */

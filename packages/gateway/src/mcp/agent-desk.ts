@@ -98,13 +98,13 @@ export class AgentDesk {
 		}
 		if (!standsAlone && method === "ping") return {};
 		if (method !== "tools/list" && method !== "tools/call")
-			throw new InvalidRequest(CODES.method, `there is no method ${method}`, { status: standsAlone ? 404 : 200 });
+			throw new InvalidRequest(CODES.method, `unknown method ${method}`, { status: standsAlone ? 404 : 200 });
 		this.#tools ??= this.#client.functions.all().then(toolsOf);
 		const tools = await this.#tools;
 		if (method === "tools/list")
 			return { tools: [...tools.values()].map(({ description }) => description), ...(standsAlone && KEPT_FOR) };
 		const tool = tools.get(String(params.name));
-		if (tool === undefined) throw new InvalidRequest(CODES.params, `there is no tool ${params.name}`);
+		if (tool === undefined) throw new InvalidRequest(CODES.params, `unknown tool ${params.name}`);
 		return this.#call(tool, request, agent);
 	}
 

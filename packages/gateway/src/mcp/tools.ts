@@ -71,7 +71,7 @@ function toolOf(fn: OfferedFunction, name: string): Tool {
 			if (unknown !== undefined)
 				throw new SkeinError(
 					"SKEIN_CONTRACT_VIOLATION",
-					`${id}: there is no argument "${unknown}"; it has ${all.join(", ")}`,
+					`${id}: unknown argument "${unknown}"; the arguments are ${all.join(", ")}`,
 				);
 			const values = given as Readonly<Record<string, unknown>>;
 			const ordered = names.map((one) => values[one]);
@@ -124,7 +124,7 @@ export async function callTool({ fn, order }: Tool, given: unknown, asked: ToolC
 			texts.push(message);
 			tell?.({ progress: texts.length, message });
 			if (texts.length === MOST_VALUES)
-				return [...texts, `The stream has more values: these are the first ${MOST_VALUES}.`];
+				return [...texts, `The stream was truncated: these are its first ${MOST_VALUES} values.`];
 		}
 		return texts;
 	}

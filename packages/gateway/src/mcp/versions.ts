@@ -57,7 +57,7 @@ export function checkVersion({ method, params, meta }: AgentRequest, headers: Se
 	const requested = named ?? headers?.["mcp-protocol-version"];
 	if (requested === undefined || GREETING.includes(requested)) return false;
 	if (!VERSIONS.includes(requested)) {
-		const what = `the protocol version ${JSON.stringify(requested)} is not known here; use ${VERSIONS.join(", ")}`;
+		const what = `the protocol version ${JSON.stringify(requested)} is not supported; use ${VERSIONS.join(", ")}`;
 		throw new InvalidRequest(CODES.version, what, { ...BAD, data: { supported: VERSIONS, requested } });
 	}
 	const missing = ["protocolVersion", "clientCapabilities"].find((name) => meta[META + name] === undefined);

@@ -88,7 +88,7 @@ export function readExact({ json, buffers }: Value): unknown {
 		const value: unknown = JSON.parse(json);
 		return json.includes('"@') ? read(value, buffers) : value;
 	} catch (cause) {
-		const what = `the process has sent what is not a value: ${(cause as Error).message}`;
+		const what = `the process sent an invalid value: ${(cause as Error).message}`;
 		throw new SkeinError("SKEIN_GATEWAY_BODY", what, { cause });
 	}
 }
@@ -123,7 +123,7 @@ function readMarked(mark: string, value: unknown): unknown {
 }
 
 function notMarked(mark: string): never {
-	throw new TypeError(`${mark} marks nothing there`);
+	throw new TypeError(`the marker ${mark} is not valid at this position`);
 }
 
 const isMark = (key: string): boolean => key.startsWith("@");

@@ -86,8 +86,12 @@ async function startNode(
 	if (readsMemory === true) process.findMemory = findMemory;
 	const refused = functions.find((id) => !client.mayServe(id));
 	if (refused !== undefined) {
-		const remedy = 'gateway.serve or --serve must name it, as in --serve "vision/*", and the client\'s key, too';
-		throw new SkeinError("SKEIN_ACCESS_DENIED", `this gateway lets no process serve ${refused}: ${remedy}`);
+		const remedy =
+			'list it in gateway.serve or --serve, as in --serve "vision/*", and allow it for the client\'s key, too';
+		throw new SkeinError(
+			"SKEIN_ACCESS_DENIED",
+			`this gateway does not allow the process to serve ${refused}: ${remedy}`,
+		);
 	}
 	const own = { ...node, taints: [PYTHON_TAINT], resources: { ...node.resources, python: calls * ONE_CALL.python } };
 	await runtime.ready;

@@ -138,7 +138,7 @@ class ServedCall {
 	sendPart({ memory, part }: ServeFunctionsRequest): void {
 		const bytes = this.#memories.get(memory)?.bytes.subarray(part * PART, (part + 1) * PART);
 		if (bytes === undefined || bytes.length === 0)
-			throw new SkeinError("SKEIN_GATEWAY_BODY", "the process has asked for memory that its call does not have");
+			throw new SkeinError("SKEIN_GATEWAY_BODY", "the process requested memory that does not belong to its call");
 		this.#tell({ part: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) });
 	}
 
