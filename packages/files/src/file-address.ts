@@ -34,14 +34,14 @@ export function parseFileAddress(address: string): FileAddress {
 		case "http":
 		case "https":
 			if (URL.canParse(address)) return { scheme: "web", url: address };
-			throw fileError("EINVAL", `"${address}" is not an address of the web`);
+			throw fileError("EINVAL", `"${address}" is not a valid URL`);
 		default: {
 			const kind = fileSources.find(address);
 			if (kind !== undefined)
 				return { scheme: "added", kind, path: decodeNames(rest.replace(/^\/\/[^/]*/, "").replace(/^\/+/, "")) };
 			throw fileError(
 				"EINVAL",
-				`"${address}" is not an address of a file; write skein://node/folder/path, s3://bucket/key, https://… or file:path`,
+				`"${address}" is not a valid file address; write skein://node/folder/path, s3://bucket/key, https://… or file:path`,
 			);
 		}
 	}
@@ -57,7 +57,7 @@ function storeAddress(address: string, rest: string): FileAddress {
 	const [, bucket, key = ""] = /^\/\/(\w[\w.-]*)(?:\/(.*))?$/s.exec(rest) ?? [];
 	if (bucket === undefined) throw fileError("EINVAL", `"${address}" names no bucket; write s3://bucket/key`);
 	if (/(?:^|\/)\.\.?(?:\/|$)/.test(key))
-		throw fileError("EINVAL", `"${address}": a key with a part "." or ".." cannot be requested over HTTP`);
+		throw fileError("EINVAL", `"${address}": a key with a "." or ".." segment cannot be requested over HTTP`);
 	return { scheme: "s3", bucket, key };
 }
 

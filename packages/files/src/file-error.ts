@@ -78,7 +78,7 @@ export const isErrno = (code: unknown): code is FileErrno => typeof code === "st
 export function asFileError(error: unknown, where: string, hint = ""): SkeinError {
 	if (errnoOf(error) !== undefined) return error as SkeinError;
 	const code = String((error as NodeJS.ErrnoException).code ?? error);
-	const [errno, what] = WORDS[code] ?? ["EIO", `the file system says ${code}`];
+	const [errno, what] = WORDS[code] ?? ["EIO", `the file system returned ${code}`];
 	return fileError(errno, `${where}: ${what}${errno === "ENOENT" ? hint : ""}`);
 }
 
@@ -89,32 +89,32 @@ export function asWriteError(error: unknown, where: string): SkeinError {
 }
 
 export const writtenMeanwhile = (where: string): SkeinError =>
-	fileError("ESTALE", `${where} was not stored, because somebody else has written or removed it meanwhile`);
+	fileError("ESTALE", `${where} was not stored, because another writer changed or removed it in the meantime`);
 
 type Words = Readonly<Record<string, readonly [errno: FileErrno, what: string]>>;
 
 const WORDS_OF_WRITING: Words = {
-	EACCES: ["EACCES", "the system does not let it be written"],
-	EBUSY: ["EBUSY", "the system uses it"],
-	EDQUOT: ["ENOSPC", "the quota of the disk is used up"],
-	EEXIST: ["EEXIST", "it exists already"],
-	EFBIG: ["EFBIG", "the file system takes no file of this size"],
-	EINVAL: ["EINVAL", "the file system does not take this name"],
+	EACCES: ["EACCES", "permission to write is denied"],
+	EBUSY: ["EBUSY", "it is busy"],
+	EDQUOT: ["ENOSPC", "the disk quota is exceeded"],
+	EEXIST: ["EEXIST", "it already exists"],
+	EFBIG: ["EFBIG", "the file is too large for the file system"],
+	EINVAL: ["EINVAL", "the file system does not accept this name"],
 	ENAMETOOLONG: ["ENAMETOOLONG", "the name is too long"],
 	ENOSPC: ["ENOSPC", "the disk is full"],
-	ENOTEMPTY: ["ENOTEMPTY", "the folder is not empty"],
-	EPERM: ["EACCES", "the system does not let it be written"],
-	EROFS: ["EROFS", "its file system can only be read"],
+	ENOTEMPTY: ["ENOTEMPTY", "the directory is not empty"],
+	EPERM: ["EACCES", "permission to write is denied"],
+	EROFS: ["EROFS", "its file system is read-only"],
 	EXDEV: ["EXDEV", "the new name is on another file system"],
 };
 
 const WORDS: Words = {
-	EACCES: ["EACCES", "the system does not let it be read"],
-	EEXIST: ["EINVAL", "it exists already"],
-	EISDIR: ["EISDIR", "it is a folder"],
-	ELOOP: ["EACCES", "links lead in a circle"],
+	EACCES: ["EACCES", "permission to read is denied"],
+	EEXIST: ["EINVAL", "it already exists"],
+	EISDIR: ["EISDIR", "it is a directory"],
+	ELOOP: ["EACCES", "too many levels of symbolic links"],
 	ENAMETOOLONG: ["ENOENT", "the name is too long"],
-	ENOENT: ["ENOENT", "there is no such file or folder"],
-	ENOTDIR: ["ENOTDIR", "a part of the path is a file, not a folder"],
-	EPERM: ["EACCES", "the system does not let it be read"],
+	ENOENT: ["ENOENT", "no such file or directory"],
+	ENOTDIR: ["ENOTDIR", "a component of the path is not a directory"],
+	EPERM: ["EACCES", "permission to read is denied"],
 };

@@ -53,18 +53,25 @@ export class FilesService implements NodeService {
 		currentCaller().checkPart(this.name, name);
 		const folder = this.#folders.get(name);
 		if (folder !== undefined) return [folder, rest.join("/")];
-		throw fileError("ENOENT", `no folder is offered as "${name}"; there are ${this.names.join(", ")}`);
+		throw fileError(
+			"ENOENT",
+			`no directory is served as "${name}"; the served directories are ${this.names.join(", ")}`,
+		);
 	}
 
 	/** @throws ENOENT, EROFS, SKEIN_ACCESS_DENIED */
 	findForWriting(path: string): [folder: LocalWriting, path: string] {
 		const name = String(path).split("/")[0] ?? "";
-		if (name === "") throw fileError("EROFS", "only the folders that a node offers can be written; name one of them");
+		if (name === "")
+			throw fileError("EROFS", "only the directories that a node serves can be written; name one of them");
 		const [{ writing }, inner] = this.find(path);
 		currentCaller().checkPart(this.name, name, "write");
 		if (this.#writable.has(name)) return [writing, inner];
 		const needed = `files: { ${name}: { folder: "…", write: true } }`;
-		throw fileError("EROFS", `"${name}" is offered for reading; for writing, its node's configuration needs ${needed}`);
+		throw fileError(
+			"EROFS",
+			`"${name}" is served read-only; to allow writing, its node's configuration needs ${needed}`,
+		);
 	}
 
 	start(): void {}
@@ -114,7 +121,7 @@ export const hashOffered = distributed(
 async function readHere(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
 	const isWhole = [offset, length].every((number) => Number.isSafeInteger(number) && number >= 0);
 	if (!isWhole || length > MOST)
-		throw fileError("EINVAL", `between 0 and ${MOST} bytes are read at once, not ${length}`);
+		throw fileError("EINVAL", `a read must have between 0 and ${MOST} bytes, not ${length}`);
 	const [folder, inner] = currentService<FilesService>().find(path);
 	return folder.read(inner, { version, offset, length });
 }
@@ -186,10 +193,10 @@ export const changeOffered = distributed(
 			case "rename": {
 				const [other, to] = writable(change.to);
 				if (other === folder) return folder.rename(inner, to);
-				throw fileError("EXDEV", `${path} and ${change.to} are in different folders of the node`);
+				throw fileError("EXDEV", `${path} and ${change.to} are in different served directories of the node`);
 			}
 			default:
-				throw fileError("EINVAL", "this node does not know such a change");
+				throw fileError("EINVAL", "this node does not support the operation");
 		}
 	},
 );
@@ -197,5 +204,5 @@ export const changeOffered = distributed(
 function checked(part: DraftPart): DraftPart {
 	const { offset, bytes } = part;
 	if (Number.isSafeInteger(offset) && offset >= 0 && bytes instanceof Uint8Array && bytes.length <= MOST) return part;
-	throw fileError("EINVAL", `at most ${MOST} bytes are written at once, at a position of 0 or more`);
+	throw fileError("EINVAL", `a write must have at most ${MOST} bytes and a position of 0 or more`);
 }

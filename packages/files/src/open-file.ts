@@ -100,7 +100,7 @@ async function storedManifest(options: OpenFileOptions): Promise<Manifest | Fold
 		return fetchManifest(file, { address, signer });
 	}
 	if (signer === undefined) return undefined;
-	throw new SkeinError("SKEIN_CONFIG_INVALID", "signer: only a manifest is signed; name it with `manifest`");
+	throw new SkeinError("SKEIN_CONFIG_INVALID", "signer: only a manifest can be signed; set `manifest`, too");
 }
 
 export interface FolderOptions extends OpenOptions {
@@ -129,16 +129,17 @@ export interface OpenedFolder {
 export async function openFolder(from: string | readonly string[], options: FolderOptions): Promise<OpenedFolder> {
 	const addresses = [...new Set([from].flat())];
 	const [first, ...others] = addresses;
-	if (first === undefined) throw fileError("EINVAL", "no address is given");
+	if (first === undefined) throw fileError("EINVAL", "no address was given");
 	await knowSources(addresses);
 	// Later reads come from the kernel. Calls to nodes are made by the runtime that is current now.
 	const open = AsyncResource.bind((address: string): FileSource => openSource(address, sourceOptions(options)));
 	const manifest = await storedManifest(options);
 	if (manifest === undefined) {
 		if (others.length === 0) return { source: open(first), address: first };
-		throw fileError("EINVAL", "a folder with several sources needs a manifest; `skein manifest` makes it");
+		throw fileError("EINVAL", "a directory with several sources needs a manifest; create one with `skein manifest`");
 	}
-	if (!isOfFolder(manifest)) throw fileError("ENOTDIR", `${options.manifest} is the manifest of a file`);
+	if (!isOfFolder(manifest))
+		throw fileError("ENOTDIR", `${options.manifest} is the manifest of a file, not of a directory`);
 	const source = new ListedFolder({ addresses, manifest, open });
 	return { source, address: addresses.join(", "), block: manifest.block };
 }

@@ -38,7 +38,7 @@ function momentOf(at: string | Date): number {
 	if (!Number.isNaN(moment)) return moment;
 	throw new SkeinError(
 		"SKEIN_CONFIG_INVALID",
-		`at: a date such as "2026-12-01" or "2026-12-01T08:30Z", not "${String(at)}"`,
+		`at: expected a date such as "2026-12-01" or "2026-12-01T08:30Z", not "${String(at)}"`,
 	);
 }
 
@@ -46,7 +46,7 @@ function momentOf(at: string | Date): number {
 export function openSource(address: string, options: StoreSourceOptions): FileSource {
 	const parsed = parseFileAddress(address);
 	if (options.at !== undefined && parsed.scheme !== "s3")
-		throw fileError("EINVAL", "`at` needs an address s3://…, because only stores keep earlier versions");
+		throw fileError("EINVAL", "`at` needs an s3://… address, because only object stores keep earlier versions");
 	switch (parsed.scheme) {
 		case "skein":
 			return new NodeSource(parsed.node, parsed.path, place());
@@ -82,8 +82,8 @@ export interface NamedSource {
  */
 export async function stateOfFile({ source, address }: NamedSource, patience: Patience): Promise<FileState> {
 	const state = await source.stat("", patience);
-	if (state.kind === "folder") throw fileError("EISDIR", `${address} is a folder; skein ls shows what is in it`);
-	if (state.kind === "other") throw fileError("EINVAL", `${address} is a device, and no file`);
+	if (state.kind === "folder") throw fileError("EISDIR", `${address} is a directory; list it with skein ls`);
+	if (state.kind === "other") throw fileError("EINVAL", `${address} is a device, not a regular file`);
 	return state;
 }
 

@@ -39,7 +39,7 @@ export async function withinLimit<T>(limit: WaitLimit, work: (patience: Patience
 	const heard = (): void => {
 		timer?.cancel();
 		timer = clock.schedule(timeout, () =>
-			end(trouble ?? fileError("ETIMEDOUT", `${address} gave no data for ${timeout / 1000} s`)),
+			end(trouble ?? fileError("ETIMEDOUT", `${address} sent no data for ${timeout / 1000} s`)),
 		);
 	};
 	const close = (): void => end(fileError("EIO", `${address} was closed`));

@@ -51,15 +51,17 @@ beforeEach(() => {
 it("a file in an archive is ordered only with restore, and once; the error says when to come back", async () => {
 	await expect(openFile("s3://old/cold")).rejects.toMatchObject({
 		code: "SKEIN_FILES_ARCHIVED",
-		message: expect.stringMatching(/in an archive \(GLACIER\).*costs money.*`restore: true`/),
+		message: expect.stringMatching(/archived \(GLACIER\).*costs money.*`restore: true`/),
 	});
 	expect(orders).toEqual([]);
 	await expect(openFile("s3://old/cold", { restore: true })).rejects.toMatchObject({
-		message: expect.stringContaining("is ordered now; come back in 5 hours at the latest, at 2026-12-01T13:00Z"),
+		message: expect.stringContaining(
+			"a restore has been requested; it will be available within 5 hours, at 2026-12-01T13:00Z",
+		),
 		details: { errno: "ENODATA", readyIn: 5 * 3_600_000 },
 	});
 	for (const restore of [true, false])
-		await expect(openFile("s3://old/cold", { restore })).rejects.toThrow("was ordered before");
+		await expect(openFile("s3://old/cold", { restore })).rejects.toThrow("a restore is already in progress");
 	expect(orders).toEqual([["cold", expect.stringContaining("<Days>7</Days>")]]);
 	isBack = true;
 	expect((await openFile("s3://old/cold")).size).toBe(4);
@@ -70,7 +72,7 @@ it("in a folder it has its size, and only reading orders it", async () => {
 	const { size, version } = await source.stat("deep", patient);
 	expect([size, orders]).toEqual([4, []]);
 	await expect(source.read("deep", { version, offset: 0, length: 4 }, patient)).rejects.toThrow(
-		"come back in 12 hours",
+		"it will be available within 12 hours",
 	);
 	expect(orders).toEqual([["deep", expect.not.stringContaining("Days")]]);
 });

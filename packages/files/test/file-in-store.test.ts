@@ -144,7 +144,7 @@ describe("an error says what to change, and shows no secret:", () => {
 			"AWS_SESSION_TOKEN",
 		],
 		["a broken store", "s3://photos/long", { AWS_ENDPOINT_URL: "none" }, "SKEIN_FILES_INVALID", "AWS_ENDPOINT_URL"],
-		["a store that hangs up", "s3://photos/hang-up", {}, "SKEIN_FILES_SOURCE", "does not answer"],
+		["a store that hangs up", "s3://photos/hang-up", {}, "SKEIN_FILES_SOURCE", "is not responding"],
 	])("%s", async (_, address, variables, code, words) => {
 		await using store = await startObjectStore(folder);
 		use({ AWS_ENDPOINT_URL: store.url, ...variables });

@@ -61,9 +61,9 @@ describe("the manifest of a folder", () => {
 		const text = await makeManifest(`file:${folder}`, { key: join(place, "key") });
 		const signer = join(import.meta.dirname, "fixtures", "manifest-2.pem");
 		const manifest = await store("signed", Promise.resolve(text));
-		await expect(openFolder(`file:${copy}`, { manifest, signer })).rejects.toThrow("was signed by another key");
+		await expect(openFolder(`file:${copy}`, { manifest, signer })).rejects.toThrow("was signed with a different key");
 		const out = await store("out", Promise.resolve(text.replace('"a.txt"', '"../one/a.txt"')));
-		await expect(openFolder(`file:${copy}`, { manifest: out })).rejects.toThrow("is damaged");
+		await expect(openFolder(`file:${copy}`, { manifest: out })).rejects.toThrow("is corrupt");
 	});
 });
 

@@ -83,10 +83,10 @@ describe("a stored manifest", () => {
 
 	it.each([
 		["is of a later version", { version: 3 }, "has version 3; this release reads versions up to 2"],
-		["lists fewer blocks than the file has", { hashes: [] }, "is damaged"],
-		["lists something else than hashes", { hashes: ["x"] }, "is damaged"],
-		["has blocks of no possible size", { block: 10 }, "is damaged"],
-		["is another file", { what: undefined }, "is no manifest"],
+		["lists fewer blocks than the file has", { hashes: [] }, "is corrupt"],
+		["lists something else than hashes", { hashes: ["x"] }, "is corrupt"],
+		["has blocks of no possible size", { block: 10 }, "is corrupt"],
+		["is another file", { what: undefined }, "is not a manifest"],
 	])("is refused when it %s", async (_, change, words) => {
 		const manifest = write("changed", JSON.stringify({ ...JSON.parse(await makeManifest(data)), ...change }));
 		await expect(openFile(data, { manifest })).rejects.toThrow(words);
@@ -117,7 +117,7 @@ describe("a file that is opened with its manifest", () => {
 	it("is not opened when it has another size", async () => {
 		const manifest = write("list", await makeManifest(data));
 		const opening = openFile(write("longer", `${bytes}x`), { manifest });
-		await expect(opening).rejects.toThrow("has 100001 bytes, and its manifest lists 100000");
+		await expect(opening).rejects.toThrow("has 100001 bytes, but its manifest lists 100000");
 	});
 
 	it("may be empty", async () => {

@@ -58,7 +58,7 @@ async function run(command: string, way = "fetch"): Promise<{ said: string; code
 	for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", (text) => (said += text));
 	const [code] = (await once(child, "close")) as [number | null];
 	// The mount says when failures follow each other for three seconds, which is a matter of chance here.
-	return { said: said.replace(/^.*: the source (?:is in trouble: .*|answers again)\n/gm, ""), code };
+	return { said: said.replace(/^.*: the source (?:is unhealthy: .*|is responding again)\n/gm, ""), code };
 }
 
 it.each(["fetch", "node:http"])(

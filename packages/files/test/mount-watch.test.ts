@@ -25,8 +25,8 @@ it("a source is in trouble when nothing succeeds for three seconds, which the lo
 	expect([lines, watch.metrics().trouble]).toEqual([[], undefined]);
 	await ask(busy, 2_000);
 	await ask(busy, 60_000);
-	expect(watch.metrics()).toMatchObject({ sourceErrors: 4, trouble: "the source is in trouble: EIO: it answers 503" });
+	expect(watch.metrics()).toMatchObject({ sourceErrors: 4, trouble: "the source is unhealthy: EIO: it answers 503" });
 	await ask(undefined, 60_000);
-	expect(lines).toEqual(["the source is in trouble: EIO: it answers 503", "the source answers again"]);
+	expect(lines).toEqual(["the source is unhealthy: EIO: it answers 503", "the source is responding again"]);
 	expect(watch.metrics().trouble).toBeUndefined();
 });

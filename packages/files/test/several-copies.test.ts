@@ -59,7 +59,7 @@ it("a source that fails is asked last for some time, and then again", async () =
 	let isBroken = true;
 	const { read, asked, clock } = play({ a: () => (isBroken ? failing("EIO")() : saying("a")()), b: saying("b") });
 	expect([await read(), await read(), asked]).toEqual(["b", "b", ["a", "b", "b"]]);
-	expect(warned).toEqual(["a is left out, other sources are read: EIO: it failed"]);
+	expect(warned).toEqual(["a is skipped, and the other sources are used: EIO: it failed"]);
 	isBroken = false;
 	clock.advance(5_000);
 	expect(await read()).toBe("a");

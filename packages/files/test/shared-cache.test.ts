@@ -49,8 +49,8 @@ it("with a key, the folder has no byte of a file as it is", async () => {
 	expect(Buffer.from(await file.read(13, 12)).toString()).toBe("confidential");
 	expect(server.asked.filter((line) => !line.endsWith("=0-0"))).toHaveLength(1);
 	writeFileSync(cacheKey, "short");
-	await expect(openFile(`${server.url}text`, { cache, cacheKey })).rejects.toThrow("has less than 32 bytes");
-	await expect(openFile(`${server.url}text`, { cacheKey })).rejects.toThrow("name it with `cache`");
+	await expect(openFile(`${server.url}text`, { cache, cacheKey })).rejects.toThrow("has fewer than 32 bytes");
+	await expect(openFile(`${server.url}text`, { cacheKey })).rejects.toThrow("set `cache`");
 });
 
 it("an encrypted block of form 1 is read, but not with another key, and not when it was changed", async () => {

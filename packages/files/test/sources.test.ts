@@ -85,5 +85,5 @@ sourceConformance(runner, "an S3-compatible store", {
 
 it("a missing file of this machine is named with the nearest one", async () => {
 	const missing = `file:${import.meta.dirname}/sorces.test.ts`;
-	await expect(openFile(missing)).rejects.toThrow("there is no such file or folder; did you mean sources.test.ts?");
+	await expect(openFile(missing)).rejects.toThrow("no such file or directory; did you mean sources.test.ts?");
 });

@@ -77,7 +77,7 @@ describe("a file in 4+2 parts", () => {
 
 	it("is not opened with too few addresses, and does not replace older parts", async () => {
 		const more = splitFile(`file:${join(folder, "x")}`, { parts: "4+2", out: folder });
-		await expect(more).rejects.toThrow("exists already");
+		await expect(more).rejects.toThrow("already exists");
 		paths.pop();
 		await expect(open()).rejects.toThrow("the file has 6 parts");
 	});

@@ -63,15 +63,15 @@ describe("a file of a node", () => {
 
 	it("is not written where the configuration has only a path, or where the node knows no such calls", async () => {
 		const write = (address: string) => program.run(() => writeFile(address, "x"));
-		await expect(write("skein://far/data/x")).rejects.toThrow('EROFS: "data" is offered for reading');
-		await expect(write("skein://near/data/x")).rejects.toThrow("EROFS: node near takes no files");
+		await expect(write("skein://far/data/x")).rejects.toThrow('EROFS: "data" is served read-only');
+		await expect(write("skein://near/data/x")).rejects.toThrow("EROFS: node near does not accept files");
 	});
 
 	it("is not found on a node that offers none, or that is not there", async () => {
-		await expect(open("skein://near/data/x")).rejects.toThrow("EIO: node near does not give files");
+		await expect(open("skein://near/data/x")).rejects.toThrow("EIO: node near does not serve files");
 		await expect(open("skein://none/data/x")).rejects.toThrow("there is no node none");
 		await expect(open("skein://far/other/x")).rejects.toThrow(
-			'ENOENT: no folder is offered as "other"; there are data',
+			'ENOENT: no directory is served as "other"; the served directories are data',
 		);
 	});
 });
@@ -158,7 +158,7 @@ describe("the command", () => {
 	it("says why there is nothing to print", async () => {
 		const { stderr, code } = await run("cat", "skein://far/data/../x");
 		expect([stderr, code]).toEqual([
-			expect.stringMatching(/^skein: EACCES: data\/\.\.\/x leads out of the folder that is offered\n {2}see \S+\n$/),
+			expect.stringMatching(/^skein: EACCES: data\/\.\.\/x points outside the served directory\n {2}see \S+\n$/),
 			2,
 		]);
 	});

@@ -116,7 +116,7 @@ describe("a file of a mount", () => {
 		expect(await shell(`${writes}; cat node/race`)).toMatch(
 			/^Stale file handle\nelsewhere\n.*Device or resource busy\n$/,
 		);
-		await expect.poll(() => logged).toContain("data/race was not stored, because somebody else has written");
+		await expect.poll(() => logged).toContain("data/race was not stored, because another writer changed");
 	});
 
 	it("stays as it was when a signal ends its writer, unless that has called fsync", async () => {
@@ -127,7 +127,9 @@ describe("a file of a mount", () => {
 			`echo old > node/kept; (${all}; true) 2>/dev/null; cat node/kept data/kept data/synced node/new`,
 		);
 		expect(found).toBe("old\nold\nhalfcat: node/new: No such file or directory\n");
-		await expect.poll(() => logged).toContain("kept was not stored, because a signal has ended the program");
+		await expect
+			.poll(() => logged)
+			.toContain("kept was not stored, because the program that wrote it was killed by a signal");
 	});
 
 	it("can only be read by other users, and is no link", async () => {
@@ -234,7 +236,7 @@ it("a program that was made executable runs, and a store says that it keeps no r
 	const line = "echo 'echo runs' > program; chmod +x program; ./program";
 	expect(await shell(`cd node; ${line}`)).toBe("runs\n");
 	expect(await shell(`cd store; ${line}`)).toContain("Permission denied");
-	await expect.poll(() => logged).toContain("store: changes of rights are not kept in this mount");
+	await expect.poll(() => logged).toContain("store: changes to rights are not persisted in this mount");
 });
 
 it("a folder that is offered for reading is not mounted for writing", async () => {

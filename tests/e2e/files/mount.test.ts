@@ -293,7 +293,7 @@ describe("a mounted folder", () => {
 		await expect.poll(ready).toBe(503);
 		far.child.kill("SIGCONT");
 		expect([await reading, await ready()]).toEqual(["file 8", 200]);
-		await expect.poll(() => logged).toMatch(/: the source is in trouble: .*: the source answers again\n/s);
+		await expect.poll(() => logged).toMatch(/: the source is unhealthy: .*: the source is responding again\n/s);
 	});
 
 	it("is read on when its node is killed in the middle of a file and started again", async () => {

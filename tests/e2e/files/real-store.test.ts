@@ -65,7 +65,7 @@ async function inMount(address: string, options: object, line: string): Promise<
 	const words = ["-m", process.execPath, "--input-type=module", "-e", program];
 	const { stdout, stderr } = await runCommand("unshare", words, { cwd: import.meta.dirname });
 	// On a busy machine, the mount may say that the store is slow.
-	return stdout + stderr.replace(/^.*: the source (?:is in trouble: .*|answers again)\n/gm, "");
+	return stdout + stderr.replace(/^.*: the source (?:is unhealthy: .*|is responding again)\n/gm, "");
 }
 
 it("a file is opened as it was at an earlier moment", async () => {
@@ -77,19 +77,19 @@ it("a file is opened as it was at an earlier moment", async () => {
 		"first\n",
 	]);
 	await expect(textAt("s3://past/stays/x", { at: "2020-12-01" })).rejects.toThrow(
-		"was not there at 2020-12-01T00:00:00.000Z",
+		"did not exist at 2020-12-01T00:00:00.000Z",
 	);
 	const { stdout } = await runCommand(process.execPath, [CLI, "ls", "s3://past", "--at", moments[2]!.toISOString()]);
 	expect(stdout).toBe("a +b\nnew/\noften\nstays/\n");
 });
 
 it("a moment is refused where there are no versions, and if it is no date", async () => {
-	await expect(textAt("s3://plain/packed", { at: "2020-12-01" })).rejects.toThrow("its versioning is off");
+	await expect(textAt("s3://plain/packed", { at: "2020-12-01" })).rejects.toThrow("versioning is disabled");
 	await expect(textAt(`file:${import.meta.filename}`, { at: "2020-12-01" })).rejects.toThrow(
-		"only stores keep earlier versions",
+		"only object stores keep earlier versions",
 	);
 	for (const at of ["yesterday", "1.12.2020", "2020-02-30"])
-		await expect(textAt("s3://past/often", { at })).rejects.toThrow(`at: a date such as "2026-12-01"`);
+		await expect(textAt("s3://past/often", { at })).rejects.toThrow(`at: expected a date such as "2026-12-01"`);
 });
 
 it("a mount shows an earlier moment, and a packed file as it is stored", async (context) => {

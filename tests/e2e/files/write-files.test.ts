@@ -72,7 +72,7 @@ describe.each([
 		await expect(write(`${folder}/new`, "x")).rejects.toMatchObject({ code: "SKEIN_FILES_KIND" });
 		await expect(write(`${folder}/empty`, "x", { flag: "wx" })).rejects.toMatchObject({ code: "SKEIN_FILES_CONFLICT" });
 		await expect(write(`${folder}/rows`, [{ a: 1 }] as never)).rejects.toThrow(
-			"texts and bytes can be written, and not object",
+			"only strings and bytes can be written, not object",
 		);
 	});
 
@@ -127,7 +127,7 @@ it("a text is written in its encoding, and unknown options are refused by name",
 	expect(await textAt(address)).toBe("hi");
 	await write(address, "686f", "hex");
 	await expect(write(address, "x", { mode: 0o600 } as never)).rejects.toThrow('unknown option "mode"');
-	await expect(write(address, "x", "wx" as never)).rejects.toThrow('"wx" is no encoding');
+	await expect(write(address, "x", "wx" as never)).rejects.toThrow('"wx" is not a valid encoding');
 	await expect(openFile(address, "w", { flag: "wx" } as never)).rejects.toThrow('unknown option "flag"');
 	expect(await textAt(address)).toBe("ho");
 });
@@ -138,7 +138,7 @@ describe("a node", () => {
 		fs.symlinkSync("../fixed", join(data, "out"));
 		fs.symlinkSync("../fixed/kept", join(data, "link"));
 		fs.symlinkSync("../fixed/none", join(data, "nowhere"));
-		await expect(write("skein://far/fixed/kept", "x")).rejects.toThrow('EROFS: "fixed" is offered for reading');
+		await expect(write("skein://far/fixed/kept", "x")).rejects.toThrow('EROFS: "fixed" is served read-only');
 		for (const path of [
 			"data/../fixed/x",
 			"data/out/x",
@@ -233,6 +233,6 @@ it("`skein cp` copies files, folders and its input between this machine, a node 
 	const { stdout, stderr } = await runCommand("sh", ["-c", lines.join("\n")]);
 	expect([stdout, stderr]).toEqual([
 		"piped\n",
-		expect.stringMatching(/^[^\n]*set is a folder; --recursive copies all that is in it\n/),
+		expect.stringMatching(/^[^\n]*set is a directory; use --recursive to copy its contents\n/),
 	]);
 });

@@ -102,7 +102,10 @@ export class KeptBlocks implements BlockFolder {
 			if ((error as NodeJS.ErrnoException).code === "ENOENT") return;
 			this.#isBroken = true;
 			await rm(part, { force: true }).catch(() => undefined);
-			process.emitWarning(`${this.#folder} keeps no more blocks: ${(error as Error).message}`, "SkeinWarning");
+			process.emitWarning(
+				`the cache in ${this.#folder} has stopped storing blocks: ${(error as Error).message}`,
+				"SkeinWarning",
+			);
 		}
 	}
 

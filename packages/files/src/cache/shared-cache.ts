@@ -66,14 +66,14 @@ const [NONCE, TAG] = [12, 16];
 /** @throws EINVAL if it is too short, and the errors of files */
 export async function readCacheKey(file: string): Promise<Buffer> {
 	const content = await readFile(file).catch((error) =>
-		Promise.reject(asFileError(error, `the key of the cache, ${file}`)),
+		Promise.reject(asFileError(error, `the cache key file ${file}`)),
 	);
 	// Tools add a line end to a text, or take it away.
 	const secret = Buffer.from(content.toString("latin1").replace(/\r?\n$/, ""), "latin1");
 	if (content.length >= 32) return secret;
 	throw fileError(
 		"EINVAL",
-		`the key of the cache, ${file}, has less than 32 bytes; \`openssl rand -hex 32\` makes one`,
+		`the cache key file ${file} has fewer than 32 bytes; generate a key with \`openssl rand -hex 32\``,
 	);
 }
 

@@ -38,7 +38,7 @@ export async function warmCache(
 		const total = found.reduce((sum, file) => sum + file.state.size, 0);
 		const most = kept?.limit ?? 0;
 		if (total > most)
-			throw fileError("EFBIG", `${address} has ${total} bytes, and the cache takes ${most}; raise its limit`);
+			throw fileError("EFBIG", `${address} has ${total} bytes, but the cache holds at most ${most}; raise its limit`);
 		const reading = {
 			...settings,
 			block,

@@ -18,7 +18,7 @@ import { Copy, firstAnswer, type NamedCopy, SeveralCopies, SILENCE } from "./sev
 /** Without a manifest, there can be only one. @throws EINVAL if there are too few or too many */
 export function joinSources(files: readonly NamedCopy[], manifest: Manifest | undefined): FileSource {
 	const [first, ...others] = files;
-	if (first === undefined) throw fileError("EINVAL", "no address is given");
+	if (first === undefined) throw fileError("EINVAL", "no address was given");
 	if (manifest === undefined) return first.source;
 	const check = (copy: NamedCopy, listed: Manifest): Copy =>
 		new Copy({ ...copy, source: new CheckedSource(copy.source, copy.address, listed) }, realClock);
@@ -26,7 +26,10 @@ export function joinSources(files: readonly NamedCopy[], manifest: Manifest | un
 	if (parts !== undefined) {
 		const count = parts.data + parts.spare;
 		if (files.length !== count)
-			throw fileError("EINVAL", `the file has ${count} parts; give their addresses in order, also of lost ones`);
+			throw fileError(
+				"EINVAL",
+				`the file has ${count} parts; give all their addresses in order, including those of lost parts`,
+			);
 		const split = { ...manifest, parts };
 		return new SplitSource(
 			files.map((file, number) => check(file, manifestOfPart(split, number))),
@@ -105,7 +108,7 @@ class CheckedSource implements FileSource {
 		const { version, ...found } = await this.#source.stat(path, patience);
 		if (found.kind !== "file") return { ...found, version };
 		if (found.size !== size)
-			throw fileError("ESTALE", `${this.#address} has ${found.size} bytes, and its manifest lists ${size}`);
+			throw fileError("ESTALE", `${this.#address} has ${found.size} bytes, but its manifest lists ${size}`);
 		this.#version = version;
 		return { kind: "file", size, modified, version: "" };
 	}
@@ -119,7 +122,7 @@ class CheckedSource implements FileSource {
 		if (this.#version === undefined) await this.stat(path, patience);
 		const bytes = await this.#source.read(path, { version: this.#version ?? "", offset, length }, patience);
 		if ((await sha256(bytes)) === this.#manifest.hashes[offset / this.#manifest.block]) return bytes;
-		throw fileError("ESTALE", `${this.#address} does not have the bytes that its manifest lists`);
+		throw fileError("ESTALE", `the content of ${this.#address} does not match its manifest`);
 	}
 
 	close(): Promise<void> {

@@ -146,7 +146,10 @@ export class Copy {
 		if (errno === "EIO" || errno === "ETIMEDOUT") this.#origin.pausesUntil = this.#pausesUntil;
 		if (this.#origin.hasWarned) return;
 		this.#origin.hasWarned = true;
-		process.emitWarning(`${this.#address} is left out, other sources are read: ${error.message}`, "SkeinWarning");
+		process.emitWarning(
+			`${this.#address} is skipped, and the other sources are used: ${error.message}`,
+			"SkeinWarning",
+		);
 	}
 }
 
@@ -201,5 +204,10 @@ export function joinErrors(errors: readonly unknown[]): unknown {
 	const isSame = others.length === 0;
 	// It is enough if one of them answers later.
 	const passing = errors.map(passingOf).find((one) => one !== undefined);
-	return fileError(isSame ? (errno ?? "EIO") : "EIO", `no source answers: ${reasons.join("; ")}`, errors[0], passing);
+	return fileError(
+		isSame ? (errno ?? "EIO") : "EIO",
+		`no source is responding: ${reasons.join("; ")}`,
+		errors[0],
+		passing,
+	);
 }

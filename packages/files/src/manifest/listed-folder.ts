@@ -58,13 +58,13 @@ export class ListedFolder implements FileSource {
 		}
 		const [folder, name] = splitPath(path);
 		const found = this.#folders.get(folder)?.get(name);
-		if (found === undefined) throw fileError("ENOENT", `the manifest lists no ${path}`);
+		if (found === undefined) throw fileError("ENOENT", `the manifest does not list ${path}`);
 		return found;
 	}
 
 	async list(path: string): Promise<FolderEntry[]> {
 		const entries = this.#folders.get(path);
-		if (entries === undefined) throw fileError("ENOTDIR", `the manifest lists no folder ${path}`);
+		if (entries === undefined) throw fileError("ENOTDIR", `the manifest lists no directory ${path}`);
 		return [...entries].map(([name, state]) => ({ name, ...state }));
 	}
 

@@ -25,7 +25,7 @@ export async function makeManifest(address: string, { key, ...options }: Manifes
 	const limit = { clock: realClock, timeout, address };
 	try {
 		const state = await withinLimit(limit, (patience) => source.stat("", patience));
-		if (state.kind === "other") throw fileError("EINVAL", `${address} is a device, and no file`);
+		if (state.kind === "other") throw fileError("EINVAL", `${address} is a device, not a regular file`);
 		const list = state.kind === "folder" ? listFolder : listBlocks;
 		return writeManifest(await list({ source, state, block, limit }), signer);
 	} finally {

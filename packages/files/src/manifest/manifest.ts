@@ -86,7 +86,7 @@ async function hashOf({ source, path, order }: HashOrder, patience: Patience): P
 	if (source.hash !== undefined) return source.hash(path, order, patience);
 	const bytes = await source.read(path, order, patience);
 	if (bytes.length === order.length) return sha256(bytes);
-	throw fileError("EIO", `${source.nameOf(path)} gave ${bytes.length} bytes of ${order.length}`);
+	throw fileError("EIO", `${source.nameOf(path)} returned ${bytes.length} of ${order.length} bytes`);
 }
 
 /** The SHA-256 hash of bytes, in hexadecimal digits. It is computed outside the main loop. */

@@ -42,7 +42,7 @@ export interface ParseOptions {
 /** @throws EINVAL if it is no manifest, EACCES if the signer did not sign it */
 function parseManifest(text: string, { address, signer }: ParseOptions): Manifest | FolderManifest {
 	const stored = readJson(text);
-	if (stored?.what !== "skein-manifest") throw fileError("EINVAL", `${address} is no manifest`);
+	if (stored?.what !== "skein-manifest") throw fileError("EINVAL", `${address} is not a manifest`);
 	const { version, signature } = stored;
 	if (version !== OF_FILE && version !== OF_FOLDER)
 		throw fileError(
@@ -50,11 +50,11 @@ function parseManifest(text: string, { address, signer }: ParseOptions): Manifes
 			`${address} has version ${String(version)}; this release reads versions up to ${OF_FOLDER}`,
 		);
 	const manifest = version === OF_FILE ? fileOf(stored) : folderOf(stored);
-	if (manifest === undefined) throw fileError("EINVAL", `${address} is damaged; make it again with skein manifest`);
+	if (manifest === undefined) throw fileError("EINVAL", `${address} is corrupt; recreate it with skein manifest`);
 	if (signer !== undefined && !isSigned(manifest, signature, signer))
 		throw fileError(
 			"EACCES",
-			`${address} ${signature === undefined ? "has no signature" : "was signed by another key"}`,
+			`${address} ${signature === undefined ? "has no signature" : "was signed with a different key"}`,
 		);
 	return manifest;
 }
@@ -137,7 +137,7 @@ async function readKey(path: string, kind: string, parse: (pem: string) => KeyOb
 	try {
 		return parse(decodeText(await readFile(path)));
 	} catch (error) {
-		throw fileError("EINVAL", `no ${kind} can be read from ${path}: ${(error as Error).message}`);
+		throw fileError("EINVAL", `cannot read a ${kind} from ${path}: ${(error as Error).message}`);
 	}
 }
 

@@ -126,7 +126,7 @@ export class ChangedFile {
 
 	#checkedBase(): FileState {
 		if (this.base !== undefined && !this.#isDropped) return this.base;
-		throw fileError("ESTALE", `the changes of ${this.#place.path} were not stored; open it again`);
+		throw fileError("ESTALE", `the changes to ${this.#place.path} were not stored; open it again`);
 	}
 
 	#stored(): MountedFile {
@@ -145,6 +145,6 @@ function onDisk<T>(work: () => T): T {
 	try {
 		return work();
 	} catch (error) {
-		throw asWriteError(error, `the folder for temporary files, ${tmpdir()}`);
+		throw asWriteError(error, `the temporary directory ${tmpdir()}`);
 	}
 }

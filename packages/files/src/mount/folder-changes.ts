@@ -55,7 +55,7 @@ export class FolderChanges {
 		// The rights of a file may let everybody write it. That means the users of its own machine.
 		const isOwner = user === owner.user || user === 0;
 		if (!isOwner && (CHANGING.includes(op) || (op === Op.open && isForWriting(body.readUInt32LE(0)))))
-			throw fileError("EACCES", "other users can only read");
+			throw fileError("EACCES", "other users have read-only access");
 		const modeAt = (at: number): number | undefined => writing.setMode && body.readUInt32LE(at) & 0o777;
 		const pathAt = (at: number, folder = inode): string => below(inodes.get(folder).path, newName(body, at));
 		const done = (work: Promise<void>): Promise<Uint8Array> => work.then(() => NOTHING);
@@ -92,7 +92,7 @@ export class FolderChanges {
 			case Op.link:
 			case Op.symlink:
 			case Op.mknod:
-				throw fileError("EPERM", "only files and folders can be made in a mount");
+				throw fileError("EPERM", "only files and directories can be created in a mount");
 			default:
 				return undefined;
 		}
@@ -153,7 +153,7 @@ export class FolderChanges {
 
 	#warnOnce(what: string, { path }: Inode): void {
 		if (!this.#warned.has(what))
-			this.#options.warn(`changes of ${what} are not kept in this mount; the first was for ${path || "."}`);
+			this.#options.warn(`changes to ${what} are not persisted in this mount; the first was for ${path || "."}`);
 		this.#warned.add(what);
 	}
 
@@ -221,7 +221,7 @@ export class FolderChanges {
 	/** Prepares that what is at the path goes. Whoever has it open for writing keeps its bytes. @throws ENOTEMPTY */
 	async #makeFree(path: string): Promise<ChangedFile | undefined> {
 		if (this.#copiesWithin(path).some(([inode, { isUnstored }]) => isUnstored && inode.path !== path))
-			throw fileError("ENOTEMPTY", `${path}: the folder is not empty`);
+			throw fileError("ENOTEMPTY", `${path}: the directory is not empty`);
 		const copy = this.#copyAt(path);
 		// If that fails, the program gets the error when it reads.
 		await copy?.fetch().catch(() => undefined);
@@ -266,7 +266,7 @@ export class FolderChanges {
 function newName(body: Buffer, at: number): string {
 	const name = nameIn(body, at);
 	const length = body.indexOf(0, at) - at;
-	if (length > 255) throw fileError("ENAMETOOLONG", "a name has at most 255 bytes");
+	if (length > 255) throw fileError("ENAMETOOLONG", "a name can have at most 255 bytes");
 	if (!Buffer.from(name).equals(body.subarray(at, at + length))) throw fileError("EINVAL", "names must be UTF-8");
 	return name;
 }

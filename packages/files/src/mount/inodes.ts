@@ -50,7 +50,7 @@ export class Inodes {
 	/** @throws ESTALE */
 	get(number: number): Inode {
 		const inode = this.#byNumber.get(number);
-		if (inode === undefined) throw fileError("ESTALE", "the kernel asks for a file that it has forgotten");
+		if (inode === undefined) throw fileError("ESTALE", "the kernel requested an inode that it has already released");
 		return inode;
 	}
 

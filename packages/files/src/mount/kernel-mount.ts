@@ -92,16 +92,17 @@ export async function openKernelMount({ receive, ...order }: KernelMountOptions)
 export async function makeFree(folder: string): Promise<void> {
 	try {
 		const [found, around] = await Promise.all([stat(folder), stat(dirname(folder))]);
-		if (!found.isDirectory()) throw fileError("ENOTDIR", `${folder} is no folder`);
+		if (!found.isDirectory()) throw fileError("ENOTDIR", `${folder} is not a directory`);
 		const isTaken = found.dev !== around.dev && (await statfs(folder)).type === OF_A_PROGRAM;
 		if (isTaken)
-			throw fileError("EACCES", `another program has mounted something at ${folder}; \`umount\` takes it away`);
+			throw fileError("EACCES", `another program has mounted something at ${folder}; unmount it with \`umount\``);
 	} catch (error) {
 		const { code } = error as NodeJS.ErrnoException;
-		if (code === "ENOENT") throw fileError("ENOENT", `there is no folder ${folder} to mount at; make it first`);
+		if (code === "ENOENT")
+			throw fileError("ENOENT", `the mount point ${folder} does not exist; create the directory first`);
 		if (code !== "ENOTCONN") throw error;
 		const said = await run(...unmounting(folder));
-		if (said !== undefined) throw fileError("EACCES", `${folder} has a dead mount that cannot be taken away: ${said}`);
+		if (said !== undefined) throw fileError("EACCES", `${folder} has a stale mount that cannot be unmounted: ${said}`);
 	}
 }
 
@@ -145,7 +146,8 @@ function openDevice(): number {
 		return openSync(DEVICE, "r+");
 	} catch (error) {
 		const { code } = error as NodeJS.ErrnoException;
-		const why = code === "ENOENT" ? "this system has none" : "on this system, mounting needs the rights of root";
+		const why =
+			code === "ENOENT" ? "this system has no FUSE device" : "on this system, mounting requires root privileges";
 		throw fileError("EACCES", `${DEVICE} cannot be opened (${code}): ${why}`);
 	}
 }
@@ -162,11 +164,11 @@ async function mountAsUser(folder: string, options: string): Promise<number> {
 	if (system === undefined || page === undefined)
 		throw fileError(
 			"EACCES",
-			"mounting without the rights of root needs 64-bit Linux and the package koffi: `npm install koffi`",
+			"mounting without root privileges requires 64-bit Linux and the package koffi: `npm install koffi`",
 		);
 	const ends = new Int32Array(2);
 	if (system.declare("int socketpair(int, int, int, void *)")(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) !== 0)
-		throw fileError("EIO", `${folder} could not be mounted: this process can open no more sockets`);
+		throw fileError("EIO", `${folder} could not be mounted: this process has too many open files`);
 	try {
 		const said = await run("fusermount3", ["-o", options, "--", folder], ends[1]);
 		if (said !== undefined) throw fileError("EACCES", `${folder} could not be mounted: ${said}`);
@@ -177,7 +179,7 @@ async function mountAsUser(folder: string, options: string): Promise<number> {
 		const device = new Int32Array(memory, 128 + 16, 1)[0]!;
 		if (got === 1 && device > 0) return device;
 		await run(...unmounting(folder));
-		throw fileError("EIO", `${folder} could not be mounted: fusermount3 has not sent the device`);
+		throw fileError("EIO", `${folder} could not be mounted: fusermount3 did not send the device`);
 	} finally {
 		for (const end of ends) closeSync(end);
 	}
@@ -193,9 +195,9 @@ async function run(command: string, args: readonly string[], file?: number): Pro
 	});
 	try {
 		const [code] = (await once(child, "close")) as [number | null];
-		return code === 0 ? undefined : said.trim() || `${command} ended with ${String(code)}`;
+		return code === 0 ? undefined : said.trim() || `${command} exited with ${String(code)}`;
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-		return `the program ${command} is missing${command === "fusermount3" ? "; it is in the system's package fuse3" : ""}`;
+		return `the program ${command} is missing${command === "fusermount3" ? "; install the system package fuse3" : ""}`;
 	}
 }

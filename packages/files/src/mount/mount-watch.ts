@@ -89,7 +89,7 @@ export class MountWatch {
 	#answered(): void {
 		this.#since = this.#options.clock.now();
 		this.#failure = undefined;
-		if (this.#trouble !== undefined) this.#options.log("the source answers again");
+		if (this.#trouble !== undefined) this.#options.log("the source is responding again");
 		this.#trouble = undefined;
 	}
 
@@ -101,7 +101,7 @@ export class MountWatch {
 		const left = this.#since + TROUBLE - clock.now();
 		if (left > 0) this.#timer = clock.schedule(left, () => this.#look());
 		else {
-			this.#trouble = `the source is in trouble: ${this.#failure?.message ?? `it has said nothing for ${TROUBLE / 1000} s`}`;
+			this.#trouble = `the source is unhealthy: ${this.#failure?.message ?? `it has not responded for ${TROUBLE / 1000} s`}`;
 			log(this.#trouble);
 		}
 	}

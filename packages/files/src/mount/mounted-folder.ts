@@ -195,9 +195,9 @@ export class MountedFolder {
 	/** The text is checked here, too, because the source may be one that is not trusted with the files of this machine. */
 	async #readLink(inode: Inode): Promise<Uint8Array> {
 		const { link } = await this.#stat(inode);
-		if (link === undefined) throw fileError("ESTALE", `${inode.path} is no link any more`);
+		if (link === undefined) throw fileError("ESTALE", `${inode.path} is no longer a symbolic link`);
 		if (staysInMount(link, inode.path.split("/").length - 1)) return Buffer.from(link);
-		throw fileError("EACCES", `${inode.path} leads out of what is offered`);
+		throw fileError("EACCES", `${inode.path} points outside the served directory`);
 	}
 
 	/** After ESTALE, the kernel looks for the name again, and then opens the file with its new size, or makes it. */
@@ -206,7 +206,7 @@ export class MountedFolder {
 			if (this.#changes === undefined || errnoOf(error) !== "ENOENT") throw error;
 		});
 		if (state !== undefined && state.kind !== "file" && state.link === undefined)
-			throw fileError("EISDIR", `${inode.path} is no file`);
+			throw fileError("EISDIR", `${inode.path} is not a regular file`);
 		if (state?.kind !== "file" || state.version !== inode.seen?.version)
 			throw fileError("ESTALE", `${inode.path} changed`);
 		return state;
@@ -230,7 +230,7 @@ export class MountedFolder {
 		if (content instanceof ChangedFile) return this.#changes!.files.read(open, content, offset, length);
 		const bytes = await content.file.read(offset, length);
 		if (content.state.version === inode.seen?.version) return bytes;
-		throw fileError("ESTALE", `${inode.path} changed while it was read`);
+		throw fileError("ESTALE", `${inode.path} changed while it was being read`);
 	}
 
 	async #release(handle: number): Promise<Uint8Array> {

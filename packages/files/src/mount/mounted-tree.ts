@@ -47,10 +47,12 @@ export async function openTree(
 	const clock = realClock;
 	const limit = { clock, timeout: settings.timeout, address };
 	const ask = () => withinLimit(limit, (patience) => source.stat("", patience));
-	if ((await ask()).kind !== "folder") throw fileError("ENOTDIR", `${address} is no folder; openFile() reads it`);
+	if ((await ask()).kind !== "folder")
+		throw fileError("ENOTDIR", `${address} is not a directory; use openFile() to read it`);
 	if (options.write === true && options.manifest !== undefined)
-		throw fileError("EROFS", "a mount with a manifest has what the manifest lists, so it cannot be written");
-	if (options.write === true && options.at !== undefined) throw fileError("EROFS", "the past cannot be written");
+		throw fileError("EROFS", "a mount with a manifest is read-only, because the manifest fixes its content");
+	if (options.write === true && options.at !== undefined)
+		throw fileError("EROFS", "a mount of an earlier version (`at`) is read-only");
 	const writing = options.write === true ? writingOf(origin, address) : undefined;
 	if (writing !== undefined) await withinLimit(limit, (patience) => writing.check("", patience));
 	const health = new SourceHealth({ clock, ask });

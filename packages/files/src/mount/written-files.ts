@@ -113,7 +113,7 @@ export class WrittenFiles {
 			if (!copy.isUnstored || inode.isRemoved) return;
 			this.#drop(inode, copy);
 			this.#options.log(
-				new Error(`${inode.path} was not stored, because a signal has ended the program that wrote it`),
+				new Error(`${inode.path} was not stored, because the program that wrote it was killed by a signal`),
 			);
 		});
 	}
@@ -140,7 +140,9 @@ export class WrittenFiles {
 		const end = async ([inode, copy]: [Inode, ChangedFile]): Promise<void> =>
 			copy.inTurn(() => {
 				if (copy.isUnstored && !inode.isRemoved)
-					this.#options.log(new Error(`${inode.path} was not stored, because it was open when the mount ended`));
+					this.#options.log(
+						new Error(`${inode.path} was not stored, because it was still open when the mount was closed`),
+					);
 				copy.drop();
 			});
 		await Promise.all([...this.copies].map(end));
@@ -187,7 +189,7 @@ export class WrittenFiles {
 	}
 
 	async #store(inode: Inode, copy: ChangedFile): Promise<void> {
-		if (copy.isDropped) throw fileError("ESTALE", `the changes of ${inode.path} were not stored`);
+		if (copy.isDropped) throw fileError("ESTALE", `the changes to ${inode.path} were not stored`);
 		if (!copy.isUnstored || inode.isRemoved) return;
 		await copy.store();
 		this.#options.inodes.see(inode, copy.base);

@@ -23,7 +23,10 @@ const BLOCK = 1024 * 1024;
 export async function splitFile(address: string, { parts, out, key }: SplitOptions): Promise<string[]> {
 	const [data = 0, spare = 0] = /^\d+\+\d+$/.test(parts) ? parts.split("+").map(Number) : [];
 	if (!isPartCount(data) || !isPartCount(spare))
-		throw new SkeinError("SKEIN_CONFIG_INVALID", `parts: two numbers from 1 to 16, such as 4+2, not "${parts}"`);
+		throw new SkeinError(
+			"SKEIN_CONFIG_INVALID",
+			`parts: expected two numbers from 1 to 16, such as 4+2, not "${parts}"`,
+		);
 	const signer = key === undefined ? undefined : await readPrivateKey(key);
 	await using file = await openFile(address, { block: BLOCK, limit: 2 * data * BLOCK });
 	const name = join(out, basename(address));

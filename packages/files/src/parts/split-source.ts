@@ -33,7 +33,7 @@ export class SplitSource implements FileSource {
 	}
 
 	async list(): Promise<FolderEntry[]> {
-		throw fileError("ENOTDIR", "only files are split into parts");
+		throw fileError("ENOTDIR", "only files can be split into parts");
 	}
 
 	read(_path: string, { offset, length }: ReadOrder, patience: Patience): Promise<Uint8Array> {

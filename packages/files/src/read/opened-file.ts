@@ -154,7 +154,7 @@ export class OpenedFile implements AsyncDisposable {
 			if (!Number.isSafeInteger(number) || number < 0)
 				throw fileError(
 					"EINVAL",
-					`${this.#options.address}: places and lengths are whole numbers of 0 or more, not ${number}`,
+					`${this.#options.address}: offsets and lengths must be whole numbers of 0 or more, not ${number}`,
 				);
 		}
 	}
@@ -252,7 +252,7 @@ export class OpenedFile implements AsyncDisposable {
 		return withinLimit(limit, async (patience) => {
 			const bytes = await source.read(path, order, patience);
 			if (bytes.length === order.length) return bytes;
-			const what = `${address} gave ${bytes.length} bytes of ${order.length}`;
+			const what = `${address} returned ${bytes.length} of ${order.length} bytes`;
 			throw fileError("EIO", what, undefined, { retryIn: 0 });
 		});
 	}

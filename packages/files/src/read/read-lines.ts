@@ -28,7 +28,8 @@ export async function* readLines(
 		lines[0] = rest + lines[0];
 		rest = lines.pop() as string;
 		yield* lines;
-		if (rest.length > LONGEST) throw fileError("EINVAL", `a line has more than ${LONGEST} characters; is this text?`);
+		if (rest.length > LONGEST)
+			throw fileError("EINVAL", `a line has more than ${LONGEST} characters; is this a text file?`);
 	}
 	const lines = split(rest + half + decoder.end());
 	// Text after the last line end is a line only if it is not empty.

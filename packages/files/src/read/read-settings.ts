@@ -66,7 +66,7 @@ export async function readSettings(options: OpenOptions, from: string | readonly
 	const { cache, limit, block = "1Mi", timeout = "30s" } = options;
 	const bytes = parseBytes(block, "block");
 	if (!isBlockSize(bytes))
-		throw new SkeinError("SKEIN_CONFIG_INVALID", `block: between 64 KiB and 16 MiB, not ${String(block)}`);
+		throw new SkeinError("SKEIN_CONFIG_INVALID", `block: must be between 64 KiB and 16 MiB, not ${String(block)}`);
 	const settings = { block: bytes, timeout: parseDuration(timeout, "timeout"), ...limitOf(options) };
 	if (cache !== undefined) {
 		const whole = await cacheIn(cache, parseBytes(limit ?? "10Gi", "limit"));
@@ -75,10 +75,7 @@ export async function readSettings(options: OpenOptions, from: string | readonly
 	}
 	const needsFolder = (["share", "cacheKey"] as const).find((name) => options[name] !== undefined);
 	if (needsFolder !== undefined)
-		throw new SkeinError(
-			"SKEIN_CONFIG_INVALID",
-			`${needsFolder}: only a cache in a folder has one; name it with \`cache\``,
-		);
+		throw new SkeinError("SKEIN_CONFIG_INVALID", `${needsFolder}: this option needs a cache directory; set \`cache\``);
 	return { ...settings, cache: limit === undefined ? shared : new BlockCache(parseBytes(limit, "limit")) };
 }
 
@@ -86,7 +83,10 @@ function limitOf({ bandwidth }: OpenOptions): Pick<ReadSettings, "bandwidth"> {
 	if (bandwidth === undefined) return {};
 	const perSecond = parseBytes(bandwidth, "bandwidth");
 	if (perSecond >= 1) return { bandwidth: new Bandwidth(perSecond, realClock) };
-	throw new SkeinError("SKEIN_CONFIG_INVALID", `bandwidth: at least 1 byte per second, not ${String(bandwidth)}`);
+	throw new SkeinError(
+		"SKEIN_CONFIG_INVALID",
+		`bandwidth: must be at least 1 byte per second, not ${String(bandwidth)}`,
+	);
 }
 
 /** If several limits were given for one folder, the last one applies. */

@@ -66,7 +66,7 @@ async function fill(file: number, answer: WebAnswer, { url, most, patience }: Ho
 		if (size + piece.length > most) {
 			throw fileError(
 				"EFBIG",
-				`${url} gives no ranges, and has more than ${most} bytes; a higher limit lets it be read`,
+				`${url} does not support range requests and has more than ${most} bytes; raise the limit to read it`,
 			);
 		}
 		for (let written = 0; written < piece.length; )

@@ -27,11 +27,12 @@ export const namesOf = (path: string): string[] => path.split("/").filter((name)
 export function checkNames(path: string, where: string): void {
 	const names = path.split(sep === "/" ? sep : /[\\/]/);
 	if (names.includes("..")) throw outside(where);
-	if (path.includes("\0")) throw fileError("ENOENT", `${where}: no name has a zero character`);
-	if (names.some(isDraft)) throw fileError("EACCES", `${where}: such names are kept for files that are being written`);
+	if (path.includes("\0")) throw fileError("ENOENT", `${where}: a name cannot contain a NUL character`);
+	if (names.some(isDraft))
+		throw fileError("EACCES", `${where}: such names are reserved for files that are being written`);
 }
 
-const outside = (where: string): Error => fileError("EACCES", `${where} leads out of the folder that is offered`);
+const outside = (where: string): Error => fileError("EACCES", `${where} points outside the served directory`);
 
 export function stateOf(found: Stats): FileState {
 	const kind = found.isFile() ? "file" : found.isDirectory() ? "folder" : "other";

@@ -70,7 +70,8 @@ export class LocalSource implements FileSource {
 	read(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
 		return this.#saying(path, async () => {
 			const real = await this.#locate(path);
-			if (!(await statOf(real)).isFile()) throw fileError("EISDIR", `${nameBelow(this.#address, path)} is no file`);
+			if (!(await statOf(real)).isFile())
+				throw fileError("EISDIR", `${nameBelow(this.#address, path)} is not a regular file`);
 			const file = await open(real, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
 			try {
 				const opened = await this.#sameVersion(file, path, version);
@@ -98,7 +99,7 @@ export class LocalSource implements FileSource {
 	}
 
 	#changed(path: string): Error {
-		return fileError("ESTALE", `${nameBelow(this.#address, path)} changed while it was read; open it again`);
+		return fileError("ESTALE", `${nameBelow(this.#address, path)} changed while it was being read; open it again`);
 	}
 
 	async #saying<T>(path: string, work: () => Promise<T>): Promise<T> {

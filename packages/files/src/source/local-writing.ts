@@ -74,7 +74,7 @@ export class LocalWriting implements FileWriting {
 			if (now?.isFile() === false)
 				throw fileError(
 					now.isDirectory() ? "EISDIR" : "EINVAL",
-					`${nameBelow(this.#address, path)} is there, and is no file`,
+					`${nameBelow(this.#address, path)} exists and is not a regular file`,
 				);
 			if (replaces !== undefined && replaces !== (now === undefined ? null : versionOf(now)))
 				throw writtenMeanwhile(nameBelow(this.#address, path));
@@ -128,7 +128,7 @@ export class LocalWriting implements FileWriting {
 	setMode(path: string, mode: number): Promise<void> {
 		return this.#saying(path, async () => {
 			if (namesOf(path).length === 0 && this.#isOffered)
-				throw fileError("EPERM", `${this.#address}: only its node can change the rights of an offered folder`);
+				throw fileError("EPERM", `${this.#address}: only its node can change the permissions of a served directory`);
 			const target = await this.#target(path);
 			await inTurn(target, () => changeMode(target, mode));
 		});
@@ -159,14 +159,17 @@ export class LocalWriting implements FileWriting {
 		return this.#saying(path, async () => {
 			const place = await this.#place(path);
 			if (await this.hasLinkBelow(top, namesOf(path).slice(0, -1).join("/")))
-				throw fileError("EPERM", `${nameBelow(this.#address, path)} is behind a link; remove it by its own path`);
+				throw fileError(
+					"EPERM",
+					`${nameBelow(this.#address, path)} is reached through a symbolic link; remove it by its real path`,
+				);
 			if (kind === "file") return inTurn(place, () => fs.unlink(place));
 			// Outside of mounts, a link to a folder is shown as a folder.
 			const isLink = (await fs.lstat(place)).isSymbolicLink();
 			const real = await locate(this.#folder, path, nameBelow(this.#address, path));
 			const names = await fs.readdir(real);
 			if (!names.every(isDraft))
-				throw fileError("ENOTEMPTY", `${nameBelow(this.#address, path)}: the folder is not empty`);
+				throw fileError("ENOTEMPTY", `${nameBelow(this.#address, path)}: the directory is not empty`);
 			if (isLink) return fs.unlink(place);
 			// Nobody sees the drafts, so nobody else could remove them. Their writers get an error.
 			for (const name of names) await fs.rm(join(real, name), { force: true });
@@ -203,7 +206,7 @@ export class LocalWriting implements FileWriting {
 		checkNames(inner, where);
 		const names = namesOf(inner);
 		const last = names.pop();
-		if (last === undefined) throw fileError("EISDIR", `${where} is the folder itself; name something in it`);
+		if (last === undefined) throw fileError("EISDIR", `${where} is the served directory itself; name an entry in it`);
 		const find = async (count: number): Promise<string> => {
 			const attempt = () => locate(root, names.slice(0, count).join("/"), where);
 			return attempt().catch(async (error) => {
@@ -232,7 +235,7 @@ export class LocalWriting implements FileWriting {
 	#lost(path: string): Error {
 		return fileError(
 			"ESTALE",
-			`${nameBelow(this.#address, path)} was not stored, because somebody has removed what was written so far`,
+			`${nameBelow(this.#address, path)} was not stored, because its temporary file was removed`,
 		);
 	}
 

@@ -103,8 +103,8 @@ export class NodeSource implements FileSource {
 		} catch (error) {
 			const { cause } = error as Error;
 			if (!isSkeinError(cause) || cause.code !== "SKEIN_FUNCTION_UNKNOWN") throw error;
-			const why = "it offers no folders, or runs a Skein older than 0.3.0";
-			throw fileError("EROFS", `node ${this.#node} takes no files: ${why}`, cause);
+			const why = "it serves no directories, or runs a Skein older than 0.3.0";
+			throw fileError("EROFS", `node ${this.#node} does not accept files: ${why}`, cause);
 		}
 	}
 
@@ -126,7 +126,7 @@ export class NodeSource implements FileSource {
 				const details = { ...error.details, errno: "EACCES" };
 				throw new SkeinError(error.code, error.message, { details, cause: error });
 			}
-			const what = `node ${this.#node} does not give files: ${error.message}`;
+			const what = `node ${this.#node} does not serve files: ${error.message}`;
 			// It may be started again. Of a node that was never there, the name may be wrong.
 			throw fileError("EIO", what, error, { retryIn: 0, isAway: true });
 		} finally {

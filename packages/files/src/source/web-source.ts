@@ -50,7 +50,7 @@ export class WebSource implements FileSource {
 	}
 
 	async list(): Promise<FolderEntry[]> {
-		throw fileError("ENOTDIR", `${this.#url} is a file; a web server does not say what is in a folder`);
+		throw fileError("ENOTDIR", `${this.#url} is a file; directories on a web server cannot be listed`);
 	}
 
 	read(_path: string, order: ReadOrder, patience: Patience): Promise<Uint8Array> {
@@ -62,7 +62,8 @@ export class WebSource implements FileSource {
 	}
 
 	async #stat(path: string, patience: Patience): Promise<FileState> {
-		if (path !== "") throw fileError("ENOTDIR", `${this.#url} is a file; a web server does not say what is below it`);
+		if (path !== "")
+			throw fileError("ENOTDIR", `${this.#url} is a file; paths below it cannot be listed on a web server`);
 		if (this.#held !== undefined) return this.#held.state;
 		const answer = await this.#ask(patience, { range: "bytes=0-0" });
 		const state = stateOf(answer);
@@ -116,11 +117,11 @@ export class WebSource implements FileSource {
 		if (answer.status !== 416 && isSame && !isPacked(answer) && start <= from) return { start, size: sent };
 		await dropBody(answer);
 		if (answer.status === 416 || !isSame)
-			throw fileError("ESTALE", `${this.#url} changed while it was read; open it again`);
+			throw fileError("ESTALE", `${this.#url} changed while it was being read; open it again`);
 		const what = isPacked(answer)
-			? "a packed answer, and no range"
-			: `the bytes from ${start} on, and not from ${from}`;
-		throw fileError("EIO", `${this.#url} sends ${what}`);
+			? "a compressed response instead of a range"
+			: `the bytes from offset ${start} instead of ${from}`;
+		throw fileError("EIO", `${this.#url} sent ${what}`);
 	}
 
 	/** Asks again without a range, because the answer was only a part. */
@@ -129,7 +130,7 @@ export class WebSource implements FileSource {
 		const whole = await this.#ask(patience, {});
 		if (whole.status === 200) return whole;
 		await dropBody(whole);
-		throw fileError("EIO", `${this.#url} answers ${whole.status} ${whole.statusText}`);
+		throw fileError("EIO", `${this.#url} responded with ${whole.status} ${whole.statusText}`);
 	}
 
 	async #ask({ signal, heard }: Patience, headers: Readonly<Record<string, string>>): Promise<WebAnswer> {
@@ -194,7 +195,7 @@ export function fileOnServer(address: string): WebFile {
 			if (answer.redirected && answer.status === 206) named = new URL(answer.url);
 			if (answer.ok || answer.status === 416) return answer;
 			await dropBody(answer);
-			const what = `${href} answers ${answer.status} ${answer.statusText}`;
+			const what = `${href} responded with ${answer.status} ${answer.statusText}`;
 			throw fileError(ERRORS[answer.status] ?? "EIO", what, undefined, passingAnswer(answer));
 		},
 	};
@@ -225,7 +226,7 @@ export async function sayingWhere<T>(url: string, work: () => Promise<T>): Promi
 		const { message } = cause instanceof Error && cause.message !== "" ? cause : (error as Error);
 		throw fileError(
 			"EIO",
-			`${url} does not answer: ${message || (error as NodeJS.ErrnoException).code}`,
+			`${url} is not responding: ${message || (error as NodeJS.ErrnoException).code}`,
 			error,
 			passingIn(error as Error),
 		);

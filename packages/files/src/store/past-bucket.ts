@@ -38,7 +38,7 @@ export class PastBucket {
 		// Of all keys that begin like this one, it is the first.
 		for await (const found of this.#walk({ prefix: key, delimiter: "/", "max-keys": 100 }, patience, key))
 			if (typeof found !== "string" && found.key === key) return this.#keep(found);
-		throw fileError("ENOENT", `s3://${this.#bucket}/${key} was not there at ${new Date(this.#at).toISOString()}`);
+		throw fileError("ENOENT", `s3://${this.#bucket}/${key} did not exist at ${new Date(this.#at).toISOString()}`);
 	}
 
 	async has(prefix: string, patience: Patience): Promise<boolean> {
@@ -111,7 +111,7 @@ export class PastBucket {
 			if (refusedIn(error).refusal !== "AccessDenied") throw error;
 		});
 		if (text !== undefined && textIn(text, "Status") === undefined)
-			throw fileError("EINVAL", `s3://${this.#bucket} keeps no earlier versions, because its versioning is off`);
+			throw fileError("EINVAL", `s3://${this.#bucket} keeps no earlier versions, because versioning is disabled`);
 		this.#isChecked = true;
 	}
 

@@ -41,7 +41,7 @@ export const isOfCredentials = ({ status, code }: Refusal): boolean =>
 export function refusalError(refusal: Refusal, asked: Asked): Error {
 	const { status, code, passing } = refusal;
 	const [errno, what] = meaningOf(refusal, asked);
-	const message = `${asked.name}: ${what} (${asked.origin} answers ${status})`;
+	const message = `${asked.name}: ${what} (${asked.origin} responded with ${status})`;
 	return fileError(errno, message, undefined, { ...passing, status, refusal: code });
 }
 
@@ -51,7 +51,7 @@ function meaningOf(refusal: Refusal, { found, isWrite, region: asked }: Asked): 
 	const { status, code, region } = refusal;
 	if (region !== undefined && region !== asked && status <= 400)
 		return ["EACCES", `the bucket is in another region; set AWS_REGION to ${region}`];
-	if (status < 400) return ["EIO", "the store names another address; check AWS_REGION and AWS_ENDPOINT_URL"];
+	if (status < 400) return ["EIO", "the store redirects to another address; check AWS_REGION and AWS_ENDPOINT_URL"];
 	const isDenied = isOfCredentials(refusal);
 	if (isDenied && found.credentials === undefined) {
 		const needed = `credentials that may ${isWrite ? "write" : "read"} it`;
@@ -60,29 +60,29 @@ function meaningOf(refusal: Refusal, { found, isWrite, region: asked }: Asked): 
 			`it is not public; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to ${needed}; ${found.advice}`,
 		];
 	}
-	if (isWrite && code === "AccessDenied") return ["EACCES", "the credentials do not allow to write it"];
+	if (isWrite && code === "AccessDenied") return ["EACCES", "the credentials do not allow writing it"];
 	if (found.credentials !== undefined && !found.isOfVariables && /Token$|^InvalidAccessKeyId$|^Signature/.test(code))
 		return ["EACCES", `the store does not accept the credentials of the profile or role: ${code}`];
 	return (
 		MEANINGS[code] ?? [
 			isDenied ? "EACCES" : status === 404 ? "ENOENT" : "EIO",
-			`the store refuses${code && `: ${code}`}`,
+			`the store rejected the request${code && `: ${code}`}`,
 		]
 	);
 }
 
 const MEANINGS: Readonly<Record<string, Meaning>> = {
-	[ARCHIVED]: ["ENODATA", "it is in an archive"],
+	[ARCHIVED]: ["ENODATA", "it is archived"],
 	AccessDenied: [
 		"EACCES",
-		"the credentials do not allow to read it, or it does not exist and they do not allow to list the bucket",
+		"the credentials do not allow reading it, or it does not exist and they do not allow listing the bucket",
 	],
 	ExpiredToken: ["EACCES", "AWS_SESSION_TOKEN has expired; get new credentials"],
 	InvalidAccessKeyId: ["EACCES", "the store does not know this key id; check AWS_ACCESS_KEY_ID"],
 	InvalidToken: ["EACCES", "the store does not accept AWS_SESSION_TOKEN; get new credentials, or unset it"],
-	KeyTooLongError: ["ENAMETOOLONG", "a key has at most 1,024 bytes"],
+	KeyTooLongError: ["ENAMETOOLONG", "a key can have at most 1,024 bytes"],
 	NoSuchBucket: ["ENOENT", "there is no such bucket; check its name, AWS_ENDPOINT_URL and AWS_REGION"],
-	NoSuchKey: ["ENOENT", "the bucket has no such key; check it letter by letter, %20 does not stand for a space"],
-	RequestTimeTooSkewed: ["EACCES", "the clock of this machine is wrong; set it"],
+	NoSuchKey: ["ENOENT", "the bucket has no such key; check the spelling, and note that %20 is not decoded to a space"],
+	RequestTimeTooSkewed: ["EACCES", "this machine's clock is skewed; synchronize it"],
 	SignatureDoesNotMatch: ["EACCES", "the signature is wrong; check AWS_SECRET_ACCESS_KEY"],
 };

@@ -9,7 +9,7 @@ function setting(name: string, valid: RegExp = /^[!-~]+$/): string | undefined {
 	const value = process.env[name]?.trim() ?? "";
 	if (value === "") return undefined;
 	if (valid.test(value)) return value;
-	throw fileError("EINVAL", `${name} contains a character that cannot be in it, such as a space or a line break`);
+	throw fileError("EINVAL", `${name} contains an invalid character, such as a space or a line break`);
 }
 
 export const REGION = /^[\w-]+$/;
@@ -50,7 +50,7 @@ export function bucketUrl(bucket: string, region: string): string {
 		if (url === undefined || !/^https?:$/.test(url.protocol) || url.username + url.password !== "")
 			throw fileError(
 				"EINVAL",
-				"AWS_ENDPOINT_URL, or endpoint_url of the profile, must be like https://store.example.com:9000, without a user",
+				"AWS_ENDPOINT_URL, or endpoint_url of the profile, must look like https://store.example.com:9000, without a user name",
 			);
 		return `${url.origin}${url.pathname.replace(/\/+$/, "")}/${bucket}`;
 	}
@@ -175,7 +175,7 @@ export async function findCredentials(signal: AbortSignal): Promise<Found> {
 		const { code, message } = error as NodeJS.ErrnoException;
 		if (code === "ERR_MODULE_NOT_FOUND" && message.includes(`'${LIBRARY}'`))
 			return { advice: `for profiles, SSO and roles, run \`npm install ${LIBRARY}\`` };
-		return { advice: `the library of AWS found none: ${message}` };
+		return { advice: `the AWS SDK found none: ${message}` };
 	} finally {
 		signal.removeEventListener("abort", searchAgain);
 	}

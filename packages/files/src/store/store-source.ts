@@ -45,7 +45,7 @@ export class StoreSource implements FileSource {
 		const isFolder = async () => (await this.#hasKeys(prefixOf(key), patience)) || key === "";
 		if (/(?:^|\/)$/.test(key)) {
 			if (await isFolder()) return FOLDER;
-			throw fileError("ENOENT", `s3://${bucket}/${key}: no key begins with this`);
+			throw fileError("ENOENT", `s3://${bucket}/${key}: no key has this prefix`);
 		}
 		try {
 			return await this.#use(path, patience, (file) => file.stat("", patience));
@@ -113,7 +113,7 @@ export class StoreSource implements FileSource {
 
 	#at(path: string): StoreAddress {
 		const { bucket, key } = this.#address;
-		if (path.split("/").includes("..")) throw fileError("EACCES", `${path} leads out of s3://${bucket}/${key}`);
+		if (path.split("/").includes("..")) throw fileError("EACCES", `${path} points outside s3://${bucket}/${key}`);
 		return { bucket, key: path === "" ? key : prefixOf(key) + path };
 	}
 }
@@ -136,18 +136,18 @@ async function archivedError(request: StoreRequest, restore: boolean, patience: 
 	const headers = await headersOf(request, patience);
 	const archive = headers.get("x-amz-archive-status") ?? headers.get("x-amz-storage-class") ?? "GLACIER";
 	const hours = archive.startsWith("DEEP_") ? 12 : 5;
-	const what = `s3://${request.bucket}/${request.key} is in an archive (${archive})`;
+	const what = `s3://${request.bucket}/${request.key} is archived (${archive})`;
 	const isOrdered = /ongoing-request="true"/.test(headers.get("x-amz-restore") ?? "");
 	if (!isOrdered && !restore) {
-		const how = "`restore: true`, or --restore, orders it";
-		return fileError("ENODATA", `${what}; fetching it from there costs money and takes up to ${hours} hours; ${how}`);
+		const how = "request it with `restore: true` or --restore";
+		return fileError("ENODATA", `${what}; restoring it costs money and takes up to ${hours} hours; ${how}`);
 	}
 	if (!isOrdered) await order(request, headers.has("x-amz-archive-status"), patience);
 	const readyIn = hours * 3_600_000;
 	const now = Date.parse(headers.get("date") ?? "");
 	const time = Number.isNaN(now) ? "" : `, at ${new Date(now + readyIn).toISOString().slice(0, 16)}Z`;
-	const state = isOrdered ? "was ordered before" : "is ordered now";
-	return fileError("ENODATA", `${what}, and ${state}; come back in ${hours} hours at the latest${time}`, undefined, {
+	const state = isOrdered ? "a restore is already in progress" : "a restore has been requested";
+	return fileError("ENODATA", `${what}, and ${state}; it will be available within ${hours} hours${time}`, undefined, {
 		readyIn,
 	});
 }
@@ -167,7 +167,7 @@ async function order(request: StoreRequest, isTiered: boolean, patience: Patienc
 		if (refusal === "AccessDenied")
 			throw fileError(
 				"EACCES",
-				`s3://${request.bucket}/${request.key} is in an archive, and the credentials lack s3:RestoreObject`,
+				`s3://${request.bucket}/${request.key} is archived, and the credentials lack s3:RestoreObject`,
 			);
 		if (refusal !== "RestoreAlreadyInProgress") throw error;
 	}

@@ -32,18 +32,19 @@ export class StoreWriting implements FileWriting {
 
 	async begin(path: string, replaces: string | null | undefined, patience: Patience): Promise<FileDraft> {
 		const address = this.#at(path);
-		if (/(?:^|\/)$/.test(address.key)) throw fileError("EISDIR", `${nameOf(address)} is a folder; name a file in it`);
+		if (/(?:^|\/)$/.test(address.key))
+			throw fileError("EISDIR", `${nameOf(address)} is a directory; name a file in it`);
 		const now = await findObject(address, patience);
 		if (replaces !== undefined && replaces !== (now?.state.version ?? null)) throw writtenMeanwhile(nameOf(address));
 		if (now === undefined && (await hasKeysBelow(address, patience)))
-			throw fileError("EISDIR", `${nameOf(address)} is a folder; name a file in it`);
+			throw fileError("EISDIR", `${nameOf(address)} is a directory; name a file in it`);
 		return new StoreDraft(address, now?.tag);
 	}
 
 	async makeFolder(path: string, patience: Patience): Promise<void> {
 		const address = this.#at(path);
 		if ((await findObject(address, patience)) !== undefined || (await hasKeysBelow(address, patience)))
-			throw fileError("EEXIST", `${nameOf(address)}: it exists already`);
+			throw fileError("EEXIST", `${nameOf(address)}: it already exists`);
 		await send(folderKey(address), EMPTY_FILE, patience);
 	}
 
@@ -51,8 +52,8 @@ export class StoreWriting implements FileWriting {
 		const address = this.#at(path);
 		if (kind === "folder") {
 			const { isThere, entries } = await listBucket({ ...address, prefix: `${address.key}/` }, patience, 2);
-			if (entries.length > 0) throw fileError("ENOTEMPTY", `${nameOf(address)}: the folder is not empty`);
-			if (!isThere) throw fileError("ENOENT", `${nameOf(address)}: there is no such folder`);
+			if (entries.length > 0) throw fileError("ENOTEMPTY", `${nameOf(address)}: the directory is not empty`);
+			if (!isThere) throw fileError("ENOENT", `${nameOf(address)}: no such directory`);
 		}
 		await send(kind === "folder" ? folderKey(address) : address, { method: "DELETE" }, patience);
 		// A folder without a key of its own would go with the last thing in it.
@@ -65,7 +66,10 @@ export class StoreWriting implements FileWriting {
 		const { bucket, key } = this.#at(path);
 		const { kind, size } = await this.#source.stat(path, patience);
 		if (kind !== "file" || size > MOST_COPIED)
-			throw fileError("EXDEV", `s3://${bucket}/${key}: a store renames only files of up to 5 GiB; copy it`);
+			throw fileError(
+				"EXDEV",
+				`s3://${bucket}/${key}: an object store can only rename files of up to 5 GiB; copy it instead`,
+			);
 		const headers = { "x-amz-copy-source": `/${bucket}/${key.split("/").map(escaped).join("/")}` };
 		await send(this.#at(to), { ...EMPTY_FILE, headers }, patience);
 		await this.remove(path, "file", patience);
@@ -92,7 +96,8 @@ class StoreDraft implements FileDraft {
 	}
 
 	async write({ index, bytes }: DraftPart, patience: Patience): Promise<void> {
-		if (index >= 10_000) throw fileError("EFBIG", `${nameOf(this.#address)}: a file in a store has at most 2.4 TiB`);
+		if (index >= 10_000)
+			throw fileError("EFBIG", `${nameOf(this.#address)}: a file in an object store can have at most 2.4 TiB`);
 		this.#upload ??= this.#beginUpload(patience);
 		const query = { partNumber: index + 1, uploadId: await this.#upload };
 		const { headers } = await send({ ...this.#address, query }, { method: "PUT", body: bytes }, patience);
@@ -171,7 +176,7 @@ function send(
 		const refusal = /<Code>(\w+)<\/Code>/.exec(text)?.[1] ?? "";
 		const status = /^(?:PreconditionFailed|ConditionalRequestConflict)$/.test(refusal) ? 412 : 200;
 		const passing = /^(?:InternalError|SlowDown|ServiceUnavailable)$/.test(refusal) ? { retryIn: 0 } : {};
-		throw fileError("EIO", `${nameOf(request)}: the store refuses: ${refusal}`, undefined, {
+		throw fileError("EIO", `${nameOf(request)}: the store rejected the request: ${refusal}`, undefined, {
 			...passing,
 			status,
 			refusal,

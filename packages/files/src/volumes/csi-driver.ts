@@ -77,7 +77,7 @@ export function createCsiDriver(grpc: typeof Grpc, mounts: VolumeMounts, version
 function createVolume(asked: Asked): Answer {
 	const name = asked.text(1, "name");
 	if (!isFolder(asked.messages(3, "volume_capabilities"))) throw fileError("EINVAL", NO_BLOCKS);
-	if (asked.messages(6).length > 0) throw fileError("EINVAL", "a volume cannot be filled from another");
+	if (asked.messages(6).length > 0) throw fileError("EINVAL", "a volume cannot be populated from another volume");
 	const words = ownWords(asked.map(4));
 	readVolume(words);
 	return { 1: { 2: name, 3: Object.entries(words).map(([key, value]) => ({ 1: key, 2: value })) } };
@@ -96,13 +96,13 @@ async function publish(asked: Asked, mounts: VolumeMounts): Promise<Answer> {
 	const context = asked.map(8);
 	// Whoever may start a pod could then read all that the driver may read.
 	if (context["csi.storage.k8s.io/ephemeral"] === "true")
-		throw fileError("EINVAL", "a volume must be a persistent one");
+		throw fileError("EINVAL", "only persistent volumes are supported, not ephemeral ones");
 	const isReadOnly = asked.number(6) === 1 || READ_ONLY.includes(capabilities[0]?.messages(3)[0]?.number(1) ?? 0);
 	await mounts.open(targetIn(asked, 4), { ...ownWords(context), ...(isReadOnly && { write: "false" }) });
 	return {};
 }
 
-const NO_BLOCKS = "a volume is a folder, and no block device";
+const NO_BLOCKS = "only file system volumes are supported, not block devices";
 const isFolder = (capabilities: readonly Asked[]): boolean => capabilities.every((one) => one.messages(2).length > 0);
 
 /** Kubernetes adds keys of its own, which have a slash. */

@@ -24,7 +24,8 @@ export function createDockerPlugin(mounts: VolumeMounts, folder: string): Server
 		try {
 			const question = (JSON.parse((await text(request)) || "{}") ?? {}) as Question;
 			const found = await volumes.answer(request.url ?? "", question);
-			[status, answer] = found === undefined ? [404, { Err: "the plugin does not know this request" }] : [200, found];
+			[status, answer] =
+				found === undefined ? [404, { Err: "the plugin does not support this request" }] : [200, found];
 		} catch (error) {
 			[status, answer] = [500, { Err: (error as Error).message }];
 		}
@@ -107,7 +108,7 @@ class DockerVolumes {
 		});
 		const { version, options } = JSON.parse(stored) as { version: number; options: VolumeWords };
 		if (version === VERSION) return options;
-		throw fileError("EINVAL", `the volume ${name} was made by a later release of Skein`);
+		throw fileError("EINVAL", `the volume ${name} was created by a later release of Skein`);
 	}
 
 	async #names(): Promise<string[]> {
@@ -128,6 +129,6 @@ class DockerVolumes {
 
 	#place(kind: "volumes" | "mounts", name: string): string {
 		if (/^[a-z0-9][\w.-]{0,250}$/i.test(name)) return join(this.#folder, kind, name);
-		throw fileError("EINVAL", `the name of a volume has letters, digits, "_", "." and "-"; not "${name}"`);
+		throw fileError("EINVAL", `a volume name may contain only letters, digits, "_", "." and "-", not "${name}"`);
 	}
 }

@@ -71,13 +71,13 @@ async function freeSocket(path: string): Promise<void> {
 	await mkdir(dirname(path), { recursive: true });
 	const found = await lstat(path).catch(() => undefined);
 	if (found === undefined) return;
-	if (!found.isSocket()) throw fileError("EEXIST", `${path} is there, and is no socket`);
+	if (!found.isSocket()) throw fileError("EEXIST", `${path} exists and is not a socket`);
 	const probe = connect(path);
 	const isServed = await once(probe, "connect").then(
 		() => true,
 		() => false,
 	);
 	probe.destroy();
-	if (isServed) throw fileError("EEXIST", `another program serves ${path}`);
+	if (isServed) throw fileError("EEXIST", `another program is listening on ${path}`);
 	await rm(path);
 }

@@ -16,13 +16,13 @@ const KNOWN = ["address", "write", "at", "timeout", "share", "bandwidth", "user"
 export function readVolume(words: VolumeWords): { readonly address: string; readonly options: MountOptions } {
 	const unknown = Object.keys(words).find((name) => !KNOWN.includes(name));
 	if (unknown !== undefined)
-		throw fileError("EINVAL", `a volume has no option "${unknown}"; there are ${KNOWN.join(", ")}`);
+		throw fileError("EINVAL", `unknown volume option "${unknown}"; the options are ${KNOWN.join(", ")}`);
 	const { address, write = "false", user = "0", group = user, ...others } = words;
 	if (address === undefined || /^(?:file|web)$/.test(parseFileAddress(address).scheme))
 		throw fileError("EINVAL", "a volume needs the option address, such as skein://node/folder or s3://bucket/folder");
-	if (write !== "true" && write !== "false") throw fileError("EINVAL", `write is true or false, not "${write}"`);
+	if (write !== "true" && write !== "false") throw fileError("EINVAL", `write must be true or false, not "${write}"`);
 	if (![user, group].every((number) => /^\d{1,9}$/.test(number)))
-		throw fileError("EINVAL", "user and group are numbers");
+		throw fileError("EINVAL", "user and group must be numbers");
 	sourceOptions(others);
 	const owner = { user: Number(user), group: Number(group) };
 	return { address, options: { ...others, write: write === "true", owner, allowOthers: true } };
@@ -48,7 +48,7 @@ export class VolumeMounts {
 			const words = JSON.stringify(Object.entries(volume).sort());
 			const known = this.#mounts.get(folder);
 			if (known?.words === words) return;
-			if (known !== undefined) throw fileError("EEXIST", `${folder} is mounted with other options`);
+			if (known !== undefined) throw fileError("EEXIST", `${folder} is already mounted with different options`);
 			const { address, options } = readVolume(volume);
 			await freeIfThere(folder);
 			await mkdir(folder, { recursive: true });

@@ -35,7 +35,8 @@ export async function copyFiles(from: readonly string[], to: string, options: Co
 	const reading = { ...limit, options };
 	// Credentials that may only write cannot tell what is there.
 	const isInto = to.endsWith("/") || (await findState(to, limit, ["ENOENT", "EACCES"]))?.kind === "folder";
-	if (!isInto && from.length > 1) throw fileError("ENOTDIR", `${to} is no folder; with a / at its end, it is made`);
+	if (!isInto && from.length > 1)
+		throw fileError("ENOTDIR", `${to} is not a directory; add a trailing slash to create it`);
 	const copies: Copy[] = [];
 	for (const address of from) {
 		const name = pathOf(address).replace(/\/+$/, "").split("/").at(-1) ?? "";
@@ -44,7 +45,7 @@ export async function copyFiles(from: readonly string[], to: string, options: Co
 		// A web server has no folders, and one without ranges would send the whole file for the question.
 		if (/^https?:/i.test(address) || (await findState(address, reading))?.kind !== "folder") copies.push(copy);
 		else if (recursive) await addFolder(copy, copies, reading);
-		else throw fileError("EISDIR", `${address} is a folder; --recursive copies all that is in it`);
+		else throw fileError("EISDIR", `${address} is a directory; use --recursive to copy its contents`);
 	}
 	const left = copies.values();
 	const failed = new AbortController();
@@ -84,7 +85,7 @@ async function addFolder({ from, to }: Copy, copies: Copy[], limit: Asking): Pro
 		else
 			throw fileError(
 				"EINVAL",
-				`${inner.from} is a device, or a link that leads nowhere or outside; it cannot be copied`,
+				`${inner.from} is a device, or a symbolic link that is broken or points outside the directory; it cannot be copied`,
 			);
 	}
 }

@@ -40,7 +40,7 @@ export async function writeFile(
 	refuseUnknown(all, ["encoding", "flag", "signal", "timeout"]);
 	const { flag = "w", signal, encoding, ...rest } = all;
 	if (!Buffer.isEncoding(encoding ?? "utf8"))
-		throw fileError("EINVAL", `"${encoding}" is no encoding, such as "utf8", "latin1" or "base64"`);
+		throw fileError("EINVAL", `"${encoding}" is not a valid encoding, such as "utf8", "latin1" or "base64"`);
 	const file = await openForWriting(address, flag, rest);
 	const stop = (): void => void file.discard();
 	signal?.addEventListener("abort", stop);
@@ -63,20 +63,20 @@ const isIterable = (data: object | null): data is Iterable<Piece> | AsyncIterabl
 
 function refuseUnknown(options: object, known: readonly string[]): void {
 	if (typeof options !== "object" || options === null)
-		throw fileError("EINVAL", `the options for writing are an object, not ${String(options)}`);
+		throw fileError("EINVAL", `the write options must be an object, not ${String(options)}`);
 	const [name] = Object.entries(options).find(([name, value]) => value !== undefined && !known.includes(name)) ?? [];
 	if (name !== undefined) throw fileError("EINVAL", `unknown option "${name}"; this call takes ${known.join(", ")}`);
 }
 
 export async function openForWriting(address: string, flag: string, options: WriteOptions): Promise<WrittenFile> {
-	if (typeof address !== "string") throw fileError("EINVAL", "a file is written to one address");
+	if (typeof address !== "string") throw fileError("EINVAL", "a file can be written to only one address");
 	if (flag !== "w" && flag !== "wx")
 		throw fileError(
 			"EINVAL",
-			`a file is written as a whole, with "w", or with "wx" if it must be new; not with "${flag}"`,
+			`a file is always written as a whole; use the flag "w", or "wx" if it must be new, not "${flag}"`,
 		);
 	refuseUnknown(options, ["timeout"]);
-	if (address.endsWith("/")) throw fileError("EISDIR", `${address} is a folder; name a file in it`);
+	if (address.endsWith("/")) throw fileError("EISDIR", `${address} is a directory; name a file in it`);
 	const timeout = parseDuration(options.timeout ?? "30s", "timeout");
 	await knowSources([address]);
 	const source = openSource(address, { most: 0 });
@@ -88,6 +88,6 @@ export async function openForWriting(address: string, flag: string, options: Wri
 		return new WrittenFile({ draft, limit, onEnd: () => source.close() });
 	} catch (error) {
 		await source.close();
-		throw flag === "wx" && errnoOf(error) === "ESTALE" ? fileError("EEXIST", `${address} exists already`) : error;
+		throw flag === "wx" && errnoOf(error) === "ESTALE" ? fileError("EEXIST", `${address} already exists`) : error;
 	}
 }

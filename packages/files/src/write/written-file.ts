@@ -26,7 +26,7 @@ export interface WrittenFileOptions {
 /** @throws EROFS */
 export function writingOf({ writing }: FileSource, address: string): FileWriting {
 	if (writing !== undefined) return writing;
-	throw fileError("EROFS", `${address} can only be read; folders of nodes, s3:// and file: can be written`);
+	throw fileError("EROFS", `${address} is read-only; only served directories of nodes, s3:// and file: can be written`);
 }
 
 export class WrittenFile implements AsyncDisposable {
@@ -156,7 +156,7 @@ export class WrittenFile implements AsyncDisposable {
 		await Promise.all(this.#sending);
 		const briefly = { ...limit, isKnown: false, timeout: Math.min(limit.timeout, FOR_DISCARDING) };
 		await withinLimit(briefly, (patience) => draft.discard(patience)).catch(({ message }: Error) =>
-			process.emitWarning(`hidden parts of ${this.#address} may be left: ${message}`, "SkeinWarning"),
+			process.emitWarning(`temporary parts of ${this.#address} may be left over: ${message}`, "SkeinWarning"),
 		);
 		await onEnd?.();
 	}
@@ -176,6 +176,6 @@ function bytesOf(data: unknown, address: string): Uint8Array {
 	if (data instanceof ArrayBuffer) return new Uint8Array(data);
 	throw fileError(
 		"EINVAL",
-		`${address}: texts and bytes can be written, and not ${data === null ? "null" : typeof data}`,
+		`${address}: only strings and bytes can be written, not ${data === null ? "null" : typeof data}`,
 	);
 }
