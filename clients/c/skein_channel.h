@@ -114,7 +114,7 @@ static inline int skein_greet(skein_channel *channel, const struct sockaddr_un *
 	memcpy(greeting, &size, 4);
 	if (send(connection, greeting, size + 4, MSG_NOSIGNAL) != (ssize_t)size + 4 || recv(connection, &size, 4, MSG_WAITALL) != 4 || size >= room ||
 		recv(connection, answer, size, MSG_WAITALL) != (ssize_t)size)
-		return skein_refuse(channel, "the other program has sent no answer");
+		return skein_refuse(channel, "the other program did not respond");
 	answer[size] = 0;
 	if (strstr(answer, "\"refused\":") != NULL) return skein_refuse(channel, answer);
 	return strstr(answer, "\"identity\":\"") == NULL ? skein_refuse(channel, "the other program shares no memory; it needs koffi") : 0;
@@ -124,7 +124,7 @@ static inline int skein_map(skein_channel *channel, const char *answer) {
 	long long owner = skein_number(answer, "\"process\":"), bytes = skein_number(answer, "\"bytes\":");
 	char name[100], *inode;
 	long form = strtol(strstr(answer, "\"identity\":\"") + 12, &inode, 10);
-	if (form < 2 || form > 4) return skein_refuse(channel, "this form of memory is not known here: 2 to 4 are");
+	if (form < 2 || form > 4) return skein_refuse(channel, "unsupported memory layout; versions 2 to 4 are supported");
 	snprintf(name, sizeof name, "/proc/%lld/fd/%lld", owner, skein_number(answer, "\"memory\":"));
 	int file = open(name, O_RDWR | O_CLOEXEC);
 	struct stat found;
@@ -156,7 +156,7 @@ static inline int skein_measure(skein_channel *channel, const char *answer) {
 	if (!is_for_all) return 0;
 	channel->places = channel->words + behind;
 	channel->holds = (uint8_t *)calloc(slots, 1);
-	return channel->holds == NULL ? skein_refuse(channel, "there is no memory left") : 0;
+	return channel->holds == NULL ? skein_refuse(channel, "out of memory") : 0;
 }
 
 /** How often this program has opened a channel. All its files share this. */
@@ -531,6 +531,6 @@ static inline void skein_end(skein_channel *channel) {
 }
 
 /** Leaves the channel. What this thread still held is given back by the other program. */
-static inline void skein_leave(skein_channel *channel) { skein_refuse(channel, "the channel was left"); }
+static inline void skein_leave(skein_channel *channel) { skein_refuse(channel, "this end has left the channel"); }
 
 #endif

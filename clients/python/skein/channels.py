@@ -93,7 +93,7 @@ class _Connection:
         self._file = self.socket.makefile("rb")
         answer = json.loads(self._exactly(*struct.unpack("<I", self._exactly(4))))
         if "refused" in answer:
-            raise SkeinError(f"the channel {address} refused this end: {answer['refused']}", answer)
+            raise SkeinError(f"the channel {address} refused the connection: {answer['refused']}", answer)
         self.slots: int = answer["slots"]
         self._type, self._shape = _type_of(address, answer["of"])
         self._is_traced: bool = answer["of"].get("trace", False)
@@ -135,7 +135,7 @@ class _Connection:
         content = self._file.read(length)
         if len(content) == length:
             return content
-        message = f"the process that has the channel {self.address} is gone"
+        message = f"the process that hosts the channel {self.address} is gone"
         raise SkeinError(message, {"code": "SKEIN_CHANNEL_LOST", "retryable": True})
 
 

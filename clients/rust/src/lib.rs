@@ -43,10 +43,10 @@ impl std::fmt::Display for Error {
     fn fmt(&self, out: &mut std::fmt::Formatter) -> std::fmt::Result {
         out.write_str(match self {
             Error::Refused(why) => why,
-            Error::TimedOut => "the channel had no message or no room in time",
+            Error::TimedOut => "timed out waiting for a message or a free slot",
             Error::Closed => "the channel is closed",
-            Error::Occupied => "this side of the channel takes no further thread",
-            Error::Lost => "the program that has the channel is gone",
+            Error::Occupied => "this side of the channel accepts no more threads",
+            Error::Lost => "the program that hosts the channel is gone",
         })
     }
 }
@@ -198,7 +198,7 @@ impl Slot<'_> {
     /// # Panics
     /// If the slot has not so many bytes.
     pub fn commit_with(self, bytes: usize, trace: Option<&str>) {
-        assert!(bytes <= self.length, "a message of this channel has at most {} bytes", self.length);
+        assert!(bytes <= self.length, "a message of this channel can have at most {} bytes", self.length);
         let mut behind = [0; TRACE_BYTES];
         for (byte, letter) in behind[..TRACE_BYTES - 1].iter_mut().zip(trace.unwrap_or("").bytes()) {
             *byte = letter;

@@ -22,7 +22,7 @@ const FUTEX: c_long = 202;
 #[cfg(all(target_os = "linux", target_arch = "aarch64"))]
 const FUTEX: c_long = 98;
 #[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
-compile_error!("programs share the memory of a channel only on Linux, with x86_64 or aarch64");
+compile_error!("shared-memory channels are supported only on Linux, with x86_64 or aarch64");
 
 const WAIT: c_long = 0;
 const WAKE: c_long = 1;
@@ -59,7 +59,7 @@ impl Mapping {
         let number_of = |key: &str| number_behind(&answer, key).ok_or("the other program shares no memory; it needs koffi");
         let form = number_of("\"identity\":\"")?;
         if !(2..=4).contains(&form) {
-            return Err(format!("its memory has the form {form}, and only 2 to 4 are known here").into());
+            return Err(format!("its memory layout has version {form}, but only 2 to 4 are supported").into());
         }
         let open = |key: &str| -> Result<File, Failure> {
             let name = format!("/proc/{}/fd/{}", number_of("\"process\":")?, number_of(key)?);
@@ -104,7 +104,7 @@ impl Mapping {
     }
 
     pub fn address(&self, at: usize) -> *mut AtomicI32 {
-        assert!(at < self.words, "somebody has overwritten the memory of a channel");
+        assert!(at < self.words, "the memory of a channel was overwritten and is corrupt");
         unsafe { self.start.add(at) }
     }
 

@@ -44,7 +44,7 @@ function formatOf(of) {
 		return {
 			read: (bytes) => new Numbers(bytes.slice().buffer),
 			write(values) {
-				if (values.length !== length) throw new Error(`a message of this channel is ${length} numbers`);
+				if (values.length !== length) throw new Error(`a message of this channel must have ${length} numbers`);
 				return new Uint8Array(Numbers.from(values).buffer);
 			},
 		};
@@ -99,7 +99,7 @@ class Bytes {
 			this.socket.onclose = () => {
 				this.#isOver = true;
 				this.#more();
-				reject(new Error(`${address} is no channel, or it does not name this page's origin in its "origins"`));
+				reject(new Error(`${address} is not a channel, or it does not list this page's origin in its "origins"`));
 			};
 		});
 	}
@@ -153,9 +153,9 @@ async function greet(address, does, wishes) {
 	bytes.send(greeting.length, greeting);
 	const length = await bytes.takeNumber();
 	const answer = length && JSON.parse(new TextDecoder().decode(await bytes.take(length)));
-	if (answer?.of === undefined) throw new Error(answer?.refused ?? `${address} is no channel`);
+	if (answer?.of === undefined) throw new Error(answer?.refused ?? `${address} is not a channel`);
 	if (wishes?.from !== undefined && !answer.offers.includes("replay")) {
-		throw new Error(`${address} keeps no old messages: its program needs the option "replay"`);
+		throw new Error(`${address} retains no earlier messages: its program needs the option "replay"`);
 	}
 	return { bytes, of: answer.of };
 }
@@ -191,7 +191,7 @@ export async function channel(address, wishes) {
 				bytes.send(AHEAD);
 				for (let length = await bytes.takeNumber(); length !== END; length = await bytes.takeNumber()) {
 					const message = length === undefined ? undefined : await bytes.take(length);
-					if (message === undefined) throw new Error(`the program that has the channel ${address} is gone`);
+					if (message === undefined) throw new Error(`the program that hosts the channel ${address} is gone`);
 					yield format.read(message);
 					bytes.send(1);
 				}

@@ -28,7 +28,7 @@ registerValueKind<RingChannel<unknown> | SocketChannel<unknown>>({
 	is: (value) => value instanceof RingChannel || value instanceof SocketChannel,
 	write(channel, out) {
 		if (channel instanceof SocketChannel && !channel.isOpen) {
-			throw new ValueNotReady(`the channel ${channel.address}, which opens,`, channel.opened);
+			throw new ValueNotReady(`the channel ${channel.address}, which is still opening,`, channel.opened);
 		}
 		const { address, of, whenFull } = channel;
 		const ring = channel instanceof SocketChannel ? channel.inner : channel;

@@ -71,7 +71,7 @@ function nameOf(of: MessageDescription): string {
 		case "quantised":
 			return `${of.kind} ${of.element} ${of.shape.join("×")}`;
 		case "sparse":
-			return `${of.element} ${of.length}, at most ${of.most} not 0`;
+			return `${of.element} ${of.length}, at most ${of.most} non-zero`;
 		case "shaped":
 			return `up to ${of.most} ${of.element}`;
 		case "bytes":

@@ -10,14 +10,14 @@ import { enterRing, leaveRing, MOST_READERS } from "./ring/ring-memory.js";
 
 export function occupied(address: string, does: "writes to" | "reads from"): SkeinError {
 	const one = does === "writes to" ? "producer" : "consumer";
-	const message = `somebody else ${does} the channel ${address}, which was opened for one ${one}; the next one can begin when that thread, its function or its program has ended`;
+	const message = `another thread or process already ${does} the channel ${address}, which was opened for one ${one}; the next one can start when that thread, its function or its program has ended`;
 	return new SkeinError("SKEIN_CHANNEL_OCCUPIED", message);
 }
 
 export const crowded = (address: string): SkeinError =>
 	new SkeinError(
 		"SKEIN_CHANNEL_OCCUPIED",
-		`${MOST_READERS} others read from the channel ${address}; the next one can begin when the loop of one of them has ended`,
+		`the channel ${address} has reached its limit of ${MOST_READERS} readers; the next one can start when one of their loops has ended`,
 	);
 
 /** Lets the next thread have a side of a ring when the task that had it for itself has ended (R6). */

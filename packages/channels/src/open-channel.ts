@@ -81,7 +81,10 @@ export function channel<T, V = T>(address: string, options: ChannelOptions<T, V>
 	checkWord("producers", producers, ["one", "many"]);
 	checkWord("consumers", consumers, ["one", "many", "all"]);
 	if (consumers === "all" && "fewest" in sizes) {
-		throw new SkeinError("SKEIN_CHANNEL_INVALID", "a channel that all hear does not grow; slots must be a number");
+		throw new SkeinError(
+			"SKEIN_CHANNEL_INVALID",
+			'a channel with consumers: "all" cannot grow; slots must be a number',
+		);
 	}
 	const wishes = checkWishes(address, of as unknown as MessageType<unknown>, options as WrittenWishes);
 	const settings = { address, of, ...sizes, whenFull, producers, consumers, secret, wishes };
@@ -109,10 +112,13 @@ function openNew<T, V>(
 		return new SocketChannel({ ...settings, target: socketTarget(settings), mayHost: true, origins });
 	}
 	if (secret !== undefined) {
-		throw new SkeinError("SKEIN_CHANNEL_INVALID", `the channel ${address} stays in this program and takes no secret`);
+		throw new SkeinError(
+			"SKEIN_CHANNEL_INVALID",
+			`the channel ${address} is local to this program and takes no secret`,
+		);
 	}
 	if (!isMainThread) {
-		const message = `channel(${JSON.stringify(address)}): a function gets a channel in memory as an argument; open it in the program`;
+		const message = `channel(${JSON.stringify(address)}): an in-memory channel cannot be opened in a worker thread; open it on the main thread and pass it as an argument`;
 		throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 	}
 	const ring = createRing({ ...settings, messageBytes: of.bytes });
@@ -134,7 +140,7 @@ function checkSlots(
 		throw new SkeinError("SKEIN_CHANNEL_INVALID", "slots.max must be at least twice slots.min");
 	}
 	if (whenFull === "drop-oldest") {
-		const message = "a channel that drops its oldest messages does not grow; slots must be a number";
+		const message = "a channel that drops its oldest messages cannot grow; slots must be a number";
 		throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 	}
 	return { slots: slots.max, fewest: slots.min };

@@ -262,7 +262,7 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 			return this.#written[slot].claimed();
 		}
 		if (slot === OCCUPIED) throw occupied(this.address, "writes to");
-		const message = `the channel ${this.address} is closed and takes no more messages`;
+		const message = `the channel ${this.address} is closed and accepts no more messages`;
 		throw this.#options.lost?.() ?? new SkeinError("SKEIN_CHANNEL_CLOSED", message);
 	}
 

@@ -153,7 +153,7 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 		if (this.#held !== "claimed") this.#refuse("commit");
 		const most = this.#of.bytes - this.#behind;
 		if (!Number.isInteger(length) || length < 0 || length > most) {
-			const message = `commit(${length}): a message of this channel has 0 to ${most} bytes`;
+			const message = `commit(${length}): a message of this channel must have 0 to ${most} bytes`;
 			throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 		}
 		this.#held = undefined;
@@ -197,7 +197,7 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 	}
 
 	#refuse(word: string): never {
-		const message = `${word}(): this slot was given back already; ask the channel for the next one`;
+		const message = `${word}(): this slot was already released; get the next one from the channel`;
 		throw new SkeinError("SKEIN_CHANNEL_RELEASED", message);
 	}
 }

@@ -186,7 +186,7 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 	#blocking(): RingChannel<T, V> {
 		const channel = this.#now();
 		if (channel?.carrier === "memory") return channel;
-		const message = `the channel ${this.address} goes over a socket, which needs the loop of this thread; await it`;
+		const message = `the channel ${this.address} uses a socket, which needs this thread's event loop; await it instead of blocking`;
 		throw new SkeinError("SKEIN_CHANNEL_BLOCKING", message);
 	}
 }

@@ -47,7 +47,7 @@ it("a batch is read in the slot, without a copy of its columns", async () => {
 
 it("other values and batches that are too long are refused", async () => {
 	const batches = open(500);
-	await expect(batches.send(batch)).rejects.toThrow("at most 500 bytes, and this record batch needs 792");
+	await expect(batches.send(batch)).rejects.toThrow("at most 500 bytes, but this record batch needs 792");
 	await expect(batches.send(table as unknown as RecordBatch)).rejects.toEqual(wrong);
 	await expect(batches.send(undefined as unknown as RecordBatch)).rejects.toEqual(wrong);
 	// `require` loads the package a second time.

@@ -70,7 +70,7 @@ it("a program of a version that does not exist yet is told which ones are known"
 	socket.write(framed({ channel: 3, does: "read" }));
 	const chunks = await socket.toArray();
 	expect(String(Buffer.concat(chunks))).toContain(
-		"it knows versions 1 to 2 of this protocol, and this program needs 3",
+		"it supports versions 1 to 2 of this protocol, but this program needs 3",
 	);
 });
 

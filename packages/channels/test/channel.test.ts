@@ -146,7 +146,7 @@ it("what was claimed before the end still arrives, and nothing else", async () =
 	slot.data[0] = 1;
 	slot.commit();
 	expect(await received).toEqual([new Int32Array([1]), new Int32Array([2]), undefined]);
-	for await (const _ of numbers) throw new Error("a message behind the end");
+	for await (const _ of numbers) throw new Error("a message after the end of the stream");
 });
 
 it("who waits for room is told of the end", async () => {
@@ -170,7 +170,9 @@ it("a slot that is left without a commit holds up nobody", async () => {
 
 it("says what is wrong with what it is given", async () => {
 	const numbers = open(vector("f32", 2));
-	await expect(numbers.send([1])).rejects.toThrow("a message of this channel is 2 numbers (f32), and 1 were given");
+	await expect(numbers.send([1])).rejects.toThrow(
+		"a message of this channel must have 2 numbers (f32), but 1 were given",
+	);
 	await expect(open(bytes(2)).send(new Uint8Array(3))).rejects.toMatchObject({ code: "SKEIN_CHANNEL_MESSAGE" });
 	const trades = open(struct({ id: "u32", volume: "u64" }));
 	await expect(trades.send({ id: 1, volume: 2 as never })).rejects.toThrow('"volume" of a message must be a bigint');

@@ -49,7 +49,7 @@ it("quantised numbers are the nearest ones, within the range of a byte", async (
 	const weights = open(quantised("u8", [5], { scale: 0.5, zero: 10 }));
 	await weights.send([0, 1.1, -5, -100, 1e9]);
 	expect(await weights.receive()).toEqual(new Float32Array([0, 1, -5, -5, 122.5]));
-	expect(() => quantised("i8", [1], { scale: 0 })).toThrow("a scale is a number above 0");
+	expect(() => quantised("i8", [1], { scale: 0 })).toThrow("scale (0) must be a number above 0");
 });
 
 it("a sparse vector has only the elements that are not 0", async () => {

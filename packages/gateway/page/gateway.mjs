@@ -80,7 +80,7 @@ async function show() {
 	if (!response.ok) state.textContent = answer.detail;
 	else if (paths.length === 0)
 		state.textContent = 'None is offered. The configuration names them: gateway: { expose: ["my-app/*"] }';
-	else state.textContent = `${paths.length} offered. A call is POST with a JSON array of the arguments.`;
+	else state.textContent = `${paths.length} exposed. To call one, POST a JSON array of its arguments.`;
 	document.querySelector("#functions").replaceChildren(...paths.map(([path, { post }]) => formOf(path, post)));
 }
 

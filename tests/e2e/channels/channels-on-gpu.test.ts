@@ -77,7 +77,7 @@ it("what a GPU cannot do is refused with the name of the error", async () => {
 	const { data } = await slotOf("memory");
 	const size = { blocks: 1, threads: 1 };
 	expect(() => openGpu({ library: "libnothing.so" })).toThrow(
-		refused("this machine has no driver for NVIDIA GPUs: libnothing.so cannot be loaded"),
+		refused("this machine has no NVIDIA GPU driver: libnothing.so cannot be loaded"),
 	);
 	expect(() => openGpu({ library, device: 7 })).toThrow(refused("cuDeviceGet failed: CUDA_ERROR_INVALID_DEVICE (101)"));
 	const gpu = openGpu({ library });
@@ -91,7 +91,7 @@ it("what a GPU cannot do is refused with the name of the error", async () => {
 	expect(() => run(size, data, new Float32Array(1), 1, 1)).toThrow(
 		refused("a kernel can only use data in the slots of a channel"),
 	);
-	expect(() => run(size, data, 5 as never, 1, 1)).toThrow(refused("value 2 of a kernel must be data, and is number"));
+	expect(() => run(size, data, 5 as never, 1, 1)).toThrow(refused("value 2 of a kernel must be data, not number"));
 	expect(() => run({ blocks: 0, threads: 1 }, data, data, 1, 1)).toThrow("the number of blocks must be a whole number");
 	expect(() => run({ blocks: 4096, threads: 1024 }, data, data, 1, 2 ** 22)).toThrow(
 		refused("cuCtxSynchronize failed: CUDA_ERROR_ILLEGAL_ADDRESS (700)"),
@@ -110,6 +110,6 @@ it("the example runs a kernel over a stream of frames, and says what is missing"
 	});
 	if (hasDriver()) return;
 	const missing =
-		"This example needs a GPU, and this machine has no driver for NVIDIA GPUs: libcuda.so.1 cannot be loaded\n";
+		"This example needs a GPU, and this machine has no NVIDIA GPU driver: libcuda.so.1 cannot be loaded\n";
 	expect(await run({})).toMatchObject({ code: 0, stdout: missing, stderr: "" });
 });

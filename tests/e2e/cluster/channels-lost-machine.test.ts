@@ -22,7 +22,7 @@ it("a cut connection is noticed, what was not read comes back, and a silent addr
 			"others get 1 and 2",
 			"the reader: SKEIN_CHANNEL_LOST",
 			"SKEIN_CHANNEL_LOST the channel tcp://10.77.0.2:7500 cannot be reached",
-			"SKEIN_CHANNEL_LOST the channel tcp://10.77.0.2:7500 did not answer, and is tried again in some time",
+			"SKEIN_CHANNEL_LOST the channel tcp://10.77.0.2:7500 did not respond; the next attempt is in some time",
 		],
 		"",
 	]);
@@ -34,7 +34,7 @@ it("a reader waits for the program of another machine that starts later, and say
 		`'${process.execPath}' --import '${REGISTER}' '${fixture("reader-first.ts")}'`,
 	);
 	expect([stdout.trim().split("\n"), code]).toEqual([
-		["the channel tcp://10.77.0.2:7500 waits for a program on that machine to open it", "the reader has 7"],
+		["the channel tcp://10.77.0.2:7500 is waiting for a program on that machine to open it", "the reader has 7"],
 		0,
 	]);
 });

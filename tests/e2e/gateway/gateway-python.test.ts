@@ -107,7 +107,7 @@ describe("@skein.function", () => {
 		const process = await program.spawnFn(where);
 		await expect(program.spawnFn(zeros, 65 * 2 ** 20)).rejects.toMatchObject({
 			code: "SKEIN_GATEWAY_SIZE",
-			message: expect.stringMatching(/^the result has 681\d{5} bytes, and this gateway takes 67108864 /),
+			message: expect.stringMatching(/^the result has 681\d{5} bytes, but this gateway allows 67108864 /),
 		});
 		expect(await program.spawnFn(zeros, 20 * 2 ** 20)).toHaveLength(20 * 2 ** 20);
 		expect(await program.spawnFn(where)).toEqual(process);

@@ -77,7 +77,7 @@ function typeOf(data: Numbers): NumberType {
 	if (data instanceof Float32Array) return "f32";
 	if (data instanceof Int8Array) return "i8";
 	if (data instanceof Uint16Array) return "f16";
-	const message = "arithmetic needs a Float32Array, an Int8Array, or a Uint16Array with numbers of the type f16";
+	const message = "arithmetic needs a Float32Array, an Int8Array, or a Uint16Array that holds f16 numbers";
 	throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 }
 

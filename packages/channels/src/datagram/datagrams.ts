@@ -69,7 +69,7 @@ export class Datagrams {
 		const seal = secret === undefined ? unsealed : await createSeal(secret);
 		const most = LONGEST - HEAD - seal.bytes;
 		if (of.bytes > most) {
-			const message = `the channel ${address} has messages of up to ${of.bytes} bytes, and a datagram has at most ${most}`;
+			const message = `the channel ${address} has messages of up to ${of.bytes} bytes, but a datagram can have at most ${most}`;
 			throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 		}
 		const socket = createSocket({ type: isIPv6(target.group) ? "udp6" : "udp4", reuseAddr: true });

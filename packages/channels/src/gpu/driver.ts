@@ -35,7 +35,7 @@ export function loadDriver(path: string): Driver {
 	try {
 		library = koffi.load(path);
 	} catch (cause) {
-		const message = `this machine has no driver for NVIDIA GPUs: ${path} cannot be loaded`;
+		const message = `this machine has no NVIDIA GPU driver: ${path} cannot be loaded`;
 		throw new SkeinError("SKEIN_CHANNEL_GPU", message, { cause });
 	}
 	const functions = new Map(
@@ -91,7 +91,7 @@ export class Parameters {
 	constructor(types: readonly Parameter[], addressOf: (memory: Uint8Array) => bigint) {
 		const unknown = types.find((type) => type !== "data" && !Object.hasOwn(WRITE, type));
 		if (unknown !== undefined) {
-			const message = `a kernel has no parameters of the type ${unknown}; there are data, ${Object.keys(WRITE).join(", ")}`;
+			const message = `a kernel parameter cannot have the type ${unknown}; the types are data, ${Object.keys(WRITE).join(", ")}`;
 			throw new SkeinError("SKEIN_CHANNEL_GPU", message);
 		}
 		this.#types = types;
@@ -103,13 +103,13 @@ export class Parameters {
 	/** Returns the list of pointers to the values. It is used again by the next call. */
 	write(values: readonly (ArrayBufferView | number)[], addressOf: (data: ArrayBufferView) => bigint): BigUint64Array {
 		if (values.length !== this.#types.length) {
-			const message = `the kernel takes ${this.#types.length} values after its size, and got ${values.length}`;
+			const message = `the kernel takes ${this.#types.length} values after its size, but got ${values.length}`;
 			throw new SkeinError("SKEIN_CHANNEL_GPU", message);
 		}
 		for (const [i, value] of values.entries()) {
 			const type = this.#types[i]!;
 			if ((type === "data") !== ArrayBuffer.isView(value)) {
-				throw new SkeinError("SKEIN_CHANNEL_GPU", `value ${i + 1} of a kernel must be ${type}, and is ${typeof value}`);
+				throw new SkeinError("SKEIN_CHANNEL_GPU", `value ${i + 1} of a kernel must be ${type}, not ${typeof value}`);
 			}
 			if (type === "data") this.#values.setBigUint64(SIZE * i, addressOf(value as ArrayBufferView), true);
 			else WRITE[type](this.#values, SIZE * i, value as number);

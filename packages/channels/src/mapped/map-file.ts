@@ -174,7 +174,7 @@ function load(): Library | undefined {
 		},
 		pipe() {
 			const ends = new Int32Array(2);
-			if (pipe2(ends, QUICK_AND_PRIVATE) !== 0) throw new Error("the system gives no pipe");
+			if (pipe2(ends, QUICK_AND_PRIVATE) !== 0) throw new Error("the operating system could not create a pipe");
 			return [ends[0]!, ends[1]!];
 		},
 	};

@@ -71,7 +71,7 @@ export class Sharer {
 
 	#lose(): void {
 		if (this.lost !== undefined || Atomics.load(this.ring.memory.words, WORD.end) === END.regular) return;
-		const message = `the process that has the channel ${this.#options.address} is gone`;
+		const message = `the process that hosts the channel ${this.#options.address} is gone`;
 		this.lost = new SkeinError("SKEIN_CHANNEL_LOST", message);
 		this.ring.close();
 	}

@@ -33,7 +33,7 @@ interface Arrow {
  * @throws SKEIN_CHANNEL_INVALID if `apache-arrow` is not installed
  */
 export function arrow<B>(length: number): MessageType<ArrowData<B>, B> {
-	checkCount("the length of the longest message", length);
+	checkCount("the maximum message length", length);
 	const library = load();
 	return {
 		description: { kind: "arrow", length },
@@ -42,7 +42,7 @@ export function arrow<B>(length: number): MessageType<ArrowData<B>, B> {
 		fill({ bytes }, batch) {
 			const encoded = encode(library, batch);
 			if (encoded.length > length) {
-				const message = `a message of this channel has at most ${length} bytes, and this record batch needs ${encoded.length}`;
+				const message = `a message of this channel can have at most ${length} bytes, but this record batch needs ${encoded.length}`;
 				throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 			}
 			bytes.set(encoded);

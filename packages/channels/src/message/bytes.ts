@@ -12,7 +12,7 @@ const writer = new ByteWriter();
  * @example value<Order>(4096)
  */
 export function value<T>(length: number): MessageType<Uint8Array, T> {
-	checkCount("the length of the longest message", length);
+	checkCount("the maximum message length", length);
 	return {
 		description: { kind: "value", length },
 		bytes: length,
@@ -22,7 +22,7 @@ export function value<T>(length: number): MessageType<Uint8Array, T> {
 			encodeValue(writer, given, "the message");
 			const used = writer.position;
 			if (used > length) {
-				const message = `a message of this channel has at most ${length} bytes, and this value needs ${used}`;
+				const message = `a message of this channel can have at most ${length} bytes, but this value needs ${used}`;
 				throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 			}
 			data.set(writer.bytes.subarray(0, used));
@@ -32,7 +32,8 @@ export function value<T>(length: number): MessageType<Uint8Array, T> {
 			const own = data.slice();
 			const decoded = decodeValue(own, 0, own.length) as T;
 			if (takeLate() === undefined) return decoded;
-			const message = "a message has a value that must be fetched first, such as a shared one; send it as an argument";
+			const message =
+				"a message contains a value that must be fetched first, such as a shared object; pass it as an argument instead";
 			throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 		},
 	};
@@ -44,14 +45,14 @@ export function value<T>(length: number): MessageType<Uint8Array, T> {
  * @example bytes(65_536)
  */
 export function bytes(length: number): MessageType<Uint8Array> {
-	checkCount("the length of the longest message", length);
+	checkCount("the maximum message length", length);
 	return {
 		description: { kind: "bytes", length },
 		bytes: length,
 		view: (memory, start, used) => new Uint8Array(memory, start, used),
 		fill(data, values) {
 			if (!(values.length <= length)) {
-				const message = `a message of this channel has at most ${length} bytes, and ${values.length} were given`;
+				const message = `a message of this channel can have at most ${length} bytes, but ${values.length} were given`;
 				throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 			}
 			data.set(values);

@@ -52,7 +52,7 @@ export function arrayOf<E extends ElementType>(
 	among: readonly string[] = Object.keys(elements),
 ): Numbers<E> {
 	if (among.includes(element)) return elements[element] as unknown as Numbers<E>;
-	const message = `there are no numbers of the type ${String(element)} here; there are ${among.join(", ")}`;
+	const message = `the element type ${String(element)} is not supported here; use one of ${among.join(", ")}`;
 	throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 }
 
@@ -67,7 +67,7 @@ export function countOf(shape: readonly number[]): number {
 /** @throws SKEIN_CHANNEL_MESSAGE */
 export function checkLength(has: number, count: number, what: string): void {
 	if (has === count) return;
-	const message = `a message of this channel is ${count} ${what}, and ${has} were given`;
+	const message = `a message of this channel must have ${count} ${what}, but ${has} were given`;
 	throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 }
 
@@ -76,12 +76,12 @@ export function checkCount(what: string, count: number, most: number = 2 ** 31 -
 	if (Number.isInteger(count) && count >= 1 && count <= most) return;
 	throw new SkeinError(
 		"SKEIN_CHANNEL_INVALID",
-		`${what} must be a whole number from 1 to ${most}, and is ${String(count)}`,
+		`${what} must be a whole number from 1 to ${most}, not ${String(count)}`,
 	);
 }
 
 export function checkWord<T extends string>(option: string, word: T, known: readonly T[]): void {
 	if (known.includes(word)) return;
-	const message = `${option} is ${JSON.stringify(word)}; it can be ${known.join(", ")}`;
+	const message = `${option} is ${JSON.stringify(word)}, but must be one of ${known.join(", ")}`;
 	throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 }

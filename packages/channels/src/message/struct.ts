@@ -48,8 +48,8 @@ function checkFields(fields: Fields): void {
 	if (names.length > 0 && wrong === undefined) return;
 	const message =
 		wrong === undefined
-			? "a struct needs a field"
-			: `the field ${JSON.stringify(wrong)} has the type ${String(fields[wrong])}; there are ${Object.keys(elements).join(", ")}`;
+			? "a struct needs at least one field"
+			: `the field ${JSON.stringify(wrong)} has the unknown type ${String(fields[wrong])}; the types are ${Object.keys(elements).join(", ")}`;
 	throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 }
 
@@ -93,7 +93,7 @@ export function struct<const F extends Fields>(fields: F): MessageType<StructOf<
 			const values = given as StructOf<F>;
 			const missing = names.find((name) => typeof values[name] !== typeof data[name]);
 			if (missing !== undefined) {
-				const message = `the field ${JSON.stringify(missing)} of a message must be a ${typeof data[missing]}, and is ${String(values[missing])}`;
+				const message = `the field ${JSON.stringify(missing)} of a message must be a ${typeof data[missing]}, not ${String(values[missing])}`;
 				throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 			}
 			assign(data, values);

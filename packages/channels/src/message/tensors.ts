@@ -131,7 +131,7 @@ export function shaped<E extends Exclude<ElementType, "f16">>(
 		fill(data, { shape, values }) {
 			const count = countIn(shape, most);
 			if (values.length !== count) {
-				const message = `a message with the shape ${shape.join("×")} has ${count} numbers, and ${values.length} were given`;
+				const message = `a message with the shape ${shape.join("×")} must have ${count} numbers, but ${values.length} were given`;
 				throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 			}
 			data.shape = shape;
@@ -149,6 +149,6 @@ function countIn(shape: readonly number[], most: number): number {
 	const count = product(shape);
 	const isShape = shape.length <= MOST_DIMENSIONS && shape.every((length) => Number.isInteger(length) && length >= 0);
 	if (isShape && count <= most) return count;
-	const message = `the shape of a message has at most ${MOST_DIMENSIONS} dimensions and ${most} elements, and is [${shape.join(", ")}]`;
+	const message = `the shape of a message can have at most ${MOST_DIMENSIONS} dimensions and ${most} elements, but is [${shape.join(", ")}]`;
 	throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 }

@@ -25,7 +25,7 @@ export function quantised<E extends "i8" | "u8">(
 	const count = countOf(shape);
 	const [least, most] = element === "i8" ? [-128, 127] : [0, 255];
 	if (!(scale > 0 && scale < Number.POSITIVE_INFINITY) || !Number.isInteger(zero) || zero < least || zero > most) {
-		const message = `a scale is a number above 0 and is ${scale}; zero is a whole number from ${least} to ${most} and is ${zero}`;
+		const message = `scale (${scale}) must be a number above 0, and zero (${zero}) a whole number from ${least} to ${most}`;
 		throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 	}
 	return {
@@ -66,7 +66,7 @@ export function sparse<E extends Exclude<ElementType, "f16">>(
 ): MessageType<SparseData<ArrayOf<E>>, Sparse<ArrayOf<E>>> {
 	const Numbers = arrayOf(element);
 	checkCount("the length of a vector", length);
-	checkCount("the number of its elements that are not 0", most, length);
+	checkCount("the number of its non-zero elements", most, length);
 	const indicesFrom = HEAD + most * Numbers.BYTES_PER_ELEMENT;
 	const padded = Math.ceil(indicesFrom / 4) * 4;
 	return {
@@ -87,7 +87,7 @@ export function sparse<E extends Exclude<ElementType, "f16">>(
 		},
 		fill(data, { indices, values }) {
 			if (indices.length !== values.length || indices.length > most || indices.some((index) => index >= length)) {
-				const message = `a message of this channel has at most ${most} values, each with an index below ${length}`;
+				const message = `a message of this channel can have at most ${most} values, each with an index below ${length}`;
 				throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 			}
 			data.count = indices.length;

@@ -71,7 +71,7 @@ function refuseToBlock(): void {
 	if (!isMainThread) return;
 	throw new SkeinError(
 		"SKEIN_CHANNEL_BLOCKING",
-		"the program's own thread must not block, since all others wait for it; await the channel there, or block in a function that spawnBlocking started",
+		"a blocking method cannot be called on the main thread; await the channel there, or block in a function started with spawnBlocking",
 	);
 }
 

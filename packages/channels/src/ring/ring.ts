@@ -349,4 +349,4 @@ export class Ring {
 }
 
 export const broken = (): SkeinError =>
-	new SkeinError("SKEIN_CHANNEL_LOST", "somebody has overwritten the memory of a channel; open the channel anew");
+	new SkeinError("SKEIN_CHANNEL_LOST", "the memory of a channel was overwritten and is corrupt; reopen the channel");

@@ -101,7 +101,7 @@ export class Delivery extends Ring implements Delivering {
 	join(reader: Reader = this.#own): void {
 		if (this.#readers.has(reader)) return;
 		if (this.isOccupied) {
-			const message = "somebody else reads from this channel, which was opened for one consumer";
+			const message = "this channel was opened for one consumer and already has one";
 			throw new SkeinError("SKEIN_CHANNEL_OCCUPIED", message);
 		}
 		this.#readers.set(reader, mixHash(++this.#joined));

@@ -66,14 +66,14 @@ export async function greet(
 			return { socket, source, slots, file, isPacked, confirms: offers.includes("confirm") };
 		}
 		socket.destroy();
-		const reason = `the program that has it was started without this option, or has an earlier release of Skein`;
+		const reason = `the program that hosts it was started without this option, or runs an earlier release of Skein`;
 		throw new SkeinError("SKEIN_CHANNEL_INVALID", `the channel ${address} has no ${missing.join(", ")}: ${reason}`);
 	}
 	socket.destroy();
 	throw refusedWith(
 		dialled.address,
 		answer?.code,
-		answer?.refused ?? "it is no channel, has a secret, or is of another version",
+		answer?.refused ?? "it is not a channel, requires a secret, or has a different version",
 	);
 }
 
@@ -82,7 +82,7 @@ const isWildcard = (host: string): boolean => host === "0.0.0.0" || host === "::
 /** The program that has the port was there first, and decides who reaches it. */
 function warnLocal(address: string): void {
 	const message =
-		`other machines cannot reach the channel ${address}: a program that was started before has opened its port for this ` +
+		`other machines cannot reach the channel ${address}: a program that started earlier has bound its port for this ` +
 		"machine only. Start this program first, or open the same address in both";
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CHANNEL_LOST" });
 }
@@ -130,7 +130,7 @@ async function connectLine(dialled: Dialled): Promise<Line> {
 		throw refusedWith(
 			dialled.address,
 			code,
-			refused ?? "it has a secret, or its release of Skein has one channel at a port",
+			refused ?? "it requires a secret, or its release of Skein supports only one channel per port",
 		);
 	}
 	socket.unref();
@@ -167,7 +167,7 @@ export class Breaker {
 		if (silence === undefined) return;
 		const wait = Math.ceil(silence.until - this.#clock.now());
 		if (wait > 0) {
-			const message = `the channel ${address} did not answer, and is tried again in ${wait} ms`;
+			const message = `the channel ${address} did not respond; the next attempt is in ${wait} ms`;
 			throw new SkeinError("SKEIN_CHANNEL_LOST", message, { details: { retryIn: wait } });
 		}
 		this.#silent.set(address, { ...silence, until: this.#clock.now() + this.#pauseAfter(silence.failures) });

@@ -93,7 +93,7 @@ export async function hearFirst(
 export function refusedWith(address: string, code: unknown, reason: string): SkeinError {
 	const known =
 		typeof code === "string" && Object.hasOwn(errorCodes, code) ? (code as ErrorCode) : "SKEIN_CHANNEL_LOST";
-	return new SkeinError(known, `the channel ${address} refused this end: ${reason}`);
+	return new SkeinError(known, `the channel ${address} refused the connection: ${reason}`);
 }
 
 /** Reads bytes from a socket: first an exact number of them, and then the rest as it arrives. */

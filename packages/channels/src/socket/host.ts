@@ -45,7 +45,10 @@ export async function host<T, V>(options: SocketOptions<T, V>): Promise<OpenSock
 		const found = await clearPath(target.path);
 		if (found === "listened on") return undefined;
 		if (found === "no socket") {
-			throw new SkeinError("SKEIN_CHANNEL_INVALID", `the channel ${address} needs ${target.path}, and that is a file`);
+			throw new SkeinError(
+				"SKEIN_CHANNEL_INVALID",
+				`the channel ${address} needs the socket path ${target.path}, but a file exists there`,
+			);
 		}
 	}
 	const of = options.of as MessageType<unknown>;
@@ -117,7 +120,7 @@ export async function receive(socket: Socket, port: Port): Promise<void> {
 			return;
 		}
 		if (greeting.channel !== VERSION) {
-			const reason = `it knows versions ${VERSION} to ${NEWEST} of this protocol, and this program needs ${greeting.channel}`;
+			const reason = `it supports versions ${VERSION} to ${NEWEST} of this protocol, but this program needs ${greeting.channel}`;
 			refuseFirst(socket, "SKEIN_CHANNEL_LOST", reason);
 			return;
 		}

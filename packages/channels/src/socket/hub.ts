@@ -145,7 +145,7 @@ export class Hub {
 			return;
 		}
 		if (greeting.does === "read" && this.#ring.isOccupied) {
-			refuseFirst(socket, "SKEIN_CHANNEL_OCCUPIED", "it takes no further consumer");
+			refuseFirst(socket, "SKEIN_CHANNEL_OCCUPIED", "it accepts no more consumers");
 			return;
 		}
 		const { where, from, compress = false } = greeting.wishes ?? {};

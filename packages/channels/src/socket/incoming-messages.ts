@@ -66,7 +66,7 @@ export class IncomingMessages {
 				}
 				const slot = this.#nextSlot();
 				this.#slot = typeof slot === "number" ? slot : await slot;
-				if (this.#slot < 0) throw wrong("a message behind the end");
+				if (this.#slot < 0) throw wrong("a message after the end of the stream");
 				this.#filled = 0;
 			}
 			at = this.#fill(chunk, at);
@@ -85,7 +85,7 @@ export class IncomingMessages {
 	/** A parcel has a mark, and then its length. */
 	#expectParcel(): void {
 		if (this.#mark !== undefined) {
-			if (this.#length === 0 || this.#length > this.#longest) throw wrong(`a parcel of ${this.#length} bytes`);
+			if (this.#length === 0 || this.#length > this.#longest) throw wrong(`a control block of ${this.#length} bytes`);
 			this.#parcel = Buffer.allocUnsafe(this.#length);
 			this.#filled = 0;
 		} else if (this.#length === NUMBER || this.#length === PACKED) this.#mark = this.#length;
@@ -111,7 +111,7 @@ export class IncomingMessages {
 			this.#marks.onNumber?.(parcel.readDoubleLE());
 			return undefined;
 		}
-		if (mark !== PACKED || this.#isOpening) throw wrong("a parcel in a wrong place");
+		if (mark !== PACKED || this.#isOpening) throw wrong("a control block at an invalid position");
 		this.#isOpening = true;
 		const end = await this.take(await unpack(parcel, this.#longest));
 		this.#isOpening = false;

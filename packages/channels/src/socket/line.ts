@@ -158,7 +158,7 @@ class LineStream extends Duplex {
 	hear(piece: Buffer): void {
 		this.#untold += piece.length;
 		if (this.#untold > WINDOW)
-			this.destroy(new SkeinError("SKEIN_CHANNEL_LOST", "the other end of a channel sends too much"));
+			this.destroy(new SkeinError("SKEIN_CHANNEL_LOST", "the other end of a channel exceeded the flow control window"));
 		else if (this.push(piece)) this.#tell();
 	}
 

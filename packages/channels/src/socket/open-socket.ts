@@ -32,7 +32,7 @@ export async function openSocket<T, V>(
 		else if (isGivenUp()) break;
 		else {
 			if (++pauses === SILENT_PAUSES) {
-				const message = `the channel ${options.address} waits for a program on that machine to open it`;
+				const message = `the channel ${options.address} is waiting for a program on that machine to open it`;
 				process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CHANNEL_LOST" });
 			}
 			await wait(realClock, PAUSE);
@@ -40,7 +40,7 @@ export async function openSocket<T, V>(
 	}
 	throw new SkeinError(
 		"SKEIN_CHANNEL_LOST",
-		`nobody has the channel ${options.address}; is its program still running?`,
+		`no program hosts the channel ${options.address}; is its program still running?`,
 	);
 }
 

@@ -49,7 +49,7 @@ export async function dialSocket({ address, target, secret, patience }: Dialled)
 		socket.destroy();
 		if (isUnreachable(error) || ["ECONNREFUSED", "EAGAIN"].includes((error as NodeJS.ErrnoException).code!))
 			throw error;
-		const message = `the channel ${address} refused this end: they have different secrets, or only one has a secret`;
+		const message = `the channel ${address} refused the connection: the two ends have different secrets, or only one has a secret`;
 		throw new SkeinError("SKEIN_CHANNEL_LOST", message, { cause: error });
 	}
 }
@@ -68,7 +68,8 @@ export async function createSocketServer(
 }
 
 function opened<S extends Socket>(socket: S, event: string, patience?: number): Promise<S> {
-	const giveUp = (code: string) => () => void socket.destroy(Object.assign(new Error("it does not answer"), { code }));
+	const giveUp = (code: string) => () =>
+		void socket.destroy(Object.assign(new Error("it is not responding"), { code }));
 	let timer = realClock.schedule(CONNECT_TIMEOUT, giveUp("ETIMEDOUT"));
 	socket.once("connect", () => {
 		timer.cancel();

@@ -180,7 +180,7 @@ export class Peer {
 
 	#lose(cause?: unknown): void {
 		const { address } = this.#options;
-		const message = `the process that has the channel ${address} is gone, with the messages that were in it`;
+		const message = `the process that hosts the channel ${address} is gone, and its buffered messages are lost`;
 		this.lost ??= cause instanceof SkeinError ? cause : new SkeinError("SKEIN_CHANNEL_LOST", message, { cause });
 		this.to.close();
 		this.from.close();

@@ -107,7 +107,7 @@ export class Port {
 		if (all !== undefined) checkWord("whenFull", all, WAYS);
 		const shared = checkWishes("tcp://", of, { ...asked, ...(all && { consumers: "all", whenFull: all }) });
 		if (bytesOfRing({ slots: slots + (shared?.replay ?? 0), messageBytes: of.bytes }) > MOST_BYTES) {
-			const message = `a channel of more than ${MOST_BYTES} bytes must be opened first by the program that has the port`;
+			const message = `a channel of more than ${MOST_BYTES} bytes must be opened first by the program that listens on the port`;
 			throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 		}
 		const hosted = this.add(name, { of, slots, wishes: shared });

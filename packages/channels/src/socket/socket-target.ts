@@ -49,11 +49,14 @@ export function socketTarget({
 /** A name becomes a file in a folder that only this user can use. A path is used as it is. */
 function socketPath(address: string, rest: string): string {
 	if (!rest.startsWith("/") && !/^[\w.-]+$/.test(rest)) {
-		throw refusal(address, "a name has letters, digits, dots, dashes and underscores; a path begins with /");
+		throw refusal(
+			address,
+			"a name may contain only letters, digits, dots, dashes and underscores; a path must begin with /",
+		);
 	}
 	const path = rest.startsWith("/") ? rest : join(ownFolder(address), `${rest}.sock`);
 	if (Buffer.byteLength(path) <= PATH_LIMIT) return path;
-	throw refusal(address, `its socket would be ${path}, and such a path has ${PATH_LIMIT} bytes at most`);
+	throw refusal(address, `its socket would be ${path}, but a socket path can have at most ${PATH_LIMIT} bytes`);
 }
 
 /** If other users could write to the folder, they could put their own socket there. */
@@ -63,7 +66,7 @@ function ownFolder(address: string): string {
 	mkdirSync(folder, { recursive: true, mode: 0o700 });
 	const found = lstatSync(folder);
 	if (found.isDirectory() && (uid < 0 || (found.uid === uid && (found.mode & 0o077) === 0))) return folder;
-	throw refusal(address, `${folder} must be a folder that only this user can use`);
+	throw refusal(address, `${folder} must be a directory that only this user can access`);
 }
 
 function portOf(
@@ -73,7 +76,7 @@ function portOf(
 ): { readonly host: string; readonly port: number; readonly isFar: boolean; readonly name?: string } {
 	const [, place = "", name] = /^([^/]*)(?:\/(.*))?$/s.exec(rest) ?? [];
 	if (name !== undefined && !/^[\w.-]{1,100}$/.test(name)) {
-		throw refusal(address, "the name of a channel has up to 100 letters, digits, dots, dashes and underscores");
+		throw refusal(address, "a channel name may contain up to 100 letters, digits, dots, dashes and underscores");
 	}
 	const { host, port } = hostAndPort(address, place);
 	const isLocal = host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
@@ -81,7 +84,7 @@ function portOf(
 	if (isEncrypted === undefined) {
 		throw refusal(
 			address,
-			"it is not encrypted: write ws://127.0.0.1:PORT, and let a server with a certificate pass on to it",
+			"it is not encrypted: write ws://127.0.0.1:PORT, and put a reverse proxy with TLS in front of it",
 		);
 	}
 	throw refusal(
@@ -97,7 +100,7 @@ function groupOf(address: string, rest: string): DatagramTarget {
 	if (isGroup) return { group, port };
 	throw refusal(
 		address,
-		"write the address of a group, such as udp://239.7.5.0:7500; for one other program there is tcp://",
+		"write a multicast address, such as udp://239.7.5.0:7500; to reach a single program, use tcp://",
 	);
 }
 

@@ -50,14 +50,14 @@ export function checkWishes(
 	const refuse = (reason: string): never => {
 		throw new SkeinError("SKEIN_CHANNEL_INVALID", `the channel ${address} cannot be opened: ${reason}`);
 	};
-	if (!/^(tcp|ws):/.test(address)) refuse(`only tcp:// and ws:// have ${given.map(([name]) => name).join(", ")}`);
+	if (!/^(tcp|ws):/.test(address)) refuse(`only tcp:// and ws:// support ${given.map(([name]) => name).join(", ")}`);
 	const alone = given.map(([name]) => name).filter((name) => name !== "where" && name !== "compress");
-	if (all !== undefined && alone.length > 0) refuse(`consumers: "all" cannot have ${alone.join(", ")}`);
+	if (all !== undefined && alone.length > 0) refuse(`consumers: "all" cannot be combined with ${alone.join(", ")}`);
 	if (replay !== undefined) checkCount("replay", replay);
 	if (from !== undefined && replay === undefined)
-		refuse("`from` needs `replay`, which says how many messages are kept");
+		refuse("`from` needs `replay`, which sets how many messages are retained");
 	if (from !== undefined && from !== "start" && !(Number.isSafeInteger(from) && from >= 0)) {
-		refuse(`from is ${JSON.stringify(from)}; it can be "start" or the number of a message, from 0`);
+		refuse(`from is ${JSON.stringify(from)}, but must be "start" or a message number of 0 or more`);
 	}
 	if (where !== undefined) testOf(of, where);
 	if (routeBy !== undefined && !fieldsOf(of).has(routeBy)) refuse(`there is no field ${JSON.stringify(routeBy)}`);
@@ -111,7 +111,9 @@ export function testOf(of: MessageType<unknown>, where: WrittenWhere): Test {
 			const has = sample[name];
 			if (fields.get(name)!.startsWith("f") ? !Number.isNaN(has) : String(has) === String(given)) return has;
 		}
-		throw invalid(`the field ${JSON.stringify(name)} has the type ${fields.get(name)}, and is never ${String(given)}`);
+		throw invalid(
+			`the field ${JSON.stringify(name)} has the type ${fields.get(name)}, which cannot hold ${String(given)}`,
+		);
 	};
 
 	const tests = Object.entries(where).map(([name, condition]): Test => {
@@ -140,4 +142,4 @@ function fieldsOf({ description }: Pick<MessageType<unknown>, "description">): R
 }
 
 const invalid = (reason: string): SkeinError =>
-	new SkeinError("SKEIN_CHANNEL_INVALID", `this choice of messages is not possible: ${reason}`);
+	new SkeinError("SKEIN_CHANNEL_INVALID", `invalid message selection: ${reason}`);
