@@ -196,7 +196,7 @@ export class BatchSpread implements WaitingBatch {
 		const first = number % Math.max(1, neighbours.length);
 		const voters = [here, ...neighbours.slice(first), ...neighbours.slice(0, first)];
 		return vote(Math.min(this.#replicas, 1 + this.#energy), voters, async (voter) => {
-			if (this.#isOver) throw new SkeinError("SKEIN_TASK_CANCELLED", "the job is over");
+			if (this.#isOver) throw new SkeinError("SKEIN_TASK_CANCELLED", "the job has finished");
 			return this.#stoppable(voter === here ? work(data) : askVote(voter, data));
 		});
 	}
@@ -210,8 +210,8 @@ export class BatchSpread implements WaitingBatch {
 		const refusals = others.map((name) => this.#refusals.get(name));
 		if (refusals.includes(undefined)) return;
 		if (others.length === 0 && this.#energy > 0 && (this.#hasMetNeighbours || clock.now() < settledAt)) return;
-		const why = this.#energy === 0 ? "the energy of the job is 0" : "no other node takes work";
-		const message = `this program has no threads, and ${why}, so nobody can do the pieces; give it threads, or start a node`;
+		const why = this.#energy === 0 ? "the job's energy is 0" : "no other node accepts work";
+		const message = `this program has no threads, and ${why}, so the pieces cannot run anywhere; give it threads, or start a node`;
 		this.#failure ??= { error: refusals[0] ?? new SkeinError("SKEIN_UNSCHEDULABLE", message) };
 	}
 

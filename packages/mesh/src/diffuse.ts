@@ -29,10 +29,10 @@ const MOST_REPLICAS = 5;
 export async function diffuse<I, P, R>(job: Job<I, P, R>, input: I, options: DiffuseOptions = {}): Promise<R> {
 	const { energy = 8, replicas = 1 } = options;
 	if (!Number.isInteger(energy) || energy < 0) {
-		throw new SkeinError("SKEIN_MESH_INVALID", `energy is a whole number from 0 on, not ${String(energy)}`);
+		throw new SkeinError("SKEIN_MESH_INVALID", `energy must be a whole number of 0 or more, not ${String(energy)}`);
 	}
 	if (!Number.isInteger(replicas) || replicas < 1 || replicas > MOST_REPLICAS) {
-		const message = `replicas is a whole number from 1 to ${MOST_REPLICAS}, not ${String(replicas)}`;
+		const message = `replicas must be a whole number from 1 to ${MOST_REPLICAS}, not ${String(replicas)}`;
 		throw new SkeinError("SKEIN_MESH_INVALID", message);
 	}
 	const functions = {
@@ -41,7 +41,8 @@ export async function diffuse<I, P, R>(job: Job<I, P, R>, input: I, options: Dif
 	};
 	const pieces: P[] = [];
 	for await (const piece of await job.split(input)) pieces.push(piece);
-	if (pieces.length === 0) throw new SkeinError("SKEIN_MESH_INVALID", "split gave no pieces, so there is no result");
+	if (pieces.length === 0)
+		throw new SkeinError("SKEIN_MESH_INVALID", "split returned no pieces, so there is no result");
 	const { result, votes } = await spawnBlocking(startJob, functions, pieces, energy, replicas);
 	if (votes !== undefined) warnOfVotes(votes, replicas);
 	return result as R;
@@ -50,7 +51,7 @@ export async function diffuse<I, P, R>(job: Job<I, P, R>, input: I, options: Dif
 function warnOfVotes({ fewest, outvoted }: Votes, replicas: number): void {
 	const warn = (message: string): void => process.emitWarning(`diffuse: ${message}`, { type: "SkeinWarning" });
 	for (const [node, pieces] of outvoted) {
-		warn(`${node} was outvoted: the number of pieces for which most nodes had another result is ${pieces}`);
+		warn(`${node} was outvoted: the majority of nodes had a different result for ${pieces} of its pieces`);
 	}
 	if (fewest < replicas) warn(`too few nodes could vote: some pieces have ${fewest} of ${replicas} votes`);
 }
@@ -72,7 +73,7 @@ export interface Job<I, P, R> {
 export function defineJob<I, P, R>(job: Job<I, P, R>): Job<I, P, R> {
 	for (const name of ["split", "work", "merge"] as const) {
 		if (typeof job[name] === "function") continue;
-		throw new SkeinError("SKEIN_MESH_INVALID", `defineJob needs three functions, and ${name} is none`);
+		throw new SkeinError("SKEIN_MESH_INVALID", `defineJob needs three functions, but ${name} is not a function`);
 	}
 	return job;
 }

@@ -44,12 +44,13 @@ export async function packBatch(
 export function unpackBatch({ pieces, values = new Map(), ...batch }: SentBatch, known: KnownData): Batch {
 	for (const [name, bytes] of values) {
 		// Otherwise somebody who may start jobs could change the data of others' jobs.
-		if (nameOf(bytes) !== name) throw new SkeinError("SKEIN_MESH_INVALID", "the name of a value is not its hash");
+		if (nameOf(bytes) !== name)
+			throw new SkeinError("SKEIN_MESH_INVALID", "the name of a value does not match its hash");
 		known.keep(name, bytes, batch.energy);
 	}
 	const find = (name: string): Uint8Array => {
 		const bytes = known.find(name) ?? values.get(name);
-		if (bytes === undefined) throw new SkeinError("SKEIN_TASK_LOST", "a value of the job was dropped meanwhile");
+		if (bytes === undefined) throw new SkeinError("SKEIN_TASK_LOST", "a value of the job was evicted in the meantime");
 		return bytes;
 	};
 	const unpack = ({ number, data, large = [] }: SentPiece): Piece => {

@@ -49,7 +49,7 @@ async function* filesIn(path: string): AsyncGenerator<string> {
 /** The job of `skein cluster inject word-count`. It counts how often each word occurs in the files of a folder. */
 export const wordCount = defineJob({
 	split: (path: string) =>
-		readTexts(path, (file) => console.error(`skein: ${file} is no text, so its words do not count`)),
+		readTexts(path, (file) => console.error(`skein: ${file} is not a text file, so its words are not counted`)),
 	work: countWords,
 	merge: addCounts,
 });

@@ -46,7 +46,7 @@ describe("a job in a mesh", () => {
 	});
 
 	it("without energy ends with the reason, because its program has no threads", async () => {
-		await expect(createSimulatedMesh(5, 5).sum(PIECES, 0)).rejects.toThrow("the energy of the job is 0");
+		await expect(createSimulatedMesh(5, 5).sum(PIECES, 0)).rejects.toThrow("the job's energy is 0");
 	});
 
 	it.each(Array.from({ length: 12 }, (_, seed) => seed))(

@@ -44,10 +44,10 @@ it("large values that a neighbour has are not sent again, and others once", asyn
 		[1, 2, 3].map((number) => ({ points: points(number), table: text, centres: [2] })),
 	);
 	known.clear();
-	expect(() => unpackBatch(second, known)).toThrow("a value of the job was dropped meanwhile");
+	expect(() => unpackBatch(second, known)).toThrow("a value of the job was evicted in the meantime");
 	const [[name]] = [...first.values!] as [[string, Uint8Array]];
 	expect(() => unpackBatch({ ...first, values: new Map([[name, new Uint8Array(5_000)]]) }, known)).toThrow(
-		"not its hash",
+		"not match its hash",
 	);
 });
 

@@ -60,7 +60,7 @@ function heldBy(call: JoinHandle<unknown>, name: string, release: () => Promise<
 	let isReleased = false;
 	const ended = (): void => {
 		if (isReleased) return;
-		const message = `the node that counted the permits of ${JSON.stringify(name)} has gone; others may hold them now`;
+		const message = `the node that managed the permits of ${JSON.stringify(name)} is gone; others may hold them now`;
 		lost.abort(new SkeinError("SKEIN_SYNC_LOST", message));
 	};
 	call.then(ended, ended);

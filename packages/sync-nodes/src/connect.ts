@@ -50,5 +50,5 @@ export async function firstOf(call: PromiseLike<unknown>, progress: AsyncIterato
 	const { value, done } = await progress.next();
 	if (done !== true) return value;
 	const end = (await call) as { error?: unknown } | undefined;
-	throw end?.error ?? new Error("the call has ended without a report");
+	throw end?.error ?? new Error("the call ended without reporting an outcome");
 }

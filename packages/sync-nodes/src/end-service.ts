@@ -55,7 +55,7 @@ export const takeValues = distributed(
 function findPipe(id: string): Pipe {
 	const pipe = pipesHere.get(id);
 	if (pipe !== undefined) return pipe;
-	throw new SkeinError("SKEIN_SYNC_CLOSED", "the call that this end of a channel was given to has ended");
+	throw new SkeinError("SKEIN_SYNC_CLOSED", "the call that this end of a channel was moved to has ended");
 }
 
 export type Side = "giver" | "taker";
@@ -143,7 +143,7 @@ class Pipe {
 	/** @throws SKEIN_SYNC_CLOSED if the end was taken before, as by an earlier attempt of the same call */
 	#enter(side: Side): void {
 		if (this.#here.has(side))
-			throw new SkeinError("SKEIN_SYNC_CLOSED", "another function has this end of the channel, or had it");
+			throw new SkeinError("SKEIN_SYNC_CLOSED", "this end of the channel was already taken by another function");
 		this.#here.add(side);
 	}
 

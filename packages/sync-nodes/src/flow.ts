@@ -181,6 +181,6 @@ export async function pour(batches: AsyncIterable<Batch>, sink: Sink, allow: (to
 function lossOf(error: unknown): unknown {
 	const isLost = ["SKEIN_TASK_CANCELLED", "SKEIN_TASK_LOST", "SKEIN_UNSCHEDULABLE"] as const;
 	if (!isLost.some((code) => isSkeinError(error, code))) return error;
-	const message = "the other side of the channel has died; values that it had sent may be missing";
+	const message = "the other side of the channel was lost; values that it had sent may be missing";
 	return new SkeinError("SKEIN_SYNC_LOST", message, { cause: error });
 }

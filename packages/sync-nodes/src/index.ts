@@ -34,7 +34,8 @@ export async function openEnds(
 	call: WaitingCall<AddressedSpawns>,
 ): Promise<readonly EndParts[]> {
 	if (given.length === 0) {
-		const message = "the end of a channel is inside a map, a set or too many objects; make it an argument of its own";
+		const message =
+			"the end of a channel is inside a Map, a Set or too many objects; pass it as an argument of its own";
 		throw new SkeinError("SKEIN_CODEC_UNSENDABLE", message);
 	}
 	const alive = new KeepAlive();

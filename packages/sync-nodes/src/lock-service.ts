@@ -70,7 +70,7 @@ export class LockService implements NodeService {
 
 	start(runtime: Runtime): void {
 		this.#runtime = runtime;
-		this.#cut = new CutNetwork(runtime, "it counts no permits");
+		this.#cut = new CutNetwork(runtime, "it grants no permits");
 		void this.#watch();
 	}
 	async drain(): Promise<void> {}
@@ -150,7 +150,7 @@ export class LockService implements NodeService {
 			this.#counted.set(name, counted);
 		}
 		if (counted.total !== total) {
-			const message = `the semaphore ${JSON.stringify(name)} has ${counted.total} permits in this cluster, and not ${total}`;
+			const message = `the semaphore ${JSON.stringify(name)} has ${counted.total} permits in this cluster, not ${total}`;
 			throw new SkeinError("SKEIN_SYNC_INVALID", message);
 		}
 		counted.users += 1;

@@ -33,7 +33,7 @@ describe("mpsc", () => {
 	});
 
 	it("refuses a capacity of 0 (TB-140)", () => {
-		expect(() => mpsc(0)).toThrow("0 is not a capacity");
+		expect(() => mpsc(0)).toThrow("0 is not a valid capacity");
 	});
 
 	it("gives the value back when nobody receives it (TB-143), also to who waited for a place", async () => {
@@ -61,7 +61,7 @@ describe("mpsc", () => {
 		expect(isOver).toBe(false);
 		unused.release();
 		expect(await values[1]).toBe(undefined);
-		expect(() => used.send(2)).toThrow("used or released already");
+		expect(() => used.send(2)).toThrow("already used or released");
 	});
 
 	it("loses no place when a wait for one is given up (TB-148)", async () => {
@@ -131,7 +131,7 @@ describe("oneshot", () => {
 		const waiting = receiver.receive();
 		sender.send(1);
 		expect([await waiting, receiver.isTerminated(), receiver.isEmpty()]).toEqual([1, true, true]);
-		await expect(receiver.receive()).rejects.toThrow("received already");
+		await expect(receiver.receive()).rejects.toThrow("already received");
 	});
 
 	it("says when the other side has gone (TB-133, TB-134)", async () => {

@@ -102,7 +102,7 @@ describe("channels", () => {
 	it("a slot can be reserved without waiting, and is refused when there is none", () => {
 		const [sender, receiver] = mpsc<number>(1);
 		const permit = sender.tryReserve();
-		expect(() => sender.tryReserve()).toThrow(/holds 1 values/);
+		expect(() => sender.tryReserve()).toThrow(/is full \(1 values\)/);
 		permit.send(1);
 		expect(receiver.tryReceive()).toBe(1);
 		receiver.close();

@@ -19,7 +19,7 @@ describe("Semaphore", () => {
 		const small = semaphore.acquire().then(noted(order, () => "small"));
 		await yieldNow();
 		expect([order, semaphore.availablePermits()]).toEqual([[], 1]);
-		expect(() => semaphore.tryAcquire()).toThrow("1 permits are wanted and 1 are free");
+		expect(() => semaphore.tryAcquire()).toThrow("1 permits were requested, but 1 are available");
 		first.release();
 		first.release();
 		(await large).release();
@@ -51,7 +51,7 @@ describe("Semaphore", () => {
 		two.forget();
 		expect([semaphore.forgetPermits(7), semaphore.availablePermits()]).toEqual([2, 0]);
 		expect(() => new Semaphore(1).addPermits(Semaphore.MAX_PERMITS)).toThrow("holds at most");
-		expect(() => new Semaphore(-1)).toThrow("-1 is not a number of permits");
+		expect(() => new Semaphore(-1)).toThrow("-1 is not a valid number of permits");
 	});
 
 	it("refuses all who wait when it is closed", async () => {
@@ -78,7 +78,7 @@ describe("Mutex and RwLock", () => {
 		);
 		const held = await mutex.lock();
 		expect(held.value).toBe(20);
-		expect(() => mutex.tryLock()).toThrow("somebody holds the lock");
+		expect(() => mutex.tryLock()).toThrow("the lock is already held");
 		const controller = new AbortController();
 		const waiting = mutex.lock({ signal: controller.signal });
 		controller.abort();
@@ -101,7 +101,7 @@ describe("Mutex and RwLock", () => {
 		guard.value = "b";
 		const reader = guard.downgrade();
 		expect([reader.value, (await reading).value, order]).toEqual(["b", "b", ["write", "read b"]]);
-		expect(() => lock.tryWrite()).toThrow("somebody reads or writes");
+		expect(() => lock.tryWrite()).toThrow("a reader or writer holds the lock");
 	});
 });
 
@@ -140,8 +140,8 @@ it("a OnceCell is made once, by the next one when the first fails (TB-209)", asy
 		return 5;
 	};
 	const [first, second, third] = [cell.getOrInit(make), cell.getOrInit(make), cell.getOrInit(make)];
-	expect(() => cell.set(1)).toThrow("is being made");
+	expect(() => cell.set(1)).toThrow("is being initialized");
 	await expect(first).rejects.toThrow("not yet");
 	expect([await second, await third, made, cell.get()]).toEqual([5, 5, 2, 5]);
-	expect(() => cell.set(1)).toThrow("has a value already");
+	expect(() => cell.set(1)).toThrow("is already initialized");
 });

@@ -98,7 +98,7 @@ describe("a task", () => {
 	});
 
 	it("refuses a promise, which could not be stopped", () => {
-		expect(() => new LocalTask(Promise.resolve() as never)).toThrow("must be a function that gets an AbortSignal");
+		expect(() => new LocalTask(Promise.resolve() as never)).toThrow("must be a function that takes an AbortSignal");
 	});
 });
 
@@ -292,7 +292,7 @@ describe("taskScope", () => {
 		await yieldNow();
 		controller.abort();
 		await expect(scope).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
-		expect(() => kept!.spawn(() => 1)).toThrow("it takes no further tasks");
+		expect(() => kept!.spawn(() => 1)).toThrow("has exited and accepts no more tasks");
 	});
 });
 

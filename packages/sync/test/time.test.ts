@@ -25,7 +25,7 @@ describe("time that stands still", () => {
 	});
 
 	it("can be stopped only once, and moved only then", async () => {
-		expect(() => pause()).toThrow("paused already");
+		expect(() => pause()).toThrow("already paused");
 		resume();
 		await expect(advance(1)).rejects.toThrow("only be advanced after pause()");
 		expect(() => resume()).toThrow("only be resumed after pause()");

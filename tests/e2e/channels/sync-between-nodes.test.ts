@@ -126,9 +126,9 @@ it("what only one process can answer is refused", async () => {
 		() => lock.addPermits(1),
 		() => lock.close(),
 	])
-		expect(use).toThrow(/whole cluster/);
+		expect(use).toThrow(/not supported for cluster-wide permits/);
 	expect(() => new Semaphore(0, { name: "x" })).toThrow(/at least one permit/);
-	expect(() => new Mutex({ a: 1 }, { name: "x" })).toThrow(/protects no value/);
+	expect(() => new Mutex({ a: 1 }, { name: "x" })).toThrow(/cluster-wide mutex cannot guard a value/);
 });
 
 it("the death of a node is seen at the other end of a channel", async () => {

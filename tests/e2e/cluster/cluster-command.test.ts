@@ -62,7 +62,7 @@ describe("skein cluster", () => {
 		while (chaos.exitCode === null) {
 			const { status, stdout, stderr } = cluster("inject", "word-count", "some texts", "--json");
 			expect(status, stderr).toBe(0);
-			expect(stderr).toMatch(/^skein: .*picture\.png is no text, so its words do not count\n$/);
+			expect(stderr).toMatch(/^skein: .*picture\.png is not a text file, so its words are not counted\n$/);
 			expect(JSON.parse(stdout)).toEqual(counts);
 			await new Promise((next) => setImmediate(next));
 		}

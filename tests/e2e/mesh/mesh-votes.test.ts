@@ -44,5 +44,5 @@ it("a job runs in each cluster of a process, one after the other", async () => {
 });
 
 it.each([0, 6, 1.5])("replicas: %s is refused", async (replicas) => {
-	await expect(diffuse(squares, [1], { replicas })).rejects.toThrow("replicas is a whole number from 1 to 5");
+	await expect(diffuse(squares, [1], { replicas })).rejects.toThrow("replicas must be a whole number from 1 to 5");
 });

@@ -27,6 +27,6 @@ it("the job ends with the reason if no other node takes work", async () => {
 	const program = await startPair("memory://mesh-refuses", ["gpu=yes:NoSchedule"]);
 	await expect(program.run(() => diffuse(job, [1, 2]))).rejects.toMatchObject({
 		code: "SKEIN_UNSCHEDULABLE",
-		message: expect.stringContaining("this program has no threads, and no other node takes work"),
+		message: expect.stringContaining("this program has no threads, and no other node accepts work"),
 	});
 });

@@ -125,7 +125,7 @@ export class BroadcastReceiver<T> implements Disposable, AsyncIterable<T> {
 	tryReceive(): T {
 		if (this.len() > 0) return this.#take();
 		if (this.#log.openSenders === 0)
-			throw new SkeinError("SKEIN_SYNC_CLOSED", "all senders are closed, and everything was read");
+			throw new SkeinError("SKEIN_SYNC_CLOSED", "all senders are closed, and all values were received");
 		throw new SkeinError("SKEIN_SYNC_EMPTY", "the channel has no new value");
 	}
 
@@ -185,7 +185,7 @@ export function broadcast<T>(capacity: number): [BroadcastSender<T>, BroadcastRe
 	if (!Number.isInteger(capacity) || capacity < 1)
 		throw new SkeinError(
 			"SKEIN_SYNC_INVALID",
-			`${String(capacity)} is not a capacity; give a whole number of 1 or more`,
+			`${String(capacity)} is not a valid capacity; use a whole number of 1 or more`,
 		);
 	const log = new Log<T>(capacity);
 	return [new BroadcastSender(log), new BroadcastReceiver(log)];

@@ -23,7 +23,7 @@ export class SendPermit<T> implements Disposable {
 	/** Sends without waiting, even if the channel was closed after the slot was reserved. */
 	send(value: T): void {
 		const queue = this.#queue;
-		if (queue === undefined) throw new SkeinError("SKEIN_SYNC_INVALID", "the permit was used or released already");
+		if (queue === undefined) throw new SkeinError("SKEIN_SYNC_INVALID", "the permit was already used or released");
 		this.#queue = undefined;
 		queue.reserved -= 1;
 		queue.push(value);
@@ -137,7 +137,7 @@ export class Sender<T> implements Disposable {
 
 	/** Closes this sender. What the function sends comes into the queue as from a feeder. */
 	[giveEnd](): GivenEnd {
-		if (!this.#isOpen) throw givenAway("this sender was closed or given to a function before; give a clone()");
+		if (!this.#isOpen) throw givenAway("this sender was already closed or moved to a function; pass a clone()");
 		const queue = this.#queue;
 		// This comes first, so that the receiver sees no end.
 		queue.feeders += 1;
@@ -185,8 +185,9 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 	/** @throws SKEIN_SYNC_EMPTY if there is no value now, SKEIN_SYNC_CLOSED if none will come */
 	tryReceive(): T {
 		if (this.#queue.values.size > 0) return this.#take();
-		if (this.#isOver()) throw new SkeinError("SKEIN_SYNC_CLOSED", "the channel is closed, and everything was received");
-		throw new SkeinError("SKEIN_SYNC_EMPTY", "the channel is empty now");
+		if (this.#isOver())
+			throw new SkeinError("SKEIN_SYNC_CLOSED", "the channel is closed, and all values were received");
+		throw new SkeinError("SKEIN_SYNC_EMPTY", "the channel is empty");
 	}
 
 	/** Returns up to `limit` values. It waits for the first one and adds those that are there already. Empty at the end. */
@@ -250,7 +251,7 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 		const queue = this.#queue;
 		if (queue.isOver && queue.failure !== undefined) throw queue.failure;
 		this.#queue = new Queue(1);
-		this.#queue.failure = givenAway("this receiver was given to a function");
+		this.#queue.failure = givenAway("this receiver was moved to a function");
 		return { kind: "receiver", start: queue.capacity, end: new Receiver(queue) };
 	}
 
@@ -269,7 +270,7 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 }
 
 const fullError = (capacity: number, value?: unknown): SkeinError =>
-	new SkeinError("SKEIN_SYNC_FULL", `the channel holds ${capacity} values`, { details: { value } });
+	new SkeinError("SKEIN_SYNC_FULL", `the channel is full (${capacity} values)`, { details: { value } });
 
 /**
  * A bounded channel. With `Infinity` it has no bound: a sender never waits, and only memory limits it.
@@ -282,7 +283,7 @@ export function mpsc<T>(capacity: number): [Sender<T>, Receiver<T>] {
 	if (!(capacity >= 1) || (capacity !== Number.POSITIVE_INFINITY && !Number.isInteger(capacity)))
 		throw new SkeinError(
 			"SKEIN_SYNC_INVALID",
-			`${String(capacity)} is not a capacity; give a whole number of 1 or more`,
+			`${String(capacity)} is not a valid capacity; use a whole number of 1 or more`,
 		);
 	const queue = new Queue<T>(capacity);
 	return [new Sender(queue), new Receiver(queue)];

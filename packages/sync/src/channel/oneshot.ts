@@ -58,7 +58,7 @@ export class OneshotSender<T> implements Disposable {
 	/** From now on this sender is closed, and another one takes its place. */
 	[giveEnd](): GivenEnd {
 		const cell = this.#cell;
-		if (cell.isSent) throw givenAway("this sender was used, closed or given to a function before");
+		if (cell.isSent) throw givenAway("this sender was already used, closed or moved to a function");
 		this.#cell = { ...newCell(), isSent: true, isClosed: true };
 		return { kind: "oneshot-sender", end: new OneshotSender(cell) };
 	}
@@ -95,7 +95,7 @@ export class OneshotReceiver<T> implements Disposable {
 	/** @throws SKEIN_SYNC_EMPTY when no value is there yet, and as `receive` */
 	tryReceive(): T {
 		const cell = this.#cell;
-		if (cell.isTaken) throw new SkeinError("SKEIN_SYNC_INVALID", "the value of this channel was received already");
+		if (cell.isTaken) throw new SkeinError("SKEIN_SYNC_INVALID", "the value of this channel was already received");
 		if (cell.held !== undefined) {
 			cell.isTaken = true;
 			return cell.held.value;
@@ -132,7 +132,7 @@ export class OneshotReceiver<T> implements Disposable {
 	/** From now on this receiver is closed, and another one takes its place. */
 	[giveEnd](): GivenEnd {
 		const cell = this.#cell;
-		if (cell.isTaken) throw givenAway("this receiver was used or given to a function before");
+		if (cell.isTaken) throw givenAway("this receiver was already used or moved to a function");
 		this.#cell = { ...newCell(), isClosed: true, isTaken: true };
 		return { kind: "oneshot-receiver", end: new OneshotReceiver(cell) };
 	}

@@ -108,4 +108,4 @@ class ValueQueue<T> {
 
 /** The error for a sender whose channel nobody reads any more. `details.value` has the value that was not sent. */
 export const closedError = (value?: unknown): SkeinError =>
-	new SkeinError("SKEIN_SYNC_CLOSED", "the channel is closed: nobody will receive the value", { details: { value } });
+	new SkeinError("SKEIN_SYNC_CLOSED", "the channel is closed: the value cannot be received", { details: { value } });

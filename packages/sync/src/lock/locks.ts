@@ -28,7 +28,7 @@ export class Mutex<T = undefined> {
 		...[value, options]: undefined extends T ? [value?: T, options?: LockOptions] : [value: T, options?: LockOptions]
 	) {
 		if (value !== undefined && options?.name !== undefined)
-			throw new SkeinError("SKEIN_SYNC_INVALID", "a mutex of the cluster protects no value of this process");
+			throw new SkeinError("SKEIN_SYNC_INVALID", "a cluster-wide mutex cannot guard a value of this process");
 		this.#semaphore = new Semaphore(1, options);
 		this.#value = value as T;
 	}
@@ -43,7 +43,7 @@ export class Mutex<T = undefined> {
 
 	/** @throws SKEIN_SYNC_FULL if it is held */
 	tryLock(): MutexGuard<T> {
-		return this.#guard(orHeld(() => this.#semaphore.tryAcquire(), "somebody holds the lock"));
+		return this.#guard(orHeld(() => this.#semaphore.tryAcquire(), "the lock is already held"));
 	}
 
 	#guard(permit: SemaphorePermit): MutexGuard<T> {
@@ -102,7 +102,7 @@ export class RwLock<T = undefined> {
 
 	/** @throws SKEIN_SYNC_FULL if somebody writes or waits to write */
 	tryRead(): ReadGuard<T> {
-		return this.#reading(orHeld(() => this.#semaphore.tryAcquire(), "somebody writes, or waits to write"));
+		return this.#reading(orHeld(() => this.#semaphore.tryAcquire(), "a writer holds the lock or is waiting for it"));
 	}
 
 	async write(waiting?: Waiting): Promise<WriteGuard<T>> {
@@ -111,7 +111,7 @@ export class RwLock<T = undefined> {
 
 	/** @throws SKEIN_SYNC_FULL if somebody reads or writes */
 	tryWrite(): WriteGuard<T> {
-		return this.#writing(orHeld(() => this.#semaphore.tryAcquireMany(ALL), "somebody reads or writes"));
+		return this.#writing(orHeld(() => this.#semaphore.tryAcquireMany(ALL), "a reader or writer holds the lock"));
 	}
 
 	#reading(permit: SemaphorePermit): ReadGuard<T> {

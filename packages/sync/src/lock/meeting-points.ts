@@ -88,9 +88,8 @@ export class OnceCell<T> {
 
 	/** @throws SKEIN_SYNC_FULL if it has a value, or if one is being created */
 	set(value: T): void {
-		if (this.#held !== undefined) throw new SkeinError("SKEIN_SYNC_FULL", "the cell has a value already");
-		if (this.#turn.availablePermits() === 0)
-			throw new SkeinError("SKEIN_SYNC_FULL", "the value of the cell is being made");
+		if (this.#held !== undefined) throw new SkeinError("SKEIN_SYNC_FULL", "the cell is already initialized");
+		if (this.#turn.availablePermits() === 0) throw new SkeinError("SKEIN_SYNC_FULL", "the cell is being initialized");
 		this.#held = { value };
 	}
 

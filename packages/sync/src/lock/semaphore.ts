@@ -89,7 +89,7 @@ export class Semaphore {
 		this.#available = checked(permits);
 		this.#name = name;
 		if (name !== undefined && (typeof name !== "string" || name === "" || permits === 0))
-			throw new SkeinError("SKEIN_SYNC_INVALID", "a semaphore of the cluster needs a name and at least one permit");
+			throw new SkeinError("SKEIN_SYNC_INVALID", "a cluster-wide semaphore needs a name and at least one permit");
 	}
 
 	availablePermits(): number {
@@ -120,7 +120,7 @@ export class Semaphore {
 		checked(count);
 		if (this.#isClosed) throw closed();
 		if (this.#waiting.size === 0 && count <= this.#available) return this.#take(count);
-		throw new SkeinError("SKEIN_SYNC_FULL", `${count} permits are wanted and ${this.#available} are free`);
+		throw new SkeinError("SKEIN_SYNC_FULL", `${count} permits were requested, but ${this.#available} are available`);
 	}
 
 	/** Adds permits. @throws SKEIN_SYNC_INVALID above `Semaphore.MAX_PERMITS` */
@@ -162,7 +162,11 @@ export class Semaphore {
 
 	async #acquireInCluster(name: string, count: number, waiting?: Waiting): Promise<SemaphorePermit> {
 		const total = this.#available;
-		if (count > total) throw new SkeinError("SKEIN_SYNC_INVALID", `${count} permits are wanted of ${total}`);
+		if (count > total)
+			throw new SkeinError(
+				"SKEIN_SYNC_INVALID",
+				`${count} permits were requested, but the semaphore has only ${total}`,
+			);
 		return new SemaphorePermit(this, count, await acquireInCluster({ name, total, count, signal: waiting?.signal }));
 	}
 
@@ -184,7 +188,7 @@ export class Semaphore {
 const onlyHere = (word: string): SkeinError =>
 	new SkeinError(
 		"SKEIN_SYNC_INVALID",
-		`${word}() is not there for permits of the whole cluster; they have acquire({ signal }) and release()`,
+		`${word}() is not supported for cluster-wide permits; use acquire({ signal }) and release()`,
 	);
 
 const closed = (): SkeinError => new SkeinError("SKEIN_SYNC_CLOSED", "the semaphore is closed");
@@ -193,7 +197,7 @@ function checked(count: number): number {
 	if (Number.isSafeInteger(count) && count >= 0) return count;
 	throw new SkeinError(
 		"SKEIN_SYNC_INVALID",
-		`${String(count)} is not a number of permits; give a whole number of 0 or more`,
+		`${String(count)} is not a valid number of permits; use a whole number of 0 or more`,
 	);
 }
 
@@ -222,5 +226,5 @@ export function useClusterPermits(by: Acquire): void {
 /** @throws SKEIN_SYNC_INVALID without `skein/sync` */
 async function acquireInCluster(wanted: ClusterPermits): Promise<HeldPermits> {
 	if (acquire !== undefined) return acquire(wanted);
-	throw new SkeinError("SKEIN_SYNC_INVALID", "a lock with a name needs the runtime: import it from skein/sync");
+	throw new SkeinError("SKEIN_SYNC_INVALID", "a named lock needs the runtime: import it from skein/sync");
 }

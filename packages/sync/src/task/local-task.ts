@@ -33,7 +33,7 @@ export class LocalTask<T> implements PromiseLike<T>, AsyncDisposable {
 
 	constructor(work: Work<T>) {
 		if (typeof work !== "function")
-			throw new TypeError("the work must be a function that gets an AbortSignal, not a promise");
+			throw new TypeError("the work must be a function that takes an AbortSignal, not a promise");
 		made += 1;
 		this.id = `local-${made}`;
 		this.#done = this.#run(work);

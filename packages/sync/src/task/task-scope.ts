@@ -71,7 +71,7 @@ export class TaskScope implements AsyncDisposable {
 
 	async [Symbol.asyncDispose](): Promise<void> {
 		this.#isOver = true;
-		this.#token.cancel(new SkeinError("SKEIN_TASK_CANCELLED", "the scope of the task was left"));
+		this.#token.cancel(new SkeinError("SKEIN_TASK_CANCELLED", "the task's scope has exited"));
 		const running = [...this.#tasks].map((task) => task.settled());
 		const ends = await Promise.allSettled([...this.#ends].map(async (end) => end()));
 		await Promise.all(running);
@@ -88,7 +88,7 @@ export class TaskScope implements AsyncDisposable {
 	}
 
 	#checkOpen(): void {
-		if (this.#isOver) throw new SkeinError("SKEIN_SYNC_CLOSED", "the scope was left: it takes no further tasks");
+		if (this.#isOver) throw new SkeinError("SKEIN_SYNC_CLOSED", "the scope has exited and accepts no more tasks");
 	}
 }
 

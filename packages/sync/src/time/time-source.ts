@@ -61,7 +61,7 @@ export class TimeSource {
 
 	/** @throws SKEIN_SYNC_INVALID if it is stopped already */
 	pause(): void {
-		if (this.#stoppedAt !== undefined) throw new SkeinError("SKEIN_SYNC_INVALID", "time is paused already");
+		if (this.#stoppedAt !== undefined) throw new SkeinError("SKEIN_SYNC_INVALID", "time is already paused");
 		this.#stoppedAt = this.now();
 		this.#changed();
 	}

@@ -87,7 +87,7 @@ export const closingCases: readonly TransportCase[] = [
 		const pair = await stage.pair();
 		const { atFar } = attachBoth(pair, stage);
 		const closed = pair.near.close();
-		assert.equal(send(pair.near, 1), true, "told to wait until all is sent over a closed link");
+		assert.equal(send(pair.near, 1), true, "a closed link signalled backpressure");
 		pair.near.control({ kind: "goodbye", reason: "late" });
 		await stage.within("close", closed);
 		send(pair.near, 2);

@@ -105,7 +105,7 @@ async function fill(link: Link): Promise<number> {
 		if (!link.send(frame, 0, frame.length)) return call + 1;
 		if (call % 10 === 0) await new Promise((resolve) => setImmediate(resolve));
 	}
-	throw new Error(`send never said to wait, after ${FULL_AT} frames that nobody read`);
+	throw new Error(`send never signalled backpressure, after ${FULL_AT} unread frames`);
 }
 
 /** Cases about batches, back-pressure, and what arrives before a link is attached. */
@@ -115,9 +115,9 @@ export const pressureCases: readonly TransportCase[] = [
 		const [atNear, atFar] = [stage.recorder(), stage.recorder()];
 		near.attach(atNear);
 		const sent = await fill(near);
-		assert.equal(atNear.timesAllSent, 0, "said that all is sent although nobody read");
+		assert.equal(atNear.timesAllSent, 0, "reported that all was sent, although nothing was read");
 		far.attach(atFar);
-		await atNear.until("the news that all is sent", () => atNear.timesAllSent > 0);
+		await atNear.until("the notification that all is sent", () => atNear.timesAllSent > 0);
 		await atFar.until("all frames", () => atFar.frames.length >= sent);
 		assert.deepEqual(
 			atFar.frames.map(({ call }) => call),
@@ -125,7 +125,7 @@ export const pressureCases: readonly TransportCase[] = [
 		);
 		assert.ok(atFar.frames.every((frame) => frame.isIntact));
 		const last = createSampleFrame(sent);
-		assert.equal(near.send(last, 0, last.length), true, "still told to wait although all was sent");
+		assert.equal(near.send(last, 0, last.length), true, "still signals backpressure, although all was sent");
 	}),
 	createCase(
 		"a link whose small high-water mark is passed within one turn says when all is sent (W116)",
@@ -136,7 +136,7 @@ export const pressureCases: readonly TransportCase[] = [
 			far.attach(atFar);
 			const frame = createSampleFrame(0, 2_000);
 			assert.equal(near.send(frame, 0, frame.length), false);
-			await atNear.until("the news that all is sent", () => atNear.timesAllSent === 1);
+			await atNear.until("the notification that all is sent", () => atNear.timesAllSent === 1);
 		},
 	),
 	createCase("what came before attach is kept and delivered first, in order", async (stage) => {
