@@ -23,6 +23,9 @@ const NEWS_TIME = 5_000;
 const REMEMBERED = 1_000;
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+/** The listener that `skein run --profile` adds is not the program's. */
+const isHandled = (signal: NodeJS.Signals): boolean =>
+	process.listeners(signal).some((listener) => !(Symbol.for("skein.exitsOnly") in listener));
 
 /** Actors without rules or arguments of their own share these values. */
 const ANYWHERE = {};
@@ -205,7 +208,7 @@ export class ActorHome implements ProgramActors {
 	async isNeeded(): Promise<boolean> {
 		if (this.#awaited === 0) return false;
 		// Other nodes may call them. Or the program waits for a signal, which does not keep it running by itself.
-		if (this.#runtime.address !== "" || SIGNALS.some((signal) => process.listenerCount(signal) > 0)) return true;
+		if (this.#runtime.address !== "" || SIGNALS.some(isHandled)) return true;
 		const isBetween = [...this.#actors.values()].some(({ isAwaited, phase }) => isAwaited && phase !== "running");
 		return isBetween || !(await this.#instances.rest());
 	}

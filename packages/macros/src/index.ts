@@ -1,6 +1,7 @@
 export type { FunctionKind } from "./find/found-function.js";
 export { createIdIndex, type IdEntry, type IdIndex, type IdIndexOptions } from "./id-index.js";
 export { type InstallOptions, installHooks, takeOrders } from "./install-hooks.js";
+export { findFileVersion, LOAD_LOG, type LoadRecord } from "./load-log.js";
 export { parseJsonc } from "./project/compiler-options.js";
 export { nearestPackageName, type PackageCache } from "./project/nearest-package.js";
 export { COMPILER, withCompiler } from "./project/with-compiler.js";

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import nodeModule, { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { logFile } from "./load-log.js";
 import type { LoadedSource, SourceLoader } from "./loader/load-source.js";
 import type { HookOptions, LoaderHooks } from "./loader/loader-hooks.js";
 import type * as Names from "./names.js";
@@ -79,8 +80,11 @@ function hookRequire(options: { readonly inThread: boolean }): void {
 	const resolve = Script._resolveFilename;
 	Script._resolveFilename = (request, parent, ...more) => {
 		const from = parent?.filename == null ? undefined : pathToFileURL(parent.filename).href;
-		const find = (specifier: string): string =>
-			resolve(specifier.startsWith("file:") ? fileURLToPath(specifier) : specifier, parent, ...more);
+		const find = (specifier: string): string => {
+			const file = resolve(specifier.startsWith("file:") ? fileURLToPath(specifier) : specifier, parent, ...more);
+			logFile(file);
+			return file;
+		};
 		try {
 			return find(rules.before(request, from, "require"));
 		} catch (error) {

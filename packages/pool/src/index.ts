@@ -3,3 +3,4 @@ export { createPool, type PoolOfThreads, type PoolOptions } from "./host/create-
 export { createLatePool } from "./host/late-pool.js";
 export { createLoopPool } from "./host/loop-pool.js";
 export type { ThreadHostOptions } from "./host/thread-host.js";
+export { programTree, signalPrograms } from "./program-tree.js";

@@ -44,5 +44,6 @@ export const serviceFunctions = {
 	mesh: [...under("skein/mesh", "start spread level vote known"), "$skein/mesh"],
 	words: under("skein/words", "count add"),
 	sight: under("$skein", "look links known relay report function day nodeDay call inside stopCalls"),
+	profile: ["$skein/profile"],
 	logs: ["$skein/logs"],
 } satisfies Record<string, readonly string[]>;

@@ -11,6 +11,7 @@ import "@skein/process/gpus";
 import { listFunctions } from "@skein/registry";
 import { serviceFunctions } from "@skein/runtime/seam";
 import "@skein/sync-nodes";
+import "@skein/telemetry/profile";
 import "@skein/telemetry/sight";
 import { expect, it } from "vitest";
 

@@ -12,6 +12,7 @@ import type { ImportDeclaration, ImportSpecifier } from "oxc-parser";
 import { formatDiagnostic } from "../diagnose/diagnostic.js";
 import { leftOutWarning } from "../diagnose/find-left-out.js";
 import { createIdIndex, type IdIndex } from "../id-index.js";
+import { isLoggingLoads, logSourceMap } from "../load-log.js";
 import { type CompilerOptionsCache, compilerOptionsFor } from "../project/compiler-options.js";
 import {
 	isRuntimeBuild,
@@ -47,6 +48,16 @@ export interface LoadOptions {
 
 /** With `inThread`, the program is running already. */
 export function createSourceLoader({ inThread }: { readonly inThread: boolean }): SourceLoader {
+	const load = createUnloggedLoader(inThread);
+	if (!isLoggingLoads) return load;
+	return (url, options) => {
+		const loaded = load(url, options);
+		if (loaded !== undefined) logSourceMap(fileURLToPath(url), loaded.source, inThread);
+		return loaded;
+	};
+}
+
+function createUnloggedLoader(inThread: boolean): SourceLoader {
 	const packages: PackageCache = new Map();
 	const configs: CompilerOptionsCache = new Map();
 	const index = createIdIndex();

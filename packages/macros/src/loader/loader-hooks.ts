@@ -6,6 +6,7 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { decodeText, SkeinError, withoutStack } from "@skein/kernel";
+import { isLoggingLoads, logFile } from "../load-log.js";
 import { createSpecifierRules, sliceOfEntry } from "../reach/resolve-import.js";
 import { DEFAULT_REGISTER_IMPORT } from "../scan-source.js";
 import { EFFECT_QUERY } from "../slice-query.js";
@@ -76,6 +77,7 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 			});
 		},
 		load(url, context, next) {
+			if (isLoggingLoads && url.startsWith("file:")) logFile(fileURLToPath(url));
 			if (isJsonImport(url, context))
 				return { format: "module", source: jsonModule(fileURLToPath(url)), shortCircuit: true };
 			const loaded = loadSource(url, {

@@ -12,7 +12,13 @@ const VARIABLES: ReadonlyMap<string, readonly [path: readonly string[], setting:
 );
 
 /** Variables of Skein that are not configuration. */
-const OTHERS: ReadonlySet<string> = new Set(["SKEIN_SLICED_ENTRY", "SKEIN_ORDERS", "SKEIN_CONFIG", "SKEIN_PROCESS"]);
+const OTHERS: ReadonlySet<string> = new Set([
+	"SKEIN_SLICED_ENTRY",
+	"SKEIN_ORDERS",
+	"SKEIN_LOAD_LOG",
+	"SKEIN_CONFIG",
+	"SKEIN_PROCESS",
+]);
 
 /** Kubernetes adds such variables to every container if there is a Service whose name begins with "skein". */
 const OF_SERVICE = /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?)?)$/;

@@ -25,7 +25,7 @@ import type { ResolvedConfig } from "./resolved-config.js";
 import { findOrders } from "./run-surroundings.js";
 import type { SkeinConfig } from "./skein-config.js";
 
-const NAMES = ["ts", "js", "mjs", "json"].map((kind) => `skein.config.${kind}`);
+export const CONFIG_FILES: readonly string[] = ["ts", "js", "mjs", "json"].map((kind) => `skein.config.${kind}`);
 
 export interface LoadOptions {
 	/** A file to read instead of searching for one. It must exist. */
@@ -85,7 +85,7 @@ const warn = (message: string, code: ErrorCode = "SKEIN_CONFIG_UNKNOWN_KEY"): vo
 
 function findFile({ file, directory = process.cwd() }: LoadOptions): string | undefined {
 	const asked = file ?? environment().SKEIN_CONFIG;
-	if (asked === undefined) return NAMES.map((name) => resolve(directory, name)).find((path) => existsSync(path));
+	if (asked === undefined) return CONFIG_FILES.map((name) => resolve(directory, name)).find((path) => existsSync(path));
 	const path = resolve(directory, asked);
 	if (!existsSync(path))
 		throw new SkeinError("SKEIN_CONFIG_LOAD", `there is no configuration file ${path}${nearestFileHint(path)}`);

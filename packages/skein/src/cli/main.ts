@@ -38,6 +38,10 @@ const COMMANDS: Readonly<Record<string, { run: (args: string[]) => Promise<numbe
 		run: async (args) => (await import("./top-command.js")).topCommand(args),
 		does: "top [--seed uri]                                      the busiest nodes and functions, each second anew",
 	},
+	profile: {
+		run: async (args) => (await import("./profile-command.js")).profileCommand(args),
+		does: "profile [--seconds 10] [--node a]                      write a CPU profile of all threads of the cluster",
+	},
 	actors: {
 		run: async (args) => (await import("./inventory-commands.js")).actorsCommand(args),
 		does: "actors [--class Cart] [--watch]                        the actors that live, and the messages that wait",

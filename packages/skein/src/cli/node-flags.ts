@@ -57,6 +57,9 @@ export function loadEnvFiles(flags: readonly string[]): void {
 	}
 }
 
+export const envFilesOf = (flags: readonly string[]): string[] =>
+	flags.flatMap((flag) => ENV_FILE.exec(flag)?.[2] ?? []);
+
 function missingValue(flag: string): never {
 	throw new UsageError(`${flag} needs a value`);
 }

@@ -4,7 +4,10 @@ import { plainText, print } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
 /** Prints rows as a table. */
-export function printTable(rows: readonly Readonly<Record<string, string>>[]): void {
+export function printTable(
+	rows: readonly Readonly<Record<string, string>>[],
+	printLine: (line: string) => void = print,
+): void {
 	const [first] = rows;
 	if (first === undefined) return;
 	const names = Object.keys(first);
@@ -15,8 +18,8 @@ export function printTable(rows: readonly Readonly<Record<string, string>>[]): v
 			.map((cell, at) => cell.padEnd(widths[at]!))
 			.join("  ")
 			.trimEnd();
-	print(line(names.map((name) => name.toUpperCase())));
-	for (const cells of shown) print(line(cells));
+	printLine(line(names.map((name) => name.toUpperCase())));
+	for (const cells of shown) printLine(line(cells));
 }
 
 export const truncate = (text: string, maxLength = 60): string =>

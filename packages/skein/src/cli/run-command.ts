@@ -2,25 +2,31 @@
  * `skein run` runs a program with the macro applied. With `--nodes` it also runs node processes beside it for as long
  * as the program runs.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { constants } from "node:os";
-import { resolve } from "node:path";
-import { realClock } from "@skein/kernel";
-import { loadConfig, surroundingsOrder } from "@skein/runtime/config";
+import { dirname, resolve } from "node:path";
+import { CONFIG_FILES, loadConfig, surroundingsOrder } from "@skein/runtime/config";
 import { startLocalCluster } from "./local-cluster.js";
-import { loadEnvFiles, takeNodeFlags } from "./node-flags.js";
-import { configFlags, noFile, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
-import { npmEnds } from "./told-to-stop.js";
+import { envFilesOf, loadEnvFiles, type NodeFlags, takeNodeFlags } from "./node-flags.js";
+import { configFlags, listOf, noFile, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
+import type { RunLog } from "./run-log.js";
+import { listenForStop, runProgram, type StopSignals } from "./run-program.js";
+import { print, printError } from "./terminal.js";
 
 const FLAGS = {
-	nodes: { type: "string", help: "node processes to start beside the program; default 0" },
+	nodes: { type: "string", help: "number of node processes to start with the program; default 0" },
 	transport: {
 		type: "string",
-		help: "how they are reached: unix (default), tcp, nats://host:port or memory (in the program's own process)",
+		help: "how to reach the nodes: unix (default), tcp, nats://host:port or memory (in the program's own process)",
 	},
-	dashboard: { type: "boolean", help: "show the program and its nodes in a browser; the address is printed" },
+	dashboard: { type: "boolean", help: "serve the dashboard for the program and its nodes, and print its address" },
+	watch: { type: "boolean", help: "restart the program and its nodes when a file that they load changes" },
+	"watch-path": { type: "string", multiple: true, help: "also watch this file or directory; implies --watch" },
+	profile: { type: "boolean", help: "write a CPU profile of all threads and nodes, and print the hottest functions" },
+	"profile-out": { type: "string", help: "the file for --profile; default skein-<time>.cpuprofile" },
+	"inspect-threads": {
+		type: "boolean",
+		help: "with --inspect or --inspect-brk: keep tasks in worker threads, for debuggers that attach to those",
+	},
 	...configFlags(),
 } as const;
 
@@ -29,29 +35,108 @@ const DASHBOARD = "127.0.0.1:7400";
 
 const USAGE = "usage: skein run app.ts [options] [flags of Node.js] [-- arguments of the program]";
 
+/** What the command line asks for. */
+interface Run {
+	readonly entry: string;
+	readonly args: readonly string[];
+	readonly nodes: number;
+	readonly transport: string;
+	readonly config: string | undefined;
+	readonly hasDashboard: boolean;
+	readonly nodeFlags: Pick<NodeFlags, "program" | "nodes">;
+	/** Undefined without `--profile`. */
+	readonly profile: { readonly out: string | undefined } | undefined;
+}
+
 export async function runCommand(args: string[]): Promise<number> {
 	const split = args.indexOf("--");
 	const nodeFlags = takeNodeFlags(split < 0 ? args : args.slice(0, split), Object.keys(FLAGS));
 	const { flags, positionals, help } = parseFlags(nodeFlags.others, FLAGS, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [file, ...rest] = positionals;
 	if (file === undefined || rest.length > 0)
-		throw new UsageError(`${file === undefined ? "which program?" : `unexpected "${rest[0]}"`}\n${USAGE}`);
-	const entry = resolve(file);
-	if (!existsSync(entry)) throw noFile(entry);
-	const nodes = wholeNumber(flags.nodes, "nodes") ?? 0;
+		throw new UsageError(`${file === undefined ? "missing program" : `unexpected "${rest[0]}"`}\n${USAGE}`);
 	const config = flags.config as string | undefined;
-	if (config !== undefined && !existsSync(config)) throw noFile(resolve(config));
-	const transport = (flags.transport as string | undefined) ?? "unix";
+	for (const path of [file, config]) if (path !== undefined && !existsSync(path)) throw noFile(resolve(path));
+	const isDebugged = nodeFlags.program.some((flag) => /^--inspect(?:-brk|-wait)?(?:=|$)/.test(flag));
+	const out = flags["profile-out"] as string | undefined;
+	const plain: Run = {
+		entry: resolve(file),
+		args: split < 0 ? [] : args.slice(split + 1),
+		nodes: wholeNumber(flags.nodes, "nodes") ?? 0,
+		// A debugger attaches to one process.
+		transport: (flags.transport as string | undefined) ?? (isDebugged ? "memory" : "unix"),
+		config,
+		hasDashboard: flags.dashboard === true,
+		nodeFlags,
+		profile: flags.profile === true || out !== undefined ? { out } : undefined,
+	};
+	const run = isDebugged ? forDebugger(plain, flags["inspect-threads"] === true) : plain;
+	// The listener by which a profiled program exits at Ctrl+C cannot run while its main thread is blocked.
+	const stop = listenForStop(run.profile !== undefined);
+	try {
+		const paths = listOf(flags["watch-path"]);
+		return await (flags.watch === true || paths.length > 0 ? runWatched(run, stop, paths) : runOnce(run, { stop }));
+	} finally {
+		await stop.close();
+	}
+}
+
+function forDebugger(run: Run, keepsThreads: boolean): Run {
+	if (run.nodes > 0 && run.transport !== "memory")
+		printError("skein: the debugger does not reach tasks in node processes; leave out --transport to debug them");
+	if (keepsThreads) return run;
+	return withFlags(run, { program: [`--import=${new URL("./debug-tasks.js", import.meta.url).href}`], nodes: [] });
+}
+
+const withFlags = (run: Run, { program, nodes }: Run["nodeFlags"]): Run => ({
+	...run,
+	nodeFlags: { program: [...run.nodeFlags.program, ...program], nodes: [...run.nodeFlags.nodes, ...nodes] },
+});
+
+async function runWatched(run: Run, stop: StopSignals, paths: readonly string[]): Promise<number> {
+	const { watchRun } = await import("./watch-run.js");
+	const config = run.config ?? process.env.SKEIN_CONFIG;
+	const settings = [...(config === undefined ? CONFIG_FILES : [config]), "package.json", "tsconfig.json"];
+	const inherited = { ...process.env };
+	return watchRun({
+		paths: [run.entry, ...settings, ...envFilesOf(run.nodeFlags.program), ...paths].map((path) => resolve(path)),
+		roots: [...new Set([dirname(run.entry), process.cwd()])],
+		isStopping: () => stop.received !== undefined,
+		run(log, restart) {
+			// Variables that are set take precedence over those of an edited `--env-file`.
+			for (const name of Object.keys(process.env)) if (!(name in inherited)) delete process.env[name];
+			return runOnce(run, { stop, log, restart });
+		},
+	});
+}
+
+interface RunControl {
+	readonly stop: StopSignals;
+	readonly log?: RunLog;
+	readonly restart?: AbortSignal;
+	/** Gets the names of the processes, by their ids. */
+	readonly processes?: Map<number, string>;
+}
+
+async function runOnce(run: Run, control: RunControl): Promise<number> {
+	if (run.profile === undefined) return runWithNodes(run, control);
+	const { profileRun } = await import("./profile-run.js");
+	return profileRun({ out: run.profile.out, log: control.log }, ({ nodeFlags, ...more }) =>
+		runWithNodes(withFlags(run, nodeFlags), { ...control, ...more }),
+	);
+}
+
+async function runWithNodes(run: Run, { stop, log, restart, processes }: RunControl): Promise<number> {
+	const { entry, args, nodes, transport, config, hasDashboard, nodeFlags } = run;
 	loadEnvFiles(nodeFlags.program);
-	if (flags.dashboard === true) process.env.SKEIN_LOGS = (await loadConfig({ file: config })).logs ?? "text";
-	const witness = new GroupWitness();
-	const stopping = stopSignal(witness);
-	const program = { entry, args: split < 0 ? [] : args.slice(split + 1) };
-	const options = { ...program, nodes, transport, config, nodeFlags: nodeFlags.nodes };
+	Object.assign(process.env, log?.environment);
+	const settings = hasDashboard ? await loadConfig({ file: config }) : undefined;
+	if (settings !== undefined) process.env.SKEIN_LOGS = settings.logs ?? "text";
+	const options = { entry, args, nodes, transport, config, nodeFlags: nodeFlags.nodes };
 	const cluster = nodes === 0 ? undefined : await startLocalCluster(options);
 	const surroundings = cluster?.surroundings;
 	try {
@@ -61,135 +146,14 @@ export async function runCommand(args: string[]): Promise<number> {
 			// A program without nodes of its own uses the nodes that are on the server.
 			...(nodes === 0 && transport.startsWith("nats://") ? { SKEIN_DISCOVERY_STATIC: transport } : {}),
 			...(config === undefined ? {} : { SKEIN_CONFIG: resolve(config) }),
-			...(flags.dashboard === true ? { SKEIN_CONTROL: (await loadConfig({ file: config })).control ?? DASHBOARD } : {}),
+			...(settings === undefined ? {} : { SKEIN_CONTROL: settings.control ?? DASHBOARD }),
 		};
 		const env = { ...process.env, SKEIN_ORDERS: JSON.stringify(orders) };
-		return await runProgram({ ...program, nodeFlags: nodeFlags.program, env, surroundings }, stopping);
+		const onStart = (pid: number): void => void processes?.set(pid, "program");
+		return await runProgram({ entry, args, nodeFlags: nodeFlags.program, env, surroundings, restart, onStart }, stop);
 	} finally {
+		for (const [at, { pid }] of cluster?.nodes.entries() ?? [])
+			if (pid !== undefined) processes?.set(pid, `node-${at + 1}`);
 		await cluster?.stop();
-		await witness.close();
 	}
-}
-
-interface StopSignal {
-	asked: NodeJS.Signals | undefined;
-	onAsk: (signal: NodeJS.Signals) => void;
-}
-
-/** The program gets each signal once, either from the terminal or from here. The nodes are stopped after it has ended. */
-function stopSignal(witness: GroupWitness): StopSignal {
-	const stop: StopSignal = { asked: undefined, onAsk: () => undefined };
-	void npmEnds().then(() => {
-		stop.asked ??= "SIGTERM";
-		stop.onAsk("SIGTERM");
-	});
-	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-		process.on(signal, async () => {
-			stop.asked ??= signal;
-			if (!(await witness.saw(signal))) stop.onAsk(signal);
-		});
-	}
-	return stop;
-}
-
-interface Program {
-	readonly entry: string;
-	readonly args: readonly string[];
-	readonly nodeFlags: readonly string[];
-	readonly env: NodeJS.ProcessEnv;
-	/** The file in which it tells the nodes its environment. */
-	readonly surroundings: number | undefined;
-}
-
-async function runProgram({ entry, args, nodeFlags, env, surroundings }: Program, stop: StopSignal): Promise<number> {
-	if (stop.asked !== undefined) return 128 + constants.signals[stop.asked];
-	// The loader comes first, so that modules which the flags preload may be TypeScript.
-	const loader = ["--import", import.meta.resolve("@skein/macros/register")];
-	const child = spawn(process.execPath, [...loader, ...nodeFlags, entry, ...args], {
-		stdio: ["inherit", "inherit", "inherit", surroundings ?? "ignore"],
-		env,
-	});
-	stop.onAsk = (signal) => child.kill(signal);
-	const over = child.pid === undefined ? undefined : endWithMe(child.pid);
-	const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
-	await over?.();
-	if (code !== null) return code;
-	return 128 + constants.signals[signal!];
-}
-
-/** Asks the program to end, and kills it after three seconds. */
-const SCRIPT = `
-read -r over && exit
-kill -TERM "$1" || exit
-for second in 1 2 3; do sleep 1; kill -0 "$1" || exit; done
-kill -KILL "$1"
-`;
-
-/**
- * Ends a program when this process has ended without stopping it, even after SIGKILL, and even if the program's event
- * loop is blocked. A shell waits at the other end of a pipe, which the system closes when this process ends. If the
- * machine has no shell, nothing does this.
- * @returns a function to call when the program has ended
- */
-function endWithMe(pid: number): () => Promise<void> {
-	// The shell has a process group of its own, so that ending this process's group does not end it.
-	const shell = spawn("sh", ["-c", SCRIPT, "skein-watch", String(pid)], {
-		stdio: ["pipe", "ignore", "ignore"],
-		detached: true,
-	});
-	const gone = once(shell, "exit").catch(() => undefined);
-	shell.stdin.on("error", () => undefined);
-	return async () => {
-		shell.stdin.end("over\n");
-		await gone;
-	};
-}
-
-/** How many milliseconds it may take until the end of a process is noticed, even on a busy machine. */
-const EXIT_TIMEOUT = 250;
-
-/**
- * Finds out whether a signal was sent to the whole process group, like Ctrl-C in a terminal, or only to this process.
- *
- * Node does not say who sent a signal. So there is a second process in the same group that only waits. If the signal
- * has ended it, the signal was sent to the group. That process reads from this one, and so it ends when this process
- * does.
- */
-class GroupWitness {
-	#process = start();
-
-	/** This must be called as soon as the signal has arrived. */
-	async saw(signal: NodeJS.Signals): Promise<boolean> {
-		const witness = this.#process;
-		if (witness?.pid === undefined) return false;
-		if (witness.signalCode === null && witness.exitCode === null) {
-			const waiting = new AbortController();
-			const timer = realClock.schedule(EXIT_TIMEOUT, () => waiting.abort());
-			await once(witness, "exit", { signal: waiting.signal }).catch(() => undefined);
-			timer.cancel();
-		}
-		if (witness.signalCode !== signal) return false;
-		this.#process = start();
-		return true;
-	}
-
-	async close(): Promise<void> {
-		const witness = this.#process;
-		this.#process = undefined;
-		if (witness?.pid === undefined || witness.exitCode !== null || witness.signalCode !== null) return;
-		const ended = once(witness, "exit");
-		witness.ref();
-		witness.kill("SIGKILL");
-		await ended;
-	}
-}
-
-function start(): ChildProcess | undefined {
-	// Windows has no such groups, and there a signal ends its process anyway.
-	if (process.platform === "win32") return undefined;
-	const witness = spawn("cat", { stdio: ["pipe", "ignore", "ignore"] });
-	// If the machine does not have this program, there is no second process.
-	witness.on("error", () => undefined);
-	witness.unref();
-	return witness;
 }

@@ -155,6 +155,13 @@ provideService({
 });
 
 provideService({
+	name: "profile",
+	functions: serviceFunctions.profile,
+	module: import.meta.url,
+	load: async () => new (await import("@skein/telemetry/profile")).ProfileService(),
+});
+
+provideService({
 	name: "logs",
 	functions: serviceFunctions.logs,
 	module: import.meta.url,
