@@ -162,9 +162,9 @@ describe("where", () => {
 	it.each([
 		[{ of: bytes(8), where: { length: 1 } }, "have no fields"],
 		[{ of, where: { name: 1 } }, 'no field "name"'],
-		[{ of, where: { id: 0.5 } }, "is never 0.5"],
-		[{ of, where: { id: -1 } }, "is never -1"],
-		[{ of, where: { order: 0.5 } }, "is never 0.5"],
+		[{ of, where: { id: 0.5 } }, "cannot hold 0.5"],
+		[{ of, where: { id: -1 } }, "cannot hold -1"],
+		[{ of, where: { order: 0.5 } }, "cannot hold 0.5"],
 		[{ of, where: { id: { least: 1 } } }, "min and max"],
 		[{ of, routeBy: "name" }, 'no field "name"'],
 		[{ of, from: 1 }, "needs `replay`"],
