@@ -1,6 +1,6 @@
 // Tests what happens to a message if no slot is free, and that every message is counted correctly.
 import { channel, vector, type WhenFull } from "@skein/channels";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { trafficOf } from "../src/channel-service.js";
 import type { RingChannel } from "../src/ring-channel.js";
 
@@ -15,7 +15,7 @@ it("counts how often a producer had to wait", async () => {
 	await numbers.send([2]);
 	expect(waits()).toBe(0);
 	const third = numbers.send([3]);
-	await vi.waitFor(() => expect(waits()).toBe(1));
+	await expect.poll(waits).toBe(1);
 	expect(await numbers.receive()).toEqual(new Int32Array([1]));
 	await third;
 	expect(trafficOf(numbers.rings.to, numbers.rings.from)).toEqual({

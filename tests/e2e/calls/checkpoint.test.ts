@@ -33,7 +33,7 @@ describe("checkpoint in a loop that lets nothing else run", () => {
 
 	it("ends one that is out of time", async () => {
 		const before = await runtime.spawnFn(stoppedHere);
-		const handle = runtime.place().withTimeout("200ms").spawnFn(loopAtOnce);
+		const handle = runtime.place().withTimeout("2s").spawnFn(loopAtOnce);
 		await expect(handle).rejects.toMatchObject({ code: "SKEIN_TASK_DEADLINE" });
 		expect(await runtime.spawnFn(stoppedHere)).toEqual({ ...before, stopped: before.stopped + 1 });
 	});

@@ -110,7 +110,7 @@ describe("a task's deadline", () => {
 
 	it("ends its children and lets it make no more", async () => {
 		await program.spawnFn(timeLeft);
-		const handle = program.place().withTimeout(300).spawnFn(outlivesItsTime);
+		const handle = program.place().withTimeout(2_000).spawnFn(outlivesItsTime);
 		expect(await codeOf(handle)).toBe("SKEIN_TASK_DEADLINE");
 		await untilIdle();
 		const [first, second] = await program.spawnFn(lateCodes);
@@ -121,7 +121,7 @@ describe("a task's deadline", () => {
 
 	it("settles the handle on time although the task holds its thread, and says that it is a deadline", async () => {
 		await program.spawnFn(timeLeft);
-		const handle = program.place().withTimeout(30).spawnFn(spin, 1_000);
+		const handle = program.place().withTimeout(1_000).spawnFn(spin, 4_000);
 		const after = program.spawnFn(timeLeft);
 		expect(await codeOf(handle)).toBe("SKEIN_TASK_DEADLINE");
 		expect(after.isFinished()).toBe(false);

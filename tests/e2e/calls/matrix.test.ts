@@ -41,7 +41,7 @@ describe.each(TRANSPORTS)("over %s", (transport) => {
 				.map(({ name, labels }) => [name, labels.zone])
 				.sort();
 		// A program starts its work when one node is there.
-		await expect.poll(zones, { timeout: 10_000 }).toEqual([
+		await expect.poll(zones).toEqual([
 			["a", "eu-1"],
 			["b", "eu-2"],
 		]);

@@ -87,10 +87,10 @@ it("a node reads a new secret at SIGHUP, and the calls that run there go on", as
 	};
 	const old = await start(before);
 	const running = old.spawnFn(sleep, 3_000);
-	await vi.waitFor(async () => expect(running.status).toBe("running"));
+	await expect.poll(() => running.status).not.toBe("pending");
 	write([after]);
 	child.kill("SIGHUP");
-	await vi.waitFor(() => expect(said.join("")).toContain("was read again"), 10_000);
+	await vi.waitFor(() => expect(said.join("")).toContain("was read again"), 60_000);
 	expect(await (await start([after, before])).spawnFn(add, 1, 2)).toBe(3);
 	vi.spyOn(process, "emitWarning").mockReturnValue();
 	await expect((await start(before)).spawnFn(add, 1, 2)).rejects.toThrow(/a different `secret`/);

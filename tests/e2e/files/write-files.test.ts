@@ -200,10 +200,12 @@ it("a file is stored although the store is busy, and its answers are lost", asyn
 		times.set(method + url, time + 1);
 		if (time === 0)
 			return void answer.writeHead(method === "POST" ? 200 : 503).end("<Error><Code>SlowDown</Code></Error>");
-		request(store.env.AWS_ENDPOINT_URL + url, { method, headers }, (real) => {
+		// The store closes a connection after it has refused a request, so each request gets its own.
+		const forwarded = request(store.env.AWS_ENDPOINT_URL + url, { method, headers, agent: false }, (real) => {
 			if (time === 1) real.resume().on("end", () => answer.destroy());
 			else real.pipe(answer.writeHead(real.statusCode!, real.headers));
-		}).end(body);
+		});
+		forwarded.on("error", () => answer.destroy()).end(body);
 	}).listen(0, "127.0.0.1");
 	await once(between, "listening");
 	onTestFinished(() => void between.close().closeAllConnections());

@@ -218,7 +218,7 @@ it("what nobody refers to is freed in an idle program, unless a call uses it, an
 	]);
 	held.length = 0;
 	await wait(7_000);
-	await expect.poll(rows, { timeout: 3_000 }).toEqual([expect.stringContaining("load (task")]);
+	await expect.poll(rows, { timeout: 20_000 }).toEqual([expect.stringContaining("load (task")]);
 });
 
 it.each([

@@ -44,7 +44,7 @@ it("leads from an overload, a lost node and a mistake to a single call", async (
 	const order = { id: 7 };
 	await program.place().onNode("a").spawnFn(sell, order, "b").outcome();
 	const lost = program.place().onNode("b").spawnFn(untilAborted);
-	await vi.waitFor(() => expect(program.tasks({ node: "b" }).running).toBeGreaterThan(0));
+	await expect.poll(() => program.tasks({ node: "b" }).running).toBeGreaterThan(0);
 	await b.kill();
 	expect((await lost.outcome()).status).toBe("lost");
 	const panel = page.getByLabel("Chosen call");

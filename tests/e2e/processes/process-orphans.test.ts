@@ -59,7 +59,7 @@ it("when the program is killed", async () => {
 });
 
 it("when its time is up", async () => {
-	const { run, ids } = await startFamily({ timeout: "1s" });
+	const { run, ids } = await startFamily({ timeout: "3s" });
 	expect(await run).toMatchObject({ status: "timeout" });
 	expect(await endOf(ids)).toBeLessThan(SOON);
 });

@@ -157,7 +157,7 @@ describe("a program on another node", () => {
 		early.kill();
 		expect(await early).toMatchObject({ code: null, status: "killed" });
 		expect(await onB(stays, { timeout: "300ms" })).toEqual({ code: null, signal: "SIGTERM", status: "timeout" });
-		const deaf = onB(`process.on('SIGTERM', () => {}); ${stays}`, { timeout: "700ms" });
+		const deaf = onB(`process.on('SIGTERM', () => {}); ${stays}`, { timeout: "4s" });
 		expect(await deaf).toEqual({ code: null, signal: "SIGKILL", status: "timeout" });
 	});
 });
