@@ -22,11 +22,11 @@ const { values } = parseArgs({
 
 const groups = [
 	{ files: "packages/transport/test/fuzz", rounds: values.rounds },
-	{ files: "packages/transport/test/random-bytes", rounds: values.rounds },
+	{ files: "packages/transport/test/slow/random-bytes", rounds: values.rounds },
 	{ files: "tests/compiler/fuzz", rounds: values.rounds },
 	{ files: "packages/runtime/test/fuzz", rounds: values.rounds },
-	{ files: "packages/transport-nats/test/hostile", rounds: values.rounds },
-	{ files: "packages/transport-tcp/test/hostile-peers", rounds: values.sockets },
+	{ files: "packages/transport-nats/test/slow/hostile", rounds: values.rounds },
+	{ files: "packages/transport-tcp/test/slow/hostile-peers", rounds: values.sockets },
 	{ files: "tests/e2e/calls/hostile-streams", rounds: values.sockets },
 ];
 

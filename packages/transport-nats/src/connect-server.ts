@@ -98,7 +98,7 @@ function read(option: string, file: string): string {
 
 /**
  * The client has no option for this, so this function uses the client's private fields.
- * `packages/transport-nats/test/process-life.test.ts` fails if they change.
+ * `packages/transport-nats/test/slow/process-life.test.ts` fails if they change.
  */
 function letProcessEnd(connection: NatsConnection): void {
 	const { protocol } = connection as unknown as {

@@ -1,9 +1,9 @@
 import { connect } from "@nats-io/transport-node";
 import { createMutator, createSeededRandom, createVirtualClock, readFuzzRounds, startNatsServer } from "@skein/testkit";
 import { expect, it } from "vitest";
-import { createMessage, MessageType, readMessage } from "../dist/nats-message.js";
-import { callFrame, createPair, createSetup, listenTo, until } from "./support/nodes.js";
-import { createStreamPair } from "./support/stream-pair.js";
+import { createMessage, MessageType, readMessage } from "../../dist/nats-message.js";
+import { callFrame, createPair, createSetup, listenTo, until } from "../support/nodes.js";
+import { createStreamPair } from "../support/stream-pair.js";
 
 const { rounds, seed, isThorough } = readFuzzRounds(20_000);
 const MEMORY = 64 * 1024 * 1024;

@@ -5,7 +5,7 @@ import { startNatsServer } from "@skein/testkit";
 import { createTrust } from "@skein/transport";
 import { createNatsTransport } from "@skein/transport-nats";
 import { afterAll, afterEach, beforeEach, describe, expect, it, type TestContext, vi } from "vitest";
-import { callFrame, createSetup, listenTo, until } from "./support/nodes.js";
+import { callFrame, createSetup, listenTo, until } from "../support/nodes.js";
 
 const SECRET = "marker of a secret over nats";
 const server = await startNatsServer();

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { connectServer } from "../src/connect-server.js";
+import { connectServer } from "../../src/connect-server.js";
 
 it("a server that accepts and says nothing is left with no connection open", async () => {
 	const open = new Set<Socket>();

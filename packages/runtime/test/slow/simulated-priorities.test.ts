@@ -6,7 +6,7 @@ import { registerFunction } from "@skein/registry";
 import { createScheduler } from "@skein/scheduler";
 import fc from "fast-check";
 import { afterEach, expect, it, vi } from "vitest";
-import { CountedCall, SimulatedCluster, type SimulatedNode } from "./simulated-cluster.js";
+import { CountedCall, SimulatedCluster, type SimulatedNode } from "../simulated-cluster.js";
 
 const ID = "simulated/by-priority";
 registerFunction((number: number) => number, { id: ID });

@@ -3,8 +3,8 @@
 import { registerFunction } from "@skein/registry";
 import { createSeededRandom } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
-import type { CountedCall } from "./simulated-cluster.js";
-import { SimulatedCluster } from "./simulated-cluster.js";
+import type { CountedCall } from "../simulated-cluster.js";
+import { SimulatedCluster } from "../simulated-cluster.js";
 
 const ID = "simulated/in-a-gang";
 registerFunction((number: number) => number, { id: ID });

@@ -2,7 +2,7 @@ import type { Clock } from "@skein/kernel";
 import { createSeededRandom, createVirtualClock, startNatsServer } from "@skein/testkit";
 import { parseAddress } from "@skein/transport";
 import { expect, it, onTestFinished } from "vitest";
-import { ServerSession } from "../dist/server-session.js";
+import { ServerSession } from "../../dist/server-session.js";
 
 /**
  * Opens a session whose clock the test controls. It records the pauses that the session makes while the server is away.

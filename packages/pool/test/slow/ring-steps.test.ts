@@ -2,10 +2,10 @@
 import { bareFrame, FrameKind, frameIn, HEADER_BYTES, writeHeader } from "@skein/kernel";
 import { createSeededRandom } from "@skein/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { FrameSender } from "../src/frame-sender.js";
-import { CAPACITY, openRing } from "../src/ring/ring-memory.js";
-import { RingWriter } from "../src/ring/ring-writer.js";
-import { everyWay, SteppedReader } from "./stepped-reader.js";
+import { FrameSender } from "../../src/frame-sender.js";
+import { CAPACITY, openRing } from "../../src/ring/ring-memory.js";
+import { RingWriter } from "../../src/ring/ring-writer.js";
+import { everyWay, SteppedReader } from "../stepped-reader.js";
 
 let reader: SteppedReader;
 beforeAll(async () => {

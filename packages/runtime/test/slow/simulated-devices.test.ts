@@ -4,7 +4,7 @@ import { registerFunction } from "@skein/registry";
 import { createSeededRandom } from "@skein/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type CountedCall, SimulatedCluster, type SimulatedNode } from "./simulated-cluster.js";
+import { type CountedCall, SimulatedCluster, type SimulatedNode } from "../simulated-cluster.js";
 
 const ID = "simulated/on-a-device";
 registerFunction((number: number) => number, { id: ID });

@@ -2,10 +2,10 @@ import type { NodeSelectorTerm, NodeView, Placement, PlacementRequest } from "@s
 import { createScheduler } from "@skein/scheduler";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { nodes, request, toleration } from "./arbitraries.js";
-import { deepFreeze } from "./nodes.js";
-import { fits, mightFit, scoreOf } from "./oracle.js";
-import { givingOut } from "./oracle-gpu.js";
+import { nodes, request, toleration } from "../arbitraries.js";
+import { deepFreeze } from "../nodes.js";
+import { fits, mightFit, scoreOf } from "../oracle.js";
+import { givingOut } from "../oracle-gpu.js";
 
 const RUNS = { numRuns: 500 };
 const seed = fc.integer();

@@ -5,7 +5,7 @@ import type { ErrorCode } from "@skein/kernel";
 import { type NatsServer, startNatsServer } from "@skein/testkit";
 import { createNatsTransport } from "@skein/transport-nats";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { callFrame, createPair, createSetup, listenTo, until } from "./support/nodes.js";
+import { callFrame, createPair, createSetup, listenTo, until } from "../support/nodes.js";
 
 const failure = (code: ErrorCode, words: RegExp) => ({ code, message: expect.stringMatching(words) });
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

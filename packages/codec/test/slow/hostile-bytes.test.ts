@@ -10,7 +10,7 @@ import {
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import * as tags from "../src/tags.js";
+import * as tags from "../../src/tags.js";
 
 /** Returns a value or the code of the SkeinError. Any other error fails the test. */
 function attempt(decode: (bytes: Uint8Array, start: number, end: number) => unknown, bytes: Uint8Array): unknown {

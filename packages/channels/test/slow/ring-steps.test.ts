@@ -1,10 +1,10 @@
 // Tests the ring and its gates in every order of their atomic steps. The rule numbers are those of ring.ts and gate.ts.
 import { afterEach, expect, it, vi } from "vitest";
-import { Gate } from "../src/ring/gate.js";
-import { NONE, OCCUPIED, OVER, Ring } from "../src/ring/ring.js";
-import { allocateRing, type Ends, openMemory, slotWord } from "../src/ring/ring-memory.js";
-import { blockUntil } from "../src/ring/ring-side.js";
-import { everyInterleaving, watched } from "./every-interleaving.js";
+import { Gate } from "../../src/ring/gate.js";
+import { NONE, OCCUPIED, OVER, Ring } from "../../src/ring/ring.js";
+import { allocateRing, type Ends, openMemory, slotWord } from "../../src/ring/ring-memory.js";
+import { blockUntil } from "../../src/ring/ring-side.js";
+import { everyInterleaving, watched } from "../every-interleaving.js";
 
 type Act = (ring: Ring) => unknown;
 type Results = readonly (readonly unknown[])[];

@@ -2,10 +2,10 @@
 import { JoinError } from "@skein/kernel";
 import fc from "fast-check";
 import { afterAll, describe, expect, it } from "vitest";
-import { AGAIN, CallsRun, FAILS, RETRIES, type RunLink, run, step } from "./calls-run.js";
-import { SimulatedCluster } from "./simulated-cluster.js";
-import type { SimulatedLink } from "./simulated-link.js";
-import { WiredCluster } from "./wired-cluster.js";
+import { AGAIN, CallsRun, FAILS, RETRIES, type RunLink, run, step } from "../calls-run.js";
+import { SimulatedCluster } from "../simulated-cluster.js";
+import type { SimulatedLink } from "../simulated-link.js";
+import { WiredCluster } from "../wired-cluster.js";
 
 const SEED = 20_261_121;
 const RUNS = 200;

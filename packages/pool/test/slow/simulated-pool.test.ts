@@ -4,12 +4,12 @@
 import { FrameKind } from "@skein/kernel";
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
-import type { RingMemory } from "../src/ring/ring-memory.js";
-import { currentWorld, SimulatedCalls, type Task, VALUES } from "./simulated-calls.js";
+import type { RingMemory } from "../../src/ring/ring-memory.js";
+import { currentWorld, SimulatedCalls, type Task, VALUES } from "../simulated-calls.js";
 
 vi.mock("node:worker_threads", async (original) => {
 	const real = await original<typeof import("node:worker_threads")>();
-	const { SimulatedChannel, SimulatedPort } = await import("./simulated-port.js");
+	const { SimulatedChannel, SimulatedPort } = await import("../simulated-port.js");
 	return {
 		...real,
 		MessageChannel: SimulatedChannel,
@@ -19,8 +19,8 @@ vi.mock("node:worker_threads", async (original) => {
 				: real.receiveMessageOnPort(port),
 	};
 });
-vi.mock("../src/ring/ring-memory.js", async (original) => {
-	const real = await original<typeof import("../src/ring/ring-memory.js")>();
+vi.mock("../../src/ring/ring-memory.js", async (original) => {
+	const real = await original<typeof import("../../src/ring/ring-memory.js")>();
 	return {
 		...real,
 		CAPACITY: 4_096,
@@ -28,8 +28,8 @@ vi.mock("../src/ring/ring-memory.js", async (original) => {
 			!(flag === real.IN_RING.started && currentWorld().isDead(memory.shared, "reads")) && real.claim(memory, at, flag),
 	};
 });
-vi.mock("../src/ring/ring-writer.js", async (original) => {
-	const { RingWriter } = await original<typeof import("../src/ring/ring-writer.js")>();
+vi.mock("../../src/ring/ring-writer.js", async (original) => {
+	const { RingWriter } = await original<typeof import("../../src/ring/ring-writer.js")>();
 	return {
 		RingWriter: class extends RingWriter {
 			override publish(): void {
@@ -38,7 +38,7 @@ vi.mock("../src/ring/ring-writer.js", async (original) => {
 		},
 	};
 });
-vi.mock("../src/host/thread-host.js", () => ({
+vi.mock("../../src/host/thread-host.js", () => ({
 	createThreadHost: (...args: Parameters<ReturnType<typeof currentWorld>["open"]>) => currentWorld().open(...args),
 }));
 

@@ -11,7 +11,7 @@ import {
 	unpackNatsServer,
 } from "@skein/testkit";
 import { afterAll, beforeAll, describe, it, vi } from "vitest";
-import { openStore } from "../src/state/open-store.js";
+import { openStore } from "../../src/state/open-store.js";
 
 const text = (value: string): Uint8Array => Buffer.from(value);
 const open = (store: string) => openStore({ store, login: {} });

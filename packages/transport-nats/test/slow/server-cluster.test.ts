@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { connect } from "@nats-io/transport-node";
 import { type NatsServer, startNatsCluster, startNatsServer } from "@skein/testkit";
 import { expect, it, onTestFinished } from "vitest";
-import { createCertificates } from "./support/certificates.js";
-import { callFrame, createPair, listenTo, until } from "./support/nodes.js";
+import { createCertificates } from "../support/certificates.js";
+import { callFrame, createPair, listenTo, until } from "../support/nodes.js";
 
 async function findPort(): Promise<number> {
 	const server = createServer().listen(0, "127.0.0.1");

@@ -1,7 +1,7 @@
 import { type NatsServer, startNatsServer } from "@skein/testkit";
 import { createNatsTransport, type NatsOptions } from "@skein/transport-nats";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { createSetup, until } from "./support/nodes.js";
+import { createSetup, until } from "../support/nodes.js";
 
 let server: NatsServer;
 const ends: (() => unknown)[] = [];

@@ -4,7 +4,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { readFuzzRounds } from "@skein/testkit";
 import { defaultLinkLimits } from "@skein/transport";
 import { afterEach, describe, expect, it } from "vitest";
-import { createHealthyPair, type HealthyPair } from "./support/healthy-pair.js";
+import { createHealthyPair, type HealthyPair } from "../support/healthy-pair.js";
 
 const { rounds, seed, isThorough } = readFuzzRounds(1_000);
 const SLOW = 1_000;
@@ -20,7 +20,7 @@ afterEach(() => pair.close());
 /** Records the first bytes that a node of this protocol sends, from a node that dials here. */
 async function recordGreeting(): Promise<Buffer> {
 	const { createTcpTransport } = await import("@skein/transport-tcp");
-	const { createSetup } = await import("./support/healthy-pair.js");
+	const { createSetup } = await import("../support/healthy-pair.js");
 	const server = createServer().listen(0, "127.0.0.1");
 	await once(server, "listening");
 	const address = server.address() as { port: number };

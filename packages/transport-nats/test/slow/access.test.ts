@@ -6,8 +6,8 @@ import type { ErrorCode } from "@skein/kernel";
 import { type NatsServer, type NatsServerOptions, startNatsServer, unpackNatsServer } from "@skein/testkit";
 import { createNatsTransport, type NatsOptions } from "@skein/transport-nats";
 import { describe, expect, it, onTestFinished, type TestContext } from "vitest";
-import { createCertificates } from "./support/certificates.js";
-import { createPair, createSetup } from "./support/nodes.js";
+import { createCertificates } from "../support/certificates.js";
+import { createPair, createSetup } from "../support/nodes.js";
 
 const failure = (code: ErrorCode, words: RegExp) => ({ code, message: expect.stringMatching(words) });
 

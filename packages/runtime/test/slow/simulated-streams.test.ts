@@ -3,9 +3,9 @@
 import { registerFunction } from "@skein/registry";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { Outcome } from "../src/call/task-handle.js";
-import type { StreamHandle } from "../src/stream/stream-handle.js";
-import { SimulatedCluster } from "./simulated-cluster.js";
+import type { Outcome } from "../../src/call/task-handle.js";
+import type { StreamHandle } from "../../src/stream/stream-handle.js";
+import { SimulatedCluster } from "../simulated-cluster.js";
 
 const SEED = 20_261_121;
 const RUNS = 150;

@@ -1,10 +1,10 @@
 // Tests a runtime as programs use it, in an environment that exists only in the test.
 import { registerFunction } from "@skein/registry";
 import { expect, it } from "vitest";
-import { resolveConfig } from "../src/config/resolve-config.js";
-import { Runtime } from "../src/runtime.js";
-import { SimulatedCluster } from "./simulated-cluster.js";
-import { SimulatedPool } from "./simulated-pool.js";
+import { resolveConfig } from "../../src/config/resolve-config.js";
+import { Runtime } from "../../src/runtime.js";
+import { SimulatedCluster } from "../simulated-cluster.js";
+import { SimulatedPool } from "../simulated-pool.js";
 
 const double = registerFunction((number: number): number => 2 * number, { id: "simulated/double" });
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

@@ -1,8 +1,8 @@
 import { isSkeinError, type Link } from "@skein/kernel";
 import { createSeededRandom, heldBytes, readFuzzRounds, type SeededRandom } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
-import type { FakeStream } from "./support/fake-stream.js";
-import { callFrame, createNode, frame, greetingOf, settle } from "./support/node.js";
+import type { FakeStream } from "../support/fake-stream.js";
+import { callFrame, createNode, frame, greetingOf, settle } from "../support/node.js";
 
 const { rounds: CASES, seed: SEED, isThorough } = readFuzzRounds(20_000);
 

@@ -3,8 +3,8 @@
 import { stationWatch } from "@skein/kernel";
 import { registerFunction } from "@skein/registry";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import type { PlanOverrides } from "../src/call/merge-options.js";
-import { SimulatedCluster } from "./simulated-cluster.js";
+import type { PlanOverrides } from "../../src/call/merge-options.js";
+import { SimulatedCluster } from "../simulated-cluster.js";
 
 const ID = "simulated/waits";
 registerFunction((number: number) => number, { id: ID });

@@ -5,7 +5,7 @@ import { connect } from "@nats-io/transport-node";
 import { type NatsServer, startNatsServer } from "@skein/testkit";
 import { createNatsTransport } from "@skein/transport-nats";
 import { afterEach, expect, it, type TestContext } from "vitest";
-import { createSetup, listenTo } from "./support/nodes.js";
+import { createSetup, listenTo } from "../support/nodes.js";
 
 const FAR = `
 	import { createNatsTransport } from "@skein/transport-nats";
