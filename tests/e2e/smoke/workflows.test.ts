@@ -1,3 +1,4 @@
+// Tests workflows end to end with examples/agent: steps, a signal, and `kill -9` in between.
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
