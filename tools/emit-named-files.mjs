@@ -50,6 +50,8 @@ export function emitNamedFiles() {
 				}
 			}
 			for (const [whole, name = ""] of code.matchAll(SCRIPT)) {
+				// A package that users install is resolved where they have it.
+				if ((await this.resolve(name, id))?.external) continue;
 				const file = createRequire(id).resolve(name);
 				const source = readFileSync(file, "utf8");
 				const script = { name: `${basename(file, ".js")}.cjs`, source, originalFileName: file };
