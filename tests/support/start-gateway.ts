@@ -12,9 +12,9 @@ export interface StartedGateway extends AsyncDisposable {
 	errors(): string;
 }
 
-export async function startGateway(folder: string, env: NodeJS.ProcessEnv = {}): Promise<StartedGateway> {
+export async function startGateway(folder: string, env: NodeJS.ProcessEnv = {}, cli = CLI): Promise<StartedGateway> {
 	const flags = ["--entry", "jobs.ts", "--expose", "my-app/*", "--http", "127.0.0.1:0", "--grpc", "127.0.0.1:0"];
-	const child = fork(CLI, ["gateway", ...flags, "--threads", "1"], {
+	const child = fork(cli, ["gateway", ...flags, "--threads", "1"], {
 		cwd: folder,
 		env: { ...process.env, ...env },
 		stdio: ["ignore", "ignore", "pipe", "ipc"],
