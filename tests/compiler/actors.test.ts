@@ -115,5 +115,5 @@ it("skein.lock has the methods, and tells of one that no longer fits its callers
 	const checked = await skein("check");
 	expect(checked.code).toBe(1);
 	expect(checked.stdout + checked.stderr).toContain("my-app/Room#say");
-	expect(checked.stdout + checked.stderr).toContain("no longer fits programs that were built before");
+	expect(checked.stdout + checked.stderr).toContain("no longer compatible with earlier builds");
 });

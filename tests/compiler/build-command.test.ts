@@ -177,7 +177,7 @@ console.log(await spawnFn(twice, 21), await spawnFn(thrice, 14));`,
 		);
 		const { stdout } = skein(folder, "build", "--explain");
 		expect(stdout).toContain("my-app/total  src/app.ts:5\n  (order: Order) => number\n  contract ");
-		expect(stdout).toContain("every part has a form of its own");
+		expect(stdout).toContain("every part has a specialized encoding");
 		expect(stdout).toContain("argument 1: generic encoding (unknown)\n  argument 2, []: generic encoding (RegExp)");
 	});
 
@@ -214,7 +214,7 @@ console.log(await spawnFn(twice, 21), await spawnFn(thrice, 14));`,
 		const { status, stderr } = skein(folder, "build");
 		expect(status).toBe(2);
 		expect(stderr).toMatch(
-			/^skein: .*dist\/order\.js cannot be written \(.*\); what stood there before still does\n {2}see .*DIAGNOSTICS\.md\n$/,
+			/^skein: .*dist\/order\.js cannot be written \(.*\); the previous output is unchanged\n {2}see .*DIAGNOSTICS\.md\n$/,
 		);
 		rmSync(join(folder, "dist/order.js"), { recursive: true });
 		write(folder, "dist/skein.manifest.json", '{ "version": 1, "functions": [{ "id"');
@@ -243,7 +243,7 @@ describe("skein check", () => {
 		write(folder, "src/order.ts", ORDER.replace("count: number", "count: string"));
 		const { status, stderr } = skein(folder, "check");
 		expect(status).toBe(1);
-		expect(stderr).toContain("argument 1, .lines[].count: callers give number, the function takes string");
+		expect(stderr).toContain("argument 1, .lines[].count: callers pass number, the function takes string");
 	});
 
 	it("tells a broken lock and a missing project from a mistake of its own", () => {

@@ -71,7 +71,7 @@ describe("two copies of skein in one tree", () => {
 		const { status, stderr } = node(folder, join(ROOT, "node_modules/skein/bin/skein.js"), "build");
 		expect(status).toBe(1);
 		expect(stderr).toContain(
-			`${join(folder, "src/plugin/tasks.ts")}:1:29: error SKEIN_RUNTIME_DUPLICATE: this is the copy of skein in ${join(folder, "src/plugin/node_modules/skein")}, and other modules of the project have that in ${join(ROOT, "node_modules/skein")}; install it once`,
+			`${join(folder, "src/plugin/tasks.ts")}:1:29: error SKEIN_RUNTIME_DUPLICATE: this is the copy of skein in ${join(folder, "src/plugin/node_modules/skein")}, but other modules of the project use the copy in ${join(ROOT, "node_modules/skein")}; install it once`,
 		);
 	});
 });

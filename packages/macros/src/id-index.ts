@@ -62,7 +62,7 @@ function clash(id: string, first: Position, { length, ...second }: Position & { 
 		`  ${formatPosition(first)}`,
 		`  ${formatPosition(second)}`,
 		id.includes("~")
-			? "They are the same closure in declarations of one name: rename one of those, or declare the function with distributed(…)"
+			? "They are the same closure in declarations with the same name: rename one of them, or declare the function with distributed(…)"
 			: 'Rename one, or give it an id of its own: distributed({ id: "…" }, fn)',
 	].join("\n");
 	const details = { id, places: [first, second], ...second, length };

@@ -42,7 +42,7 @@ describe("checkpoints: true", () => {
 
 	it("refuses a function that is written elsewhere", () => {
 		expect(() => transformed("export const f = distributed({ checkpoints: true }, loop);")).toThrow(
-			/needs the function itself here/,
+			/needs the function to be written inline/,
 		);
 	});
 });

@@ -117,7 +117,7 @@ describe("is refused at the exact identifier:", () => {
 		["super", "class A extends B { f() { return spawnFn(() => «super».f()); } }", /call it there/],
 		["arguments", "function f() { return spawnFn(() => «arguments»[0]); }", /rest parameter/],
 		["new.target", "function f() { return spawnFn(() => «new.target»); }", /into a constant/],
-		["a private name", "class A { #w = 1; f(a) { return spawnFn(() => a.«#w»); } }", /private to the class/],
+		["a private name", "class A { #w = 1; f(a) { return spawnFn(() => a.«#w»); } }", /private to the enclosing class/],
 		[
 			"a variable that is assigned later",
 			"function f() { let n = 1; const h = spawnFn(() => «n»); n = 2; return h; }",
@@ -162,17 +162,17 @@ describe("is refused at the exact identifier:", () => {
 		[
 			"an assignment in the closure",
 			"const f = () => { let n = 1; return spawnFn(() => { «n» += 1; }); };",
-			/nobody would see this assignment/,
+			/this assignment would be lost/,
 		],
 		[
 			"counting in the closure",
 			"const f = () => { let n = 1; return spawnFn(() => { (() => «n»++)(); }); };",
-			/nobody would see this assignment/,
+			/this assignment would be lost/,
 		],
 		[
 			"a function declared inside another",
 			"function f() { function g() {} return spawnFn(() => «g»()); }",
-			/"g" is a function declared inside another function.*move "g" there/,
+			/"g" is a function declared inside another function.*move "g" to the top level/,
 		],
 		[
 			"a function constant",

@@ -161,7 +161,7 @@ export default f(2);
 		});
 		const { stderr, status } = await program.run("app.ts", withMacro());
 		expect(status).toBe(1);
-		expect(stderr).toContain(`SKEIN_MACRO_PROJECT]: ${program.path("tsconfig.json")}:3:33: this is not JSON`);
+		expect(stderr).toContain(`SKEIN_MACRO_PROJECT]: ${program.path("tsconfig.json")}:3:33: this is not valid JSON`);
 		expect(stderr).not.toContain("    at ");
 	});
 

@@ -11,20 +11,20 @@ describe("what was generated is explained", () => {
 			"numbers",
 			"[number, boolean]",
 			"number",
-			["arguments: 9 bytes; result: 8 bytes", "every part has a form of its own"],
+			["arguments: 9 bytes; result: 8 bytes", "every part has a specialized encoding"],
 		],
 		[
 			"texts and lists",
 			"[string, Array<number>]",
 			"undefined",
-			["arguments: 9 bytes and more; result: 0 bytes", "every part has a form of its own"],
+			["arguments: 9 bytes or more; result: 0 bytes", "every part has a specialized encoding"],
 		],
 		[
 			"members that fall back",
 			"[{ a: unknown; b: number }]",
 			"Array<RegExp>",
 			[
-				"arguments: 13 bytes and more; result: 4 bytes and more",
+				"arguments: 13 bytes or more; result: 4 bytes or more",
 				"argument 1, .a: generic encoding (recorded as unknown)",
 				"result, []: generic encoding (RegExp)",
 			],
@@ -35,8 +35,8 @@ describe("what was generated is explained", () => {
 			"AsyncGenerator<number>",
 			[
 				"stream, result: values of 8 bytes",
-				"arguments: generic encoding beside streams",
-				"everything is held against its type by the receiver, values of streams one by one",
+				"arguments: generic encoding, except for streams",
+				"the receiver validates everything against its type, and stream values one by one",
 			],
 		],
 		[
@@ -44,10 +44,10 @@ describe("what was generated is explained", () => {
 			"[string, AsyncGenerator<{ b: RegExp }>?, ...Array<ReadableStream<Uint8Array>>]",
 			"number",
 			[
-				"stream, argument 2: values of 5 bytes and more; value, .b: generic encoding (RegExp)",
+				"stream, argument 2: values of 5 bytes or more; value, .b: generic encoding (RegExp)",
 				"stream, further arguments: values in the generic encoding (Uint8Array)",
-				"arguments and result: generic encoding beside streams",
-				"everything is held against its type by the receiver, values of streams one by one",
+				"arguments and result: generic encoding, except for streams",
+				"the receiver validates everything against its type, and stream values one by one",
 			],
 		],
 	])("%s", (_, takes, gives, expected) => {

@@ -76,7 +76,7 @@ end 2
 	});
 
 	it.each<[string, (text: string) => string, string]>([
-		["empty", () => "", "skein.lock:1: it ends where the line `skein.lock 1` should stand"],
+		["empty", () => "", "skein.lock:1: it ends where the line `skein.lock 1` was expected"],
 		["something else", () => "{}", "skein.lock:1: it does not begin with `skein.lock 1`"],
 		[
 			"of a later version",
@@ -86,17 +86,17 @@ end 2
 		[
 			"cut short",
 			(text) => text.replace(/\n {4}gives Map[\s\S]*/, ""),
-			"skein.lock:20: it ends where `gives …` should stand",
+			"skein.lock:20: it ends where `gives …` was expected",
 		],
 		[
 			"cut between functions",
 			(text) => text.replace(/function a\/order[\s\S]*/, ""),
-			"it ends where `function …` or `end …` should stand",
+			"it ends where `function …` or `end …` was expected",
 		],
 		[
 			"without one of its functions",
 			(text) => text.replace(/function a\/order[\s\S]*end/, "end"),
-			"it says 2 functions and holds 1",
+			"it declares 2 functions but contains 1",
 		],
 		[
 			"edited",
@@ -149,7 +149,7 @@ describe("functions held against a lock", () => {
 	it("may not vanish, and say so with what they were", () => {
 		expect(compare(fn("a/fib", FIB)).problems).toEqual(["vanished a/order"]);
 		expect(compareLock(lock, [fn("a/order", ORDER)]).problems[0]!.message).toMatch(
-			/^a\/fib is gone; it was \[number\] => number\.\n {2}.*skein check --accept$/,
+			/^a\/fib was removed; it was \[number\] => number\.\n {2}.*skein check --accept$/,
 		);
 	});
 
@@ -157,7 +157,7 @@ describe("functions held against a lock", () => {
 		expect(compare(fn("a/fib", FIB), fn("a/ordering", ORDER)).problems).toEqual(["renamed a/order"]);
 		expect(compareLock(lock, [fn("a/fib", FIB), fn("a/ordering", ORDER)]).problems[0]!.message).toBe(
 			[
-				"a/order is gone, and a/ordering (/p/src/app.ts:3:1) has its contract.",
+				"a/order was removed, and a/ordering (/p/src/app.ts:3:1) has the same contract.",
 				'  Renamed? Keep old callers: distributed({ aliases: ["a/order"] }, …)',
 				"  Not the same function? Accept that callers of the old one fail: skein check --accept",
 			].join("\n"),
@@ -168,7 +168,7 @@ describe("functions held against a lock", () => {
 	it("may not change so that old callers fail, and say where", () => {
 		const { problems } = compareLock(lock, [fn("a/fib", ["[string]", "number"]), fn("a/order", ORDER)]);
 		expect(problems.map(({ kind }) => kind)).toEqual(["incompatible"]);
-		expect(problems[0]!.message).toContain("  argument 1: callers give number, the function takes string\n");
+		expect(problems[0]!.message).toContain("  argument 1: callers pass number, the function takes string\n");
 	});
 });
 

@@ -106,7 +106,7 @@ describe("at its exact place is reported", () => {
 			"spawnFn of a plain function",
 			"function plain(n: number) { return n; }\nawait spawnFn(«plain», 3);",
 			"error SKEIN_MACRO_NOT_DISTRIBUTED",
-			"plain is not a distributed function, so no other thread could find it; write `const plain = distributed(…)` or put /** @distributed */ before its declaration",
+			"plain is not a distributed function, so other threads cannot find it; write `const plain = distributed(…)` or put /** @distributed */ before its declaration",
 		],
 		[
 			"spawnBlocking and place().spawnFn of a static method and a constant",
@@ -154,7 +154,7 @@ describe("at its exact place is reported", () => {
 			"a variable of the module that a closure uses and others assign",
 			"let limit = 3;\nexport function configure(n: number) { limit = n; }\nexport const main = (n: number) => spawnFn(() => n < «limit»);",
 			"warning SKEIN_MACRO_CAPTURE",
-			'uses the variable "limit", which other code of this module assigns',
+			'uses the variable "limit", which other code in this module assigns',
 		],
 		[
 			"retries without idempotent",
@@ -190,7 +190,7 @@ describe("at its exact place is reported", () => {
 			"a variable of the module that others assign",
 			"let limit = 3;\nexport function configure(n: number) { limit = n; }\nexport const f = distributed((n: number): boolean => n < «limit»);",
 			"warning SKEIN_MACRO_CAPTURE",
-			'f uses the variable "limit", which other code of this module assigns',
+			'f uses the variable "limit", which other code in this module assigns',
 		],
 	])("%s", async (_, marked, code, message) => {
 		const foreign = "// of another file\n".repeat(20);

@@ -7,7 +7,7 @@ import { TSCONFIG, typeProject } from "./type-project.ts";
 const HEAD = 'import { distributed } from "skein";\n';
 
 const A_STREAM =
-	"a stream; one can only be an argument or the result itself, of the type AsyncIterable<…> or ReadableStream<…>";
+	"a stream; a stream can only be an argument or the result itself, with the type AsyncIterable<…> or ReadableStream<…>";
 const WITH_DOM = { ...TSCONFIG, compilerOptions: { ...TSCONFIG.compilerOptions, lib: ["es2023", "dom"] } };
 
 describe("the type pass", () => {

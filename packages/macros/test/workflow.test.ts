@@ -45,7 +45,7 @@ it("a durable function is warned of what differs when it begins again, and of wo
 	});
 	expect(risks).toEqual([
 		["sleep", expect.stringContaining("import sleep from skein/durable")],
-		["fetch(id)", expect.stringMatching(/^sell0: fetch\(\) sends its request again .*; put it into a step/)],
+		["fetch(id)", expect.stringMatching(/^sell0: fetch\(\) sends its request again .*; move it into a step/)],
 	]);
 });
 

@@ -30,7 +30,7 @@ describe("files that are written as a set", () => {
 		mkdirSync(program.path(`${obstacle}/folder`), { recursive: true });
 		const next = { "out/a.js": "a2", "out/new.js": "new", "out/b.js": "b2", "out/manifest.json": "{}" };
 		expect(() => writeFiles(filesOf(program, next))).toThrow(
-			new RegExp(`${obstacle} cannot be written \\(.*\\); what stood there before still does$`),
+			new RegExp(`${obstacle} cannot be written \\(.*\\); the previous output is unchanged$`),
 		);
 		const files = readdirSync(program.path("out"), { withFileTypes: true }).filter((one) => one.isFile());
 		const texts = files.map(({ name }) => [name, textOf(program, `out/${name}`)]).sort();

@@ -139,7 +139,7 @@ describe("skein that was installed from the file that npm pack writes", () => {
 	it("says what needs a compiler, and installs that for a build", async () => {
 		writeFileSync(join(cwd, "decorated.ts"), DECORATED);
 		const decorated = await runCommand("npx", ["skein", "run", "decorated.ts"], { cwd, env: WITHOUT_NPM });
-		expect(decorated.stderr).toMatch(/SKEIN_MACRO_COMPILER.*decorated\.ts:4:2: Node cannot read standard decorators/);
+		expect(decorated.stderr).toMatch(/SKEIN_MACRO_COMPILER.*decorated\.ts:4:2: Node cannot parse standard decorators/);
 		const gateway = ["gateway", "--entry", "skein-example.ts", "--expose", "*", "--http", "127.0.0.1:0"];
 		const onStart = (child: ChildProcess): void => void child.stderr!.once("data", () => child.kill());
 		const started = await runCommand(process.execPath, ["node_modules/skein/bin/skein.js", ...gateway], {

@@ -24,13 +24,13 @@ export function compareContracts(callers: SignatureModel, callee: SignatureModel
 	const result = compareTypes(callee.result, callers.result);
 	if (result === undefined) return undefined;
 	const where = result.path === "" ? "result" : `result, ${result.path}`;
-	return `${where}: the function gives ${result.given}, callers expect ${result.expected}`;
+	return `${where}: the function returns ${result.given}, callers expect ${result.expected}`;
 }
 
 function describeArgument({ path, given, expected }: Misfit): string {
 	const [, index, rest] = /^\[(\d*)\](.*)$/s.exec(path) ?? [];
 	const where = index === undefined || index === "" ? "further arguments" : `argument ${Number(index) + 1}`;
-	return `${where}${rest ? `, ${rest}` : ""}: callers give ${given}, the function takes ${expected}`;
+	return `${where}${rest ? `, ${rest}` : ""}: callers pass ${given}, the function takes ${expected}`;
 }
 
 /** Why a value of one type cannot be used as the other: `.width: string is given where number is expected`. */

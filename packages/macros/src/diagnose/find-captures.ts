@@ -42,7 +42,7 @@ export function findCaptures({ file, scanned }: ProjectFile): Diagnostic[] {
 				severity: "warning",
 				file,
 				span: { start: reference.start, end: reference.end },
-				message: `${title} uses the variable "${name}", which other code of this module assigns; every thread has its own copy and sees no assignment of another; pass the value as an argument, or make it a constant`,
+				message: `${title} uses the variable "${name}", which other code in this module assigns; each thread has its own copy and does not see assignments in other threads; pass the value as an argument, or make it a constant`,
 			});
 		});
 		return found;

@@ -21,5 +21,5 @@ export const leftOutWarning = (file: string, { name, span }: Change): Diagnostic
 	severity: "warning",
 	file,
 	span,
-	message: `this runs in the program alone, so functions that use "${name}" do not see it in their threads; move both to a module of their own, or give the value where "${name}" is declared`,
+	message: `this statement runs only on the main thread, so functions that use "${name}" do not see its effect in worker threads; move both to a separate module, or initialize "${name}" where it is declared`,
 });

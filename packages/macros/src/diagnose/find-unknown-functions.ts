@@ -42,7 +42,7 @@ export function findUndistributed(engine: TypeEngine, described: readonly Projec
 					severity: "error",
 					file,
 					span: { start: expression.start, end: expression.end },
-					message: `${name} is not a distributed function, so no other thread could find it; write \`const ${name.split(".").at(-1)} = distributed(…)\` or put /** @distributed */ before its declaration`,
+					message: `${name} is not a distributed function, so other threads cannot find it; write \`const ${name.split(".").at(-1)} = distributed(…)\` or put /** @distributed */ before its declaration`,
 				},
 			];
 		});
@@ -77,7 +77,7 @@ export function findUnreachable(
 						severity: "warning",
 						file,
 						span: headSpan(scanned.module.code, start),
-						message: `no entry imports this module, so no node will know ${name}; import it from an entry, or name it as one: \`entry\` in skein.config`,
+						message: `no entry imports this module, so no node will know ${name}; import it from an entry, or list it as one: \`entry\` in skein.config`,
 					};
 				}),
 		);
@@ -105,7 +105,7 @@ export function findCopies(engine: TypeEngine, described: readonly ProjectFile[]
 					severity: "error",
 					file,
 					span: { start, end },
-					message: `this is the copy of skein in ${copy}, and other modules of the project have that in ${first}; install it once: \`npm ls skein\` says which packages ask for which version; align these, then \`npm dedupe\``,
+					message: `this is the copy of skein in ${copy}, but other modules of the project use the copy in ${first}; install it once: \`npm ls skein\` shows which packages require which version; align them, then run \`npm dedupe\``,
 				},
 			];
 		}),

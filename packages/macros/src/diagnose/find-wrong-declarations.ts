@@ -115,11 +115,10 @@ export function findActorMethods({ file, scanned, functions }: ProjectFile): Dia
 
 function problemOf(method: string, { result, text }: DescribedSignature): string | undefined {
 	if (NEVER_CALLED.has(method))
-		return "cannot be called, because a reference to an actor has no such method; give it another name";
+		return "cannot be called, because actor references reserve this name; rename the method";
 	if (result.kind === "any" && result.why === "the function is overloaded")
-		return "has overloads, of which callers see only the last one; give each form a name of its own";
-	if (text.startsWith("<"))
-		return "has type parameters, which callers see as `unknown`; declare the types that are meant";
+		return "has overloads, and callers see only the last one; give each overload its own name";
+	if (text.startsWith("<")) return "has type parameters, which callers see as `unknown`; declare concrete types";
 	return undefined;
 }
 

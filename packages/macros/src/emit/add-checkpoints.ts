@@ -28,7 +28,7 @@ export function addCheckpoints(module: ParsedModule, text: MagicString, { fn }: 
 	if (isWritten) return;
 	throw macroError(
 		"SKEIN_MACRO_UNSUPPORTED",
-		"checkpoints: true needs the function itself here, because the checkpoints are put into its loops; write it in this call, or call checkpoint() in its loops",
+		"checkpoints: true needs the function to be written inline, because checkpoints are inserted into its loops; write it in this call, or call checkpoint() in its loops",
 		{ ...module, offset: fn.start, length: fn.end - fn.start },
 	);
 }

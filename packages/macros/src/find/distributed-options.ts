@@ -70,7 +70,7 @@ export function refuseHiddenId(module: ParsedModule, at: Span, identity: StatedI
 	if (!identity.hasId || identity.literalId !== undefined || identity.isComplete) return;
 	throw macroError(
 		"SKEIN_MACRO_UNSUPPORTED",
-		"the id of a distributed function must be a string literal, so that it is known without running the program; write the text here, or give `module: import.meta.url` beside it",
+		"the id of a distributed function must be a string literal, so that it is known without running the program; write the string here, or add `module: import.meta.url` to the options",
 		{ ...module, offset: at.start, length: at.end - at.start },
 	);
 }

@@ -134,7 +134,7 @@ function plainStaticMethod(module: ParsedModule, member: ClassElement, decorator
 		throw unsupported(
 			module,
 			decorator,
-			"@distributed() can only stand on a static method; for a property write `static f = distributed((…) => { … })`",
+			"@distributed() can only decorate a static method; for a property write `static f = distributed((…) => { … })`",
 		);
 	}
 	if (!member.static) throw unsupported(module, decorator, instanceMethod(member));
@@ -149,7 +149,7 @@ function plainStaticMethod(module: ParsedModule, member: ClassElement, decorator
 
 function instanceMethod(member: MethodDefinition): string {
 	const name = memberName(member) ?? "method";
-	return `@distributed() stands on the instance method "${name}", and an instance lives in one thread; make it static (\`@distributed() static ${name}(…)\`) and pass what it needs as arguments`;
+	return `@distributed() decorates the instance method "${name}", but an instance lives in one thread; make it static (\`@distributed() static ${name}(…)\`) and pass what it needs as arguments`;
 }
 
 const unsupported = (module: ParsedModule, { start, end }: Span, what: string): Error =>

@@ -103,7 +103,8 @@ function findClosureCaptures(
 	const captures = new Map<string, Capture>();
 	forEachFreeReference(closure, ({ name, node }: Reference) => {
 		const what = { module, closure, ancestors, name, node };
-		if (name === "arguments") throw refuse(what, '"arguments" is of the function around; take a rest parameter there');
+		if (name === "arguments")
+			throw refuse(what, '"arguments" belongs to the enclosing function; use a rest parameter there');
 		if (captures.has(name)) return;
 		const binding = findBinding(name, ancestors);
 		if (binding === undefined) return;
@@ -136,7 +137,7 @@ function requireValue(use: Use, { kind, scope }: Binding): void {
 	const line = positionAt(use.module.code, closure.start).line;
 	throw refuse(
 		use,
-		`"${name}" is ${what} declared inside another function, and the function spawned in line ${line} runs in a thread that has only what stands at the top level of modules; move "${name}" there`,
+		`"${name}" is ${what} declared inside another function, but the function spawned in line ${line} runs in a thread that has only top-level declarations; move "${name}" to the top level`,
 	);
 }
 
@@ -164,13 +165,13 @@ function requireConstant(use: Use, binding: Binding): void {
 		if (node.start >= closure.start && node.end <= closure.end) {
 			throw refuse(
 				{ module, node: identifierIn(node, name) },
-				`"${name}" is a variable of the function around, and the function that is spawned gets a copy: nobody would see this assignment; return the value`,
+				`"${name}" is a variable of the enclosing function, and the spawned function gets a copy, so this assignment would be lost; return the value instead`,
 			);
 		}
 		if (isBefore({ node, path }, use, binding)) continue;
 		throw refuse(
 			use,
-			`"${name}" may be assigned after it was captured (line ${line}), and the function that is spawned gets a copy of now; make it a constant: \`const captured = ${name}\``,
+			`"${name}" may be assigned after it was captured (line ${line}), but the spawned function gets a copy of its current value; make it a constant: \`const captured = ${name}\``,
 		);
 	}
 }
@@ -222,12 +223,12 @@ function refuseContext(module: ParsedModule, closure: SyntaxNode): void {
 		if (node.type === "ThisExpression")
 			refuse(
 				node,
-				"`this` is of the function around, and an instance lives in one thread; take what is needed of it into a constant before: `const { width } = this`",
+				"`this` belongs to the enclosing function, and an instance lives in one thread; copy what you need into a constant first: `const { width } = this`",
 			);
 		if (node.type === "Super")
-			refuse(node, "`super` is of the method around; call it there, and let the closure use what it gives");
+			refuse(node, "`super` belongs to the enclosing method; call it there, and let the closure use the result");
 		if (node.type === "MetaProperty" && field(field(node, "meta") as SyntaxNode, "name") === "new")
-			refuse(node, "`new.target` is of the function around; take it into a constant before");
+			refuse(node, "`new.target` belongs to the enclosing function; copy it into a constant first");
 		for (const part of partsOfOuter(node)) visitOwn(part);
 	};
 	if (closure.type === "ArrowFunctionExpression") visitOwn(closure);
@@ -236,7 +237,7 @@ function refuseContext(module: ParsedModule, closure: SyntaxNode): void {
 		if (node.type === "PrivateIdentifier" && !known.has(String(field(node, "name"))))
 			refuse(
 				node,
-				`#${String(field(node, "name"))} is private to the class around, which the closure leaves; take its value into a constant before`,
+				`#${String(field(node, "name"))} is private to the enclosing class, and the closure runs outside of it; copy its value into a constant first`,
 			);
 		forEachChild(node, (child) => visitPrivate(child, known));
 	};

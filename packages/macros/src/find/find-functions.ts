@@ -41,9 +41,9 @@ export const findOwnRegistrations = (module: ParsedModule): FoundFunction[] =>
 const TOP_LEVEL_ONLY =
 	"a distributed function must be declared at the top level of a module (`export const f = distributed(…)`, `static f = distributed(…)` in a top-level class), where every thread finds it; move it there, or give it `id` and `module: import.meta.url`";
 const FACTORY =
-	"distributed(…) without a function makes a decorator, and the macro must see it on its method; write `@distributed({ … }) static method(…)`, or pass the function: distributed(options, fn)";
+	"distributed(…) without a function creates a decorator, and the macro must see it on its method; write `@distributed({ … }) static method(…)`, or pass the function: distributed(options, fn)";
 const STRAY_DECORATOR =
-	"@distributed() can only stand on a static method of a class declared at the top level of a module; move the class there, or write `static f = distributed(…)` or `const f = distributed(…)`";
+	"@distributed() can only decorate a static method of a class declared at the top level of a module; move the class there, or write `static f = distributed(…)` or `const f = distributed(…)`";
 
 /**
  * Refuses `distributed` where the function gets no name that works in every thread: in another function, in an object,

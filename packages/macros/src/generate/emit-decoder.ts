@@ -147,7 +147,7 @@ export class DecoderEmitter {
 				}
 				// If an absent item were skipped, the next one would take its position.
 				const inPlace =
-					at === required.length ? "" : `if (${v}.length !== ${at}) r.bad("an item behind an absent one"); `;
+					at === required.length ? "" : `if (${v}.length !== ${at}) r.bad("an item after an absent one"); `;
 				code.line(`switch (bytes[p++]) { case 0: break; case 2: ${inPlace}${v}.push(undefined); break;`);
 				code.line(`case 1: { ${inPlace}`);
 				code.line(
@@ -161,7 +161,7 @@ export class DecoderEmitter {
 		const n = this.#count(code, leastSize(item));
 		const i = code.fresh("i");
 		if (required.length < type.items.length) {
-			code.line(`if (${n} > 0 && ${v}.length !== ${type.items.length}) r.bad("an item behind an absent one");`);
+			code.line(`if (${n} > 0 && ${v}.length !== ${type.items.length}) r.bad("an item after an absent one");`);
 		}
 		code.line(`for (let ${i} = 0; ${i} < ${n}; ${i}++) {`);
 		code.line(`${v}.push(${this.#decode(code, item)});`, "}");

@@ -27,7 +27,7 @@ export function explainCodec({ parameters, result }: SignatureModel): string[] {
 	return [
 		`arguments: ${sizeOf(args)}; result: ${sizeOf(value)}`,
 		...(fallen.length === 0
-			? ["every part has a form of its own"]
+			? ["every part has a specialized encoding"]
 			: fallen.map(({ where, why }) => `${where}: generic encoding (${why})`)),
 	];
 }
@@ -39,8 +39,8 @@ function explainStreamed(positions: readonly StreamPosition[]): string[] {
 		at === 0 ? "result" : isRest ? "further arguments" : `argument ${at}`;
 	return [
 		...positions.map((position) => `stream, ${nameOf(position)}: ${explainValues(position.item)}`),
-		`arguments${isResult ? "" : " and result"}: generic encoding beside streams`,
-		"everything is held against its type by the receiver, values of streams one by one",
+		`arguments${isResult ? "" : " and result"}: generic encoding, except for streams`,
+		"the receiver validates everything against its type, and stream values one by one",
 	];
 }
 
@@ -54,7 +54,7 @@ function explainValues(item: TypeModel): string {
 
 function sizeOf(scoped: Scoped): string {
 	const least = leastSize(scoped) + (hasText(scoped) ? 4 : 0);
-	return isFixed(scoped) ? `${least} bytes` : `${least} bytes and more`;
+	return isFixed(scoped) ? `${least} bytes` : `${least} bytes or more`;
 }
 
 function isFixed({ type, scope }: Scoped): boolean {

@@ -21,8 +21,7 @@ export function planUnion({ type, scope }: Scoped): readonly UnionOption[] | str
 	const options = type.of.map((option, tag) => ({ option, tag, ...resolve({ type: option, scope }) }));
 	const objects = options.filter((one) => one.type.kind === "object").map((one) => one.type as ObjectModel);
 	const discriminant = objects.length > 1 ? discriminantOf(objects) : undefined;
-	if (objects.length > 1 && discriminant === undefined)
-		return "a union of objects without a member that tells them apart";
+	if (objects.length > 1 && discriminant === undefined) return "a union of objects without a discriminant property";
 	const plan: UnionOption[] = [];
 	const kinds = new Set<string>();
 	for (const { option, tag, type: resolved } of options) {

@@ -38,7 +38,7 @@ export const MAX_COUNT = 16_777_216;
  * gigabytes. Rest items of a tuple may be such members.
  */
 export const MAX_EMPTY = 1_024;
-const NO_BYTES = "any number of values that take no bytes";
+const NO_BYTES = "an unbounded number of values that take no bytes";
 
 /**
  * Why values of this type are sent in the generic encoding. Undefined if they are not. The reason does not concern the
@@ -79,7 +79,7 @@ export function whyGeneric(scoped: Scoped): string | undefined {
 function whyGenericObject({ members, index }: ObjectModel): string | undefined {
 	const inherited = members.find(({ name }) => INHERITED.has(name));
 	if (inherited !== undefined) return `a member called ${inherited.name}`;
-	if (index !== undefined && members.length > 0) return "members beside an index signature";
+	if (index !== undefined && members.length > 0) return "members together with an index signature";
 	return members.length > MAX_MEMBERS ? "very many members" : undefined;
 }
 

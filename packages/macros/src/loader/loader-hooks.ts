@@ -136,7 +136,7 @@ function parse(text: string, file: string): unknown {
 	try {
 		return JSON.parse(text);
 	} catch (error) {
-		const message = `${file}: this is not JSON: ${(error as Error).message}`;
+		const message = `${file}: invalid JSON: ${(error as Error).message}`;
 		throw withoutStack(new SkeinError("SKEIN_MACRO_SYNTAX", message, { details: { file } }));
 	}
 }

@@ -129,7 +129,7 @@ function lowerDecorators(code: string, { file, original, ...input }: StripInput)
 	const { start, end } = found.find((one) => left.has(original.slice(one.start, one.end))) ?? found[0]!;
 	throw macroError(
 		"SKEIN_MACRO_COMPILER",
-		"Node cannot read standard decorators, and no compiler that translates them is installed: `npm install @swc/core`. For decorators of the older kind, set `experimentalDecorators` in tsconfig.json",
+		"Node cannot parse standard decorators, and no compiler that transpiles them is installed: `npm install @swc/core`. For legacy decorators, set `experimentalDecorators` in tsconfig.json",
 		{ file, code: original, offset: start, length: end - start },
 	);
 }

@@ -51,15 +51,15 @@ function vanished(before: LockedFunction, added: readonly ProjectFunction[]): Lo
 		added.find((one) => one.contract.hash === contract.hash && !isTrivial(contract)) ?? likelyRename(before, added);
 	if (twin !== undefined) {
 		const lines = [
-			`${id} is gone, and ${twin.id} (${formatPosition(twin)}) has its contract.`,
+			`${id} was removed, and ${twin.id} (${formatPosition(twin)}) has the same contract.`,
 			`  Renamed? Keep old callers: distributed({ aliases: [${JSON.stringify(id)}] }, …)`,
 			"  Not the same function? Accept that callers of the old one fail: skein check --accept",
 		];
 		return { kind: "renamed", id, message: lines.join("\n") };
 	}
 	const lines = [
-		`${id} is gone; it was ${typeText(contract.signature.parameters)} => ${typeText(contract.signature.result)}.`,
-		"  Programs that were built before still call it. Bring it back until none of them runs, or accept that they fail: skein check --accept",
+		`${id} was removed; it was ${typeText(contract.signature.parameters)} => ${typeText(contract.signature.result)}.`,
+		"  Earlier builds still call it. Restore it until none of them is running, or accept that they fail: skein check --accept",
 	];
 	return { kind: "vanished", id, message: lines.join("\n") };
 }
@@ -80,10 +80,10 @@ function likelyRename(
 function incompatible(before: LockedFunction, now: ProjectFunction, misfit: string): LockProblem {
 	const { signature } = before.contract;
 	const lines = [
-		`${before.id} (${formatPosition(now)}) no longer fits programs that were built before:`,
+		`${before.id} (${formatPosition(now)}) is no longer compatible with earlier builds:`,
 		`  ${misfit}`,
 		`  recorded: ${typeText(signature.parameters)} => ${typeText(signature.result)}`,
-		"  Make what is new optional, or leave this one as it is and give the new one another name; or accept that old callers are refused: skein check --accept",
+		"  Make the additions optional, or keep this function unchanged and give the new one another name; or accept that old callers are refused: skein check --accept",
 	];
 	return { kind: "incompatible", id: before.id, message: lines.join("\n") };
 }

@@ -142,7 +142,7 @@ class LockReader {
 			const count = /^end (\d+)$/.exec(line.text)?.[1];
 			if (count === undefined) throw this.#refuse(`\`${line.text}\` is neither \`function …\` nor \`end …\``);
 			if (Number(count) !== functions.length)
-				throw this.#refuse(`it says ${count} functions and holds ${functions.length}`);
+				throw this.#refuse(`it declares ${count} functions but contains ${functions.length}`);
 			return { functions };
 		}
 	}
@@ -183,7 +183,7 @@ class LockReader {
 
 	#next(expected: string): Line {
 		const line = this.#lines[this.#at++];
-		if (line === undefined) throw this.#refuse(`it ends where ${expected} should stand`);
+		if (line === undefined) throw this.#refuse(`it ends where ${expected} was expected`);
 		return line;
 	}
 
@@ -192,7 +192,7 @@ class LockReader {
 		return withoutStack(
 			new SkeinError(
 				"SKEIN_CONTRACT_LOCK",
-				`${position}: ${what}; the lock was edited by hand, merged badly or cut short. Take it from version control, or write it anew with \`skein check --accept\``,
+				`${position}: ${what}; the lock file was edited by hand, merged badly or truncated. Restore it from version control, or regenerate it with \`skein check --accept\``,
 				{ details: positionOf(line, this.#file) },
 			),
 		);

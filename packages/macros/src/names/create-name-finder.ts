@@ -136,14 +136,14 @@ function unnamed(site: RunningCall): SkeinError {
 		const advice = "write the program to a file, because threads load functions from files";
 		return new SkeinError(
 			"SKEIN_FUNCTION_UNNAMED",
-			`a distributed function was made in a text that is no file; ${advice}`,
+			`a distributed function was created in code that does not come from a file; ${advice}`,
 		);
 	}
 	const position = formatPosition({ ...site, file: runningPositions(site)[0]?.file ?? site.file });
 	return new SkeinError(
 		"SKEIN_FUNCTION_UNNAMED",
 		[
-			`a distributed function has no name: it was made at ${position}, and in the file on disk no declaration with distributed(…) stands there. Three ways to fix it:`,
+			`a distributed function has no name: it was created at ${position}, but the file on disk has no declaration with distributed(…) there. Three ways to fix it:`,
 			"  1. declare it at the top level of its module: export const f = distributed((…) => …)",
 			"  2. if a tool changed the code before it ran, add Skein to that tool: skein/esbuild, skein/vite, skein/vitest, skein/rollup, skein/rolldown, skein/webpack and skein/rspack are plugins; or run the program with node --import skein/register",
 			`  3. give it an id, and say which file declares it, because threads load it from there: distributed({ id: "my-app/f", module: \`\${process.cwd()}/jobs.js\` }, fn)`,

@@ -183,7 +183,10 @@ export function writeFiles(files: readonly EmittedFile[]): number {
 	} catch (cause) {
 		const lost = renamed.filter((change) => !putBack(change)).map(({ path }) => path);
 		for (const { beside } of changes) attempt(() => rmSync(beside, { force: true }));
-		const rest = lost.length === 0 ? "what stood there before still does" : `build again: ${lost.join(", ")} is new`;
+		const rest =
+			lost.length === 0
+				? "the previous output is unchanged"
+				: `build again, because ${lost.join(", ")} could not be rolled back`;
 		const what = `${file} cannot be written (${(cause as Error).message}); ${rest}`;
 		throw withoutStack(new SkeinError("SKEIN_MACRO_PROJECT", what, { cause, details: { file } }));
 	}

@@ -88,7 +88,7 @@ export function parseJsonc(text: string, file: string): unknown {
 	const refuse = (start: number, end = start + 1): Error => {
 		// The parser got one more character, a bracket before the text.
 		const offset = Math.min(Math.max(0, start - 1), code.length);
-		return macroError("SKEIN_MACRO_PROJECT", "this is not JSON with comments; mend it here", {
+		return macroError("SKEIN_MACRO_PROJECT", "this is not valid JSON with comments; fix the syntax here", {
 			file,
 			code,
 			offset,

@@ -36,7 +36,7 @@ lines.on("line", (line) => {
 	waiting.delete(id!);
 });
 socket.on("close", () => {
-	for (const answer of waiting.values()) answer({ error: { name: "Error", message: "vite's server has ended" } });
+	for (const answer of waiting.values()) answer({ error: { name: "Error", message: "the Vite server has stopped" } });
 	waiting.clear();
 });
 

@@ -34,7 +34,7 @@ const OPEN_ENDED: ReadonlySet<string> = new Set([
 	"SharedArrayBuffer",
 ]);
 const A_STREAM =
-	"a stream; one can only be an argument or the result itself, of the type AsyncIterable<…> or ReadableStream<…>";
+	"a stream; a stream can only be an argument or the result itself, with the type AsyncIterable<…> or ReadableStream<…>";
 const NEVER_SENT: Readonly<Record<string, string>> = {
 	WeakMap: "a WeakMap",
 	WeakSet: "a WeakSet",
@@ -187,7 +187,7 @@ export class TypeReader {
 		const flags = type.target.elementFlags;
 		const types = this.#checker.getTypeArguments(type);
 		const at = flags.findIndex((one) => one & ts.ElementFlags.Variable);
-		if (at !== -1 && at !== flags.length - 1) return any("a tuple with a rest in its middle");
+		if (at !== -1 && at !== flags.length - 1) return any("a tuple with a rest element in the middle");
 		if (at !== -1 && flags[at]! & ts.ElementFlags.Variadic) return any("a tuple of a generic length");
 		const items = (at === -1 ? types : types.slice(0, at)).map((one, i) => {
 			const optional = (flags[i]! & ts.ElementFlags.Optional) !== 0;
@@ -204,7 +204,7 @@ export class TypeReader {
 		if (foreign !== undefined) {
 			// With `number[] & { readonly brand: "sorted" }` the value is an array, whatever the type adds.
 			const isArray = !isClass(type) && checker.isArrayLikeType(type);
-			if (isArray) return any("an array with further members");
+			if (isArray) return any("an array with additional properties");
 			const advice =
 				global && Object.hasOwn(platformForms, name) ? { advice: platformForms[name] } : this.#adviceFor(type);
 			return { kind: "unsendable", what: foreign, ...advice };

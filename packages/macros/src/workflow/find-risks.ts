@@ -43,10 +43,10 @@ export function findRisks({ file, program, wordOf, hasWords }: RiskSource) {
 		const name = nameOf(callee);
 		const [first = ""] = name.split(".");
 		if (name === "" || findBinding(first, [program, ...path]) !== undefined) return undefined;
-		if (TIME.has(name)) return `${name}() gives another time`;
+		if (TIME.has(name)) return `${name}() returns a different time`;
 		const isChance = CHANCE.has(name) || OF_CRYPTO.test(crypto.members.get(name) ?? "");
 		if (isChance || (crypto.namespaces.has(first) && OF_CRYPTO.test(name.slice(first.length + 1))))
-			return `${name}() gives another value`;
+			return `${name}() returns a different value`;
 		const isClient = clients.members.has(first) || clients.namespaces.has(first) || defaults.has(first);
 		return name === "fetch" || isClient ? `${name}() sends its request again` : undefined;
 	};
@@ -59,22 +59,25 @@ export function findRisks({ file, program, wordOf, hasWords }: RiskSource) {
 		if (node.type === "NewExpression") {
 			const { callee, arguments: given } = node as NewExpression;
 			if (nameOf(callee) !== "Date" || given.length > 0) return [];
-			return [risk(node, `new Date() gives another time when the run begins again; ${STORE}`)];
+			return [risk(node, `new Date() returns a different time when the run is replayed; ${STORE}`)];
 		}
 		if (node.type !== "CallExpression") return [];
 		const callee = unwrapExpression((node as CallExpression).callee);
 		const name = nameOf(callee);
 		if (sync.members.get(name) === "sleep")
 			return [
-				risk(callee, "this sleep holds its thread, and begins anew with the run; import sleep from skein/durable"),
+				risk(
+					callee,
+					"this sleep holds its thread, and starts over when the run is replayed; import sleep from skein/durable",
+				),
 			];
 		const how = differs(callee, path);
-		if (how !== undefined) return [risk(node, `${how} when the run begins again; ${STORE}`)];
+		if (how !== undefined) return [risk(node, `${how} when the run is replayed; ${STORE}`)];
 		if (name !== "Promise.race" && name !== "Promise.any") return [];
 		return racers(node as CallExpression, wordOf, hasWords).flatMap(({ racer, word }, _, all) => {
 			const isParked = all.some((one) => one.word === "waitFor" || one.word === "sleep" || one.word === "sleepUntil");
 			if (!isParked) return [];
-			if (word === undefined) return [risk(racer, `this work is cut off when the run sleeps; ${STORE}`)];
+			if (word === undefined) return [risk(racer, `this work is interrupted when the run is suspended; ${STORE}`)];
 			const isInLoop = path.some(
 				({ type }, at) => LOOP.test(type) && !path.slice(at).some((one) => FUNCTION.test(one.type)),
 			);
@@ -84,14 +87,14 @@ export function findRisks({ file, program, wordOf, hasWords }: RiskSource) {
 				: [
 						risk(
 							racer,
-							`each turn of the loop waits anew, and a signal may go to a wait that has lost its race; write \`const signal = waitFor(…)\` before the loop`,
+							`each iteration of the loop starts a new wait, so a signal may go to a wait that has lost its race; write \`const signal = waitFor(…)\` before the loop`,
 						),
 					];
 		});
 	};
 }
 
-const STORE = "put it into a step, whose result is stored";
+const STORE = "move it into a step, whose result is stored";
 
 interface Racer {
 	readonly racer: SyntaxNode;
