@@ -68,8 +68,8 @@ function line([x, y], [toX, toY]) {
 }
 
 function textOf(names) {
-	if (from === undefined) return "Point at a node to see them.";
-	if (linked === undefined) return `Asking ${from} for its links …`;
+	if (from === undefined) return "Hover over a node to see its links.";
+	if (linked === undefined) return `Loading the links of ${from} …`;
 	if (names.length === 0) return `${from} has no links.`;
 	const more = names.length > MOST_NAMES ? ` and ${names.length - MOST_NAMES} more` : "";
 	return `${from} has links to ${names.sort().slice(0, MOST_NAMES).join(", ")}${more}.`;

@@ -36,12 +36,8 @@ export function followNodes(nodes, cluster) {
 		const before = known.get(name)?.state;
 		if (before === state) continue;
 		if (before === undefined && state !== "lost") note(name, "joined");
-		else if (before === "lost") note(name, "is back");
-		else
-			note(
-				name,
-				{ busy: "does not answer", draining: "takes no new calls", ready: "is ready", lost: "was lost" }[state],
-			);
+		else if (before === "lost") note(name, "rejoined");
+		else note(name, { busy: "is not responding", draining: "is draining", ready: "is ready", lost: "was lost" }[state]);
 	}
 	for (const [name, { state }] of known) if (!next.has(name) && state !== "lost") note(name, "left");
 	lately = lately.slice(0, 30);
@@ -52,7 +48,7 @@ export function followNodes(nodes, cluster) {
 /** Notes the actors that began anew, also those from before the page was opened. */
 export function noteReplaced(replaced = []) {
 	for (const { time, node, reason } of replaced.filter((one) => one.time > noted)) {
-		lately.unshift({ at: clock(new Date(time)), name: node, what: `has replaced an actor: ${reason}` });
+		lately.unshift({ at: clock(new Date(time)), name: node, what: `replaced an actor: ${reason}` });
 	}
 	noted = replaced.at(-1)?.time ?? noted;
 }
@@ -82,7 +78,7 @@ export function drawCluster(nodes, runs, apart) {
 	);
 	show(
 		byId("lately"),
-		entries.length > 0 ? entries : html("li", { class: "soft none" }, "Nothing since this page was opened."),
+		entries.length > 0 ? entries : html("li", { class: "soft none" }, "No events since this page was opened."),
 	);
 }
 
@@ -164,7 +160,7 @@ function tile(node, runs, showsLinks = false) {
 					"div",
 					{ class: "pairs" },
 					threads === 0
-						? words("threads", "none: it only calls")
+						? words("threads", "none (caller only)")
 						: line(
 								"threads",
 								html(
@@ -186,7 +182,7 @@ function tile(node, runs, showsLinks = false) {
 							html("span", { class: "meter", "--share": percent(capacity.memory - free.memory, capacity.memory) }),
 							html(
 								"span",
-								{ class: "num", title: "what calls hold" },
+								{ class: "num", title: "reserved by calls" },
 								`${Math.round((capacity.memory - free.memory) / GIB)}/${Math.round(capacity.memory / GIB)} GiB`,
 							),
 						),

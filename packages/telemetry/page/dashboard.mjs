@@ -77,8 +77,8 @@ function hear(snapshot) {
 
 function loseLink() {
 	const isOver = events.readyState === EventSource.CLOSED;
-	const more = isOver ? " If it runs again, open the address that it has printed." : " This page goes on asking.";
-	const text = `The node has not answered since ${clock(heard)}. This page shows what it said then.${more}`;
+	const more = isOver ? " If it has restarted, open the new URL that it printed." : " Retrying.";
+	const text = `The node has not responded since ${clock(heard)}. This page shows its last known state.${more}`;
 	if (byId("notice").textContent !== text) byId("notice").textContent = text;
 	byId("notice").hidden = false;
 	show(byId("link"), html("span", { class: "lost" }, glyph("lost")), "lost");

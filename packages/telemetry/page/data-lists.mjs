@@ -6,13 +6,13 @@ const bytes = (count) => (count === 0 ? number("–", "soft") : number(size(coun
 const sizeOf = (rows) => size(rows.reduce((sum, { byteLength }) => sum + byteLength, 0));
 
 export const objects = {
-	heads: ["Value", "Size#", "In", "Node", "Copies on", "Kept by"],
+	heads: ["Value", "Size#", "In", "Node", "Copies on", "Held by"],
 	rowsOf: ({ node, answer }) => answer.map((one) => ({ ...one, node, at: `${node} ${one.id}` })),
 	weigh: ({ byteLength }) => byteLength,
 	say: (_, rows) =>
 		rows.length === 0
-			? "No node keeps a value. share() and spawnFn(…).keep() make values that stay on their nodes."
-			: `${plural(rows.length, "value")}, ${sizeOf(rows)} in all`,
+			? "No values are stored on any node. share() and spawnFn(…).keep() create values that stay on their nodes."
+			: `${plural(rows.length, "value")}, ${sizeOf(rows)} in total`,
 	draw: ({ of, byteLength, in: where, node, copies, owner }) => [
 		words(of ?? "a shared value", of === undefined ? "soft" : ""),
 		number(size(byteLength)),
@@ -28,7 +28,7 @@ export const files = {
 	rowsOf: ({ node, answer }) => answer.map((one) => ({ node, ...one, at: `${one.address} ${one.id}` })),
 	say: (_, rows) =>
 		rows.length === 0
-			? "No program has used a file in the last five minutes. Files of openFile() and mount() would stand here."
+			? "No program has used a file in the last five minutes. Files used through openFile() and mount() appear here."
 			: `${plural(new Set(rows.map(({ address }) => address)).size, "file")} in use in the last five minutes`,
 	draw: ({ address, read, written, ago, node, thread }) => [
 		words(address),

@@ -114,5 +114,5 @@ export function size(bytes) {
 export async function send(path, words) {
 	const response = await fetch(`${path}?${new URLSearchParams(words)}`, { method: "POST" }).catch(() => undefined);
 	if (response?.ok) return (await response.json()) ?? {};
-	return { problem: (await response?.text()) ?? "The node does not answer." };
+	return { problem: (await response?.text()) ?? "The node is not responding." };
 }

@@ -9,7 +9,7 @@ const shortPlace = (place) =>
 /** Each row leads to the last call that failed in this way. @param subject the function or node whose page is open */
 export function tableOfFailures(failures, subject = {}) {
 	if (failures.length === 0) return undefined;
-	const heads = ["Error", "Function", "Place", "Times#", "First#", "Last#", "Nodes", "Versions"].map((text) => {
+	const heads = ["Error", "Function", "Location", "Count#", "First#", "Last#", "Nodes", "Versions"].map((text) => {
 		const label = text.replace("#", "");
 		return html("th", { scope: "col", class: label === text ? undefined : "num" }, label);
 	});
@@ -19,7 +19,7 @@ export function tableOfFailures(failures, subject = {}) {
 	return html(
 		"table",
 		{},
-		html("caption", {}, "What has failed"),
+		html("caption", {}, "Failures"),
 		html("thead", {}, html("tr", {}, heads)),
 		html(
 			"tbody",

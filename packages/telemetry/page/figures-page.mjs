@@ -7,11 +7,11 @@ const KEPT = 180;
 
 const one = (value) => (value < 10 ? value.toFixed(1) : whole(value));
 const CHARTS = [
-	{ title: "Throughput", unit: "calls with an outcome each second", lines: ["rate"], write: whole },
-	{ title: "Latency", unit: "ms from when a node takes a call to its outcome", lines: ["p99", "p50"], write: one },
-	{ title: "Queue", unit: "calls that wait for a node or a thread", lines: ["queue"], write: whole },
-	{ title: "Memory", unit: "MiB that this program uses, with its threads", lines: ["memory"], write: whole },
-	{ title: "Event-loop delay", unit: "ms, the longest of each second", lines: ["delay"], write: one },
+	{ title: "Throughput", unit: "calls finished per second", lines: ["rate"], write: whole },
+	{ title: "Latency", unit: "ms from when a node accepts a call to its outcome", lines: ["p99", "p50"], write: one },
+	{ title: "Queue", unit: "calls waiting for a node or a thread", lines: ["queue"], write: whole },
+	{ title: "Memory", unit: "MiB used by this program, including its threads", lines: ["memory"], write: whole },
+	{ title: "Event-loop delay", unit: "ms, maximum per second", lines: ["delay"], write: one },
 ];
 
 // The arrow keys move the mark, and scroll the page on a phone.
@@ -71,7 +71,7 @@ export function redraw() {
 	};
 	show(
 		byId("figures"),
-		html("h2", { class: "small" }, timeOf(points, at) ?? "The first second is being counted."),
+		html("h2", { class: "small" }, timeOf(points, at) ?? "Collecting the first sample."),
 		chartsOf({ charts: CHARTS, points, kept: KEPT, at, wide, high, onPoint }),
 	);
 }

@@ -5,7 +5,7 @@
 import { byId, glyph, html, keep, show, time, whole } from "/elements.mjs";
 
 const NONE =
-	"This program has no functions. Those that it makes with distributed() would stand here, each with a form that calls it. A node gets them with --entry.";
+	"This program has no distributed functions. Functions declared with distributed() appear here, each with a form to call it. A node loads them with --entry.";
 
 let functions;
 let chosen;
@@ -25,11 +25,11 @@ export async function openFunctions() {
 	const answer = await response?.json().catch(() => undefined);
 	if (!response?.ok) {
 		functions = undefined;
-		show(byId("called"), html("p", { class: "threw" }, answer?.detail ?? "The node does not answer."));
+		show(byId("called"), html("p", { class: "threw" }, answer?.detail ?? "The node is not responding."));
 		return;
 	}
 	functions = Object.entries(answer.paths).map(([path, { post }]) => ({ path, id: post.operationId, ...post }));
-	show(byId("called"), html("p", { class: "soft" }, functions.length > 0 ? "Choose a function." : NONE));
+	show(byId("called"), html("p", { class: "soft" }, functions.length > 0 ? "Select a function." : NONE));
 	drawList();
 	if (functions.length > 0) choose(functions[0]);
 }
@@ -45,7 +45,7 @@ function drawList() {
 				"button",
 				{ type: "button", "aria-current": String(one === chosen), onclick: () => choose(one) },
 				html("span", { class: "cut", title: one.id }, one.id),
-				html("span", { class: "num soft" }, open > 0 ? `${whole(open)} open` : ok > 0 ? whole(ok) : "idle"),
+				html("span", { class: "num soft" }, open > 0 ? `${whole(open)} in flight` : ok > 0 ? whole(ok) : "idle"),
 			);
 		},
 	);
@@ -58,7 +58,7 @@ function choose(one) {
 	const fields = (schema.prefixItems ?? []).map((item, at) =>
 		fieldOf(item.title ?? `argument ${at + 1}`, item, at < (schema.minItems ?? 0)),
 	);
-	const rest = schema.items ? [fieldOf("further arguments, a JSON array", {}, false)] : [];
+	const rest = schema.items ? [fieldOf("remaining arguments, as a JSON array", {}, false)] : [];
 	const button = html("button", { class: "call" }, "Call");
 	const [words = "", type = ""] =
 		one.description.split(/\n\n(?=`[^`]*`$)/).length > 1
@@ -84,7 +84,7 @@ function choose(one) {
 			button,
 		),
 	);
-	show(byId("called"), html("p", { class: "soft" }, "The result will stand here."));
+	show(byId("called"), html("p", { class: "soft" }, "The result will appear here."));
 }
 
 async function call({ path, id }, fields, rest) {

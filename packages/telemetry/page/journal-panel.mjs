@@ -25,7 +25,7 @@ export async function drawJournal(runs) {
 	update(
 		panel,
 		html("div", { class: "title" }, html("h2", {}, run?.key ?? id), close),
-		html("p", { class: "soft" }, run?.function ?? "This run has ended, or is not among those that the page lists."),
+		html("p", { class: "soft" }, run?.function ?? "This run has finished, or is not in the list on this page."),
 		journal.problem === undefined ? timeline(journal, run) : html("p", { class: "threw" }, journal.problem),
 	);
 	panel.hidden = false;
@@ -48,10 +48,10 @@ function timeline({ lines, earlier, showsValues }, run) {
 		rows.push(entry(STATES[run.status] ?? run.status, sayNow(run), undefined, `since ${when(run.since)}`));
 	const note = (text) => html("p", { class: "soft small" }, text);
 	return [
-		earlier > 0 && note(`${whole(earlier)} earlier entries are left out. \`skein durable show\` prints all.`),
+		earlier > 0 && note(`${whole(earlier)} earlier entries are not shown. \`skein durable show\` prints all of them.`),
 		html("ol", { class: "timeline", "aria-label": "Timeline" }, rows),
-		run !== undefined && lines.length === 0 && note("Its steps, sleeps and signals will stand here."),
-		lines.length > 0 && !showsValues && note("With showArguments: true, the values stand here, too."),
+		run !== undefined && lines.length === 0 && note("Its steps, sleeps and signals will appear here."),
+		lines.length > 0 && !showsValues && note("Set showArguments: true to see the values, too."),
 	];
 }
 
@@ -75,21 +75,21 @@ function when(moment) {
 }
 
 function say({ what, name, error }) {
-	const ended = error === undefined ? "is done" : "has failed";
+	const ended = error === undefined ? "completed" : "failed";
 	return {
 		step: `Step ${name} ${ended}`,
-		sleep: "A sleep is over",
+		sleep: "Sleep finished",
 		// The name ends with the position of this wait among those for the same signal.
-		signal: `Signal ${name.replace(/\s\d+$/, "")} ${error === undefined ? "has come" : "has not come"}`,
-		call: "It has made a durable call",
+		signal: `Signal ${name.replace(/\s\d+$/, "")} ${error === undefined ? "received" : "not received"}`,
+		call: "Started a child run",
 		run: `Run ${name} ${ended}`,
-		attempt: `An attempt on ${name} has failed`,
+		attempt: `Attempt on ${name} failed`,
 	}[what];
 }
 
 function sayNow({ status, isParked, due }) {
 	const until = due === undefined ? "" : ` until ${when(due)}`;
 	if (status === "sleeping")
-		return isParked ? `It waits for a signal, another run or a time${until}` : `It sleeps${until}`;
-	return { waiting: "It waits for a node", running: "It runs", failed: "It has failed for good" }[status];
+		return isParked ? `Waiting for a signal, another run or a timer${until}` : `Sleeping${until}`;
+	return { waiting: "Waiting for a node", running: "Running", failed: "Failed permanently" }[status];
 }

@@ -39,7 +39,7 @@ const actorCells = ({ class: name, key, messages, restarts, node, thread, home }
 /** A supervisor stands on the node that made it, and gets no messages. */
 const supervisorCells = ({ strategy, running, children, restarts, node }) => [
 	words(`supervisor, ${strategy}`),
-	words(`${whole(running)} of ${whole(children)} run`, running < children ? "waiting" : "soft"),
+	words(`${whole(running)} of ${whole(children)} running`, running < children ? "waiting" : "soft"),
 	number("–", "soft"),
 	restarted(restarts),
 	words(node),
@@ -89,8 +89,8 @@ const runCells = ({ id, key, function: name, status, since, due, failures, error
 	const button = (title, how, more) =>
 		html("button", { type: "button", class: "tool", onclick: change(how, more) }, title);
 	const askForSignal = () => {
-		const name = prompt("Name of the signal, as the function waits for it");
-		const value = name ? prompt("Its value: JSON or text") : null;
+		const name = prompt("Signal name, as passed to waitFor()");
+		const value = name ? prompt("Value: JSON or plain text") : null;
 		return value === null ? undefined : { name, value };
 	};
 	const state = STATES[status] ?? status;
@@ -145,7 +145,7 @@ const failures = (rows) =>
 					html(
 						"button",
 						{ type: "button", class: "tool", onclick: retry },
-						count === 1 ? "Try it again" : "Try these again",
+						count === 1 ? "Retry this run" : "Retry these runs",
 					),
 				),
 			);
@@ -158,7 +158,7 @@ const LISTS = {
 	objects,
 	files,
 	actors: {
-		heads: ["Actor", "Key", "Messages#", "Restarts#", "Node", "Thread#", "Made by"],
+		heads: ["Actor", "Key", "Messages#", "Restarts#", "Node", "Thread#", "Created by"],
 		// Nodes older than 0.2.0 name no supervisors.
 		rowsOf: ({ node, answer: { actors, supervisors = [] } }) =>
 			[...actors, ...supervisors].map((one) => ({ ...one, node, at: `${node} ${one.id}` })),
@@ -169,8 +169,8 @@ const LISTS = {
 				answer.silent.map((thread) => `thread ${thread} of ${node}`),
 			);
 			if (silent.length > 0)
-				return `${plural(count, "actor")}. No answer from ${silent.join(", ")}: something keeps it busy.`;
-			return count === 0 ? "No actor lives here. spawnActor() and actorOf() make some." : plural(count, "actor");
+				return `${plural(count, "actor")}. No response from ${silent.join(", ")}, which may be busy.`;
+			return count === 0 ? "No active actors. spawnActor() and actorOf() create them." : plural(count, "actor");
 		},
 		draw: (one) => (one.strategy === undefined ? actorCells(one) : supervisorCells(one)),
 	},
@@ -194,7 +194,7 @@ const LISTS = {
 		say: ([{ answer }]) => {
 			const { waiting, running, sleeping, failed } = answer.counts;
 			if (waiting + running + sleeping + failed === 0)
-				return "No durable run is under way or has failed. durable().spawnFn() of skein/durable makes one.";
+				return "No durable runs are in progress or have failed. durable().spawnFn() from skein/durable starts one.";
 			return `${whole(running)} running, ${whole(waiting)} waiting, ${whole(sleeping)} sleeping, ${whole(failed)} failed`;
 		},
 		draw: runCells,
@@ -243,7 +243,7 @@ export async function drawList(name) {
 		(one, other) => weigh(other) - weigh(one) || byName.compare(one.at, other.at),
 	);
 	const missing =
-		silent.length === 0 ? "" : ` ${plural(silent.length, "node")} did not answer: ${silent.slice(0, 5).join(", ")}.`;
+		silent.length === 0 ? "" : ` ${plural(silent.length, "node")} did not respond: ${silent.slice(0, 5).join(", ")}.`;
 	text.textContent = `${say(answers, rows)}${missing}`;
 	latest = rows;
 	update(list, above(rows));

@@ -26,8 +26,8 @@ export async function drawMesh() {
 	const total = (key) => nodes.reduce((sum, node) => sum + node[key], 0);
 	byId("spread").textContent =
 		total("level") + total("done") === 0
-			? "No job has run. Start one here, or with diffuse() of skein/mesh, to see how its pieces spread."
-			: `${whole(total("level"))} pieces of jobs are not done. ${whole(total("done"))} are done, and on ${whole(total("voted"))} of them nodes have voted.`;
+			? "No job has run yet. Start one here, or with diffuse() from skein/mesh, to see how its pieces spread."
+			: `${whole(total("level"))} job pieces are pending. ${whole(total("done"))} are done, and nodes voted on ${whole(total("voted"))} of them.`;
 	drawFlow(nodes, movesOf(nodes));
 	const most = Math.max(1, ...nodes.map(({ level }) => level));
 	keep(
@@ -122,7 +122,7 @@ async function start(event) {
 	event.preventDefault();
 	const [path, energy, replicas, button] = event.target.elements;
 	button.disabled = true;
-	show(byId("counted"), html("p", { class: "soft" }, "The job runs …"));
+	show(byId("counted"), html("p", { class: "soft" }, "The job is running …"));
 	const answer = await send("/job", { path: path.value, energy: energy.value, replicas: replicas.value });
 	button.disabled = false;
 	if (answer.problem !== undefined) {
@@ -134,7 +134,7 @@ async function start(event) {
 		html("span", { class: "meter", "--share": `${(count / answer.words[0][1]) * 100}%` }),
 		html("span", { class: "num" }, whole(count)),
 	]);
-	show(byId("counted"), html("p", {}, `${whole(answer.count)} different words`), html("div", { class: "pairs" }, rows));
+	show(byId("counted"), html("p", {}, `${whole(answer.count)} distinct words`), html("div", { class: "pairs" }, rows));
 }
 
 const field = (title, attributes) => html("label", {}, title, html("input", { class: "field", ...attributes }));
@@ -145,9 +145,15 @@ show(
 	html(
 		"form",
 		{ onsubmit: start },
-		field("File or folder", { required: "", placeholder: "./docs", spellcheck: "false" }),
+		field("File or directory", { required: "", placeholder: "./docs", spellcheck: "false" }),
 		field("Energy", { type: "number", min: "0", value: "8", required: "" }),
-		field("Nodes that do each piece and vote", { type: "number", min: "1", max: "5", value: "1", required: "" }),
+		field("Replicas that compute and vote on each piece", {
+			type: "number",
+			min: "1",
+			max: "5",
+			value: "1",
+			required: "",
+		}),
 		html("button", { class: "call" }, "Start the job"),
 	),
 	html("div", { id: "counted", "aria-live": "polite" }),

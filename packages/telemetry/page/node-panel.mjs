@@ -59,7 +59,7 @@ export function followNode(next) {
 			),
 		);
 	}
-	byId("cordon").textContent = isCordoned() ? "Give it calls again" : "Give it no new calls";
+	byId("cordon").textContent = isCordoned() ? "Uncordon" : "Cordon";
 }
 
 const isCordoned = () => node.taints.includes(CORDON);

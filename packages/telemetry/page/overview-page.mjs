@@ -19,7 +19,7 @@ export async function countTroubles() {
 	if (!response?.ok) return;
 	said = await response.json();
 	const count = said.troubles.length;
-	const words = count === 1 ? "1 trouble" : `${whole(count)} troubles`;
+	const words = count === 1 ? "1 trouble" : `${whole(count)} problems`;
 	update(byId("health"), count > 0 && html("a", { href: "#overview", class: "degraded" }, glyph("degraded"), words));
 }
 
@@ -46,7 +46,7 @@ function redraw() {
 function drawList({ troubles, changes, functions, failures, calm, silent, denials }) {
 	update(
 		byId("calm"),
-		troubles.length === 0 ? [html("span", { class: "live" }, glyph("ok")), calm] : "What is wrong now",
+		troubles.length === 0 ? [html("span", { class: "live" }, glyph("ok")), calm] : "Current problems",
 	);
 	keep(byId("troubles"), troubles, keyOf, (one) => troubleRow(one));
 	keep(
@@ -56,7 +56,7 @@ function drawList({ troubles, changes, functions, failures, calm, silent, denial
 		(one) => troubleRow(one),
 	);
 	const mute =
-		silent.length > 0 && `No answer from ${silent.slice(0, 5).join(", ")}${silent.length > 5 ? " and others" : ""}.`;
+		silent.length > 0 && `No response from ${silent.slice(0, 5).join(", ")}${silent.length > 5 ? " and others" : ""}.`;
 	byId("mute").textContent = [mute, denials[0]].filter(Boolean).join(" ");
 	update(byId("failures"), tableOfFailures(failures));
 	byId("busiest").hidden = functions.length === 0;
@@ -95,7 +95,7 @@ async function followChosen() {
 	if (chosen?.id !== id || sight === undefined) return;
 	if (sight === null) {
 		const why =
-			"No program remembers this call. Each program keeps its last 500 calls that ended well, and 200 others.";
+			"This call is no longer in any program's history. Each program retains its last 500 successful calls, and 200 others.";
 		show(byId("found"), html("h2", {}, `Task ${id}`), html("p", { class: "soft" }, why));
 		byId("found").hidden = false;
 		return;

@@ -14,7 +14,7 @@ const FIELDS = [
 	["memory", "Memory", "512Mi"],
 	["gpu", "GPUs", "0"],
 	["label", "Labels", "zone=eu-1"],
-	["tolerate", "Tolerates", "gpu"],
+	["tolerate", "Tolerations", "gpu"],
 ];
 
 let nodes = [];

@@ -10,19 +10,19 @@ const brief = (value) => (value > 0 && value < 10 ? value.toFixed(1) : whole(val
 const CHARTS = [
 	{
 		title: "Calls",
-		unit: "that ended each second",
+		unit: "finished per second",
 		lines: ["all", "failed"],
 		colours: { failed: "threw" },
 		write: brief,
 	},
 	{
-		title: "Under way",
-		unit: "calls that a node had, and that waited for one",
+		title: "In flight",
+		unit: "calls on a node, and calls waiting for one",
 		lines: ["running", "waiting"],
 		colours: { waiting: "waiting" },
 		write: whole,
 	},
-	{ title: "Time", unit: "from when a node took a call to its outcome", lines: ["mean", "longest"], write: time },
+	{ title: "Time", unit: "from when a node accepts a call to its outcome", lines: ["mean", "longest"], write: time },
 ];
 
 /** What is shown, and what the nodes have said of it. */
@@ -58,7 +58,7 @@ export async function drawSubject(said) {
 const skeleton = ({ function: name, node }) => [
 	html("p", {}, html("a", { href: "#overview" }, "Overview"), " ›"),
 	html("h2", {}, name ?? `Node ${node}`),
-	html("ol", { id: "its-troubles", "aria-label": "What is wrong with it" }),
+	html("ol", { id: "its-troubles", "aria-label": "Problems" }),
 	html("div", { id: "its-charts" }),
 	html("div", { id: "its-day" }),
 	html("div", { id: "its-failures" }),
@@ -104,10 +104,11 @@ function draw(subject, { troubles, failures }) {
 }
 
 async function stopAll(name) {
-	if (!confirm(`Stop all calls of ${name}? Those who have made them get an error.`)) return;
+	if (!confirm(`Stop all calls to ${name}? Their callers will get an error.`)) return;
 	const { stopped, silent = [], denials = [], problem } = await send("/stop", { function: name });
-	const others = silent.length > 0 && `These programs have not answered: ${silent.join(", ")}.`;
-	const none = "None was stopped. Open the dashboard of a node to which the programs that made the calls have a link.";
+	const others = silent.length > 0 && `These programs did not respond: ${silent.join(", ")}.`;
+	const none =
+		"No calls were stopped. Open the dashboard of a node that is linked to the programs that made the calls.";
 	byId("stopped").textContent =
 		problem ?? [stopped > 0 ? `${whole(stopped)} stopped.` : none, others, denials[0]].filter(Boolean).join(" ");
 }
@@ -116,12 +117,12 @@ async function stopAll(name) {
 const NODE_CHARTS = [
 	{
 		title: "Tasks",
-		unit: "that ran there, and that waited for a thread",
+		unit: "running on the node, and waiting for a thread",
 		lines: ["running", "waiting"],
 		colours: { waiting: "waiting" },
 		write: whole,
 	},
-	{ title: "Memory", unit: "MiB of its process, with its threads", lines: ["memory"], write: whole },
+	{ title: "Memory", unit: "MiB used by its process, including its threads", lines: ["memory"], write: whole },
 ];
 const dayCharts = CHARTS.map((chart) => ({ ...chart, lines: chart.lines.filter((line) => line !== "longest") }));
 
@@ -150,7 +151,7 @@ async function drawDay({ function: name, node }) {
 	const points = day.map(isNode ? nodePoint : functionPoint);
 	const charts = isNode ? NODE_CHARTS : dayCharts;
 	const redraw = (point) => {
-		const title = point === undefined ? "The last day" : `At ${timeOf(points, point)}`;
+		const title = point === undefined ? "Last 24 hours" : `At ${timeOf(points, point)}`;
 		const look = { charts, points, kept: Math.max(2, points.length), at: point, wide: width(), high: 72 };
 		update(byId("its-day"), html("h3", {}, title), chartsOf({ ...look, onPoint: redraw }));
 	};
@@ -162,14 +163,14 @@ const width = () => Math.max(240, byId("its-charts").clientWidth - (innerWidth <
 
 const nothing = ({ function: name }) =>
 	name === undefined
-		? "No program remembers a call that this node had. New ones appear here when they are placed there."
-		: "No program remembers a call of this function. New ones appear here when they are made.";
+		? "No recent calls on this node. New ones appear here when they are placed on it."
+		: "No recent calls to this function. New ones appear here when they are made.";
 
 function whereTheyAre(nodes = {}) {
 	const there = Object.entries(nodes).sort(([, one], [, other]) => other - one);
 	return there.length === 0
 		? ""
-		: `Under way: ${there.map(([node, count]) => `${whole(count)} on ${node}`).join(", ")}.`;
+		: `In flight: ${there.map(([node, count]) => `${whole(count)} on ${node}`).join(", ")}.`;
 }
 
 function drawCharts(history) {
@@ -194,7 +195,7 @@ function drawCharts(history) {
 	const minutes = Math.round((ended.length * step) / 60_000);
 	update(
 		byId("its-charts"),
-		html("h3", {}, at === undefined ? `The last ${minutes} minutes` : `At ${timeOf(points, at)}`),
+		html("h3", {}, at === undefined ? `Last ${minutes} minutes` : `At ${timeOf(points, at)}`),
 		chartsOf({ charts: CHARTS, points, kept: points.length, at, wide: width(), high: 72, onPoint }),
 	);
 }

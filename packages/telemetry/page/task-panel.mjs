@@ -84,7 +84,7 @@ async function readLog() {
 
 function linesOf({ lines = [], problem }) {
 	if (problem !== undefined) return html("p", { class: "soft" }, problem);
-	if (lines.length === 0) return html("p", { class: "soft" }, "It has written nothing with console.");
+	if (lines.length === 0) return html("p", { class: "soft" }, "No console output.");
 	const colour = { warn: "waiting", error: "threw" };
 	return html(
 		"ol",
@@ -107,8 +107,8 @@ function draw() {
 	const since = isOpen(chosen) ? ` for ${time(one === "waiting" ? waited : ran)}` : "";
 	const steps = [
 		[clock(spawned), "spawned"],
-		node && [`+${time(waited)}`, `${node} had it`],
-		!isOpen(chosen) && [`+${time(waited + ran)}`, one === "ok" ? "ended well" : one],
+		node && [`+${time(waited)}`, `accepted by ${node}`],
+		!isOpen(chosen) && [`+${time(waited + ran)}`, one === "ok" ? "succeeded" : one],
 		one === "waiting" && [`+${time(waited)}`, "still waiting"],
 	];
 	const part = (kind, share) => html("i", { class: kind, "--grow": String(Math.max(share, 0.001)) });
@@ -120,7 +120,7 @@ function draw() {
 		isOpen(chosen)
 			? [
 					explained && whyOf(explained, one, node),
-					sight?.inside && [html("h3", {}, "Inside"), html("p", {}, sight.inside)],
+					sight?.inside && [html("h3", {}, "On the node"), html("p", {}, sight.inside)],
 				]
 			: [html("h3", {}, "Outcome"), html("p", { class: error ? one : "" }, error ?? outcomeOf(chosen))],
 		sight?.stack && [html("h3", {}, "Stack"), html("pre", { class: "log stack", tabindex: "0" }, sight.stack)],
@@ -137,7 +137,7 @@ function draw() {
 			steps.filter(Boolean).map(([at, what]) => html("li", {}, html("span", {}, at), html("span", {}, what))),
 		),
 		html("h3", {}, "Log"),
-		node ? log && linesOf(log) : html("p", { class: "soft" }, "It has not started, so it has written nothing."),
+		node ? log && linesOf(log) : html("p", { class: "soft" }, "No output: the task has not started."),
 		chosen.progress !== undefined && [html("h3", {}, "Progress"), html("p", {}, progressOf(chosen.progress))],
 		sight && [html("h3", {}, "Arguments"), argumentsOf(sight)],
 		html("h3", {}, "Call"),
@@ -154,8 +154,8 @@ function argumentsOf({ arguments: text, showsArguments }) {
 	if (text !== undefined) return html("pre", { class: "log", tabindex: "0" }, text === "" ? "none" : text);
 	const why =
 		showsArguments === true
-			? "They are too large to be kept."
-			: "They are not kept. `showArguments: true` in the configuration of the program that makes the call shows them here.";
+			? "The arguments are too large to be recorded."
+			: "Arguments are not recorded. Set `showArguments: true` in the configuration of the calling program to see them here.";
 	return html("p", { class: "soft" }, why);
 }
 
@@ -167,7 +167,7 @@ function whyOf({ summary, remedy, rejections, scores }, one, node) {
 	const item = (name, said) =>
 		html("li", {}, html("span", { class: "soft" }, `${name}: `), said.map(({ message }) => message).join("; "));
 	return [
-		html("h3", {}, one === "waiting" ? "Why it waits" : `Why on ${node}`),
+		html("h3", {}, one === "waiting" ? "Why it is waiting" : `Why on ${node}`),
 		html("p", {}, html("strong", {}, fit)),
 		html(
 			"ul",

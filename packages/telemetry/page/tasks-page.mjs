@@ -43,8 +43,8 @@ function redraw() {
 	byId("empty").hidden = tasks.length > 0;
 	byId("empty").textContent =
 		question() === ""
-			? "No task so far. Each call that this program makes with spawnFn() appears here."
-			: "No task fits the filter.";
+			? "No tasks yet. Each call that this program makes with spawnFn() appears here."
+			: "No tasks match the filter.";
 }
 
 function chip(one, count) {

@@ -20,7 +20,12 @@ export function troubleRow({ kind, text, remedy, function: name, node, task }, i
 	const state = GLYPHS[kind];
 	const words = [
 		html("span", { class: `state ${state}` }, glyph(state)),
-		html("span", {}, withStrong(text, name ?? node), remedy && html("span", { class: "soft" }, ` To help: ${remedy}.`)),
+		html(
+			"span",
+			{},
+			withStrong(text, name ?? node),
+			remedy && html("span", { class: "soft" }, ` Suggestion: ${remedy}.`),
+		),
 	];
 	const subject = name === undefined ? node && { node } : { function: name };
 	// On the page of its function, the sentence leads on to a call.

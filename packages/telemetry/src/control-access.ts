@@ -31,7 +31,7 @@ export async function createControlServer(
 	if (certificate === undefined) {
 		throw new SkeinError(
 			"SKEIN_TRANSPORT_INSECURE",
-			`control is ${written}, which other machines may reach, and this node has no certificate (\`tls\`); use 127.0.0.1:${port}, and from elsewhere a tunnel to it. \`health\` serves /health, /ready and /metrics to other machines`,
+			`control is ${written}, which other machines can reach, but this node has no certificate (\`tls\`); use 127.0.0.1:${port}, and a tunnel for remote access. To serve only /health, /ready and /metrics to other machines, set \`health\``,
 		);
 	}
 	try {
@@ -40,7 +40,7 @@ export async function createControlServer(
 		follow(server, certificate, texts);
 		return server;
 	} catch (cause) {
-		const message = `control is ${written}, and the certificate of this node cannot be used: ${(cause as Error).message}`;
+		const message = `control is ${written}, but this node's certificate cannot be used: ${(cause as Error).message}`;
 		throw new SkeinError("SKEIN_CONFIG_INVALID", message, { cause });
 	}
 }
@@ -115,7 +115,7 @@ export function noteAction(node: string, { socket, url = "" }: IncomingMessage):
 	words.delete("value");
 	// The rest stays encoded, so it cannot look like another line.
 	const asked = `${path}${words.size > 0 ? `?${words}` : ""}`.replaceAll("%2F", "/");
-	const message = `dashboard of ${node}: ${socket.remoteAddress} asked for ${asked}`;
+	const message = `dashboard of ${node}: ${socket.remoteAddress} requested ${asked}`;
 	process.stderr.write(`skein: ${message}\n`);
 	sayInLog({ node, level: "info", message });
 }

@@ -138,7 +138,9 @@ function openDay(file: string | undefined): DayFigures {
 }
 
 const warn = (error: unknown): void =>
-	process.emitWarning(`the figures of this node are not stored: ${(error as Error).message}`, { type: "SkeinWarning" });
+	process.emitWarning(`could not store this node's metrics history: ${(error as Error).message}`, {
+		type: "SkeinWarning",
+	});
 
 export const dayOf = (runtime: Runtime, name: string): readonly DayStep[] => days.get(runtime)?.of(name) ?? [];
 

@@ -33,13 +33,13 @@ export function findChanges(reports: Reports): readonly Change[] {
 
 function draining({ node, answer: { self, threads } }: Answer<Report>): Change[] {
 	if (self?.leaving === undefined) return [];
-	const what = self.leaving === "ends" ? "is ending" : "takes no new calls";
+	const what = self.leaving === "ends" ? "is shutting down" : "accepts no new calls";
 	const names = threads.running.map(({ function: name }) => name);
 	const which = names.length === 0 ? "" : ` (${listOf(names)})`;
 	const rest =
 		self.running === 0
-			? "Nothing runs there any more."
-			: `${plural(self.running, "call")} still ${self.running === 1 ? "runs" : "run"} there${which}.`;
+			? "Nothing is running on it any more."
+			: `${plural(self.running, "call")} ${self.running === 1 ? "is" : "are"} still running on it${which}.`;
 	return [{ kind: "draining", text: `Node ${node} ${what}. ${rest}`, node }];
 }
 
@@ -53,7 +53,7 @@ function updating(name: string, nodes: Reports, versionOf: (report: Report) => s
 	const [version, updated] = latest;
 	const { node, answer } = updated[0]!;
 	const others = earlier.map(([old, ones]) => `${old} still runs on ${listOf(ones.map((one) => one.node))}`);
-	const text = `${name} has version ${version} on ${updated.length} of ${plural(known.length, "node")}, of which ${node} started ${timeInWords(answer.program.up)} ago. ${others.join(", and ")}.`;
+	const text = `${name} is at version ${version} on ${updated.length} of ${plural(known.length, "node")}; the latest, ${node}, started ${timeInWords(answer.program.up)} ago. ${others.join(", and ")}.`;
 	return [{ kind: "updating", text, program: name }];
 }
 
@@ -68,20 +68,20 @@ function left(reports: Reports): Change[] {
 	const ago = `${timeInWords(gone[0]!.ago ?? 0)} ago`;
 	const text =
 		names.length === 1
-			? `Node ${names[0]} ended properly ${ago}, and is not back.`
-			: `The nodes ${listOf(names)} ended properly, the last one ${ago}, and are not back.`;
+			? `Node ${names[0]} shut down cleanly ${ago} and has not rejoined.`
+			: `Nodes ${listOf(names)} shut down cleanly, the last one ${ago}, and have not rejoined.`;
 	return [{ kind: "left", text }];
 }
 
 /** Says what a call does in the node that has it, for the dashboard and `skein explain`. */
 export function sayInside(node: string, { queued, calls, threads }: InsideNode): string {
 	if (queued !== undefined)
-		return `It has waited ${timeInWords(queued)} for a thread of ${node}. ${sayThreads(node, threads)}`;
-	if (calls.length === 0) return `A thread of ${node} has it, and it has made no calls that are without an answer.`;
-	return `A thread of ${node} has it, and it has no answer so far from ${listOf(calls.map(sayCall))}.`;
+		return `It has waited ${timeInWords(queued)} for a thread on ${node}. ${sayThreads(node, threads)}`;
+	if (calls.length === 0) return `It is on a thread of ${node}, and is not waiting for any other call.`;
+	return `It is on a thread of ${node}, and is waiting for ${listOf(calls.map(sayCall))}.`;
 }
 
 const sayCall = ({ function: name, id, node, age, waited }: TaskView): string =>
 	node === undefined
 		? `${name} (task ${id}), which has waited ${timeInWords(age)} for a node`
-		: `${name} (task ${id}), which ${node} has had for ${timeInWords(age - waited)}`;
+		: `${name} (task ${id}), which has been on ${node} for ${timeInWords(age - waited)}`;

@@ -68,12 +68,12 @@ export function sayCalm(reports: readonly Answer<Report>[]): string {
 	const nodes = reports.filter(({ answer }) => answer.threads.threads > 0).length;
 	const failed = total("failed") === 0 ? "none" : String(total("failed"));
 	const lately =
-		total("ended") === 0 ? "No call has ended" : `Of ${plural(total("ended"), "call")} that ended, ${failed} failed`;
+		total("ended") === 0 ? "No calls finished" : `Of ${plural(total("ended"), "call")} that finished, ${failed} failed`;
 	const open =
 		total("open") === 0
-			? "no call runs or waits"
-			: `${plural(total("open"), "call")} ${total("open") === 1 ? "runs or waits" : "run or wait"}`;
-	return `Nothing is wrong. ${plural(nodes, "node")} with threads answered, and ${open}. ${lately} in the last five minutes.`;
+			? "no calls are in flight"
+			: `${plural(total("open"), "call")} ${total("open") === 1 ? "is in flight" : "are in flight"}`;
+	return `No problems. ${plural(nodes, "node")} with threads responded, and ${open}. ${lately} in the last five minutes.`;
 }
 
 const isFailing = ({ ended, failed, endedNow, failedNow }: Omit<FunctionState, "waiting">): boolean =>
@@ -97,7 +97,7 @@ function nodesGone(reports: readonly Answer<Report>[]): Trouble[] {
 	}
 	return [
 		...[...lost.values()].map(({ name, ago = 0 }): Trouble => {
-			const text = `Node ${name} was lost ${timeInWords(ago)} ago: it ended without saying so, or the network is cut.`;
+			const text = `Node ${name} was lost ${timeInWords(ago)} ago: it crashed, or the network is partitioned.`;
 			return { kind: "lost", text, node: name };
 		}),
 		...[...unreached.values()].flatMap(({ one: { name, state, reason }, by }): Trouble[] => {
@@ -105,7 +105,7 @@ function nodesGone(reports: readonly Answer<Report>[]): Trouble[] {
 			const why = reason === undefined ? "" : `: ${reason}`;
 			if (state === "refused")
 				return [{ kind: state, text: `Node ${name} and ${listOf(by)} have no link${why}`, node: name }];
-			return [{ kind: "silent", text: `Node ${name} does not answer ${listOf(by)}${why}`, node: name }];
+			return [{ kind: "silent", text: `Node ${name} is not responding to ${listOf(by)}${why}`, node: name }];
 		}),
 		...reports.flatMap(({ node, answer }): Trouble[] => {
 			const { apart } = answer.cluster;
@@ -129,7 +129,7 @@ function waitingForNodes(reports: readonly Answer<Report>[]): Trouble[] {
 		const why =
 			taken === undefined
 				? summary
-				: `all ${amountOf(taken.resource, taken.total)} of ${listOf(taken.nodes)} are taken`;
+				: `all ${amountOf(taken.resource, taken.total)} on ${listOf(taken.nodes)} are in use`;
 		const text = `${sayWaiting(name, count, first.longest, "a node")}: ${why}.`;
 		// What other calls hold comes back by itself.
 		const helps = taken === undefined && remedy !== undefined;
@@ -148,7 +148,7 @@ function waitingForThreads(reports: readonly Answer<Report>[]): Trouble[] {
 		const first = queued.reduce((one, other) => (other.longest > one.longest ? other : one));
 		if (first.longest < PATIENCE) return [];
 		const count = queued.reduce((sum, one) => sum + one.count, 0);
-		const where = `a thread of ${listOf(queued.map(({ node }) => node))}`;
+		const where = `a thread on ${listOf(queued.map(({ node }) => node))}`;
 		const text = `${sayWaiting(name, count, first.longest, where)}. ${sayThreads(first.node, first.threads)}`;
 		return [{ kind: "waiting", text, function: name, node: first.node }];
 	});
@@ -156,8 +156,8 @@ function waitingForThreads(reports: readonly Answer<Report>[]): Trouble[] {
 
 const sayWaiting = (name: string, count: number, longest: number, what: string): string =>
 	count === 1
-		? `A call of ${name} has waited ${timeInWords(longest)} for ${what}`
-		: `${plural(count, "call")} of ${name} wait for ${what}, the first one for ${timeInWords(longest)}`;
+		? `A call to ${name} has waited ${timeInWords(longest)} for ${what}`
+		: `${plural(count, "call")} to ${name} are waiting for ${what}, the oldest for ${timeInWords(longest)}`;
 
 /** What keeps the threads of a node busy. */
 export function sayThreads(node: string, { threads, running }: ThreadsState): string {
@@ -178,7 +178,7 @@ function failing(reports: readonly Answer<Report>[]): Trouble[] {
 		if (!isFailing || first === undefined) return [];
 		const share = failed === ended ? `all ${plural(ended, "call")}` : `${failed} of ${plural(ended, "call")}`;
 		const counted = ended === 1 ? "the only call" : share;
-		const text = `${name} fails: ${counted} in the last five minutes, for ${timeInWords(first.since)} now. ${first.error}`;
+		const text = `${name} is failing: ${counted} in the last five minutes, starting ${timeInWords(first.since)} ago. ${first.error}`;
 		return [{ kind: "failing", text, function: name, task: first.task }];
 	});
 }

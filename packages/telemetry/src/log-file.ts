@@ -17,7 +17,7 @@ export async function openLogFile({ file = "", rotate }: Omit<LogSettings, "leve
 	let isSaid = false;
 	stream.on("error", ({ message }: Error) => {
 		// The disk may be full. The node goes on, and its next lines are tried again.
-		if (!isSaid) process.emitWarning(`the log ${file} cannot be written: ${message}`, { type: "SkeinWarning" });
+		if (!isSaid) process.emitWarning(`cannot write the log file ${file}: ${message}`, { type: "SkeinWarning" });
 		isSaid = true;
 	});
 	return {

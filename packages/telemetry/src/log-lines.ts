@@ -57,10 +57,10 @@ const SAID: Readonly<Record<string, readonly [level: LogLevel, what: string]>> =
 	joined: ["info", "joined"],
 	changed: ["info", "changed"],
 	left: ["info", "left"],
-	suspected: ["warn", "does not answer"],
-	lost: ["warn", "is lost"],
-	replaced: ["warn", "has replaced an actor"],
-	moved: ["info", "has got an actor"],
+	suspected: ["warn", "is not responding"],
+	lost: ["warn", "was lost"],
+	replaced: ["warn", "replaced an actor"],
+	moved: ["info", "took over an actor"],
 	refused: ["warn", "has no link to this one"],
 };
 

@@ -67,7 +67,7 @@ export const readLogs = distributed(
 		const { kept } = currentService<LogService>();
 		const { node, signal } = currentTask();
 		if (kept === undefined) {
-			const message = `node ${node} keeps no logs; start it with logs: "text" or "json" in its configuration, or with SKEIN_LOGS`;
+			const message = `node ${node} does not retain logs; start it with logs: "text" or "json" in its configuration, or with SKEIN_LOGS`;
 			throw new SkeinError("SKEIN_CONFIG_INVALID", message);
 		}
 		const isAsked = (line: string): boolean => task === undefined || (JSON.parse(line) as LogLine).taskId === task;

@@ -41,10 +41,10 @@ export class MachineAnswers {
 	}
 
 	#readiness(): Answer {
-		if (this.#runtime.nodes()[0]?.draining === true) return [503, "The node takes no new calls."];
+		if (this.#runtime.nodes()[0]?.draining === true) return [503, "The node is not accepting new calls."];
 		const problem = this.#runtime.cluster().apart ?? this.#findProblem?.();
 		if (problem !== undefined) return [503, problem];
-		return this.#isReady ? [200, "ready"] : [503, "The node has not met the others yet."];
+		return this.#isReady ? [200, "ready"] : [503, "The node has not joined the cluster yet."];
 	}
 }
 
@@ -64,8 +64,8 @@ export async function serveHealth(
 	const server = createServer(({ method, url = "" }, response) => {
 		const isRead = method === "GET" || method === "HEAD";
 		const [status, body, headers] = isRead
-			? (answers.answer(url.split("?", 1)[0]!) ?? [404, "Here are /health, /ready and /metrics."])
-			: [405, "Only GET is answered here.", { allow: "GET, HEAD" }];
+			? (answers.answer(url.split("?", 1)[0]!) ?? [404, "This address serves /health, /ready and /metrics."])
+			: [405, "Only GET is allowed.", { allow: "GET, HEAD" }];
 		response.writeHead(status, { ...pageHeaders, "content-type": "text/plain; charset=utf-8", ...headers });
 		response.end(status === 200 && body.endsWith("\n") ? body : `${body}\n`);
 	});

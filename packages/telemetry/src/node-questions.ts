@@ -93,7 +93,7 @@ async function describeCall(runtime: Runtime, id: string): Promise<object | unde
 /** Returns the last lines that the task has written on that node. Rejects if the node does not keep logs. */
 async function logsOf(runtime: Runtime, node: string, task: string): Promise<unknown[]> {
 	if (!runtime.nodes().some(({ name }) => name === node))
-		throw new Error(`Node ${node} is gone, and what its tasks have written with it.`);
+		throw new Error(`Node ${node} is gone, and so are the logs of its tasks.`);
 	const lines: unknown[] = [];
 	const stream = callAt({ node }, { timeout: "5s" }, runtime.place()).spawnStream(readLogs, false, task);
 	for await (const line of stream) lines.push(JSON.parse(line));

@@ -19,7 +19,7 @@ import { pageFiles } from "./page-files.js";
 
 const JSON_TEXT = { "content-type": "application/json" };
 const CALL = "/call/";
-const UNKNOWN = "Open the address that the program printed when it started: it has a token.";
+const UNKNOWN = "Open the URL that the program printed at startup: it includes an access token.";
 
 /** What the pages need from packages above this one. */
 export interface ControlPages {
@@ -80,7 +80,7 @@ export async function serveControl(
 			noteAction(runtime.nodes()[0]?.name ?? "", request);
 			return change === undefined ? "call" : answered(change(asked));
 		}
-		if (method !== "GET" && method !== "HEAD") return [405, "Only GET is answered here.", { allow: "GET, HEAD" }];
+		if (method !== "GET" && method !== "HEAD") return [405, "Only GET is allowed.", { allow: "GET, HEAD" }];
 		const told = machines.answer(path);
 		if (told !== undefined) return told;
 		if (path === "/" && token.matches(asked.get("token") ?? ""))
@@ -93,7 +93,7 @@ export async function serveControl(
 		const question = questions?.get(path);
 		if (question !== undefined) return answered(question(asked));
 		const file = pageFiles.get(path);
-		return file === undefined ? [404, "There is nothing here."] : [200, file.text, { "content-type": file.type }];
+		return file === undefined ? [404, "Not found."] : [200, file.text, { "content-type": file.type }];
 	}
 
 	async function describeFunctions(): Promise<Answer> {
@@ -146,7 +146,7 @@ export interface FunctionDesk {
 }
 
 const noFunctions: FunctionDesk = {
-	describe: () => Promise.reject(new Error("Nothing that reads the types of functions is a part of this program.")),
+	describe: () => Promise.reject(new Error("This program cannot read the types of its functions.")),
 	async call(_path, _request, response) {
 		response.writeHead(404, pageHeaders).end();
 	},

@@ -102,7 +102,7 @@ export const relay = distributed(
 	{ id: "$skein/relay", module: import.meta.url, service: "sight" },
 	async (question: string, known: readonly string[], ...args: unknown[]): Promise<readonly Answer<unknown>[]> => {
 		if (!RELAYED.has(question))
-			throw new SkeinError("SKEIN_ACCESS_DENIED", `a node does not ask others for ${question} in place of its caller`);
+			throw new SkeinError("SKEIN_ACCESS_DENIED", `a node does not forward the query ${question} to other nodes`);
 		const runtime = Runtime.current();
 		const unasked = runtime.nodes().filter(({ name }, at) => at > 0 && !known.includes(name));
 		return (await askEach(runtime, unasked, functionWithId(question), ...args)).answers;

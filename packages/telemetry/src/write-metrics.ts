@@ -15,54 +15,89 @@ export function writeMetrics(runtime: ObservedRuntime): string {
 	const reserved = (name: string): number => (capacity[name] ?? 0) - (free[name] ?? 0);
 	const { user, system } = process.cpuUsage();
 	const rows: Row[] = [
-		["skein_calls_pending", "gauge", "Calls of this node without an outcome.", metrics.pending],
-		["skein_calls_waiting", "gauge", "Those of them that wait for room on a node, or for a node.", metrics.waiting],
-		["skein_capacity_cores", "gauge", "Cores that calls can reserve here.", capacity.cpu ?? 0],
-		["skein_reserved_cores", "gauge", "Cores that calls have reserved here.", reserved("cpu")],
-		["skein_cpu_seconds_total", "counter", "Processor time that this process has used.", (user + system) / 1e6],
-		["skein_capacity_memory_bytes", "gauge", "Memory that calls can reserve here.", capacity.memory ?? 0],
-		["skein_reserved_memory_bytes", "gauge", "Memory that calls have reserved here.", reserved("memory")],
-		["skein_resident_memory_bytes", "gauge", "Memory that this process uses.", process.memoryUsage.rss()],
-		["skein_links", "gauge", "Other nodes and programs to which a link stands.", metrics.links],
-		["skein_link_sent_bytes_total", "counter", "Bytes written to links to other processes.", metrics.traffic.sent],
-		["skein_link_received_bytes_total", "counter", "Bytes read from these links.", metrics.traffic.received],
-		["skein_calls_retried_total", "counter", "Lost calls that were made again.", metrics.retried],
-		["skein_dead_letters_total", "counter", "Messages to actors that had ended.", metrics.deadLetters],
-		["skein_late_replies_total", "counter", "Replies of superseded attempts, dropped.", metrics.lateReplies],
-		["skein_tasks_running", "gauge", "Calls of any node that run here.", metrics.running],
-		["skein_tasks_completed_total", "counter", "Calls of any node that ended here.", metrics.completed],
+		["skein_calls_pending", "gauge", "Calls made by this node that have not finished.", metrics.pending],
+		[
+			"skein_calls_waiting",
+			"gauge",
+			"Pending calls that are waiting for a node, or for capacity on one.",
+			metrics.waiting,
+		],
+		["skein_capacity_cores", "gauge", "CPU cores that calls can reserve on this node.", capacity.cpu ?? 0],
+		["skein_reserved_cores", "gauge", "CPU cores that calls have reserved on this node.", reserved("cpu")],
+		["skein_cpu_seconds_total", "counter", "CPU time used by this process, in seconds.", (user + system) / 1e6],
+		[
+			"skein_capacity_memory_bytes",
+			"gauge",
+			"Memory that calls can reserve on this node, in bytes.",
+			capacity.memory ?? 0,
+		],
+		[
+			"skein_reserved_memory_bytes",
+			"gauge",
+			"Memory that calls have reserved on this node, in bytes.",
+			reserved("memory"),
+		],
+		["skein_resident_memory_bytes", "gauge", "Resident memory of this process, in bytes.", process.memoryUsage.rss()],
+		["skein_links", "gauge", "Open links to other nodes and programs.", metrics.links],
+		["skein_link_sent_bytes_total", "counter", "Bytes sent on links to other processes.", metrics.traffic.sent],
+		[
+			"skein_link_received_bytes_total",
+			"counter",
+			"Bytes received on links to other processes.",
+			metrics.traffic.received,
+		],
+		["skein_calls_retried_total", "counter", "Retries of lost calls.", metrics.retried],
+		["skein_dead_letters_total", "counter", "Messages sent to actors that had stopped.", metrics.deadLetters],
+		[
+			"skein_late_replies_total",
+			"counter",
+			"Replies that were dropped because their attempt was superseded.",
+			metrics.lateReplies,
+		],
+		["skein_tasks_running", "gauge", "Tasks running on this node, for any caller.", metrics.running],
+		["skein_tasks_completed_total", "counter", "Tasks that finished on this node, for any caller.", metrics.completed],
 		["skein_threads", "gauge", "Worker threads.", metrics.threads],
-		["skein_threads_lost_total", "counter", "Worker threads that ended before their time.", metrics.threadsLost],
+		[
+			"skein_threads_lost_total",
+			"counter",
+			"Worker threads that exited unexpectedly or were terminated.",
+			metrics.threadsLost,
+		],
 		[
 			"skein_messages_total",
 			"counter",
-			"Messages posted to threads; one carries the calls of a turn.",
+			"Messages posted to worker threads; each carries the calls of one event loop turn.",
 			metrics.messages,
 		],
-		["skein_nodes", "gauge", "This node and those that it has a link to.", nodes.length],
-		["skein_nodes_busy", "gauge", "Of these, nodes that do not answer now.", nodes.filter(({ busy }) => busy).length],
+		["skein_nodes", "gauge", "Nodes linked to this one, including itself.", nodes.length],
+		[
+			"skein_nodes_busy",
+			"gauge",
+			"Linked nodes that are currently not responding.",
+			nodes.filter(({ busy }) => busy).length,
+		],
 		[
 			"skein_nodes_draining",
 			"gauge",
-			"Of these, nodes that take no new calls.",
+			"Linked nodes that are draining.",
 			nodes.filter(({ draining }) => draining).length,
 		],
+		["skein_nodes_known", "gauge", "Other live nodes, linked or not.", known.length - count("lost") - count("left")],
+		["skein_nodes_lost", "gauge", "Nodes that were lost in the last hour and have not rejoined.", count("lost")],
 		[
-			"skein_nodes_known",
+			"skein_nodes_refused",
 			"gauge",
-			"Other nodes that live, with and without a link.",
-			known.length - count("lost") - count("left"),
+			"Nodes that refused a link to this node, or that this node refused.",
+			count("refused"),
 		],
-		["skein_nodes_lost", "gauge", "Nodes that were lost within the last hour and are not back.", count("lost")],
-		["skein_nodes_refused", "gauge", "Nodes that want no link to this one, or the other way round.", count("refused")],
 	];
 	if (metrics.certificateEnds !== undefined) {
 		const left = (metrics.certificateEnds - realDate()) / 1_000;
-		rows.push(["skein_certificate_remaining_seconds", "gauge", "Until the certificate of this node ends.", left]);
+		rows.push(["skein_certificate_remaining_seconds", "gauge", "Seconds until this node's certificate expires.", left]);
 	}
 	for (const [service, numbers] of Object.entries(metrics.services)) {
 		for (const [name, value] of Object.entries(numbers))
-			rows.push([`skein_${service}_${snakeCase(name)}`, "gauge", `What the service ${service} counts.`, value]);
+			rows.push([`skein_${service}_${snakeCase(name)}`, "gauge", `A metric of the ${service} service.`, value]);
 	}
 	return rows
 		.map(([name, type, help, value]) => `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${name} ${value}\n`)
@@ -88,19 +123,34 @@ const OUTCOMES = ["ok", "threw", "cancelled", "lost"] as const;
 export function writeCallMetrics(runtime: ObservedRuntime, delay: LoopDelay): string {
 	const { functions, waited, ran, queued, mounts } = runtime.metrics();
 	return [
-		write("calls_total", "counter", "Calls of this node by how they ended.", byFunction(functions)),
-		write("call_wait_seconds", "histogram", "Time until a node had a call.", histogram(waited)),
-		write("call_run_seconds", "histogram", "Time from then to the outcome.", histogram(ran)),
+		write("calls_total", "counter", "Calls made by this node, by function and outcome.", byFunction(functions)),
+		write(
+			"call_wait_seconds",
+			"histogram",
+			"Time from spawning a call until a node had it, in seconds.",
+			histogram(waited),
+		),
+		write(
+			"call_run_seconds",
+			"histogram",
+			"Time from when a node had a call until its outcome, in seconds.",
+			histogram(ran),
+		),
 		write(
 			"function_run_seconds",
 			"histogram",
-			"The same for each of the busiest functions.",
+			"Run time of calls in seconds, for each of the busiest functions.",
 			functions.flatMap(timesOf),
 		),
-		write("tasks_queued", "gauge", "Calls that wait here for a thread.", [["", {}, queued]]),
+		write("tasks_queued", "gauge", "Calls on this node that are waiting for a worker thread.", [["", {}, queued]]),
 		write("build_info", "gauge", "The version of Skein.", [["", { version: version() }, 1]]),
-		write("gpu_held_ratio", "gauge", "The share of a GPU that calls hold.", gpus(runtime)),
-		write("loop_delay_seconds", "summary", "How late the main loop was since the last scrape.", quantiles(delay)),
+		write("gpu_held_ratio", "gauge", "The fraction of each GPU that calls have reserved.", gpus(runtime)),
+		write(
+			"loop_delay_seconds",
+			"summary",
+			"Event loop delay of the main thread since the last scrape, in seconds.",
+			quantiles(delay),
+		),
 		...writeMounts(mounts),
 	].join("");
 }
@@ -109,14 +159,14 @@ function writeMounts(mounts: ReturnType<ObservedRuntime["metrics"]>["mounts"]): 
 	const each = (count: (mount: (typeof mounts)[number]) => number): Sample[] =>
 		mounts.map((mount) => ["", { mount: mount.folder }, count(mount)]);
 	const counters = [
-		["reads", "reads", "Reads that the kernel has passed on to a mount."],
-		["read_bytes", "readBytes", "Bytes of these reads."],
-		["hits", "hits", "Reads that the cache had."],
-		["fetched_bytes", "fetchedBytes", "Bytes that came from the source."],
+		["reads", "reads", "Read requests that the kernel passed to a mount."],
+		["read_bytes", "readBytes", "Bytes read from a mount."],
+		["hits", "hits", "Reads served from the cache."],
+		["fetched_bytes", "fetchedBytes", "Bytes fetched from the source."],
 		["stored_files", "stored", "Files that were written and stored."],
-		["stored_bytes", "storedBytes", "Bytes of these files."],
-		["source_errors", "sourceErrors", "Requests to the source that failed, also if a later attempt succeeded."],
-		["errors", "errors", "Calls of programs that failed because of the source, and files that were not stored."],
+		["stored_bytes", "storedBytes", "Bytes of the files that were written and stored."],
+		["source_errors", "sourceErrors", "Failed requests to the source, including those that succeeded on a retry."],
+		["errors", "errors", "File operations that failed because of the source, and files that could not be stored."],
 	] as const;
 	const times = mounts.flatMap(({ folder, fetched }) => histogram(fetched, { mount: folder }));
 	return [
@@ -128,11 +178,11 @@ function writeMounts(mounts: ReturnType<ObservedRuntime["metrics"]>["mounts"]): 
 				each((mount) => mount[key]),
 			),
 		),
-		write("mount_fetch_seconds", "histogram", "Time that a block took from the source.", times),
+		write("mount_fetch_seconds", "histogram", "Time to fetch a block from the source, in seconds.", times),
 		write(
 			"mount_up",
 			"gauge",
-			"1 while the source of a mount answers.",
+			"1 if the source of a mount is responding, otherwise 0.",
 			each(({ trouble }) => (trouble === undefined ? 1 : 0)),
 		),
 	];

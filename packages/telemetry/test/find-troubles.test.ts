@@ -27,7 +27,7 @@ describe("what is wrong", () => {
 		const reports = [report("a", { functions: [busy] })];
 		expect(findTroubles(reports)).toEqual([]);
 		expect(sayCalm(reports)).toBe(
-			"Nothing is wrong. 1 node with threads answered, and 3 calls run or wait. Of 1,000 calls that ended, 20 failed in the last five minutes.",
+			"No problems. 1 node with threads responded, and 3 calls are in flight. Of 1,000 calls that finished, 20 failed in the last five minutes.",
 		);
 	});
 
@@ -51,7 +51,7 @@ describe("what is wrong", () => {
 				kind: "waiting",
 				function: "my-app/resize",
 				task: "1-1",
-				text: "4 calls of my-app/resize wait for a node, the first one for 40 s: all 4 GPUs of ml are taken.",
+				text: "4 calls to my-app/resize are waiting for a node, the oldest for 40 s: all 4 GPUs on ml are in use.",
 			},
 		]);
 	});
@@ -63,7 +63,7 @@ describe("what is wrong", () => {
 			running: [{ function: "my-app/index", count: 1 }],
 		};
 		expect(textsOf(report("a", { threads }))).toEqual([
-			"A call of my-app/add has waited 2 min for a thread of a. The thread of a is busy with my-app/index (1).",
+			"A call to my-app/add has waited 2 min for a thread on a. The thread of a is busy with my-app/index (1).",
 		]);
 	});
 
@@ -79,7 +79,7 @@ describe("what is wrong", () => {
 			failure,
 		};
 		expect(textsOf(report("a", { functions: [just] }))).toEqual([
-			"f fails: 90 of 9,000 calls in the last five minutes, for 30 s now. TypeError: x is undefined",
+			"f is failing: 90 of 9,000 calls in the last five minutes, starting 30 s ago. TypeError: x is undefined",
 		]);
 		expect(sumFunctions([report("a", { functions: [just] })])[0]).toMatchObject({ function: "f", isFailing: true });
 	});
@@ -93,7 +93,7 @@ describe("what is wrong", () => {
 				report("b", { nodes: [lost("c", 9_000)] }),
 			),
 		).toEqual([
-			"Node c was lost 9 s ago: it ended without saying so, or the network is cut.",
+			"Node c was lost 9 s ago: it crashed, or the network is partitioned.",
 			"Node d and a have no link: it has another secret",
 		]);
 	});

@@ -8,7 +8,7 @@ it("the log of a node says which actor did not answer and begins anew", async ()
 	await using runtime = await createRuntime({ node: { name: "a" }, pool: { threads: 0 } });
 	const written = new Promise<unknown[]>((write) => void logEvents(runtime, (...said) => write(said)));
 	runtime.noteReplaced("a", "Cart begins anew");
-	expect(await written).toEqual(["warn", "node a has replaced an actor: Cart begins anew"]);
+	expect(await written).toEqual(["warn", "node a replaced an actor: Cart begins anew"]);
 });
 
 it("the log of a node has what the node says and warns of, from the level on that is wanted", async () => {

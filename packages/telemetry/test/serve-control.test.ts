@@ -160,7 +160,7 @@ describe("the control address of a node", () => {
 		expect((await ask("/node?label=a", { cookie }, "POST")).status).toBe(200);
 		leave();
 		expect(called).toEqual(["/call/test/called", "label=a"]);
-		const who = `dashboard of ${NAME}: 127.0.0.1 asked for`;
+		const who = `dashboard of ${NAME}: 127.0.0.1 requested`;
 		expect(logged).toEqual([`${who} /call/test/called`, `${who} /node?label=a`]);
 	});
 

@@ -32,9 +32,9 @@ it("the address for machines answers whoever asks, by whatever name", async () =
 
 it("the address for machines has nothing else, and changes nothing", async () => {
 	for (const path of ["/", "/tasks", "/events", "/dashboard.mjs", "/call/skein/add", "/health/x", "//health"])
-		expect(await ask(path)).toBe("404 Here are /health, /ready and /metrics.\n");
+		expect(await ask(path)).toBe("404 This address serves /health, /ready and /metrics.\n");
 	for (const method of ["POST", "PUT", "DELETE", "OPTIONS"])
-		expect(await ask("/health", method)).toBe("405 Only GET is answered here.\n");
+		expect(await ask("/health", method)).toBe("405 Only GET is allowed.\n");
 });
 
 it("says that the address for machines is taken", async () => {

@@ -55,7 +55,7 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 		await page.getByRole("row").nth(1).filter({ hasText: "Tilla stuck one3" }).waitFor();
 		const clerk = actorOf(Cashier, "ann");
 		// On a busy machine, a message may be out of time before it has begun.
-		const replaced = page.getByText(/^shop has replaced an actor: .*Cashier "ann" is restarted: the method wait/);
+		const replaced = page.getByText(/^shop replaced an actor: .*Cashier "ann" is restarted: the method wait/);
 		await open("Cluster");
 		while ((await replaced.count()) === 0) await clerk.wait().outcome();
 	});
@@ -65,7 +65,7 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 	await page.getByRole("row", { name: /fill.* 3\.0 MiB memory shop – shop$/ }).waitFor();
 	expect(await barriersOn(page)).toEqual([]);
 	await kept.free();
-	await page.getByText("No node keeps a value").waitFor();
+	await page.getByText("No values are stored on any node").waitFor();
 
 	const file = join(folder, "<i>prices.csv");
 	await writeFile(`file:${file}`, "x".repeat(5_120));
@@ -79,13 +79,13 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 	await open("Durable");
 	await open("order 7");
 	const entries = page.getByRole("list", { name: "Timeline" }).getByRole("listitem");
-	await entries.filter({ hasText: "It waits for a signal" }).waitFor();
+	await entries.filter({ hasText: "Waiting for a signal" }).waitFor();
 	await program.run(() => run.signal("approval", "ann"));
 	const lines = [
-		/^Step charge is done.*\{ card: '<b>4242' \}$/,
-		/^Step mail has failed.*RangeError: no such mailbox$/,
-		/^Signal approval has come.*'ann'$/,
-		/^It waits for a signal/,
+		/^Step charge completed.*\{ card: '<b>4242' \}$/,
+		/^Step mail failed.*RangeError: no such mailbox$/,
+		/^Signal approval received.*'ann'$/,
+		/^Waiting for a signal/,
 	];
 	const expected = lines.map((line) => expect.stringMatching(line));
 	await vi.waitFor(async () => expect(await entries.allTextContents()).toEqual(expected), PATIENCE);
@@ -94,13 +94,13 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 	await page.emulateMedia({ colorScheme: "dark" });
 	expect(await barriersOn(page)).toEqual([]);
 	await page.keyboard.press("Escape");
-	await page.getByLabel("Chosen run").waitFor({ state: "hidden" });
+	await page.getByLabel("Selected run").waitFor({ state: "hidden" });
 
 	await using other = await createRuntime({ ...config, pool: { threads: 0 } });
 	await page.goto(other.dashboard);
 	await open("Durable");
 	await open("order 7");
-	await page.getByText("With showArguments: true, the values stand here, too.").waitFor();
+	await page.getByText("Set showArguments: true to see the values, too.").waitFor();
 	expect(await page.content()).not.toContain("4242");
 	expect(wrong).toEqual([]);
 });
@@ -127,21 +127,25 @@ it("follows a drain and an update", async (context) => {
 	await page.goto(program.dashboard);
 	const changes = page.getByRole("list", { name: "Drains and updates" });
 	await changes
-		.getByText(/^shop has version 1\.1\.0 on 1 of 2 nodes, of which b started .* ago\. 1\.0\.0 still runs on a\.$/)
+		.getByText(
+			/^shop is at version 1\.1\.0 on 1 of 2 nodes; the latest, b, started .* ago\. 1\.0\.0 still runs on a\.$/,
+		)
 		.waitFor();
 
 	const call = program.place().onNode("a").spawnFn(untilAborted);
 	await vi.waitFor(() => expect(program.nodes().find(({ name }) => name === "a")?.running).toBe(1), PATIENCE);
 	const drained = runCommand(process.execPath, [CLI, "drain", "a", "--seed", b.address]);
-	await changes.getByText("Node a takes no new calls. 1 call still runs there (skein-e2e/untilAborted).").waitFor();
+	await changes
+		.getByText("Node a accepts no new calls. 1 call is still running on it (skein-e2e/untilAborted).")
+		.waitFor();
 	expect(await barriersOn(page)).toEqual([]);
 	const { stdout } = await runCommand(process.execPath, [CLI, "top", "--seed", b.address]);
-	expect(stdout).toContain("> Node a takes no new calls. 1 call still runs there");
+	expect(stdout).toContain("> Node a accepts no new calls. 1 call is still running on it");
 	call.abort();
 	await Promise.all([call.outcome(), drained]);
-	await changes.getByText("Node a takes no new calls. Nothing runs there any more.").waitFor();
+	await changes.getByText("Node a accepts no new calls. Nothing is running on it any more.").waitFor();
 	await a.stop();
-	await changes.getByText(/^Node a ended properly .* ago, and is not back\.$/).waitFor();
+	await changes.getByText(/^Node a shut down cleanly .* ago and has not rejoined\.$/).waitFor();
 	expect(await changes.getByRole("listitem").count()).toBe(1);
 	expect(wrong).toEqual([]);
 });

@@ -38,7 +38,7 @@ it("leads from an overload, a lost node and a mistake to a single call", async (
 	const watcher = await createRuntime({ ...config, node: { name: "watcher" }, control: `127.0.0.1:${port}` });
 	const page = await openPage();
 	await page.goto(watcher.dashboard);
-	await page.getByText(/^Nothing is wrong\. 2 nodes with threads answered/).waitFor();
+	await page.getByText(/^No problems\. 2 nodes with threads responded/).waitFor();
 
 	const pictures = ["one.png", "two.png", "<b>three.png"].map((name) => program.spawnFn(resize, name));
 	const order = { id: 7 };
@@ -47,24 +47,24 @@ it("leads from an overload, a lost node and a mistake to a single call", async (
 	await expect.poll(() => program.tasks({ node: "b" }).running).toBeGreaterThan(0);
 	await b.kill();
 	expect((await lost.outcome()).status).toBe("lost");
-	const panel = page.getByLabel("Chosen call");
+	const panel = page.getByLabel("Selected call");
 	const overview = page.getByRole("link", { name: "Overview" }).last();
 
-	await page.getByRole("link", { name: /resize has waited .* for a node: all 2 GPUs of a are taken/ }).click();
+	await page.getByRole("link", { name: /resize has waited .* for a node: all 2 GPUs on a are in use/ }).click();
 	await page.getByRole("heading", { name: "skein-e2e/resize" }).waitFor();
 	// The program that was here an hour ago has left this.
-	await page.getByRole("heading", { name: "The last day" }).waitFor();
-	await page.getByRole("img", { name: "Under way: running 7, waiting 0" }).waitFor();
+	await page.getByRole("heading", { name: "Last 24 hours" }).waitFor();
+	await page.getByRole("img", { name: "In flight: running 7, waiting 0" }).waitFor();
 	await page.getByRole("link", { name: /^waiting/ }).click();
-	await panel.getByText("Why it waits").waitFor();
+	await panel.getByText("Why it is waiting").waitFor();
 	await panel.getByText("'<b>three.png'").waitFor();
 	await overview.click();
 
 	// Both functions have failed: the one with the mistake, and the one that called it. This repository has a version.
-	const failures = page.getByRole("table", { name: "What has failed" });
+	const failures = page.getByRole("table", { name: "Failures" });
 	await failures.getByRole("row", { name: /^TypeError: .* sell shop\.ts:17 1 .* ago .* ago a 0\.1\.0$/ }).waitFor();
 	expect(await barriersOn(page)).toEqual([]);
-	await page.getByRole("link", { name: /sell fails: the only call/ }).click();
+	await page.getByRole("link", { name: /sell is failing: the only call/ }).click();
 	await page.getByRole("link", { name: /^TypeError: Cannot read properties of undefined/ }).click();
 	// The mistake, the task on the other node that had made the call, and the program.
 	const stack = await panel.getByText(/charge, spawned/).textContent();

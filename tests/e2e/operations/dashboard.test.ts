@@ -54,11 +54,11 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 	await rows.filter({ hasText: "ok" }).waitFor();
 	expect(await rows.filter({ hasText: "ok" }).textContent()).toContain(NAME);
 	await rows.filter({ hasText: "ok" }).click();
-	await page.getByLabel("Chosen task").getByText("greets ann").waitFor();
+	await page.getByLabel("Selected task").getByText("greets ann").waitFor();
 	await page.keyboard.press("Escape");
 	await page.keyboard.press("j");
 	await page.getByText("zone=mars").first().waitFor();
-	expect(await page.getByLabel("Chosen task").textContent()).toMatch(/Why it waits0\/3 nodes fit/);
+	expect(await page.getByLabel("Selected task").textContent()).toMatch(/Why it is waiting0\/3 nodes fit/);
 	waits.abort();
 	await rows.filter({ hasText: "cancelled" }).waitFor();
 
@@ -89,9 +89,9 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 	await page.getByLabel("New taint").fill("gpu");
 	await page.getByLabel("New taint").press("Enter");
 	await page.getByText(/"gpu" is not a taint/).waitFor();
-	await page.getByRole("button", { name: "Give it no new calls" }).click();
+	await page.getByRole("button", { name: "Cordon", exact: true }).click();
 	await page.getByRole("row").filter({ hasText: "zone=moonskein/unschedulable:NoSchedule" }).waitFor();
-	await page.getByRole("button", { name: "Give it calls again" }).click();
+	await page.getByRole("button", { name: "Uncordon" }).click();
 	await page.getByRole("button", { name: "Remove zone=moon" }).click();
 	await fitting.filter({ hasText: /0\/3 nodes fit/ }).waitFor();
 
@@ -101,7 +101,7 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 	await page.getByRole("link", { name: "Actors" }).click();
 	await page.getByRole("row").filter({ hasText: "Counter" }).filter({ hasText: NAME }).first().waitFor();
 	program.run(() => supervise({ strategy: "oneForAll", children: { one: [Counter, 1], two: [Counter, 2] } }));
-	await page.getByRole("row").filter({ hasText: "supervisor, oneForAll2 of 2 run" }).waitFor();
+	await page.getByRole("row").filter({ hasText: "supervisor, oneForAll2 of 2 running" }).waitFor();
 	await page.getByRole("link", { name: "Channels" }).click();
 	await page
 		.getByRole("row")
@@ -120,20 +120,20 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 		.filter({ hasText: `${NAME}sendInvoicesleeping` })
 		.waitFor();
 	await page.getByRole("button", { name: "Cancel" }).click();
-	await page.getByText("No durable run is under way or has failed").waitFor();
+	await page.getByText("No durable runs are in progress or have failed").waitFor();
 	const stock = join(folder, "stock");
 	for (const log of ["one", "two"])
 		await program.run(() => durable({ retries: 0 }).spawnFn(refuseWithout, join(folder, log), stock));
 	await page.getByText(/^2 runs of skein-e2e\/refuseWithout failed: /).waitFor();
 	writeFileSync(stock, "");
-	await page.getByRole("button", { name: "Try these again" }).click();
-	await page.getByText("No durable run is under way or has failed").waitFor();
+	await page.getByRole("button", { name: "Retry these runs" }).click();
+	await page.getByText("No durable runs are in progress or have failed").waitFor();
 
 	writeFileSync(join(folder, "text"), "to be or not to be");
 	await page.getByRole("link", { name: "Mesh" }).click();
-	await page.getByLabel("File or folder").fill(join(folder, "text"));
+	await page.getByLabel("File or directory").fill(join(folder, "text"));
 	await page.getByRole("button", { name: "Start the job" }).click();
-	await page.getByText("4 different words").waitFor();
+	await page.getByText("4 distinct words").waitFor();
 	await page
 		.getByRole("row")
 		.filter({ hasText: /^program0000<img .* \d+$/ })
@@ -161,7 +161,7 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 
 	await program.shutdown();
 	await Promise.all([other.stop(), queue.stop()]);
-	await page.getByText(/^The node has not answered since /).waitFor();
+	await page.getByText(/^The node has not responded since /).waitFor();
 	expect(wrong).toEqual([]);
 });
 

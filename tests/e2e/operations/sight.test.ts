@@ -247,21 +247,19 @@ it("says what is wrong, and what a call waits for inside its node", async () => 
 		async () => {
 			const { stdout } = await skein("top");
 			expect(stdout).toMatch(
-				/^! A call of skein-e2e\/add has waited \d+ s for a thread of a\. The thread of a is busy with skein-e2e\/hold \(1\)\.$/m,
+				/^! A call to skein-e2e\/add has waited \d+ s for a thread on a\. The thread of a is busy with skein-e2e\/hold \(1\)\.$/m,
 			);
 		},
 		{ timeout: 60_000 },
 	);
 	const { stdout } = await skein("explain", waits.id);
-	expect(stdout).toMatch(/runs on a\nIt has waited \d+ s for a thread of a\. The thread of a is busy with/);
+	expect(stdout).toMatch(/runs on a\nIt has waited \d+ s for a thread on a\. The thread of a is busy with/);
 	blocks.kill();
 	expect(await waits).toBe(3);
 	const outer = program.spawnFn(callUntilAborted);
 	await vi.waitFor(async () => {
 		const said = await skein("explain", outer.id);
-		expect(said.stdout).toMatch(
-			/it has no answer so far from skein-e2e\/untilAborted \(task \S+\), which a has had for/,
-		);
+		expect(said.stdout).toMatch(/is waiting for skein-e2e\/untilAborted \(task \S+\), which has been on a for/);
 	}, 60_000);
 	outer.abort();
 	await outer.outcome();

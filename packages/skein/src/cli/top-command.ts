@@ -15,7 +15,7 @@ import { eachSecond, printTable, writeHeld } from "./printing.js";
 import { complain } from "./task-commands.js";
 import { plainText } from "./terminal.js";
 
-const USAGE = "usage: skein top [options]; where the output is no terminal, it looks for a second and prints once";
+const USAGE = "usage: skein top [options]; if the output is not a terminal, it samples for one second and prints once";
 /** Rows of each table. */
 const MOST = 20;
 const PAUSE = 1_000;
@@ -42,7 +42,7 @@ export async function topCommand(args: string[]): Promise<number> {
 			const [now, { answers }] = await Promise.all([look(), askAround<Report>(runtime, "$skein/report")]);
 			const troubles = findTroubles(answers);
 			for (const { text, remedy } of troubles)
-				console.log(plainText(`! ${text}${remedy ? ` To help: ${remedy}.` : ""}`));
+				console.log(plainText(`! ${text}${remedy ? ` Suggestion: ${remedy}.` : ""}`));
 			if (troubles.length === 0 && answers.length > 0) console.log(sayCalm(answers));
 			for (const { text } of findChanges(answers)) console.log(plainText(`> ${text}`));
 			console.log("");
