@@ -239,7 +239,7 @@ describe("skein check", () => {
 			stdout: "2 of 2 recorded functions keep their contract\n",
 		});
 		write(folder, "src/order.ts", ORDER.replace("note?: string", "note?: string; tax?: number"));
-		expect(skein(folder, "check").stdout).toContain("my-app/total: changed, and still fits those who call it");
+		expect(skein(folder, "check").stdout).toContain("my-app/total: changed, but still compatible with its callers");
 		write(folder, "src/order.ts", ORDER.replace("count: number", "count: string"));
 		const { status, stderr } = skein(folder, "check");
 		expect(status).toBe(1);

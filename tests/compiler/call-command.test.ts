@@ -46,6 +46,6 @@ describe("skein call", () => {
 		const none = `unix://${join(directory, "none.sock")}`;
 		const { stderr, code } = await runCommand(process.execPath, [CLI, "call", "a/b", "--seed", none]);
 		expect(code).toBe(2);
-		expect(stderr).toContain(`no node answered at ${none}\n${none}: cannot reach`);
+		expect(stderr).toContain(`no node responded at ${none}\n${none}: cannot reach`);
 	});
 });

@@ -129,7 +129,7 @@ describe("while a program is rolled out", () => {
 		const later = await startNode("three", "later");
 		await expect.poll(show).toContain("sleeping");
 		expect((await run([CLI, "check", "--durable"], "three")).stderr).toBe(
-			"my-app/area: the types no longer fit 1 stored durable calls; these wait for a node of the earlier version\n",
+			"my-app/area: the types no longer match 1 stored durable calls, which will wait for a node with the earlier version\n",
 		);
 		expect((await run([CLI, "check", "--durable"], "two")).stderr).toBe("");
 		const fitting = await startNode("two", "fitting");

@@ -116,7 +116,7 @@ it("stays where it is if no other node takes it, and `skein drain` waits only fo
 		call.abort();
 		await call.outcome();
 		const stdout =
-			"only takes no new calls, and keeps 2 actors that no other node takes; `skein uncordon only` lets it take calls again\n";
+			"only accepts no new calls, but still has 2 actors that no other node can take; undo this with `skein uncordon only`\n";
 		expect(await drained).toMatchObject({ code: 0, stdout, stderr: "", wasEarly: false });
 		expect(await drain("--grace", "1h")).toMatchObject({ code: 0, stdout });
 		expect(await Promise.all(carts.map((cart) => cart.add("plum")))).toEqual([2, 2]);

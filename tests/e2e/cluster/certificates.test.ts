@@ -92,9 +92,11 @@ it("one of another authority does not, and says what is wrong", async () => {
 it("`skein certs` replaces nothing unasked, and lets nobody else read a key", async () => {
 	expect(await certs("init")).toMatchObject({
 		code: 2,
-		stderr: expect.stringMatching(/certs\/ca\.pem is there already/),
+		stderr: expect.stringMatching(/certs\/ca\.pem already exists/),
 	});
-	expect((await certs("issue", "b", "--out", "nowhere")).stderr).toMatch(/there is no nowhere\/ca\.pem: make it with/);
+	expect((await certs("issue", "b", "--out", "nowhere")).stderr).toMatch(
+		/there is no nowhere\/ca\.pem: create it with/,
+	);
 	expect(statSync(tlsOf("ca").key).mode & 0o777).toBe(0o600);
 });
 

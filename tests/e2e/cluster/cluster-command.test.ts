@@ -50,7 +50,10 @@ describe("skein cluster", () => {
 	it("counts words right while nodes are killed, and leaves nothing behind", { timeout: 120_000 }, async () => {
 		const counts = writeTexts();
 		expect(cluster("start", "--nodes", "4")).toMatchObject({ status: 0, stderr: "" });
-		expect(cluster("start")).toMatchObject({ status: 2, stderr: expect.stringContaining("a cluster of 4 nodes runs") });
+		expect(cluster("start")).toMatchObject({
+			status: 2,
+			stderr: expect.stringContaining("a cluster of 4 nodes is already running"),
+		});
 
 		const faults = ["--kill", "50%", "--freeze", "1", "--slow", "1", "--for", "1s"];
 		const chaos = spawn(process.execPath, [CLI, "cluster", "chaos", ...faults], { cwd: folder });
@@ -73,7 +76,7 @@ describe("skein cluster", () => {
 
 		const status = JSON.parse(cluster("status", "--json").stdout) as { pid: number }[];
 		expect(status).toHaveLength(4);
-		expect(cluster("stop")).toMatchObject({ status: 0, stdout: "4 nodes ended\n" });
+		expect(cluster("stop")).toMatchObject({ status: 0, stdout: "4 nodes stopped\n" });
 		for (const { pid } of status) expect(() => process.kill(pid, 0)).toThrow("ESRCH");
 		expect(readdirSync(folder)).toEqual(["some texts"]);
 	});
@@ -88,9 +91,9 @@ describe("skein cluster", () => {
 		expect(causes("--slow", "2", "--seed", "7")).toEqual(causes("--slow", "2", "--seed", "7"));
 		expect(causes("--partition", "node-3,node-1", "--corrupt", "1", "--seed", "7")).toEqual([
 			"",
+			"corrupted the results of node-2",
 			"cut off node-1",
 			"cut off node-3",
-			"made wrong node-2",
 			"seed 7",
 		]);
 		expect(causes("--freeze", "node-3,node-1", "--seed", "7")).toEqual([
@@ -136,9 +139,9 @@ describe("skein cluster", () => {
 
 		const idle = cluster("chaos", "--replay", "9f3a1c.7p2w40f20.3c3a10f30.5l", "--for", "1ms").stdout;
 		expect(idle.replace(/, process \d+/g, "")).toBe(
-			"cut off node-3\nno node runs a call\nstopped node-2\nnot repeated: an answer that a world.service has lost\nnot repeated: the delays of the network and of services\n",
+			"cut off node-3\nno node is running a call\nstopped node-2\nnot replayed: a response that a world.service lost\nnot replayed: the delays of the network and of services\n",
 		);
-		expect(cluster("chaos", "--replay", "9f3a1c.5l").stderr).toContain("comes from a lost answer of a service");
+		expect(cluster("chaos", "--replay", "9f3a1c.5l").stderr).toContain("comes from a lost response from a service");
 		expect(cluster("chaos", "--replay", "9f3a1c").stderr).toContain("give the whole seed");
 	});
 
@@ -156,7 +159,7 @@ describe("skein cluster", () => {
 		const args = [CLI, "cluster", "chaos", "--replay", "9f3a1c.7s2w4f250", "--for", "5m"];
 		const { stdout } = await runCommand(process.execPath, args, { cwd: folder });
 		expect(stdout).toContain(`sent SIGTERM to node-2, process ${before[1]!.pid}`);
-		expect(stdout).toContain("not repeated: the 250 ms for which node-2 was away");
+		expect(stdout).toContain("not replayed: the 250 ms for which node-2 was down");
 		// A killed node could not have said why.
 		expect(await ended).toMatchObject({ code: "SKEIN_TASK_LOST", message: expect.stringContaining("was told to end") });
 		await expect.poll(() => nodes()[1]).toSatisfy(({ pid, runs }) => runs && pid !== before[1]!.pid);
@@ -205,8 +208,8 @@ describe("skein cluster", () => {
 	});
 
 	it("says what is wrong", () => {
-		expect(cluster("status").stderr).toContain("no cluster runs in this folder; start one with");
-		expect(cluster("inject").stderr).toContain("there is one job, word-count");
+		expect(cluster("status").stderr).toContain("no cluster is running in this directory; start one with");
+		expect(cluster("inject").stderr).toContain("the job must be word-count");
 		expect(cluster("start", "--nodes", "0").stderr).toContain("at least one node");
 		expect(cluster("strat").stderr).toContain('unknown "strat"; did you mean "start"?');
 	});

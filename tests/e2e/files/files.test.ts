@@ -116,7 +116,7 @@ describe("the command", () => {
 	it("fetches a folder into a cache, from which later programs read", async () => {
 		const cache = join(folder, "cache");
 		const { stdout, stderr } = await run("warm", "skein://far/data/set", "--cache", cache);
-		expect([stderr, stdout]).toEqual(["", `2 files with 3.0 MiB are in ${cache}\n`]);
+		expect([stderr, stdout]).toEqual(["", `2 files (3.0 MiB) are cached in ${cache}\n`]);
 		const file = await open("skein://far/data/set/inner/b", { cache });
 		far.child.kill("SIGSTOP");
 		const read = file.read(MEBIBYTE, 100);

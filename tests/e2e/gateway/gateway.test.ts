@@ -292,7 +292,7 @@ describe("the gateway", () => {
 
 	it("does not listen where other machines reach it, and offers nothing that is not exposed", async () => {
 		const open = await project.skein("gateway", "--entry", "jobs.ts", "--http", "0.0.0.0:0");
-		expect(open.stderr).toMatch(/--http is 0\.0\.0\.0:0, where whoever reaches this machine/);
+		expect(open.stderr).toMatch(/--http is 0\.0\.0\.0:0, so anyone who can reach this machine/);
 		expect(open.code).toBe(2);
 		const none = await runCommand(process.execPath, [CLI, "gateway", "--entry", "jobs.ts", "--http", "127.0.0.1:0"], {
 			cwd: project.folder,

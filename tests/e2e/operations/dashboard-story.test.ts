@@ -1,5 +1,5 @@
 // Tests in a real browser that the dashboard leads from what is wrong to its cause, by clicks alone.
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime } from "skein";
@@ -61,8 +61,11 @@ it("leads from an overload, a lost node and a mistake to a single call", async (
 	await overview.click();
 
 	// Both functions have failed: the one with the mistake, and the one that called it. This repository has a version.
+	const { version } = JSON.parse(readFileSync("package.json", "utf8"));
 	const failures = page.getByRole("table", { name: "Failures" });
-	await failures.getByRole("row", { name: /^TypeError: .* sell shop\.ts:17 1 .* ago .* ago a 0\.1\.0$/ }).waitFor();
+	await failures
+		.getByRole("row", { name: new RegExp(`^TypeError: .* sell shop\\.ts:17 1 .* ago .* ago a ${version}$`) })
+		.waitFor();
 	expect(await barriersOn(page)).toEqual([]);
 	await page.getByRole("link", { name: /sell is failing: the only call/ }).click();
 	await page.getByRole("link", { name: /^TypeError: Cannot read properties of undefined/ }).click();

@@ -69,10 +69,10 @@ describe("skein label and taint", () => {
 
 	it("say what is wrong with their words, and that there is no such node", async () => {
 		expect((await skein("taint", "a", "k=v:Never")).stderr).toMatch(/skein: taint: "k=v:Never" is not a taint/);
-		expect((await skein("taint", "a")).stderr).toMatch(/what is to change\?/);
+		expect((await skein("taint", "a")).stderr).toMatch(/nothing to change/);
 		expect((await skein("label", "a", "zone")).stderr).toMatch(/"zone" is neither key=value nor key-/);
-		expect((await skein("cordon", "c")).stderr).toMatch(/no node "c" answered; did you mean "[ab]"\?/);
-		expect((await skein("cordon")).stderr).toMatch(/which node\?/);
+		expect((await skein("cordon", "c")).stderr).toMatch(/no node named "c" responded; did you mean "[ab]"\?/);
+		expect((await skein("cordon")).stderr).toMatch(/missing node name/);
 		expect((await skein("drain", "a", "b")).stderr).toMatch(/unexpected "b"/);
 	});
 });
@@ -166,7 +166,7 @@ describe("skein cordon, drain and uncordon", () => {
 		const running = Array.from({ length: 8 }, () => program.spawnFn(sleep, 500));
 		await begun();
 		const drained = await skein("drain", "b");
-		expect(drained.stdout).toBe("b runs nothing and takes no new calls; `skein uncordon b` lets it\n");
+		expect(drained.stdout).toBe("b is drained and accepts no new calls; undo this with `skein uncordon b`\n");
 		const onB = running.filter(({ node }) => node === "b");
 		expect(onB.every((handle) => handle.isFinished())).toBe(true);
 		expect(new Set(await Promise.all(running))).toEqual(new Set(["a", "b"]));
@@ -208,6 +208,6 @@ describe("skein explain", () => {
 		runs.abort();
 		await Promise.all([waits.outcome(), runs.outcome()]);
 		const over = await skein("explain", waits.id);
-		expect([over.code, over.stderr]).toEqual([1, expect.stringMatching(/nobody knows a task/)]);
+		expect([over.code, over.stderr]).toEqual([1, expect.stringMatching(/task \S+ was not found/)]);
 	});
 });

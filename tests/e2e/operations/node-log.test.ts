@@ -53,7 +53,11 @@ it.each(["json", "text"])(
 
 		const runs = `node a runs and listens on ${address}`;
 		const late = "node a ends, and 1 call (1 of skein-e2e/ignoreAll for batch) did not finish within 1000 ms";
-		const wanted = [runs, "node a changed: +disk=ssd, by batch", "node a ends, because it got SIGTERM"];
+		const wanted = [
+			runs,
+			"node a changed: +disk=ssd, by batch",
+			"node a is shutting down, because it received SIGTERM",
+		];
 		const lines = linesOf(readFileSync(file, "utf8"));
 		expect(lines.map(({ message }) => message)).toEqual([...wanted, expect.stringContaining(late)]);
 		const printed = lines.slice(0, -1);

@@ -60,5 +60,5 @@ it("answers as shells do for what is not allowed, not there, or out of time", as
 		126,
 	]);
 	expect(await run("", "--timeout", "200ms", "--", "sleep", "600")).toEqual(["", "", 124]);
-	expect(await run("", "sleep", "600")).toEqual(["", expect.stringContaining("the program stands behind --"), 2]);
+	expect(await run("", "sleep", "600")).toEqual(["", expect.stringContaining("put the program after --"), 2]);
 });

@@ -28,6 +28,16 @@ const alive = (pid: number): boolean => {
 	}
 };
 
+it("skein --help lists the commands in groups, with all summaries in one column", async () => {
+	const { code, stdout } = await skein(["--help"]);
+	expect(code).toBe(0);
+	expect(stdout.match(/^\w.*:$/gm)).toEqual(["Start here:", "Cluster:", "Workflows:", "Files:", "Build:"]);
+	const rows = stdout.split("\n").filter((line) => line.startsWith("  "));
+	expect(rows.length).toBeGreaterThan(30);
+	expect(new Set(rows.map((row) => row.lastIndexOf("  "))).size).toBe(1);
+	expect(rows.filter((row) => row.length > 100)).toEqual([]);
+});
+
 describe("skein run", () => {
 	it.each(["unix", "tcp", "memory"])(
 		"spreads a program over nodes on %s, and runs its top level once",
@@ -172,7 +182,7 @@ describe("skein node and skein nodes", () => {
 
 	it("says that nobody answers", async () => {
 		const { stderr, code } = await skein(["nodes", "--seed", `unix://${join(directory, "none.sock")}`]);
-		expect(stderr).toMatch(/no node answered at unix:/);
+		expect(stderr).toMatch(/no node responded at unix:/);
 		expect(code).toBe(1);
 	});
 

@@ -21,7 +21,7 @@ describe("skein init", () => {
 		expect(stdout).toContain(`${file} was added`);
 		expect(await project.skein(...printed(stdout))).toMatchObject({ code: 0, stdout: COUNTED, stderr: "" });
 		const again = await project.skein("init");
-		expect(again).toMatchObject({ code: 0, stdout: stdout.replace("was added", "is there already") });
+		expect(again).toMatchObject({ code: 0, stdout: stdout.replace("was added", "already exists") });
 	});
 
 	it("never overwrites a file", async () => {
@@ -30,7 +30,7 @@ describe("skein init", () => {
 		expect({ code, stderr }).toEqual({
 			code: 2,
 			stderr:
-				"skein: skein-example.ts is there already and stays as it is; name another file: npx skein init other.ts\n",
+				"skein: skein-example.ts already exists and was not changed; choose another file: npx skein init other.ts\n",
 		});
 		expect(readFileSync(join(project.folder, "skein-example.ts"), "utf8")).toBe("mine\n");
 		expect((await project.skein("init", "jobs/count.ts")).stdout).toContain("npx skein run jobs/count.ts --nodes 2");

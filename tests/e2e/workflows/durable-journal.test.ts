@@ -90,7 +90,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			expect(await run.signal("approval", "late")).toBe(false);
 			expect(await tellByDashboard(run.id, "approval", "late")).toEqual([
 				503,
-				expect.stringMatching(/nobody will get/),
+				expect.stringMatching(/it cannot receive/),
 			]);
 			await expect(durableRun("none").signal("approval")).rejects.toMatchObject({ code: "SKEIN_DURABLE_UNKNOWN" });
 			await expect(waitFor("approval")).rejects.toMatchObject({ code: "SKEIN_DURABLE_OUTSIDE" });

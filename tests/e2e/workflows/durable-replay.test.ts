@@ -114,10 +114,10 @@ it("a run is shown again with its errors, in a debugger too, without effects, an
 	expect([waits.code, fails.code, fails.stderr]).toEqual([0, 0, ""]);
 	expect(waits.stdout).toMatch(/step charge failed with RangeError: declined\n.*call 0 gave/);
 	expect(waits.stdout).toContain('stopped with {"order":17,"card":"RangeError","twice":34}');
-	expect(waits.stdout).toContain('the journal ends here: the function asks for signal "approval"');
+	expect(waits.stdout).toContain('the journal ends here: the function requests signal "approval"');
 	expect(fails.stdout).toContain("signal approval 0 gave 'no stock'");
-	expect(fails.stdout).toContain("the function ends with Error: no stock");
-	expect(asks.stdout).toContain("a replay sends nothing");
+	expect(fails.stdout).toContain("the function throws Error: no stock");
+	expect(asks.stdout).toContain("a replay is read-only");
 	expect(requests).toBe(0);
 	const timeline = /step charge failed .*call 0 gave .*signal approval 0 gave 'sent'.*step send/s;
 	expect([good.stdout, shown.stdout]).toEqual([expect.stringMatching(timeline), expect.stringMatching(timeline)]);
@@ -131,7 +131,7 @@ it("a run is shown again with its errors, in a debugger too, without effects, an
 		project.skein("check", "--durable"),
 	]);
 	expect(checked.stderr).toBe(
-		'my-app/sell: step "charge" is stored, and the function no longer asks for it; stored runs that cannot go on: waits\n',
+		'my-app/sell: step "charge" is in the journal, but the function no longer requests it; stored runs that cannot resume: waits\n',
 	);
 	expect(changed).toMatchObject({
 		code: 2,

@@ -11,7 +11,7 @@ export const JOIN_FLAGS = configFlags("seed");
 /** Commands that print what they have found can also print it as JSON. */
 export const CLUSTER_FLAGS = {
 	...JOIN_FLAGS,
-	json: { type: "boolean", help: "machine-readable" },
+	json: { type: "boolean", help: "print JSON" },
 } as const;
 
 export interface ClusterAnswer {
@@ -61,7 +61,7 @@ export async function askCluster<T>(flags: FlagValues, use: (answer: ClusterAnsw
 		const places = [...asked.map(withoutLogin), ...named].join(", ");
 		const where = places === "" ? ": no address is configured; use --seed uri" : ` at ${places}`;
 		const missing = client.missing().map(({ uri, error }) => `${uri}: ${reasonOf(error)}`);
-		const silence = [`no node answered${where}`, ...missing].join("\n");
+		const silence = [`no node responded${where}`, ...missing].join("\n");
 		return await use({ runtime: client, nodes, missing: nodes.length === 0 ? [] : missing, silence });
 	} finally {
 		alive.close();
@@ -80,4 +80,4 @@ function userName(): string {
 }
 
 const reasonOf = (error: unknown): string =>
-	error === undefined ? "it has not answered so far" : error instanceof Error ? error.message : String(error);
+	error === undefined ? "no response yet" : error instanceof Error ? error.message : String(error);

@@ -118,7 +118,7 @@ const WORDS: Readonly<Record<Fault, string>> = {
 	freeze: "stopped",
 	slow: "slowed down",
 	partition: "cut off",
-	corrupt: "made wrong",
+	corrupt: "corrupted the results of",
 };
 
 /** Takes the nodes for a fault out of `left`, because each node has one fault at most. */

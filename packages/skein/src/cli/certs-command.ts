@@ -7,19 +7,19 @@ import { type FlagValues, listOf, parseFlags, UsageError, unknownWord } from "./
 
 type CertificateWithKey = Certificates.CertificateWithKey;
 
-const USAGE = `usage: skein certs init [options]             makes an authority: ca.pem, and ca.key, which signs and stays secret
-       skein certs issue <name> [options]     makes <name>.pem and <name>.key for a node or a program`;
+const USAGE = `usage: skein certs init [options]             create a certificate authority (CA): ca.pem, and the secret signing key ca.key
+       skein certs issue <name> [options]     create <name>.pem and <name>.key for a node or a program`;
 
 const FLAGS = {
-	out: { type: "string", help: "folder of the files; default: certs" },
-	days: { type: "string", help: "how long it is good; default: 3650 for an authority, 365 for others" },
+	out: { type: "string", help: "directory for the files; default: certs" },
+	days: { type: "string", help: "days until it expires; default: 3650 for a CA, otherwise 365" },
 	name: {
 		type: "string",
 		multiple: true,
-		help: "another DNS name, address or URI, such as spiffe://acme/web; several allowed",
+		help: "additional DNS name, IP address or URI, such as spiffe://acme/web; repeatable",
 	},
-	client: { type: "boolean", help: "for a program that only calls: nobody takes it for a node" },
-	force: { type: "boolean", help: "replaces files that are there" },
+	client: { type: "boolean", help: "issue a client certificate, for a program that only makes calls" },
+	force: { type: "boolean", help: "overwrite existing files" },
 } as const;
 
 export async function certsCommand(args: string[]): Promise<number> {
@@ -40,7 +40,7 @@ async function init(flags: FlagValues): Promise<void> {
 	const { cert, key } = pathsOf("ca", flags);
 	const { createAuthority } = await importCertificates();
 	save({ cert, key }, await createAuthority("skein", untilOf(flags, 3650)));
-	console.log(`${cert} is the authority, for all nodes; keep ${key} where only you can read it`);
+	console.log(`${cert} is the CA certificate, for all nodes; keep ${key} where only you can read it`);
 }
 
 async function issue(given: string, flags: FlagValues): Promise<void> {
@@ -67,8 +67,8 @@ function pathsOf(name: string, flags: FlagValues, isThere = false): CertificateW
 	if (found === undefined || (!isThere && flags.force === true)) return paths;
 	throw new UsageError(
 		isThere
-			? `there is no ${found}: make it with \`skein certs init\``
-			: `${found} is there already; --force replaces it`,
+			? `there is no ${found}: create it with \`skein certs init\``
+			: `${found} already exists; --force overwrites it`,
 	);
 }
 
@@ -92,6 +92,6 @@ async function importCertificates(): Promise<typeof Certificates> {
 	} catch (cause) {
 		if ((cause as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw cause;
 		const remedy = "`npm install --save-dev @peculiar/x509@2`";
-		throw new UsageError(`certificates are made with a library that is not installed here: ${remedy}`, { cause });
+		throw new UsageError(`creating certificates needs a library that is not installed: ${remedy}`, { cause });
 	}
 }

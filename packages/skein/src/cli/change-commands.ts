@@ -20,14 +20,14 @@ import { readLabels, readTaints } from "./placement-words.js";
 type Read = (words: readonly string[], usage: string) => Partial<NodeChange>;
 
 export const taintCommand = command(
-	"taint <node> key=value:Effect… ; key:Effect- or key- takes one away",
+	"taint <node> key=value:Effect… ; key:Effect- or key- removes a taint",
 	(words, usage) => {
 		some(words, usage);
 		return readTaints(words);
 	},
 );
 
-export const labelCommand = command("label <node> key=value… ; key- takes one away", (words, usage) => {
+export const labelCommand = command("label <node> key=value… ; key- removes a label", (words, usage) => {
 	some(words, usage);
 	return readLabels(words);
 });
@@ -51,7 +51,7 @@ function command(form: string, read: Read): (args: string[]) => Promise<number> 
 			return 0;
 		}
 		const [name, ...words] = positionals;
-		if (name === undefined) throw new UsageError(`which node?\n${usage}`);
+		if (name === undefined) throw new UsageError(`missing node name\n${usage}`);
 		const change = read(words, usage);
 		return askCluster(flags, async ({ runtime, nodes, silence }) => {
 			requireNode(name, nodes, silence);
@@ -75,12 +75,12 @@ function requireNode(name: string, nodes: readonly { readonly name: string }[], 
 	if (names.includes(name)) return;
 	if (names.length === 0) throw new UsageError(silence);
 	const nearest = nearestName(name, names);
-	const hint = nearest === undefined ? `; there is ${names.join(", ")}` : `; did you mean "${nearest}"?`;
-	throw new UsageError(`no node "${name}" answered${hint}`);
+	const hint = nearest === undefined ? `; available nodes: ${names.join(", ")}` : `; did you mean "${nearest}"?`;
+	throw new UsageError(`no node named "${name}" responded${hint}`);
 }
 
 function some(words: readonly string[], usage: string): void {
-	if (words.length === 0) throw new UsageError(`what is to change?\n${usage}`);
+	if (words.length === 0) throw new UsageError(`nothing to change\n${usage}`);
 }
 
 function none(words: readonly string[], usage: string): void {
@@ -90,7 +90,7 @@ function none(words: readonly string[], usage: string): void {
 const FLAGS = {
 	grace: {
 		type: "string",
-		help: "how long running calls may finish; then they are stopped, and made again elsewhere where that does no harm; default: as long as they take",
+		help: "grace period for running calls, which are then stopped, and retried elsewhere if that is safe; default: no limit",
 	},
 	...CLUSTER_FLAGS,
 } as const;
@@ -111,7 +111,7 @@ export async function drainCommand(args: string[]): Promise<number> {
 	}
 	const [name, ...rest] = positionals;
 	if (name === undefined || rest.length > 0) {
-		throw new UsageError(`${name === undefined ? "which node?" : `unexpected "${rest[0]}"`}\n${USAGE}`);
+		throw new UsageError(`${name === undefined ? "missing node name" : `unexpected "${rest[0]}"`}\n${USAGE}`);
 	}
 	const grace = flags.grace === undefined ? undefined : parseDuration(flags.grace as string, "--grace");
 	return askCluster(flags, async ({ runtime, nodes, silence }) => {
@@ -130,9 +130,9 @@ export async function drainCommand(args: string[]): Promise<number> {
 }
 
 function describeEnd(name: string, actors: number): string {
-	if (actors === 0) return `${name} runs nothing and takes no new calls; \`skein uncordon ${name}\` lets it`;
-	const kept = `${actors} ${actors === 1 ? "actor" : "actors"} that no other node takes`;
-	return `${name} takes no new calls, and keeps ${kept}; \`skein uncordon ${name}\` lets it take calls again`;
+	if (actors === 0) return `${name} is drained and accepts no new calls; undo this with \`skein uncordon ${name}\``;
+	const kept = `${actors} ${actors === 1 ? "actor" : "actors"} that no other node can take`;
+	return `${name} accepts no new calls, but still has ${kept}; undo this with \`skein uncordon ${name}\``;
 }
 
 class DrainedNode {
@@ -154,7 +154,7 @@ class DrainedNode {
 			await this.#calls().spawnFn(vacateNode);
 			this.#haveActorsMoved = true;
 		} catch (error) {
-			console.error(`actors of ${this.#name}, if it has any, do not move: ${(error as Error).message}`);
+			console.error(`could not move the actors of ${this.#name}, if it has any: ${(error as Error).message}`);
 		}
 	}
 

@@ -64,7 +64,7 @@ async function checkRuns(queue: RunQueue, projects: readonly OpenedProject[], lo
 			workflow !== undefined
 				? findChange(workflow, await storedJournal.list(queue, id))
 				: now === undefined && isOurs
-					? "no function has this name any more; if it has a new one, add the old id to its aliases"
+					? "no function has this id any more; if it was renamed, add the old id to its aliases"
 					: undefined;
 		if (problem === undefined) continue;
 		const line = `${name}: ${problem}`;
@@ -73,9 +73,9 @@ async function checkRuns(queue: RunQueue, projects: readonly OpenedProject[], lo
 	return [
 		...[...unfit].map(
 			([id, count]) =>
-				`${id}: the types no longer fit ${count} stored durable calls; these wait for a node of the earlier version`,
+				`${id}: the types no longer match ${count} stored durable calls, which will wait for a node with the earlier version`,
 		),
-		...[...changed].map(([line, runs]) => `${line}; stored runs that cannot go on: ${namesOf(runs)}`),
+		...[...changed].map(([line, runs]) => `${line}; stored runs that cannot resume: ${namesOf(runs)}`),
 	];
 }
 
@@ -103,13 +103,13 @@ function findChange({ asks }: Workflow, journal: readonly JournalEntry[]): strin
 	for (const entry of stored) {
 		const what = `${entry.group} ${JSON.stringify(entry.name)}`;
 		const places = asks.filter((ask) => fits(ask, entry));
-		if (places.length === 0) return `${what} is stored, and the function no longer asks for it`;
+		if (places.length === 0) return `${what} is in the journal, but the function no longer requests it`;
 		const isBefore = (ask: WorkflowAsk): boolean =>
 			ask.awaitedAt !== undefined &&
 			places.every(({ file, span }) => file === ask.file && span.start >= ask.awaitedAt!);
 		const earlier = asks.find((ask) => isBefore(ask) && !all.some((one) => fits(ask, one)));
 		if (earlier !== undefined)
-			return `${what} is stored, and the function asks for ${earlier.group} ${JSON.stringify(earlier.name ?? "…")} before it`;
+			return `${what} is in the journal, but the function requests ${earlier.group} ${JSON.stringify(earlier.name ?? "…")} before it`;
 	}
 	return undefined;
 }

@@ -19,24 +19,24 @@ import { printTable } from "./printing.js";
 import { toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
-	nodes: { type: "string", help: "start: node processes; default 5" },
-	entry: { type: "string", help: "start: module with functions that the nodes offer" },
-	json: { type: "boolean", help: "status, inject, bench: machine-readable" },
-	energy: { type: "string", help: "inject: how many neighbours a piece may pass; default 8" },
-	replicas: { type: "string", help: "inject: how many nodes do each piece and vote on it; default 1" },
+	nodes: { type: "string", help: "start: number of node processes; default 5" },
+	entry: { type: "string", help: "start: module with the functions that the nodes serve" },
+	json: { type: "boolean", help: "status, inject, bench: print JSON" },
+	energy: { type: "string", help: "inject: how many hops a piece may travel; default 8" },
+	replicas: { type: "string", help: "inject: how many nodes compute each piece and vote on it; default 1" },
 	kill: {
 		type: "string",
-		help: "chaos: nodes to kill, as a share, a number or names; default 30% if no other fault is named",
+		help: "chaos: nodes to kill, as a percentage, a number or names; default 30% if no other fault is given",
 	},
-	freeze: { type: "string", help: "chaos: nodes that stand still for a time" },
-	slow: { type: "string", help: "chaos: nodes that run at a fifth of their speed for a time" },
-	partition: { type: "string", help: "chaos: nodes that reach only each other for a time" },
-	corrupt: { type: "string", help: "chaos: nodes that give wrong results to jobs for a time" },
-	seed: { type: "string", help: "chaos: a number that chooses the same nodes and moments again" },
-	replay: { type: "string", help: "chaos: the faults of a failed run of explore, by its seed" },
+	freeze: { type: "string", help: "chaos: nodes to freeze for a while" },
+	slow: { type: "string", help: "chaos: nodes to slow to a fifth of their speed for a while" },
+	partition: { type: "string", help: "chaos: nodes to partition from the others for a while" },
+	corrupt: { type: "string", help: "chaos: nodes that return wrong results for jobs for a while" },
+	seed: { type: "string", help: "chaos: random seed, to choose the same nodes and times again" },
+	replay: { type: "string", help: "chaos: replay the faults of a failed explore() run, given its seed" },
 	for: {
 		type: "string",
-		help: "chaos: time in which all faults begin and end, or with --replay in which a call must begin; default 5s. bench: time for each measurement; default 3s",
+		help: "chaos: period in which all faults start and end, or with --replay how long to wait for a call; default 5s. bench: duration of each measurement; default 3s",
 	},
 } as const;
 
@@ -45,8 +45,8 @@ const LOOK = 50;
 
 const USAGE = `usage: skein cluster start [--nodes 10] [--entry app.ts]
        skein cluster status [--json]
-       skein cluster inject word-count <file or folder> [--replicas 3] [--json]
-       skein cluster inject my-job.ts [input] [--replicas 3] [--json]; the input is JSON, or else text
+       skein cluster inject word-count <file or directory> [--replicas 3] [--json]
+       skein cluster inject my-job.ts [input] [--replicas 3] [--json]; the input is JSON or plain text
        skein cluster chaos [--kill 30%] [--freeze 2] [--slow node-1] [--partition 2] [--corrupt 1] [--seed 7] [--for 5s]
        skein cluster chaos --replay <seed> [--for 5s]
        skein cluster bench [--for 3s] [--json]
@@ -78,11 +78,11 @@ export async function clusterCommand(args: string[]): Promise<number> {
 
 async function start(_: readonly string[], flags: FlagValues): Promise<void> {
 	const nodes = wholeNumber(flags.nodes, "nodes") ?? 5;
-	if (nodes === 0) throw new UsageError("a cluster has at least one node");
+	if (nodes === 0) throw new UsageError("a cluster needs at least one node");
 	const running = findCluster();
 	if (running !== undefined) {
 		throw new UsageError(
-			`a cluster of ${running.nodes.length} nodes runs in this folder; end it with: skein cluster stop`,
+			`a cluster of ${running.nodes.length} nodes is already running in this directory; stop it with: skein cluster stop`,
 		);
 	}
 	const entry = flags.entry === undefined ? [] : ["--entry", resolve(flags.entry as string)];
@@ -104,7 +104,7 @@ async function start(_: readonly string[], flags: FlagValues): Promise<void> {
 	}
 	keeper.disconnect();
 	keeper.unref();
-	console.log(`${nodes} nodes run; what they print is in ${clusterLog()}`);
+	console.log(`${nodes} nodes are running; their output is in ${clusterLog()}`);
 }
 
 function status(_: readonly string[], flags: FlagValues): void {
@@ -126,7 +126,7 @@ async function inject([name, input, ...more]: readonly string[], flags: FlagValu
 	const isOwn = name !== undefined && /\.[cm]?[jt]sx?$/.test(name);
 	if (more.length > 0 || !(isOwn || (name === "word-count" && input !== undefined))) {
 		throw new UsageError(
-			`there is one job, word-count, which takes a file or a folder, and those in files of yours\n${USAGE}`,
+			`the job must be word-count, with a file or directory, or a file that exports your own job\n${USAGE}`,
 		);
 	}
 	const options = {
@@ -163,9 +163,9 @@ async function bench(_: readonly string[], flags: FlagValues): Promise<void> {
 			printTable(
 				rows.map(({ what, perSecond, unit, half, most }) => ({
 					what,
-					"a second": `${perSecond.toLocaleString("en", { maximumFractionDigits: unit === "MB" ? 1 : 0 })} ${unit}`,
-					"half within": half === undefined ? "" : `${half.toFixed(2)} ms`,
-					"99 % within": most === undefined ? "" : `${most.toFixed(2)} ms`,
+					"per second": `${perSecond.toLocaleString("en", { maximumFractionDigits: unit === "MB" ? 1 : 0 })} ${unit}`,
+					median: half === undefined ? "" : `${half.toFixed(2)} ms`,
+					p99: most === undefined ? "" : `${most.toFixed(2)} ms`,
 				})),
 			);
 	});
@@ -207,7 +207,8 @@ async function chaos(_: readonly string[], flags: FlagValues): Promise<void> {
 	} = flags as Readonly<Record<string, string | undefined>>;
 	if (typeof flags.replay === "string") {
 		const other = [...FAULTS, "seed"].find((name) => flags[name] !== undefined);
-		if (other !== undefined) throw new UsageError(`--replay has its own faults, so leave out --${other}`);
+		if (other !== undefined)
+			throw new UsageError(`--replay brings its own faults, so it cannot be combined with --${other}`);
 		const { faultsOf, replayFaults } = await import("./replay-faults.js");
 		const faults = faultsOf(flags.replay);
 		const plan = { time: parseDuration(time, "--for"), clock: realClock, stopped: toldToStop() };
@@ -233,5 +234,5 @@ async function stop(): Promise<void> {
 	alive.hold();
 	while (isAlive(keeper)) await wait(realClock, LOOK);
 	alive.close();
-	console.log(`${nodes.length} nodes ended`);
+	console.log(`${nodes.length} nodes stopped`);
 }

@@ -60,7 +60,7 @@ export function findCluster(): ClusterFile | undefined {
 export function requireCluster(): ClusterFile {
 	const state = findCluster();
 	if (state !== undefined) return state;
-	throw new UsageError("no cluster runs in this folder; start one with: skein cluster start --nodes 10");
+	throw new UsageError("no cluster is running in this directory; start one with: skein cluster start --nodes 10");
 }
 
 export function removeClusterFiles(): void {

@@ -29,9 +29,9 @@ const ACCESS_USAGE = `usage: skein access test --identity <name> call my-app/fib
 
 const ACCESS_FLAGS = {
 	identity: { type: "string", help: "the name in a certificate, such as spiffe://acme/web" },
-	priority: { type: "string", help: "of the call" },
-	gpu: { type: "string", help: "GPUs that the call holds" },
-	taint: { type: "string", multiple: true, help: "key of a taint of the node; several allowed" },
+	priority: { type: "string", help: "priority of the call" },
+	gpu: { type: "string", help: "number of GPUs that the call requests" },
+	taint: { type: "string", multiple: true, help: "key of a taint on the node; repeatable" },
 	...configFlags(),
 } as const;
 
@@ -61,7 +61,7 @@ export async function accessCommand(args: string[]): Promise<number> {
 
 const decide = (rules: readonly AccessRule[] | undefined, identity: string, operation: Operation) =>
 	rules === undefined
-		? { allowed: true, why: "there are no rules, so every peer that is let in may do everything" }
+		? { allowed: true, why: "there are no access rules, so every peer that can connect may do everything" }
 		: decideAccess(rules, identity, operation);
 
 function readOperation(verb: string | undefined, what: string | undefined): Operation {

@@ -11,15 +11,15 @@ import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import { type FlagValues, listOf, pairs, parseFlags, UsageError } from "./parse-flags.js";
 
 const FLAGS = {
-	gpu: { type: "string", help: "GPUs that it holds, or a fraction below 1 of one" },
-	memory: { type: "string", help: 'memory that it holds: "4Gi"' },
-	cpu: { type: "string", help: "cores that it holds" },
-	node: { type: "string", help: "name of the node; default: one with room" },
-	label: { type: "string", multiple: true, help: "key=value that the node must have; several allowed" },
-	cwd: { type: "string", help: "directory on the node; default: the path of this one" },
-	env: { type: "string", multiple: true, help: "key=value for the program; several allowed" },
-	sandbox: { type: "boolean", help: "it changes files in its directory alone, and reaches no network" },
-	timeout: { type: "string", help: 'it is ended after this time: "90s", "2h"' },
+	gpu: { type: "string", help: "number of GPUs to reserve, or a fraction of one" },
+	memory: { type: "string", help: 'memory to reserve, such as "4Gi"' },
+	cpu: { type: "string", help: "CPU cores to reserve" },
+	node: { type: "string", help: "node to run on; default: any node with capacity" },
+	label: { type: "string", multiple: true, help: "key=value label that the node must have; repeatable" },
+	cwd: { type: "string", help: "working directory on the node; default: the current path" },
+	env: { type: "string", multiple: true, help: "key=value environment variable for the program; repeatable" },
+	sandbox: { type: "boolean", help: "allow writes only in the working directory, and no network access" },
+	timeout: { type: "string", help: 'stop the program after this time, such as "90s" or "2h"' },
 	...JOIN_FLAGS,
 } as const;
 
@@ -41,8 +41,8 @@ export async function execCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	const [program, ...rest] = split < 0 ? [] : args.slice(split + 1);
-	if (positionals.length > 0) throw new UsageError(`the program stands behind --, not before it\n${USAGE}`);
-	if (program === undefined) throw new UsageError(`which program?\n${USAGE}`);
+	if (positionals.length > 0) throw new UsageError(`put the program after --, not before it\n${USAGE}`);
+	if (program === undefined) throw new UsageError(`missing program\n${USAGE}`);
 	return askCluster(flags, async ({ runtime, nodes, silence }) => {
 		if (nodes.length === 0) throw new UsageError(silence);
 		const run = placerOf(runtime.place(), flags).spawnProcess(program, rest, {
@@ -77,7 +77,8 @@ function placerOf(placer: Placer, flags: FlagValues): Placer {
 /** @returns the exit code of this command */
 async function follow(run: ProcessRun): Promise<number> {
 	realClock.schedule(EXPLAIN_AFTER, () => {
-		if (run.status === "pending" && process.stderr.isTTY) console.error(`skein: it waits: ${run.explain().summary}`);
+		if (run.status === "pending" && process.stderr.isTTY)
+			console.error(`skein: waiting for a node: ${run.explain().summary}`);
 	});
 	// Other commands end at once when the reader of their output leaves. This one first ends the program.
 	process.stdout.removeAllListeners("error");

@@ -13,10 +13,10 @@ import { printTable } from "./printing.js";
 const LIST_FLAGS = {
 	...CLUSTER_FLAGS,
 	at: STORE_FLAGS.at,
-	long: { type: "boolean", help: "with sizes and times" },
+	long: { type: "boolean", help: "show sizes and times" },
 } as const;
 
-const LIST_USAGE = "usage: skein ls skein://node[/folder/path] [options]";
+const LIST_USAGE = "usage: skein ls skein://node[/directory/path] [options]";
 
 /** `skein ls` lists the files that a node offers, or those in a bucket. */
 export async function listCommand(args: string[]): Promise<number> {
@@ -28,7 +28,7 @@ export async function listCommand(args: string[]): Promise<number> {
 	const [address, ...rest] = positionals;
 	if (address === undefined || rest.length > 0)
 		throw new UsageError(
-			`${address === undefined ? "which folder?" : `one folder at a time, not also "${rest[0]}"`}\n${LIST_USAGE}`,
+			`${address === undefined ? "missing directory" : `expected one directory, but also got "${rest[0]}"`}\n${LIST_USAGE}`,
 		);
 	const entries = await withFiles(flags, [address], () => listFolder(address, storeOptions(flags)));
 	if (flags.json === true) console.log(JSON.stringify(entries, null, 2));
@@ -53,7 +53,7 @@ const timeOf = (modified: number): string =>
 
 const CAT_FLAGS = { ...JOIN_FLAGS, ...STORE_FLAGS };
 
-const CAT_USAGE = "usage: skein cat skein://node/folder/path … [options]";
+const CAT_USAGE = "usage: skein cat skein://node/directory/path … [options]";
 
 /** `skein cat` prints files of nodes, web servers and stores while they arrive. */
 export async function catCommand(args: string[]): Promise<number> {
@@ -62,7 +62,7 @@ export async function catCommand(args: string[]): Promise<number> {
 		console.log(help);
 		return 0;
 	}
-	if (positionals.length === 0) throw new UsageError(`which file?\n${CAT_USAGE}`);
+	if (positionals.length === 0) throw new UsageError(`missing file\n${CAT_USAGE}`);
 	await withFiles(flags, positionals, async () => {
 		for (const address of positionals) {
 			await using file = await openFile(address, storeOptions(flags));
@@ -96,12 +96,13 @@ async function print(pieces: AsyncIterable<Uint8Array>, isOwn: boolean): Promise
 
 const COPY_FLAGS = {
 	...JOIN_FLAGS,
-	recursive: { type: "boolean", help: "copies folders with all that is in them; also -r" },
-	timeout: { type: "string", help: "time without an answer, after which it fails; default 30s" },
+	recursive: { type: "boolean", help: "copy directories recursively; also -r" },
+	timeout: { type: "string", help: "fail after this long without a response; default 30s" },
 	...STORE_FLAGS,
 } as const;
 
-const COPY_USAGE = "usage: skein cp from … to [options]      each is a path or an address; from may be - for the input";
+const COPY_USAGE =
+	"usage: skein cp from … to [options]      each is a path or an address; from may be - for standard input";
 
 /** `skein cp` copies files between this machine, nodes, stores and web servers. */
 export async function copyCommand(args: string[]): Promise<number> {
@@ -114,9 +115,10 @@ export async function copyCommand(args: string[]): Promise<number> {
 	const from = positionals.slice(0, -1);
 	const to = positionals.at(-1);
 	if (to === undefined || from.length === 0)
-		throw new UsageError(`${to === undefined ? "which file?" : "where to?"}\n${COPY_USAGE}`);
-	if (to === "-") throw new UsageError("`skein cat` prints a file");
-	if (from.length > 1 && from.includes("-")) throw new UsageError(`the input is copied alone\n${COPY_USAGE}`);
+		throw new UsageError(`${to === undefined ? "missing source" : "missing destination"}\n${COPY_USAGE}`);
+	if (to === "-") throw new UsageError("to print a file, use `skein cat`");
+	if (from.length > 1 && from.includes("-"))
+		throw new UsageError(`standard input cannot be combined with other sources\n${COPY_USAGE}`);
 	// After the first signal, the parts of unfinished files are removed. A second one ends the command at once.
 	const told = new AbortController();
 	for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => told.abort(signal));
@@ -154,10 +156,10 @@ function addressOf(word: string): string {
 
 const HASHING_FLAGS = {
 	...JOIN_FLAGS,
-	key: { type: "string", help: "file with a private key, which signs the manifest" },
+	key: { type: "string", help: "private key file with which to sign the manifest" },
 } as const;
 
-const MANIFEST_USAGE = "usage: skein manifest skein://node/folder[/path] [options] > file.manifest";
+const MANIFEST_USAGE = "usage: skein manifest skein://node/directory[/path] [options] > file.manifest";
 
 /** `skein manifest` prints the manifest of a file or folder: the hashes of all blocks, by which readers check what they get. */
 export async function manifestCommand(args: string[]): Promise<number> {
@@ -175,9 +177,9 @@ export async function manifestCommand(args: string[]): Promise<number> {
 
 const SPLIT_FLAGS = {
 	...JOIN_FLAGS,
-	parts: { type: "string", help: "how many are needed, and how many more there are; default 4+2" },
-	out: { type: "string", help: "folder for the parts and their manifest; default: this one" },
-	key: { type: "string", help: "file with a private key, which signs the manifest" },
+	parts: { type: "string", help: "number of data parts + parity parts; default 4+2" },
+	out: { type: "string", help: "directory for the parts and their manifest; default: the current one" },
+	key: { type: "string", help: "private key file with which to sign the manifest" },
 } as const;
 
 const SPLIT_USAGE = "usage: skein split file:path [options]";

@@ -23,9 +23,9 @@ export async function withFiles<T>(
 export const MANIFEST_FLAGS = {
 	manifest: {
 		type: "string",
-		help: "address of the folder's manifest; files are checked, and may come from several copies",
+		help: "address of the directory's manifest; files are verified against it, and may come from several copies",
 	},
-	signer: { type: "string", help: "file with the public key or certificate of whoever must have signed the manifest" },
+	signer: { type: "string", help: "public key or certificate file of the manifest's required signer" },
 } as const;
 
 interface ManifestOptions {
@@ -41,8 +41,8 @@ export function manifestOptions({ manifest, signer }: Readonly<Record<string, un
 }
 
 export const STORE_FLAGS = {
-	at: { type: "string", help: "reads a store as it was then: 2026-12-01, or 2026-12-01T08:30Z" },
-	restore: { type: "boolean", help: "orders files that are in an archive; that costs money, and takes hours" },
+	at: { type: "string", help: "read a store as of this time: 2026-12-01, or 2026-12-01T08:30Z" },
+	restore: { type: "boolean", help: "restore files from archival storage; this costs money and takes hours" },
 } as const;
 
 export const storeOptions = ({
@@ -54,11 +54,11 @@ export const storeOptions = ({
 });
 
 export const CACHE_FLAGS = {
-	cache: { type: "string", help: "folder of the cache; default ~/.cache/skein" },
-	limit: { type: "string", help: "bytes of the cache; default 10Gi" },
-	share: { type: "string", help: "the most bytes that this address adds to the cache; default: its limit" },
-	"cache-key": { type: "string", help: "file with a secret, with which the cache is encrypted" },
-	bandwidth: { type: "string", help: "the most bytes per second that are fetched; default: no limit" },
+	cache: { type: "string", help: "cache directory; default ~/.cache/skein" },
+	limit: { type: "string", help: "cache size; default 10Gi" },
+	share: { type: "string", help: "maximum bytes that this address adds to the cache; default: the cache size" },
+	"cache-key": { type: "string", help: "file with a secret that encrypts the cache" },
+	bandwidth: { type: "string", help: "maximum bytes fetched per second; default: no limit" },
 } as const;
 
 export function cacheOptions(flags: Readonly<Record<string, unknown>>): OpenOptions & { readonly cache: string } {

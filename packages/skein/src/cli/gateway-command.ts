@@ -18,11 +18,14 @@ import { toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
 	...configFlags("entry", "expose", "serve", "transport", "seed", "threads", "insecure"),
-	http: { type: "string", help: "where to listen; default 127.0.0.1:8080" },
-	grpc: { type: "string", help: "where to serve gRPC, such as 127.0.0.1:8081; default: nowhere" },
-	mcp: { type: "boolean", help: "serve one agent over standard input and output; HTTP only where --http says so" },
-	"answers-to": { type: "string", help: "number of the open descriptor that gets the answers of --mcp; default 1" },
-	grace: { type: "string", help: "how long running calls may finish when told to stop; default 10s" },
+	http: { type: "string", help: "address for HTTP; default 127.0.0.1:8080" },
+	grpc: { type: "string", help: "address for gRPC, such as 127.0.0.1:8081; default: off" },
+	mcp: {
+		type: "boolean",
+		help: "serve MCP to one agent over standard input and output; HTTP is then off unless --http is given",
+	},
+	"answers-to": { type: "string", help: "file descriptor for the responses of --mcp; default 1" },
+	grace: { type: "string", help: "grace period for running calls at shutdown; default 10s" },
 } as const;
 
 export async function gatewayCommand(args: string[]): Promise<number> {
@@ -98,7 +101,7 @@ async function importGrpc(): Promise<typeof Grpc> {
 		return await import("@grpc/grpc-js");
 	} catch (cause) {
 		if ((cause as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw cause;
-		throw new UsageError("--grpc needs a library that is not installed here: `npm install @grpc/grpc-js@1`", { cause });
+		throw new UsageError("--grpc needs a library that is not installed: `npm install @grpc/grpc-js@1`", { cause });
 	}
 }
 
@@ -115,7 +118,7 @@ function addressOf(flag: string, address: string, { insecure }: ResolvedConfig):
 	if (parsed.isOwn || insecure) return parsed;
 	throw new SkeinError(
 		"SKEIN_TRANSPORT_INSECURE",
-		`${flag} is ${address}, where whoever reaches this machine can call the exposed functions; use 127.0.0.1:${parsed.port} behind a proxy that knows its users and does TLS, which the gateway does not, or --insecure`,
+		`${flag} is ${address}, so anyone who can reach this machine could call the exposed functions; use 127.0.0.1:${parsed.port} behind a proxy that does authentication and TLS, which the gateway does not, or pass --insecure`,
 	);
 }
 

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseFlags, UsageError } from "./parse-flags.js";
 
-const USAGE = "usage: skein init [file]; default: skein-example.ts, in src where there is such a folder";
+const USAGE = "usage: skein init [file]; default: skein-example.ts, in src if that directory exists";
 
 /** The example has no `await` outside a function, because CommonJS does not allow that. */
 const EXAMPLE = `import { currentTask, distributed, spawnFn } from "skein";
@@ -41,7 +41,7 @@ export function initCommand(args: string[]): Promise<number> {
 	if (rest.length > 0) throw new UsageError(`unexpected "${rest[0]}"\n${USAGE}`);
 	if (!/\.[cm]?ts$/.test(file)) throw new UsageError(`the example is TypeScript: "${file}" does not end in .ts`);
 	const added = addFile(file);
-	console.log(`${file} ${added ? "was added" : "is there already"}. Run it on two nodes:\n\n  ${commandFor(file)}`);
+	console.log(`${file} ${added ? "was added" : "already exists"}. Run it on two nodes:\n\n  ${commandFor(file)}`);
 	return Promise.resolve(0);
 }
 
@@ -56,10 +56,10 @@ function addFile(file: string): boolean {
 		return true;
 	} catch (error) {
 		const { code, message } = error as NodeJS.ErrnoException;
-		if (code !== "EEXIST") throw new UsageError(`the example cannot be written: ${message}`);
+		if (code !== "EEXIST") throw new UsageError(`could not write the example: ${message}`);
 		if (statSync(file, { throwIfNoEntry: false })?.isFile() === true && readFileSync(file, "utf8") === EXAMPLE)
 			return false;
-		throw new UsageError(`${file} is there already and stays as it is; name another file: npx skein init other.ts`);
+		throw new UsageError(`${file} already exists and was not changed; choose another file: npx skein init other.ts`);
 	}
 }
 

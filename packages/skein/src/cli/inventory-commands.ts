@@ -10,8 +10,8 @@ import { eachSecond, printTable, writeBytes } from "./printing.js";
 import { complain } from "./task-commands.js";
 
 const ACTORS_FLAGS = {
-	class: { type: "string", help: "only the actors of this class: its id, or the name at its end" },
-	watch: { type: "boolean", help: "each second anew, until Ctrl+C; with --json a line each second" },
+	class: { type: "string", help: "only actors of this class, given by its id or its name" },
+	watch: { type: "boolean", help: "refresh every second until Ctrl+C; with --json, print one line per second" },
 	...CLUSTER_FLAGS,
 } as const;
 const ACTORS_USAGE = "usage: skein actors [options]";
@@ -41,7 +41,7 @@ export async function actorsCommand(args: string[]): Promise<number> {
 			if (flags.json === true) console.log(JSON.stringify(rows, null, flags.watch === true ? undefined : 2));
 			else if (answers.length > 0) printActors(rows, count);
 			for (const { node, answer: list } of answers)
-				for (const thread of list.silent) console.error(`thread ${thread} of ${node} is busy and has not answered`);
+				for (const thread of list.silent) console.error(`thread ${thread} of ${node} is busy and did not respond`);
 			return complain(answer, others);
 		}),
 	);
@@ -57,16 +57,14 @@ function printActors(rows: readonly ActorRow[], count: number): void {
 			node: `${node}, thread ${thread}`,
 		})),
 	);
-	console.log(
-		`${count} actors live${rows.length < count ? `, and ${rows.length} are shown, from the busiest on` : ""}`,
-	);
+	console.log(`${count} active actors${rows.length < count ? `, showing the ${rows.length} busiest` : ""}`);
 }
 
 const CHANNELS_FLAGS = {
-	watch: { type: "boolean", help: "each second anew, until Ctrl+C; with --json a line each second" },
+	watch: { type: "boolean", help: "refresh every second until Ctrl+C; with --json, print one line per second" },
 	...CLUSTER_FLAGS,
 } as const;
-const CHANNELS_USAGE = "usage: skein channels [options]; it counts for a second first";
+const CHANNELS_USAGE = "usage: skein channels [options]; it samples for one second first";
 const PAUSE = 1_000;
 
 interface ChannelRow extends ChannelView {
@@ -174,7 +172,7 @@ export async function objectsCommand(args: string[]): Promise<number> {
 }
 
 function printObjects(rows: readonly ObjectRow[]): void {
-	if (rows.length === 0) console.log("no program keeps a value");
+	if (rows.length === 0) console.log("there are no shared values or kept results");
 	printTable(
 		rows.map(({ node, of = "a shared value", byteLength, in: where, owner, copies }) => ({
 			node,
@@ -182,7 +180,7 @@ function printObjects(rows: readonly ObjectRow[]): void {
 			in: where,
 			value: of,
 			"copies on": copies.join(", ") || "-",
-			"kept by": owner.thread === undefined ? owner.node : `${owner.node}, thread ${owner.thread}`,
+			"held by": owner.thread === undefined ? owner.node : `${owner.node}, thread ${owner.thread}`,
 		})),
 	);
 }

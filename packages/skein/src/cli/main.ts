@@ -4,168 +4,192 @@ import { describeError } from "../internal/error-entry.js";
 import "../internal/services.js";
 import { UsageError } from "./parse-flags.js";
 
-/** A command loads only its own modules, because they take longer than the work of most commands. */
-const COMMANDS: Readonly<Record<string, { run: (args: string[]) => Promise<number>; does: string }>> = {
-	init: {
-		run: async (args) => (await import("./init-command.js")).initCommand(args),
-		does: "init [file]                                          adds an example that runs to this project",
+interface Command {
+	/** Imports the command's modules only when it runs, because loading them takes longer than most commands do. */
+	readonly run: (args: string[]) => Promise<number>;
+	readonly help: readonly [typicalArguments: string, summary: string];
+}
+
+/** The commands, grouped and ordered as `skein --help` lists them. */
+const GROUPS: Readonly<Record<string, Readonly<Record<string, Command>>>> = {
+	"Start here": {
+		init: {
+			run: async (args) => (await import("./init-command.js")).initCommand(args),
+			help: ["[file]", "add a runnable example to this project"],
+		},
+		run: {
+			run: async (args) => (await import("./run-command.js")).runCommand(args),
+			help: ["app.ts [--nodes 3] [--dashboard]", "run a program, optionally on local nodes"],
+		},
+		call: {
+			run: async (args) => (await import("./call-command.js")).callCommand(args),
+			help: ["my-app/fib 30", "call a function on a running node"],
+		},
+		tasks: {
+			run: async (args) => (await import("./task-commands.js")).tasksCommand(args),
+			help: ["[--state waiting] [--watch]", "list recent calls and their outcomes"],
+		},
+		logs: {
+			run: async (args) => (await import("./task-commands.js")).logsCommand(args),
+			help: ["[--follow] [--task id]", "print the logs of tasks"],
+		},
+		top: {
+			run: async (args) => (await import("./top-command.js")).topCommand(args),
+			help: ["", "show the busiest nodes and functions, live"],
+		},
+		config: {
+			run: async (args) => (await import("./config-commands.js")).configCommand(args),
+			help: ["", "show the settings and where each comes from"],
+		},
 	},
-	run: {
-		run: async (args) => (await import("./run-command.js")).runCommand(args),
-		does: "run app.ts [--nodes 3] [--dashboard] [--transport unix|tcp|memory|nats://…]  a program, with nodes beside it",
+	Cluster: {
+		node: {
+			run: async (args) => (await import("./node-command.js")).nodeCommand(args),
+			help: ["[--entry app.ts] [--seed uri]", "run one node until it is stopped"],
+		},
+		nodes: {
+			run: async (args) => (await import("./nodes-command.js")).nodesCommand(args),
+			help: ["", "list the nodes of the cluster"],
+		},
+		cluster: {
+			run: async (args) => (await import("./cluster-command.js")).clusterCommand(args),
+			help: ["start|status|chaos|stop|…", "manage a test cluster on this machine"],
+		},
+		gateway: {
+			run: async (args) => (await import("./gateway-command.js")).gatewayCommand(args),
+			help: ["--entry jobs.ts", "expose functions over HTTP, gRPC and MCP"],
+		},
+		exec: {
+			run: async (args) => (await import("./exec-command.js")).execCommand(args),
+			help: ["[--gpu 1] -- python3 train.py", "run a command on a node, as if it ran here"],
+		},
+		profile: {
+			run: async (args) => (await import("./profile-command.js")).profileCommand(args),
+			help: ["[--seconds 10] [--node a]", "write a CPU profile of the cluster's threads"],
+		},
+		actors: {
+			run: async (args) => (await import("./inventory-commands.js")).actorsCommand(args),
+			help: ["[--class Cart]", "list active actors and their mailboxes"],
+		},
+		channels: {
+			run: async (args) => (await import("./inventory-commands.js")).channelsCommand(args),
+			help: ["", "list channels with their fill level and drops"],
+		},
+		objects: {
+			run: async (args) => (await import("./inventory-commands.js")).objectsCommand(args),
+			help: ["", "list shared values and kept results"],
+		},
+		place: {
+			run: async (args) => (await import("./placement-commands.js")).placeCommand(args),
+			help: ["--dry-run [--gpu 1]", "show where a call would be scheduled, and why"],
+		},
+		explain: {
+			run: async (args) => (await import("./placement-commands.js")).explainCommand(args),
+			help: ["<task>", "explain a task's placement, or why it waits"],
+		},
+		label: {
+			run: async (args) => (await import("./change-commands.js")).labelCommand(args),
+			help: ["<node> key=value|key-", "add or remove a node label"],
+		},
+		taint: {
+			run: async (args) => (await import("./change-commands.js")).taintCommand(args),
+			help: ["<node> key=value:Effect|key-", "add or remove a node taint"],
+		},
+		cordon: {
+			run: async (args) => (await import("./change-commands.js")).cordonCommand(args),
+			help: ["<node>", "stop scheduling new calls on a node"],
+		},
+		uncordon: {
+			run: async (args) => (await import("./change-commands.js")).uncordonCommand(args),
+			help: ["<node>", "resume scheduling calls on a node"],
+		},
+		drain: {
+			run: async (args) => (await import("./change-commands.js")).drainCommand(args),
+			help: ["<node> [--grace 30s]", "cordon a node and wait for its calls to finish"],
+		},
+		certs: {
+			run: async (args) => (await import("./certs-command.js")).certsCommand(args),
+			help: ["init|issue <name>", "create a CA and TLS certificates"],
+		},
+		access: {
+			run: async (args) => (await import("./config-commands.js")).accessCommand(args),
+			help: ["test --identity <name> …", "check a request against the access rules"],
+		},
 	},
-	exec: {
-		run: async (args) => (await import("./exec-command.js")).execCommand(args),
-		does: "exec [--gpu 1] [--memory 4Gi] -- python3 train.py      a program on some node, as if it ran here",
+	Workflows: {
+		durable: {
+			run: async (args) => (await import("./durable-command.js")).durableCommand(args),
+			help: ["list|show|retry|replay|…", "inspect and manage workflow runs"],
+		},
 	},
-	node: {
-		run: async (args) => (await import("./node-command.js")).nodeCommand(args),
-		does: "node [--entry f] [--transport uri] [--seed uri]        one node, until it is told to stop",
+	Files: {
+		ls: {
+			run: async (args) => (await import("./file-commands.js")).listCommand(args),
+			help: ["skein://node/dir", "list the files that a node serves"],
+		},
+		cat: {
+			run: async (args) => (await import("./file-commands.js")).catCommand(args),
+			help: ["skein://node/dir/file", "print a file"],
+		},
+		cp: {
+			run: async (args) => (await import("./file-commands.js")).copyCommand(args),
+			help: ["[-r] <from>… <to>", "copy files to and from nodes and object stores"],
+		},
+		mount: {
+			run: async (args) => (await import("./mount-commands.js")).mountCommand(args),
+			help: ["skein://node/dir /mnt/dir", "mount a remote directory"],
+		},
+		warm: {
+			run: async (args) => (await import("./mount-commands.js")).warmCommand(args),
+			help: ["skein://node/dir", "prefetch files into the cache of mounts"],
+		},
+		volumes: {
+			run: async (args) => (await import("./volumes-command.js")).volumesCommand(args),
+			help: ["docker|csi", "serve mounts as Docker or Kubernetes volumes"],
+		},
+		manifest: {
+			run: async (args) => (await import("./file-commands.js")).manifestCommand(args),
+			help: ["skein://node/dir", "print the hashes with which readers verify files"],
+		},
+		split: {
+			run: async (args) => (await import("./file-commands.js")).splitCommand(args),
+			help: ["file:path [--parts 4+2]", "split a file into erasure-coded parts"],
+		},
 	},
-	nodes: {
-		run: async (args) => (await import("./nodes-command.js")).nodesCommand(args),
-		does: "nodes [--seed uri] [--json]                           what the cluster looks like now",
-	},
-	tasks: {
-		run: async (args) => (await import("./task-commands.js")).tasksCommand(args),
-		does: "tasks [--function name] [--state waiting] [--watch]    what programs have called, and what became of it",
-	},
-	logs: {
-		run: async (args) => (await import("./task-commands.js")).logsCommand(args),
-		does: "logs [--follow] [--node a] [--task id]                 what tasks write, on nodes that keep it",
-	},
-	top: {
-		run: async (args) => (await import("./top-command.js")).topCommand(args),
-		does: "top [--seed uri]                                      the busiest nodes and functions, each second anew",
-	},
-	profile: {
-		run: async (args) => (await import("./profile-command.js")).profileCommand(args),
-		does: "profile [--seconds 10] [--node a]                      write a CPU profile of all threads of the cluster",
-	},
-	actors: {
-		run: async (args) => (await import("./inventory-commands.js")).actorsCommand(args),
-		does: "actors [--class Cart] [--watch]                        the actors that live, and the messages that wait",
-	},
-	channels: {
-		run: async (args) => (await import("./inventory-commands.js")).channelsCommand(args),
-		does: "channels [--watch] [--json]                            how full channels are, their messages, waits and drops",
-	},
-	objects: {
-		run: async (args) => (await import("./inventory-commands.js")).objectsCommand(args),
-		does: "objects [--json]                                      shared values and kept results, and who keeps them",
-	},
-	gateway: {
-		run: async (args) => (await import("./gateway-command.js")).gatewayCommand(args),
-		does: "gateway --entry jobs.ts [--http 127.0.0.1:8080]        functions for those that are no nodes",
-	},
-	place: {
-		run: async (args) => (await import("./placement-commands.js")).placeCommand(args),
-		does: "place --dry-run [--gpu n] [--label k=v] [--seed uri]  where a call would go now, and why",
-	},
-	explain: {
-		run: async (args) => (await import("./placement-commands.js")).explainCommand(args),
-		does: "explain <task> [--seed uri]                           why a task runs where it runs, or why it waits",
-	},
-	taint: {
-		run: async (args) => (await import("./change-commands.js")).taintCommand(args),
-		does: "taint <node> key=value:Effect | key-                  keep calls away from a running node",
-	},
-	label: {
-		run: async (args) => (await import("./change-commands.js")).labelCommand(args),
-		does: "label <node> key=value | key-                         what calls may ask for",
-	},
-	cordon: {
-		run: async (args) => (await import("./change-commands.js")).cordonCommand(args),
-		does: "cordon <node>, uncordon <node>                        no new calls go there, or they do again",
-	},
-	uncordon: { run: async (args) => (await import("./change-commands.js")).uncordonCommand(args), does: "" },
-	drain: {
-		run: async (args) => (await import("./change-commands.js")).drainCommand(args),
-		does: "drain <node> [--grace 30s]                            cordon it, and wait until nothing runs there",
-	},
-	cluster: {
-		run: async (args) => (await import("./cluster-command.js")).clusterCommand(args),
-		does: "cluster start --nodes 10 | status | inject | chaos | stop  nodes on this machine, to try things with",
-	},
-	call: {
-		run: async (args) => (await import("./call-command.js")).callCommand(args),
-		does: "call my-app/fib 30 [--seed uri]                       call a function of a running node",
-	},
-	mount: {
-		run: async (args) => (await import("./mount-commands.js")).mountCommand(args),
-		does: "mount skein://node/folder /mnt/folder [--seed uri]    a folder of a node, for every program",
-	},
-	volumes: {
-		run: async (args) => (await import("./volumes-command.js")).volumesCommand(args),
-		does: "volumes docker|csi [--seed uri]                       mounts for containers of Docker or Kubernetes",
-	},
-	warm: {
-		run: async (args) => (await import("./mount-commands.js")).warmCommand(args),
-		does: "warm skein://node/folder [--seed uri]                 fetches files into the cache that mounts use",
-	},
-	ls: {
-		run: async (args) => (await import("./file-commands.js")).listCommand(args),
-		does: "ls skein://node/folder [--long] [--seed uri]          the files that a node offers",
-	},
-	cat: {
-		run: async (args) => (await import("./file-commands.js")).catCommand(args),
-		does: "cat skein://node/folder/path [--seed uri]             prints a file of a node, as it comes",
-	},
-	cp: {
-		run: async (args) => (await import("./file-commands.js")).copyCommand(args),
-		does: "cp from … to [-r] [--seed uri]                        copies files to and from nodes and stores",
-	},
-	config: {
-		run: async (args) => (await import("./config-commands.js")).configCommand(args),
-		does: "config [--config file]                                what is configured here, and where each value comes from",
-	},
-	manifest: {
-		run: async (args) => (await import("./file-commands.js")).manifestCommand(args),
-		does: "manifest skein://node/folder/path [--key file]         the hashes of a file, by which readers check it",
-	},
-	split: {
-		run: async (args) => (await import("./file-commands.js")).splitCommand(args),
-		does: "split file:path --parts 4+2 --out folder              parts of a file, of which any 2 may be lost",
-	},
-	access: {
-		run: async (args) => (await import("./config-commands.js")).accessCommand(args),
-		does: "access test --identity name call my-app/fib           whether the rules allow it, and which",
-	},
-	certs: {
-		run: async (args) => (await import("./certs-command.js")).certsCommand(args),
-		does: "certs init | issue node-a                             certificates by which nodes know each other",
-	},
-	durable: {
-		run: async (args) => (await import("./durable-command.js")).durableCommand(args),
-		does: "durable list | show | retry | cancel | replay            calls that are stored",
-	},
-	build: {
-		run: async (args) =>
-			(await import("./with-types.js")).withTypes(async () =>
-				(await import("./project-commands.js")).buildCommand(args),
-			),
-		does: "build [--project tsconfig.json] [--explain]             JavaScript, declarations and skein.manifest.json",
-	},
-	check: {
-		run: async (args) =>
-			(await import("./with-types.js")).withTypes(async () =>
-				(await import("./project-commands.js")).checkCommand(args),
-			),
-		does: "check [--accept]                                     hold the functions against skein.lock",
+	Build: {
+		build: {
+			run: async (args) =>
+				(await import("./with-types.js")).withTypes(async () =>
+					(await import("./project-commands.js")).buildCommand(args),
+				),
+			help: ["[--project tsconfig.json]", "emit JavaScript, declarations and the manifest"],
+		},
+		check: {
+			run: async (args) =>
+				(await import("./with-types.js")).withTypes(async () =>
+					(await import("./project-commands.js")).checkCommand(args),
+				),
+			help: ["[--accept]", "check function contracts against skein.lock"],
+		},
 	},
 };
 
-const usage = (): string =>
-	[
-		"usage: skein <command>",
+const COMMANDS: Readonly<Record<string, Command>> = Object.assign({}, ...Object.values(GROUPS));
+
+function usage(): string {
+	const synopsis = ([name, { help }]: [string, Command]): string => `${name} ${help[0]}`;
+	const width = Math.max(...Object.entries(COMMANDS).map((command) => synopsis(command).length));
+	return [
+		"usage: skein <command> [options]",
+		...Object.entries(GROUPS).flatMap(([title, commands]) => [
+			`\n${title}:`,
+			...Object.entries(commands).map((command) => `  ${synopsis(command).padEnd(width)}  ${command[1].help[1]}`),
+		]),
 		"",
-		...Object.values(COMMANDS)
-			.filter(({ does }) => does !== "")
-			.map(({ does }) => `  ${does}`),
-		"",
-		"skein <command> --help says more",
-		"skein --version prints the release",
+		"skein <command> --help  shows the options of a command",
+		"skein --version         prints the release",
 	].join("\n");
+}
 
 async function main([name = "--help", ...args]: string[]): Promise<number> {
 	if (name === "--help" || name === "-h") {

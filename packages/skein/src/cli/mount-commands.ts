@@ -14,17 +14,17 @@ import { parseFlags, UsageError } from "./parse-flags.js";
 
 const MOUNT_FLAGS = {
 	...JOIN_FLAGS,
-	timeout: { type: "string", help: "time without data, after which a read fails; default 30s" },
+	timeout: { type: "string", help: "fail a read after this long without data; default 30s" },
 	...CACHE_FLAGS,
 	...MANIFEST_FLAGS,
 	...STORE_FLAGS,
-	write: { type: "boolean", help: "programs may change files, too; each is stored when it is closed" },
-	links: { type: "boolean", help: "shows links as links, and not as their files; --write does that, too" },
+	write: { type: "boolean", help: "allow writes; each file is stored when it is closed" },
+	links: { type: "boolean", help: "show symbolic links as links instead of following them; implied by --write" },
 	health: { type: "string", help: "address for /health, /ready and /metrics, such as 0.0.0.0:7401" },
-	"allow-others": { type: "boolean", help: "other users of this machine may read, too" },
+	"allow-others": { type: "boolean", help: "allow other users of this machine to read" },
 } as const;
 
-const MOUNT_USAGE = "usage: skein mount skein://node/folder [copy ...] /mnt/folder [options]";
+const MOUNT_USAGE = "usage: skein mount skein://node/directory [copy ...] /mnt/directory [options]";
 
 /** `skein mount` shows a folder of a node as a folder of this machine, until the command is told to stop. */
 export async function mountCommand(args: string[]): Promise<number> {
@@ -37,7 +37,7 @@ export async function mountCommand(args: string[]): Promise<number> {
 	const folder = positionals.at(-1);
 	if (folder === undefined || addresses.length === 0)
 		throw new UsageError(
-			`${folder === undefined ? "which folder?" : "one folder, and one place for it"}\n${MOUNT_USAGE}`,
+			`${folder === undefined ? "missing directory" : "expected a directory and a mount point"}\n${MOUNT_USAGE}`,
 		);
 	const options: MountOptions = {
 		...cacheOptions(flags),
@@ -54,7 +54,7 @@ export async function mountCommand(args: string[]): Promise<number> {
 		runtime.run(async () => {
 			askForRangesDirectly();
 			let view: Mount | undefined;
-			const findProblem = () => (view === undefined ? "The folder is not mounted yet." : view.metrics().trouble);
+			const findProblem = () => (view === undefined ? "The directory is not mounted yet." : view.metrics().trouble);
 			const health =
 				typeof flags.health === "string"
 					? await (await import("@skein/telemetry")).serveHealth(runtime, flags.health, findProblem)
@@ -79,7 +79,7 @@ const WARM_FLAGS = {
 	...STORE_FLAGS,
 } as const;
 
-const WARM_USAGE = "usage: skein warm skein://node/folder[/path] [copy ...] [options]";
+const WARM_USAGE = "usage: skein warm skein://node/directory[/path] [copy ...] [options]";
 
 /** `skein warm` copies files of a node into the cache that mounts use. */
 export async function warmCommand(args: string[]): Promise<number> {
@@ -88,7 +88,7 @@ export async function warmCommand(args: string[]): Promise<number> {
 		console.log(help);
 		return 0;
 	}
-	if (positionals.length === 0) throw new UsageError(`which folder?\n${WARM_USAGE}`);
+	if (positionals.length === 0) throw new UsageError(`missing directory\n${WARM_USAGE}`);
 	const options = {
 		...cacheOptions(flags),
 		...manifestOptions(flags),
@@ -99,7 +99,7 @@ export async function warmCommand(args: string[]): Promise<number> {
 		warmCache(positionals, options),
 	);
 	if (process.stderr.isTTY) process.stderr.write("\r\x1b[K");
-	console.log(`${files} files with ${amountOf(total)} are in ${options.cache}`);
+	console.log(`${files} files (${amountOf(total)}) are cached in ${options.cache}`);
 	return 0;
 }
 

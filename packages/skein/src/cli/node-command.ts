@@ -17,16 +17,16 @@ import { toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
 	...configFlags("entry", "transport", "name", "seed", "label", "taint", "threads", "insecure"),
-	gpu: { type: "string", help: "number of GPUs; default: those that NVIDIA's driver tells of" },
-	"gpu-model": { type: "string", help: 'what calls may ask for, such as "H200"; with it --gpu is 1 by default' },
-	"gpu-memory": { type: "string", help: 'memory of each, such as "141Gi"; with it --gpu is 1 by default' },
+	gpu: { type: "string", help: "number of GPUs; default: those that the NVIDIA driver reports" },
+	"gpu-model": { type: "string", help: 'GPU model that calls can request, such as "H200"; makes --gpu default to 1' },
+	"gpu-memory": { type: "string", help: 'memory per GPU, such as "141Gi"; makes --gpu default to 1' },
 	"gpu-share": {
 		type: "string",
-		help: "which part of the machine's GPUs is this node's, when it has several nodes: 1/2, 2/2",
+		help: "this node's share of the machine's GPUs, if the machine has several nodes: 1/2, 2/2",
 	},
-	grace: { type: "string", help: "how long running calls may finish when told to stop; default 10s" },
-	faults: { type: "string", help: "folder with the faults of local nodes, which `skein cluster chaos` writes" },
-	quiet: { type: "boolean", help: "print only what tasks print" },
+	grace: { type: "string", help: "grace period for running calls at shutdown; default 10s" },
+	faults: { type: "string", help: "directory in which `skein cluster chaos` writes the faults of local nodes" },
+	quiet: { type: "boolean", help: "print only the output of tasks" },
 } as const;
 
 /** The exit code of a node that `skein cluster chaos` has stopped. A node that ends with 0 is not started again. */
@@ -85,8 +85,8 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	alive.hold();
 	const told = await stop;
 	const heard = manager.stopping();
-	const why = told === "disconnect" ? "the process that started it has ended" : `it got ${told}`;
-	sayInLog({ node: name, level: "info", message: `node ${name} ends, because ${why}` });
+	const why = told === "disconnect" ? "its parent process exited" : `it received ${told}`;
+	sayInLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
 	alive.close();
 	const chaosGrace = typeof flags.faults === "string" ? findStopGrace(flags.faults, name) : undefined;
 	// If the process that started this one has ended, nobody waits for the running calls.
@@ -167,7 +167,7 @@ function send(words: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
 		child.on("exit", () => sent());
 		child.on("error", ({ message }) => {
 			if (!isMissing) {
-				const why = `systemd waits for messages of this node, and its program systemd-notify cannot send them: ${message}`;
+				const why = `systemd expects notifications from this node, but systemd-notify could not send them: ${message}`;
 				process.emitWarning(why, { type: "SkeinWarning" });
 			}
 			isMissing = true;
@@ -184,7 +184,7 @@ function send(words: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
  */
 async function withOwnGpus(config: ResolvedConfig, share: string | undefined): Promise<ResolvedConfig> {
 	const [, position = 0, of = 0] = (/^(\d+)\/(\d+)$/.exec(share ?? "1/1") ?? []).map(Number);
-	if (position < 1 || position > of) throw new UsageError(`--gpu-share takes a part such as 1/2, not "${share}"`);
+	if (position < 1 || position > of) throw new UsageError(`--gpu-share takes a fraction such as 1/2, not "${share}"`);
 	if (config.node.capacity.gpu !== undefined) return config;
 	const found = (await readGpus()).filter((_, at) => at % of === position - 1);
 	if (found.length === 0) return config;

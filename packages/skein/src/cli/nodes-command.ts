@@ -9,7 +9,7 @@ import { parseFlags } from "./parse-flags.js";
 import { printTable, writeHeld } from "./printing.js";
 
 const FLAGS = {
-	gpus: { type: "boolean", help: "the GPUs of all nodes, and what they do now" },
+	gpus: { type: "boolean", help: "show the GPUs of all nodes and their current use" },
 	...CLUSTER_FLAGS,
 } as const;
 
@@ -135,7 +135,7 @@ async function findLost(runtime: Runtime, nodes: readonly NodeView[]): Promise<M
 	return {
 		lost: [...lost].map(([name, ago]) => ({ name, at: new Date(realDate() - ago) })),
 		notes: [
-			...(names.length === 0 ? [] : [`other nodes know of these, and they have not answered: ${names.join(", ")}`]),
+			...(names.length === 0 ? [] : [`other nodes report these nodes, but they did not respond: ${names.join(", ")}`]),
 			...(denials.length === 0 ? [] : [`lost nodes may be missing here: ${denials[0]}`]),
 		],
 	};

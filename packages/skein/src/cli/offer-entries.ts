@@ -22,7 +22,7 @@ export function offerEntries(entries: readonly string[]): OfferedEntries {
 	const files = entries.map(entryFile);
 	const { functions, problems, built } = knownFunctions(files);
 	for (const one of functions) registerElsewhere(one, { bySyntax: true });
-	for (const { message } of problems) console.error(`skein: the functions of a module are not offered: ${message}`);
+	for (const { message } of problems) console.error(`skein: could not serve the functions of a module: ${message}`);
 	return { files, functions, built };
 }
 
@@ -61,7 +61,7 @@ export const offerFile = distributed(
 		if (known === undefined) offerEntries([file]);
 		else if (known !== mtimeMs)
 			throw new UsageError(
-				`${file} has changed since the cluster knows it; start it again: skein cluster stop, then start`,
+				`${file} has changed since the cluster loaded it; restart the cluster: skein cluster stop, then start`,
 			);
 		offered.set(file, mtimeMs);
 	},

@@ -13,7 +13,7 @@ export type Flag = Omit<SettingFlag, "multiple"> & Partial<SettingFlag>;
 
 /** The flags of commands that read the configuration, with those that replace settings of it. */
 export const configFlags = (...names: readonly string[]): Readonly<Record<string, Flag>> => ({
-	config: { type: "string", help: "configuration file; default: skein.config.* of this directory" },
+	config: { type: "string", help: "configuration file; default: skein.config.* in this directory" },
 	...settingFlags(...names),
 });
 
@@ -43,7 +43,8 @@ export function parseFlags(args: readonly string[], flags: Readonly<Record<strin
 }
 
 function helpOf(flags: Readonly<Record<string, Flag>>, usage: string): string {
-	const lines = Object.entries(flags).map(([name, { help }]) => `  --${name.padEnd(12)} ${help}`);
+	const width = Math.max(0, ...Object.keys(flags).map((name) => name.length));
+	const lines = Object.entries(flags).map(([name, { help }]) => `  --${name.padEnd(width)}  ${help}`);
 	return [usage, "", ...lines].join("\n");
 }
 
@@ -69,7 +70,7 @@ export function pairs(values: readonly string[], flag: string): Record<string, s
 /** Returns the only argument that is no flag. @throws UsageError if there is none, or more than one */
 export function onlyOne([address, ...rest]: readonly string[], what: "file" | "folder", usage: string): string {
 	if (address !== undefined && rest.length === 0) return address;
-	throw new UsageError(`${address === undefined ? `which ${what}?` : `one ${what} at a time`}\n${usage}`);
+	throw new UsageError(`${address === undefined ? `missing ${what}` : `expected only one ${what}`}\n${usage}`);
 }
 
 /** The error for a file that is not there. */

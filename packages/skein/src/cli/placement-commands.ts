@@ -10,16 +10,16 @@ import { printTable } from "./printing.js";
 import { plainText } from "./terminal.js";
 
 const PLACE_FLAGS = {
-	"dry-run": { type: "boolean", help: "required: nothing is called, only placed" },
-	function: { type: "string", help: "id of the function: only nodes that offer it" },
+	"dry-run": { type: "boolean", help: "required: only show the placement, and call nothing" },
+	function: { type: "string", help: "function id: consider only nodes that serve it" },
 	cpu: { type: "string", help: 'cores: 2, 0.5 or "500m"' },
-	memory: { type: "string", help: '"512Mi", "16Gi"' },
-	gpu: { type: "string", help: "devices, or a fraction below 1 of one" },
-	"gpu-model": { type: "string", help: "as nodes describe it" },
-	"gpu-memory": { type: "string", help: "what the call gets on each device, at least" },
-	resource: { type: "string", multiple: true, help: "name=amount of a custom resource; several allowed" },
-	label: { type: "string", multiple: true, help: "key=value that the node must have; several allowed" },
-	tolerate: { type: "string", multiple: true, help: 'taint to tolerate: "key=value:effect"; several allowed' },
+	memory: { type: "string", help: 'memory: "512Mi" or "16Gi"' },
+	gpu: { type: "string", help: "number of GPUs, or a fraction of one" },
+	"gpu-model": { type: "string", help: "GPU model, as the nodes report it" },
+	"gpu-memory": { type: "string", help: "minimum memory for the call on each GPU" },
+	resource: { type: "string", multiple: true, help: "name=amount of a custom resource; repeatable" },
+	label: { type: "string", multiple: true, help: "key=value label that the node must have; repeatable" },
+	tolerate: { type: "string", multiple: true, help: 'taint to tolerate: "key=value:effect"; repeatable' },
 	strategy: { type: "string", help: "balanced (default), spread or pack" },
 	...CLUSTER_FLAGS,
 } as const;
@@ -35,7 +35,7 @@ export async function placeCommand(args: string[]): Promise<number> {
 	}
 	if (flags["dry-run"] !== true) {
 		throw new UsageError(
-			`place only says where a call would go; write --dry-run, so that a script says it too\n${PLACE_USAGE}`,
+			`place only shows where a call would go; pass --dry-run to make that explicit\n${PLACE_USAGE}`,
 		);
 	}
 	const request = placementRequest(flags);
@@ -85,7 +85,7 @@ export async function explainCommand(args: string[]): Promise<number> {
 	}
 	const [task, ...rest] = positionals;
 	if (task === undefined || rest.length > 0) {
-		throw new UsageError(`${task === undefined ? "which task?" : `unexpected "${rest[0]}"`}\n${EXPLAIN_USAGE}`);
+		throw new UsageError(`${task === undefined ? "missing task id" : `unexpected "${rest[0]}"`}\n${EXPLAIN_USAGE}`);
 	}
 	return askCluster(flags, async ({ runtime, nodes, silence }) => {
 		const found = await runtime.explainTask(task);
@@ -93,7 +93,7 @@ export async function explainCommand(args: string[]): Promise<number> {
 		const inside = answers.flatMap(({ answer }) => answer?.inside ?? [])[0];
 		if (found === undefined) {
 			console.error(
-				nodes.length === 0 ? silence : `nobody knows a task ${task}: it has ended, or its program is not linked`,
+				nodes.length === 0 ? silence : `task ${task} was not found: it has finished, or its program is not connected`,
 			);
 			return 1;
 		}

@@ -23,15 +23,15 @@ import { openProjects } from "./open-project.js";
 import { type FlagValues, listOf, parseFlags } from "./parse-flags.js";
 
 const BUILD_FLAGS = {
-	project: { type: "string", help: "the tsconfig.json, or its folder; default: that of this directory" },
+	project: { type: "string", help: "tsconfig.json or its directory; default: the one in this directory" },
 	entry: {
 		type: "string",
 		multiple: true,
-		help: "module that nodes start from; several allowed; default: `entry` of the configuration",
+		help: "entry module of the nodes; repeatable; default: `entry` in the configuration",
 	},
 	explain: {
 		type: "boolean",
-		help: "say for each function what was generated, and what fell back to the generic encoding",
+		help: "show for each function what was generated, and what fell back to the generic encoding",
 	},
 } as const;
 
@@ -92,11 +92,11 @@ function explain({ id, file, line, signature, contract }: ProjectFunction): void
 }
 
 const CHECK_FLAGS = {
-	project: { type: "string", help: "the tsconfig.json, or its folder; default: that of this directory" },
-	accept: { type: "boolean", help: "write what the functions promise now to skein.lock" },
+	project: { type: "string", help: "tsconfig.json or its directory; default: the one in this directory" },
+	accept: { type: "boolean", help: "record the current contracts of the functions in skein.lock" },
 	durable: {
 		type: "boolean",
-		help: "also say which stored durable calls the functions can no longer run or continue; asks `durable` of the configuration",
+		help: "also report stored durable calls that the functions can no longer run or resume; uses `durable` in the configuration",
 	},
 } as const;
 
@@ -131,7 +131,7 @@ export async function checkCommand(args: string[]): Promise<number> {
 	const { problems, added, changed } = compareLock(lock, functions);
 	const kept = lock.functions.length - problems.length;
 	for (const { message } of problems) console.error(`${message}\n`);
-	for (const id of changed) console.log(`${id}: changed, and still fits those who call it`);
+	for (const id of changed) console.log(`${id}: changed, but still compatible with its callers`);
 	for (const id of added) console.log(`${id}: new`);
 	if (added.length + changed.length > 0) console.log("record this with `skein check --accept`");
 	console.log(`${kept} of ${lock.functions.length} recorded functions keep their contract`);
@@ -144,7 +144,7 @@ function readOrEmpty(file: string): Lock {
 		return parseLock(decodeText(readFileSync(file)), file);
 	} catch (error) {
 		if (!(error instanceof SkeinError)) throw error;
-		console.error(`${error.message}\nwritten anew, without the earlier contracts`);
+		console.error(`${error.message}\nregenerated, without the earlier contracts`);
 		return { functions: [] };
 	}
 }

@@ -19,14 +19,12 @@ const LOOK = 5;
 export function faultsOf(text: string): Harm {
 	const seed = readSeed(text);
 	if (seed === undefined)
-		throw new UsageError(
-			`--replay takes the seed from the message of explore, such as 9f3a1c.135k3w12f500, not "${text}"`,
-		);
+		throw new UsageError(`--replay takes the seed that explore() printed, such as 9f3a1c.135k3w12f500, not "${text}"`);
 	if (seed.struck.length > 0) return { ...seed, struck: seed.struck.toSorted((one, other) => one.at - other.at) };
 	throw new UsageError(
 		seed.faults === undefined
-			? `${text} names no faults; give the whole seed from the message of explore, with what follows its points`
-			: `nothing went wrong with a node in the run ${text}: its mistake comes from ${seed.lostAnswers.length > 0 ? "a lost answer of a service" : "the order of events"}, which real nodes cannot be given`,
+			? `${text} contains no faults; give the whole seed that explore() printed, including the parts after the dots`
+			: `the run ${text} has no node faults: its failure comes from ${seed.lostAnswers.length > 0 ? "a lost response from a service" : "the order of events"}, which cannot be reproduced on real nodes`,
 	);
 }
 
@@ -49,31 +47,31 @@ export async function replayFaults(
 			const found = [...liked, ...others].find((name) => working.has(name));
 			if (found !== undefined) return found;
 			if (clock.now() < until) continue;
-			console.log("no node runs a call");
+			console.log("no node is running a call");
 			break;
 		}
 		return liked[0] ?? names[0]!;
 	};
 	await withFaults(plan, async (striker) => {
 		const lasting: Promise<void>[] = [];
-		if (faults[0]!.isAtWork) console.log("waits for a node that runs a call; start the program now");
+		if (faults[0]!.isAtWork) console.log("waiting for a node to run a call; start the program now");
 		for (const [index, fault] of faults.entries()) {
 			await striker.pause(fault.at - (faults[index - 1] ?? fault).at);
 			const name = await choose(fault, striker);
 			struck.set(fault.node, name);
 			const { kind, lasts } = fault;
 			if (kind === "kill" || kind === "stop")
-				missed.push(`the ${lasts} ms for which ${name} was away: it starts again at once`);
+				missed.push(`the ${lasts} ms for which ${name} was down: it restarts immediately`);
 			lasting.push(kind === "stop" ? striker.stop(name, STOP_GRACE) : striker.strike(kind, name, lasts));
 		}
 		await Promise.all(lasting);
 	});
 	if (lostAnswers.length > 0)
 		missed.push(
-			`${lostAnswers.length === 1 ? "an answer" : `${lostAnswers.length} answers`} that a world.service has lost`,
+			`${lostAnswers.length === 1 ? "a response" : `${lostAnswers.length} responses`} that a world.service lost`,
 		);
 	missed.push("the delays of the network and of services");
-	for (const what of missed) console.log(`not repeated: ${what}`);
+	for (const what of missed) console.log(`not replayed: ${what}`);
 }
 
 async function nodesAtWork(runtime: Runtime): Promise<ReadonlySet<string | undefined>> {

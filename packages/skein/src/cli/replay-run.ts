@@ -96,13 +96,13 @@ export async function replayRun(run: ReplayedRun, config: ResolvedConfig, entrie
 	const fence = { token: run.journal.length + 1, attempt: run.attempt, run: run.id, timeout: 0 };
 	const call = runtime.run(() => spawnFenced(runtime.place(), fence, fn, ...run.arguments));
 	const outcome = await Promise.race([call.outcome(), isAtEnd]);
-	if (outcome === "waits") console.log(`the journal ends here: the function asks for ${asked.join(", ")}`);
+	if (outcome === "waits") console.log(`the journal ends here: the function requests ${asked.join(", ")}`);
 	else if (outcome.status === "ok")
 		console.log(`the function returns ${inspect(outcome.value, { depth: 6, colors: process.stdout.isTTY })}`);
 	else {
 		const error = outcome.status === "threw" ? outcome.error : await call.catch((reason: unknown) => reason);
 		if (isSkeinError(error, "SKEIN_DURABLE_CHANGED")) throw error;
-		console.log(`the function ends with ${inspect(error)}`);
+		console.log(`the function throws ${inspect(error)}`);
 	}
 	// What the function still does ends with this process.
 	process.exit(0);
@@ -116,8 +116,8 @@ async function importFunction(id: string, entries: readonly string[]): Promise<C
 	if (module !== undefined) await import(module);
 	const entry = findFunctionById(id);
 	if (entry === undefined || entry.isElsewhere) {
-		const where = entries.length === 0 ? "the files of this folder have" : `${entries.join(", ")} has`;
-		throw new UsageError(`${where} no function ${id}; name the module that has it: --entry orders.ts`);
+		const where = entries.length === 0 ? "the files in this directory have" : `${entries.join(", ")} has`;
+		throw new UsageError(`${where} no function ${id}; pass the module that defines it: --entry orders.ts`);
 	}
 	// Here it may take any time, and needs nothing of the node.
 	Object.assign(entry, { options: { idempotent: true } });
@@ -127,7 +127,7 @@ async function importFunction(id: string, entries: readonly string[]): Promise<C
 function refuseConnection(): never {
 	throw new SkeinError(
 		"SKEIN_DURABLE_REPLAY",
-		"a replay sends nothing, and the function opens a connection outside of a step; put the request into a step, whose result is then stored",
+		"a replay is read-only, but the function opens a connection outside a step; move the request into a step, so that its result is recorded",
 	);
 }
 

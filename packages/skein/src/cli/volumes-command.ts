@@ -12,7 +12,7 @@ const SOCKETS = { docker: "/run/docker/plugins/skein.sock", csi: "/csi/csi.sock"
 const FLAGS = {
 	...JOIN_FLAGS,
 	socket: { type: "string", help: `default ${SOCKETS.docker}, or ${SOCKETS.csi}` },
-	folder: { type: "string", help: "where the plugin of Docker keeps its volumes; default /var/lib/skein/docker" },
+	folder: { type: "string", help: "where the Docker plugin stores its volumes; default /var/lib/skein/docker" },
 	health: { type: "string", help: "address for /health, /ready and /metrics, such as 0.0.0.0:7401" },
 	...CACHE_FLAGS,
 } as const;

@@ -19,7 +19,7 @@ export async function withTypes(command: () => Promise<number>): Promise<number>
 	} catch (error) {
 		if (!isSkeinError(error, "SKEIN_MACRO_COMPILER") || existsSync(join(HERE, "node_modules"))) throw error;
 		console.error(
-			`skein: types are read with ts-morph, which is installed now. To keep it: \`npm install --save-dev ${COMPILER}\``,
+			`skein: installing ts-morph, which is needed to read types. To keep it: \`npm install --save-dev ${COMPILER}\``,
 		);
 		if (!install()) throw error;
 		// This process remembers that there was no such package.

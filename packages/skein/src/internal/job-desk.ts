@@ -54,7 +54,7 @@ export const storedRuns = (runtime: Runtime): StoredRuns => ({
 export const signalValue = (text: string): unknown => (text === "" ? undefined : parseValue(text));
 
 export const unheardSignal = (run: string, signal: string): string =>
-	`the run ${run} has ended, so nobody will get the signal ${JSON.stringify(signal)}`;
+	`the run ${run} has finished, so it cannot receive the signal ${JSON.stringify(signal)}`;
 
 /** @throws SKEIN_DURABLE_UNKNOWN */
 export async function changeDurable(runtime: Runtime, asked: URLSearchParams): Promise<void> {
@@ -66,10 +66,7 @@ export async function changeDurable(runtime: Runtime, asked: URLSearchParams): P
 		return;
 	}
 	if (how !== "retry" && how !== "cancel")
-		throw new SkeinError(
-			"SKEIN_CONFIG_INVALID",
-			`a run can be retried, cancelled and told something, and not "${how}"`,
-		);
+		throw new SkeinError("SKEIN_CONFIG_INVALID", `a run can be retried, cancelled or signalled, not "${how}"`);
 	await callHere(runtime.place()).spawnFn(changeRun, asked.get("id") ?? "", how);
 }
 

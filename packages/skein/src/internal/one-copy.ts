@@ -14,7 +14,7 @@ realm[KEY] ??= here;
 if (realm[KEY] !== here) {
 	throw new SkeinError(
 		"SKEIN_RUNTIME_DUPLICATE",
-		`two copies of skein are loaded by one program:\n  ${realm[KEY]}\n  ${here}\nInstall it once: \`npm ls skein\` says which packages ask for which version; align these, then \`npm dedupe\``,
+		`this program loaded two copies of skein:\n  ${realm[KEY]}\n  ${here}\nInstall only one: \`npm ls skein\` shows which packages need which version; align them, then run \`npm dedupe\``,
 		{ details: { copies: [realm[KEY], here] } },
 	);
 }
