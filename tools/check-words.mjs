@@ -108,9 +108,11 @@ function termsIn(text) {
 	);
 }
 
-/** Replaces what prose only mentions: `code`, camelCase, CONSTANTS and paths. @param {string} text */
+/** Replaces what prose only mentions: `code`, one "quoted" word, camelCase, CONSTANTS and paths. @param {string} text */
 function withoutNames(text) {
-	return text.replace(/`[\w$.()]+`/g, "name").replace(NAME, (word) => (/.[A-Z]|[-_./]/.test(word) ? "name" : word));
+	return text
+		.replace(/`[\w$.()]+`|"\w+"/g, "name")
+		.replace(NAME, (word) => (/.[A-Z]|[-_./]/.test(word) ? "name" : word));
 }
 
 /** `node's WaitingRoom` becomes `node s waiting room`. @param {string} text */

@@ -72,6 +72,7 @@ describe("the check for retired terms", () => {
 			"lib/edited.ts": "run(); // All calls that are under way end with the node.",
 			"lib/uses.ts": 'import { ServiceDesk } from "./service-desk.js";\nwait(patience + MOST_BYTES);',
 			"lib/quotes.test.ts": 'expect(message).toContain("path is no folder");',
+			"page.html": '<p id="desk">Handlers</p>',
 			"docs/names.md": "Pass `patience` to the ServiceDesk. There is no file on the desktop. At most ALMOST_ALL.",
 		});
 		expect(output).toContain("words: 0 retired terms");
