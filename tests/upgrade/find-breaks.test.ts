@@ -39,6 +39,7 @@ const COMPATIBLE = [
 	"export interface Options { timeout?: number«| ¦ string; retries?: number» } export function start(options: Options): void;",
 	"export function code(): 'a' ¦ 'b'«| ¦ 'c'»;",
 	"interface «Old|Renamed» { at: number; «|by: string» } export function last(): «Old|Renamed»[];",
+	"interface Engine { «pool|threads»: number } export function boot(engine: Engine): void;",
 	"export function close(): «void|Promise<void>»;",
 	"«|export function either(a: number): number;» export function either(a: string): string;",
 	"export interface Placer { here(): Placer; «|there(): Placer;» } export function use(placer: Placer): void;",
@@ -52,6 +53,9 @@ it("each planted break is reported, and no compatible change is", () => {
 		"earlier/jest.d.ts": "export {};",
 		"later/index.d.ts": release("$2"),
 	});
-	const found = findBreaks(join(project.folder, "earlier"), join(project.folder, "later"), ["Placer"]);
+	const found = findBreaks(join(project.folder, "earlier"), join(project.folder, "later"), {
+		madeBySkein: ["Placer"],
+		opaque: ["Engine"],
+	});
 	expect(found.sort()).toEqual([...Object.values(BREAKS), "the entry skein/jest is gone"].sort());
 });

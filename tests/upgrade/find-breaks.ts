@@ -8,6 +8,13 @@
 import ts from "typescript";
 import { readTypes, specifierOf } from "../../tools/read-types.mjs";
 
+export interface Exceptions {
+	/** Interfaces that programs pass on but never implement, so that they may get required members. */
+	readonly madeBySkein: readonly string[];
+	/** Interfaces whose members are not compared. */
+	readonly opaque: readonly string[];
+}
+
 /** Who makes a value: Skein for a result, the program for an argument. */
 type Maker = "skein" | "program";
 type Pair = readonly [old: ts.Type, now: ts.Type];
@@ -27,9 +34,8 @@ const keyOf = ({ escapedName }: ts.Symbol): string =>
 /**
  * @param earlier the `dist/types` of the earlier release
  * @param current that of the later one
- * @param madeBySkein interfaces that programs pass on but never implement, so that they may get required members
  */
-export function findBreaks(earlier: string, current: string, madeBySkein: readonly string[] = []): string[] {
+export function findBreaks(earlier: string, current: string, { madeBySkein, opaque }: Exceptions): string[] {
 	const { checker, releases, isOurs } = readTypes(earlier, current);
 	const seen = {
 		skein: new Map<ts.Type, Map<ts.Type, string[]>>(),
@@ -135,6 +141,7 @@ export function findBreaks(earlier: string, current: string, madeBySkein: readon
 		const name =
 			[old.aliasSymbol, old.symbol].find((one) => one?.declarations?.some(isOurs))?.name.replace(/\$\d+$/, "") ?? "__";
 		const path = name.startsWith("__") ? from : name;
+		if (opaque.includes(name)) return [];
 		if (maker === "program" && (madeBySkein.includes(name) || old.isClass())) return compare([old, now], "skein", path);
 		const [olds, nows] = [publicMembersOf(old), publicMembersOf(now)];
 		const found = [...olds].flatMap(([key, member]) => {

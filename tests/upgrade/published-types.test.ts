@@ -8,14 +8,17 @@ import { builtRelease, RELEASES } from "../support/releases.js";
 import { userProject } from "../support/user-project.js";
 import { findBreaks } from "./find-breaks.js";
 
-/** Programs get these from Skein and pass them back. They never implement them, so new members break nothing. */
-const MADE_BY_SKEIN = ["Placer"];
+const EXCEPTIONS = {
+	madeBySkein: ["Placer"],
+	// The engine's own arguments to the constructor of `Runtime`. No entry exports or returns them: programs call `createRuntime`.
+	opaque: ["ResolvedConfig", "Environment"],
+};
 
 describe.for(RELEASES.filter(({ version }) => gte(version, "0.3.0")))("$version", ({ version, commit }) => {
 	it("has no export or member that is gone or incompatible", { timeout: 900_000 }, async () => {
 		const types = "node_modules/skein/dist/types";
 		const { folder } = await builtRelease(version);
-		expect(findBreaks(join(folder, types), join(ROOT, types), MADE_BY_SKEIN)).toEqual([]);
+		expect(findBreaks(join(folder, types), join(ROOT, types), EXCEPTIONS)).toEqual([]);
 	});
 
 	it("has examples and type tests that still compile", async () => {
