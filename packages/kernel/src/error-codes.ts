@@ -150,6 +150,7 @@ export const errorCodes = {
 	SKEIN_TASK_UNAWAITED: final("an unhandled error occurred after its task had finished (a warning)"),
 	SKEIN_TASK_LOST: again("the thread or node that was running the task was lost"),
 	SKEIN_TASK_NONE: final("the current task was requested outside a task"),
+	SKEIN_THREAD_LOCAL_DISPOSE: final("disposing of the value of a threadLocal failed or timed out (a warning)"),
 	SKEIN_TRANSPORT_ADDRESS: final("the address is malformed or cannot be used"),
 	SKEIN_TRANSPORT_DENIED: final("the NATS server rejected this node, or denied a subject that it needs"),
 	SKEIN_TRANSPORT_IN_USE: final("the address is already in use"),

@@ -130,6 +130,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_TASK_UNAWAITED: "Put `await` before the call that the stack shows, or catch its error.",
 	SKEIN_TASK_LOST: "`cause` says what was lost. To retry such calls, declare the function `idempotent` with `retries`.",
 	SKEIN_TASK_NONE: "Call it in a distributed function, before the function returns.",
+	SKEIN_THREAD_LOCAL_DISPOSE:
+		"The message names the declaration. Its `dispose` must finish within 5 s, and must not spawn calls.",
 	SKEIN_TRANSPORT_ADDRESS: "The message shows a correct address.",
 	SKEIN_TRANSPORT_DENIED: "Check the credentials and permissions on the server ([NATS.md](NATS.md)).",
 	SKEIN_TRANSPORT_IN_USE: "Stop the other program, or choose another address.",

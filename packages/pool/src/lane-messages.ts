@@ -15,6 +15,8 @@ import {
 	type LogLine,
 	writeHeader,
 } from "@skein/kernel";
+import type { DisposalEnd } from "./disposal.js";
+import type { LocalValues } from "./thread/local-values.js";
 
 /** What a thread gets when its lane is opened. */
 export interface LaneOpening {
@@ -50,6 +52,10 @@ export interface LaneOpening {
 	/** True if the thread is the program's own. It has the functions already, and always uses their newest versions. */
 	readonly isOwnThread?: boolean;
 	readonly surroundings?: ThreadSurroundings;
+	/** For a worker thread. */
+	readonly disposal?: DisposalEnd;
+	/** For the main thread: the values of `threadLocal` that the tasks of this lane get. */
+	readonly localValues?: LocalValues;
 }
 
 /** What a worker thread cannot find out about its process by itself. */
@@ -65,6 +71,9 @@ export interface TerminalSize {
 	readonly columns: number;
 	readonly rows: number;
 }
+
+/** The message with which the thread asks its host for a replacement. */
+export const LEAVES = "skein: leaves";
 
 /** The part that belongs to the thread's own lane. */
 export type LaneEnds = Pick<LaneOpening, "port" | "toThread" | "toHost" | "origin">;

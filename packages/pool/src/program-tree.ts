@@ -46,9 +46,12 @@ function attempt<T>(ask: () => T): T | undefined {
 	}
 }
 
+/** Stands in place of a call's number for a program that a `threadLocal` has started. */
+export const OF_THREAD = NO_CALL - 1;
+
 /** The programs that the tasks of one thread have started and that still run. They end with the thread, unless their task has returned. */
 export class LanePrograms {
-	/** The calls whose tasks have started them, or NO_CALL. */
+	/** The calls whose tasks have started them, or NO_CALL, or OF_THREAD. */
 	readonly #running = new Map<number, number>();
 
 	/** Called with news of the thread. Returns false if they are not about a program. */
@@ -66,9 +69,16 @@ export class LanePrograms {
 	end(thread: number, isUnderWay: (call: number) => boolean): boolean {
 		const awaited = thread === 0 ? [] : startedBy(process.pid, thread).filter((program) => !this.#running.has(program));
 		const own = [...this.#running]
-			.filter(([, call]) => call !== NO_CALL && isUnderWay(call))
+			.filter(([, call]) => call < OF_THREAD && isUnderWay(call))
 			.map(([program]) => program);
 		signalPrograms(programTree([...awaited, ...own]), "SIGKILL");
 		return awaited.length + own.length > 0;
+	}
+
+	/** Called when the thread has ended. Asks the programs of its `threadLocal` values to end, too. */
+	close(): void {
+		const helpers = [...this.#running].flatMap(([program, call]) => (call === OF_THREAD ? [program] : []));
+		signalPrograms(programTree(helpers), "SIGTERM");
+		for (const program of helpers) this.#running.delete(program);
 	}
 }

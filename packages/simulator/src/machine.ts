@@ -7,6 +7,7 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Clock, Random, Timer } from "@skein/kernel";
+import { LocalValues } from "@skein/pool/thread";
 
 /** The date at which simulated time begins. */
 const BEGIN = Date.UTC(2026, 0, 1);
@@ -24,6 +25,8 @@ export class Machine implements Clock {
 	/** How far the date is ahead of the right one. In milliseconds. */
 	ahead = 0;
 	isOver = false;
+	/** The values of `threadLocal`. */
+	readonly values = new LocalValues((body) => this.enter(body));
 	readonly #time: Clock;
 	/** What was due while the machine was paused. Undefined while it runs. */
 	#held: (() => void)[] | undefined;

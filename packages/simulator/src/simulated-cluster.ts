@@ -54,6 +54,8 @@ export class SimulatedCluster implements TestCluster {
 	readonly #processes = new Map<string, Process>();
 	/** The last machine of each node, also after it was killed. */
 	readonly #machines = new Map<string, Machine>();
+	/** All machines that there have been. */
+	readonly #everyMachine: Machine[] = [];
 	readonly #random: SeededRandom;
 	readonly #network: SimulatedNetwork;
 	readonly #runs: SimulatedRuns;
@@ -163,6 +165,9 @@ export class SimulatedCluster implements TestCluster {
 		// Time must go on until they are closed.
 		this.time.schedule(0, () => undefined);
 		await closed;
+		const holding = this.#everyMachine.filter(({ isOver, values }) => !isOver && !values.isEmpty);
+		if (holding.length > 0) await Promise.all(holding.map(({ values }) => values.end()));
+		this.#releaseValues();
 		this.time.stop();
 		forgetMemoryStore(this.#store);
 		this.#options.onClosed?.();
@@ -192,8 +197,14 @@ export class SimulatedCluster implements TestCluster {
 	abandon(): void {
 		for (const machine of this.#machines.values()) machine.end();
 		for (const { environment } of this.#processes.values()) environment.abandon();
+		this.#releaseValues();
 		this.time.stop();
 		forgetMemoryStore(this.#store);
+	}
+
+	/** A killed node disposes of nothing, but its sockets and child processes are real, and must not outlive the cluster. */
+	#releaseValues(): void {
+		for (const { values } of this.#everyMachine) values.atExit();
 	}
 
 	/** The machine that runs the calling code. A task may have been started by code outside. */
@@ -212,6 +223,7 @@ export class SimulatedCluster implements TestCluster {
 		const machine = new Machine(name, this.time, this.#random);
 		machine.ahead = this.#machines.get(name)?.ahead ?? 0;
 		this.#machines.set(name, machine);
+		this.#everyMachine.push(machine);
 		return machine;
 	}
 

@@ -10,6 +10,7 @@ import timers from "node:timers";
 import timersPromises from "node:timers/promises";
 import { MessagePort } from "node:worker_threads";
 import { realClock, SkeinError, type Timer } from "@skein/kernel";
+import { simulatedValues } from "@skein/pool/thread";
 import { timeSource } from "@skein/sync/time-source";
 import type { Machine } from "./machine.js";
 import { ports } from "./simulated-time.js";
@@ -173,6 +174,7 @@ export function simulateRealm(find: Find): () => void {
 			return Reflect.apply(real, this, args);
 		});
 	}
+	put(simulatedValues, "find", () => find()?.values);
 	const RealDate = Date;
 	const now = (): number => find()?.date() ?? RealDate.now();
 	const SimulatedDate = new Proxy(RealDate, {

@@ -53,7 +53,7 @@ export {
 	type Taint,
 	type Toleration,
 } from "@skein/kernel";
-export { type CurrentTask, currentTask, type LogEntry } from "@skein/pool/thread";
+export { type CurrentTask, currentTask, type LogEntry, type ThreadLocal, threadLocal } from "@skein/pool/thread";
 export { DISTRIBUTED_METADATA, distributed } from "@skein/registry";
 export {
 	type AbortHandle,

@@ -323,7 +323,7 @@ class ThreadPool implements PoolOfThreads {
 	/** Ends a thread that was replaced, when it has nothing left to do. It stays as long as it keeps the state of keys. */
 	#letGo(lane: Lane): void {
 		if (this.#leaving.has(lane) && lane.inFlight === 0 && lane.keyed === 0 && !this.#queued.keyed.has(lane))
-			lane.kill();
+			this.#host!.retire(lane, () => lane.kill());
 	}
 
 	/**

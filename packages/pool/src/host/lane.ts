@@ -257,6 +257,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	/** Sends no more frames. The thread host ends the thread. */
 	close(): void {
 		this.#unfollow();
+		this.#programs.close();
 		this.#sender.closed = true;
 		this.#port.close();
 	}

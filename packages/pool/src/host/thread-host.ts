@@ -16,8 +16,9 @@ import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
 import type { Piscina } from "piscina";
-import type { LaneEnds, LaneOpening, OpenHere } from "../lane-messages.js";
-import { LEAVES } from "../thread/outlive-errors.js";
+import { type LaneEnds, type LaneOpening, LEAVES, type OpenHere } from "../lane-messages.js";
+import { LocalValues } from "../thread/local-values.js";
+import { ThreadDisposal } from "./thread-disposal.js";
 import { describeSurroundings, withWorkerOptions } from "./worker-options.js";
 
 export interface ThreadHostOptions {
@@ -59,6 +60,9 @@ export interface ThreadHost {
 	 * replaced threads still run.
 	 */
 	replace(lane: HostedLane): boolean;
+	/** Calls `kill` when the lane's thread has disposed of its `threadLocal` values, or at once if it has none. */
+	retire(lane: HostedLane, kill: () => void): void;
+	/** Ends all threads, after they have disposed of their values. */
 	close(): Promise<void>;
 }
 
@@ -81,6 +85,7 @@ export function createThreadHost<L extends HostedLane>(
 			return host?.threads ?? 0;
 		},
 		replace: (lane) => host!.replace(lane),
+		retire: (lane, kill) => host!.retire(lane, kill),
 		async close() {
 			isClosed = true;
 			await host?.close();
@@ -100,6 +105,7 @@ function startThreads<L extends HostedLane>(
 	let closing = false;
 	/** Lanes whose threads were already replaced. */
 	const replaced = new Set<HostedLane>();
+	const disposals = new Map<HostedLane, ThreadDisposal>();
 	const piscina = startPiscina(args, {
 		filename: fileURLToPath(new URL("../thread/start-thread.cjs", import.meta.url)),
 		// A thread may load the loader before its lane opens, and the loader needs these values, too.
@@ -124,7 +130,11 @@ function startThreads<L extends HostedLane>(
 
 	const openLane = (): void => {
 		const lane = owner.createLane();
+		const disposal = new ThreadDisposal();
+		disposals.set(lane, disposal);
 		const ended = (cause: Error): void => {
+			disposal.close();
+			disposals.delete(lane);
 			lane.look();
 			owner.onClosed(lane, cause);
 			if (closing) return;
@@ -132,8 +142,9 @@ function startThreads<L extends HostedLane>(
 			else if (failures < options.threads * 3) openLane();
 			else owner.onFailed(cause);
 		};
-		const opening: LaneOpening = { ...options.opening, ...lane.ends, surroundings: describeSurroundings() };
-		piscina.run(opening, { transferList: [opening.port] }).then(
+		const surroundings = describeSurroundings();
+		const opening: LaneOpening = { ...options.opening, ...lane.ends, surroundings, disposal: disposal.end };
+		piscina.run(opening, { transferList: [opening.port, disposal.end.port] }).then(
 			(threadId: number) => {
 				failures = 0;
 				watch(threadId, lane, ended);
@@ -179,8 +190,15 @@ function startThreads<L extends HostedLane>(
 			openLane();
 			return true;
 		},
+		retire(lane, kill) {
+			const disposal = disposals.get(lane);
+			if (disposal?.hasValues === true) void disposal.finish().then(kill);
+			else kill();
+		},
 		async close() {
 			closing = true;
+			const holding = [...disposals.values()].filter(({ hasValues }) => hasValues);
+			if (holding.length > 0) await Promise.all(holding.map((disposal) => disposal.finish()));
 			await piscina.destroy();
 		},
 	};
@@ -207,7 +225,8 @@ export function createOwnThread<L extends HostedLane>(
 ): ThreadHost {
 	const lane = owner.createLane();
 	const { port } = lane.ends;
-	openHere!({ ...opening, ...lane.ends, isOwnThread: true }).then(
+	const localValues = new LocalValues();
+	openHere!({ ...opening, ...lane.ends, isOwnThread: true, localValues }).then(
 		// A call without an outcome keeps the process alive. This port must not.
 		() => port.unref(),
 		(cause: Error) => {
@@ -218,6 +237,10 @@ export function createOwnThread<L extends HostedLane>(
 	return {
 		threads: 1,
 		replace: () => false,
-		close: async () => port.close(),
+		retire: (_lane, kill) => kill(),
+		async close() {
+			port.close();
+			if (!localValues.isEmpty) await localValues.end();
+		},
 	};
 }

@@ -10,12 +10,10 @@
  */
 import { inspect } from "node:util";
 import { parentPort } from "node:worker_threads";
+import { LEAVES } from "../lane-messages.js";
 import { currentTaskStore } from "./running-task.js";
 
 const ONLY_WARNS = /--unhandled-rejections[= ](warn|none)/;
-
-/** The message with which the thread asks its host for a replacement. */
-export const LEAVES = "skein: leaves";
 
 export function outliveErrors(): void {
 	const outlive = (event: "unhandledRejection" | "uncaughtException"): void => {

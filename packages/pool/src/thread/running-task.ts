@@ -24,6 +24,7 @@ import { itemsFrame } from "../stream/lossy-sender.js";
 import type { Output } from "../stream/task-logs.js";
 import { TaskTelling } from "../stream/task-logs.js";
 import { hasContext, inContext } from "./call-context.js";
+import type { LocalValues } from "./local-values.js";
 import type { TaskPrograms } from "./task-programs.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
 
@@ -77,6 +78,8 @@ export interface TaskHost {
 	readonly owner?: unknown;
 	/** Whether the functions ask for their task only before their first await. */
 	readonly asksAtOnce: boolean;
+	/** Undefined if the tasks get the `threadLocal` values of the thread itself. */
+	readonly localValues?: LocalValues | undefined;
 	/** Sends a frame of a stream to the caller. It is sent at once, because the task may take long afterwards. */
 	send(frame: Frame): void;
 	/** Called when the task has failed although its function goes on. */
@@ -192,6 +195,10 @@ export class RunningTask implements CurrentTask {
 	/** Whom the task runs for, if it does not run in a worker thread of a node. */
 	get owner(): unknown {
 		return this.#host.owner;
+	}
+
+	get localValues(): LocalValues | undefined {
+		return this.#host.localValues;
 	}
 
 	get signal(): AbortSignal {

@@ -4,35 +4,50 @@
  * G1  the programs of a task that returns or fails by itself go on.
  * G2  those of a task that is aborted get SIGTERM when its signal has fired, and SIGKILL when it is over.
  * G3  the node hears of each program at once. It ends those of a thread that it ends, however busy that thread is.
+ * G4  the programs that a `threadLocal` starts belong to the thread, and get SIGTERM when it ends.
+ * G5  a library may start a helper at its first use and keep it for later ones, as esbuild does. A program whose input is open
+ *     belongs to no task as soon as it is `unref`ed, or another task writes to it.
+ * G6  if an abort ends a program that may still have been such a helper, another thread replaces this one, in which the library
+ *     starts a new helper. That is a program which is `unref`ed, or whose input was written to and is still open.
  */
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
 import { readlinkSync } from "node:fs";
+import { parentPort } from "node:worker_threads";
 import { NO_CALL, TaskNews } from "@skein/kernel";
-import { type Program, programTree, signalPrograms } from "../program-tree.js";
+import { LEAVES } from "../lane-messages.js";
+import { OF_THREAD, type Program, programTree, signalPrograms } from "../program-tree.js";
+import { findOwningValues } from "./local-values.js";
 
 /** The programs of one task that still run. */
 export class TaskPrograms {
-	readonly #running = new Set<number>();
+	/** Each with a function that says whether it may be a shared helper (G6). */
+	readonly #running = new Map<number, () => boolean>();
 	/** Those that have got SIGTERM, with all that they had started by then. */
 	#stopped: readonly Program[] = [];
 
-	add(program: number): void {
-		this.#running.add(program);
+	add(program: number, mayBeShared: () => boolean): void {
+		this.#running.set(program, mayBeShared);
 	}
 
-	delete(program: number): void {
-		this.#running.delete(program);
+	/** Returns false if the task did not have it. */
+	delete(program: number): boolean {
+		return this.#running.delete(program);
 	}
 
 	stop(): void {
-		this.#stopped = programTree([...this.#running]);
+		this.#stopped = this.#findEnding();
 		signalPrograms(this.#stopped, "SIGTERM");
 	}
 
 	kill(): void {
-		signalPrograms([...this.#stopped, ...programTree([...this.#running])], "SIGKILL");
+		signalPrograms([...this.#stopped, ...this.#findEnding()], "SIGKILL");
 		this.#stopped = [];
+	}
+
+	#findEnding(): Program[] {
+		if ([...this.#running.values()].some((mayBeShared) => mayBeShared())) parentPort?.postMessage(LEAVES);
+		return programTree([...this.#running.keys()]);
 	}
 }
 
@@ -61,25 +76,68 @@ export function watchPrograms(current: () => StartingTask | undefined, tell: Tel
 		child.spawn = (options) => {
 			const result = spawn.call(child, options);
 			const { pid } = child;
-			if (pid !== undefined && options.detached !== true) started(child, pid, current(), tell);
+			if (pid !== undefined && options.detached !== true) started(child, pid, { current, tell });
 			return result;
 		};
 	});
 }
 
-function started(child: ChildProcess, pid: number, task: StartingTask | undefined, tell: Tell): void {
+interface Watch {
+	readonly current: () => StartingTask | undefined;
+	readonly tell: Tell;
+}
+
+function started(child: ChildProcess, pid: number, { current, tell }: Watch): void {
+	const task = current();
 	// What goes on after the end of a task that nobody has stopped belongs to nobody.
 	const owner = task?.isOver === true && !task.aborted ? undefined : task;
+	const values = task === undefined ? findOwningValues() : undefined;
+	values?.programs.add(pid);
 	if (owner !== undefined) {
 		owner.programs ??= new TaskPrograms();
-		owner.programs.add(pid);
-		if (owner.isOver) owner.programs.kill();
+		const { programs } = owner;
+		const release = (): void => {
+			if (programs.delete(pid)) tell(TaskNews.starts, NO_CALL, pid);
+		};
+		const isOtherTask = (): boolean => (current() ?? owner) !== owner;
+		programs.add(pid, watchSharing(child, isOtherTask, release));
+		// A library calls `unref` right after it has started its helper.
+		if (owner.isOver) queueMicrotask(() => programs.kill());
 	}
-	tell(TaskNews.starts, owner?.call ?? NO_CALL, pid);
+	tell(TaskNews.starts, owner?.call ?? (values === undefined ? NO_CALL : OF_THREAD), pid);
 	child.once("exit", () => {
 		owner?.programs?.delete(pid);
+		values?.programs.delete(pid);
 		tell(TaskNews.ended, NO_CALL, pid);
 	});
+}
+
+/** Calls `onShared` when the program turns out to be a shared helper (G5). Returns the test of G6. */
+function watchSharing(child: ChildProcess, isOtherTask: () => boolean, onShared: () => void): () => boolean {
+	const hasInput = (): boolean => child.connected || child.stdin?.writable === true;
+	let isUnrefed = false;
+	let isWritten = false;
+	const onWrite = (): void => {
+		isWritten = true;
+		if (isOtherTask()) onShared();
+	};
+	callBefore(child.stdin, "write", onWrite);
+	callBefore(child, "send", onWrite);
+	callBefore(child, "unref", () => {
+		isUnrefed = true;
+		if (hasInput()) onShared();
+	});
+	return () => isUnrefed || (isWritten && hasInput());
+}
+
+function callBefore<T extends object>(owner: T | null, name: keyof T, listener: () => void): void {
+	const method = owner?.[name];
+	if (typeof method !== "function") return;
+	function value(this: T, ...args: unknown[]): unknown {
+		listener();
+		return Reflect.apply(method as () => unknown, this, args);
+	}
+	Object.defineProperty(owner, name, { value, writable: true, configurable: true });
 }
 
 /** The number that the system has given this thread, or 0. The node finds programs by it for which the thread waits, as in `execSync`. */

@@ -53,6 +53,7 @@ export interface TasksOptions {
 	readonly asksAtOnce?: boolean | undefined;
 	/** Whether other nodes run tasks in this thread, too, as in tests. */
 	readonly isOwnThread?: boolean;
+	readonly localValues?: TaskHost["localValues"];
 	/** How many tasks may be under way. Undefined if any number may. */
 	readonly tasks?: number | undefined;
 	/** The options of functions from the configuration. */
@@ -91,7 +92,8 @@ export class Tasks {
 		this.#functions = rest.functions ?? {};
 		const send = (frame: Frame): void => this.#sendNow(frame);
 		const fail = (task: RunningTask, error: unknown): void => this.#fail(task, error);
-		this.#host = { node, clock, owner, asksAtOnce, send, fail, countLeft: (change) => this.#countLeft(change) };
+		const countLeft = (change: 1 | -1): void => this.#countLeft(change);
+		this.#host = { node, clock, owner, asksAtOnce, localValues: rest.localValues, send, fail, countLeft };
 		this.#readsInside = owner !== undefined || rest.isOwnThread === true;
 		this.#streamEnd = { window: streams, clock, send };
 		this.#sender = sender;

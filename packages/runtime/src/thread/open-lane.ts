@@ -8,6 +8,7 @@ import {
 	printAtOnce,
 	serveLane,
 	tellLogs,
+	threadValues,
 } from "@skein/pool/thread";
 import { setThreadSpawner } from "../spawn.js";
 import { Spawner } from "../spawner.js";
@@ -24,6 +25,7 @@ const MARK = Symbol.for("skein.thread");
 export function openLane(opening: LaneOpening): number {
 	printAtOnce();
 	adoptSurroundings(opening);
+	if (opening.disposal !== undefined) threadValues.serve(opening.disposal);
 	openTracing();
 	if (opening.logs !== undefined) tellLogs(opening.node, opening.logs, opening.logLevel);
 	(globalThis as unknown as Record<symbol, boolean>)[MARK] = true;

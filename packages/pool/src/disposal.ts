@@ -1,0 +1,73 @@
+/** Disposes of the values of `threadLocal` when the program ends, in this thread and in the worker threads that it has started. */
+import type { MessagePort } from "node:worker_threads";
+import { KeepAlive, realClock } from "@skein/kernel";
+
+/** For all values of one thread together. */
+export const DISPOSE_TIMEOUT_MS = 5_000;
+
+/** How the host of a worker thread has its `threadLocal` values disposed of. */
+export interface DisposalEnd {
+	/** Gets true if the thread is about to end, and false if it goes on afterwards. */
+	readonly port: MessagePort;
+	/** One 32-bit word. It is 1 while the thread has values. */
+	readonly holds: SharedArrayBuffer;
+}
+
+/** A thread that has values, or a node that runs in this thread. */
+export interface ValueHolder {
+	/** Never rejects. New values may be made afterwards. */
+	dispose(): Promise<void>;
+	/** Called when the event loop has nothing left to do. The program may go on nevertheless. */
+	beforeExit?(): void;
+	/** Called when the process exits. Nothing asynchronous runs in this thread any more. */
+	atExit(): void;
+	/** Called after `atExit` of all holders. It may block. */
+	awaitExit?(): void;
+}
+
+const KEY = Symbol.for("skein.valueHolders");
+const realm = globalThis as unknown as Record<symbol, Set<ValueHolder> | undefined>;
+realm[KEY] ??= new Set();
+/** `skein/vitest` disposes of these after each test file, because vitest kills its processes. */
+const holders = realm[KEY];
+
+export function addHolder(holder: ValueHolder): void {
+	if (holders.size === 0) process.on("beforeExit", beforeExit).on("exit", atExit);
+	holders.add(holder);
+}
+
+export function removeHolder(holder: ValueHolder): void {
+	holders.delete(holder);
+	if (holders.size === 0) process.off("beforeExit", beforeExit).off("exit", atExit);
+}
+
+function beforeExit(): void {
+	for (const holder of holders) holder.beforeExit?.();
+}
+
+function atExit(): void {
+	const all = [...holders];
+	for (const holder of all) holder.atExit();
+	for (const holder of all) holder.awaitExit?.();
+}
+
+/** Returns false if the time has run out first. The process stays alive until then. */
+export async function within(milliseconds: number, work: Promise<unknown>): Promise<boolean> {
+	const alive = new KeepAlive();
+	alive.hold();
+	const isInTime = await new Promise<boolean>((resolve) => {
+		const timer = realClock.schedule(Math.max(0, milliseconds), () => resolve(false));
+		void work.then(() => {
+			timer.cancel();
+			resolve(true);
+		});
+	});
+	alive.close();
+	return isInTime;
+}
+
+/** `process.emitWarning` waits for the next tick, which an ending thread does not have. */
+export function warnOfDisposal(message: string, detail?: string): void {
+	const fields = { name: "SkeinWarning", code: "SKEIN_THREAD_LOCAL_DISPOSE", detail };
+	process.emit("warning", Object.assign(new Error(message), fields));
+}

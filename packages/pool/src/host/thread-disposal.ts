@@ -1,0 +1,75 @@
+/** Asks a worker thread to dispose of its `threadLocal` values, and waits for it. A thread without values is not asked. */
+import { MessageChannel } from "node:worker_threads";
+import { realClock } from "@skein/kernel";
+import {
+	addHolder,
+	DISPOSE_TIMEOUT_MS,
+	type DisposalEnd,
+	removeHolder,
+	type ValueHolder,
+	warnOfDisposal,
+	within,
+} from "../disposal.js";
+
+/** The thread keeps its own deadline and names what is late. This one is for a thread whose event loop is blocked. */
+const TIMEOUT_MS = DISPOSE_TIMEOUT_MS + 1_000;
+const BLOCKED = `a worker thread was blocked for ${TIMEOUT_MS / 1_000} s, and ends without disposing of its threadLocal values`;
+
+/** Node.js 20 has this, but ES2023 does not. */
+const { waitAsync } = Atomics as unknown as {
+	waitAsync(words: Int32Array, index: number, value: number): { readonly value: unknown };
+};
+
+export class ThreadDisposal implements ValueHolder {
+	/** What the thread gets. The port is moved to it. */
+	readonly end: DisposalEnd;
+	readonly #channel = new MessageChannel();
+	readonly #holds = new Int32Array(new SharedArrayBuffer(4));
+	#ended: Promise<void> | undefined;
+	#exitDeadline = 0;
+
+	constructor() {
+		this.end = { port: this.#channel.port2, holds: this.#holds.buffer };
+		addHolder(this);
+	}
+
+	get hasValues(): boolean {
+		return Atomics.load(this.#holds, 0) === 1;
+	}
+
+	dispose(): Promise<void> {
+		return this.#ask(false);
+	}
+
+	/** Like `dispose`, and the thread makes no value afterwards. Idempotent. */
+	finish(): Promise<void> {
+		this.#ended ??= this.#ask(true);
+		return this.#ended;
+	}
+
+	/** Worker threads still run while the main thread exits, even after `process.exit()` or an uncaught error. */
+	atExit(): void {
+		this.#exitDeadline = realClock.now() + TIMEOUT_MS;
+		if (this.hasValues) this.#channel.port1.postMessage(true);
+	}
+
+	awaitExit(): void {
+		const left = Math.max(0, this.#exitDeadline - realClock.now());
+		if (Atomics.wait(this.#holds, 0, 1, left) === "timed-out") warnOfDisposal(BLOCKED);
+	}
+
+	/** Called when the thread has ended. */
+	close(): void {
+		removeHolder(this);
+		this.#channel.port1.close();
+		Atomics.store(this.#holds, 0, 0);
+		Atomics.notify(this.#holds, 0);
+	}
+
+	async #ask(isFinal: boolean): Promise<void> {
+		if (!this.hasValues) return;
+		const disposed = Promise.resolve(waitAsync(this.#holds, 0, 1).value);
+		this.#channel.port1.postMessage(isFinal);
+		if (!(await within(TIMEOUT_MS, disposed))) warnOfDisposal(BLOCKED);
+	}
+}

@@ -1,0 +1,169 @@
+/**
+ * The values of `threadLocal` in one thread. In tests, nodes share the thread of the test, and each has its own values.
+ *
+ * V1  a value is made and disposed of outside of any task, and without the asynchronous context of whoever asked first.
+ * V2  values are disposed of in the reverse order in which they became ready, so a value can use those that it was made from.
+ * V3  disposal ends after DISPOSE_TIMEOUT_MS. A value that takes more than half of the remaining time does not delay the next.
+ */
+import { AsyncLocalStorage } from "node:async_hooks";
+import { inspect } from "node:util";
+import { realClock, SkeinError } from "@skein/kernel";
+import {
+	addHolder,
+	DISPOSE_TIMEOUT_MS,
+	type DisposalEnd,
+	removeHolder,
+	type ValueHolder,
+	warnOfDisposal,
+	within,
+} from "../disposal.js";
+import { programTree, signalPrograms } from "../program-tree.js";
+
+export interface LocalDefinition {
+	readonly create: () => unknown;
+	readonly dispose: ((value: unknown) => unknown) | undefined;
+	/** Has the stack of the call of `threadLocal`. */
+	readonly declared: { readonly stack?: string };
+}
+
+interface LocalValue {
+	readonly promise: Promise<unknown>;
+	ready?: { readonly value: unknown };
+}
+
+type Enter = <T>(body: () => T) => T;
+
+const withoutContext: Enter = AsyncLocalStorage.snapshot();
+const owning = new AsyncLocalStorage<LocalValues>();
+
+/** The values whose `create` or `dispose` has led to the calling code. */
+export const findOwningValues = (): LocalValues | undefined => owning.getStore();
+
+export class LocalValues implements ValueHolder {
+	/** The child processes that `create` has started and that still run. They get SIGTERM after disposal. */
+	readonly programs = new Set<number>();
+	readonly #values = new Map<LocalDefinition, LocalValue>();
+	readonly #enter: Enter;
+	/** The word that tells the host of a worker thread whether there is something to dispose of. */
+	#holds: Int32Array | undefined;
+	#disposing: Promise<void> | undefined;
+	#isEnding = false;
+
+	/** @param enter runs code on a simulated node */
+	constructor(enter: Enter = (body) => body()) {
+		this.#enter = (body) => withoutContext(() => enter(() => owning.run(this, body)));
+	}
+
+	get isEmpty(): boolean {
+		return this.#values.size === 0 && this.#disposing === undefined;
+	}
+
+	get(definition: LocalDefinition): Promise<unknown> {
+		const known = this.#values.get(definition);
+		if (known !== undefined) return known.promise;
+		if (this.#isEnding) {
+			const message = `${nameOf(definition)} has no value, because its thread is ending`;
+			return Promise.reject(new SkeinError("SKEIN_RUNTIME_CLOSED", message));
+		}
+		this.#hold(true);
+		const made: LocalValue = { promise: this.#enter(() => Promise.resolve().then(() => definition.create())) };
+		this.#values.set(definition, made);
+		const forget = (): boolean => this.#values.get(definition) === made && this.#values.delete(definition);
+		made.promise.then((value) => {
+			made.ready = { value };
+			if (forget()) this.#values.set(definition, made);
+		}, forget);
+		return made.promise;
+	}
+
+	/** Rejects with the error of `dispose`. */
+	async close(definition: LocalDefinition): Promise<void> {
+		const made = this.#values.get(definition);
+		this.#values.delete(definition);
+		// Whoever asked for a value that could not be made has got that error.
+		await this.#enter(() => made?.promise.then(definition.dispose, () => undefined));
+	}
+
+	dispose(): Promise<void> {
+		this.#disposing ??= withoutContext(() => this.#disposeAll()).then(() => {
+			this.#disposing = undefined;
+			// A task may have made a value in the meantime. The host waits only for those that it has asked for.
+			this.#hold(false);
+			if (this.#values.size > 0) this.#hold(true);
+		});
+		return this.#disposing;
+	}
+
+	/** Like `dispose`, and no value is made afterwards. */
+	end(): Promise<void> {
+		this.#isEnding = true;
+		return this.dispose();
+	}
+
+	/** Lets the host of this worker thread ask for disposal. */
+	serve({ port, holds }: DisposalEnd): void {
+		this.#holds = new Int32Array(holds);
+		// A preloaded module may have made a value already.
+		if (this.#values.size > 0) this.#hold(true);
+		port.on("message", (isFinal: boolean) => void (isFinal ? this.end() : this.dispose()));
+	}
+
+	beforeExit(): void {
+		void this.dispose();
+	}
+
+	/** Calls each `dispose`, and waits for none. */
+	atExit(): void {
+		this.#isEnding = true;
+		for (const [definition, { ready }] of [...this.#values].reverse()) {
+			const dispose = async (): Promise<void> => {
+				try {
+					if (ready !== undefined) await definition.dispose?.(ready.value);
+				} catch (error) {
+					warnOfFailure(definition, error);
+				}
+			};
+			void this.#enter(dispose);
+		}
+		this.#values.clear();
+		this.#hold(false);
+	}
+
+	async #disposeAll(): Promise<void> {
+		const deadline = realClock.now() + DISPOSE_TIMEOUT_MS;
+		const programs = [...this.programs];
+		const unfinished = new Map<LocalDefinition, Promise<unknown>>();
+		for (const definition of [...this.#values.keys()].reverse()) {
+			const closed = this.close(definition)
+				.catch((error: unknown) => warnOfFailure(definition, error))
+				.finally(() => unfinished.delete(definition));
+			unfinished.set(definition, closed);
+			await within((deadline - realClock.now()) / 2, closed);
+		}
+		if (unfinished.size > 0) await within(deadline - realClock.now(), Promise.all(unfinished.values()));
+		for (const definition of unfinished.keys()) {
+			warnOfDisposal(`${nameOf(definition)} was not disposed of within ${DISPOSE_TIMEOUT_MS / 1_000} s`);
+		}
+		const running = [...this.programs].filter((pid) => this.#isEnding || programs.includes(pid));
+		signalPrograms(programTree(running), "SIGTERM");
+	}
+
+	#hold(holds: boolean): void {
+		(holds ? addHolder : removeHolder)(this);
+		if (this.#holds === undefined) return;
+		Atomics.store(this.#holds, 0, Number(holds));
+		if (!holds) Atomics.notify(this.#holds, 0);
+	}
+}
+
+/** The values of this thread itself. */
+export const threadValues = new LocalValues();
+
+function nameOf({ declared }: LocalDefinition): string {
+	const place = /^\s*at (?:.*? \()?(.*?)\)?$/m.exec(declared.stack ?? "")?.[1];
+	return place === undefined ? "a threadLocal" : `the threadLocal at ${place.replace(/\?skein=\w+/, "")}`;
+}
+
+function warnOfFailure(definition: LocalDefinition, error: unknown): void {
+	warnOfDisposal(`disposing of ${nameOf(definition)} failed`, inspect(error));
+}
