@@ -90,7 +90,7 @@ export function writeMap(encoding: Encoding, map: Map<unknown, unknown>): void {
 		step = undefined;
 		if (order !== size) throw changed();
 	} catch (error) {
-		throw step === undefined ? error : Refusal.within(error, map, step);
+		throw step === undefined ? error : Refusal.within(error, step);
 	}
 	encoding.leave();
 }
@@ -107,7 +107,7 @@ export function writeSet(encoding: Encoding, set: Set<unknown>): void {
 			encoding.encode(encoding, member);
 		}
 	} catch (error) {
-		throw Refusal.within(error, set, { kind: "member", order });
+		throw Refusal.within(error, { kind: "member", order });
 	}
 	if (order !== size) throw changed();
 	encoding.leave();

@@ -11,6 +11,7 @@ import { readAttachedBuffer } from "./attached.js";
 import { readBigInt, readDate, readMap, readMatch, readRegExp, readSet, readUrl } from "./built-ins.js";
 import { type AttachedBytes, Decoding, type Payload, type Shape } from "./decoding.js";
 import { readError } from "./error-parts.js";
+import { readReference } from "./graph.js";
 import { takeLate } from "./late-values.js";
 import { type CodecLimits, defaultCodecLimits } from "./limits.js";
 import { readBigInt64, readCount, readFloat64, readInt8, readInt16, readInt32 } from "./numbers.js";
@@ -61,7 +62,8 @@ export function decodeArguments(
 		const args: unknown[] = [];
 		for (let i = 0; i < count; i++) args.push(decodeAny(decoding));
 		finish(decoding);
-		return args;
+		if (decoding.wasGraph !== true) return args;
+		return count === 1 && Array.isArray(args[0]) ? args[0] : decoding.fail("a graph that is not a list of arguments");
 	} catch (error) {
 		throw asSkeinError(error);
 	}
@@ -165,8 +167,10 @@ function decodeRare(decoding: Decoding, tag: number): unknown {
 			return readError(decoding, decodeAny);
 		case tags.VALUE_KIND:
 			return readKind(decoding, decodeAny);
+		case tags.REFERENCE:
+			return readReference(decoding);
 		default:
-			return decoding.fail(`the tag ${tag}`);
+			return decoding.fail(`unknown tag ${tag}`);
 	}
 }
 

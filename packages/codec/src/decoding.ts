@@ -36,6 +36,10 @@ export class Decoding {
 	/** A view of the bytes. Created only after enough floats were read to be worth it. */
 	view: DataView | undefined;
 	floats: number;
+	/** How many references the graph that is being read has had so far. Undefined outside of a graph. */
+	references: number | undefined;
+	/** True once a message with cycles was read. */
+	wasGraph: boolean | undefined;
 
 	constructor({ bytes, start, end, attachments = NONE }: Payload, limits: CodecLimits) {
 		this.bytes = bytes;

@@ -1,21 +1,13 @@
 /** Encodes arguments and results. If a value in them is refused, the error names that value. */
 
-import { types } from "node:util";
-import type { SkeinError } from "@skein/kernel";
-import { writeSharedMemory } from "./attached.js";
-import { isMatch, writeBigInt, writeDate, writeMap, writeMatch, writeRegExp, writeSet, writeUrl } from "./built-ins.js";
 import type { ByteWriter } from "./byte-writer.js";
+import { encodeAny } from "./encode-any.js";
 import { Encoding } from "./encoding.js";
-import { writeError } from "./error-parts.js";
+import { writeGraphMessage } from "./graph.js";
 import { type CodecLimits, defaultCodecLimits } from "./limits.js";
-import { writeCount, writeNumber } from "./numbers.js";
+import { hasCycle } from "./members.js";
+import { writeCount } from "./numbers.js";
 import { Refusal } from "./refusal.js";
-import { SentTexts, writeTexts } from "./sent-texts.js";
-import { writeShape } from "./shapes.js";
-import { ARRAY, BARE, EMPTY_OBJECT, FALSE, HOLE, NULL, SHORT_ARRAY, SHORT_ARRAY_MAX, TRUE, UNDEFINED } from "./tags.js";
-import { writeText } from "./text.js";
-import { viewEncoders, writeArrayBuffer, writeSharedBuffer } from "./typed-arrays.js";
-import { writeKind } from "./value-kinds.js";
 
 /**
  * Appends `value` to the writer. `where` names it in errors: with `"result"`, `result, .items[3]: a symbol cannot cross
@@ -38,7 +30,8 @@ export function encodeValue(
 		// The writer keeps the encoding, which must not keep the value.
 		encoding.ancestors = undefined;
 	} catch (error) {
-		throw abandon(encoding, error, where);
+		const refusal = retryAsGraph(encoding, Refusal.from(error), { root: value, isArguments: false });
+		if (refusal !== undefined) throw refusal.toError(where);
 	}
 }
 
@@ -62,7 +55,11 @@ export function encodeArguments(
 		// The writer keeps the encoding, which must not keep the value.
 		encoding.ancestors = undefined;
 	} catch (error) {
-		throw abandon(encoding, error, `argument ${Math.min(index + 1, args.length)}`);
+		const first = Refusal.within(error, { kind: "index", index: Math.min(index, args.length - 1) });
+		const refusal = retryAsGraph(encoding, first, { root: args, isArguments: true });
+		if (refusal === undefined) return;
+		const step = refusal.steps.pop();
+		throw refusal.toError(step?.kind === "index" ? `argument ${step.index + 1}` : "arguments");
 	}
 }
 
@@ -83,177 +80,33 @@ function begin(writer: ByteWriter, limits: CodecLimits): Encoding {
 	return encoding;
 }
 
-function abandon(encoding: Encoding, error: unknown, where: string): SkeinError {
-	encoding.writer.position = encoding.start;
-	encoding.writer.busy = false;
-	encoding.writer.dropAttachments();
-	encoding.ancestors = undefined;
-	return Refusal.from(error).toError(where);
-}
-
-type ObjectEncoder = (encoding: Encoding, value: never) => void;
-
-/** A text of at least this length is checked against the limits before it is written. */
-const LONG_TEXT = 65_536;
-
-/** While vitest or Jest fakes the time, `Date` is another class, `ClockDate`. */
-const dates = Date.prototype;
-
-/** The types of Node have no names for WebAssembly. With `--jitless` there is none. */
-const { WebAssembly } = globalThis as unknown as { WebAssembly?: { readonly Memory: { readonly prototype: object } } };
-
 /**
- * Encoders by prototype. An instance of a class that extends a built-in one has another prototype, so it is treated as
- * a class instance and refused.
+ * Ends a failed attempt. If a cycle was the cause, this writes the message as a graph. All arguments of a call are then one
+ * value, so that they can share objects. Returns the refusal if the message cannot be sent.
  */
-const encoders: ReadonlyMap<object, ObjectEncoder> = new Map<object, ObjectEncoder>([
-	[Map.prototype, writeMap],
-	[Set.prototype, writeSet],
-	[dates, writeDate],
-	[RegExp.prototype, writeRegExp],
-	[URL.prototype, writeUrl],
-	[ArrayBuffer.prototype, writeArrayBuffer],
-	[SharedArrayBuffer.prototype, writeSharedBuffer],
-	[SentTexts.prototype, writeTexts],
-	...(WebAssembly === undefined ? [] : ([[WebAssembly.Memory.prototype, writeSharedMemory]] as const)),
-	...viewEncoders,
-]);
-
-/**
- * Encodes any value: the recursion over arrays and plain objects, and the choice of an encoder for everything else.
- *
- * Only own enumerable fields with string keys are sent, and each is read once.
- */
-export function encodeAny(encoding: Encoding, value: unknown): void {
-	switch (typeof value) {
-		case "number":
-			writeNumber(encoding.writer, value);
-			break;
-		case "string":
-			if (value.length > LONG_TEXT) encoding.claim(value.length);
-			writeText(encoding.writer, value);
-			break;
-		case "object":
-			if (value === null) writeTag(encoding, NULL);
-			else encodeObject(encoding, value);
-			break;
-		case "boolean":
-			writeTag(encoding, value ? TRUE : FALSE);
-			break;
-		case "undefined":
-			writeTag(encoding, UNDEFINED);
-			break;
-		case "bigint":
-			writeBigInt(encoding, value);
-			break;
-		default:
-			if (typeof value !== "function" || !writeKind(encoding, value)) encoding.refuse(value);
-	}
-}
-
-function writeTag({ writer }: Encoding, tag: number): void {
-	writer.ensure(1);
-	writer.bytes[writer.position++] = tag;
-}
-
-function encodeObject(encoding: Encoding, value: object): void {
-	const prototype: object | null = Object.getPrototypeOf(value);
-	if (prototype === Object.prototype) encodeFields(encoding, value as Record<string, unknown>, false);
-	else if (prototype === Array.prototype && Array.isArray(value)) encodeArray(encoding, value);
-	else if (prototype === null) encodeFields(encoding, value as Record<string, unknown>, true);
-	else encodeInstance(encoding, value, prototype);
-}
-
-function encodeInstance(encoding: Encoding, value: object, prototype: object): void {
-	const encoder = encoders.get(prototype);
-	if (encoder !== undefined) encoder(encoding, value as never);
-	else if (value instanceof Error || types.isNativeError(value)) writeError(encoding, value);
-	else if (!writeKind(encoding, value)) encodeForeign(encoding, value, prototype);
-}
-
-function encodeArray(encoding: Encoding, array: readonly unknown[]): void {
-	const { length } = array;
-	if (!encoding.enter(array, length)) return;
-	// The array of a regular expression's match begins with the text that it found.
-	if (typeof array[0] === "string" && isMatch(array)) writeMatch(encoding, array);
-	if (length <= SHORT_ARRAY_MAX) writeTag(encoding, SHORT_ARRAY + length);
-	else {
-		writeTag(encoding, ARRAY);
-		writeCount(encoding.writer, length);
-	}
-	let index = 0;
+function retryAsGraph(
+	encoding: Encoding,
+	refusal: Refusal,
+	{ root, isArguments }: { readonly root: unknown; readonly isArguments: boolean },
+): Refusal | undefined {
+	const { writer, start } = encoding;
+	const discard = (): void => {
+		encoding.rewind(start, 0);
+		encoding.ancestors = undefined;
+		writer.dropAttachments();
+	};
+	discard();
 	try {
-		for (; index < length; index++) {
-			const member = array[index];
-			if (member === undefined && !(index in array)) writeTag(encoding, HOLE);
-			else encodeAny(encoding, member);
-		}
+		// A long cycle reaches a limit before it comes back to its start.
+		if (!refusal.isCycle && !(refusal.code === "SKEIN_CODEC_LIMIT" && hasCycle(root))) return refusal;
+		if (isArguments) writeCount(writer, 1);
+		writeGraphMessage(encoding, root);
+		encoding.claim(0);
+		return undefined;
 	} catch (error) {
-		throw Refusal.within(error, array, { kind: "index", index });
+		discard();
+		return Refusal.from(error);
+	} finally {
+		writer.busy = false;
 	}
-	encoding.leave();
-}
-
-function encodeFields(encoding: Encoding, object: Record<string, unknown>, bare: boolean): void {
-	const keys = Object.keys(object);
-	if (keys.length === 0) {
-		// Without this refusal the object would be sent as `{}`. The sender needs the refusal, because it looks for
-		// streams among the values that could not be sent.
-		if (Symbol.asyncIterator in object) {
-			encoding.refuse(object);
-			return;
-		}
-		if (bare) writeTag(encoding, BARE);
-		writeTag(encoding, EMPTY_OBJECT);
-		return;
-	}
-	if (!encoding.enter(object, keys.length)) return;
-	const start = encoding.writer.position;
-	if (bare) writeTag(encoding, BARE);
-	const forbidden = writeShape(encoding, keys);
-	if (forbidden === undefined) encodeFieldValues(encoding, object, keys);
-	else {
-		encoding.writer.position = start;
-		encoding.refuseKey(forbidden);
-	}
-	encoding.leave();
-}
-
-/**
- * `for in` visits the own keys first and in the order of Object.keys. V8 reads fields faster this way than by a list of
- * keys.
- */
-function encodeFieldValues(encoding: Encoding, object: Record<string, unknown>, keys: readonly string[]): void {
-	let read = 0;
-	try {
-		for (const key in object) {
-			if (key !== keys[read]) break;
-			encodeAny(encoding, object[key]);
-			read++;
-		}
-	} catch (error) {
-		throw Refusal.within(error, object, { kind: "property", key: keys[read]! });
-	}
-	if (read !== keys.length) throw new Refusal("SKEIN_CODEC_UNSENDABLE", "it changed while it was encoded");
-}
-
-/** Plain objects, arrays and built-ins of another realm (`node:vm`) have prototypes that the table above cannot contain. */
-function encodeForeign(encoding: Encoding, value: object, prototype: object): void {
-	const { name } = prototype.constructor;
-	const own = foreignPrototype(value, name);
-	if (name === "Object" && Object.getPrototypeOf(prototype) === null) {
-		encodeFields(encoding, value as Record<string, unknown>, false);
-	} else if (name === "Array" && Array.isArray(value)) encodeArray(encoding, value);
-	else if (own === undefined) encoding.refuse(value);
-	else encoders.get(own)!(encoding, value as never);
-}
-
-function foreignPrototype(value: object, name: string): object | undefined {
-	if (name === "Map" && types.isMap(value)) return Map.prototype;
-	if (name === "Set" && types.isSet(value)) return Set.prototype;
-	if ((name === "Date" || name === "ClockDate") && types.isDate(value)) return dates;
-	if (name === "RegExp" && types.isRegExp(value)) return RegExp.prototype;
-	if (name === "ArrayBuffer" && types.isArrayBuffer(value)) return ArrayBuffer.prototype;
-	if (!ArrayBuffer.isView(value)) return undefined;
-	return viewEncoders.find(([known]) => known.constructor.name === name)?.[0];
 }

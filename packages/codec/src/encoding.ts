@@ -4,9 +4,9 @@
  *
  * A *strict* encoding refuses such a value. A *lenient* one, for what a task threw, puts a note in its place.
  *
- * C1  Cycles are refused; an object that is reached twice without a cycle is sent twice. Keeping identity would cost a
- *     map entry for every object. Up to WATCHED_DEPTH nothing is remembered. A cycle soon gets deeper than that, and
- *     deeper containers are compared with their ancestors.
+ * C1  An object that is reached twice without a cycle is sent twice. Keeping identity would cost a map entry for every
+ *     object. Up to WATCHED_DEPTH nothing is remembered. A cycle soon gets deeper than that, and deeper containers are
+ *     compared with their ancestors. If one is found, the message is encoded again as a graph (graph.ts).
  */
 import type { ByteWriter } from "./byte-writer.js";
 import type { CodecLimits } from "./limits.js";
@@ -14,10 +14,20 @@ import { noteFor, Refusal, reasonAgainst } from "./refusal.js";
 import { writeText } from "./text.js";
 
 const WATCHED_DEPTH = 32;
+const EARLY_DEPTH = 3;
+const LARGE_BUFFER = 1024 * 1024;
+
+/** Numbers the containers of a graph. */
+export interface Numbering {
+	/** Returns false if it wrote a reference in the container's place. */
+	enter(encoding: Encoding, container: object): boolean;
+}
 
 export interface EncodingOptions {
 	readonly limits: CodecLimits;
 	readonly lenient: boolean;
+	/** True if it only finds out whether a value can be sent. It then refuses value kinds, whose `write` has effects. */
+	readonly isTrial?: boolean;
 	/** Encodes any value into this encoding. Containers use it for their members. */
 	readonly encode: (encoding: Encoding, value: unknown) => void;
 }
@@ -31,16 +41,24 @@ export class Encoding {
 	/** Indexed by slot. Created when the first object is written. */
 	shapes: (readonly string[] | undefined)[] | undefined = undefined;
 	/** Up to this depth, `enter` does not look for cycles. */
-	readonly unwatched: number;
+	unwatched: number;
 	start: number;
 	/** The containers around the current one, from `unwatched` on. */
 	ancestors: object[] | undefined = undefined;
+	readonly isTrial: boolean;
+	/** Set while a graph is written. */
+	graph: Numbering | undefined = undefined;
+	/** In a graph, the values of kinds whose parts are being written. */
+	openKinds: Set<unknown> | undefined = undefined;
+	/** How often `noteLoss` was called. */
+	losses = 0;
 
 	constructor(writer: ByteWriter, options: EncodingOptions) {
 		this.writer = writer;
 		this.limits = options.limits;
 		this.lenient = options.lenient;
 		this.encode = options.encode;
+		this.isTrial = options.isTrial === true;
 		this.start = writer.position;
 		this.unwatched = options.lenient ? 0 : Math.min(WATCHED_DEPTH, options.limits.maxDepth);
 	}
@@ -56,7 +74,7 @@ export class Encoding {
 		this.ancestors = undefined;
 	}
 
-	/** Enters a container of `count` members. Returns false if a note was written in its place. */
+	/** Enters a container of `count` members. Returns false if a note or a reference was written in its place. */
 	enter(container: object, count: number): boolean {
 		if (count > this.limits.maxCollection) {
 			return this.refuseSize(`a collection of ${count} members is above the limit of ${this.limits.maxCollection}`);
@@ -92,15 +110,41 @@ export class Encoding {
 		return this.note(`[${reason}]`);
 	}
 
-	refuseKey(key: string): false {
-		const reason = `the key ${JSON.stringify(key)} cannot be sent`;
-		if (!this.lenient) throw new Refusal("SKEIN_CODEC_UNSENDABLE", reason);
-		return this.note(`[${reason}]`);
+	/** Whether this is the part of a thrown value that 0.3.0 must be able to decode. */
+	get isLegacy(): boolean {
+		return this.lenient && this.graph === undefined;
+	}
+
+	/** Writes a note for something that only a graph can carry. */
+	noteLoss(text: string): false {
+		this.losses += 1;
+		return this.note(text);
+	}
+
+	/** Sets the graph whose containers are being written. */
+	useGraph(graph: Numbering | undefined): void {
+		this.graph = graph;
+		this.watchFrom(0);
+	}
+
+	/** Each lap through a cycle copies the buffers on it, so cycles are looked for earlier once a large one is found. */
+	noteBuffer(bytes: number): void {
+		if (bytes >= LARGE_BUFFER && this.depth >= EARLY_DEPTH && this.depth < this.unwatched) this.watchFrom(this.depth);
+	}
+
+	writeByte(byte: number): void {
+		const { writer } = this;
+		writer.ensure(1);
+		writer.bytes[writer.position++] = byte;
 	}
 
 	/** Throws if `bytes` more bytes would exceed the limit. */
 	claim(bytes: number): void {
 		if (this.writer.position - this.start + bytes > this.limits.maxBytes) throw this.tooLarge();
+	}
+
+	tooDeep(): Refusal {
+		return new Refusal("SKEIN_CODEC_LIMIT", `nested deeper than ${this.limits.maxDepth}`);
 	}
 
 	private tooLarge(): Refusal {
@@ -112,15 +156,22 @@ export class Encoding {
 		return false;
 	}
 
+	private watchFrom(depth: number): void {
+		this.unwatched = depth;
+		// The next message gets a new encoding, so that `restart` need not undo this.
+		if (this.writer.encoder === this) this.writer.encoder = undefined;
+	}
+
 	private watch(container: object): boolean {
 		if (this.depth >= this.limits.maxDepth) return this.refuseSize(`nested deeper than ${this.limits.maxDepth}`);
+		if (this.graph !== undefined) return this.graph.enter(this, container);
 		const ancestors = this.ancestors ?? [];
 		this.ancestors = ancestors;
 		const above = this.depth - this.unwatched;
 		for (let i = 0; i < above; i++) {
 			if (ancestors[i] !== container) continue;
-			if (this.lenient) return this.note("[cycle]");
-			throw new Refusal("SKEIN_CODEC_UNSENDABLE", "a cycle", { cycle: container });
+			if (this.lenient) return this.noteLoss("[cycle]");
+			throw new Refusal("SKEIN_CODEC_UNSENDABLE", "a cycle", { isCycle: true });
 		}
 		ancestors[above] = container;
 		return true;

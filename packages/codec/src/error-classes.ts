@@ -49,9 +49,9 @@ function table(): Map<string, ErrorClass> {
 
 /**
  * Makes errors of a class arrive as instances of it. Register the same id on both sides; a later registration of an id
- * replaces the earlier, as when a module is loaded anew.
+ * replaces the earlier, as when a module is reloaded.
  *
- * The constructor does not run when an error arrives: message, stack, cause and own enumerable fields are put on an
+ * The constructor does not run when an error arrives: message, stack, cause and own fields are put on an
  * object of the class. State in `#private` fields does not travel.
  *
  * @throws SKEIN_CONFIG_INVALID for an id of a built-in class, an empty id, or a class that is not an error class
@@ -59,8 +59,9 @@ function table(): Map<string, ErrorClass> {
  */
 export function registerErrorClass(id: string, errorClass: ErrorClass): void {
 	const invalid = (why: string) => new SkeinError("SKEIN_CONFIG_INVALID", `error class ${JSON.stringify(id)}: ${why}`);
-	if (typeof id !== "string" || id === "") throw invalid("an id is a text that is not empty");
-	if (id === SKEIN_ERROR || builtIns.some((known) => known.name === id)) throw invalid("the id of a built-in class");
+	if (typeof id !== "string" || id === "") throw invalid("the id must be a non-empty string");
+	if (id === SKEIN_ERROR || builtIns.some((known) => known.name === id))
+		throw invalid("the id belongs to a built-in class");
 	if (typeof errorClass !== "function" || !isErrorPrototype(errorClass.prototype)) throw invalid("not an error class");
 	table().set(id, errorClass);
 }

@@ -3,7 +3,8 @@
  *
  * ```
  * ERROR · count, ids of the class and of its known base classes, nearest first · name · message · u8 flags
- *       · [stack] · [cause] · [errors] · count, key and value of each own enumerable field
+ *       · [stack] · [cause] · [errors] · [count, key and value of each other non-enumerable field, only in a graph]
+ *       · count, key and value of each own enumerable field
  * ```
  * E1  Bytes never name a constructor: an id is looked up in the table of error-classes.ts and nowhere else.
  * E2  No constructor of a registered class runs: the object is made by Error and given the prototype.
@@ -20,9 +21,10 @@ import {
 	nameInId,
 	registerErrorClass,
 } from "./error-classes.js";
+import { type ExtraField, hiddenFields, isExtras, readExtras, writeExtras } from "./error-extras.js";
 import { readCount, writeCount } from "./numbers.js";
 import { Refusal } from "./refusal.js";
-import { isForbiddenKey } from "./shapes.js";
+import { isNewKey } from "./shapes.js";
 import { ERROR } from "./tags.js";
 import { readText, writeText } from "./text.js";
 
@@ -31,36 +33,77 @@ const NAME_ENUMERABLE = 2;
 const HAS_STACK = 4;
 const HAS_CAUSE = 8;
 const HAS_ERRORS = 16;
-const ALL_FLAGS = 31;
+const HAS_HIDDEN = 32;
+const ALL_FLAGS = 63;
 const MAX_IDS = 64;
 /** These are sent separately from the other fields. */
 const apart: ReadonlySet<string> = new Set(["name", "message", "stack"]);
 
 export function writeError(encoding: Encoding, error: Error): void {
-	const hasCause = isHidden(error, "cause");
-	const hasErrors = isHidden(error, "errors");
-	const fields = Object.keys(error).filter((key) => !apart.has(key));
-	if (!encoding.enter(error, fields.length)) return;
-	writeErrorHead(encoding, error, (hasCause ? HAS_CAUSE : 0) | (hasErrors ? HAS_ERRORS : 0));
-	if (hasCause) writeField(encoding, error, "cause");
-	if (hasErrors) writeField(encoding, error, "errors");
-	const sent = encoding.lenient ? fields.filter((key) => !isForbiddenKey(key)) : fields;
-	writeCount(encoding.writer, sent.length);
-	for (const key of sent) {
-		if (isForbiddenKey(key)) encoding.refuseKey(key);
-		writeText(encoding.writer, key);
-		writeField(encoding, error, key);
+	const keys = Object.keys(error).filter((key) => !apart.has(key));
+	if (!encoding.enter(error, keys.length)) return;
+	const { depth, writer } = encoding;
+	const start = writer.position;
+	const extras = hiddenFields(encoding, error);
+	const lossy = writeErrorBody(encoding, error, { keys, extras });
+	if (lossy.length > 0 && depth === 1) {
+		// The extras of the thrown error itself carry what its fields have lost, also in errors further down.
+		const whole = lossy.map((key) => ({ key, value: fieldOf(error, key), enumerable: !isHidden(error, key) }));
+		encoding.rewind(start, depth);
+		writeErrorBody(encoding, error, { keys, extras: [...extras, ...whole] });
 	}
 	encoding.leave();
 }
 
+/** Returns the keys of the fields in which a lenient encoding has lost a cycle or a key. */
+function writeErrorBody(
+	encoding: Encoding,
+	error: Error,
+	{ keys, extras }: { readonly keys: readonly string[]; readonly extras: readonly ExtraField[] },
+): string[] {
+	const { writer, isLegacy } = encoding;
+	const hasCause = isHidden(error, "cause");
+	const hasErrors = isHidden(error, "errors");
+	const isInline = extras.length > 0 && encoding.graph !== undefined;
+	const flags = (hasCause ? HAS_CAUSE : 0) | (hasErrors ? HAS_ERRORS : 0) | (isInline ? HAS_HIDDEN : 0);
+	writeErrorHead(encoding, error, { flags, extras: isInline ? [] : extras });
+	const lossy = isLegacy ? keys.filter(isNewKey) : [];
+	encoding.losses += lossy.length;
+	const sent = lossy.length === 0 ? keys : keys.filter((key) => !isNewKey(key));
+	const write = (key: string, read = (): unknown => fieldOf(error, key)): void => {
+		const { losses } = encoding;
+		if (writeField(encoding, key, read) && encoding.losses > losses) lossy.push(key);
+	};
+	if (hasCause) write("cause");
+	if (hasErrors) write("errors");
+	if (isInline) {
+		writeCount(writer, extras.length);
+		for (const { key, value } of extras) {
+			writeText(writer, key);
+			write(key, () => value);
+		}
+	}
+	writeCount(writer, sent.length);
+	for (const key of sent) {
+		writeText(writer, key);
+		write(key);
+	}
+	return lossy;
+}
+
+const fieldOf = (error: Error, key: string): unknown => (error as unknown as Record<string, unknown>)[key];
+
 /** Writes what must arrive even if nothing else of the error can: class, name, message and stack, without any field. */
 export function writeBareError(encoding: Encoding, error: Error): void {
-	writeErrorHead(encoding, error, 0);
+	writeErrorHead(encoding, error, { flags: 0, extras: [] });
 	writeCount(encoding.writer, 0);
 }
 
-function writeErrorHead(encoding: Encoding, error: Error, flags: number): void {
+function writeErrorHead(
+	encoding: Encoding,
+	error: Error,
+	{ flags, extras }: { readonly flags: number; readonly extras: readonly ExtraField[] },
+): void {
 	const { writer } = encoding;
 	const ids = errorClassIds(error);
 	const stack = textOf(error, "stack");
@@ -69,8 +112,11 @@ function writeErrorHead(encoding: Encoding, error: Error, flags: number): void {
 	if (name !== undefined) all |= name.enumerable ? NAME_OWN | NAME_ENUMERABLE : NAME_OWN;
 	writer.ensure(1);
 	writer.bytes[writer.position++] = ERROR;
-	writeCount(writer, ids.length);
-	for (const id of ids) writeText(writer, id);
+	// The first id must be that of a class.
+	const sent =
+		extras.length === 0 ? ids : [...(ids.length === 0 ? ["Error"] : ids), writeExtras(encoding, error, extras)];
+	writeCount(writer, sent.length);
+	for (const id of sent) writeText(writer, id);
 	writeText(writer, nameOf(error, ids));
 	writeText(writer, textOf(error, "message"));
 	writer.ensure(1);
@@ -78,17 +124,19 @@ function writeErrorHead(encoding: Encoding, error: Error, flags: number): void {
 	if (stack !== "") writeText(writer, stack);
 }
 
-/** In a lenient encoding, a field that cannot be read because its getter throws becomes a note. */
-function writeField(encoding: Encoding, error: Error, key: string): void {
+/** In a lenient encoding, a field that cannot be read because its getter throws becomes a note. The result is then false. */
+function writeField(encoding: Encoding, key: string, read: () => unknown): boolean {
 	const { position } = encoding.writer;
 	const { depth } = encoding;
 	try {
-		encoding.encode(encoding, (error as unknown as Record<string, unknown>)[key]);
+		encoding.encode(encoding, read());
+		return true;
 	} catch (thrown) {
-		const refusal = Refusal.within(thrown, error, { kind: "property", key });
+		const refusal = Refusal.within(thrown, { kind: "property", key });
 		if (!encoding.lenient) throw refusal;
 		encoding.rewind(position, depth);
 		writeText(encoding.writer, `[${refusal.reason}]`);
+		return false;
 	}
 }
 
@@ -111,6 +159,7 @@ export function readError(decoding: Decoding, decode: (decoding: Decoding) => un
 	const idCount = readCount(decoding);
 	if (idCount > MAX_IDS) decoding.fail("an error of too many classes");
 	for (let i = 0; i < idCount; i++) ids.push(readText(decoding));
+	const extras = decoding.references === undefined && isExtras(ids.at(-1)) ? ids.pop() : undefined;
 	const name = readText(decoding);
 	const message = readText(decoding);
 	const flags = decoding.byte();
@@ -119,11 +168,21 @@ export function readError(decoding: Decoding, decode: (decoding: Decoding) => un
 	const hidden = new Map<string, unknown>();
 	if (flags & HAS_CAUSE) hidden.set("cause", decode(decoding));
 	if (flags & HAS_ERRORS) hidden.set("errors", decode(decoding));
+	if (flags & HAS_HIDDEN) for (const [key, value] of readFields(decoding, decode)) hidden.set(key, value);
 	const parts: ErrorParts = { ids, name, message, stack, hidden, fields: readFields(decoding, decode) };
 	decoding.leave();
 	const ownName = flags & NAME_OWN ? (flags & NAME_ENUMERABLE ? "enumerable" : "hidden") : "inherited";
-	return reviveError(parts, ownName);
+	const error = reviveError(parts, ownName);
+	if (extras === undefined) return error;
+	for (const { key, value, enumerable } of readExtras(decoding, { text: extras, error }, decode)) {
+		if (!apart.has(key) && !breaksBrand(error, key, value)) define(error, key, value, enumerable);
+	}
+	return error;
 }
+
+const breaksBrand = (error: Error, key: string, value: unknown): boolean =>
+	BRAND in error &&
+	(key === "code" || key === "retryable" || (key === "details" && (typeof value !== "object" || value === null)));
 
 function readFields(decoding: Decoding, decode: (decoding: Decoding) => unknown): Map<string, unknown> {
 	const fields = new Map<string, unknown>();
@@ -131,7 +190,7 @@ function readFields(decoding: Decoding, decode: (decoding: Decoding) => unknown)
 	decoding.expect(count, 2);
 	for (let i = 0; i < count; i++) {
 		const key = readText(decoding);
-		if (isForbiddenKey(key) || apart.has(key)) decoding.fail(`the field ${key} of an error`);
+		if (apart.has(key)) decoding.fail(`the field ${key} of an error`);
 		fields.set(key, decode(decoding));
 	}
 	return fields;
@@ -142,7 +201,7 @@ export interface ErrorParts {
 	readonly name: string;
 	readonly message: string;
 	readonly stack: string | undefined;
-	/** Own fields that are not enumerable: `cause`, `errors`. */
+	/** Own fields that are not enumerable, such as `cause` and `errors`. */
 	readonly hidden: ReadonlyMap<string, unknown>;
 	readonly fields: Map<string, unknown>;
 }

@@ -2,8 +2,10 @@ import "./blobs.js";
 
 export { ATTACH_FROM, detachMarked, transfer } from "./attached.js";
 export { ByteWriter } from "./byte-writer.js";
+export { type AnyClass, allowStandIns, classTable, findHiddenState } from "./class-table.js";
 export { decodeArguments, decodeValue } from "./decode-value.js";
 export type { AttachedBytes } from "./decoding.js";
+export { isBuiltInPrototype } from "./encode-any.js";
 export { encodeArguments, encodeValue } from "./encode-value.js";
 export { type ErrorClass, findErrorClass, registerErrorClass } from "./error-classes.js";
 export {
@@ -17,6 +19,7 @@ export {
 	type WaitingCall,
 } from "./late-values.js";
 export { type CodecLimits, defaultCodecLimits } from "./limits.js";
+export { copyWith, hasCycle, objectsIn } from "./members.js";
 export { encodeTexts } from "./sent-texts.js";
 export { decodeError, encodeError, failureFrame } from "./thrown.js";
 export {

@@ -7,6 +7,7 @@
  * L1  `late` is looked at after each decoding whose values go to a user, and taken with `takeLate`. Nearly always there is
  *     nothing.
  */
+import { objectsIn, replaceMembers } from "./members.js";
 
 /** The values that one message still waits for. */
 export interface Late {
@@ -64,32 +65,11 @@ export async function completeValue<T>(value: T, { values, check }: Late): Promi
 	return whole;
 }
 
-/** Changes the message in place. That is safe because nobody else has it yet, and it has no cycles. */
+/** Changes the message in place. That is safe because nobody else has it yet. */
 function withValues(value: unknown): unknown {
-	if (value instanceof LateValue) return value.value;
-	if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return value;
-	if (value instanceof Map) {
-		const entries = [...value];
-		value.clear();
-		for (const [key, member] of entries) value.set(withValues(key), withValues(member));
-	} else if (value instanceof Set) {
-		const members = [...value];
-		value.clear();
-		for (const member of members) value.add(withValues(member));
-	} else if (Array.isArray(value) || isPlain(value)) {
-		const members = value as Record<string, unknown>;
-		for (const key of Object.keys(members)) {
-			const before = members[key];
-			const after = withValues(before);
-			if (after !== before) Object.defineProperty(members, key, { value: after });
-		}
-	}
-	return value;
-}
-
-function isPlain(value: object): boolean {
-	const prototype: unknown = Object.getPrototypeOf(value);
-	return prototype === Object.prototype || prototype === null;
+	const ready = (member: unknown): unknown => (member instanceof LateValue ? member.value : member);
+	for (const container of objectsIn(value)) replaceMembers(container, ready);
+	return ready(value);
 }
 
 /** A call that waits until its arguments can be sent. */

@@ -6,7 +6,8 @@
  */
 
 import { types } from "node:util";
-import { type ErrorCode, isSkeinError, platformForms, SkeinError, sendableForm } from "@skein/kernel";
+import { type ErrorCode, isSkeinError, platformForms, SkeinError, sendableAdvice } from "@skein/kernel";
+import { findHiddenState } from "./class-table.js";
 import { ValueNotReady } from "./late-values.js";
 
 export type Step =
@@ -16,11 +17,6 @@ export type Step =
 	| { readonly kind: "key"; readonly order: number }
 	| { readonly kind: "member"; readonly order: number };
 
-interface Passed {
-	readonly container: object;
-	readonly step: Step;
-}
-
 /** A path with more steps is cut in the middle. */
 const SHOWN_STEPS = 16;
 const IDENTIFIER = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u;
@@ -29,16 +25,15 @@ export class Refusal {
 	readonly code: ErrorCode;
 	readonly reason: string;
 	readonly cause: unknown;
-	/** The container that contains itself, if that is the reason. */
-	readonly cycle: object | undefined;
+	readonly isCycle: boolean;
 	/** From the innermost container outwards. */
-	readonly passed: Passed[] = [];
+	readonly steps: Step[] = [];
 
-	constructor(code: ErrorCode, reason: string, options: { cause?: unknown; cycle?: object } = {}) {
+	constructor(code: ErrorCode, reason: string, options: { cause?: unknown; isCycle?: boolean } = {}) {
 		this.code = code;
 		this.reason = reason;
 		this.cause = options.cause;
-		this.cycle = options.cycle;
+		this.isCycle = options.isCycle === true;
 	}
 
 	/** Turns anything that was thrown into a refusal. A user's getter or proxy may throw anything. */
@@ -51,31 +46,22 @@ export class Refusal {
 		return new Refusal("SKEIN_CODEC_UNSENDABLE", `reading it threw ${describeThrown(thrown)}`, { cause: thrown });
 	}
 
-	/** Does the same, and adds that the refusal passed `container` at `step`. */
-	static within(thrown: unknown, container: object, step: Step): Refusal {
+	/** Does the same, and adds that the refusal passed a container at `step`. */
+	static within(thrown: unknown, step: Step): Refusal {
 		const refusal = Refusal.from(thrown);
-		refusal.passed.push({ container, step });
+		refusal.steps.push(step);
 		return refusal;
 	}
 
 	/** `where` names the value that was being encoded: `argument 2`, `result`. */
 	toError(where: string): SkeinError {
-		const steps = this.passed.toReversed();
 		const options = { ...(this.cause === undefined ? {} : { cause: this.cause }), details: { where } };
-		if (this.cycle === undefined) {
-			return new SkeinError(this.code, `${describeValue(where, steps)}: ${this.reason}`, options);
-		}
-		const containers = [...steps.map((passed) => passed.container), this.cycle];
-		const end = containers.findIndex((container, i) => containers.indexOf(container) < i);
-		const begin = containers.indexOf(containers[end]!);
-		const path = describeValue(where, steps.slice(0, end));
-		const back = describeValue(where, steps.slice(0, begin));
-		return new SkeinError(this.code, `${path}: a cycle (back to ${back}) cannot be sent`, options);
+		return new SkeinError(this.code, `${describeValue(where, this.steps.toReversed())}: ${this.reason}`, options);
 	}
 }
 
-function describeValue(where: string, steps: readonly Passed[]): string {
-	let cut = steps.map((passed) => passed.step);
+function describeValue(where: string, steps: readonly Step[]): string {
+	let cut = steps;
 	let path = "";
 	if (cut.length > SHOWN_STEPS) {
 		path = `${describePath(cut.slice(0, SHOWN_STEPS / 2))}…`;
@@ -170,7 +156,16 @@ function describeObject(value: object): Unsendable {
 	}
 	const name = nameOfClass(value);
 	const isPlatform = Object.hasOwn(platformForms, name) && Object.prototype.toString.call(value) === `[object ${name}]`;
-	return instanceOf(name, isPlatform ? platformForms[name] : sendableForm((method) => hasOwnMethod(value, method)));
+	if (isPlatform || name === "" || name === "Object")
+		return instanceOf(name, isPlatform ? platformForms[name] : undefined);
+	const hasFunctions = Object.entries(Object.getOwnPropertyDescriptors(value)).some(
+		([key, field]) => key !== "constructor" && field.enumerable === true && typeof field.value === "function",
+	);
+	const isCustom = hasFunctions || findHiddenState(value.constructor) !== undefined;
+	return instanceOf(
+		name,
+		sendableAdvice(name, isCustom, (method) => hasOwnMethod(value, method)),
+	);
 }
 
 function describeBytes(buffer: ArrayBufferLike, name: string): Unsendable {

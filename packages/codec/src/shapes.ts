@@ -2,8 +2,8 @@
  * Encodes and decodes the keys of plain objects. Each list of keys is written once per message, and after that it takes
  * one byte.
  *
- * S1  `__proto__` and `constructor` are refused in both directions, because code that copies an object with such a key
- *     could change a prototype.
+ * S1  Keys such as `__proto__` and `constructor` are data like any other. The decoder defines them as own fields, so no
+ *     setter runs and no prototype changes.
  */
 import { type Decoding, type Shape, sameKeys, slotOf } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
@@ -14,10 +14,11 @@ import { readText, writeText } from "./text.js";
 /** Indexes up to this many times the number of keys count as close together. */
 const DENSE_FACTOR = 4;
 
-export const isForbiddenKey = (key: string): boolean => key === "__proto__" || key === "constructor";
+/** Release 0.3.0 refuses these keys. */
+export const isNewKey = (key: string): boolean => key === "__proto__" || key === "constructor";
 
-/** Writes the tag and, for a new shape, the keys. If a key must not be sent, returns that key. */
-export function writeShape(encoding: Encoding, keys: readonly string[]): string | undefined {
+/** Writes the tag and, for a new shape, the keys. */
+export function writeShape(encoding: Encoding, keys: readonly string[]): void {
 	const { writer } = encoding;
 	encoding.shapes ??= [];
 	const slot = slotOf(keys);
@@ -25,19 +26,14 @@ export function writeShape(encoding: Encoding, keys: readonly string[]): string 
 	if (known !== undefined && sameKeys(known, keys)) {
 		writer.ensure(1);
 		writer.bytes[writer.position++] = KNOWN_OBJECT + slot;
-		return undefined;
+		return;
 	}
 	writer.ensure(7);
 	writer.bytes[writer.position++] = OBJECT;
 	writer.bytes[writer.position++] = slot;
 	writeCount(writer, keys.length);
-	for (let i = 0; i < keys.length; i++) {
-		const key = keys[i]!;
-		if (isForbiddenKey(key)) return key;
-		writeText(writer, key);
-	}
+	for (let i = 0; i < keys.length; i++) writeText(writer, keys[i]!);
 	encoding.shapes[slot] = keys;
-	return undefined;
 }
 
 export function readShape(decoding: Decoding): Shape {
@@ -53,7 +49,6 @@ export function readShape(decoding: Decoding): Shape {
 		let key = findKnownKey(decoding);
 		if (key === undefined) {
 			key = readText(decoding);
-			if (isForbiddenKey(key)) decoding.fail(`the key ${key}`);
 			if (isSuspect(key)) {
 				guarded ||= inherited.has(key);
 				highestIndex = Math.max(highestIndex, indexOf(key));
@@ -127,5 +122,5 @@ class KnownKeys {
 const slotFor = (length: number, first: number, middle: number, last: number): number =>
 	(length * 37 + first * 7 + middle * 17 + last * 131) & (SLOTS - 1);
 
-/** Contains only keys that are neither forbidden nor suspect. */
+/** Contains only keys that are not suspect. */
 const knownKeys = new KnownKeys();

@@ -6,7 +6,7 @@
  * 80–9F  text of 0–31 Latin-1 characters, one byte each
  * A0–AF  array of 0–15 members
  * B0–CF  object with the keys that were last defined in slot 0–31 of this message; its values follow
- * D0–EC  the tags below
+ * D0–EE  the tags below
  * ```
  * All numbers are little-endian; a *count* is an unsigned LEB128 number below 2^32. Every other byte is malformed.
  */
@@ -67,3 +67,7 @@ export const ATTACHED_VIEW = 0xea;
 export const MATCH = 0xeb;
 /** The tag of a value kind as text, then an array of the parts that the kind wrote. */
 export const VALUE_KIND = 0xec;
+/** See graph.ts. */
+export const GRAPH = 0xed;
+/** count: the number of a container in the enclosing graph. */
+export const REFERENCE = 0xee;

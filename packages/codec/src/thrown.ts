@@ -17,9 +17,10 @@ import {
 } from "@skein/kernel";
 import { ByteWriter } from "./byte-writer.js";
 import { decodeValue } from "./decode-value.js";
-import { encodeAny } from "./encode-value.js";
+import { encodeAny } from "./encode-any.js";
 import { Encoding } from "./encoding.js";
 import { writeBareError } from "./error-parts.js";
+import { writeGraphMessage } from "./graph.js";
 import { type CodecLimits, defaultCodecLimits } from "./limits.js";
 import { writeText } from "./text.js";
 
@@ -28,11 +29,11 @@ const KEPT_TEXT = 4096;
 
 /**
  * Appends a thrown value. It is usually an Error, but anything can be thrown. An error keeps its class, name, message,
- * stack, cause and own enumerable fields. Never throws, unless memory runs out.
+ * stack, cause and own fields. Never throws, unless memory runs out.
  */
 export function encodeError(writer: ByteWriter, error: unknown, limits: CodecLimits = defaultCodecLimits): void {
 	const { position, busy } = writer;
-	for (const attempt of [encodeAny, encodeBare, encodeNote]) {
+	for (const attempt of [encodeWhole, encodeBare, encodeNote]) {
 		writer.busy = true;
 		writer.position = position;
 		try {
@@ -54,6 +55,14 @@ export function encodeError(writer: ByteWriter, error: unknown, limits: CodecLim
  */
 export function decodeError(bytes: Uint8Array, start: number, end: number, limits?: CodecLimits): unknown {
 	return decodeValue(bytes, start, end, limits);
+}
+
+/** An error carries its cycles itself (error-extras.ts). Any other value with one becomes a graph. */
+function encodeWhole(encoding: Encoding, thrown: unknown): void {
+	encodeAny(encoding, thrown);
+	if (encoding.losses === 0 || thrown instanceof Error || types.isNativeError(thrown)) return;
+	encoding.rewind(encoding.start, 0);
+	writeGraphMessage(encoding, thrown);
 }
 
 function encodeBare(encoding: Encoding, thrown: unknown): void {

@@ -59,6 +59,7 @@ export const viewEncoders: readonly (readonly [object, (encoding: Encoding, valu
 function writeView(encoding: Encoding, view: ArrayBufferView, kind: number): void {
 	const { buffer } = view;
 	if (!isDetached(buffer) && isAttached(encoding, buffer, view.byteLength)) {
+		encoding.noteBuffer(view.byteLength);
 		writeAttachedView(encoding, view, kind);
 		return;
 	}
@@ -81,6 +82,7 @@ export function writeArrayBuffer(encoding: Encoding, buffer: ArrayBuffer): void 
 		return;
 	}
 	if (isAttached(encoding, buffer, buffer.byteLength)) {
+		encoding.noteBuffer(buffer.byteLength);
 		writeAttachedBuffer(encoding, buffer);
 		return;
 	}

@@ -4,11 +4,15 @@
  *
  * Each thread has one table, as for functions, because modules register kinds when they are imported.
  */
-import { SHARED_KIND } from "@skein/kernel";
+import { CLASS_KIND, SHARED_KIND } from "@skein/kernel";
+import { isOfClass } from "./class-table.js";
 import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
-import { LateValue } from "./late-values.js";
-import { VALUE_KIND } from "./tags.js";
+import { GRAPH_KIND, readGraph, readGraphMessage, writeGraph } from "./graph.js";
+import { CUSTOM_FORM, readInstance } from "./instances.js";
+import { completeValue, LateValue, late } from "./late-values.js";
+import { Refusal } from "./refusal.js";
+import { GRAPH, VALUE_KIND } from "./tags.js";
 import { readText, writeText } from "./text.js";
 
 export interface ValueKind<T = unknown> {
@@ -76,7 +80,8 @@ export function findValueKind(value: unknown): ValueKind | undefined {
  */
 export function isOfKind(value: unknown, tag: string): boolean {
 	if (tag === SHARED_KIND) return true;
-	return value instanceof LateValue ? value.tag === tag : table.kinds.get(tag)?.is(value) === true;
+	if (value instanceof LateValue) return value.tag === tag;
+	return tag.startsWith(CLASS_KIND) ? isOfClass(value, tag) : table.kinds.get(tag)?.is(value) === true;
 }
 
 /**
@@ -107,7 +112,7 @@ export let written = 0;
 
 /** Returns false if the value belongs to no kind, or cannot be sent yet and a note is enough. */
 export function writeKind(encoding: Encoding, value: unknown): boolean {
-	if (table.kinds.size === 0) return false;
+	if (table.kinds.size === 0 || encoding.isTrial) return false;
 	const kind = findValueKind(value);
 	if (kind === undefined) return false;
 	const parts: unknown[] = [];
@@ -123,13 +128,39 @@ export function writeKind(encoding: Encoding, value: unknown): boolean {
 		if (encoding.lenient) return false;
 		throw error;
 	}
-	const { writer } = encoding;
-	writer.ensure(1);
-	writer.bytes[writer.position++] = VALUE_KIND;
-	writeText(writer, kind.tag);
-	encoding.encode(encoding, parts);
+	writeParts(encoding, value, { tag: kind.tag, parts });
 	written += 1;
 	return true;
+}
+
+export function writeKindTag(encoding: Encoding, tag: string): void {
+	encoding.writeByte(VALUE_KIND);
+	writeText(encoding.writer, tag);
+}
+
+export function writeParts(
+	encoding: Encoding,
+	value: unknown,
+	{ tag, parts }: { readonly tag: string; readonly parts: readonly unknown[] },
+): void {
+	writeKindTag(encoding, tag);
+	if (encoding.graph === undefined) {
+		encoding.encode(encoding, parts);
+		return;
+	}
+	encoding.openKinds ??= new Set();
+	if (encoding.openKinds.has(value)) {
+		throw new Refusal(
+			"SKEIN_CODEC_UNSENDABLE",
+			"a cycle cannot pass through an instance that has its own write and read",
+		);
+	}
+	encoding.openKinds.add(value);
+	try {
+		writeGraph(encoding, parts);
+	} finally {
+		encoding.openKinds.delete(value);
+	}
 }
 
 /** Returns what stands for a value of a kind. Undefined if the value is to be read as usual. */
@@ -166,8 +197,23 @@ export function readKindsAs<T>(read: ReadKindAs, decode: () => T): T {
 
 export function readKind(decoding: Decoding, decode: (decoding: Decoding) => unknown): unknown {
 	const tag = readText(decoding);
-	const parts = decode(decoding);
+	const lateBefore = late?.values.length ?? 0;
+	const isGraph = decoding.references !== undefined && decoding.bytes[decoding.position] === GRAPH;
+	if (isGraph) decoding.take(1);
+	const parts = isGraph ? readGraph(decoding, decode) : decode(decoding);
 	if (!Array.isArray(parts)) return decoding.fail(`a value of the kind ${tag} without its parts`);
+	if (tag === GRAPH_KIND) return readGraphMessage(decoding, decode);
+	if (tag.startsWith(CLASS_KIND)) {
+		const isShown = readAs !== undefined;
+		const values = parts[1] === CUSTOM_FORM ? late?.values.slice(lateBefore) : undefined;
+		if (values === undefined || values.length === 0) return readInstance(decoding, { tag, parts }, isShown);
+		// The class's `read` must not see placeholders.
+		const complete = completeValue(parts, { values, check: undefined });
+		return LateValue.unless(
+			tag,
+			complete.then(() => readInstance(decoding, { tag, parts }, isShown)),
+		);
+	}
 	const other = readAs?.(tag, parts);
 	if (other !== undefined) return other;
 	const kind = table.kinds.get(tag);

@@ -21,7 +21,8 @@ const key = fc.oneof(
 /** Another test covers invalid dates, because deepStrictEqual never finds two of them equal. */
 const validDate = fc.date({ noInvalidDate: true });
 const anything = fc.anything({
-	key: key.filter((name) => name !== "__proto__" && name !== "constructor"),
+	// The matchers compare `constructor` by identity. cycles-and-keys.test.ts has that key.
+	key: key.filter((name) => name !== "constructor"),
 	values: [
 		fc.integer(),
 		fc.double(),

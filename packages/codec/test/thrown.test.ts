@@ -213,16 +213,12 @@ describe("a thrown value with what cannot be sent", () => {
 				onDone: function onDone() {},
 				nested: { map: new Map([["k", Symbol("s")]]), when: Promise.resolve(), ok: 1 },
 				socket: new (class Socket {})(),
-				keys: JSON.parse('{"__proto__": 1}'),
-				bare: Object.assign(Object.create(null), { constructor: 1 }),
 			}),
 		);
 		expect({ ...error }).toEqual({
 			onDone: "[function onDone]",
 			nested: { map: new Map([["k", "[Symbol(s)]"]]), when: "[Promise]", ok: 1 },
 			socket: "[instance of Socket]",
-			keys: '[the key "__proto__" cannot be sent]',
-			bare: '[the key "constructor" cannot be sent]',
 		});
 	});
 	it("has a note for a field whose getter throws, and keeps the fields after it", () => {
@@ -253,17 +249,7 @@ describe("a thrown value with what cannot be sent", () => {
 			fresh: { z: 2 },
 		});
 	});
-	it("leaves out fields that would change a prototype", () => {
-		const original = new Error("x");
-		Object.defineProperty(original, "__proto__", { value: {}, enumerable: true });
-		Object.defineProperty(original, "constructor", { value: {}, enumerable: true });
-		expect(Object.keys(thrownError(original))).toEqual([]);
-	});
-	it("has notes where it comes back to itself or goes too deep", () => {
-		const cyclic = new Error("x") as Error & { self?: unknown; list?: unknown };
-		cyclic.self = cyclic;
-		cyclic.list = [1, { cyclic }];
-		expect({ ...thrownError(cyclic) }).toEqual({ self: "[cycle]", list: [1, { cyclic: "[cycle]" }] });
+	it("has a note where it goes too deep", () => {
 		let deep: Error | undefined;
 		for (let i = 0; i < 600; i++) deep = new Error("x", { cause: deep });
 		let last: unknown = thrown(deep);
@@ -352,9 +338,6 @@ describe("an error as an ordinary value", () => {
 		expect(() => encodeValue(writer, Object.assign(new Error("x"), { hook() {} }), "result")).toThrow(
 			"result, .hook: a function",
 		);
-		expect(() =>
-			encodeValue(writer, Object.defineProperty(new Error("x"), "constructor", { enumerable: true }), "result"),
-		).toThrow('the key "constructor" cannot be sent');
 	});
 });
 

@@ -51,10 +51,6 @@ const Unnamed = class {};
 Object.defineProperty(Unnamed, "name", { value: 5 });
 const detached = new Uint8Array(8);
 structuredClone(detached, { transfer: [detached.buffer] });
-const self: Record<string, unknown> = { a: { list: [] } };
-(self as { a: { list: unknown[] } }).a.list.push(1, self);
-const selfMap = new Map<unknown, unknown>();
-selfMap.set("me", { deep: [selfMap] });
 
 describe("a value that cannot be sent is named with its path", () => {
 	it.each<[string, unknown[]]>([
@@ -83,17 +79,26 @@ describe("a value that cannot be sent is named with its path", () => {
 			'argument 1, ["a b"].ü[0]: a Promise cannot cross threads; await it first',
 			[{ "a b": { ü: [Promise.resolve()] } }],
 		],
-		["argument 1: an instance of class Account cannot cross threads; send a plain object", [new Account()]],
-		["argument 1: an instance of class Stack cannot cross threads; send a plain object", [new Stack()]],
 		[
-			"argument 1, .price: an instance of class Decimal cannot cross threads; send its toString(), and rebuild it on the other side",
+			"argument 1: an instance of class Account cannot cross threads; add sendable(Account) at the top level of a module, or send a plain object",
+			[new Account()],
+		],
+		[
+			"argument 1: an instance of class Stack cannot cross threads; add sendable(Stack, { write: (value) => …, read: (data) => … }) at the top level of a module, or send a plain object",
+			[new Stack()],
+		],
+		[
+			"argument 1, .price: an instance of class Decimal cannot cross threads; add sendable(Decimal) at the top level of a module, or send its toString()",
 			[{ price: new Decimal() }],
 		],
 		[
-			"argument 1: an instance of class M cannot cross threads; send its toDate(), and rebuild it on the other side",
+			"argument 1: an instance of class M cannot cross threads; add sendable(M) at the top level of a module, or send its toDate()",
 			[new M()],
 		],
-		["argument 1: an instance of class Row cannot cross threads; send its toJSON()", [new Row()]],
+		[
+			"argument 1: an instance of class Row cannot cross threads; add sendable(Row) at the top level of a module, or send its toJSON()",
+			[new Row()],
+		],
 		["argument 1: an object with a prototype of its own cannot cross threads; send a plain object", [new Unnamed()]],
 		["argument 1: a boxed String cannot cross threads; send the primitive", [Object("x")]],
 		["argument 1: a SharedArrayBuffer cannot cross threads; send a copy of its bytes", [new SharedArrayBuffer(1)]],
@@ -130,8 +135,6 @@ describe("a value that cannot be sent is named with its path", () => {
 			"argument 1: an async iterable cannot cross threads; give it as an argument itself, or call what returns it with spawnStream",
 			[{ async *[Symbol.asyncIterator]() {} }],
 		],
-		['argument 1, .a: the key "__proto__" cannot be sent', [{ a: JSON.parse('{"__proto__": 1}') }]],
-		['argument 1: the key "constructor" cannot be sent', [{ constructor: 1 }]],
 		[
 			"argument 1, .x: reading it threw Error: boom",
 			[
@@ -144,8 +147,6 @@ describe("a value that cannot be sent is named with its path", () => {
 		],
 		["argument 1, .cause.hook: a function cannot cross threads", [new Error("x", { cause: { hook() {} } })]],
 		["argument 1, .errors[1]: a symbol cannot cross threads", [new AggregateError([1, Symbol("x")])]],
-		["argument 1, .a.list[1]: a cycle (back to argument 1) cannot be sent", [self]],
-		['argument 1, .m.get("me").deep[0]: a cycle (back to argument 1, .m) cannot be sent', [{ m: selfMap }]],
 	])("%s", (message, args) => {
 		expect(messageFor(args)).toBe(message);
 	});

@@ -1,5 +1,7 @@
 import { parseTypeText } from "@skein/macros/types";
 import { describe, expect, it } from "vitest";
+import { Value } from "../src/generated/google/protobuf/struct.js";
+import { readValue } from "../src/grpc/read-value.js";
 import { compileReader } from "../src/json/compile-reader.js";
 import { parseJson } from "../src/json/parse-json.js";
 import { MISFIT, Reading } from "../src/json/reading.js";
@@ -16,6 +18,24 @@ function read(type: string, json: string): unknown {
 
 const BIG = "9007199254740993";
 const DAY = new Date("2024-05-01T08:00:00Z");
+
+it.each(["unknown", "{ [key: string]: { a: number } }"])("keys that objects inherit are data in %s", (type) => {
+	const json = '{"__proto__":{"a":1},"constructor":{"a":1152921504606847000}}';
+	const value = read(type, json);
+	expect(Object.getPrototypeOf(value)).toBe(Object.prototype);
+	expect(writeJson(value, false)).toBe(json);
+});
+
+it("such keys are data in a Value of gRPC, too", () => {
+	const json = '[{"__proto__":{"a":[null,true,"é",1.5,{},[]]},"constructor":"","":0}]';
+	expect(JSON.stringify(readValue(Value.encode(Value.wrap(JSON.parse(json))).finish()))).toBe(json);
+});
+
+it.each([true, false])("a result with a cycle is refused (plain: %s)", (isPlain) => {
+	const list: unknown[] = [];
+	list.push(isPlain ? list : new Set([list]));
+	expect(() => writeJson(list, isPlain)).toThrow(expect.objectContaining({ code: "SKEIN_CODEC_UNSENDABLE" }));
+});
 
 describe("an argument as people send it", () => {
 	it.each([
@@ -85,7 +105,6 @@ describe("an argument as people send it", () => {
 		["Array<{ b: boolean }>", '[{ "b": true }, { "b": 1 }]', "#/0/1/b: , [1].b: expected boolean, got number 1"],
 		['{ "a/b~": number }', '{ "a/b~": null }', '#/0/a~1b~0: , ["a/b~"]: expected number, got null'],
 		["[number, string?]", '[1, "a", 2]', "#/0/2: , [2]: expected nothing more, got number 2"],
-		["unknown", '{ "__proto__": { "a": 1 } }', "#/0/__proto__: , .__proto__: expected nothing more, got object"],
 		["Uint8Array", "[256]", "#/0: : expected Uint8Array as a base64 string or an array of bytes, got array of 1"],
 		["Int8Array", "[128]", "#/0: : expected Int8Array as an array of numbers within its range, got array of 1"],
 		[

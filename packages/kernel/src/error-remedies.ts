@@ -32,7 +32,7 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_CHANNEL_TYPE: "Use the same `of`, `slots`, `producers` and `consumers` in all programs that open the channel.",
 	SKEIN_CLUSTER_SPLIT: "Wait until the partition heals, or call from the surviving side.",
 	SKEIN_CODEC_UNSENDABLE:
-		"The message shows the path to the value. Send plain data: replace a class instance with the fields that you need.",
+		"The message shows the path to the value. For an instance of a class, add the call of sendable() that it shows. Otherwise send plain data.",
 	SKEIN_CODEC_LIMIT:
 		"Send less at once, or use `share()`, a file or a stream. [LIMITS.md](LIMITS.md) lists the limits.",
 	SKEIN_CODEC_MALFORMED: "The data was corrupted in transit, or was not sent by Skein.",

@@ -207,7 +207,7 @@ export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";
 export { findSystemCalls } from "./system-calls.js";
 export { atTurnEnd, nextTurn } from "./turns.js";
 export type { ValueOfKind, valueKind } from "./values-sent.js";
-export { platformForms, SHARED_KIND, sendableForm } from "./values-sent.js";
+export { CLASS_KIND, platformForms, SHARED_KIND, sendableAdvice } from "./values-sent.js";
 export { SKEIN_VERSION } from "./version.js";
 export { reconnectPause, untilAborted, wait } from "./waiting.js";
 export {

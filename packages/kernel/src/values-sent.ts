@@ -17,6 +17,9 @@ export interface ValueOfKind<Tag extends string> {
 /** The kind that contracts have for `Shared<T>`. Such a value arrives as a `T`. */
 export const SHARED_KIND = "skein.object";
 
+/** The kind of a sendable class is this, followed by its id. Stored values contain it, so it must never change. */
+export const CLASS_KIND = "class:";
+
 /** The program and the compiler use these, so both suggest the same. */
 export const platformForms: Readonly<Record<string, string>> = {
 	AbortSignal: "the task has its own signal, currentTask().signal, which handle.abort() aborts",
@@ -27,19 +30,16 @@ export const platformForms: Readonly<Record<string, string>> = {
 	Response: "send what the task needs of it, such as response.status and await response.arrayBuffer()",
 };
 
-const FORMS: readonly (readonly [method: string, advice: string])[] = [
-	["toDate", "send its toDate(), and rebuild it on the other side"],
-	["toJSDate", "send its toJSDate(), and rebuild it on the other side"],
-	["toObject", "send its toObject()"],
-	["toString", "send its toString(), and rebuild it on the other side"],
-	["toJSON", "send its toJSON()"],
-];
+/** Methods with which libraries turn their values into plain ones, the best first. */
+const PLAIN_FORMS: readonly string[] = ["toDate", "toJSDate", "toObject", "toString", "toJSON"];
 
 /**
- * Suggests what to send in place of a class instance. Classes of the platform are known by name. Many libraries can
- * turn their values into plain ones, and the names of the methods show it. The result is undefined if a plain object is
- * the best suggestion.
+ * Shows the line that makes a class sendable, and what could be sent in place of an instance.
+ * @param isCustom whether the class needs `write` and `read`, because its fields are not its whole state
  * @param has says whether the class has a method of this name
  */
-export const sendableForm = (has: (method: string) => boolean): string | undefined =>
-	FORMS.find(([method]) => has(method))?.[1];
+export function sendableAdvice(name: string, isCustom: boolean, has: (method: string) => boolean): string {
+	const options = isCustom ? ", { write: (value) => …, read: (data) => … }" : "";
+	const method = PLAIN_FORMS.find(has);
+	return `add sendable(${name}${options}) at the top level of a module, or send ${method === undefined ? "a plain object" : `its ${method}()`}`;
+}

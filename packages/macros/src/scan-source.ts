@@ -1,6 +1,8 @@
 /** Finds the distributed functions of one file and gives them their ids. Every pass over a file begins with this. */
 import { relative } from "node:path";
+import type { CallExpression } from "oxc-parser";
 import { findFunctions, findOwnRegistrations } from "./find/find-functions.js";
+import { findSendables } from "./find/find-sendables.js";
 import type { FoundFunction } from "./find/found-function.js";
 import { importedNames, mayHaveSpawnCalls, SOURCES } from "./find/imported-names.js";
 import { defaultNames, type FoundErrorClass, findErrorClasses } from "./find/top-level.js";
@@ -43,25 +45,27 @@ export interface ScannedSource {
 	readonly found: readonly FoundFunction[];
 	readonly functions: readonly NamedFunction[];
 	readonly errorClasses: readonly FoundErrorClass[];
+	/** The calls of `sendable` that run when the module is loaded. */
+	readonly sendables: readonly CallExpression[];
 	/** The imported names that register functions, in a module that was transformed before. */
 	readonly registering: ReadonlySet<string>;
 }
 
 const EXTENDS_ERROR = /extends\s+[\w.$]*Error\b/;
 
-const ACTOR = /\b(?:actor|spawnActor|actorOf)\b/;
+const DECLARING = /\b(?:actor|spawnActor|actorOf|sendable)\b/;
 
 const TAG = /@(?:distributed|actor)\b/;
 
 /** Most files have nothing to do with Skein, and are not even parsed. */
 const mayConcernUs = (code: string): boolean =>
 	code.includes("distributed") ||
-	ACTOR.test(code) ||
+	DECLARING.test(code) ||
 	mayHaveSpawnCalls(code) ||
 	(code.includes("Error") && EXTENDS_ERROR.test(code));
 
 /**
- * `undefined` for a file without functions and error classes.
+ * `undefined` for a file without functions, error classes and calls of `sendable`.
  * @throws SKEIN_MACRO_SYNTAX, SKEIN_MACRO_DECORATED_FUNCTION, SKEIN_MACRO_UNSUPPORTED, SKEIN_MACRO_CLOSURE
  */
 export function scanSource(input: ScanInput): ScannedSource | undefined {
@@ -76,7 +80,8 @@ export function scanSource(input: ScanInput): ScannedSource | undefined {
 	const isTransformed = registering.size > 0;
 	const found = isTransformed ? findOwnRegistrations(module) : findFunctions(module, input.leavesStrays);
 	const errorClasses = isTransformed ? [] : findErrorClasses(module.program);
-	if (!always && found.length + errorClasses.length === 0) return undefined;
+	const sendables = findSendables(module.program);
+	if (!always && found.length + errorClasses.length + sendables.length === 0) return undefined;
 	const defaults = defaultNames(module.program);
 	const positionAt = positionsIn(code);
 	const functions = found.flatMap((one): NamedFunction[] => {
@@ -84,8 +89,12 @@ export function scanSource(input: ScanInput): ScannedSource | undefined {
 		const { start, end } = headSpan(code, one.start);
 		return ids === undefined ? [] : [{ ...one, ...ids, ...positionAt(start), length: end - start }];
 	});
-	return { module, found, functions, errorClasses, registering };
+	return { module, found, functions, errorClasses, sendables, registering };
 }
+
+/** The positions of what every slice of the module keeps. */
+export const rootOffsets = ({ found, errorClasses, sendables }: ScannedSource): number[] =>
+	[...found.filter(({ kind }) => kind !== "closure"), ...errorClasses, ...sendables].map(({ start }) => start);
 
 /** Undefined for a function that registers itself under an id which is known only at run time. */
 function idsOf(

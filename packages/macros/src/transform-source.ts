@@ -14,9 +14,10 @@ import {
 	emitRegistrations,
 	type GeneratedTypes,
 } from "./emit/emit-registrations.js";
+import { sourceNameOf } from "./find/find-sendables.js";
 import type { FunctionKind, LiftRegistration } from "./find/found-function.js";
 import { createIdIndex, type IdIndex } from "./id-index.js";
-import { DEFAULT_REGISTER_IMPORT, type ScannedSource, scanSource } from "./scan-source.js";
+import { DEFAULT_REGISTER_IMPORT, rootOffsets, type ScannedSource, scanSource } from "./scan-source.js";
 import { guardProgram } from "./slice/guard-program.js";
 import type { Change } from "./slice/left-out.js";
 import { leftOut } from "./slice/left-out.js";
@@ -131,8 +132,9 @@ function prepare(scanned: ScannedSource, input: ScannedInput): Prepared {
 	const closures = scanned.found.flatMap(({ registration }) => (registration.how === "lift" ? [registration] : []));
 	// Closures must be moved out of their statements before a slice drops those.
 	for (const closure of closures) liftClosure(module, text, closure);
-	const declared = [...scanned.found.filter(({ kind }) => kind !== "closure"), ...errorClasses];
-	const offsets = declared.map(({ start }) => start);
+	const offsets = rootOffsets(scanned);
+	const sendables = registering.size > 0 ? [] : scanned.sendables;
+	if (input.isBundled === true) keepClassNames(module, text, sendables);
 	if (input.slice !== true) {
 		guardProgram(module, text, { offsets, needs: closureNeeds(closures), isForEffect: input.isForEffect === true });
 	} else {
@@ -148,6 +150,7 @@ function prepare(scanned: ScannedSource, input: ScannedInput): Prepared {
 		text,
 		functions,
 		errorClasses,
+		hasSendables: sendables.length > 0,
 		packageName: input.packageName,
 		registerImport: input.registerImport ?? DEFAULT_REGISTER_IMPORT,
 		moduleUrl: input.moduleUrl ?? (() => (module.isScript ? "__filename" : moduleUrl(input.moduleSuffix ?? ""))),
@@ -157,6 +160,16 @@ function prepare(scanned: ScannedSource, input: ScannedInput): Prepared {
 	const findLeftOut = (): readonly Change[] =>
 		leftOut(module, { isRoot: rootTest({ offsets, registering }), needs: closureNeeds(closures) });
 	return { emission, functions, findLeftOut };
+}
+
+/** A bundler may rename a class, and differently in the program and in the file for threads. */
+function keepClassNames({ program }: ParsedModule, text: MagicString, calls: ScannedSource["sendables"]): void {
+	for (const call of calls) {
+		const name = sourceNameOf(call, program);
+		const { length } = call.arguments;
+		if (name === undefined || length > 2) continue;
+		text.appendLeft(call.arguments.at(-1)!.end, `${length === 1 ? ", undefined" : ""}, ${JSON.stringify(name)}`);
+	}
 }
 
 function rewrite({ emission, functions, findLeftOut }: Prepared, { isEntry }: ScannedInput): TransformResult {

@@ -52,13 +52,13 @@ describe("at its exact place is reported", () => {
 			"a class with private state",
 			"class Key { #secret = 1; get() { return this.#secret; } }\nexport const f = distributed((key: «Key»): void => {});",
 			"error SKEIN_MACRO_UNSENDABLE",
-			"argument 1 (key): an instance of class Key cannot cross threads; send a plain object",
+			"argument 1 (key): an instance of class Key cannot cross threads; add sendable(Key, { write: (value) => …, read: (data) => … }) at the top level of a module, or send a plain object",
 		],
 		[
 			"a class of a library that gives its values as text",
 			"class Decimal { #digits = 1; toString(): string { return String(this.#digits); } }\nexport const f = distributed((price: «Decimal»): void => {});",
 			"error SKEIN_MACRO_UNSENDABLE",
-			"argument 1 (price): an instance of class Decimal cannot cross threads; send its toString(), and rebuild it on the other side",
+			"argument 1 (price): an instance of class Decimal cannot cross threads; add sendable(Decimal, { write: (value) => …, read: (data) => … }) at the top level of a module, or send its toString()",
 		],
 		[
 			"a WeakMap as the result",
@@ -130,7 +130,7 @@ describe("at its exact place is reported", () => {
 			"an instance that a closure captures",
 			"class Pool { #open = 1; get() { return this.#open; } }\nexport async function main(pool: Pool) { await spawnFn(() => [1].map(() => «pool».get())); }",
 			"error SKEIN_MACRO_UNSENDABLE",
-			'the captured "pool": an instance of class Pool cannot cross threads; send a plain object',
+			'the captured "pool": an instance of class Pool cannot cross threads; add sendable(Pool, { write: (value) => …, read: (data) => … }) at the top level of a module, or send a plain object',
 		],
 		[
 			"a function deep in what a closure captures",

@@ -38,3 +38,4 @@ export {
 	requireFunction,
 	useNameFinder,
 } from "./require-function.js";
+export { addClassModule, classModules, registerClasses, type SendableOptions, sendable } from "./sendable.js";

@@ -54,7 +54,7 @@ export {
 	type Toleration,
 } from "@skein/kernel";
 export { type CurrentTask, currentTask, type LogEntry, type ThreadLocal, threadLocal } from "@skein/pool/thread";
-export { DISTRIBUTED_METADATA, distributed } from "@skein/registry";
+export { DISTRIBUTED_METADATA, distributed, type SendableOptions, sendable } from "@skein/registry";
 export {
 	type AbortHandle,
 	type ClusterEvent,

@@ -3,4 +3,4 @@ import "./internal/one-copy.js";
 
 export { registerErrorClass } from "@skein/codec";
 export { checkpoint } from "@skein/kernel";
-export { actorEntry, registerActor, registerFunction } from "@skein/registry";
+export { actorEntry, registerActor, registerClasses, registerFunction } from "@skein/registry";

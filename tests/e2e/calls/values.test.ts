@@ -46,6 +46,9 @@ const travel: readonly (readonly [row: string, value: unknown, seen: string])[] 
 		{ toString: 1, hasOwnProperty: 2 },
 		"object toString,hasOwnProperty",
 	],
+	["`__proto__`, `constructor` as keys", makeLocally("proto"), "object __proto__"],
+	["`__proto__`, `constructor` as keys", makeLocally("constructor"), "object constructor"],
+	["a cycle", makeLocally("cycle"), "object self"],
 	["the keys of an object", { b: 1, a: 2 }, "object b,a"],
 	["a match of a regular expression", /b/.exec("abc"), "array 0,index,groups of 1"],
 	["a getter", Object.defineProperty({}, "x", { enumerable: true, get: () => 7 }), "object x own value 7"],
@@ -66,15 +69,7 @@ const travel: readonly (readonly [row: string, value: unknown, seen: string])[] 
 
 /** For each row of the table: its first cell, the value, and the code and text of the error. */
 const refused: readonly (readonly [row: string, made: string, code: string, words: RegExp])[] = [
-	["`__proto__`, `constructor` as keys", "proto", "SKEIN_CODEC_UNSENDABLE", /the key "__proto__" cannot be sent/],
-	[
-		"`__proto__`, `constructor` as keys",
-		"constructor",
-		"SKEIN_CODEC_UNSENDABLE",
-		/the key "constructor" cannot be sent/,
-	],
 	["a getter that throws", "getter", "SKEIN_CODEC_UNSENDABLE", /\.x: reading it threw Error: boom/],
-	["a cycle", "cycle", "SKEIN_CODEC_UNSENDABLE", /\.self: a cycle \(back to .*\) cannot be sent/],
 	["nested deeper than 512, also 100,000 deep", "deep", "SKEIN_CODEC_LIMIT", /nested deeper than 512/],
 	[
 		"a detached buffer, or a view of one",

@@ -142,7 +142,7 @@ describe.each(["on threads of the program", "on another node"])("ends of channel
 
 	it("an end where nobody looks for it is refused, and stays usable", async () => {
 		const [sender, receiver] = mpsc<number>(2);
-		const hidden = new Map([["out", sender]]) as unknown as typeof sender;
+		const hidden = new Error("x", { cause: sender }) as unknown as typeof sender;
 		await expect(runtime.spawnFn(doNothing, hidden)).rejects.toThrow(/pass it as an argument of its own/);
 		await sender.send(1);
 		expect(await receiver.receive()).toBe(1);

@@ -102,13 +102,23 @@ class SavedState<T> implements ActorState<T>, SavedField {
 	}
 }
 
+/** Instances of sendable classes keep their class, as they do in a state that is saved. */
+function copyOf<T>(value: T): T {
+	try {
+		return decodeState(encodeState(value)) as T;
+	} catch {
+		// A state that is never saved may hold more than can be sent.
+		return structuredClone(value);
+	}
+}
+
 class UnsavedState<T> implements ActorState<T> {
 	value: T;
 	readonly #initial: T;
 
 	constructor(initial: T) {
 		this.value = initial;
-		this.#initial = structuredClone(initial);
+		this.#initial = copyOf(initial);
 	}
 
 	update(): Promise<void> {
@@ -120,6 +130,6 @@ class UnsavedState<T> implements ActorState<T> {
 	}
 
 	async clear(): Promise<void> {
-		this.value = structuredClone(this.#initial);
+		this.value = copyOf(this.#initial);
 	}
 }

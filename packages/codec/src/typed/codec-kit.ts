@@ -3,11 +3,12 @@ import { types } from "node:util";
 import { ATTACH_FROM, isMarked } from "../attached.js";
 import type { ByteWriter } from "../byte-writer.js";
 import { encodeValue } from "../encode-value.js";
+import { graphCount } from "../graph.js";
 import { defaultCodecLimits } from "../limits.js";
 import { latin1Write, ucs2Write } from "../text.js";
 import { isOfKind } from "../value-kinds.js";
 import { aligned, OWN_LATIN1, OWN_UTF16, type TypedReader } from "./typed-reader.js";
-import { keyStep, memberStep, violation, within } from "./violation.js";
+import { keyStep, memberStep, type Violation, violation, within } from "./violation.js";
 
 const tests: Readonly<Record<string, (value: unknown) => boolean>> = {
 	Date: types.isDate,
@@ -40,7 +41,10 @@ function setMember(record: Record<string, unknown>, key: string, value: unknown)
 	else record[key] = value;
 }
 
-export const codecKit = {
+/** The check of a recursive type. Without `isDirect` it asks `visit` first. */
+export type RecursiveCheck = (value: unknown, isDirect?: true) => Violation | undefined;
+
+const functions = {
 	/** The newest version of the encoding that generated code may use. */
 	version: 2 as number,
 	anyValue,
@@ -63,6 +67,11 @@ export const codecKit = {
 	arrayPrototype: Array.prototype,
 	prototypeOf: Object.getPrototypeOf as (value: object) => unknown,
 } as const;
+
+export const codecKit: typeof functions & {
+	/** Set while a value with cycles is checked. See check-graph.ts. */
+	visit: ((check: RecursiveCheck, value: unknown) => Violation | undefined) | undefined;
+} = { ...functions, visit: undefined };
 
 export type CodecKit = typeof codecKit;
 
@@ -116,7 +125,7 @@ function longText(writer: ByteWriter, text: string, more: number): void {
 	writer.ensure(more);
 }
 
-const ATTACHED = Symbol("a value with attachments");
+const NOT_A_PART = Symbol("a value with attachments or cycles");
 
 /**
  * Writes a value that only the generic codec can encode, and makes room for `more` bytes after it. Throws if the value
@@ -127,10 +136,11 @@ function anyValue(writer: ByteWriter, value: unknown, more: number): void {
 	writer.ensure(4);
 	writer.position = at + 4;
 	writer.busy = false;
+	const graphs = graphCount;
 	encodeValue(writer, value, "value");
 	writer.busy = true;
-	// Attachments belong to a whole message, so the generic codec has to write all of it.
-	if (writer.attachments !== undefined && writer.attachments.length > 0) throw ATTACHED;
+	// Attachments and cycles belong to a whole message, so the generic codec has to write all of it.
+	if (graphCount !== graphs || (writer.attachments !== undefined && writer.attachments.length > 0)) throw NOT_A_PART;
 	writer.view.setUint32(at, writer.position - at - 4, true);
 	writer.ensure(more);
 }

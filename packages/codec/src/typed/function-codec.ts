@@ -3,7 +3,7 @@
  * codec.
  *
  * F1  The generic codec takes over for values that the generated encoder does not accept (with further members, a
- *     prototype or holes) or that have buffers which travel beside the message. The same values arrive either way.
+ *     prototype, holes or cycles) or that have buffers which travel beside the message. The same values arrive either way.
  * F2  What a function receives fits its types, either because of how it was decoded or because it was checked. A value
  *     of a value kind may arrive as something else than was sent, so values that contain one are checked only at the
  *     receiver.
@@ -15,6 +15,7 @@ import { decodeArguments, decodeValue } from "../decode-value.js";
 import { encodeArguments, encodeValue } from "../encode-value.js";
 import { checkWhole } from "../late-values.js";
 import { written } from "../value-kinds.js";
+import { withCycles } from "./check-graph.js";
 import { type CodecKit, codecKit } from "./codec-kit.js";
 import { type MessageRange, TypedReader } from "./typed-reader.js";
 import { contractViolation, type Violation } from "./violation.js";
@@ -104,8 +105,10 @@ export function createFunctionCodec(id: string, factory: CodecFactory): Function
 	const generated = factory(codecKit);
 	if (generated.version > codecKit.version) throw otherVersion(id, generated.version);
 	const { ahead = 0 } = generated;
+	const findInArguments = withCycles(id, generated.checkArguments);
+	const findInResult = withCycles(id, generated.checkResult);
 	const checkArguments = (args: readonly unknown[]): void => {
-		const found = generated.checkArguments(args);
+		const found = findInArguments(args);
 		if (found === undefined) return;
 		throw contractViolation(
 			found.id ?? id,
@@ -114,7 +117,7 @@ export function createFunctionCodec(id: string, factory: CodecFactory): Function
 		);
 	};
 	const checkResult = (value: unknown): void => {
-		const found = generated.checkResult(value);
+		const found = findInResult(value);
 		if (found !== undefined) throw contractViolation(id, "result", found);
 	};
 	return {
@@ -154,7 +157,7 @@ export function createFunctionCodec(id: string, factory: CodecFactory): Function
 			const { check, encode, decode } = values;
 			const whose = at === 0 ? "" : `argument ${at - ahead}, `;
 			return {
-				check,
+				check: withCycles(id, check),
 				refusal: (found, number) => contractViolation(id, `${whose}value ${number} of the stream`, found),
 				encode: encode && ((writer, value) => attempt(writer, encode, value)),
 				decode: decode && ((range, hold) => read(decode, range, hold)),

@@ -10,6 +10,7 @@
 import { SkeinError } from "@skein/kernel";
 import { decodeValue } from "../decode-value.js";
 import type { AttachedBytes } from "../decoding.js";
+import { isGraph } from "../graph.js";
 import { defaultCodecLimits } from "../limits.js";
 import { latin1Slice, ucs2Slice } from "../text.js";
 
@@ -127,7 +128,8 @@ export class TypedReader {
 		const to = from + this.view.getUint32(this.position, true);
 		if (to > this.end) this.bad("a value longer than the message");
 		this.position = to;
-		return decodeValue(this.bytes, from, to);
+		const value = decodeValue(this.bytes, from, to);
+		return isGraph(value) ? this.bad("a cycle in the encoding of a contract") : value;
 	}
 
 	/** The bytes of a typed array, aligned. They are the message's own memory if we may use it. */

@@ -88,10 +88,8 @@ describe("bytes from anywhere", () => {
 		}
 	});
 	it("a byte too many is malformed", () => {
-		// Another test covers the key that cannot be sent.
-		const sendable = fc.jsonValue().filter((value) => !JSON.stringify(value).includes('"__proto__":'));
 		fc.assert(
-			fc.property(sendable, (value) => {
+			fc.property(fc.jsonValue(), (value) => {
 				const writer = new ByteWriter();
 				encodeValue(writer, value, "value");
 				writer.ensure(1);
@@ -113,6 +111,7 @@ describe("bytes from anywhere", () => {
 
 describe("what no encoder writes", () => {
 	const text = (value: string): number[] => [tags.SHORT_TEXT + value.length, ...Buffer.from(value, "latin1")];
+	const GRAPH = [tags.VALUE_KIND, ...text("cycle (needs Skein 0.4.0)"), tags.SHORT_ARRAY, tags.GRAPH];
 	const huge = [0xff, 0xff, 0xff, 0xff, 0x0f];
 	it.each([
 		["a tag that does not exist", [0xff]],
@@ -121,8 +120,13 @@ describe("what no encoder writes", () => {
 		["an object of an unknown shape", [tags.KNOWN_OBJECT]],
 		["a slot that does not exist", [tags.OBJECT, tags.SHAPE_SLOTS, 1, ...text("a"), 1]],
 		["a shape without keys", [tags.OBJECT, 0, 0]],
-		["the key __proto__", [tags.OBJECT, 0, 1, ...text("__proto__"), 1]],
-		["the key constructor", [tags.OBJECT, 0, 1, ...text("constructor"), 1]],
+		["a reference outside of a graph", [tags.REFERENCE, 0]],
+		["a graph without its head", [tags.GRAPH, 1, tags.UNDEFINED]],
+		["a reference to nothing", [...GRAPH, tags.REFERENCE, 1, tags.EMPTY_OBJECT, tags.UNDEFINED]],
+		["a graph with a number for a container", [...GRAPH, tags.REFERENCE, 0, 5, tags.UNDEFINED]],
+		["a reference inside a nested container", [...GRAPH, 1, 0xa1, 0xa1, tags.REFERENCE, 0, tags.UNDEFINED]],
+		["a graph inside an array", [0xa1, ...GRAPH, 1, tags.UNDEFINED]],
+		["an error with extras that are not a list", [tags.ERROR, 1, ...text("\0x/+"), ...text("E"), ...text(""), 0, 0]],
 		["a key that is a number", [tags.OBJECT, 0, 1, 5, 1]],
 		["a number without prototype", [tags.BARE, 5]],
 		["a count above 32 bits", [tags.ARRAY, 0xff, 0xff, 0xff, 0xff, 0x1f]],
@@ -135,8 +139,7 @@ describe("what no encoder writes", () => {
 		["a bigint without bytes", [tags.BIGINT, 0, 0]],
 		["a bigint with a third sign", [tags.BIGINT, 2, 1, 1]],
 		["an error field that is set apart", [tags.ERROR, 0, ...text("E"), ...text(""), 0, 1, ...text("stack"), 5]],
-		["an error field __proto__", [tags.ERROR, 0, ...text("E"), ...text(""), 0, 1, ...text("__proto__"), 5]],
-		["an error with unknown flags", [tags.ERROR, 0, ...text("E"), ...text(""), 32, 0]],
+		["an error with unknown flags", [tags.ERROR, 0, ...text("E"), ...text(""), 64, 0]],
 		["an error of very many classes", [tags.ERROR, 65, ...Array(65).fill(tags.SHORT_TEXT), 0x80, 0x80, 0, 0]],
 	])("%s is malformed", (_name, bytes) => {
 		expect(codeOf(bytes)).toBe(MALFORMED);

@@ -6,6 +6,7 @@ import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Value } from "../generated/google/protobuf/struct.js";
 import { bufferTypes, writeJson } from "../json/write-json.js";
 import { type MessageField, type MessageType, VALUE } from "./message-type.js";
+import { readValue } from "./read-value.js";
 
 type Members = Readonly<Record<string, unknown>>;
 
@@ -54,7 +55,7 @@ function readOne({ type }: MessageField, part: Uint8Array, own: Beside): unknown
 		const values = readFields(type, part, own);
 		return Object.fromEntries(type.fields.map(({ member }, at) => [member, values[at]]));
 	}
-	if (type === VALUE) return Value.unwrap(Value.decode(part));
+	if (type === VALUE) return readValue(part);
 	if (type === "double") return new DataView(buffer, byteOffset).getFloat64(0, true);
 	if (type === "bool") return part[0] !== 0;
 	if (type === "string") return Buffer.from(buffer, byteOffset, length).toString();

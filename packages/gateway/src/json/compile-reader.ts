@@ -193,22 +193,24 @@ function readObject({ members, index }: ObjectModel, around: Around, name: strin
 		for (const key of Object.keys(json)) {
 			const value = readPart(readers.get(key) ?? readOther ?? refuseUnknown(key), json[key], key, reading);
 			if (value === MISFIT) return MISFIT;
-			if (value === undefined) continue;
-			if (NEVER.has(key)) return readPart(refuseMore, value, key, reading);
-			object[key] = value;
+			if (value !== undefined) setOwn(object, key, value);
 		}
 		for (const key of required) {
 			if (Object.hasOwn(object, key)) continue;
 			const value = readPart(readers.get(key)!, undefined, key, reading);
 			if (value === MISFIT) return MISFIT;
-			object[key] = value;
+			setOwn(object, key, value);
 		}
 		return object;
 	};
 }
 
-/** No object may be sent with these members. */
-const NEVER: ReadonlySet<string> = new Set(["__proto__", "constructor"]);
+/** An assignment to an inherited name could call a setter, and that of `__proto__` would change the prototype. */
+function setOwn(object: Record<string, unknown>, key: string, value: unknown): void {
+	if (key in object)
+		Object.defineProperty(object, key, { value, enumerable: true, writable: true, configurable: true });
+	else object[key] = value;
+}
 
 /** Kinds that JSON can represent directly. They win if a value fits several options. */
 const OWN: ReadonlySet<TypeModel["kind"]> = new Set([
@@ -257,7 +259,6 @@ function readPlain(json: unknown, reading: Reading): unknown {
 	if (json instanceof LongInteger) return json.number ?? reading.refuse("a number or a string", json);
 	if (typeof json !== "object" || json === null) return json;
 	for (const [key, part] of Object.entries(json)) {
-		if (NEVER.has(key)) return readPart(refuseMore, part, key, reading);
 		const step = Array.isArray(json) ? Number(key) : key;
 		const read = readPart(readPlain, part, step, reading);
 		if (read === MISFIT) return MISFIT;

@@ -2,6 +2,8 @@
  * Writes a result as JSON. Values that JSON cannot represent are written in the same form in which arguments may be
  * written. Bytes and arrays of numbers may stand beside the text, in both directions.
  */
+import { hasCycle } from "@skein/codec";
+import { SkeinError } from "@skein/kernel";
 import type { TypeModel } from "@skein/macros/types";
 
 /** Whether `JSON.stringify` alone writes all values of the type correctly. */
@@ -35,9 +37,18 @@ export function isPlainJson(type: TypeModel): boolean {
 
 /**
  * @param buffers gets bytes and arrays of numbers, if they may be sent beside the text
- * @throws TypeError if a value contains itself
+ * @throws SKEIN_CODEC_UNSENDABLE if the value has a cycle
  */
 export function writeJson(value: unknown, isPlain: boolean, buffers?: Buffer[]): string {
+	try {
+		return stringify(value, isPlain, buffers);
+	} catch (cause) {
+		if (!hasCycle(value)) throw cause;
+		throw new SkeinError("SKEIN_CODEC_UNSENDABLE", "the value has a cycle, which JSON cannot represent", { cause });
+	}
+}
+
+function stringify(value: unknown, isPlain: boolean, buffers: Buffer[] | undefined): string {
 	if (isPlain) return JSON.stringify(value) ?? "null";
 	if (buffers === undefined) return JSON.stringify(value, inJson) ?? "null";
 	return (

@@ -71,6 +71,8 @@ export interface FunctionSource {
 	readonly id: string;
 	/** URL that a thread imports to have the function registered. */
 	readonly module: string;
+	/** URLs of the modules that call `sendable`. A thread imports them before it runs the function. */
+	readonly classModules?: readonly string[] | undefined;
 	/** Options of the function's definition, for a node that may not know them although the asker does. */
 	readonly options?: DistributedOptions;
 	/** The contract from the function's registration, for the same reason. */

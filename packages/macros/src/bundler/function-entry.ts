@@ -118,10 +118,12 @@ function filesOf(entries: Entries, folder: string): string[] {
 	return requests.flatMap((request) => resolve(request, join(folder, "entry.js")) ?? []).filter(isUserFile);
 }
 
-/** The modules in which functions are declared. */
-const modulesOf = (entries: readonly string[]): string[] => [
-	...new Set(knownFunctions(entries).functions.map(({ module }) => fileURLToPath(module.replace(/\?.*$/, "")))),
-];
+/** The modules in which functions are declared, or which call `sendable`. */
+function modulesOf(entries: readonly string[]): string[] {
+	const { functions, classModules } = knownFunctions(entries);
+	const urls = [...functions.map(({ module }) => module), ...classModules];
+	return [...new Set(urls.map((url) => fileURLToPath(url.replace(/\?.*$/, ""))))];
+}
 
 interface ExternalRequest {
 	readonly request?: string | undefined;

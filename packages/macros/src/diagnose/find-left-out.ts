@@ -3,15 +3,16 @@
  * the change has no effect there.
  */
 import type { ProjectFile } from "../project/describe-project.js";
+import { rootOffsets } from "../scan-source.js";
 import type { Change } from "../slice/left-out.js";
 import { leftOut } from "../slice/left-out.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
 import type { Diagnostic } from "./diagnostic.js";
 
 export function findLeftOut({ file, scanned }: Pick<ProjectFile, "file" | "scanned">): Diagnostic[] {
-	const { module, found, errorClasses, registering } = scanned;
+	const { module, found, registering } = scanned;
 	const closures = found.flatMap(({ registration }) => (registration.how === "lift" ? [registration] : []));
-	const offsets = [...found.filter(({ kind }) => kind !== "closure"), ...errorClasses].map(({ start }) => start);
+	const offsets = rootOffsets(scanned);
 	const choice = { isRoot: rootTest({ offsets, registering }), needs: closureNeeds(closures) };
 	return leftOut(module, choice).map((one) => leftOutWarning(file, one));
 }

@@ -19,6 +19,7 @@ const REGISTER = "__skein_register";
 const REGISTER_ACTOR = "__skein_registerActor";
 const ACTOR_ENTRY = "__skein_actorEntry";
 const REGISTER_ERROR_CLASS = "__skein_registerErrorClass";
+const REGISTER_CLASSES = "__skein_registerClasses";
 const UNNAMED = "__skein_default";
 const CODEC = "__skein_codec";
 
@@ -42,6 +43,8 @@ export interface Emission {
 	/** The functions that were found, with their ids. */
 	readonly functions: readonly (FoundFunction & Pick<NamedFunction, "id" | "fullId" | "line">)[];
 	readonly errorClasses: readonly FoundErrorClass[];
+	/** Whether the module calls `sendable`, so that threads must import it. */
+	readonly hasSendables: boolean;
 	readonly packageName: string;
 	readonly registerImport: string;
 	/** Returns source text for the URL of what worker threads import. */
@@ -70,7 +73,7 @@ export function emitRegistrations(emission: Emission): string {
 	for (const { name, end } of errorClasses) {
 		text.appendLeft(end, `;${REGISTER_ERROR_CLASS}(${JSON.stringify(`${packageName}/${name}`)}, ${name});`);
 	}
-	const statements = [...importsOf(emission, codecs, module.isScript), ...first];
+	const statements = [...importsOf(emission, codecs, module.isScript), ...classesOf(emission), ...first];
 	if (statements.length > 0) text.appendRight(prologueEnd(module), `${statements.join("; ")}; `);
 	return codecs.text();
 }
@@ -93,11 +96,19 @@ export function additionsOf(emission: Emission, isScript: boolean): Additions | 
 			wraps.push({ start, end, callee: REGISTER, argument: `{ ${infoOf(emission, found, codecs)} }` });
 		} else return undefined;
 	}
-	return { first: [...importsOf(emission, codecs, isScript), ...first], wraps, codecs: codecs.text() };
+	return {
+		first: [...importsOf(emission, codecs, isScript), ...classesOf(emission), ...first],
+		wraps,
+		codecs: codecs.text(),
+	};
 }
 
+const classesOf = ({ hasSendables, moduleUrl }: Emission): string[] =>
+	hasSendables ? [`${REGISTER_CLASSES}({ module: ${moduleUrl()} })`] : [];
+
 /** The statements that import what the registrations use. */
-function importsOf({ functions, errorClasses, registerImport }: Emission, codecs: Codecs, isScript: boolean): string[] {
+function importsOf(emission: Emission, codecs: Codecs, isScript: boolean): string[] {
+	const { functions, errorClasses, hasSendables, registerImport } = emission;
 	const imports: string[] = [];
 	const ways = new Set(functions.map(({ registration }) => registration.how));
 	if (ways.delete("actor")) imports.push(`registerActor as ${REGISTER_ACTOR}`);
@@ -106,6 +117,7 @@ function importsOf({ functions, errorClasses, registerImport }: Emission, codecs
 	if (ways.size > 0) imports.push(`registerFunction as ${REGISTER}`);
 	if (functions.some(hasCheckpoints)) imports.push(`checkpoint as ${CHECKPOINT}`);
 	if (errorClasses.length > 0) imports.push(`registerErrorClass as ${REGISTER_ERROR_CLASS}`);
+	if (hasSendables) imports.push(`registerClasses as ${REGISTER_CLASSES}`);
 	if (imports.length === 0) return [];
 	return [{ names: imports.join(", "), from: registerImport }, ...codecs.imports].map(({ names, from }) =>
 		isScript

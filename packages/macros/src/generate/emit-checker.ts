@@ -72,7 +72,10 @@ export class CheckerEmitter {
 		const code = new CodeWriter(this.#names);
 		const name = code.fresh("c");
 		this.#functions.set(key, name);
-		code.line(`function ${name}(v) {`);
+		if (recursive === undefined) code.line(`function ${name}(v) {`);
+		// Only a recursive type can follow a cycle. The kit sets `visit` while it checks a value that has one.
+		else
+			code.line(`function ${name}(v, direct) {`, `if (k.visit !== undefined && !direct) return k.visit(${name}, v);`);
 		this.#check(code, { type, scope }, { v: "v", path: '""' });
 		code.line("}");
 		this.functions.push(code.text());
@@ -198,7 +201,10 @@ export class CheckerEmitter {
 			if (inner.kind === "any") continue;
 			const y = code.fresh("v");
 			const step = /^[\w$]+$/.test(memberName(name)) ? `.${name}` : `[${JSON.stringify(name)}]`;
-			code.line(`const ${y} = ${at.v}[${JSON.stringify(name)}];`, optional ? `if (${y} !== undefined) {` : "{");
+			const key = JSON.stringify(name);
+			// Every object inherits members such as `constructor`, which say nothing about its data.
+			const own = name in Object.prototype ? `!Object.hasOwn(${at.v}, ${key}) ? undefined : ` : "";
+			code.line(`const ${y} = ${own}${at.v}[${key}];`, optional ? `if (${y} !== undefined) {` : "{");
 			this.#check(code, { type: inner, scope }, { v: y, path: `${at.path} + ${JSON.stringify(step)}` });
 			code.line("}");
 		}

@@ -202,6 +202,7 @@ export class EncoderEmitter {
 			`for (let ${i} = 0; ${i} < ${keys}.length; ${i}++) {`,
 			RESERVE,
 			`const ${key} = ${keys}[${i}], ${y} = ${v}[${key}];`,
+			// Decoders that 0.3.0 generated for the same contract refuse these keys, so the generic codec sends them.
 			`if (${key} === "__proto__" || ${key} === "constructor") return false;`,
 		);
 		encodeText(code, key);

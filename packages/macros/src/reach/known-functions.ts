@@ -16,7 +16,13 @@ import { DEFAULT_REGISTER_IMPORT, registeringNames, scanSource } from "../scan-s
 import { SLICE_QUERY } from "../slice-query.js";
 import { parseModule } from "../source/parse-module.js";
 import { transformSource } from "../transform-source.js";
-import { type KnownTypes, type RegisteredInText, registeredFunctions, statedOptions } from "./registered-functions.js";
+import {
+	type KnownTypes,
+	type RegisteredInText,
+	registeredClasses,
+	registeredFunctions,
+	statedOptions,
+} from "./registered-functions.js";
 import { createImportResolver, type ImportKind } from "./resolve-import.js";
 import { isBuilt, isPlainImport } from "./runs-as-built.js";
 
@@ -32,6 +38,8 @@ export interface KnownFunction extends KnownTypes {
 
 export interface KnownFunctions {
 	readonly functions: readonly KnownFunction[];
+	/** The URLs that threads import to know the classes for which the program calls `sendable`. */
+	readonly classModules: readonly string[];
 	readonly problems: readonly Error[];
 	/** The modules of these functions that a thread can import without the loader. Empty unless the whole program is built. */
 	readonly built: readonly string[];
@@ -50,6 +58,7 @@ interface Reached {
 export function knownFunctions(entries: readonly string[]): KnownFunctions {
 	const resolve = createImportResolver();
 	const functions: KnownFunction[] = [];
+	const classModules = new Set<string>();
 	const problems: Error[] = [];
 	const packages: PackageCache = new Map();
 	const scan = createScan(packages);
@@ -66,9 +75,10 @@ export function knownFunctions(entries: readonly string[]): KnownFunctions {
 			try {
 				const found = scan(one, code);
 				for (const known of found.functions) functions.push(known);
+				for (const module of found.classModules) classModules.add(module);
 				needsLoader ||= !found.isBuilt;
-				if (!needsLoader && found.functions.length > 0 && (!one.isEntry || isOwnSlice(one.file, code)))
-					built.push(found.module);
+				const isLoaded = found.functions.length + found.classModules.length > 0;
+				if (!needsLoader && isLoaded && (!one.isEntry || isOwnSlice(one.file, code))) built.push(found.module);
 			} catch (error) {
 				if (!one.isOnDemand) throw error;
 				needsLoader = true;
@@ -91,7 +101,7 @@ export function knownFunctions(entries: readonly string[]): KnownFunctions {
 	// Modules that are loaded at once come first. So if two ids conflict, the problem is reported for the module that
 	// may never be loaded.
 	while (onDemand.length > 0) visit(onDemand.splice(0));
-	return { functions, problems, built: needsLoader ? [] : built };
+	return { functions, classModules: [...classModules], problems, built: needsLoader ? [] : built };
 }
 
 /** Whether a built entry has nothing but its functions and what they need. */
@@ -102,6 +112,7 @@ interface ReadModule {
 	/** The URL that a thread imports. */
 	readonly module: string;
 	readonly functions: readonly KnownFunction[];
+	readonly classModules: readonly string[];
 	/** True also for a file of an installed package, which the loader leaves as it is. */
 	readonly isBuilt: boolean;
 }
@@ -131,7 +142,10 @@ function createScan(packages: PackageCache): (reached: Reached, code: string) =>
 					options: statedOptions(options),
 				})),
 		];
-		return { module, functions, isBuilt: !isUserFile(file) || isBuilt(file, code, scanned) };
+		const places = classPlaces(file, code);
+		if (places.length === 0 && (scanned?.sendables.length ?? 0) > 0) places.push(undefined);
+		const classModules = places.map((place) => (place === undefined ? module : new URL(place, url).href));
+		return { module, functions, classModules, isBuilt: !isUserFile(file) || isBuilt(file, code, scanned) };
 	};
 }
 
@@ -140,6 +154,12 @@ function registrations(file: string, code: string): RegisteredInText[] {
 	if (!isTransformed && !/\b(?:distributed|actor)\b/.test(code)) return [];
 	const module = parseModule({ file, code });
 	return registeredFunctions(module, isTransformed ? registeringNames(module) : new Set());
+}
+
+function classPlaces(file: string, code: string): (string | undefined)[] {
+	if (!code.includes(DEFAULT_REGISTER_IMPORT) || !code.includes("registerClasses")) return [];
+	const module = parseModule({ file, code });
+	return registeredClasses(module, registeringNames(module));
 }
 
 const PACKAGE = /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+[\\/]/;

@@ -40,6 +40,25 @@ export function registeredFunctions({ program }: ParsedModule, registering: Read
 	return found;
 }
 
+/**
+ * For each `registerClasses({ module })` that the macro has written, the file that a bundler has made for threads, or
+ * undefined for this file. No other registration has an object as its only argument.
+ */
+export function registeredClasses({ program }: ParsedModule, registering: ReadonlySet<string>): (string | undefined)[] {
+	const places: (string | undefined)[] = [];
+	const visit = (node: SyntaxNode): void => {
+		if (node.type === "CallExpression") {
+			const { callee, arguments: given } = node as CallExpression;
+			const name = calledName(callee);
+			const isOurs = name === "registerClasses" || registering.has(name);
+			if (isOurs && given.length === 1 && given[0]!.type === "ObjectExpression") places.push(placeIn(given[0]!));
+		}
+		forEachChild(node, visit);
+	};
+	visit(program);
+	return places;
+}
+
 /** Compilers and bundlers call an imported function as a member of its module: `(0, skein_1.distributed)(…)`. */
 function calledName(callee: SyntaxNode): string {
 	if (callee.type === "ParenthesizedExpression") return calledName(field(callee, "expression") as SyntaxNode);

@@ -1,7 +1,7 @@
 /**
  * Chooses the parts of a module that its slice keeps.
  *
- * K1  the roots (distributed functions and error classes) are kept, and everything that they and lifted closures need,
+ * K1  the roots (distributed functions, error classes and calls of `sendable`) are kept, and everything that they and lifted closures need,
  *     directly or indirectly.
  * K2  the program's own work must not run a second time. Statements are kept only if they configure an import that is
  *     needed, or a class of the language (`configuring.ts`).

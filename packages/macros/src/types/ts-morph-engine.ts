@@ -6,6 +6,7 @@ import { decodeText, nearestFileHint, SkeinError, withoutStack } from "@skein/ke
 import { ts } from "ts-morph";
 import { becomesScript, type Declarations, emitCode, emitDeclarations, outputOptions } from "./emit-project.js";
 import { asInstalled, createProjectProgram } from "./project-program.js";
+import { maySend } from "./sendable-types.js";
 import { declarationAt, describeSignature, describeValue, nodeAt } from "./signature-reader.js";
 import type { DeclaredValue, InheritedMethod, ProjectProblem, TypeEngine } from "./type-engine.js";
 
@@ -79,7 +80,7 @@ export function createTsMorphEngine({ config, files: given }: TsMorphOptions): T
 		ambient: () =>
 			program()
 				.getSourceFiles()
-				.filter((file) => isOfProject(program(), file) && declaresForAll(file))
+				.filter((file) => isOfProject(program(), file) && (declaresForAll(file) || maySend(file)))
 				.map(({ fileName }) => fileName),
 		resolve: (file, specifier) => project.resolve(file, specifier),
 		refresh: (file) => project.refresh(file),

@@ -62,7 +62,7 @@ export interface TypeEngine {
 	imports(file: string): readonly string[];
 	/**
 	 * The files of the project that any other file may depend on without importing them, because they have global
-	 * declarations.
+	 * declarations or call `sendable`.
 	 */
 	ambient(): readonly string[];
 	/** The file that an import leads to. Undefined if there is none. */

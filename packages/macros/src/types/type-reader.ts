@@ -4,9 +4,10 @@
  * A type about which nothing more can be said becomes `any`, with the reason. A type that no codec can send becomes
  * `unsendable`.
  */
-import { platformForms, sendableForm } from "@skein/kernel";
+import { platformForms, sendableAdvice } from "@skein/kernel";
 import { ts } from "ts-morph";
 import { bindSelf, type DraftType } from "./bind-self.js";
+import { sendableModels } from "./sendable-types.js";
 import { builtInNames, type LiteralValue, type StreamModel, type TypeModel } from "./type-model.js";
 
 /** Types of libraries can be endless. Loading a codec for more nodes than this would take longer than it saves. */
@@ -202,11 +203,13 @@ export class TypeReader {
 		if (tag !== undefined) return { kind: "value-kind", tag };
 		const foreign = this.#whyNotPlain(type, name);
 		if (foreign !== undefined) {
+			const of = sendableModels(this.#program, type) as DraftType[];
+			if (of.length > 0) return of.length === 1 ? of[0]! : { kind: "union", of };
 			// With `number[] & { readonly brand: "sorted" }` the value is an array, whatever the type adds.
 			const isArray = !isClass(type) && checker.isArrayLikeType(type);
 			if (isArray) return any("an array with additional properties");
 			const advice =
-				global && Object.hasOwn(platformForms, name) ? { advice: platformForms[name] } : this.#adviceFor(type);
+				global && Object.hasOwn(platformForms, name) ? { advice: platformForms[name] } : this.#adviceFor(type, name);
 			return { kind: "unsendable", what: foreign, ...advice };
 		}
 		const members = checker.getPropertiesOfType(type).map((symbol) => ({
@@ -222,12 +225,16 @@ export class TypeReader {
 		return { kind: "object", members, index: index === undefined ? undefined : this.#draft(index.type) };
 	}
 
-	#adviceFor(type: ts.Type): { advice?: string } {
-		const advice = sendableForm((method) => {
-			const symbol = this.#checker.getPropertyOfType(type, method);
+	#adviceFor(type: ts.Type, name: string): { advice?: string } {
+		const checker = this.#checker;
+		const isCustom = checker.getPropertiesOfType(type).some((symbol) => symbol.name.startsWith("#"));
+		const has = (method: string): boolean => {
+			const symbol = checker.getPropertyOfType(type, method);
 			return symbol !== undefined && !this.#isGlobal(symbol);
-		});
-		return advice === undefined ? {} : { advice };
+		};
+		// Many libraries declare their classes as interfaces.
+		const isInstance = isClass(type) || ["toString", "toJSON", "toObject"].some(has);
+		return isInstance && shown(name) === name ? { advice: sendableAdvice(name, isCustom, has) } : {};
 	}
 
 	/** The tag of a type that extends `ValueOfKind<"…">`. Its values can be sent, whatever else they are. */
@@ -237,7 +244,7 @@ export class TypeReader {
 		return said?.isStringLiteral() === true ? said.value : undefined;
 	}
 
-	/** Instances of classes are refused, because a class is more than its fields. */
+	/** Instances of classes need `sendable`, because a class is more than its fields. */
 	#whyNotPlain(type: ts.Type, name: string): string | undefined {
 		const properties = this.#checker.getPropertiesOfType(type);
 		if (properties.some((symbol) => symbol.name.startsWith("__@asyncIterator@"))) return `${shown(name)}, ${A_STREAM}`;

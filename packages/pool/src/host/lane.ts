@@ -265,8 +265,8 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	define(index: number): void {
 		if (this.#sentFunctions[index] === true) return;
 		this.#sentFunctions[index] = true;
-		const { id, module } = this.#owner.function(index);
-		this.#sender.send(encodeDefinition({ index, id, module }));
+		const { id, module, classModules } = this.#owner.function(index);
+		this.#sender.send(encodeDefinition({ index, id, module, classModules }));
 	}
 
 	/** Defines the function again, as if the thread did not know it. */

@@ -35,8 +35,8 @@ export class FunctionLoader {
 		this.#opening = opening;
 	}
 
-	define({ index, id, module }: Definition): void {
-		this.#sources[index] = { id, module };
+	define({ index, id, module, classModules = [] }: Definition): void {
+		this.#sources[index] = { id, module, classModules: this.#opening.isOwnThread === true ? [] : classModules };
 		this.#loaded[index] = undefined;
 	}
 
@@ -59,17 +59,18 @@ export class FunctionLoader {
 		const failure = this.#failed.get(source.module);
 		if (failure !== undefined) return failure;
 		const before = findFunctionById(source.id);
-		if (before !== undefined && !before.isElsewhere && !this.#isEdited(source)) return before;
+		const isLoaded = before !== undefined && !before.isElsewhere && !this.#isEdited(source);
+		const { classModules = [] } = source;
+		if (isLoaded && classModules.length === 0) return before;
+		let { module } = source;
 		try {
 			this.#extended ??= this.#extend();
 			await this.#extended;
-			// The loader would make stacks show the lines of the sources, too.
-			if (this.#opening.built?.includes(source.module)) process.setSourceMapsEnabled(true);
-			else if (!SERVED.test(source.module) && (this.#opening.loaderActive || NEEDS_LOADER.test(source.module))) {
-				this.#prepared ??= this.#prepare();
-				await this.#prepared;
-			}
-			await this.#import(source.module);
+			// The function's module comes first, because it may import something that the others rely on.
+			const modules = isLoaded ? classModules : [source.module, ...classModules];
+			// A module that is imported before the loader is active would stay untransformed.
+			for (const one of modules) await this.#prepareFor(one);
+			for (module of modules) await this.#import(module);
 			// The macro does not transform installed packages, so their functions are named here.
 			if (findFunctionById(source.id) === undefined) {
 				await prepareNames();
@@ -77,12 +78,21 @@ export class FunctionLoader {
 			}
 		} catch (cause) {
 			const message = cause instanceof Error ? cause.message : String(cause);
-			const text = `${source.id}: importing ${source.module} failed: ${message}`;
+			const text = `${source.id}: importing ${module} failed: ${message}`;
 			const error = new SkeinError("SKEIN_FUNCTION_LOAD", text, { cause });
 			if (!SERVED.test(source.module)) this.#failed.set(source.module, error);
 			return error;
 		}
 		return findFunctionById(source.id) ?? unknown(source.id, source.module);
+	}
+
+	async #prepareFor(module: string): Promise<void> {
+		// The loader would make stacks show the lines of the sources, too.
+		if (this.#opening.built?.includes(module)) process.setSourceMapsEnabled(true);
+		else if (!SERVED.test(module) && (this.#opening.loaderActive || NEEDS_LOADER.test(module))) {
+			this.#prepared ??= this.#prepare();
+			await this.#prepared;
+		}
 	}
 
 	async #import(module: string): Promise<void> {

@@ -1,4 +1,5 @@
 /** Finds the shared values inside of a value: to wait for them, or to replace them by their contents if the value may outlive them. */
+import { copyWith, hasCycle, objectsIn } from "@skein/codec";
 import { realClock } from "@skein/kernel";
 import { SharedValue } from "./shared-value.js";
 
@@ -16,10 +17,12 @@ export function fetchInside<T>(value: T): Promise<T> | undefined {
 export function fetchToSend(value: unknown, check?: (value: unknown) => unknown): Promise<unknown> | undefined {
 	const found = findShared(value);
 	if (found.length === 0) return undefined;
-	return withContents(value, found, (content) => replace(content, unshared)).then((whole) => {
-		if (check?.(whole) === undefined || check(value) !== undefined) return whole;
+	return withContents(value, found, (content) => copyWith(content, unshared)).then((whole) => {
+		// Those releases cannot check a value with cycles.
+		if (check === undefined || hasCycle(whole) || check(whole) === undefined || check(value) !== undefined)
+			return whole;
 		holdInside(value).sent();
-		return replace(value, (leaf) => (leaf instanceof SharedValue ? leaf.sent().by : leaf));
+		return copyWith(value, (leaf) => (leaf instanceof SharedValue ? leaf.sent().by : leaf));
 	});
 }
 
@@ -45,7 +48,7 @@ export function waitInside(value: unknown): Promise<unknown> | undefined {
 async function withContents<T>(value: T, found: SharedValue[], prepare: (content: unknown) => unknown): Promise<T> {
 	const fetched = found.map(async (shared) => [shared, prepare(await shared.value())] as const);
 	const contents = new Map<unknown, unknown>(await Promise.all(fetched));
-	return replace(value, (leaf) => (contents.has(leaf) ? contents.get(leaf) : leaf)) as T;
+	return copyWith(value, (leaf) => (contents.has(leaf) ? contents.get(leaf) : leaf)) as T;
 }
 
 function unshared(value: unknown): unknown {
@@ -56,36 +59,7 @@ function unshared(value: unknown): unknown {
 }
 
 function findShared(value: unknown): SharedValue[] {
-	const found: SharedValue[] = [];
-	if (!SharedValue.wasMade) return found;
-	// A loop over a set also comes to what is added meanwhile.
-	const met = new Set([value]);
-	for (const one of met) {
-		if (one instanceof SharedValue) found.push(one);
-		else for (const member of membersOf(one)) if (typeof member === "object") met.add(member);
-	}
-	return found;
-}
-
-function membersOf(value: unknown): Iterable<unknown> {
-	if (value instanceof Map) return [...value.keys(), ...value.values()];
-	if (value instanceof Set) return value;
-	return Array.isArray(value) || isPlain(value) ? Object.values(value) : [];
-}
-
-/** Copies arrays, objects, maps and sets, and gives everything else in them to `change`. */
-function replace(value: unknown, change: (leaf: unknown) => unknown): unknown {
-	const inner = (member: unknown): unknown => replace(member, change);
-	if (Array.isArray(value)) return value.map(inner);
-	if (value instanceof Map) return new Map(Array.from(value, ([key, member]) => [inner(key), inner(member)]));
-	if (value instanceof Set) return new Set(Array.from(value, inner));
-	if (!isPlain(value)) return change(value);
-	const copy = Object.fromEntries(Object.entries(value).map(([key, member]) => [key, inner(member)]));
-	return Object.setPrototypeOf(copy, Object.getPrototypeOf(value) as object | null);
-}
-
-function isPlain(value: unknown): value is object {
-	if (typeof value !== "object" || value === null) return false;
-	const prototype: unknown = Object.getPrototypeOf(value);
-	return prototype === Object.prototype || prototype === null;
+	return SharedValue.wasMade
+		? [...objectsIn(value, { skipsErrors: true })].filter((one) => one instanceof SharedValue)
+		: [];
 }

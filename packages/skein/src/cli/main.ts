@@ -1,4 +1,5 @@
 /** The `skein` command. It finds the subcommand, and prints Skein's own errors without a stack. */
+import { allowStandIns } from "@skein/codec";
 import { isSkeinError, nearestName, SKEIN_VERSION } from "@skein/kernel";
 import { describeError } from "../internal/error-entry.js";
 import "../internal/services.js";
@@ -207,6 +208,8 @@ async function main([name = "--help", ...args]: string[]): Promise<number> {
 			`there is no command "${name}"${nearest === undefined ? "" : `; did you mean "${nearest}"?`}\n\n${usage()}`,
 		);
 	}
+	// Commands and nodes load none of the user's modules in this thread, but forward and show their values.
+	allowStandIns();
 	return command.run(args);
 }
 

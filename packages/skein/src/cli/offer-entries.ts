@@ -5,7 +5,7 @@
 import { realpathSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type KnownFunction, knownFunctions } from "@skein/macros";
-import { registerElsewhere } from "@skein/registry";
+import { addClassModule, registerElsewhere } from "@skein/registry";
 import { distributed, type NodeService } from "@skein/runtime/seam";
 import { noFile, UsageError } from "./parse-flags.js";
 
@@ -20,7 +20,8 @@ export interface OfferedEntries {
 /** @throws UsageError, and the errors of the macro */
 export function offerEntries(entries: readonly string[]): OfferedEntries {
 	const files = entries.map(entryFile);
-	const { functions, problems, built } = knownFunctions(files);
+	const { functions, classModules, problems, built } = knownFunctions(files);
+	for (const module of classModules) addClassModule(module);
 	for (const one of functions) registerElsewhere(one, { bySyntax: true });
 	for (const { message } of problems) console.error(`skein: could not serve the functions of a module: ${message}`);
 	return { files, functions, built };

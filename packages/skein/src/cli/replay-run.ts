@@ -8,6 +8,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
 import { DurableService, type JournalEntry, journalLines, RunMemory, stepWatch } from "@skein/durable/service";
 import { isSkeinError, realClock, realDate, SkeinError } from "@skein/kernel";
@@ -114,6 +115,8 @@ async function importFunction(id: string, entries: readonly string[]): Promise<C
 	await import("@skein/macros/register");
 	const module = findRunModule(id, entries);
 	if (module !== undefined) await import(module);
+	const files = entries.length > 0 || module === undefined ? entries.map(entryFile) : [fileURLToPath(module)];
+	for (const one of knownFunctions(files).classModules) await import(one);
 	const entry = findFunctionById(id);
 	if (entry === undefined || entry.isElsewhere) {
 		const where = entries.length === 0 ? "the files in this directory have" : `${entries.join(", ")} has`;

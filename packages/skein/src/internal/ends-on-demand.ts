@@ -2,6 +2,7 @@
  * Lets ends of the channels of `skein/sync` be arguments. They are known by a method, so that nothing is loaded for
  * them before the first one is sent.
  */
+import { copyWith } from "@skein/codec";
 import { type AddressedSpawns, registerValueKind, ValueNotReady, type WaitingCall } from "@skein/runtime/seam";
 import type * as SyncNodes from "@skein/sync-nodes";
 
@@ -28,22 +29,16 @@ class SentEnd implements End {
 	}
 }
 
-/** Ends deeper inside an argument, or inside of maps and sets, are not found. */
-const DEEPEST = 8;
-
 /** The ends are taken at once. So the caller may close its own ones when `spawnFn` has returned. */
 async function prepare(args: readonly unknown[], call: WaitingCall<AddressedSpawns>): Promise<readonly unknown[]> {
 	const sent: SentEnd[] = [];
-	const replace = (value: unknown, depth: number): unknown => {
-		if (typeof value !== "object" || value === null || depth > DEEPEST || value instanceof SentEnd) return value;
-		if (END in value) return sent[sent.push(new SentEnd(value as End)) - 1];
-		if (Array.isArray(value)) return value.map((member) => replace(member, depth + 1));
-		if (Object.getPrototypeOf(value) !== Object.prototype) return value;
-		return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, replace(member, depth + 1)]));
+	const replace = (leaf: unknown): unknown => {
+		if (typeof leaf !== "object" || leaf === null || leaf instanceof SentEnd || !(END in leaf)) return leaf;
+		return sent[sent.push(new SentEnd(leaf as End)) - 1];
 	};
 	let replaced: readonly unknown[];
 	try {
-		replaced = args.map((arg) => replace(arg, 0));
+		replaced = copyWith(args, replace) as unknown[];
 	} catch (error) {
 		// Some may have been taken before the error.
 		(await load()).closeEnds(sent.map(({ given }) => given));

@@ -1,0 +1,86 @@
+/**
+ * The classes whose instances this thread can send and receive. Bytes never name a constructor: an id is looked up here and
+ * nowhere else.
+ *
+ * The table is stored under a registered symbol, so that all copies of this package share it.
+ */
+
+/** A class, whatever its constructor takes and even if that is private. Skein never calls it. */
+export interface AnyClass<T = object> {
+	readonly name: string;
+	readonly prototype: T;
+}
+
+export interface SendableClass {
+	/** The tag of its value kind, which contains its id. */
+	readonly tag: string;
+	readonly of: AnyClass;
+	/** Undefined if instances are sent with their own fields. */
+	readonly custom: { write(value: object): unknown; read(data: unknown): unknown } | undefined;
+	/** True if it stands in for a class that this thread has not loaded, so that values can be forwarded or shown. */
+	readonly isStandIn?: boolean;
+	/** True if each instance has its class in an own field `constructor`, as in decimal.js. Set only for stand-ins. */
+	readonly hasOwnConstructor?: boolean;
+}
+
+interface ClassTable {
+	readonly byTag: Map<string, SendableClass>;
+	readonly byPrototype: WeakMap<object, SendableClass>;
+	allowsStandIns: boolean;
+}
+
+const KEY = Symbol.for("skein.sendable-classes");
+const realm = globalThis as unknown as Record<symbol, ClassTable | undefined>;
+realm[KEY] ??= { byTag: new Map(), byPrototype: new WeakMap(), allowsStandIns: false };
+export const classTable: ClassTable = realm[KEY];
+
+/** The entry of an instance's own class. A subclass needs its own entry, or its instances would arrive as something else. */
+export const findClassOf = (value: object): SendableClass | undefined =>
+	classTable.byPrototype.get(Object.getPrototypeOf(value));
+
+/**
+ * Lets this thread decode instances of classes that it does not know. For the main thread of a node or a command, which
+ * loads none of the user's modules, and only forwards or shows values.
+ */
+export function allowStandIns(): void {
+	classTable.allowsStandIns = true;
+}
+
+/** The check of a contract. Instances of registered subclasses fit, too. */
+export function isOfClass(value: unknown, tag: string): boolean {
+	const own = typeof value === "object" && value !== null ? findClassOf(value) : undefined;
+	if (own === undefined) return false;
+	const expected = classTable.byTag.get(tag)?.of.prototype;
+	// The contract has the name in the source. If a bundler has renamed the class, nothing is registered under it.
+	if (own.tag === tag || expected === undefined || own.isStandIn === true) return true;
+	return Object.prototype.isPrototypeOf.call(expected, value as object);
+}
+
+/** What TypeScript, esbuild, Babel and SWC write for a private member if the target has none. */
+const COMPILED_PRIVATE = /\b_+(?:classPrivateField|private|class_private_field_)(?:Get|Set|Add|InitSpec|get|set|init)/;
+
+/**
+ * Says why the own fields of an instance are not its whole state. Undefined if nothing shows that. Only the source text of
+ * a class reveals its private members.
+ */
+export function findHiddenState(of: AnyClass): string | undefined {
+	for (let at: unknown = of; typeof at === "function" && at !== Function.prototype; at = Object.getPrototypeOf(at)) {
+		if (at === Object && at !== of) return undefined;
+		const source = Function.prototype.toString.call(at);
+		if (/\{\s*\[native code\]\s*\}$/.test(source)) return `the internal state of ${at.name}`;
+		if (COMPILED_PRIVATE.test(source)) return "private members";
+		const member = findPrivateMember(source);
+		if (member !== undefined) return `the private member ${member}`;
+	}
+	return undefined;
+}
+
+/** A private member of instances is used after a dot, and declared without one and without `static`. */
+function findPrivateMember(source: string): string | undefined {
+	const used = new Set(Array.from(source.matchAll(/\.(#[\p{ID_Continue}$]+)/gu), ([, name]) => name));
+	const mentions = [
+		...source.matchAll(/(\.|\bstatic\s*(?:(?:async|get|set|accessor|\*)\s*)*)?(#[\p{ID_Continue}$]+)/gu),
+	];
+	const statics = new Set(mentions.filter(([, before]) => before?.startsWith("static")).map(([, , name]) => name));
+	return mentions.find(([, before, name]) => before === undefined && used.has(name) && !statics.has(name))?.[2];
+}

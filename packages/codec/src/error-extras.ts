@@ -1,0 +1,83 @@
+/**
+ * The parts of an error that release 0.3.0 has no form for: non-enumerable fields, and fields of a thrown error with a
+ * cycle or a key such as `constructor`.
+ *
+ * X1  They are encoded as a message of their own, which is added to the error's class ids as one more text. 0.3.0 ignores
+ *     ids that it does not know, so it decodes the same error as if they were not there.
+ */
+import { ByteWriter } from "./byte-writer.js";
+import { Decoding } from "./decoding.js";
+import { Encoding } from "./encoding.js";
+import { readGraph, writeGraph } from "./graph.js";
+import { GRAPH } from "./tags.js";
+import { latin1Slice } from "./text.js";
+
+export interface ExtraField {
+	readonly key: string;
+	readonly value: unknown;
+	readonly enumerable: boolean;
+}
+
+const PREFIX = "\0";
+/** 0.3.0 takes what follows the last slash for the name of a class. */
+const SUFFIX = "/+";
+
+export const isExtras = (id: string | undefined): id is string => id?.startsWith(PREFIX) === true;
+
+/** The non-enumerable fields that have their own place in the encoding of an error. */
+const STANDARD: ReadonlySet<string> = new Set(["name", "message", "stack", "cause", "errors"]);
+
+/** The other non-enumerable own fields of an error, as far as they can be sent. */
+export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
+	const fields: ExtraField[] = [];
+	if (encoding.isTrial) return fields;
+	for (const key of Object.getOwnPropertyNames(error)) {
+		if (STANDARD.has(key) || Object.prototype.propertyIsEnumerable.call(error, key)) continue;
+		try {
+			fields.push({ key, value: sendableField(encoding, error, key), enumerable: false });
+		} catch {
+			// Libraries hide sockets, functions and the like in such fields. These must not keep the error from being sent.
+		}
+	}
+	return fields;
+}
+
+/** Throws if the field cannot be read or sent. */
+function sendableField({ limits, encode }: Encoding, error: Error, key: string): unknown {
+	const value = (error as unknown as Record<string, unknown>)[key];
+	// In zod 4, `instanceof ZodError` looks for the class's name in `_zod.traits`. The rest of `_zod` has functions.
+	const { traits, def } = key === "_zod" ? (value as Record<string, unknown>) : {};
+	if (traits instanceof Set) return { traits, def };
+	if (key === "issues" && Object.hasOwn(error, "_zod")) return value;
+	if (typeof value !== "object" && typeof value !== "function" && typeof value !== "symbol") return value;
+	writeGraph(new Encoding(new ByteWriter(256), { limits, encode, lenient: false, isTrial: true }), value, error);
+	return value;
+}
+
+/** Returns the text to add to the ids. References to the error itself stay references to it. */
+export function writeExtras({ limits, encode }: Encoding, error: Error, fields: readonly ExtraField[]): string {
+	const writer = new ByteWriter(512);
+	writeGraph(new Encoding(writer, { limits, encode, lenient: true }), flatten(fields), error);
+	return `${PREFIX}${latin1Slice.call(writer.bytes, 0, writer.position)}${SUFFIX}`;
+}
+
+export function readExtras(
+	outer: Decoding,
+	{ text, error }: { readonly text: string; readonly error: Error },
+	decode: (decoding: Decoding) => unknown,
+): ExtraField[] {
+	const bytes = Buffer.from(text.slice(PREFIX.length, -SUFFIX.length), "latin1");
+	const decoding = new Decoding({ bytes, start: 0, end: bytes.length }, outer.limits);
+	const list = decoding.byte() === GRAPH ? readGraph(decoding, decode, error) : undefined;
+	if (!Array.isArray(list) || decoding.position !== decoding.end) return outer.fail("an error with invalid extras");
+	const fields: ExtraField[] = [];
+	for (let at = 0; at < list.length; at += 3) {
+		const [key, value, enumerable] = list.slice(at, at + 3);
+		if (typeof key !== "string") outer.fail("an error with invalid extras");
+		fields.push({ key, value, enumerable: enumerable === true });
+	}
+	return fields;
+}
+
+const flatten = (fields: readonly ExtraField[]): unknown[] =>
+	fields.flatMap(({ key, value, enumerable }) => [key, value, enumerable]);

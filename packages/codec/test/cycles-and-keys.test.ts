@@ -1,0 +1,212 @@
+import { isDeepStrictEqual } from "node:util";
+import {
+	ByteWriter,
+	completeValue,
+	copyWith,
+	decodeArguments,
+	decodeValue,
+	encodeArguments,
+	encodeError,
+	encodeValue,
+	registerValueKind,
+	takeLate,
+} from "@skein/codec";
+import { isSkeinError, SkeinError } from "@skein/kernel";
+import fc from "fast-check";
+import { describe, expect, it, vi } from "vitest";
+
+// biome-ignore lint/suspicious/noExplicitAny: the values refer to themselves in many shapes
+type Loose = any;
+
+const writer = new ByteWriter();
+
+function encoded(write: () => void): Uint8Array {
+	writer.reset();
+	write();
+	return writer.bytes.slice(0, writer.position);
+}
+const decoded = (bytes: Uint8Array): Loose => decodeValue(bytes, 0, bytes.length);
+const sent = (value: unknown): Loose => decoded(encoded(() => encodeValue(writer, value, "result")));
+const thrown = (error: unknown): Loose => decoded(encoded(() => encodeError(writer, error)));
+const hide = <T extends object>(error: T, key: string, value: unknown): T =>
+	Object.defineProperty(error, key, { value, configurable: true });
+
+/** Containers of all kinds, with random edges between them. The root is on a cycle. */
+const graphs = fc
+	.tuple(
+		fc.array(fc.nat(4), { minLength: 1, maxLength: 12 }),
+		fc.array(fc.tuple(fc.nat(), fc.nat()), { maxLength: 40 }),
+	)
+	.map(([kinds, edges]) => {
+		const nodes: Loose[] = kinds.map((kind) => [{}, [], new Map(), new Set(), Object.create(null)][kind]);
+		for (const [key, [from, to]] of [[0, 0] as const, ...edges].entries()) {
+			const [node, other] = [nodes[from % nodes.length], nodes[to % nodes.length]];
+			if (Array.isArray(node)) node.push(other, key);
+			else if (node instanceof Map) node.set(key % 2 === 0 ? key : other, other);
+			else if (node instanceof Set) node.add(other);
+			else node[`k${key}`] = other;
+		}
+		return nodes[0];
+	});
+
+/** Numbers the objects in the order in which they are met, so that equal lists mean equal identities. */
+function outline(root: object): unknown[] {
+	const nodes = new Map([[root, 0]]);
+	const name = (member: Loose): unknown => {
+		if (typeof member !== "object") return `${member}`;
+		return nodes.get(member) ?? nodes.set(member, nodes.size).get(member);
+	};
+	return Array.from(nodes.keys(), (node: Loose) => [
+		Object.getPrototypeOf(node)?.constructor.name,
+		(node instanceof Map || node instanceof Set ? [...node.entries()] : Object.entries(node)).flat().map(name),
+	]);
+}
+
+describe("a value with cycles", () => {
+	it("arrives with the same objects in the same places, and is copied so", () => {
+		fc.assert(
+			fc.property(graphs, (graph) => {
+				expect(outline(sent(graph))).toEqual(outline(graph));
+				expect(outline(copyWith(graph, (leaf) => leaf) as object)).toEqual(outline(graph));
+			}),
+		);
+	});
+	it("shares its objects with the other arguments", () => {
+		const child: Loose = { name: "child" };
+		child.parent = { children: [child], when: new Date(5), found: /(?<x>b)/.exec("abc") };
+		const bytes = encoded(() => encodeArguments(writer, [1, child.parent, child]));
+		const [one, parent, same]: Loose[] = decodeArguments(bytes, 0, bytes.length);
+		expect([one, parent.when, parent.found.groups.x]).toEqual([1, new Date(5), "b"]);
+		expect(parent.children[0]).toBe(same);
+		expect(same.parent).toBe(parent);
+	});
+	it("may be a list of any length", () => {
+		const first: Loose = { at: 0, next: undefined };
+		for (let last = first; last.at < 50_000; last = last.next) last.next = { at: last.at + 1, next: undefined, last };
+		let node = sent(first);
+		while (node.next?.last === node) node = node.next;
+		expect(node.at).toBe(50_000);
+	});
+	it("is not sent again for each path through it", () => {
+		const nodes: Loose[] = Array.from({ length: 60 }, () => ({}));
+		for (const node of nodes) node.others = nodes;
+		expect(encoded(() => encodeValue(writer, nodes, "result")).length).toBeLessThan(500);
+	});
+	it("does not copy a large buffer for each lap", () => {
+		const own = new ByteWriter();
+		own.attachments = [];
+		const copies = vi.spyOn(own, "copyToAttach");
+		const image: Loose = { pixels: new Uint8Array(1 << 20) };
+		image.self = image;
+		encodeValue(own, image, "result");
+		expect(own.attachments).toHaveLength(1);
+		expect(copies.mock.calls.length).toBeLessThan(8);
+	});
+	it("is refused with the path to what cannot be sent", () => {
+		const root: Loose = { self: undefined, list: [new Map([["key", { onDone() {} }]])] };
+		root.self = root;
+		writer.reset();
+		expect(() => encodeArguments(writer, [1, root])).toThrow(
+			'argument 2, .list[0].get("key").onDone: a function cannot cross threads',
+		);
+		expect([writer.position, writer.busy]).toEqual([0, false]);
+	});
+	it("gives value kinds complete parts, and waits for those that take time", async () => {
+		class Box {
+			readonly content: Loose;
+			constructor(content: unknown) {
+				this.content = content;
+			}
+		}
+		registerValueKind<Box>({
+			tag: "test.box",
+			is: (value) => value instanceof Box,
+			write: (box, out) => out.add(box.content),
+			read: async (input) => JSON.stringify(input.next()),
+		});
+		const root: Loose = { box: new Box({ deep: [1] }) };
+		root.self = root;
+		const back = await completeValue(sent(root), takeLate()!);
+		expect(back.self.box).toBe('{"deep":[1]}');
+		root.box.content.root = root;
+		expect(() => sent(root)).toThrow("a cycle cannot pass through an instance that has its own write and read");
+	});
+	it("gives a value or a SkeinError, whichever byte is changed", () => {
+		fc.assert(
+			fc.property(graphs, fc.nat(), fc.nat(255), (graph, at, byte) => {
+				const bytes = encoded(() => encodeValue(writer, [graph, hide(new Error("x"), "graph", graph)], "result"));
+				bytes[at % bytes.length] = byte;
+				try {
+					decoded(bytes);
+				} catch (error) {
+					expect(isSkeinError(error)).toBe(true);
+				}
+			}),
+		);
+	});
+	it("leaves the next message in the form that it had before", () => {
+		const cycle: Loose = {};
+		cycle.self = cycle;
+		sent(cycle);
+		const shared = { a: [1] };
+		expect(Buffer.from(encoded(() => encodeValue(writer, [shared, shared], "result"))).toString("hex")).toBe(
+			"a2dc1b018161a101cba101",
+		);
+	});
+});
+
+describe.each([
+	["sent", sent],
+	["thrown", thrown],
+])("when it is %s", (_, pass) => {
+	const JSON_TEXT = '{"__proto__":{"polluted":1},"constructor":{"prototype":{"polluted":1}}}';
+
+	it("an object keeps keys that objects inherit, and no prototype changes", () => {
+		const bare = Object.assign(Object.create(null), JSON.parse(JSON_TEXT));
+		const [plain, backBare] = pass([JSON.parse(JSON_TEXT), bare]);
+		expect([JSON.stringify(plain), JSON.stringify(backBare)]).toEqual([JSON_TEXT, JSON_TEXT]);
+		expect([Object.getPrototypeOf(plain), Object.getPrototypeOf(backBare)]).toEqual([Object.prototype, null]);
+		expect(plain.polluted).toBeUndefined();
+	});
+	it("such a key may lead back to its object", () => {
+		const value = {};
+		Object.defineProperty(value, "__proto__", { value, enumerable: true });
+		const back = pass(value);
+		expect(Object.getOwnPropertyDescriptor(back, "__proto__")?.value).toBe(back);
+		expect(Object.getPrototypeOf(back)).toBe(Object.prototype);
+	});
+	it("an error keeps such keys, in itself and in its cause", () => {
+		const cause = Object.assign(new Error("inner"), { body: JSON.parse(JSON_TEXT) });
+		const fields = Object.getOwnPropertyDescriptors(JSON.parse(JSON_TEXT));
+		const error = pass(Object.defineProperties(new TypeError("x", { cause }), fields));
+		expect(Object.getPrototypeOf(error)).toBe(TypeError.prototype);
+		expect([JSON.stringify(error), JSON.stringify(error.cause.body)]).toEqual([JSON_TEXT, JSON_TEXT]);
+	});
+	it("an error keeps its cycles", () => {
+		const original: Loose = new SkeinError("SKEIN_TASK_LOST", "x", { details: {} });
+		original.details.failed = [original];
+		hide(original, "cause", Object.assign(new RangeError("inner"), { outer: original }));
+		const error = pass(original);
+		expect(isSkeinError(error, "SKEIN_TASK_LOST")).toBe(true);
+		expect(error.details.failed).toSatisfy(([one]) => one === error);
+		expect(error.cause.outer).toBe(error);
+		expect(error.cause).toBeInstanceOf(RangeError);
+		expect(Object.keys(error)).not.toContain("cause");
+	});
+	it("an error keeps the non-enumerable fields that can be sent, and they stay so", () => {
+		const original = hide(new Error("x", { cause: hide(new Error("inner"), "status", 404) }), "issues", [{ at: 1n }]);
+		hide(original, "owner", { error: original });
+		hide(original, "socket", { write() {} });
+		hide(original, "file", new Blob(["a"]));
+		Object.defineProperty(original, "broken", {
+			get() {
+				throw new Error("boom");
+			},
+		});
+		const error = pass(original);
+		expect(Object.getOwnPropertyNames(error).sort()).toEqual(["cause", "issues", "message", "owner", "stack"]);
+		expect(Object.keys(error)).toEqual([]);
+		expect(isDeepStrictEqual([error.issues, error.cause.status], [[{ at: 1n }], 404])).toBe(true);
+		expect(error.owner.error).toBe(error);
+	});
+});

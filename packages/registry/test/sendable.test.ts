@@ -1,0 +1,150 @@
+import {
+	ByteWriter,
+	classTable,
+	completeValue,
+	decodeValue,
+	encodeError,
+	encodeValue,
+	lookAt,
+	registerValueKind,
+	takeLate,
+} from "@skein/codec";
+import { classModules, sendable } from "@skein/registry";
+import { describe, expect, it } from "vitest";
+
+function encoded(value: unknown): Uint8Array {
+	const writer = new ByteWriter();
+	encodeValue(writer, value, "result");
+	return writer.bytes.slice(0, writer.position);
+}
+const decoded = <T>(bytes: Uint8Array): T => decodeValue(bytes, 0, bytes.length) as T;
+const sent = <T>(value: T): T => decoded(encoded(value));
+
+class Money {
+	static #made = 0;
+	cents: number;
+	owner: unknown;
+	constructor(cents: number) {
+		Money.#made += 1;
+		this.cents = cents;
+	}
+	static get made(): number {
+		return Money.#made;
+	}
+	double(): number {
+		return this.cents * 2;
+	}
+}
+sendable(Money);
+
+class Secret {
+	readonly #content: unknown;
+	constructor(content: unknown) {
+		this.#content = content;
+	}
+	open(): unknown {
+		return this.#content;
+	}
+}
+sendable(Secret, { write: (secret) => secret.open(), read: (content) => new Secret(content) });
+
+describe("an instance of a sendable class", () => {
+	it("arrives with its fields and methods, and no constructor runs", () => {
+		const prices = new Map([["tea", new Money(3)]]);
+		const { made } = Money;
+		expect(sent(prices).get("tea")!.double()).toBe(6);
+		expect(Money.made).toBe(made);
+	});
+	it("may be on a cycle, and beside one", () => {
+		const money = new Money(1);
+		money.owner = { money, secret: new Secret({ pin: [new Money(2)] }) };
+		const back = sent(money);
+		const owner = back.owner as { money: Money; secret: Secret };
+		expect(owner.money).toBe(back);
+		expect(back).toBeInstanceOf(Money);
+		expect(owner.secret.open()).toStrictEqual({ pin: [new Money(2)] });
+	});
+	it("arrives in the fields of a thrown error", () => {
+		const writer = new ByteWriter();
+		encodeError(writer, Object.assign(new Error("x"), { due: new Money(4) }));
+		expect(decoded<{ due: Money }>(writer.bytes.slice(0, writer.position)).due.double()).toBe(8);
+	});
+	it("gets values that take time to read", async () => {
+		class Later {}
+		registerValueKind({ tag: "test.later", is: (value) => value instanceof Later, write() {}, read: async () => 7 });
+		const values = [Object.assign(new Money(1), { owner: new Later() }), new Secret([new Later()])] as const;
+		const [money, secret] = await completeValue(sent(values), takeLate()!);
+		expect([money.owner, secret.open()]).toEqual([7, [7]]);
+	});
+	it("is refused if only its base class is registered", () => {
+		class Euro extends Money {}
+		expect(() => sent(new Euro(1))).toThrow("add sendable(Euro) at the top level of a module");
+		sendable(Euro);
+		expect(sent(new Euro(1))).toBeInstanceOf(Euro);
+	});
+	it("names its class to a receiver that lacks it, and is forwarded unchanged by one that only looks", () => {
+		class Gone {
+			size = 1;
+		}
+		class GoneText {}
+		sendable(Gone);
+		sendable(GoneText, { write: () => "text", read: () => new GoneText() });
+		const bytes = encoded([new Gone(), new GoneText()]);
+		for (const tag of ["class:Gone", "class:GoneText"]) classTable.byTag.delete(tag);
+		expect(() => decoded(bytes)).toThrow("class Gone: the receiver has not registered it; call sendable(Gone)");
+		const shown = lookAt(() => decoded(bytes));
+		expect(JSON.stringify(shown)).toBe('[{"size":1},"text"]');
+		expect(encoded(shown)).toEqual(bytes);
+	});
+	it("reports what its read function threw", () => {
+		class Strict {}
+		sendable(Strict, { write: () => "x", read: (text) => JSON.parse(text) });
+		expect(() => sent(new Strict())).toThrow("class Strict: its read function threw SyntaxError");
+	});
+	it("that was stored by 0.4.0 is read", () => {
+		const stored = "a2ec8b636c6173733a4d6f6e6579a1dc1e018563656e747303ec8c636c6173733a536563726574a2817801";
+		const [money, secret] = decoded<[Money, Secret]>(Buffer.from(stored, "hex"));
+		expect([money.double(), secret.open()]).toEqual([6, "x"]);
+	});
+});
+
+describe("sendable", () => {
+	class Locked {
+		readonly #pin = 1;
+		get pin(): number {
+			return this.#pin;
+		}
+	}
+	it.each([
+		["the private member #pin", Locked],
+		["the private member #pin", class Child extends Locked {}],
+		["the internal state of Map", class Cache extends Map {}],
+	])("refuses to lose %s", (state, of) => {
+		expect(() => sendable<object, never>(of)).toThrow(`instances have ${state}, which cannot be copied`);
+	});
+	it("tells two classes of one name apart only by an id", () => {
+		const [first, second] = [0, 1].map(() => class Point {}) as [new () => object, new () => object];
+		sendable(first);
+		expect(() => sendable(second)).toThrow('another class has the id "Point"');
+		sendable(second, { id: "maps/Point" });
+		expect(sent([new first(), new second()]).map((one) => one.constructor)).toEqual([first, second]);
+	});
+	it("takes the new class when a file is evaluated again", async () => {
+		const load = () => {
+			class Page {}
+			sendable(Page);
+			return Page;
+		};
+		const Old = load();
+		await Promise.resolve();
+		const New = load();
+		expect(sent(new Old())).toBeInstanceOf(New);
+	});
+	it("keeps write and read when it is called again without options", () => {
+		sendable(Secret);
+		expect(sent(new Secret(1)).open()).toBe(1);
+	});
+	it("names the module that threads must import", () => {
+		expect(classModules().map((url) => url.replace(/\?.*/, ""))).toEqual([import.meta.url]);
+	});
+});

@@ -1,0 +1,69 @@
+// Sends the values that are new in 0.4.0 to a node of 0.3.0, and has a program of 0.3.0 read errors of this release.
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { builtRelease } from "../../support/releases.js";
+import { runCommand } from "../../support/run-command.js";
+import { type UserProject, userProject } from "../../support/user-project.js";
+
+const JOBS = `import { distributed } from "skein";
+export const show = distributed((value) => (value instanceof Error ? [value.name, Object.getOwnPropertyNames(value)] : value));
+export const fail = distributed(() => {
+	const error = Object.defineProperty(new RangeError("too far"), "issues", { value: [1] });
+	throw Object.assign(error, { self: error, body: { constructor: 1 } });
+});`;
+
+const NEW_CALLER = `import { sendable, spawnFn } from "skein";
+import { show } from "./jobs.js";
+class Money { cents = 1; }
+sendable(Money);
+const cycle = {};
+cycle.self = cycle;
+const hidden = Object.defineProperty(new Error("x"), "issues", { value: [1] });
+for (const value of [cycle, { constructor: 1 }, new Money(), hidden]) {
+	console.log(await spawnFn(show, value).then(JSON.stringify, (error) => error.code + " " + error.message.replace(/ \\(at byte.*/, "")));
+}`;
+
+const OLD_CALLER = `import { spawnFn } from "skein";
+import { fail } from "./jobs.js";
+const error = await spawnFn(fail).catch((thrown) => thrown);
+console.log(error instanceof RangeError, error.message, JSON.stringify(error));`;
+
+/** Runs the caller's program against a node of the other project, and returns what it printed. */
+async function call(caller: UserProject, { folder }: UserProject): Promise<string> {
+	const flags = ["node", "--entry", "jobs.js", "--threads", "1", "--transport", `unix://${join(folder, "node")}`];
+	const cli = join(folder, "node_modules/skein/bin/skein.js");
+	const node = fork(cli, flags, { cwd: folder, stdio: ["ignore", "ignore", "inherit", "ipc"] });
+	const exited = once(node, "exit");
+	try {
+		const failed = exited.then(() => Promise.reject(new Error("the node has ended")));
+		const [{ ready }] = await Promise.race([once(node, "message"), failed]);
+		const env = { SKEIN_POOL_THREADS: "0", SKEIN_DISCOVERY_STATIC: ready };
+		const { stdout, stderr } = await runCommand(process.execPath, ["app.js"], { cwd: caller.folder, env });
+		return stdout + stderr;
+	} finally {
+		node.kill();
+		await exited;
+	}
+}
+
+it("0.3.0 names what it cannot read, and gets errors as it always did", { timeout: 900_000 }, async () => {
+	const release = await builtRelease("0.3.0");
+	using current = userProject({ "jobs.js": JOBS, "app.js": NEW_CALLER });
+	using earlier = userProject({ "jobs.js": JOBS, "app.js": OLD_CALLER });
+	rmSync(join(earlier.folder, "node_modules/skein"));
+	symlinkSync(join(release.folder, "node_modules/skein"), join(earlier.folder, "node_modules/skein"));
+	const refusal = "SKEIN_CODEC_MALFORMED not an encoded value:";
+	expect((await call(current, earlier)).split("\n")).toEqual([
+		`${refusal} a value of the kind cycle (needs Skein 0.4.0), which no module has registered here`,
+		`${refusal} the key constructor`,
+		`${refusal} a value of the kind class:Money, which no module has registered here`,
+		'["Error",["stack","message"]]',
+		"",
+	]);
+	expect(await call(earlier, current)).toBe(
+		'true too far {"self":"[cycle]","body":"[the key \\"constructor\\" cannot be sent]"}\n',
+	);
+});
