@@ -33,8 +33,8 @@ export async function setup(project: TestProject): Promise<void> {
 	installFromCondaForge("grpcurl");
 	installFromCondaForge("actionlint");
 
-	const endToEnd = join(project.config.root, "tests/e2e/");
-	if (project.vitest.state.getPaths().some((path) => path.startsWith(endToEnd))) {
+	const needInstall = ["tests/e2e/", "tests/upgrade/"].map((folder) => join(project.config.root, folder));
+	if (project.vitest.state.getPaths().some((path) => needInstall.some((folder) => path.startsWith(folder)))) {
 		project.provide("installed", await installOutside());
 	}
 }
