@@ -17,7 +17,7 @@ const isLeased = (bytes: Uint8Array): boolean => Buffer.from(bytes).includes('"c
 /** How long the slow store needs for that write. */
 const LATENCY_MS = 500;
 
-it("a node that stops while it takes a reminder does not leave it leased", async () => {
+it("a node that stops while it takes a reminder leaves it in the store without a lease", async () => {
 	const saved = new Map<string, { bytes: Uint8Array; revision: number }>();
 	let stopped: Promise<void> | undefined;
 	let isClosed = false;
@@ -42,5 +42,6 @@ it("a node that stops while it takes a reminder does not leave it leased", async
 	await runtime.run(() => actorOf(Alarm, "ann").set());
 	await expect.poll(() => stopped !== undefined).toBe(true);
 	await stopped;
-	expect([...saved].filter(([, { bytes }]) => isLeased(bytes))).toEqual([]);
+	const tables = [...saved.values()].filter(({ bytes }) => Buffer.from(bytes).includes('"method":"ring"'));
+	expect(tables.map(({ bytes }) => isLeased(bytes))).toEqual([false]);
 });

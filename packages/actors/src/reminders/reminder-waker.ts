@@ -105,7 +105,7 @@ export class ReminderWaker implements Waker {
 	/** Resolves when the methods that were called have ended. No others are called any more. */
 	async drain(): Promise<void> {
 		this.close();
-		// A read in flight may have leased reminders already. Their methods must end, too, or the lease would outlive the node.
+		// A read in flight may have leased reminders already. Those leases must not outlive the node.
 		await Promise.all(this.#tables.map(({ read }) => read));
 		await Promise.all(this.#tables.flatMap(({ calls }) => [...calls.values()]));
 	}
@@ -148,7 +148,7 @@ export class ReminderWaker implements Waker {
 		const isOwner = this.#owned().includes(table);
 		if (this.#isOver || (!isOwner && calls.size === 0)) return undefined;
 		const isNext = ({ call, due, actor }: StoredReminder, now: number): boolean =>
-			isOwner && !this.#isOver && due <= now && (call === undefined || call.until <= now) && this.#isKnown(actor);
+			isOwner && due <= now && (call === undefined || call.until <= now) && this.#isKnown(actor);
 		const before = await this.#stored.read(table);
 		if (calls.size > 0 || before.some((one) => isNext(one, realDate()))) {
 			const by = this.#nodes.self;
@@ -176,7 +176,8 @@ export class ReminderWaker implements Waker {
 	}
 
 	async #wake(table: number, reminder: StoredReminder): Promise<void> {
-		const next = await this.#call(reminder);
+		// If the node began to stop while it stored the lease, it releases the reminder to the other nodes.
+		const next = this.#isOver ? { ...reminder, call: undefined } : await this.#call(reminder);
 		const change = (all: readonly StoredReminder[]): readonly StoredReminder[] =>
 			all.flatMap((one) => (one.number !== reminder.number ? [one] : next === undefined ? [] : [next]));
 		let isStored = false;
