@@ -18,7 +18,7 @@ const FIXTURES = fileURLToPath(new URL("fixtures", import.meta.url));
 const CLI = "node_modules/skein/bin/skein.js";
 const REPLY_TIMEOUT_MS = 180_000;
 /** A busy machine must not turn the graceful stop of a node into the loss of a node. */
-const GRACE = "120s";
+const GRACE = "60s";
 
 export interface Program {
 	/** Returns all failures of the program's workloads so far. */
