@@ -6,6 +6,8 @@ import { builtRelease, RELEASES } from "../support/releases.js";
 import { Deployment, NODES, type NodeName, type Program } from "./deployment.js";
 
 const [FROM = "", TO = ""] = (process.env.SKEIN_TEST_UPGRADE ?? `${RELEASES.at(-1)?.version} current`).split(" ");
+/** A node that misreads a value of the other release may only print this, if a retry on another node then succeeds. */
+const MISREAD = /Cannot (read|destructure) propert|is not (a function|iterable)/;
 
 // The first test may have to build the release. Each wait inside a test has its own, shorter timeout.
 describe(`from ${FROM} to ${TO}`, { timeout: 1_200_000 }, () => {
@@ -31,6 +33,7 @@ describe(`from ${FROM} to ${TO}`, { timeout: 1_200_000 }, () => {
 		await replace("c");
 		await enterStage(deployment, newProgram, "all-new");
 		await finish(newProgram, "verify");
+		expect(deployment.output).not.toMatch(MISREAD);
 	});
 
 	it("nodes and programs that each release has built call each other", async (context) => {
@@ -42,6 +45,7 @@ describe(`from ${FROM} to ${TO}`, { timeout: 1_200_000 }, () => {
 		await Promise.all([enterStage(deployment, oldProgram, "by-old"), enterStage(deployment, newProgram, "by-new")]);
 		await finish(oldProgram, "stop");
 		await finish(newProgram, "verify");
+		expect(deployment.output).not.toMatch(MISREAD);
 	});
 });
 
