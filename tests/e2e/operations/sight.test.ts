@@ -91,7 +91,7 @@ describe("skein tasks", () => {
 
 	it("says what is wrong with its words", async () => {
 		expect((await skein("tasks", "--state", "done")).stderr).toMatch(
-			/--state is one of waiting, running, .*not "done"/,
+			/--state must be one of waiting, running, .*not "done"/,
 		);
 		expect((await skein("tasks", "all")).stderr).toMatch(/unexpected "all"/);
 	});

@@ -24,7 +24,7 @@ describe("skein run", () => {
 			// On a busy machine, it takes long to start a process.
 			env: { SKEIN_DISCOVERY_JOIN_TIMEOUT: "100s" },
 		});
-		expect(stderr).toMatch(/^skein: node-1 ended by SIGKILL; it is started again$/m);
+		expect(stderr).toMatch(/^skein: node-1 was killed by SIGKILL; restarting it$/m);
 		expect(stdout).toBe("lost\ntrue false\n");
 		expect(code).toBe(0);
 	});

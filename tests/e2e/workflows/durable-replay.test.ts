@@ -112,14 +112,14 @@ it("a run is shown again with its errors, in a debugger too, without effects, an
 		project.skein("durable", "show", "good"),
 	]);
 	expect([waits.code, fails.code, fails.stderr]).toEqual([0, 0, ""]);
-	expect(waits.stdout).toMatch(/step charge failed with RangeError: declined\n.*call 0 gave/);
+	expect(waits.stdout).toMatch(/step charge failed with RangeError: declined\n.*call 0 returned/);
 	expect(waits.stdout).toContain('stopped with {"order":17,"card":"RangeError","twice":34}');
 	expect(waits.stdout).toContain('the journal ends here: the function requests signal "approval"');
-	expect(fails.stdout).toContain("signal approval 0 gave 'no stock'");
+	expect(fails.stdout).toContain("signal approval 0 returned 'no stock'");
 	expect(fails.stdout).toContain("the function throws Error: no stock");
 	expect(asks.stdout).toContain("a replay is read-only");
 	expect(requests).toBe(0);
-	const timeline = /step charge failed .*call 0 gave .*signal approval 0 gave 'sent'.*step send/s;
+	const timeline = /step charge failed .*call 0 returned .*signal approval 0 returned 'sent'.*step send/s;
 	expect([good.stdout, shown.stdout]).toEqual([expect.stringMatching(timeline), expect.stringMatching(timeline)]);
 	expect(good.stdout).toContain("the function returns 'RangeError38'");
 	expect(plain.stdout).toContain("the function returns 8");

@@ -163,17 +163,17 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 				arguments: [log, join(folder, "stock")],
 			});
 			writeFileSync(join(folder, "stock"), "");
-			expect(await skein("retry", run.id)).toEqual({ stdout: `${run.id} is made again\n`, stderr: "", code: 0 });
+			expect(await skein("retry", run.id)).toEqual({ stdout: `${run.id}: retry scheduled\n`, stderr: "", code: 0 });
 			expect(await run.result()).toBe("sent");
-			expect((await skein("cancel", run.id)).stdout).toBe(`${run.id} had ended before\n`);
+			expect((await skein("cancel", run.id)).stdout).toBe(`${run.id}: already finished\n`);
 			expect((await skein("list", "--json")).stdout).not.toContain(run.id);
 			rmSync(join(folder, "stock"));
 			const others = await durable.many([1, 2].map(() => [refuseWithout, log, join(folder, "stock")] as const));
 			await Promise.allSettled(others.map((other) => other.result()));
 			writeFileSync(join(folder, "stock"), "");
-			expect((await skein("retry", "--search", "no such text")).stdout).toBe("no run fits\n");
+			expect((await skein("retry", "--search", "no such text")).stdout).toBe("no matching runs\n");
 			expect((await skein("retry", "--status", "failed", "--search", "no stock")).stdout).toMatch(
-				/^(?:.* is made again\n){2}$/,
+				/^(?:.*: retry scheduled\n){2}$/,
 			);
 			expect(await Promise.all(others.map((other) => other.result()))).toEqual(["sent", "sent"]);
 		});
@@ -202,7 +202,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			const schedule = await every("0 0 1 1 *");
 			expect((await every("* * * * *")).id).toBe(schedule.id);
 			const { stdout } = await runCommand(process.execPath, [CLI, "durable", "retry", schedule.id, ...store.flags]);
-			expect(stdout).toBe(`${schedule.id} is made again\n`);
+			expect(stdout).toBe(`${schedule.id}: retry scheduled\n`);
 			expect(await until(() => lines()[0])).toBe("5 on program");
 			expect([await schedule.status(), await schedule.cancel(), await schedule.status()]).toEqual([
 				"sleeping",

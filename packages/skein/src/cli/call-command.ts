@@ -9,7 +9,7 @@ import { formatValue, plainText, print, printError, printJson, printValue } from
 
 const FLAGS = {
 	...CLUSTER_FLAGS,
-	timeout: { type: "string", help: "how long the call may take; default 30s" },
+	timeout: { type: "string", help: "timeout of the call; default 30s" },
 	entry: {
 		type: "string",
 		multiple: true,
@@ -18,7 +18,7 @@ const FLAGS = {
 	json: { type: "boolean", help: "print the result as JSON" },
 } as const;
 
-const USAGE = "usage: skein call <function> [arguments] [options]; an argument is JSON, or else text";
+const USAGE = "usage: skein call <function> [arguments] [options]; each argument is JSON, or else a string";
 
 export async function callCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
@@ -27,7 +27,7 @@ export async function callCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	const [id, ...texts] = positionals;
-	if (id === undefined) throw new UsageError(`which function?\n${USAGE}`);
+	if (id === undefined) throw new UsageError(`missing function id\n${USAGE}`);
 	const entries = listOf(flags.entry);
 	const values = entries.length === 0 ? texts.map(parseValue) : await readTypedArguments(entries, id, texts);
 	return askCluster(flags, async ({ runtime, nodes, silence }) => {
@@ -53,7 +53,8 @@ export async function callCommand(args: string[]): Promise<number> {
 function requireOffered(nodes: readonly NodeView[], id: string): void {
 	const offered = new Set(nodes.flatMap((node) => [...(node.functions ?? [])]));
 	if (offered.has(id)) return;
-	if (offered.size === 0) throw new UsageError(`no node has functions: ${nodes.map(({ name }) => name).join(", ")}`);
+	if (offered.size === 0)
+		throw new UsageError(`no node offers any function: ${nodes.map(({ name }) => name).join(", ")}`);
 	const nearest = nearestName(id, [...offered]);
 	const known = [...offered].sort().map(plainText).join("\n  ");
 	throw new UsageError(

@@ -22,30 +22,35 @@ import { plainText, print, printError, printJson, printValue } from "./terminal.
 const FLAGS = {
 	...configFlags(),
 	server: { type: "string", help: "nats://host:port; default: durable.server of the configuration" },
-	store: { type: "string", help: "file: and a folder; default: durable.store, or file:./.skein/durable" },
-	all: { type: "boolean", help: "list: those that have ended, too" },
-	status: { type: "string", help: "list, retry, cancel: only those with it, such as failed" },
-	function: { type: "string", help: "list, retry, cancel: only those of this function" },
-	search: { type: "string", help: "list, retry, cancel: only those with this text in their key or last error" },
-	step: { type: "string", help: "retry: also tries this step again, although the function has dealt with its error" },
+	store: { type: "string", help: "file:<directory>; default: durable.store, or file:./.skein/durable" },
+	all: { type: "boolean", help: "list: include finished runs" },
+	status: { type: "string", help: "list, retry, cancel: only runs with this status, such as failed" },
+	function: { type: "string", help: "list, retry, cancel: only runs of this function" },
+	search: { type: "string", help: "list, retry, cancel: only runs whose key or last error contains this text" },
+	step: { type: "string", help: "retry: also retry this step, even if the function caught its error" },
 	entry: {
 		type: "string",
 		multiple: true,
-		help: "replay: the module with the function; default: `entry` of the configuration, or else the files of this folder",
+		help: "replay: the module that declares the function; default: `entry` of the configuration, or else the files in this directory",
 	},
-	limit: { type: "string", help: "list: so many of each kind, the oldest first; default 100" },
-	json: { type: "boolean", help: "machine-readable" },
+	limit: { type: "string", help: "list: the maximum number of runs of each kind, oldest first; default 100" },
+	json: { type: "boolean", help: "print JSON" },
 } as const;
 
-const USAGE = `usage: skein durable list | show <run> | signal <run> <name> [value] | retry <run> | cancel <run> | replay <run> | drain | resume [options]
+const USAGE = `usage: skein durable <command> [options]
 
-A run is named by its id or its key. signal gives it what it waits for: JSON, or else text. retry makes a failed run again, and
-wakes one that sleeps. With --status, --function or --search instead of a run, retry and cancel are for all runs that list would
-show. replay calls the function here with what the run has seen so far, and sends and stores nothing: a debugger can stop in it.
-After drain, no node takes a run until resume; the command ends when none is running any more.`;
+  list                         list runs
+  show <run>                   print a run and its journal
+  signal <run> <name> [value]  send a signal; the value is JSON, or else a string
+  retry <run>                  retry a failed run, or wake a sleeping one
+  cancel <run>                 cancel a run
+  replay <run>                 replay the journal locally, for debugging; nothing is sent or stored
+  drain                        stop nodes from taking runs, and wait until none is running
+  resume                       let nodes take runs again
 
-/** Milliseconds between two checks of what runs. */
-const LOOK = 500;
+<run> is an id or a key. With --status, --function or --search instead, retry and cancel apply to all matching runs.`;
+
+const DRAIN_POLL_MS = 500;
 
 interface Filters {
 	readonly status?: string | undefined;
@@ -64,13 +69,13 @@ interface Asked {
 	readonly step: string | undefined;
 }
 
-/** What is done when the store is closed again. It answers the exit code. */
+/** Runs after the store is closed, and returns the exit code. */
 type Later = (config: ResolvedConfig, entries: readonly string[]) => Promise<number>;
 
 const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined>>> = {
 	async list({ queue, json, ...asked }) {
 		const runs = await chosenRuns(queue, asked);
-		if (queue.isDrained) printError("the queue is drained: no node takes a run before `skein durable resume`");
+		if (queue.isDrained) printError("the queue is drained: nodes take no runs until `skein durable resume`");
 		if (json) printJson(runs.map(withoutBody), 2);
 		else printTable(runs.map(rowOf));
 	},
@@ -91,25 +96,26 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 	async signal({ queue, id, signal: { name, payload } }) {
 		const value = valueBytes.ofResult(payload);
 		if (!(await runControl.signal(queue, id, name, value))) throw new UsageError(unheardSignal(id, name));
-		print(`${id} is told`);
+		print(`${id}: signal sent`);
 	},
 	async retry({ queue, id, step }) {
 		if (step !== undefined && (await runControl.find(queue, id)).status === "running")
-			throw new UsageError(`${id} runs now; a step can be tried again when the run has failed or sleeps`);
+			throw new UsageError(`${id} is running; a step can be retried only while the run is failed or sleeping`);
 		if (step !== undefined && !(await storedJournal.tryStepAgain(queue, id, step)))
-			throw new UsageError(`${id} has no error of a step ${JSON.stringify(step)}`);
+			throw new UsageError(`${id} has no failed step ${JSON.stringify(step)}`);
 		await runControl.retry(queue, id);
-		print(`${id} is made again`);
+		print(`${id}: retry scheduled`);
 	},
 	async cancel({ queue, id }) {
-		print(`${id} ${(await runControl.cancel(queue, id)) ? "is cancelled" : "had ended before"}`);
+		print(`${id}: ${(await runControl.cancel(queue, id)) ? "cancelled" : "already finished"}`);
 	},
 	async replay({ queue, id }) {
 		const run = await runControl.find(queue, id);
-		const seen = await seenBy(queue, run);
-		if (seen === undefined) throw new UsageError(`${id} is ${run.status}, and its arguments and journal are not kept`);
-		const { attempt, journal } = seen;
-		const args = valueBytes.toArguments(seen.args);
+		const history = await historyOf(queue, run);
+		if (history === undefined)
+			throw new UsageError(`${id} is ${run.status}, and its arguments and journal were not retained`);
+		const { attempt, journal } = history;
+		const args = valueBytes.toArguments(history.args);
 		return async (config, entries) => {
 			const { replayRun } = await import("./replay-run.js");
 			return replayRun({ id, function: run.function, attempt, arguments: args, journal }, config, entries);
@@ -117,17 +123,17 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 	},
 	async drain({ queue }) {
 		await queueDrain.set(queue, true);
-		while (await runControl.areRunning(queue)) await wait(realClock, LOOK);
-		print("no durable run is running, and no node takes one; `skein durable resume` lets them");
+		while (await runControl.areRunning(queue)) await wait(realClock, DRAIN_POLL_MS);
+		print("no durable run is running, and nodes take none until `skein durable resume`");
 	},
 	async resume({ queue }) {
 		await queueDrain.set(queue, false);
-		print("nodes take durable runs");
+		print("nodes take durable runs again");
 	},
 };
 const STATUSES: readonly string[] = ["waiting", "running", "sleeping", "failed", "completed", "cancelled"];
 const WITHOUT_RUN: readonly string[] = ["list", "drain", "resume"];
-/** These can be asked of all runs that a filter finds. */
+/** These commands can apply to all runs that match a filter. */
 const MANY: readonly string[] = ["retry", "cancel"];
 
 export async function durableCommand(args: string[]): Promise<number> {
@@ -158,7 +164,7 @@ export async function durableCommand(args: string[]): Promise<number> {
 	const { durable } = config;
 	if (durable === undefined || !hasRuns(durable))
 		throw new UsageError(
-			`there are no durable runs in ${durable?.store}; go to the folder in which the program was started, or use --store or --server`,
+			`there are no durable runs in ${durable?.store}; go to the directory in which the program was started, or use --store or --server`,
 		);
 	const limit = wholeNumber(flags.limit, "limit") ?? 100;
 	const step = flags.step as string | undefined;
@@ -169,14 +175,14 @@ export async function durableCommand(args: string[]): Promise<number> {
 		const ids = isForMany ? found : [name === undefined ? "" : await idOf(queue, name)];
 		let last: Later | undefined;
 		for (const id of ids) last = await run({ queue, id, ...asked });
-		if (ids.length === 0) print("no run fits");
+		if (ids.length === 0) print("no matching runs");
 		return last;
 	});
 	return later === undefined ? 0 : later(config, flags.entry === undefined ? config.entry : listOf(flags.entry));
 }
 
-/** The result is undefined if it is not kept. */
-async function seenBy(queue: RunQueue, run: FoundRun): ReturnType<typeof keptRun.find> {
+/** The arguments and the journal of a run. Undefined if they were not retained. */
+async function historyOf(queue: RunQueue, run: FoundRun): ReturnType<typeof keptRun.find> {
 	const { id, status, holds, body, attempts, failures = 0 } = run;
 	if (holds !== "arguments") return status === "completed" ? keptRun.find(queue, id) : undefined;
 	return {
@@ -186,7 +192,7 @@ async function seenBy(queue: RunQueue, run: FoundRun): ReturnType<typeof keptRun
 	};
 }
 
-/** The runs that the filters allow, each once. */
+/** The runs that match the filters, without duplicates. */
 async function chosenRuns(
 	queue: RunQueue,
 	{ all, limit, filters }: Pick<Asked, "all" | "limit" | "filters">,
@@ -195,13 +201,13 @@ async function chosenRuns(
 	const isFiltered = Object.values(filters).some((one) => one !== undefined);
 	const most = isFiltered ? Number.POSITIVE_INFINITY : limit;
 	const runs = (await Promise.all(streams.map((stream) => runControl.list(queue, stream, most)))).flat();
-	const fits = ({ key, status, function: name, errors = [], problem = "" }: FoundRun): boolean =>
+	const matches = ({ key, status, function: name, errors = [], problem = "" }: FoundRun): boolean =>
 		status === (filters.status ?? status) &&
 		name === (filters.function ?? name) &&
 		`${key}\n${problem}\n${errors.at(-1)?.message}`.includes(filters.search ?? "");
 	const found = new Map<string, FoundRun>();
 	// A failed run is also listed among those that have ended, without its errors.
-	for (const run of runs) if (!found.has(run.id) && fits(run)) found.set(run.id, run);
+	for (const run of runs) if (!found.has(run.id) && matches(run)) found.set(run.id, run);
 	return [...found.values()];
 }
 
@@ -210,7 +216,7 @@ async function idOf(queue: RunQueue, name: string): Promise<string> {
 	if (others.length === 0) return id;
 	const runs = await Promise.all([id, ...others].map((one) => runControl.find(queue, one)));
 	const known = runs.map((one) => `${one.id} of ${plainText(one.function)}`).join(", ");
-	throw new UsageError(`several runs have the key ${name}; name one by its id: ${known}`);
+	throw new UsageError(`several runs have the key ${name}; use one of their ids: ${known}`);
 }
 
 const withoutBody = ({

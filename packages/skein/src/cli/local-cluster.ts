@@ -152,15 +152,15 @@ function startNode(options: LocalClusterOptions, node: LocalNode): ChildProcess 
 	});
 }
 
-/** Milliseconds between a crash and the next start. From the second crash in a row on, the pause doubles each time. */
-const FIRST_PAUSE = 100;
-const LONGEST_PAUSE = 10_000;
-/** A process that lived for at least this many milliseconds does not count as a crash in a row. */
-const LONG_LIFE = 60_000;
+/** A crashed node is restarted with exponential backoff. */
+const MIN_BACKOFF_MS = 100;
+const MAX_BACKOFF_MS = 10_000;
+/** The backoff is reset when a process has run for this long. */
+const STABLE_AFTER_MS = 60_000;
 
-/** A node process that is started again when it crashes. The reason is printed, and the new process has the same address. */
+/** A node process that is restarted when it crashes. The reason is printed, and the new process has the same address. */
 interface KeptNode {
-	/** The address where it listens, even after it was started again. */
+	/** The address where it listens, also after a restart. */
 	readonly address: string;
 	/** The id of the present process. It is undefined if it could not be started. */
 	readonly pid: number | undefined;
@@ -181,17 +181,17 @@ async function keepNode(name: string, launch: (address?: string) => ChildProcess
 		once(child, "message").then(([message]) => [(message as { ready: string }).ready, ""] as const),
 		once(child, "exit").then(([code, signal]) => ["", causeOf(code, signal)] as const),
 	]);
-	if (ended !== "") throw new UsageError(`${name} did not start: it ended ${ended}`);
+	if (ended !== "") throw new UsageError(`${name} did not start: it ${ended}`);
 
 	const watch = (): void => {
 		const since = realClock.now();
 		child.once("exit", (code: number | null, signal: NodeJS.Signals | null) => {
 			// With exit code 0, somebody has stopped the process on purpose.
 			if (isStopping || code === 0) return;
-			crashes = realClock.now() - since > LONG_LIFE ? 1 : crashes + 1;
-			const pause = Math.min(LONGEST_PAUSE, FIRST_PAUSE * 2 ** (crashes - 1));
-			console.error(`skein: ${name} ended ${causeOf(code, signal)}; it is started again`);
-			next = realClock.schedule(pause, () => {
+			crashes = realClock.now() - since > STABLE_AFTER_MS ? 1 : crashes + 1;
+			const backoff = Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** (crashes - 1));
+			console.error(`skein: ${name} ${causeOf(code, signal)}; restarting it`);
+			next = realClock.schedule(backoff, () => {
 				child = launch(address);
 				watch();
 			});
@@ -212,7 +212,7 @@ async function keepNode(name: string, launch: (address?: string) => ChildProcess
 }
 
 const causeOf = (code: number | null, signal: NodeJS.Signals | null): string =>
-	signal === null ? `with exit code ${code}` : `by ${signal}`;
+	signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
 
 /** Asks the process to end, and kills it after three seconds. */
 async function end(child: ChildProcess): Promise<void> {
@@ -224,8 +224,8 @@ async function end(child: ChildProcess): Promise<void> {
 	insist.cancel();
 }
 
-/** In bytes. Every system allows this length, and Linux a few more. */
-const LONGEST = 103;
+/** Every operating system allows this length, and Linux a few more. */
+const MAX_SOCKET_PATH_BYTES = 103;
 
 /**
  * Creates a folder for sockets. Systems allow only short paths for sockets, and the temporary directory of a CI job may
@@ -233,7 +233,8 @@ const LONGEST = 103;
  * @param longest the longest name of a socket in the folder
  */
 function createSocketFolder(longest: string): string {
-	const fits = (parent: string): boolean => Buffer.byteLength(join(parent, "skein-123456", longest)) <= LONGEST;
+	const fits = (parent: string): boolean =>
+		Buffer.byteLength(join(parent, "skein-123456", longest)) <= MAX_SOCKET_PATH_BYTES;
 	const wanted = tmpdir();
 	if (!fits(wanted) && process.platform !== "win32") {
 		for (const parent of [process.env.XDG_RUNTIME_DIR ?? "/tmp", "/tmp", "/var/tmp"].filter(fits)) {
@@ -247,8 +248,7 @@ function createSocketFolder(longest: string): string {
 	return mkdtempSync(join(wanted, "skein-"));
 }
 
-/** Milliseconds between two checks of the nodes' processes. */
-const LOOK = 100;
+const POLL_MS = 100;
 
 /**
  * `skein cluster start` leaves a process running that does this. It keeps the nodes, and ends them when it is told to
@@ -273,7 +273,7 @@ export async function keepCluster(nodes: number, entry: string | undefined): Pro
 	let next = realClock.schedule(0, look);
 	function look(): void {
 		write();
-		next = realClock.schedule(LOOK, look);
+		next = realClock.schedule(POLL_MS, look);
 	}
 	write();
 	process.send?.("ready");

@@ -1,4 +1,4 @@
-/** The commands for durable calls ask their store, and print the journals of runs, with these functions. */
+/** The commands for durable calls query their store and print journals with these functions. */
 import { type JournalLine, openQueueServer, type RunQueue } from "@skein/durable/service";
 import { KeepAlive } from "@skein/kernel";
 import { UsageError } from "./parse-flags.js";
@@ -8,10 +8,10 @@ import { formatValue, plainText } from "./terminal.js";
 /** For how long the server may be unreachable. */
 const CONNECT_TIMEOUT_MS = 5_000;
 
-/** Asks the store of durable calls something. The command runs until the store has answered and is closed. */
+/** Runs a query on the store of durable calls, and keeps the process alive until the store is closed. */
 export async function askQueue<T>(
 	durable: Parameters<typeof openQueueServer>[0],
-	question: (queue: RunQueue) => Promise<T>,
+	query: (queue: RunQueue) => Promise<T>,
 ): Promise<T> {
 	const alive = new KeepAlive();
 	alive.hold();
@@ -19,9 +19,9 @@ export async function askQueue<T>(
 	try {
 		const answer = await server.use(async (queue) => {
 			try {
-				return { value: await question(queue) };
+				return { value: await query(queue) };
 			} catch (error) {
-				// Any other error may be one of the server.
+				// Any other error may come from the server.
 				if (!(error instanceof UsageError)) throw error;
 				return { refusal: error };
 			}
@@ -36,10 +36,10 @@ export async function askQueue<T>(
 
 /** Writes one line of the journal of a run. */
 export const writeJournalLine = ({ at, what, name, ...outcome }: JournalLine): string => {
-	const [how, result] = "error" in outcome ? ["failed with", outcome.error] : ["gave", outcome.value];
+	const [how, result] = "error" in outcome ? ["failed with", outcome.error] : ["returned", outcome.value];
 	const text =
 		result instanceof Error
 			? `${result.name}: ${result.message}`
 			: formatValue(result, { breakLength: Number.POSITIVE_INFINITY });
-	return plainText(`${at}  ${what} ${truncate(name)} ${what === "sleep" ? "is over" : `${how} ${text}`}`);
+	return plainText(`${at}  ${what} ${truncate(name)} ${what === "sleep" ? "ended" : `${how} ${text}`}`);
 };

@@ -10,11 +10,11 @@ import { plainText, print, printError, printJson } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
 const TASKS_FLAGS = {
-	function: { type: "string", help: "only functions with this in their id" },
-	node: { type: "string", help: "only tasks that this node has, or had" },
+	function: { type: "string", help: "only functions whose id contains this text" },
+	node: { type: "string", help: "only tasks placed on this node" },
 	state: { type: "string", help: "waiting, running, ok, threw, cancelled or lost" },
-	most: { type: "string", help: "tasks to show of each kind: without an outcome, and with one; default 20" },
-	watch: { type: "boolean", help: "each second anew, until Ctrl+C; with --json a line each second" },
+	most: { type: "string", help: "the maximum number of unfinished tasks, and of finished tasks; default 20" },
+	watch: { type: "boolean", help: "refresh every second until Ctrl+C; with --json, print one line per second" },
 	...CLUSTER_FLAGS,
 } as const;
 
@@ -28,7 +28,7 @@ interface Row extends Omit<TaskView, "status">, Partial<Pick<EndedTask, "ran" | 
 	readonly by: string;
 }
 
-/** `skein tasks` lists what the programs of a cluster have called: what runs, what waits, and what ended lately. */
+/** `skein tasks` lists what the programs of a cluster have called: what runs, what waits, and what finished recently. */
 export async function tasksCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, TASKS_FLAGS, TASKS_USAGE);
 	if (help !== undefined) {
@@ -51,7 +51,7 @@ export async function tasksCommand(args: string[]): Promise<number> {
 function readFilter(flags: FlagValues): TaskFilter & { readonly most: number } {
 	const state = flags.state as Row["state"] | undefined;
 	if (state !== undefined && !STATES.includes(state))
-		throw new UsageError(`--state is one of ${STATES.join(", ")}, not "${state}"`);
+		throw new UsageError(`--state must be one of ${STATES.join(", ")}, not "${state}"`);
 	return {
 		most: wholeNumber(flags.most, "most") ?? 20,
 		...(flags.function === undefined ? {} : { function: flags.function as string }),
@@ -60,7 +60,7 @@ function readFilter(flags: FlagValues): TaskFilter & { readonly most: number } {
 	};
 }
 
-/** Those without an outcome, the oldest first, then the others, the newest first. */
+/** Unfinished tasks, oldest first, and then finished tasks, newest first. */
 function rowsOf(sights: readonly Sight[], most: number): Row[] {
 	const open = sights.flatMap(({ by, tasks }) => tasks.map((task) => ({ by, ...task })));
 	const ended = sights.flatMap(({ by, ended }) => ended.map((task) => ({ by, ...task })));
@@ -97,25 +97,25 @@ function printTasks(sights: readonly Sight[], { most }: { most: number }): void 
 	);
 }
 
-/** Answers the exit code: 1 when nobody was there to ask. */
+/** Reports the nodes that did not respond. Returns the exit code: 1 if no node was reached. */
 export function complain(
 	{ missing, nodes, silence }: ClusterAnswer,
 	{ silent, denials }: Pick<Awaited<ReturnType<typeof lookAround>>, "silent" | "denials">,
 ): number {
 	for (const reason of missing) printError(reason);
-	for (const name of silent) printError(`node ${plainText(name)} did not say what it does`);
+	for (const name of silent) printError(`node ${plainText(name)} did not respond`);
 	for (const reason of denials) printError(reason);
 	if (nodes.length === 0) printError(silence);
 	return nodes.length === 0 ? 1 : 0;
 }
 
 const LOGS_FLAGS = {
-	follow: { type: "boolean", help: "and what comes, until Ctrl+C" },
-	node: { type: "string", help: "only of this node" },
-	task: { type: "string", help: "only of this task" },
+	follow: { type: "boolean", help: "keep printing new lines until Ctrl+C" },
+	node: { type: "string", help: "only lines from this node" },
+	task: { type: "string", help: "only lines from this task" },
 	...CLUSTER_FLAGS,
 } as const;
-const LOGS_USAGE = 'usage: skein logs [options]; nodes keep their logs with `logs: "json"` in the configuration';
+const LOGS_USAGE = "usage: skein logs [options]; nodes retain logs if `logs` is set in their configuration";
 
 /** `skein logs` prints what the tasks of a cluster write, from all nodes that keep it. */
 export async function logsCommand(args: string[]): Promise<number> {

@@ -35,11 +35,13 @@ export function mergeProfiles(threads: readonly ThreadProfile[]): CpuProfile {
 			const { url } = one.callFrame;
 			if (!scriptIds.has(url)) scriptIds.set(url, String(scriptIds.size));
 			const callFrame = { ...one.callFrame, scriptId: scriptIds.get(url)! };
-			nodes.push({ ...one, id: ids.get(one.id)!, callFrame, children: renumber(one.children) });
+			nodes.push({ ...one, id: ids.get(one.id)!, callFrame, hitCount: 0, children: renumber(one.children) });
 		}
 		forEachSample(profile, (id, micros) => {
-			if (!ids.has(id) || isWaiting(nodes[ids.get(id)! - 1]!.callFrame)) return;
-			samples.push(ids.get(id)!);
+			const sampled = nodes[(ids.get(id) ?? 0) - 1];
+			if (sampled === undefined || isWaiting(sampled.callFrame)) return;
+			sampled.hitCount! += 1;
+			samples.push(sampled.id);
 			timeDeltas.push(micros);
 			endTime += micros;
 		});
