@@ -55,6 +55,7 @@ it("a run is told something by whoever may call its function, and by its link wi
 	expect(await tell("/runs/none/signals/approval", "1", { authorization: `Bearer ${BOSS}` })).toBe(404);
 	const json = { authorization: `Bearer ${BOSS}`, "content-type": "application/json" };
 	expect(await tell(approval, "{", json)).toBe(400);
+	expect(await tell(approval, "[9007199254740993]", json)).toBe(422);
 	expect(await tell(approval, '{ "by": "ann" }', json)).toBe(204);
 	const link = await vi.waitUntil(() => existsSync(`${project.folder}/link`) && project.lines("link")[0], 60_000);
 	expect(await tell(`${link}0`, "1")).toBe(404);

@@ -6,6 +6,7 @@ import { rmSync } from "node:fs";
 import { type Clock, KeepAlive, type Random, wait } from "@skein/kernel";
 import { beginFault, endFault, faultFolder, isAlive, requireCluster } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
+import { print } from "./terminal.js";
 
 export const FAULTS = ["kill", "freeze", "slow", "partition", "corrupt"] as const;
 export type Fault = (typeof FAULTS)[number];
@@ -75,7 +76,7 @@ export async function withFaults(
 	const aim = (words: string, name: string): number | undefined => {
 		if (isOver) return undefined;
 		const pid = requireCluster().nodes.find((node) => node.name === name)?.pid;
-		console.log(`${words} ${name}, process ${pid}`);
+		print(`${words} ${name}, process ${pid}`);
 		return pid;
 	};
 	const stop = async (name: string, grace: number): Promise<void> => {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { decodeText, parseDuration, realDate } from "@skein/kernel";
 import type * as Certificates from "@skein/transport/certificates";
 import { type FlagValues, listOf, parseFlags, UsageError, unknownWord } from "./parse-flags.js";
+import { print } from "./terminal.js";
 
 type CertificateWithKey = Certificates.CertificateWithKey;
 
@@ -25,7 +26,7 @@ const FLAGS = {
 export async function certsCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [what, name, ...rest] = positionals;
@@ -40,7 +41,7 @@ async function init(flags: FlagValues): Promise<void> {
 	const { cert, key } = pathsOf("ca", flags);
 	const { createAuthority } = await importCertificates();
 	save({ cert, key }, await createAuthority("skein", untilOf(flags, 3650)));
-	console.log(`${cert} is the CA certificate, for all nodes; keep ${key} where only you can read it`);
+	print(`${cert} is the CA certificate, for all nodes; keep ${key} where only you can read it`);
 }
 
 async function issue(given: string, flags: FlagValues): Promise<void> {
@@ -56,7 +57,7 @@ async function issue(given: string, flags: FlagValues): Promise<void> {
 		use: flags.client === true ? "client" : "node",
 	});
 	save(paths, issued);
-	console.log(`tls: { ca: "${authority.cert}", cert: "${paths.cert}", key: "${paths.key}" }`);
+	print(`tls: { ca: "${authority.cert}", cert: "${paths.cert}", key: "${paths.key}" }`);
 }
 
 /** @throws UsageError for files that are there, or of an authority that is not */

@@ -15,6 +15,7 @@ import { formatTaint } from "@skein/scheduler";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { readLabels, readTaints } from "./placement-words.js";
+import { print, printError, printJson } from "./terminal.js";
 
 /** Reads the words after the node's name. Each command has a function of its own. */
 type Read = (words: readonly string[], usage: string) => Partial<NodeChange>;
@@ -47,7 +48,7 @@ function command(form: string, read: Read): (args: string[]) => Promise<number> 
 	return async (args) => {
 		const { flags, positionals, help } = parseFlags(args, CLUSTER_FLAGS, usage);
 		if (help !== undefined) {
-			console.log(help);
+			print(help);
 			return 0;
 		}
 		const [name, ...words] = positionals;
@@ -57,12 +58,10 @@ function command(form: string, read: Read): (args: string[]) => Promise<number> 
 			requireNode(name, nodes, silence);
 			await runtime.changeNode(name, change);
 			const { labels, taints } = runtime.nodes().find((node) => node.name === name)!;
-			if (flags.json === true) console.log(JSON.stringify({ name, labels, taints }));
+			if (flags.json === true) printJson({ name, labels, taints });
 			else {
 				const words = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
-				console.log(
-					`${name}: labels ${words.join(",") || "none"}; taints ${taints.map(formatTaint).join(",") || "none"}`,
-				);
+				print(`${name}: labels ${words.join(",") || "none"}; taints ${taints.map(formatTaint).join(",") || "none"}`);
 			}
 			return 0;
 		});
@@ -106,7 +105,7 @@ const ANSWER_TIME = 2_000;
 export async function drainCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [name, ...rest] = positionals;
@@ -124,7 +123,7 @@ export async function drainCommand(args: string[]): Promise<number> {
 			await runtime.changeNode(name, { addTaints: [{ key: UNSCHEDULABLE, effect: "NoExecute" }] });
 			await node.isIdle(undefined);
 		}
-		console.log(describeEnd(name, node.actors));
+		print(describeEnd(name, node.actors));
 		return 0;
 	});
 }
@@ -154,7 +153,7 @@ class DrainedNode {
 			await this.#calls().spawnFn(vacateNode);
 			this.#haveActorsMoved = true;
 		} catch (error) {
-			console.error(`could not move the actors of ${this.#name}, if it has any: ${(error as Error).message}`);
+			printError(`could not move the actors of ${this.#name}, if it has any: ${(error as Error).message}`);
 		}
 	}
 

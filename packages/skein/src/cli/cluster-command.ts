@@ -16,6 +16,7 @@ import { clusterLog, findCluster, isAlive, removeClusterFiles, requireCluster } 
 import { keepCluster } from "./local-cluster.js";
 import { type FlagValues, parseFlags, UsageError, unknownWord, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
+import { print, printJson } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
@@ -66,7 +67,7 @@ const VERBS: Readonly<Record<string, (rest: readonly string[], flags: FlagValues
 export async function clusterCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [verb = "", ...rest] = positionals;
@@ -104,13 +105,13 @@ async function start(_: readonly string[], flags: FlagValues): Promise<void> {
 	}
 	keeper.disconnect();
 	keeper.unref();
-	console.log(`${nodes} nodes are running; their output is in ${clusterLog()}`);
+	print(`${nodes} nodes are running; their output is in ${clusterLog()}`);
 }
 
 function status(_: readonly string[], flags: FlagValues): void {
 	const { nodes } = requireCluster();
 	const rows = nodes.map((node) => ({ ...node, runs: node.pid !== undefined && isAlive(node.pid) }));
-	if (flags.json === true) console.log(JSON.stringify(rows));
+	if (flags.json === true) printJson(rows);
 	else
 		printTable(
 			rows.map(({ name, pid, runs, address }) => ({
@@ -147,8 +148,8 @@ async function inject([name, input, ...more]: readonly string[], flags: FlagValu
 	await withCluster(async (runtime) => {
 		const counts = await runtime.run(() => diffuse(wordCount, input!, options));
 		const sorted = [...counts].sort(([a, n], [b, m]) => m - n || (a < b ? -1 : 1));
-		if (flags.json === true) console.log(JSON.stringify(Object.fromEntries(sorted)));
-		else console.log(sorted.map(([word, count]) => `${String(count).padStart(8)} ${word}`).join("\n"));
+		if (flags.json === true) printJson(Object.fromEntries(sorted));
+		else print(sorted.map(([word, count]) => `${String(count).padStart(8)} ${word}`).join("\n"));
 	});
 }
 
@@ -158,7 +159,7 @@ async function bench(_: readonly string[], flags: FlagValues): Promise<void> {
 	await withCluster(async (runtime) => {
 		const names = requireCluster().nodes.map(({ name }) => name);
 		const rows = await benchCluster(runtime, names, time);
-		if (flags.json === true) console.log(JSON.stringify(rows));
+		if (flags.json === true) printJson(rows);
 		else
 			printTable(
 				rows.map(({ what, perSecond, unit, half, most }) => ({
@@ -217,7 +218,7 @@ async function chaos(_: readonly string[], flags: FlagValues): Promise<void> {
 	const seed = wholeNumber(flags.seed, "seed") ?? Math.floor(realRandom.next() * 1e9);
 	const others = { freeze, slow, partition, corrupt };
 	const isOnlyKilling = Object.values(others).every((nodes) => nodes === undefined);
-	console.log(`seed ${seed}`);
+	print(`seed ${seed}`);
 	await causeFaults({
 		wanted: { kill: kill ?? (isOnlyKilling ? "30%" : undefined), ...others },
 		time: parseDuration(time, "--for"),
@@ -234,5 +235,5 @@ async function stop(): Promise<void> {
 	alive.hold();
 	while (isAlive(keeper)) await wait(realClock, LOOK);
 	alive.close();
-	console.log(`${nodes.length} nodes stopped`);
+	print(`${nodes.length} nodes stopped`);
 }

@@ -2,6 +2,7 @@
 import { type AccessRule, decideAccess, explainConfig, loadConfig, type Operation } from "@skein/runtime/config";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
+import { print, printJson } from "./terminal.js";
 
 const CONFIG_USAGE = "usage: skein config [options]";
 const CONFIG_FLAGS = {
@@ -13,13 +14,13 @@ const CONFIG_FLAGS = {
 export async function configCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, CONFIG_FLAGS, CONFIG_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${CONFIG_USAGE}`);
 	const settings = await explainConfig({ file: flags.config as string | undefined });
-	if (flags.json === true) console.log(JSON.stringify(settings, null, "\t"));
-	else if (settings.length === 0) console.log("nothing is configured here, so every setting has its default");
+	if (flags.json === true) printJson(settings, "\t");
+	else if (settings.length === 0) print("nothing is configured here, so every setting has its default");
 	else printTable(settings.map(({ key, value, from }) => ({ key, value, from })));
 	return 0;
 }
@@ -41,7 +42,7 @@ const ACCESS_FLAGS = {
 export async function accessCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, ACCESS_FLAGS, ACCESS_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [test, verb, what, ...rest] = positionals;
@@ -55,7 +56,7 @@ export async function accessCommand(args: string[]): Promise<number> {
 		taints: (flags.taint ?? []) as string[],
 	};
 	const { allowed, why } = decide(access, identity as string, operation);
-	console.log(`${allowed ? "allowed" : "refused"}: ${why}`);
+	print(`${allowed ? "allowed" : "refused"}: ${why}`);
 	return allowed ? 0 : 1;
 }
 

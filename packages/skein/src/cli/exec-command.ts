@@ -9,6 +9,7 @@ import "@skein/process";
 import type { Placer } from "@skein/runtime";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import { type FlagValues, listOf, pairs, parseFlags, UsageError } from "./parse-flags.js";
+import { print, printError } from "./terminal.js";
 
 const FLAGS = {
 	gpu: { type: "string", help: "number of GPUs to reserve, or a fraction of one" },
@@ -37,7 +38,7 @@ export async function execCommand(args: string[]): Promise<number> {
 	const split = args.indexOf("--");
 	const { flags, positionals, help } = parseFlags(split < 0 ? args : args.slice(0, split), FLAGS, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [program, ...rest] = split < 0 ? [] : args.slice(split + 1);
@@ -78,7 +79,7 @@ function placerOf(placer: Placer, flags: FlagValues): Placer {
 async function follow(run: ProcessRun): Promise<number> {
 	realClock.schedule(EXPLAIN_AFTER, () => {
 		if (run.status === "pending" && process.stderr.isTTY)
-			console.error(`skein: waiting for a node: ${run.explain().summary}`);
+			printError(`skein: waiting for a node: ${run.explain().summary}`);
 	});
 	// Other commands end at once when the reader of their output leaves. This one first ends the program.
 	process.stdout.removeAllListeners("error");
@@ -88,7 +89,7 @@ async function follow(run: ProcessRun): Promise<number> {
 		return codeOf(await run);
 	} catch (error) {
 		const known = isSkeinError(error, "SKEIN_PROCESS_DENIED") || isSkeinError(error, "SKEIN_PROCESS_START");
-		if (known) console.error(describeError(error));
+		if (known) printError(describeError(error));
 		else if ((error as NodeJS.ErrnoException).code !== "EPIPE") throw error;
 		// The reader of the output has left, as in `… | head`.
 		await run[Symbol.asyncDispose]();

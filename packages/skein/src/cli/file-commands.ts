@@ -9,6 +9,7 @@ import { CLUSTER_FLAGS, JOIN_FLAGS } from "./ask-cluster.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
 import { onlyOne, parseFlags, UsageError } from "./parse-flags.js";
 import { printTable } from "./printing.js";
+import { print, printJson } from "./terminal.js";
 
 const LIST_FLAGS = {
 	...CLUSTER_FLAGS,
@@ -22,7 +23,7 @@ const LIST_USAGE = "usage: skein ls skein://node[/directory/path] [options]";
 export async function listCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, LIST_FLAGS, LIST_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [address, ...rest] = positionals;
@@ -31,7 +32,7 @@ export async function listCommand(args: string[]): Promise<number> {
 			`${address === undefined ? "missing directory" : `expected one directory, but also got "${rest[0]}"`}\n${LIST_USAGE}`,
 		);
 	const entries = await withFiles(flags, [address], () => listFolder(address, storeOptions(flags)));
-	if (flags.json === true) console.log(JSON.stringify(entries, null, 2));
+	if (flags.json === true) printJson(entries, 2);
 	else if (flags.long === true)
 		printTable(
 			entries.map(({ kind, size, modified, ...entry }) => ({
@@ -40,7 +41,7 @@ export async function listCommand(args: string[]): Promise<number> {
 				name: nameOf(entry),
 			})),
 		);
-	else for (const { kind, ...entry } of entries) console.log(nameOf(entry) + (kind === "folder" ? "/" : ""));
+	else for (const { kind, ...entry } of entries) print(nameOf(entry) + (kind === "folder" ? "/" : ""));
 	return 0;
 }
 
@@ -59,14 +60,14 @@ const CAT_USAGE = "usage: skein cat skein://node/directory/path … [options]";
 export async function catCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, CAT_FLAGS, CAT_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (positionals.length === 0) throw new UsageError(`missing file\n${CAT_USAGE}`);
 	await withFiles(flags, positionals, async () => {
 		for (const address of positionals) {
 			await using file = await openFile(address, storeOptions(flags));
-			if (!(await print(file.stream({ once: true }), /^(?:https?|s3|file|skein):/i.test(address)))) return;
+			if (!(await writeToStdout(file.stream({ once: true }), /^(?:https?|s3|file|skein):/i.test(address)))) return;
 		}
 	});
 	return 0;
@@ -76,7 +77,7 @@ export async function catCommand(args: string[]): Promise<number> {
  * Returns false if the reader wants no more, like `head`.
  * @param isOwn whether nobody else has the memory of large pieces. A source that others have written may keep it
  */
-async function print(pieces: AsyncIterable<Uint8Array>, isOwn: boolean): Promise<boolean> {
+async function writeToStdout(pieces: AsyncIterable<Uint8Array>, isOwn: boolean): Promise<boolean> {
 	const write = promisify<Uint8Array, void>((piece, done) => process.stdout.write(piece, (error) => done(error)));
 	// What is sent to a closed port is freed at once. Collecting the pieces would take a third of the processor time.
 	const { port1: nowhere } = new MessageChannel();
@@ -109,7 +110,7 @@ export async function copyCommand(args: string[]): Promise<number> {
 	const words = args.map((word) => (word === "-r" || word === "-R" ? "--recursive" : word));
 	const { flags, positionals, help } = parseFlags(words, COPY_FLAGS, COPY_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const from = positionals.slice(0, -1);
@@ -165,7 +166,7 @@ const MANIFEST_USAGE = "usage: skein manifest skein://node/directory[/path] [opt
 export async function manifestCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, HASHING_FLAGS, MANIFEST_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const address = onlyOne(positionals, "file", MANIFEST_USAGE);
@@ -188,13 +189,13 @@ const SPLIT_USAGE = "usage: skein split file:path [options]";
 export async function splitCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, SPLIT_FLAGS, SPLIT_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const address = onlyOne(positionals, "file", SPLIT_USAGE);
 	const { parts = "4+2", out = ".", key } = flags as Readonly<Record<string, string | undefined>>;
 	const options = { parts, out, ...(key === undefined ? {} : { key }) };
 	const paths = await withFiles(flags, [address], () => splitFile(address, options));
-	console.log(paths.join("\n"));
+	print(paths.join("\n"));
 	return 0;
 }

@@ -14,6 +14,7 @@ import { configFromFlags, loadConfig, mergeConfig, type ResolvedConfig } from "@
 import { storedRuns } from "../internal/job-desk.js";
 import { offerEntries } from "./offer-entries.js";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
+import { print, printError } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
@@ -31,7 +32,7 @@ const FLAGS = {
 export async function gatewayCommand(args: string[]): Promise<number> {
 	const { flags, help } = parseFlags(args, FLAGS, "usage: skein gateway --entry ./jobs.ts [options]");
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (flags.mcp === true && flags["answers-to"] === undefined)
@@ -55,7 +56,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const runtime = new Runtime({ ...config, listen, program: files });
 	const known = functions.map(({ id }) => id);
 	const types = findTypes(files, functions);
-	types.catch(({ message }: Error) => console.error(`skein: ${message}`));
+	types.catch(({ message }: Error) => printError(`skein: ${message}`));
 	const clients = new Clients({ runtime, known, types, settings });
 	const offered = clients.everybody.functions;
 	try {
@@ -78,8 +79,8 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 						objects: await import("@skein/objects"),
 						listenAt: rpcAddress,
 					});
-		if (rpc !== undefined) console.log(`gRPC at ${rpc.address}`);
-		console.log(`${summaryOf(offered.ids, known)} ${server === undefined ? "for an agent" : `at ${server.origin}`}`);
+		if (rpc !== undefined) print(`gRPC at ${rpc.address}`);
+		print(`${summaryOf(offered.ids, known)} ${server === undefined ? "for an agent" : `at ${server.origin}`}`);
 		await runtime.ready;
 		process.send?.({ ready: server?.origin, grpc: rpc?.address, node: runtime.address });
 		alive.hold();

@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseFlags, UsageError } from "./parse-flags.js";
+import { print } from "./terminal.js";
 
 const USAGE = "usage: skein init [file]; default: skein-example.ts, in src if that directory exists";
 
@@ -34,14 +35,14 @@ void main();
 export function initCommand(args: string[]): Promise<number> {
 	const { positionals, help } = parseFlags(args, {}, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return Promise.resolve(0);
 	}
 	const [file = defaultFile(), ...rest] = positionals;
 	if (rest.length > 0) throw new UsageError(`unexpected "${rest[0]}"\n${USAGE}`);
 	if (!/\.[cm]?ts$/.test(file)) throw new UsageError(`the example is TypeScript: "${file}" does not end in .ts`);
 	const added = addFile(file);
-	console.log(`${file} ${added ? "was added" : "already exists"}. Run it on two nodes:\n\n  ${commandFor(file)}`);
+	print(`${file} ${added ? "was added" : "already exists"}. Run it on two nodes:\n\n  ${commandFor(file)}`);
 	return Promise.resolve(0);
 }
 

@@ -8,6 +8,7 @@ import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { eachSecond, printTable, writeBytes } from "./printing.js";
 import { complain } from "./task-commands.js";
+import { plainText, print, printError, printJson } from "./terminal.js";
 
 const ACTORS_FLAGS = {
 	class: { type: "string", help: "only actors of this class, given by its id or its name" },
@@ -24,7 +25,7 @@ interface ActorRow extends ActorView {
 export async function actorsCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, ACTORS_FLAGS, ACTORS_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${ACTORS_USAGE}`);
@@ -38,10 +39,11 @@ export async function actorsCommand(args: string[]): Promise<number> {
 				.filter(isWanted)
 				.sort((one, other) => other.messages - one.messages);
 			const count = answers.reduce((sum, { answer: list }) => sum + list.count, 0);
-			if (flags.json === true) console.log(JSON.stringify(rows, null, flags.watch === true ? undefined : 2));
+			if (flags.json === true) printJson(rows, flags.watch === true ? undefined : 2);
 			else if (answers.length > 0) printActors(rows, count);
 			for (const { node, answer: list } of answers)
-				for (const thread of list.silent) console.error(`thread ${thread} of ${node} is busy and did not respond`);
+				for (const thread of list.silent)
+					printError(`thread ${thread} of ${plainText(node)} is busy and did not respond`);
 			return complain(answer, others);
 		}),
 	);
@@ -57,7 +59,7 @@ function printActors(rows: readonly ActorRow[], count: number): void {
 			node: `${node}, thread ${thread}`,
 		})),
 	);
-	console.log(`${count} active actors${rows.length < count ? `, showing the ${rows.length} busiest` : ""}`);
+	print(`${count} active actors${rows.length < count ? `, showing the ${rows.length} busiest` : ""}`);
 }
 
 const CHANNELS_FLAGS = {
@@ -85,7 +87,7 @@ interface Look {
 export async function channelsCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, CHANNELS_FLAGS, CHANNELS_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${CHANNELS_USAGE}`);
@@ -100,7 +102,7 @@ export async function channelsCommand(args: string[]): Promise<number> {
 		return eachSecond(flags.watch === true, async () => {
 			const now = await look();
 			const rows = now.rows.map((row) => ({ ...row, ...ratesOf(row, before, now.at) }));
-			if (flags.json === true) console.log(JSON.stringify(rows, null, flags.watch === true ? undefined : 2));
+			if (flags.json === true) printJson(rows, flags.watch === true ? undefined : 2);
 			else printChannels(rows);
 			before = now;
 			return complain(answer, now);
@@ -119,7 +121,7 @@ function ratesOf({ node, address, thread, ...row }: ChannelRow, { at, rows }: Lo
 }
 
 function printChannels(rows: readonly (ChannelRow & ReturnType<typeof ratesOf>)[]): void {
-	if (rows.length === 0) console.log("no program has a channel open");
+	if (rows.length === 0) print("no program has a channel open");
 	printTable(
 		rows.map(({ address, of, waiting, slots, waits, dropped, node, thread, ...row }) => ({
 			channel: address,
@@ -141,7 +143,7 @@ function printChannels(rows: readonly (ChannelRow & ReturnType<typeof ratesOf>)[
 		})),
 	);
 	if (readers.length === 0) return;
-	console.log();
+	print();
 	printTable(readers);
 }
 
@@ -156,7 +158,7 @@ interface ObjectRow extends ObjectView {
 export async function objectsCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, CLUSTER_FLAGS, OBJECTS_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${OBJECTS_USAGE}`);
@@ -165,14 +167,14 @@ export async function objectsCommand(args: string[]): Promise<number> {
 		const rows = answers
 			.flatMap(({ node, answer: objects }) => objects.map((object) => ({ node, ...object })))
 			.sort((a, b) => b.byteLength - a.byteLength);
-		if (flags.json === true) console.log(JSON.stringify(rows, null, 2));
+		if (flags.json === true) printJson(rows, 2);
 		else if (answers.length > 0) printObjects(rows);
 		return complain(answer, others);
 	});
 }
 
 function printObjects(rows: readonly ObjectRow[]): void {
-	if (rows.length === 0) console.log("there are no shared values or kept results");
+	if (rows.length === 0) print("there are no shared values or kept results");
 	printTable(
 		rows.map(({ node, of = "a shared value", byteLength, in: where, owner, copies }) => ({
 			node,

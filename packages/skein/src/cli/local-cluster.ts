@@ -14,6 +14,7 @@ import { openSurroundings, surroundingsOrder } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
 import { faultFolder, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
+import { printError } from "./terminal.js";
 
 const CLI = fileURLToPath(new URL("../../bin/skein.js", import.meta.url));
 
@@ -190,7 +191,7 @@ async function keepNode(name: string, launch: (address?: string) => ChildProcess
 			if (isStopping || code === 0) return;
 			crashes = realClock.now() - since > STABLE_AFTER_MS ? 1 : crashes + 1;
 			const backoff = Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** (crashes - 1));
-			console.error(`skein: ${name} ${causeOf(code, signal)}; restarting it`);
+			printError(`skein: ${name} ${causeOf(code, signal)}; restarting it`);
 			next = realClock.schedule(backoff, () => {
 				child = launch(address);
 				watch();

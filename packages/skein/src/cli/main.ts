@@ -4,6 +4,7 @@ import { isSkeinError, nearestName, SKEIN_VERSION } from "@skein/kernel";
 import { describeError } from "../internal/error-entry.js";
 import "../internal/services.js";
 import { UsageError } from "./parse-flags.js";
+import { formatValue, print, printError } from "./terminal.js";
 
 interface Command {
 	/** Imports the command's modules only when it runs, because loading them takes longer than most commands do. */
@@ -194,11 +195,11 @@ function usage(): string {
 
 async function main([name = "--help", ...args]: string[]): Promise<number> {
 	if (name === "--help" || name === "-h") {
-		console.log(usage());
+		print(usage());
 		return 0;
 	}
 	if (name === "--version") {
-		console.log(SKEIN_VERSION);
+		print(SKEIN_VERSION);
 		return 0;
 	}
 	const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
@@ -223,7 +224,7 @@ try {
 	process.exitCode = await main(process.argv.slice(2));
 } catch (error) {
 	const plain = error instanceof UsageError || isSkeinError(error);
-	console.error(plain ? describeError(error as Error) : error);
+	printError(plain ? describeError(error as Error) : formatValue(error));
 	process.exitCode = 2;
 }
 // The channel to a parent process would keep this one alive. By now all work is done, or has failed.

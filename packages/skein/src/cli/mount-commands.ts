@@ -11,6 +11,7 @@ import {
 	withFiles,
 } from "./file-flags.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
+import { print } from "./terminal.js";
 
 const MOUNT_FLAGS = {
 	...JOIN_FLAGS,
@@ -30,7 +31,7 @@ const MOUNT_USAGE = "usage: skein mount skein://node/directory [copy ...] /mnt/d
 export async function mountCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, MOUNT_FLAGS, MOUNT_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const addresses = positionals.slice(0, -1);
@@ -62,7 +63,7 @@ export async function mountCommand(args: string[]): Promise<number> {
 			try {
 				await using mounted = await mount(addresses, folder, options);
 				view = mounted;
-				console.log(`${addresses[0]} is at ${mounted.folder}${health ? `\nhealth: ${health.origin}` : ""}`);
+				print(`${addresses[0]} is at ${mounted.folder}${health ? `\nhealth: ${health.origin}` : ""}`);
 				await Promise.race([told, mounted.ended]);
 			} finally {
 				await health?.close();
@@ -85,7 +86,7 @@ const WARM_USAGE = "usage: skein warm skein://node/directory[/path] [copy ...] [
 export async function warmCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, WARM_FLAGS, WARM_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (positionals.length === 0) throw new UsageError(`missing directory\n${WARM_USAGE}`);
@@ -99,7 +100,7 @@ export async function warmCommand(args: string[]): Promise<number> {
 		warmCache(positionals, options),
 	);
 	if (process.stderr.isTTY) process.stderr.write("\r\x1b[K");
-	console.log(`${files} files (${amountOf(total)}) are cached in ${options.cache}`);
+	print(`${files} files (${amountOf(total)}) are cached in ${options.cache}`);
 	return 0;
 }
 

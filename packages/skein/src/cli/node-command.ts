@@ -13,6 +13,7 @@ import { adoptProgram } from "./adopt-program.js";
 import { findStopGrace } from "./cluster-file.js";
 import { offerEntries } from "./offer-entries.js";
 import { configFlags, type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
+import { print, printError } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
@@ -35,7 +36,7 @@ const START_AGAIN = 75;
 export async function nodeCommand(args: string[]): Promise<number> {
 	const { flags, help } = parseFlags(args, FLAGS, "usage: skein node [options]");
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const grace = parseDuration((flags.grace as string | undefined) ?? "10s", "--grace");
@@ -61,7 +62,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const { name } = config.node;
 	/** With `logs: "json"`, the log of the node prints the line. */
 	const say: Say = (level, message) => {
-		if (config.logs !== "json") console[level](message);
+		if (config.logs !== "json") (level === "info" ? print : printError)(message);
 		sayInLog({ node: name, level, message });
 	};
 	const manager = findServiceManager(process.env, realClock);

@@ -7,6 +7,7 @@ import { askEach, listKnown } from "@skein/telemetry/sight";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags } from "./parse-flags.js";
 import { printTable, writeHeld } from "./printing.js";
+import { print, printError, printJson } from "./terminal.js";
 
 const FLAGS = {
 	gpus: { type: "boolean", help: "show the GPUs of all nodes and their current use" },
@@ -16,18 +17,18 @@ const FLAGS = {
 export async function nodesCommand(args: string[]): Promise<number> {
 	const { flags, help } = parseFlags(args, FLAGS, "usage: skein nodes [options]");
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	return askCluster(flags, async ({ runtime, nodes, missing, silence }) => {
 		const { lost, notes } = flags.gpus === true ? { lost: [], notes: [] } : await findLost(runtime, nodes);
 		const known = [...nodes.map(describe), ...lost.map(describeLost)];
 		const rows = flags.gpus === true ? await listGpus(runtime, nodes) : known;
-		if (flags.json === true) console.log(JSON.stringify(rows, null, 2));
+		if (flags.json === true) printJson(rows, 2);
 		else if (flags.gpus === true) printGpus(rows as GpuRow[]);
 		else printTable(known.map(flat));
-		for (const reason of [...missing, ...notes]) console.error(reason);
-		if (nodes.length === 0) console.error(silence);
+		for (const reason of [...missing, ...notes]) printError(reason);
+		if (nodes.length === 0) printError(silence);
 		return nodes.length === 0 ? 1 : 0;
 	});
 }
@@ -178,7 +179,7 @@ async function ask(runtime: Runtime, node: string): Promise<readonly GpuReading[
 }
 
 function printGpus(rows: readonly GpuRow[]): void {
-	if (rows.length === 0) console.log("no node has a GPU");
+	if (rows.length === 0) print("no node has a GPU");
 	printTable(
 		rows.map(({ node, index, model, memory, used, load, temperature, free, uuid }) => ({
 			node,

@@ -8,6 +8,7 @@ import { type KnownFunction, knownFunctions } from "@skein/macros";
 import { addClassModule, registerElsewhere } from "@skein/registry";
 import { distributed, type NodeService } from "@skein/runtime/seam";
 import { noFile, UsageError } from "./parse-flags.js";
+import { printError } from "./terminal.js";
 
 export interface OfferedEntries {
 	/** Real paths, because imports lead to those. */
@@ -23,7 +24,7 @@ export function offerEntries(entries: readonly string[]): OfferedEntries {
 	const { functions, classModules, problems, built } = knownFunctions(files);
 	for (const module of classModules) addClassModule(module);
 	for (const one of functions) registerElsewhere(one, { bySyntax: true });
-	for (const { message } of problems) console.error(`skein: could not serve the functions of a module: ${message}`);
+	for (const { message } of problems) printError(`skein: could not serve the functions of a module: ${message}`);
 	return { files, functions, built };
 }
 

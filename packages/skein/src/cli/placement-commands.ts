@@ -7,7 +7,7 @@ import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { placementRequest } from "./placement-words.js";
 import { printTable } from "./printing.js";
-import { plainText } from "./terminal.js";
+import { plainText, print, printError, printJson } from "./terminal.js";
 
 const PLACE_FLAGS = {
 	"dry-run": { type: "boolean", help: "required: only show the placement, and call nothing" },
@@ -30,7 +30,7 @@ const PLACE_USAGE = "usage: skein place --dry-run [options]";
 export async function placeCommand(args: string[]): Promise<number> {
 	const { flags, help } = parseFlags(args, PLACE_FLAGS, PLACE_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (flags["dry-run"] !== true) {
@@ -41,12 +41,12 @@ export async function placeCommand(args: string[]): Promise<number> {
 	const request = placementRequest(flags);
 	return askCluster(flags, ({ nodes, silence }) => {
 		if (nodes.length === 0) {
-			console.error(silence);
+			printError(silence);
 			return 1;
 		}
 		const placement = createScheduler({ comparisonOperators: true, waitForPreferred: false }).place(request, { nodes });
-		if (flags.json === true) console.log(JSON.stringify(describe(placement), null, 2));
-		else print(placement, nodes);
+		if (flags.json === true) printJson(describe(placement), 2);
+		else printPlacement(placement, nodes);
 		return placement.ok ? 0 : 1;
 	});
 }
@@ -58,12 +58,12 @@ const describe = (placement: Placement): object => ({
 	...placement.explain(),
 });
 
-function print(placement: Placement, nodes: readonly NodeView[]): void {
+function printPlacement(placement: Placement, nodes: readonly NodeView[]): void {
 	const { summary, remedy, scores, rejections } = placement.explain();
 	const devices = placement.ok && placement.gpus.length > 0 ? `, GPUs ${placement.gpus.join(", ")}` : "";
-	console.log(placement.ok ? `${placement.node}${devices}: ${summary}` : summary);
-	if (remedy !== undefined) console.log(remedy);
-	console.log("");
+	print(placement.ok ? `${plainText(placement.node)}${devices}: ${summary}` : summary);
+	if (remedy !== undefined) print(remedy);
+	print();
 	printTable(
 		nodes.map(({ name }) => ({
 			name,
@@ -80,7 +80,7 @@ const EXPLAIN_USAGE =
 export async function explainCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, CLUSTER_FLAGS, EXPLAIN_USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [task, ...rest] = positionals;
@@ -92,22 +92,22 @@ export async function explainCommand(args: string[]): Promise<number> {
 		const { answers } = await askAround<CallSight | undefined>(runtime, "$skein/call", task);
 		const inside = answers.flatMap(({ answer }) => answer?.inside ?? [])[0];
 		if (found === undefined) {
-			console.error(
+			printError(
 				nodes.length === 0 ? silence : `task ${task} was not found: it has finished, or its program is not connected`,
 			);
 			return 1;
 		}
 		if (flags.json === true) {
-			console.log(JSON.stringify({ ...found, ...(inside && { inside }) }, null, 2));
+			printJson({ ...found, ...(inside && { inside }) }, 2);
 			return 0;
 		}
 		const { status, node, summary, remedy, scores, rejections, attempt } = found;
 		const place = `runs on ${node}${attempt > 0 ? `, attempt ${attempt + 1}` : ""}`;
-		console.log(`${task} (${found.function}) ${status === "running" ? place : `waits: ${summary}`}`);
-		if (inside !== undefined && node !== undefined) console.log(plainText(sayInside(node, inside)));
-		if (remedy !== undefined) console.log(remedy);
+		print(`${task} (${plainText(found.function)}) ${status === "running" ? place : `waits: ${summary}`}`);
+		if (inside !== undefined && node !== undefined) print(plainText(sayInside(node, inside)));
+		if (remedy !== undefined) print(remedy);
 		const names = [...new Set([...Object.keys(scores), ...Object.keys(rejections)])];
-		if (names.length > 0) console.log("");
+		if (names.length > 0) print();
 		printTable(
 			names.map((name) => ({
 				name,

@@ -21,6 +21,7 @@ import {
 import { loadConfig } from "@skein/runtime/config";
 import { openProjects } from "./open-project.js";
 import { type FlagValues, listOf, parseFlags } from "./parse-flags.js";
+import { print, printError } from "./terminal.js";
 
 const BUILD_FLAGS = {
 	project: { type: "string", help: "tsconfig.json or its directory; default: the one in this directory" },
@@ -42,12 +43,12 @@ const SHOWN_PROBLEMS = 20;
 export async function buildCommand(args: string[]): Promise<number> {
 	const { flags, help } = parseFlags(args, BUILD_FLAGS, "usage: skein build [options]");
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const projects = await openProjects(flags.project as string | undefined);
 	const problems = new Set(projects.flatMap(({ engine }) => engine.problems().map(({ message }) => message)));
-	for (const message of [...problems].slice(0, SHOWN_PROBLEMS)) console.error(message);
+	for (const message of [...problems].slice(0, SHOWN_PROBLEMS)) printError(message);
 	if (problems.size > 0) return refuse(problems.size);
 	const entries = await entriesOf(flags.entry);
 	let wrong = 0;
@@ -62,18 +63,18 @@ export async function buildCommand(args: string[]): Promise<number> {
 	const lock = readLockOf(config);
 	const files = projects.flatMap((one) => buildProject({ ...one, lock: readLockOf(one.config) ?? lock }));
 	const written = writeFiles(files);
-	console.log(`${functions.length} distributed functions; ${written} of ${files.length} files written`);
+	print(`${functions.length} distributed functions; ${written} of ${files.length} files written`);
 	return 0;
 }
 
 function refuse(errors: number): number {
-	console.error(`${errors} ${errors === 1 ? "error" : "errors"}; nothing was written`);
+	printError(`${errors} ${errors === 1 ? "error" : "errors"}; nothing was written`);
 	return 1;
 }
 
 /** Returns how many of them are errors. */
 function report(engine: TypeEngine, diagnostics: readonly Diagnostic[]): number {
-	for (const one of diagnostics) console.error(`${formatDiagnostic(one, engine.read(one.file))}\n`);
+	for (const one of diagnostics) printError(`${formatDiagnostic(one, engine.read(one.file))}\n`);
 	return diagnostics.filter(({ severity }) => severity === "error").length;
 }
 
@@ -84,11 +85,11 @@ async function entriesOf(flag: FlagValues[string]): Promise<string[]> {
 }
 
 function explain({ id, file, line, signature, contract }: ProjectFunction): void {
-	console.log(`${id}  ${relative("", file)}:${line}`);
-	console.log(`  ${signature.text}`);
-	console.log(`  contract ${contract.hash}`);
-	for (const text of explainCodec(contract.signature)) console.log(`  ${text}`);
-	console.log("");
+	print(`${id}  ${relative("", file)}:${line}`);
+	print(`  ${signature.text}`);
+	print(`  contract ${contract.hash}`);
+	for (const text of explainCodec(contract.signature)) print(`  ${text}`);
+	print();
 }
 
 const CHECK_FLAGS = {
@@ -104,7 +105,7 @@ const CHECK_FLAGS = {
 export async function checkCommand(args: string[]): Promise<number> {
 	const { flags, help } = parseFlags(args, CHECK_FLAGS, "usage: skein check [options]");
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const opened = await openProjects(flags.project as string | undefined);
@@ -112,29 +113,27 @@ export async function checkCommand(args: string[]): Promise<number> {
 	const file = lockFileOf(config);
 	if (flags.durable === true) {
 		const { checkStoredRuns } = await import("./check-stored-runs.js");
-		for (const warning of await checkStoredRuns(opened, readLockOf(config) ?? { functions: [] })) console.warn(warning);
+		for (const warning of await checkStoredRuns(opened, readLockOf(config) ?? { functions: [] })) printError(warning);
 	}
 	if (flags.accept === true) {
 		const before = existsSync(file) ? readOrEmpty(file) : { functions: [] };
 		const { accepted } = compareLock(before, functions);
 		const written = writeFiles([{ path: file, text: formatLock(accepted) }]) > 0;
-		console.log(`${relative("", file)}: ${accepted.functions.length} functions${written ? "" : ", nothing changed"}`);
+		print(`${relative("", file)}: ${accepted.functions.length} functions${written ? "" : ", nothing changed"}`);
 		return 0;
 	}
 	const lock = readLockOf(config);
 	if (lock === undefined) {
-		console.log(
-			`there is no ${relative("", file)} yet: \`skein check --accept\` records ${functions.length} functions`,
-		);
+		print(`there is no ${relative("", file)} yet: \`skein check --accept\` records ${functions.length} functions`);
 		return 0;
 	}
 	const { problems, added, changed } = compareLock(lock, functions);
 	const kept = lock.functions.length - problems.length;
-	for (const { message } of problems) console.error(`${message}\n`);
-	for (const id of changed) console.log(`${id}: changed, but still compatible with its callers`);
-	for (const id of added) console.log(`${id}: new`);
-	if (added.length + changed.length > 0) console.log("record this with `skein check --accept`");
-	console.log(`${kept} of ${lock.functions.length} recorded functions keep their contract`);
+	for (const { message } of problems) printError(`${message}\n`);
+	for (const id of changed) print(`${id}: changed, but still compatible with its callers`);
+	for (const id of added) print(`${id}: new`);
+	if (added.length + changed.length > 0) print("record this with `skein check --accept`");
+	print(`${kept} of ${lock.functions.length} recorded functions keep their contract`);
 	return problems.length === 0 ? 0 : 1;
 }
 
@@ -144,7 +143,7 @@ function readOrEmpty(file: string): Lock {
 		return parseLock(decodeText(readFileSync(file)), file);
 	} catch (error) {
 		if (!(error instanceof SkeinError)) throw error;
-		console.error(`${error.message}\nregenerated, without the earlier contracts`);
+		printError(`${error.message}\nregenerated, without the earlier contracts`);
 		return { functions: [] };
 	}
 }

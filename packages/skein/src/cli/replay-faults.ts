@@ -11,6 +11,7 @@ import { lookAround } from "@skein/telemetry/sight";
 import { type FaultPlan, type Striker, withFaults } from "./cause-faults.js";
 import { requireCluster } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
+import { print } from "./terminal.js";
 
 /** Milliseconds between two looks for a node at work. */
 const LOOK = 5;
@@ -47,14 +48,14 @@ export async function replayFaults(
 			const found = [...liked, ...others].find((name) => working.has(name));
 			if (found !== undefined) return found;
 			if (clock.now() < until) continue;
-			console.log("no node is running a call");
+			print("no node is running a call");
 			break;
 		}
 		return liked[0] ?? names[0]!;
 	};
 	await withFaults(plan, async (striker) => {
 		const lasting: Promise<void>[] = [];
-		if (faults[0]!.isAtWork) console.log("waiting for a node to run a call; start the program now");
+		if (faults[0]!.isAtWork) print("waiting for a node to run a call; start the program now");
 		for (const [index, fault] of faults.entries()) {
 			await striker.pause(fault.at - (faults[index - 1] ?? fault).at);
 			const name = await choose(fault, striker);
@@ -71,7 +72,7 @@ export async function replayFaults(
 			`${lostAnswers.length === 1 ? "a response" : `${lostAnswers.length} responses`} that a world.service lost`,
 		);
 	missed.push("the delays of the network and of services");
-	for (const what of missed) console.log(`not replayed: ${what}`);
+	for (const what of missed) print(`not replayed: ${what}`);
 }
 
 async function nodesAtWork(runtime: Runtime): Promise<ReadonlySet<string | undefined>> {

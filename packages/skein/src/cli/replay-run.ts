@@ -9,7 +9,6 @@ import { readdirSync, readFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { inspect } from "node:util";
 import { DurableService, type JournalEntry, journalLines, RunMemory, stepWatch } from "@skein/durable/service";
 import { isSkeinError, realClock, realDate, SkeinError } from "@skein/kernel";
 import { type KnownFunction, knownFunctions } from "@skein/macros";
@@ -20,6 +19,7 @@ import { spawnFenced } from "@skein/runtime/seam";
 import { entryFile } from "./offer-entries.js";
 import { UsageError } from "./parse-flags.js";
 import { writeJournalLine } from "./stored-runs.js";
+import { formatValue, print } from "./terminal.js";
 
 export interface ReplayedRun {
 	readonly id: string;
@@ -72,13 +72,13 @@ export async function replayRun(run: ReplayedRun, config: ResolvedConfig, entrie
 	});
 	await runtime.ready;
 	Socket.prototype.connect = refuseConnection;
-	console.log(`${run.id} of ${run.function}, attempt ${run.attempt}; nothing is sent or stored`);
+	print(`${run.id} of ${run.function}, attempt ${run.attempt}; nothing is sent or stored`);
 	const asked: string[] = [];
 	let quiet = 0;
 	stepWatch.replay = {
 		gets(entry) {
 			quiet = 0;
-			for (const line of journalLines([entry])) console.log(writeJournalLine(line));
+			for (const line of journalLines([entry])) print(writeJournalLine(line));
 		},
 		asks(what) {
 			quiet = 0;
@@ -97,13 +97,12 @@ export async function replayRun(run: ReplayedRun, config: ResolvedConfig, entrie
 	const fence = { token: run.journal.length + 1, attempt: run.attempt, run: run.id, timeout: 0 };
 	const call = runtime.run(() => spawnFenced(runtime.place(), fence, fn, ...run.arguments));
 	const outcome = await Promise.race([call.outcome(), isAtEnd]);
-	if (outcome === "waits") console.log(`the journal ends here: the function requests ${asked.join(", ")}`);
-	else if (outcome.status === "ok")
-		console.log(`the function returns ${inspect(outcome.value, { depth: 6, colors: process.stdout.isTTY })}`);
+	if (outcome === "waits") print(`the journal ends here: the function requests ${asked.join(", ")}`);
+	else if (outcome.status === "ok") print(`the function returns ${formatValue(outcome.value)}`);
 	else {
 		const error = outcome.status === "threw" ? outcome.error : await call.catch((reason: unknown) => reason);
 		if (isSkeinError(error, "SKEIN_DURABLE_CHANGED")) throw error;
-		console.log(`the function throws ${inspect(error)}`);
+		print(`the function throws ${formatValue(error)}`);
 	}
 	// What the function still does ends with this process.
 	process.exit(0);

@@ -13,7 +13,7 @@ import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { eachSecond, printTable, writeHeld } from "./printing.js";
 import { complain } from "./task-commands.js";
-import { plainText } from "./terminal.js";
+import { plainText, print } from "./terminal.js";
 
 const USAGE = "usage: skein top [options]; if the output is not a terminal, it samples for one second and prints once";
 /** Rows of each table. */
@@ -28,7 +28,7 @@ interface Look {
 export async function topCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, JOIN_FLAGS, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${USAGE}`);
@@ -41,26 +41,25 @@ export async function topCommand(args: string[]): Promise<number> {
 		return eachSecond(process.stdout.isTTY, async () => {
 			const [now, { answers }] = await Promise.all([look(), askAround<Report>(runtime, "$skein/report")]);
 			const troubles = findTroubles(answers);
-			for (const { text, remedy } of troubles)
-				console.log(plainText(`! ${text}${remedy ? ` Suggestion: ${remedy}.` : ""}`));
-			if (troubles.length === 0 && answers.length > 0) console.log(sayCalm(answers));
-			for (const { text } of findChanges(answers)) console.log(plainText(`> ${text}`));
-			console.log("");
-			print(runtime.nodes().slice(1), before, now);
+			for (const { text, remedy } of troubles) print(plainText(`! ${text}${remedy ? ` Suggestion: ${remedy}.` : ""}`));
+			if (troubles.length === 0 && answers.length > 0) print(sayCalm(answers));
+			for (const { text } of findChanges(answers)) print(plainText(`> ${text}`));
+			print();
+			printActivity(runtime.nodes().slice(1), before, now);
 			before = now;
 			return complain(answer, now);
 		});
 	});
 }
 
-function print(nodes: readonly NodeView[], before: Look, now: Look): void {
+function printActivity(nodes: readonly NodeView[], before: Look, now: Look): void {
 	const seconds = (now.at - before.at) / 1000;
 	const rate = (later: number, earlier = later): string => String(Math.round(Math.max(0, later - earlier) / seconds));
 	const completed = (look: Look, name: string): number | undefined =>
 		look.sights.find(({ by }) => by === name)?.metrics.completed;
 	const waiting = now.sights.reduce((sum, { pending }) => sum + pending, 0);
 	const running = nodes.reduce((sum, node) => sum + node.running, 0);
-	console.log(`${nodes.length} ${nodes.length === 1 ? "node" : "nodes"}, ${running} running, ${waiting} waiting\n`);
+	print(`${nodes.length} ${nodes.length === 1 ? "node" : "nodes"}, ${running} running, ${waiting} waiting\n`);
 	printTable(
 		[...nodes]
 			.sort((one, other) => other.running - one.running)
@@ -79,7 +78,7 @@ function print(nodes: readonly NodeView[], before: Look, now: Look): void {
 		const earlier = then.get(name) ?? { ok: 0, failed: 0 };
 		return { name, open, ok, failed, earlier, lately: ok + failed - earlier.ok - earlier.failed };
 	});
-	if (functions.length > 0) console.log("");
+	if (functions.length > 0) print();
 	printTable(
 		functions
 			.sort((one, other) => other.lately - one.lately || other.open - one.open || other.ok - one.ok)

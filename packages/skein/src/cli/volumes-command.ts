@@ -5,6 +5,7 @@ import { serveHealth, version } from "@skein/telemetry";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import { CACHE_FLAGS, cacheOptions } from "./file-flags.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
+import { print } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
 const SOCKETS = { docker: "/run/docker/plugins/skein.sock", csi: "/csi/csi.sock" } as const;
@@ -22,7 +23,7 @@ const USAGE = "usage: skein volumes docker | csi [options]";
 export async function volumesCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
 	if (help !== undefined) {
-		console.log(help);
+		print(help);
 		return 0;
 	}
 	const [kind, ...rest] = positionals;
@@ -41,7 +42,7 @@ export async function volumesCommand(args: string[]): Promise<number> {
 				reading: cacheOptions(flags),
 			});
 			const health = typeof flags.health === "string" ? await serveHealth(runtime, flags.health) : undefined;
-			console.log(`volumes are served at ${socket}${health ? `\nhealth: ${health.origin}` : ""}`);
+			print(`volumes are served at ${socket}${health ? `\nhealth: ${health.origin}` : ""}`);
 			await told;
 			await health?.close();
 		}),

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isSkeinError } from "@skein/kernel";
 import { COMPILER, withCompiler } from "@skein/macros";
+import { printError } from "./terminal.js";
 
 /** In the installed package, all code lies in one folder. */
 const HERE = fileURLToPath(new URL(".", import.meta.url));
@@ -18,7 +19,7 @@ export async function withTypes(command: () => Promise<number>): Promise<number>
 		return await withCompiler(command);
 	} catch (error) {
 		if (!isSkeinError(error, "SKEIN_MACRO_COMPILER") || existsSync(join(HERE, "node_modules"))) throw error;
-		console.error(
+		printError(
 			`skein: installing ts-morph, which is needed to read types. To keep it: \`npm install --save-dev ${COMPILER}\``,
 		);
 		if (!install()) throw error;
