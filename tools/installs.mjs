@@ -54,7 +54,7 @@ try {
 	}
 	const { PATH: path = "" } = process.env;
 	checkProgram("Deno", ["deno", "run", "-A", "app.js"], path, ANSWER);
-	checkProgram("Bun", ["bun", "app.js"], path, "Skein has no threads under Bun");
+	checkProgram("Bun", ["bun", "app.js"], path, "Skein does not support worker threads under Bun");
 } finally {
 	rmSync(work, { recursive: true, force: true });
 }

@@ -145,7 +145,7 @@ describe("while a program is rolled out", () => {
 		old.kill("SIGTERM");
 		await ended;
 		expect(await callFrom("one", "three")).toMatch(
-			/^SKEIN_CONTRACT_MISMATCH my-app\/area: this program was built with the contract [0-9a-f]{16}, and no node fits it: three has [0-9a-f]{16}; /,
+			/^SKEIN_CONTRACT_MISMATCH my-app\/area: this program was built with the contract [0-9a-f]{16}, and no node is compatible with it: three has [0-9a-f]{16}; /,
 		);
 	});
 });

@@ -144,7 +144,7 @@ it("the limit of a class counts from the call on, at the first start and at a la
 		for (const node of NODES) cluster.delay("program", node, "200ms");
 		const sprinter = spawnActor(Sprinter);
 		tell(sprinter).note(1);
-		await expect(sprinter.greet()).rejects.toThrow(/within the 1000 ms .* waited until its receiver had started/);
+		await expect(sprinter.greet()).rejects.toThrow(/within the 1000 ms .* waiting for its receiver to start/);
 		// This one waits for 200 ms, and has the rest.
 		expect(await timed(sprinter.rest(2))).toEqual(["SKEIN_TASK_DEADLINE", 10]);
 		expect(stays.map(({ call }) => call)).toEqual([1, 2]);

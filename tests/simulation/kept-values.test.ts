@@ -146,7 +146,7 @@ it("a result that cannot be computed again fails with the name of its call and o
 	await loseAll(cluster);
 	const gone = (message: RegExp) => ({ code: "SKEIN_OBJECT_GONE", message: expect.stringMatching(message) });
 	await expect(large.value()).rejects.toMatchObject(gone(/fill \(task \S+\), kept on node node-\d, was freed, or/));
-	const lost = /addUp \(task \S+\), kept on node node-\d, was lost, and could not be computed again: /.source;
+	const lost = /addUp \(task \S+\), kept on node node-\d, was lost, and could not be recomputed: /.source;
 	await expect(next.value()).rejects.toMatchObject(gone(new RegExp(`${lost}the result of \\S*fillOnce`)));
 	await once.free();
 	const call = program.spawnFn(firstOf, { numbers: next });
@@ -216,7 +216,7 @@ it("a message whose argument cannot be computed again fails with the reason, and
 	const gone = (text: string) => ({ error: { code: "SKEIN_OBJECT_GONE", message: expect.stringContaining(text) } });
 	expect(await Promise.all(calls.map((call) => call.outcome()))).toMatchObject([
 		gone("its node is gone"),
-		gone("could not be computed again"),
+		gone("could not be recomputed"),
 		{ value: [2] },
 	]);
 });

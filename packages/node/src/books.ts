@@ -91,11 +91,11 @@ export class DeviceBook {
 	take(amount: number, named: readonly number[] | undefined): readonly number[] | string {
 		const devices = Math.ceil(amount);
 		if (amount > 1 && devices !== amount)
-			return `gpu: ${amount} is neither a share of a device nor a number of devices`;
+			return `gpu: ${amount} is neither a fraction of a device nor a whole number of devices`;
 		const share = counted(Math.min(1, amount));
 		const positions = named === undefined ? this.#choose(devices, share) : this.#find(named);
 		if (typeof positions === "string") return positions;
-		if (positions.length !== devices) return `gpu: ${positions.length} devices are named, not ${devices}`;
+		if (positions.length !== devices) return `gpu: ${positions.length} devices are listed, not ${devices}`;
 		for (const position of positions) {
 			if (this.#free[position]! >= share) continue;
 			return `gpu: device ${this.#indexes[position]!} has ${this.#free[position]!} left, not ${Math.min(1, amount)}`;
@@ -120,7 +120,7 @@ export class DeviceBook {
 		const fitting = this.#free.flatMap((free, position) => (free >= share ? [position] : []));
 		if (share < 1) fitting.sort((a, b) => this.#free[a]! - this.#free[b]! || a - b);
 		if (fitting.length >= devices) return fitting.slice(0, devices);
-		return `gpu: need ${devices} ${share < 1 ? "with such a share left" : "whole"}, have ${fitting.length}`;
+		return `gpu: need ${devices} ${share < 1 ? "with that fraction free" : "whole"}, have ${fitting.length}`;
 	}
 
 	#change(positions: readonly number[], change: number): void {

@@ -188,7 +188,7 @@ class Inbox implements Node {
 	}
 
 	#drainingError(): SkeinError {
-		return new SkeinError("SKEIN_NODE_DRAINING", `node ${this.#description.name} is draining and takes no new calls`);
+		return new SkeinError("SKEIN_NODE_DRAINING", `node ${this.#description.name} is draining and accepts no new calls`);
 	}
 
 	readonly #graceOf = ({ claim }: AdmittedCall): number => claim?.stopGrace ?? this.#options.stopGrace;
@@ -204,7 +204,7 @@ class Inbox implements Node {
 		const { maxCalls } = this.#options;
 		if (this.draining && !hosted) return this.#drainingError();
 		if (this.#running + reserved < maxCalls) return undefined;
-		return new SkeinError("SKEIN_NODE_OVERLOADED", `node ${name} runs ${this.#running} calls, which is its limit`);
+		return new SkeinError("SKEIN_NODE_OVERLOADED", `node ${name} is at its limit of ${this.#running} calls`);
 	}
 
 	#lacks(what: string, code: "SKEIN_NODE_OVERLOADED" | "SKEIN_UNSCHEDULABLE" = "SKEIN_NODE_OVERLOADED"): SkeinError {
@@ -213,14 +213,14 @@ class Inbox implements Node {
 
 	/** Returns what the call holds from now on, or a text that says what is missing. */
 	#hold(sink: ReplySink, claim: CallClaim): CallClaim | string {
-		if (this.#awaited.goBefore(claim)) return "room: a call of higher priority waits for it";
+		if (this.#awaited.goBefore(claim)) return "capacity: a call of higher priority is waiting for it";
 		if (!claim.reservation) {
 			const held = this.#holdings.take(claim);
 			if (typeof held !== "string" && held.amounts !== undefined) this.#options.onChange();
 			return held;
 		}
 		const reserved = sink.reserved?.get(claim.reservation);
-		if (reserved === undefined) return "what was set aside for the call: it was let go";
+		if (reserved === undefined) return "the resources reserved for the call: the reservation was released";
 		sink.reserved!.delete(claim.reservation);
 		return { ...claim, ...reserved };
 	}
@@ -264,7 +264,7 @@ class Inbox implements Node {
 		this.#awaited.add({ call, claim: wanted, frame: keepFrame(frame) });
 		const error = new SkeinError(
 			"SKEIN_TASK_EVICTED",
-			`node ${this.#description.name} needs the room for a call of higher priority`,
+			`node ${this.#description.name} preempted the task for a call of higher priority`,
 		);
 		for (const victim of victims) this.stop(victim, error);
 		this.#admitAwaited();

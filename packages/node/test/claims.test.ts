@@ -235,7 +235,7 @@ describe("a call that may take the place of others", () => {
 		submit(3, high);
 		pool.answer(submittedCall(1), FrameKind.cancelled);
 		expect(submit(4, { amounts: { cpu: 1 } })).toMatchObject({
-			message: "node a lacks room: a call of higher priority waits for it",
+			message: "node a lacks capacity: a call of higher priority is waiting for it",
 		});
 	});
 

@@ -191,7 +191,7 @@ describe("a call that is not admitted", () => {
 		submit(1);
 		expect(submit(2, { cpu: 1 })).toMatchObject({
 			code: "SKEIN_NODE_OVERLOADED",
-			message: "node a runs 1 calls, which is its limit",
+			message: "node a is at its limit of 1 calls",
 		});
 		expect(pool.frames).toHaveLength(1);
 		expect(node.state()).toMatchObject({ free: { cpu: 4 }, running: 1 });
@@ -337,7 +337,7 @@ describe("draining", () => {
 		expect(node.state().draining).toBe(true);
 		expect(submit(2)).toMatchObject({
 			code: "SKEIN_NODE_DRAINING",
-			message: "node a is draining and takes no new calls",
+			message: "node a is draining and accepts no new calls",
 		});
 		await turn();
 		expect(over).toBe(false);

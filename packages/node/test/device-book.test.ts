@@ -52,9 +52,11 @@ describe("the book of a node's devices", () => {
 		expect(devices.take(1, [11])).toBe("gpu: device 11 has 0 left, not 1");
 		expect(devices.take(0.5, [11])).toBe("gpu: device 11 has 0 left, not 0.5");
 		expect(devices.take(1, [12])).toBe("gpu: there is no device 12");
-		expect(devices.take(1, [10, 11])).toBe("gpu: 2 devices are named, not 1");
+		expect(devices.take(1, [10, 11])).toBe("gpu: 2 devices are listed, not 1");
 		expect(devices.take(2, [10, 11])).toBe("gpu: device 11 has 0 left, not 1");
-		expect(devices.take(1.5, undefined)).toBe("gpu: 1.5 is neither a share of a device nor a number of devices");
+		expect(devices.take(1.5, undefined)).toBe(
+			"gpu: 1.5 is neither a fraction of a device nor a whole number of devices",
+		);
 		expect(devices.free).toEqual([1, 0]);
 	});
 
@@ -65,7 +67,7 @@ describe("the book of a node's devices", () => {
 		expect(devices.take(0.5, undefined)).toEqual([11]);
 		expect(devices.take(0.5, undefined)).toEqual([12]);
 		expect(devices.take(1, undefined)).toEqual([10]);
-		expect(devices.take(0.5, undefined)).toBe("gpu: need 1 with such a share left, have 0");
+		expect(devices.take(0.5, undefined)).toBe("gpu: need 1 with that fraction free, have 0");
 		expect(devices.take(1, undefined)).toBe("gpu: need 1 whole, have 0");
 	});
 

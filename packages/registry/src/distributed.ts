@@ -59,7 +59,7 @@ function contradicts(before: DistributedOptions, now: DistributedOptions): boole
 
 function warnOfSecondOptions({ name }: AnyFunction): void {
 	process.emitWarning(
-		`distributed() got ${name === "" ? "one function" : `the function "${name}"`} twice, with different options. Both results are the same function, and all its calls have the later options. For options of its own, write another function: distributed(options, (…) => ${name || "f"}(…))`,
+		`distributed() was called with ${name === "" ? "the same function" : `the function "${name}"`} twice, with different options. Both calls return the same function, and the later options apply to all its calls. For separate options, wrap it in another function: distributed(options, (…) => ${name || "f"}(…))`,
 		{ type: "SkeinWarning", code: "SKEIN_FUNCTION_OPTIONS" },
 	);
 }
@@ -88,6 +88,6 @@ function applyTo(owner: object, name: string | symbol, method: AnyFunction, opti
 function notStatic(name: string): SkeinError {
 	return new SkeinError(
 		"SKEIN_FUNCTION_OPTIONS",
-		`@distributed() stands on "${name}", which is not a static method; only static methods can run elsewhere, because an instance lives in one thread`,
+		`@distributed() is applied to "${name}", which is not a static method; only static methods can run elsewhere, because an instance lives in one thread`,
 	);
 }

@@ -196,7 +196,7 @@ const urlOf = (module: string | undefined): string | undefined =>
 const withoutCheckpoints = (id: string): SkeinError =>
 	new SkeinError(
 		"SKEIN_FUNCTION_OPTIONS",
-		`${id}: nothing has put checkpoints into its loops; start the program with Skein's compiler or loader and write distributed({ checkpoints: true }, …) without id and module, or call checkpoint() of skein/sync in each long loop`,
+		`${id}: no checkpoints were inserted into its loops; start the program with Skein's compiler or loader and write distributed({ checkpoints: true }, …) without id and module, or call checkpoint() from skein/sync in each long loop`,
 		{ details: { id, option: "checkpoints" } },
 	);
 
@@ -205,7 +205,7 @@ type Claim = Pick<RegisteredFunction, "fn" | "module" | "line">;
 function duplicate(name: string, before: Claim, now: Claim): SkeinError {
 	return new SkeinError(
 		"SKEIN_FUNCTION_DUPLICATE",
-		`two functions claim the id "${name}": one in ${positionOf(before)}, one in ${positionOf(now)}; rename one, or give it an id of its own with distributed({ id: "…" }, fn)`,
+		`two functions have the id "${name}": one in ${positionOf(before)}, one in ${positionOf(now)}; rename one, or give it a unique id with distributed({ id: "…" }, fn)`,
 		{ details: { id: name, modules: [before.module, now.module] } },
 	);
 }

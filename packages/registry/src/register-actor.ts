@@ -129,7 +129,7 @@ export function requireActor(of: ActorClass): RegisteredActor {
 	const name = typeof of === "function" ? of.name || "the class" : String(of);
 	throw new SkeinError(
 		"SKEIN_FUNCTION_UNREGISTERED",
-		`${name} is not known as an actor. Write @actor() above the class or actor(${name}) below it, at the top level of a module that the macro sees; without the macro, give it a name: actor(${name}, { id: "my-app/${name}", module: import.meta.url })`,
+		`${name} is not registered as an actor. Write @actor() above the class or actor(${name}) below it, at the top level of a module that the macro transforms; without the macro, give it an id: actor(${name}, { id: "my-app/${name}", module: import.meta.url })`,
 	);
 }
 
@@ -162,5 +162,5 @@ const createActorCodec =
 	});
 
 const neverTyped = (): never => {
-	throw new TypeError("calls to a class of actors have no encoding of their own");
+	throw new TypeError("an actor class has no codec of its own");
 };

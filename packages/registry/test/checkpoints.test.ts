@@ -5,8 +5,8 @@ import { expect, it } from "vitest";
 it("refuses checkpoints: true where nothing has put them in", () => {
 	const { distributed: declare, registerFunction } = registry;
 	const options = { checkpoints: true, id: "p/loop", module: "file:///p/a.js" };
-	expect(() => declare(options, () => undefined)).toThrow(/p\/loop: nothing has put checkpoints into its loops/);
+	expect(() => declare(options, () => undefined)).toThrow(/p\/loop: no checkpoints were inserted into its loops/);
 	const named = declare({ checkpoints: true }, () => undefined);
-	expect(() => registerFunction(named, { id: "p/named" })).toThrow(/call checkpoint\(\) of skein\/sync/);
+	expect(() => registerFunction(named, { id: "p/named" })).toThrow(/call checkpoint\(\) from skein\/sync/);
 	expect(registerFunction(named, { id: "p/named", hasCheckpoints: true })).toBe(named);
 });

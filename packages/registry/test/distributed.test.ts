@@ -63,8 +63,8 @@ describe("the call form", () => {
 		distributed({ timeout: "9s" }, tagged);
 		const warning = { type: "SkeinWarning", code: "SKEIN_FUNCTION_OPTIONS" };
 		expect(warn.mock.calls).toEqual([
-			[expect.stringContaining('got the function "resize" twice, with different options'), warning],
-			[expect.stringContaining("got one function twice"), warning],
+			[expect.stringContaining('called with the function "resize" twice, with different options'), warning],
+			[expect.stringContaining("called with the same function twice"), warning],
 		]);
 	});
 

@@ -85,7 +85,7 @@ describe("an id (R1)", () => {
 		const fn = registerFunction(() => 1, { id, module: A });
 		const again = (): unknown => registerFunction(() => 2, { id, module: B });
 		expect(again).toThrow(expect.objectContaining({ code: "SKEIN_FUNCTION_DUPLICATE" }));
-		expect(again).toThrow(`two functions claim the id "${id}": one in ${A}, one in ${B}`);
+		expect(again).toThrow(`two functions have the id "${id}": one in ${A}, one in ${B}`);
 		expect(findFunctionById(id)?.fn).toBe(fn);
 	});
 
@@ -156,7 +156,7 @@ describe("an alias (R1)", () => {
 		const fn = registerFunction(() => 1, { id: taken, module: A });
 		const steal = (): unknown => registerFunction(() => 2, { id, module: B, options: { aliases: [taken] } });
 		expect(steal).toThrow(expect.objectContaining({ code: "SKEIN_FUNCTION_DUPLICATE" }));
-		expect(steal).toThrow(`two functions claim the id "${taken}"`);
+		expect(steal).toThrow(`two functions have the id "${taken}"`);
 		expect(findFunctionById(taken)?.fn).toBe(fn);
 		expect(findFunctionById(id)).toBeUndefined();
 	});
@@ -164,7 +164,7 @@ describe("an alias (R1)", () => {
 	it("is not taken by the id of a function in another module", () => {
 		const [id, alias] = [freshId(), freshId()];
 		registerFunction(() => 1, { id, module: A, options: { aliases: [alias] } });
-		expect(() => registerFunction(() => 2, { id: alias, module: B })).toThrow(`claim the id "${alias}"`);
+		expect(() => registerFunction(() => 2, { id: alias, module: B })).toThrow(`have the id "${alias}"`);
 		expect(findFunctionById(alias)?.id).toBe(id);
 	});
 

@@ -90,4 +90,4 @@ export async function openServers(
 }
 
 const unserved = (name: string, address: string): SkeinError =>
-	new SkeinError("SKEIN_CONFIG_INVALID", `${name} is ${address}, and nothing that serves it is a part of this program`);
+	new SkeinError("SKEIN_CONFIG_INVALID", `${name} is ${address}, but this program does not include the server for it`);

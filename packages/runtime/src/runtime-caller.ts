@@ -138,7 +138,7 @@ export class RuntimeCaller implements Caller {
 	}
 
 	explain(call: OutgoingCall): Explanation {
-		return this.#engine?.dispatcher.explain(call) ?? { summary: "the runtime starts", scores: {}, rejections: {} };
+		return this.#engine?.dispatcher.explain(call) ?? { summary: "the runtime is starting", scores: {}, rejections: {} };
 	}
 
 	#send(engine: Engine, call: OutgoingCall, args: readonly unknown[]): void {

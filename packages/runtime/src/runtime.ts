@@ -234,7 +234,7 @@ export class Runtime implements AsyncDisposable {
 	 * @example const lost = runtime.cluster().nodes.filter(({ state }) => state === "lost");
 	 */
 	cluster(): ClusterTable {
-		return this.#engine?.membership.table() ?? { nodes: [], addresses: [], apart: "The node starts." };
+		return this.#engine?.membership.table() ?? { nodes: [], addresses: [], apart: "The node is starting." };
 	}
 
 	/** The address at which other nodes dial this one. Empty if it does not listen. */
@@ -377,7 +377,7 @@ export class Runtime implements AsyncDisposable {
 		await this.#opened.catch(() => undefined);
 		const engine = this.#engine;
 		if (engine === undefined) return;
-		engine.membership.broadcast({ kind: "goodbye", reason: "the node shuts down" });
+		engine.membership.broadcast({ kind: "goodbye", reason: "the node is shutting down" });
 		await drainWithin(engine, grace, this.#caller.clock);
 		await engine.close(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
 		await Promise.all([this.#servers?.close(), ...this.#locals.map((local) => local.shutdown())]);

@@ -137,6 +137,6 @@ class TaskRuntime extends Runtime {
 }
 
 function refusal(asked: string): SkeinError {
-	const message = `Runtime.current().${asked}() inside a task: only the program that runs the node can ask this; a task makes calls`;
+	const message = `Runtime.current().${asked}() inside a task: it is only available to the main program; a task can only make calls`;
 	return new SkeinError("SKEIN_RUNTIME_IN_TASK", message);
 }

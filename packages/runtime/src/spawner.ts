@@ -206,7 +206,11 @@ export class Spawner {
 				const waitsFor = ValueNotReady.in(error);
 				if (waitsFor === undefined) fail(error as Error);
 				else if (typeof waitsFor.ready !== "function") {
-					call.waiting = () => ({ summary: `it waits until ${waitsFor.what} is ready`, scores: {}, rejections: {} });
+					call.waiting = () => ({
+						summary: `it is waiting until ${waitsFor.what} is ready`,
+						scores: {},
+						rejections: {},
+					});
 					return waitsFor.ready.then(undefined, fail);
 				} else {
 					const prepared = waitsFor.ready(args, this.#waiting(call) as never);

@@ -56,7 +56,7 @@ describe("rules of access", () => {
 			decideAccess(rules.slice(0, 1), identity, operations[name]!).why;
 		expect([why("call shop/buy"), why("priority 11"), why("call mail/read"), why("read", "other")]).toEqual([
 			"access[0] allows it",
-			"access[0] allows it up to priority 10, and not with 11",
+			"access[0] allows it up to priority 10, but not with 11",
 			'access[0] does not allow it, and no other rule names "spiffe://acme/web"',
 			'no rule of `access` names "other"',
 		]);
@@ -107,13 +107,13 @@ describe("what a peer asks over its link", () => {
 	it("is refused with its name, the operation and the reason", () => {
 		expect(denied()).toBe("");
 		expect(denied({ priority: 11 })).toBe(
-			'"spiffe://acme/web" may not call shop/buy on node b: access[0] allows it up to priority 10, and not with 11',
+			'"spiffe://acme/web" may not call shop/buy on node b: access[0] allows it up to priority 10, but not with 11',
 		);
 		expect(denied({ amounts: { gpu: 2 } })).not.toBe("");
 	});
 
 	it("is refused when it has proved no name, whatever the rules say of all", () => {
-		expect(() => accessOf(undefined).check({ ...entry, id: "hello" }, undefined)).toThrow(/it has proved no name/);
+		expect(() => accessOf(undefined).check({ ...entry, id: "hello" }, undefined)).toThrow(/it is not authenticated/);
 	});
 
 	it.each(["$skein/explainTask", "$skein/look", "$skein/logs"])("needs `read` for %s, which tells of others", (id) => {
@@ -124,7 +124,7 @@ describe("what a peer asks over its link", () => {
 				undefined,
 			);
 		expect(may({ read: true })).not.toThrow();
-		expect(may({ call: "*", use: "*", change: true })).toThrow(/"ops" may not ask about the tasks of others/);
+		expect(may({ call: "*", use: "*", change: true })).toThrow(/"ops" may not inspect other callers' tasks/);
 	});
 
 	it("needs `change` to stop the calls of others", () => {
@@ -177,11 +177,11 @@ describe("a configuration with rules", () => {
 	};
 	const secret = "marker of a secret of this test";
 	it.each([
-		["nothing by which peers are known", { access: [{ identity: "a" }] }, /beside certificates/],
+		["nothing by which peers are known", { access: [{ identity: "a" }] }, /used together with certificates/],
 		[
 			"a secret alone, and names",
 			{ secret, access: [{ identity: "web", call: "*" }] },
-			/all who have the secret are one/,
+			/all peers that have the secret share one identity/,
 		],
 		[
 			"a key that does not exist",
@@ -223,11 +223,11 @@ describe("a rule that can never match is named", () => {
 	it.each<[Partial<AccessRule>, string]>([
 		[{ read: false }, "access[0] allows nothing: it has none of call, use, change and read"],
 		[{ use: "Files" }, 'access[0].use: "Files" matches nothing: there is no such service; did you mean "files"?'],
-		[{ use: ["*", "files/log"] }, 'this node offers no such folder; did you mean "logs"?'],
+		[{ use: ["*", "files/log"] }, 'this node serves no such directory; did you mean "logs"?'],
 		[{ use: "actors/Cart" }, 'the service actors has no parts, so write "actors"'],
 		[{ use: " files" }, "it is empty, or has spaces around it"],
-		[{ call: "Shop/*" }, "capital letters matter, and the function is shop/buy"],
-		[{ identity: ["node-a", "CN=node-b"] }, "write the name alone, without what is before it"],
+		[{ call: "Shop/*" }, "ids are case-sensitive, and the function is shop/buy"],
+		[{ identity: ["node-a", "CN=node-b"] }, "write only the name, without its prefix"],
 		[{ identity: "" }, "it is empty, or has spaces around it"],
 	])("%j", (rule, fault) => {
 		expect(faultsOf(rule)).toEqual([expect.stringContaining(fault)]);

@@ -28,8 +28,8 @@ it("tells within five seconds of an address that does not answer, and of no othe
 	new ClusterWarnings(() => ({ nodes: [], addresses }), clock).open();
 	clock.advance(5_000);
 	expect(warnings).toEqual([
-		expect.stringContaining("tcp://a:1, which is configured: nobody listens there"),
-		expect.stringContaining("tcp://b:1, which is configured: there is no answer so far"),
+		expect.stringContaining("the configured address tcp://a:1: nobody listens there"),
+		expect.stringContaining("the configured address tcp://b:1: no response yet"),
 	]);
 });
 

@@ -90,7 +90,7 @@ describe("values of streams on a link", () => {
 		for (let call = 1; call <= 4; call += 1) streams.send(link, frameOf(items, call, 300));
 		const full = expect.objectContaining({
 			code: "SKEIN_NODE_OVERLOADED",
-			message: expect.stringContaining("996 bytes of streams wait for node there"),
+			message: expect.stringContaining("996 bytes of streams are buffered for node there"),
 		});
 		expect(() => streams.send(link, frameOf(items, 5, 300))).toThrow(full);
 		expect(() => streams.send(link, frameOf(itemsDown, 6, 300))).toThrow(full);

@@ -5,10 +5,10 @@ describe("memory limits of threads", () => {
 	it.each([
 		[
 			"--max-old-space-size=300",
-			/^pool\.resourceLimits\.maxOldGenerationSizeMb has no effect beside --max-old-space-size:/,
+			/^pool\.resourceLimits\.maxOldGenerationSizeMb is overridden by --max-old-space-size:/,
 		],
-		["--inspect --max_old_space_size 300", /beside --max_old_space_size:/],
-		["--max-semi-space-size=64", /maxYoungGenerationSizeMb has no effect beside --max-semi-space-size:/],
+		["--inspect --max_old_space_size 300", /overridden by --max_old_space_size:/],
+		["--max-semi-space-size=64", /maxYoungGenerationSizeMb is overridden by --max-semi-space-size:/],
 	])("are overruled by %s, which is said", (flags, said) => {
 		const limits = { maxOldGenerationSizeMb: 48, maxYoungGenerationSizeMb: 8 };
 		expect(findOverruled(limits, flags)).toMatch(said);

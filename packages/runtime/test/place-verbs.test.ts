@@ -7,7 +7,7 @@ it("a method whose entry was not imported says which import it needs, and works 
 	const placer = place() as unknown as Record<string, () => unknown>;
 	explainPlaceVerb(name, "skein/paint");
 	expect(() => placer.paint!()).toThrow(
-		'place().paint needs an import without names, which TypeScript keeps: import "skein/paint"',
+		'place().paint needs a side-effect import, which TypeScript does not remove: import "skein/paint"',
 	);
 	addPlaceVerb(name, () => "painted");
 	explainPlaceVerb(name, "skein/paint");

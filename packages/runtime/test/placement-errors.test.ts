@@ -4,10 +4,10 @@ import { noNode } from "../src/call/placement-errors.js";
 describe("the error of a call for a node that is not there", () => {
 	it("names the other nodes in their order, however they came", () => {
 		const names = ["node-10", "node-2", "node-1"];
-		expect(noNode("app/add", "node-3", names).message).toMatch(/; there is node-1, node-2, node-10$/);
+		expect(noNode("app/add", "node-3", names).message).toMatch(/; available nodes: node-1, node-2, node-10$/);
 	});
 
 	it("says so when there is no other node", () => {
-		expect(noNode("app/add", "node-3", []).message).toMatch(/; there is none$/);
+		expect(noNode("app/add", "node-3", []).message).toMatch(/; available nodes: none$/);
 	});
 });

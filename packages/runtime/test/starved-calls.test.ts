@@ -30,7 +30,9 @@ it("a call that waits for what the task above it holds is told of after three se
 	call("app/frame", { slots: 2 }, parent);
 	call("app/encode", { gpu: 1 }, parent);
 	clock.advance(100);
-	expect(said).toEqual([expect.stringMatching(/^app\/frame waits for slots, and app\/render, .* holds slots: /)]);
+	expect(said).toEqual([
+		expect.stringMatching(/^app\/frame is waiting for slots, but its ancestor task app\/render holds slots: /),
+	]);
 	clock.advance(10_000);
 	expect(said.slice(1)).toEqual([expect.stringMatching(/^app\/encode waits for gpu, and app\/film, /)]);
 });

@@ -154,13 +154,13 @@ function weightProblems({ weight }: PreferredTerm): Problem[] {
 function fieldProblems({ key, operator, values }: NodeRequirement): Problem[] {
 	const problems: Problem[] = [];
 	if (key !== "metadata.name") {
-		problems.push({ field: "key", value: key, why: "is not a field of nodes; there is only metadata.name" });
+		problems.push({ field: "key", value: key, why: "is not a node field; only metadata.name is supported" });
 	}
 	if (operator !== "In" && operator !== "NotIn") {
 		problems.push({
 			field: "operator",
 			value: operator,
-			why: "is not one of In and NotIn, which are all that fields know",
+			why: "is not In or NotIn, the only operators for fields",
 		});
 	}
 	if (values?.length !== 1 || typeof values[0] !== "string") {

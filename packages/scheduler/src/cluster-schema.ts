@@ -70,7 +70,7 @@ function unknownParts(schema: ClusterSchema, request: PlacementRequest): Problem
 		if (value === undefined || known === undefined || known.includes(value)) return;
 		const nearest = nearestName(value, known);
 		const hint =
-			nearest === undefined ? `there is ${known.join(", ") || "none"}` : `did you mean ${JSON.stringify(nearest)}?`;
+			nearest === undefined ? `it has ${known.join(", ") || "none"}` : `did you mean ${JSON.stringify(nearest)}?`;
 		problems.push({ field, value, why: `is not in the cluster's schema; ${hint}` });
 	};
 	const keys = labels === undefined ? undefined : Object.keys(labels);

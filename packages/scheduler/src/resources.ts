@@ -51,14 +51,18 @@ function readQuantity(field: string, value: unknown): number {
 	try {
 		return parseQuantity(value as number | string, field);
 	} catch {
-		throw invalidInput({ field, value, why: 'is not an amount; write a number of 0 or more, or text such as "512Mi"' });
+		throw invalidInput({
+			field,
+			value,
+			why: 'is not an amount; write a number of 0 or more, or a string such as "512Mi"',
+		});
 	}
 }
 
 function amountProblem(name: string, amount: number): string | undefined {
 	if (Number.isInteger(amount)) return undefined;
 	if (name === "gpu" && amount > 1) return "is neither a fraction of one device nor a whole number of devices";
-	return name.includes("/") ? "must be a whole number, as every resource with a domain in its name" : undefined;
+	return name.includes("/") ? "must be a whole number, like every resource with a domain in its name" : undefined;
 }
 
 /** Adding and subtracting fractions of a core leaves errors far below this number, and no real need is so small. */

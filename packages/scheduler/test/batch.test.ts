@@ -55,7 +55,7 @@ describe("a gang", () => {
 	});
 	it("is refused as a whole, and every member says which one had no node", () => {
 		const [first, , , fourth] = scheduler.placeAll([one, one, one, one], gpus, { gang: true });
-		const why = "member 4 of the gang has no node: 0/2 nodes fit: 2 lack gpu (need 1, have 0)";
+		const why = "member 4 of the gang cannot be placed: 0/2 nodes fit: 2 lack gpu (need 1, have 0)";
 		// The gang needs four devices and there are three, so it would not fit an idle cluster either.
 		expect(first).toMatchObject({ ok: false, code: "SKEIN_UNSCHEDULABLE" });
 		expect(first!.explain().summary).toBe(why);

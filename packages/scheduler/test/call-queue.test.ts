@@ -39,7 +39,9 @@ describe("waiting calls", () => {
 		const [a, b] = [call("a"), call("b")];
 		queue.add(a);
 		queue.add(b);
-		expect(() => queue.add(call("c"))).toThrow("2 calls wait already; raise the limit, or ask for less at once");
+		expect(() => queue.add(call("c"))).toThrow(
+			"2 calls are already waiting; raise the limit, or make fewer concurrent calls",
+		);
 		expect([queue.remove(a), queue.remove(a), queue.size]).toEqual([true, false, 1]);
 		queue.add(call("c"));
 		expect(names(3, queue)).toBe("b c -");

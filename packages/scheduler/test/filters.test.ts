@@ -20,7 +20,7 @@ describe("a node is refused", () => {
 			"that is busy",
 			{},
 			{ busy: true },
-			[{ rule: "draining", message: "is busy: its main loop does not turn", mayChange: true }],
+			[{ rule: "draining", message: "is busy: its event loop is blocked", mayChange: true }],
 		],
 		["that is draining", {}, { draining: true }, [{ rule: "draining", message: "is draining", mayChange: true }]],
 		[

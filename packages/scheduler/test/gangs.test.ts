@@ -78,7 +78,7 @@ describe("a gang", () => {
 		const [first, second] = scheduler.placeGroup([cpu(5), cpu(5)], view(...busy), "STRICT_PACK");
 		expect(first).toMatchObject({ ok: false, code: "SKEIN_NODE_OVERLOADED" });
 		expect(second!.explain().summary).toBe(
-			"member 2 of the gang has no node under STRICT_PACK: 1/2 nodes fit: 1 lack cpu (need 5, have 3)",
+			"member 2 of the gang cannot be placed under STRICT_PACK: 1/2 nodes fit: 1 lack cpu (need 5, have 3)",
 		);
 	});
 	it("that even an idle cluster could not hold is refused for good", () => {

@@ -34,6 +34,6 @@ it("instances that threads cannot have are refused", async () => {
 		await createRuntime({ context: [new AsyncLocalStorage()] }).catch((error) => console.log(error.message));
 		await createRuntime({ context: ["id"] }).catch((error) => console.log(error.message));`;
 	const { stdout } = await project.node("--input-type=module", "--eval", program);
-	expect(stdout).toContain("write `context` into skein.config.ts");
+	expect(stdout).toContain("set `context` in skein.config.ts");
 	expect(stdout).toContain("context must be a list of AsyncLocalStorage instances");
 });

@@ -71,7 +71,9 @@ describe.each(["unix", "tcp"] as const)("a key of a node over %s", (transport) =
 
 	it("fails at once where there is no such node", async () => {
 		const nowhere = here(program, () => callAt({ node: "z", key: 1 }));
-		await expect(nowhere.spawnFn(read, 1)).rejects.toThrow(/there is no node z, or it is gone; there is [ab], [ab]$/);
+		await expect(nowhere.spawnFn(read, 1)).rejects.toThrow(
+			/there is no node z, or it is gone; available nodes: [ab], [ab]$/,
+		);
 	});
 });
 

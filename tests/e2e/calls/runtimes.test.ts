@@ -67,7 +67,7 @@ it("says that a flag of the process overrules the memory limits of threads", asy
 	const start = (...flags: string[]) =>
 		runCommand(process.execPath, [...flags, "--input-type=module", "-e", program], { cwd });
 	const { code, stderr } = await start("--max-old-space-size=300");
-	expect([code, stderr]).toEqual([0, expect.stringMatching(/SkeinWarning: .* no effect beside --max-old-space-size/)]);
+	expect([code, stderr]).toEqual([0, expect.stringMatching(/SkeinWarning: .* is overridden by --max-old-space-size/)]);
 	expect(await start()).toMatchObject({ code: 0, stderr: "" });
 });
 

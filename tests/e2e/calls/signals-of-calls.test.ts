@@ -36,5 +36,5 @@ it("a signal that has fired already lets no call begin, and one that fires later
 	const sums = await Promise.all(Array.from({ length: 200 }, (_, i) => place.spawnFn(add, i, 1)));
 	expect(sums.at(-1)).toBe(200);
 	controller.abort();
-	expect(() => program.place().withSignal({} as AbortSignal)).toThrow("wants an AbortSignal, such as request.signal");
+	expect(() => program.place().withSignal({} as AbortSignal)).toThrow("expects an AbortSignal, such as request.signal");
 });

@@ -187,7 +187,7 @@ it("`skein access test` says which rule decides", async () => {
 		runCommand(process.execPath, [CLI, "access", "test", "--config", config, "--identity", ...args]);
 	expect(await test("web", "call", "my-app/add")).toMatchObject({ code: 0, stdout: "allowed: access[0] allows it\n" });
 	const high = await test("web", "call", "my-app/add", "--priority", "9");
-	expect(high).toMatchObject({ code: 1, stdout: "refused: access[0] allows it up to priority 5, and not with 9\n" });
+	expect(high).toMatchObject({ code: 1, stdout: "refused: access[0] allows it up to priority 5, but not with 9\n" });
 	const logs = await test("spiffe://acme/batch", "use", "files/logs");
 	expect([logs.stdout, (await test("spiffe://acme/batch", "use", "files")).code]).toEqual([
 		"allowed: access[3] allows it\n",

@@ -161,7 +161,10 @@ describe("skein cluster", () => {
 		expect(stdout).toContain(`sent SIGTERM to node-2, process ${before[1]!.pid}`);
 		expect(stdout).toContain("not replayed: the 250 ms for which node-2 was down");
 		// A killed node could not have said why.
-		expect(await ended).toMatchObject({ code: "SKEIN_TASK_LOST", message: expect.stringContaining("was told to end") });
+		expect(await ended).toMatchObject({
+			code: "SKEIN_TASK_LOST",
+			message: expect.stringContaining("is shutting down"),
+		});
 		await expect.poll(() => nodes()[1]).toSatisfy(({ pid, runs }) => runs && pid !== before[1]!.pid);
 	});
 

@@ -84,7 +84,7 @@ describe("a call for one node", () => {
 	it("fails with the names that there are when there is no such node", async () => {
 		await expect(program.place().onNode("c").spawnFn(add, 1, 1)).rejects.toMatchObject({
 			code: "SKEIN_UNSCHEDULABLE",
-			message: expect.stringMatching(/^skein-e2e\/add: there is no node c, or it is gone; there is .*a, .*b/),
+			message: expect.stringMatching(/^skein-e2e\/add: there is no node c, or it is gone; available nodes: .*a, .*b/),
 		});
 	});
 
@@ -131,7 +131,9 @@ describe("calls that wait", () => {
 		const waits = held.withPendingTimeout("50ms").spawnFn(add, 1, 1);
 		await expect(waits).rejects.toMatchObject({
 			code: "SKEIN_PENDING_TIMEOUT",
-			message: expect.stringMatching(/no node took it within 50 ms: 0\/3 nodes fit: .*lack slots \(need 2, have 0\)/),
+			message: expect.stringMatching(
+				/no node accepted it within 50 ms: 0\/3 nodes fit: .*lack slots \(need 2, have 0\)/,
+			),
 		});
 		await first;
 		expect(program.metrics().pending).toBe(0);

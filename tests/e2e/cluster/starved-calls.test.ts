@@ -8,7 +8,7 @@ it("a task that awaits what needs its own resource is warned of, with both funct
 	const handle = runtime.spawnFn(film);
 	await vi.waitFor(() => expect(warned).toHaveBeenCalled(), 60_000);
 	expect(warned.mock.calls[0]![0]).toMatch(
-		/^skein-e2e\/frame waits for slots, and skein-e2e\/film, whose task called it, holds slots/,
+		/^skein-e2e\/frame is waiting for slots, but its ancestor task skein-e2e\/film holds slots/,
 	);
 	expect(handle.explain()).toEqual({ summary: "it runs on node lone", scores: {}, rejections: {} });
 	handle.abort();

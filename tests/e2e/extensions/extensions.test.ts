@@ -129,6 +129,6 @@ it("a definition that cannot work is refused where it is written", () => {
 	expect(() => defineStateStore({ scheme: "file", open })).toThrow('"file" is a built-in scheme');
 	expect(() => defineStateStore({ scheme: "redis" } as never)).toThrow('"redis" has no function open');
 	expect(() => defineSource({ scheme: "s3" } as never)).toThrow('defineSource: "s3" is a built-in scheme');
-	expect(() => defineScore({ name: "load", prepare: () => undefined })).toThrow("is the name of more than one");
-	expect(() => defineScore({ name: "mine" } as never)).toThrow('"mine" has no function prepare');
+	expect(() => defineScore({ name: "load", prepare: () => undefined })).toThrow("is used by more than one");
+	expect(() => defineScore({ name: "mine" } as never)).toThrow('"mine" has no prepare function');
 });

@@ -105,7 +105,7 @@ describe("a service", () => {
 		expect(loaded.map(({ events }) => events)).toEqual([["started"]]);
 		defineService({ name, functions: [...functions, "shelf/none"], module, load });
 		await using other = await createRuntime({ node: { name: "other" }, pool: { threads: 0 } });
-		await expect(other.spawnFn(kept)).rejects.toThrow("is listed with other functions than it has");
+		await expect(other.spawnFn(kept)).rejects.toThrow("differ from those that it has");
 	});
 });
 

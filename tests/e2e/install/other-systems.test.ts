@@ -13,8 +13,11 @@ const project = userProject({ "app.js": PROGRAM });
 afterAll(() => project[Symbol.dispose]());
 
 it.each([
-	["darwin", /not tested on macOS\. These are not there: mounts, sandboxes, [^.]*\.\n/],
-	["win32", /not tested on Windows\. These are not there: mounts, .* unix:\/\/ there: use tcp:\/\//],
+	["darwin", /not tested on macOS\. These features are not available: mounts, sandboxes, [^.]*\.\n/],
+	[
+		"win32",
+		/not tested on Windows\. These features are not available: mounts, .* unix:\/\/ are not available either: use tcp:\/\//,
+	],
 ])("a program on %s is told once, at its start, what is missing there", async (system, warning) => {
 	const { code, stderr } = await project.node("app.js", system);
 	expect([code, stderr]).toEqual([0, expect.stringMatching(warning)]);

@@ -52,7 +52,8 @@ it.each(["json", "text"])(
 		await program.shutdown();
 
 		const runs = `node a runs and listens on ${address}`;
-		const late = "node a ends, and 1 call (1 of skein-e2e/ignoreAll for batch) did not finish within 1000 ms";
+		const late =
+			"node a is shutting down, and 1 call (1 of skein-e2e/ignoreAll for batch) did not finish within 1000 ms";
 		const wanted = [
 			runs,
 			"node a changed: +disk=ssd, by batch",

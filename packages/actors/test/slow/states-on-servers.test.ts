@@ -45,7 +45,7 @@ describe.concurrent.each([
 				const warned = once(process, "warning");
 				const store = await open(servers[0]!.uri);
 				await store.load("any");
-				expect(String(await warned)).toMatch(/a cluster of NATS 2\.\d\.\d+ may accept two writers/);
+				expect(String(await warned)).toMatch(/a NATS 2\.\d\.\d+ cluster may accept two concurrent writes to/);
 				await store.close();
 			});
 		else stateStoreConformance({ describe, it }, "it", { open: () => open(servers[opened++ % 3]!.uri), missing });

@@ -57,7 +57,7 @@ export function describeOperation({ verb, what, part, isWrite }: Operation): str
 	if (verb === "call") return `call ${what}`;
 	if (verb === "use")
 		return part === undefined ? `use the service ${what}` : `use ${what}/${part}${isWrite ? WRITE : ""}`;
-	return verb === "change" ? "change labels and taints, or stop calls of others" : "ask about the tasks of others";
+	return verb === "change" ? "change labels and taints, or stop other callers' calls" : "inspect other callers' tasks";
 }
 
 function isGranted({ call = [], use = [], ...rule }: AccessRule, { verb, what = "", ...asked }: Operation): boolean {
@@ -91,8 +91,8 @@ function isPartGranted(
 function findLimit(place: NonNullable<AccessRule["place"]>, operation: Operation): string | undefined {
 	const { maxPriority = Number.POSITIVE_INFINITY, maxGpus = Number.POSITIVE_INFINITY, tolerations = "*" } = place;
 	const { priority = 0, gpus = 0, taints = [] } = operation;
-	if (priority > maxPriority) return ` up to priority ${maxPriority}, and not with ${priority}`;
-	if (gpus > maxGpus) return ` with up to ${maxGpus} GPUs, and not with ${gpus}`;
+	if (priority > maxPriority) return ` up to priority ${maxPriority}, but not with ${priority}`;
+	if (gpus > maxGpus) return ` with up to ${maxGpus} GPUs, but not with ${gpus}`;
 	const taint = taints.find((key) => !fits(tolerations, key));
 	return taint === undefined ? undefined : `, but not on a node with the taint ${taint}`;
 }
@@ -130,16 +130,21 @@ const ruleTable = {
 export function resolveAccess({ access, tls, secret }: SkeinConfig, source: string): readonly AccessRule[] | undefined {
 	if (access === undefined) return undefined;
 	if (tls === undefined && secret === undefined) {
-		throw invalid(source, "access", "beside certificates (`tls`) or a `secret`, by which peers are known", access);
+		throw invalid(
+			source,
+			"access",
+			"used together with certificates (`tls`) or a `secret`, which identify peers",
+			access,
+		);
 	}
 	for (const [index, rule] of access.entries()) {
 		const here = `access[${index}]`;
 		checkShape(rule, ruleTable, source, here);
 		if ([rule.identity ?? []].flat().length === 0)
-			throw invalid(source, `${here}.identity`, "a name, or several", rule.identity);
+			throw invalid(source, `${here}.identity`, "a name or a list of names", rule.identity);
 		const isKnown = tls !== undefined || fits(rule.identity, SECRET_IDENTITY);
 		if (isKnown) continue;
-		const wants = `"${SECRET_IDENTITY}" or "*": without certificates (\`tls\`) all who have the secret are one`;
+		const wants = `"${SECRET_IDENTITY}" or "*": without certificates (\`tls\`), all peers that have the secret share one identity`;
 		throw invalid(source, `${here}.identity`, wants, rule.identity);
 	}
 	return access;
@@ -181,19 +186,19 @@ const findSpace = (pattern: string): string | undefined =>
 	pattern.trim() === pattern && pattern !== "" ? undefined : "it is empty, or has spaces around it";
 
 const findInIdentity = (pattern: string): string | undefined =>
-	/^(?:CN=|DNS:|URI:)/i.test(pattern) ? "write the name alone, without what is before it" : findSpace(pattern);
+	/^(?:CN=|DNS:|URI:)/i.test(pattern) ? "write only the name, without its prefix" : findSpace(pattern);
 
 /** A function that is not here may be on other nodes, so only a wrong capital letter is certain. */
 function findInCall(pattern: string, ids: readonly string[]): string | undefined {
 	if (fits(pattern, "") || ids.some((id) => fits(pattern, id))) return undefined;
 	const near = ids.find((id) => fits(pattern.toLowerCase(), id.toLowerCase()));
-	return near === undefined ? undefined : `capital letters matter, and the function is ${near}`;
+	return near === undefined ? undefined : `ids are case-sensitive, and the function is ${near}`;
 }
 
 function findInUse(pattern: string, { services, folders }: KnownNames): string | undefined {
 	// Without the product there are no services to compare with.
 	if (services.length === 0 || services.some(({ name }) => fits(pattern, name))) return undefined;
-	if (/^[^/]*:write$/.test(pattern)) return `name a folder, or all of them: "${pattern.replace(":", "/*:")}"`;
+	if (/^[^/]*:write$/.test(pattern)) return `name a directory, or all of them: "${pattern.replace(":", "/*:")}"`;
 	const [service = "", ...rest] = (writtenBy(pattern) ?? pattern).split("/");
 	const known = services.find(({ name }) => fits(service, name));
 	const names = services.map(({ name }) => name);
@@ -201,7 +206,7 @@ function findInUse(pattern: string, { services, folders }: KnownNames): string |
 	if (known.hasParts !== true) return `the service ${known.name} has no parts, so write "${known.name}"`;
 	const part = rest.join("/");
 	if (folders.length === 0 || folders.some((folder) => fits(part, folder))) return undefined;
-	return `this node offers no such folder${hint(part, folders)}`;
+	return `this node serves no such directory${hint(part, folders)}`;
 }
 
 function hint(written: string, known: readonly string[]): string {

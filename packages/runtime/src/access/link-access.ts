@@ -78,7 +78,7 @@ export class LinkAccess implements CallerAccess {
 	#require(operation: Operation): void {
 		const { allowed, why } = this.#decide(operation);
 		if (allowed) return;
-		const { identity = "a peer without a name", node } = this.#options;
+		const { identity = "an unauthenticated peer", node } = this.#options;
 		const what = describeOperation(operation);
 		const message = `"${identity}" may not ${what} on node ${node().name}: ${why}`;
 		throw new SkeinError("SKEIN_ACCESS_DENIED", message, { details: { identity, operation: what } });
@@ -86,7 +86,7 @@ export class LinkAccess implements CallerAccess {
 
 	#decide(operation: Operation): ReturnType<typeof decideAccess> {
 		const { rules, identity } = this.#options;
-		if (identity === undefined) return { allowed: false, why: "it has proved no name" };
+		if (identity === undefined) return { allowed: false, why: "it is not authenticated" };
 		return decideAccess(rules, identity, operation);
 	}
 }

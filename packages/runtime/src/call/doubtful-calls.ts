@@ -108,7 +108,7 @@ export class DoubtfulCalls {
 			return hold(
 				call,
 				doubt.later,
-				`node ${node} has not said yet whether earlier calls for the same receiver have begun`,
+				`node ${node} has not yet confirmed whether earlier calls to the same receiver have started`,
 			);
 		}
 		return false;
@@ -120,7 +120,7 @@ export class DoubtfulCalls {
 		const instance = this.#options.peer(node)?.instance;
 		for (const { peer, calls, behind } of this.#doubts.values()) {
 			if (behind === undefined || peer.instance !== instance || calls.every(({ to }) => to !== undefined)) continue;
-			return hold(call, behind, `node ${node} has not said yet whether earlier calls have begun`);
+			return hold(call, behind, `node ${node} has not yet confirmed whether earlier calls have started`);
 		}
 		return false;
 	}

@@ -76,7 +76,7 @@ export class GangCalls {
 	/** Called when a member will never come. */
 	end(gang: Gang): void {
 		if (gang.isOver) return;
-		const message = "another member of the gang ended before all had their nodes";
+		const message = "another member of the gang ended before all members were placed";
 		this.#fail(gang, () => new SkeinError("SKEIN_TASK_CANCELLED", message));
 	}
 

@@ -30,7 +30,7 @@ export function joinStacks(error: unknown, spawned: { readonly stack?: string } 
 	const caller =
 		frames.length > 0
 			? frames.join("\n")
-			: `    (only the first ${STACKS_PER_TURN} spawns of a turn, and ${STACKS_PER_WINDOW} in ${WINDOW} ms, keep their stack)`;
+			: `    (only the first ${STACKS_PER_TURN} spawns of an event loop turn, and ${STACKS_PER_WINDOW} in ${WINDOW} ms, record their stack)`;
 	Object.defineProperty(error, "stack", {
 		value: `${own}${MARK}${where}, spawned ---\n${caller}`,
 		configurable: true,

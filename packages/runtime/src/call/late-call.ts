@@ -11,7 +11,7 @@ const MOST_LOSSES = 20;
 const TOO_LATE: CallFailure = {
 	kind: "cancelled",
 	deadline: true,
-	error: new Error("it still waited until its receiver had started, or was found"),
+	error: new Error("it was still waiting for its receiver to start or to be found"),
 };
 
 export class LateCall implements Follower {

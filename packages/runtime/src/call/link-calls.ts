@@ -238,7 +238,7 @@ class UnlinkedCalls {
 		this.#kept.keep(call.call, frame);
 		member.count(call.load);
 		if (call.booking !== undefined) member.book(call.booking);
-		const summary = `it waits for a link to node ${member.name}`;
+		const summary = `it is waiting for a link to node ${member.name}`;
 		call.waiting = () => ({ summary, scores: {}, rejections: {} });
 		let window = this.#windows.get(member);
 		if (window === undefined) {

@@ -31,7 +31,7 @@ export function hopeless(
 	const who = unfit.map((peer) => `${peer.name} has ${peer.contractOf(id)}`).join(", ");
 	return new SkeinError(
 		"SKEIN_CONTRACT_MISMATCH",
-		`${id}: this program was built with the contract ${contract}, and no node fits it: ${who}; bring nodes of this version up, or see what changed with \`skein check\``,
+		`${id}: this program was built with the contract ${contract}, and no node is compatible with it: ${who}; start nodes with this version, or see what changed with \`skein check\``,
 		{ details: { id, contract, nodes: Object.fromEntries(unfit.map((peer) => [peer.name, peer.contractOf(id)])) } },
 	);
 }
@@ -49,13 +49,13 @@ export function noNode(
 	// Links come up in any order. The names are sorted, so that the same cluster always gives the same message.
 	const sorted = others.toSorted((one, other) => one.localeCompare(other, "en", { numeric: true }));
 	const known = [...sorted.slice(0, MOST_NAMES), ...(others.length > MOST_NAMES ? ["…"] : [])].join(", ");
-	const message = `${id}: there is no node ${name}, or it is gone; there is ${known || "none"}${notReached(missing)}`;
+	const message = `${id}: there is no node ${name}, or it is gone; available nodes: ${known || "none"}${notReached(missing)}`;
 	return new SkeinError("SKEIN_UNSCHEDULABLE", message, { details: { node: name } });
 }
 
 /** The call is for one node only, and no link to that can be made. */
 export function unreached(id: string, name: string): SkeinError {
-	const message = `${id}: node ${name} cannot be reached, though others say that it lives`;
+	const message = `${id}: node ${name} cannot be reached, although other nodes report that it is alive`;
 	return new SkeinError("SKEIN_UNSCHEDULABLE", message, { details: { node: name } });
 }
 
@@ -68,7 +68,7 @@ function unschedulable(call: OutgoingCall, placement: Unplaced, missing: readonl
 }
 
 function notReached(missing: readonly MissingSeed[]): string {
-	const away = missing.map(({ uri, error }) => `${uri} (${error instanceof Error ? error.message : "no answer"})`);
+	const away = missing.map(({ uri, error }) => `${uri} (${error instanceof Error ? error.message : "no response"})`);
 	return away.length === 0 ? "" : `; not reached: ${away.join(", ")}`;
 }
 
@@ -81,12 +81,17 @@ export const noThreads = (call: OutgoingCall, shared: boolean): SkeinError => {
 };
 
 export const overloaded = (waiting: number): SkeinError =>
-	new SkeinError("SKEIN_OVERLOADED", `${waiting} calls wait already; await some before spawning more, or add nodes`);
+	new SkeinError(
+		"SKEIN_OVERLOADED",
+		`${waiting} calls are already waiting; await some before spawning more, or add nodes`,
+	);
 
 export function tookTooLong(call: OutgoingCall, milliseconds: number): SkeinError {
-	const { summary, remedy } = call.waiting?.() ?? { summary: "nodes refused it, as others were faster" };
+	const { summary, remedy } = call.waiting?.() ?? {
+		summary: "nodes rejected it, because other calls took their capacity first",
+	};
 	const change = remedy === undefined ? "" : `; ${remedy}`;
-	const message = `${call.entry.id}: no node took it within ${milliseconds} ms: ${summary}${change}`;
+	const message = `${call.entry.id}: no node accepted it within ${milliseconds} ms: ${summary}${change}`;
 	return new SkeinError("SKEIN_PENDING_TIMEOUT", message);
 }
 

@@ -79,7 +79,7 @@ export class SpawnedCall extends OutgoingCall {
 	/** The task's output in order, until the task ends. @throws SKEIN_TASK_LOGS if the caller did not ask for logs */
 	logs(): StreamInbox {
 		if (this.plan.logs) return this.#told().inbox(LOG_STREAM);
-		const message = `task ${this.id} (${this.entry.id}) prints where it runs; for its logs spawn it with place().withLogs()`;
+		const message = `task ${this.id} (${this.entry.id}) prints to the console of its node; to read its logs, spawn it with place().withLogs()`;
 		throw new SkeinError("SKEIN_TASK_LOGS", message);
 	}
 
@@ -189,7 +189,7 @@ export class SpawnedCall extends OutgoingCall {
 			const goesOn = failure.mayHaveRun ? late?.doubts(failure) : late?.follows(error, false);
 			if (goesOn !== true) this.#finish("lost", error);
 		} else if (failure.deadline) {
-			const inherited = this.timeout === this.plan.timeout ? "" : " that the task which made it had left";
+			const inherited = this.timeout === this.plan.timeout ? "" : " that remained of its parent task's deadline";
 			const message = `${what} did not finish within the ${Math.ceil(this.timeout)} ms${inherited} and was aborted${whyOf(failure)}`;
 			this.#finish("cancelled", new JoinError("SKEIN_TASK_DEADLINE", message, { taskId }));
 		} else {

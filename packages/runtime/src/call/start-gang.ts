@@ -43,12 +43,12 @@ function startAll(caller: Caller, members: readonly Member[]): void {
 async function startLater(caller: Caller, members: readonly Member[], first: Promise<unknown>): Promise<void> {
 	const ended = Promise.race(members.map(({ call }) => call.ended()));
 	for (const { call } of members)
-		call.waiting = () => ({ summary: "its gang waits until a kept result is ready", scores: {}, rejections: {} });
+		call.waiting = () => ({ summary: "its gang is waiting for a kept result", scores: {}, rejections: {} });
 	// A result may be lost while another one is made.
 	for (let waits: Promise<unknown> | undefined = first; waits !== undefined; ) {
 		await Promise.race([waits, ended]);
 		if (members.some(({ call }) => call.phase === "done" || call.abortAsked))
-			throw new SkeinError("SKEIN_TASK_CANCELLED", "another member of the gang ended before all had their nodes");
+			throw new SkeinError("SKEIN_TASK_CANCELLED", "another member of the gang ended before all members were placed");
 		waits = waitInside(members.map(({ args }) => args));
 	}
 	startAll(caller, members);

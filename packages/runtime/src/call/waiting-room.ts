@@ -108,7 +108,7 @@ export class WaitingRoom {
 	/** Says where the call runs, or why it waits, or where it would go now and why. */
 	explain({ waiting, plan, phase, node, queued }: OutgoingCall): Explanation {
 		const { scheduler, view } = this.#options;
-		if (phase === "done") return { summary: "it is over", scores: {}, rejections: {} };
+		if (phase === "done") return { summary: "it has finished", scores: {}, rejections: {} };
 		if (phase === "running" && !queued) return { summary: `it runs on node ${node}`, scores: {}, rejections: {} };
 		return waiting?.() ?? scheduler.place(plan.request, view(plan.looks)).explain();
 	}

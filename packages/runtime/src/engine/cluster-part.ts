@@ -154,8 +154,8 @@ export function createClusterPart(
 function warnUnreachable(name: string, uri: string, error: unknown): void {
 	const why = error instanceof Error ? error.message : String(error);
 	const message =
-		`node ${name} cannot be reached at ${uri}, where others of its cluster have a link to it: ${why}. ` +
-		"Calls from here do not run there, unless it dials this node. Let it listen on an address that all can dial";
+		`node ${name} cannot be reached at ${uri}, although other nodes of its cluster are linked to it: ${why}. ` +
+		"Calls from this node cannot run there unless it dials this node. Make it listen on an address that all nodes can reach";
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TRANSPORT_UNREACHABLE" });
 }
 

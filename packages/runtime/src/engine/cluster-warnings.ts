@@ -28,7 +28,7 @@ export class ClusterWarnings {
 	open(): void {
 		this.#timer = this.#clock.schedule(START, () => {
 			this.#timer = undefined;
-			for (const { uri, state, reason = "there is no answer so far" } of this.#table().addresses) {
+			for (const { uri, state, reason = "no response yet" } of this.#table().addresses) {
 				if (this.#met.has(uri)) continue;
 				if (state === "known" || state === "silent") this.#warn("SKEIN_TRANSPORT_UNREACHABLE", notMet(uri, reason));
 			}
@@ -53,7 +53,7 @@ export class ClusterWarnings {
 }
 
 const notMet = (uri: string, reason: string): string =>
-	`no node has answered at ${uri}, which is configured: ${reason}. It is dialled again and again`;
+	`no node responded at the configured address ${uri}: ${reason}. Retrying in the background`;
 
 /**
  * The milliseconds after which calls are placed at the latest. Before that, only the nodes that answered first would get

@@ -82,12 +82,12 @@ export class ControlDesk {
 			}
 			const known = this.#options.membership().peers();
 			const names = known.map((one) => one.name).join(", ") || "none";
-			throw new SkeinError("SKEIN_LINK_CLOSED", `there is no link to a node ${name}; linked are: ${names}`);
+			throw new SkeinError("SKEIN_LINK_CLOSED", `there is no link to a node named ${name}; linked nodes: ${names}`);
 		}
 		await new Promise<void>((resolve, reject) => {
 			const timer = this.#options.clock.schedule(SEARCH_TIME, () => {
 				this.#described.delete(told);
-				reject(new SkeinError("SKEIN_LINK_TIMEOUT", `node ${name} did not answer within ${SEARCH_TIME} ms`));
+				reject(new SkeinError("SKEIN_LINK_TIMEOUT", `node ${name} did not respond within ${SEARCH_TIME} ms`));
 			});
 			const told = (who: string): void => {
 				if (who !== name) return;

@@ -26,7 +26,7 @@ export async function drainWithin(engine: Engine, grace: number, clock: Clock): 
 	const { name } = engine.node.description;
 	if (grace === 0) {
 		const cut = engine.node.calls();
-		const message = `node ${name} ends at once, and ends ${nameCalls(engine, cut)}`;
+		const message = `node ${name} is shutting down without a grace period, and aborts ${nameCalls(engine, cut)}`;
 		if (cut.length > 0) sayInLog({ node: name, level: "warn", message });
 		await Promise.race([engine.cleanUp(), wait(clock, CLEAN_UP)]);
 		return;
@@ -34,7 +34,7 @@ export async function drainWithin(engine: Engine, grace: number, clock: Clock): 
 	const waitPart = (part: number): Promise<void> => Promise.race([drained, wait(clock, part * grace)]);
 	await waitPart(BEFORE_SIGNALS);
 	if (isDrained) return;
-	const message = `node ${name} was told to end, and the task did not finish within the grace period of ${grace} ms`;
+	const message = `node ${name} is shutting down, and the task did not finish within the grace period of ${grace} ms`;
 	const error = new SkeinError("SKEIN_TASK_EVICTED", message);
 	engine.hurry(error);
 	await waitPart(1 - BEFORE_SIGNALS);
@@ -42,10 +42,13 @@ export async function drainWithin(engine: Engine, grace: number, clock: Clock): 
 	const late = engine.node.calls();
 	// A service may still be needed although no call runs.
 	if (late.length === 0) return;
-	process.emitWarning(`node ${name} ends, and ${nameCalls(engine, late)} did not finish within ${grace} ms`, {
-		type: "SkeinWarning",
-		code: error.code,
-	});
+	process.emitWarning(
+		`node ${name} is shutting down, and ${nameCalls(engine, late)} did not finish within ${grace} ms`,
+		{
+			type: "SkeinWarning",
+			code: error.code,
+		},
+	);
 	// The program's own calls are cancelled, as whoever ends a runtime expects.
 	for (const call of late) if (call.sink !== engine.dispatcher) call.onReply(failureFrame(FrameKind.lost, error));
 }

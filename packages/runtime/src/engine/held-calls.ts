@@ -46,7 +46,7 @@ export class HeldCalls {
 	 */
 	add(frame: Frame): boolean {
 		const call = frameCall(frame.view, frame.start);
-		if (this.#calls.has(call)) throw new SkeinError("SKEIN_LINK_FRAME", `two calls of the number ${call}`);
+		if (this.#calls.has(call)) throw new SkeinError("SKEIN_LINK_FRAME", `two calls have the number ${call}`);
 		const bytes = costOf(frame);
 		if (this.#bytes + bytes > MOST_BYTES) return false;
 		this.#bytes += bytes;
@@ -86,7 +86,7 @@ export class HeldCalls {
 	countUnread(): void {
 		this.#unread += 1;
 		if (this.#unread <= this.#window) return;
-		throw new SkeinError("SKEIN_LINK_FRAME", `${this.#window} answers were not read, and calls kept coming`);
+		throw new SkeinError("SKEIN_LINK_FRAME", `the peer kept sending calls without reading ${this.#window} responses`);
 	}
 
 	/** Called when the peer has read all answers. */

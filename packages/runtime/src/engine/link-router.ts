@@ -181,23 +181,23 @@ export class LinkRouter implements ReplySink {
 		const { window } = this.#options;
 		this.read = (this.read + 1) >>> 0;
 		if (this.read === 1) this.#begin(frame);
-		if (this.#open >= window) this.#refuse(frame, `${window} calls are without an answer`);
+		if (this.#open >= window) this.#refuse(frame, `${window} calls are in flight`);
 		else if (!this.#isFull && this.#held.size === 0) {
 			this.#open += 1;
 			this.#submit(frame);
 		} else if (this.#held.add(frame)) this.#open += 1;
-		else this.#refuse(frame, "the calls that wait until answers are read are too large");
+		else this.#refuse(frame, "the calls held back by unread responses are too large");
 	}
 
 	/** @throws SKEIN_LINK_TIMEOUT if the peer has been told that none of these calls begins */
 	#begin(frame: Frame): void {
 		this.first = firstTask(frame);
 		if (this.#options.isGivenUp?.(this.first) !== true) return;
-		throw new SkeinError("SKEIN_LINK_TIMEOUT", `node ${this.#peer.name} has given this link up`);
+		throw new SkeinError("SKEIN_LINK_TIMEOUT", `node ${this.#peer.name} has abandoned this link`);
 	}
 
 	#refuse({ view, start }: Frame, why: string): void {
-		const message = `node ${this.#peer.name} has called enough over one link: ${why}`;
+		const message = `node ${this.#peer.name} exceeded the limits of its link: ${why}`;
 		this.#answerUnasked();
 		this.#answer(frameCall(view, start), FrameKind.refused, new SkeinError("SKEIN_NODE_OVERLOADED", message));
 	}
@@ -265,7 +265,7 @@ export class LinkRouter implements ReplySink {
 		if (frameSections(view, start) === 0 || findStreams(bytes, view, start) === undefined) return undefined;
 		const { maxStreams } = this.#options;
 		if (this.#streamed.size >= maxStreams) {
-			const message = `${maxStreams} calls with streams run here for node ${this.#peer.name}, which is the limit of a link`;
+			const message = `${maxStreams} streaming calls from node ${this.#peer.name} are running here, which is the limit for one link`;
 			return new SkeinError("SKEIN_NODE_OVERLOADED", message);
 		}
 		this.#streamed.add(call);

@@ -24,13 +24,13 @@ import { threadOptions } from "./thread-options.js";
 
 /** Under Bun, a worker thread with its flags never answers, or ends the whole process. */
 const NO_THREADS =
-	"pool.threads: Skein has no threads under Bun; run the program with Node.js or Deno, or set pool: { threads: 0 } and call functions of other nodes";
+	"pool.threads: Skein does not support worker threads under Bun; run the program with Node.js or Deno, or set pool: { threads: 0 } and call functions on other nodes";
 
 const NO_FILE =
-	"context: threads import the configuration file to get the same instances, and there is none; write `context` into skein.config.ts";
+	"context: threads import the configuration file to get the same instances, but there is no such file; set `context` in skein.config.ts";
 
 const ONLY_LINUX =
-	"mounts, sandboxes, limits by cgroups, memory that processes share, and ending the programs that a task's programs have started";
+	"mounts, sandboxes, cgroup limits, shared memory between processes, and stopping the descendants of a task's child processes";
 
 /** The warning is given once, and only by the process that a person has started. */
 let knowsOfSystem = false;
@@ -39,8 +39,9 @@ function warnOfSystem(): void {
 	if (knowsOfSystem || process.platform === "linux" || process.send !== undefined) return;
 	knowsOfSystem = true;
 	const name = { darwin: "macOS", win32: "Windows" }[process.platform as string] ?? process.platform;
-	const more = name === "Windows" ? " Neither are spawnProcess and unix:// there: use tcp://, or --transport tcp." : "";
-	process.emitWarning(`Skein is not tested on ${name}. These are not there: ${ONLY_LINUX}.${more}`, {
+	const more =
+		name === "Windows" ? " spawnProcess and unix:// are not available either: use tcp://, or --transport tcp." : "";
+	process.emitWarning(`Skein is not tested on ${name}. These features are not available: ${ONLY_LINUX}.${more}`, {
 		type: "SkeinWarning",
 		code: "SKEIN_OTHER_SYSTEM",
 		detail: "NODE_OPTIONS=--disable-warning=SKEIN_OTHER_SYSTEM hides this.",
@@ -136,7 +137,7 @@ const FLAGS = [
 export function findOverruled(limits: ResolvedConfig["pool"]["resourceLimits"], flags: string): string | undefined {
 	const overruled = FLAGS.flatMap(({ limit, flag }) => {
 		const found = limits?.[limit] === undefined ? undefined : flag.exec(flags)?.[0];
-		return found === undefined ? [] : [`pool.resourceLimits.${limit} has no effect beside ${found}`];
+		return found === undefined ? [] : [`pool.resourceLimits.${limit} is overridden by ${found}`];
 	});
 	if (overruled.length === 0) return undefined;
 	return `${overruled.join(", and ")}: Node.js gives each worker thread the value of the flag; start the process without it`;

@@ -66,7 +66,7 @@ export class NodeLinks {
 	callsRead(first: string): number {
 		for (const [link, router] of this.#routers) {
 			if (router.first !== first) continue;
-			void link.close(new SkeinError("SKEIN_LINK_TIMEOUT", "the other side has given this link up"));
+			void link.close(new SkeinError("SKEIN_LINK_TIMEOUT", "the peer has abandoned this link"));
 			router.abandon();
 			this.#remember(router);
 			return router.read;

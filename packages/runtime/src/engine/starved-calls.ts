@@ -48,7 +48,7 @@ export class StarvedCalls {
 			const { amounts } = holder;
 			const shared = Object.keys(call.plan.amounts ?? {}).find((name) => (amounts[name] ?? 0) > 0);
 			if (shared === undefined) continue;
-			const message = `${call.entry.id} waits for ${shared}, and ${holder.function}, whose task called it, holds ${shared}: if that task awaits it, both may wait for ever; give ${holder.function} no ${shared}, or have more of it`;
+			const message = `${call.entry.id} is waiting for ${shared}, but its ancestor task ${holder.function} holds ${shared}: if that task awaits it, they may deadlock; do not let ${holder.function} request ${shared}, or add capacity`;
 			if (this.#told.has(message)) return;
 			if (this.#suspicions.size === 0) this.#clock.schedule(SILENT_WAIT, this.#look);
 			this.#suspicions.set(call, { since: this.#clock.now(), message });

@@ -177,7 +177,7 @@ export class Upcalls {
 	#entry(origin: UpcallOrigin, index: number): RegisteredFunction {
 		const source = origin.function(index);
 		if (source === undefined)
-			throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", `a thread asked for function ${index}, which it did not name`);
+			throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", `a thread requested function ${index}, which it had not declared`);
 		return learnFunction(source, this.#options.functions);
 	}
 }
@@ -235,6 +235,6 @@ class RelayedGangs {
 			return gang;
 		}
 		if (!known.gang.isOver) return known.gang;
-		throw new SkeinError("SKEIN_TASK_CANCELLED", "the gang came to nothing before all of its members were made");
+		throw new SkeinError("SKEIN_TASK_CANCELLED", "the gang was abandoned before all of its members were spawned");
 	}
 }

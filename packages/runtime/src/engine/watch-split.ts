@@ -53,8 +53,8 @@ export function watchSplit(
 
 function warnCutOff(name: string): void {
 	const message =
-		`node ${name} is cut off from the part of its cluster that continues (cluster.split). It ends everything that a cluster ` +
-		"may have only once, and begins nothing of that kind. It takes part again by itself when it reaches the other nodes";
+		`node ${name} is cut off from the surviving side of a network partition (cluster.split). It stops everything that must be unique in a ` +
+		"cluster, and starts nothing of that kind. It rejoins automatically when it can reach the other nodes";
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CLUSTER_SPLIT" });
 }
 
@@ -70,7 +70,7 @@ export function splitLease(options: SplitLeaseOptions): (claim: LeaseClaim) => P
 			return await askForLease(options, claim);
 		} catch (error) {
 			const why = error instanceof Error ? error.message : String(error);
-			const message = `the server of cluster.split.lease does not give the lease that decides who goes on after a cut: ${why}`;
+			const message = `could not acquire the split-brain lease from the server in cluster.split.lease: ${why}`;
 			process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CLUSTER_SPLIT" });
 			return false;
 		}

@@ -45,7 +45,7 @@ export function provideObjectStore(given: () => Promise<ObjectStore>): void {
 }
 
 export async function openObjectStore(): Promise<ObjectStore> {
-	if (load === undefined) throw new Error("no module keeps values: call provideObjectStore() first");
+	if (load === undefined) throw new Error("no object store is registered: call provideObjectStore() first");
 	return load();
 }
 

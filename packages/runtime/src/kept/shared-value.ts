@@ -197,7 +197,7 @@ const notComputedErrors = new WeakSet<object>();
 function notComputed({ address: { id, node, of } }: StoredObject, error: unknown): SkeinError {
 	const cause = notComputedErrors.has(error as object) ? (error as Error).cause : error;
 	const why = cause instanceof Error ? cause.message : String(cause);
-	const message = `the result of ${of}, kept on node ${node}, was lost, and could not be computed again: ${why}`;
+	const message = `the result of ${of}, kept on node ${node}, was lost, and could not be recomputed: ${why}`;
 	const gone = new SkeinError("SKEIN_OBJECT_GONE", message, { details: { object: id, node }, cause });
 	notComputedErrors.add(gone);
 	return gone;

@@ -32,7 +32,9 @@ export function explainPlaceVerb(name: string, entry: string): void {
 	Object.defineProperty(verbs, name, {
 		configurable: true,
 		value: () => {
-			throw new TypeError(`place().${name} needs an import without names, which TypeScript keeps: import "${entry}"`);
+			throw new TypeError(
+				`place().${name} needs a side-effect import, which TypeScript does not remove: import "${entry}"`,
+			);
 		},
 	});
 }

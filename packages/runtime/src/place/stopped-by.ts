@@ -35,7 +35,7 @@ const callsOf = new WeakMap<AbortSignal, CallsOfSignal>();
 /** Returns a function that puts a call under the signal, and returns the call. If the signal has fired already, it is aborted at once. */
 export function stoppedBy(signal: AbortSignal): <C extends Call>(call: C) => C {
 	if (!(signal instanceof AbortSignal)) {
-		throw new SkeinError("SKEIN_SCHEDULER_INVALID", "withSignal wants an AbortSignal, such as request.signal");
+		throw new SkeinError("SKEIN_SCHEDULER_INVALID", "withSignal expects an AbortSignal, such as request.signal");
 	}
 	const calls = callsOf.get(signal) ?? new CallsOfSignal(signal);
 	callsOf.set(signal, calls);

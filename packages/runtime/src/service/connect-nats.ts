@@ -59,7 +59,7 @@ let hasWarned = false;
 function warnOfOld(version: string): void {
 	if (hasWarned || !/^2\.\d\./.test(version)) return;
 	hasWarned = true;
-	const what = `a cluster of NATS ${version} may accept two writers of one record at the same moment; use 2.11 or later`;
+	const what = `a NATS ${version} cluster may accept two concurrent writes to one record; use 2.11 or later`;
 	process.emitWarning(what, { type: "SkeinWarning" });
 }
 

@@ -22,7 +22,7 @@ export const findServed = (): Served | undefined => findCurrentTask()?.owner as 
 export function currentService<S extends ServiceOf<never>>(): S {
 	const served = findServed();
 	if (served !== undefined) return served.service as S;
-	throw new SkeinError("SKEIN_TASK_NONE", "currentService(): no function of a service runs here");
+	throw new SkeinError("SKEIN_TASK_NONE", "currentService() was called outside a service function");
 }
 
 /**

@@ -30,7 +30,7 @@ export class CutNetwork {
 	/** @throws SKEIN_CLUSTER_SPLIT */
 	check(): void {
 		if (!this.isCutOff) return;
-		const message = `this part of the cluster is cut off from the one that goes on, so ${this.#consequence}`;
+		const message = `this side of a network partition is cut off from the surviving side, so ${this.#consequence}`;
 		throw new SkeinError("SKEIN_CLUSTER_SPLIT", message);
 	}
 

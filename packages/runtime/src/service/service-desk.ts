@@ -46,10 +46,10 @@ export class ServiceDesk {
 		const owners = new Map<string, string>();
 		for (const service of options.services) {
 			const { name } = service;
-			if (this.#desks.has(name)) throw invalid(`two services are called ${name}`);
+			if (this.#desks.has(name)) throw invalid(`two services are named ${name}`);
 			for (const id of service.functions) {
 				const other = owners.get(id);
-				if (other !== undefined) throw invalid(`the services ${other} and ${name} both answer ${id}`);
+				if (other !== undefined) throw invalid(`the services ${other} and ${name} both handle ${id}`);
 				owners.set(id, name);
 				register(id, service);
 			}
@@ -63,7 +63,7 @@ export class ServiceDesk {
 	poolOf({ id, service }: Pick<RegisteredFunction, "id" | "service">): Pool {
 		const desk = this.#desks.get(service ?? "");
 		if (desk !== undefined) return desk.pool;
-		const message = `node ${this.#options.node} does not have the service ${service}, which answers ${id}`;
+		const message = `node ${this.#options.node} does not have the service ${service}, which handles ${id}`;
 		throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", message);
 	}
 
@@ -117,7 +117,7 @@ export class ServiceDesk {
 
 	#startLate(desk: Desk): void {
 		this.#start(desk).catch((error: unknown) => {
-			process.emitWarning(`the service ${desk.service.name} does not start: ${error}`, { type: "SkeinWarning" });
+			process.emitWarning(`the service ${desk.service.name} failed to start: ${error}`, { type: "SkeinWarning" });
 		});
 	}
 
@@ -138,7 +138,8 @@ export class ServiceDesk {
 	async #load(given: AnyService): Promise<Service> {
 		const service = "load" in given ? await given.load({}) : given;
 		// A node offers what the list says before it loads the service.
-		if (!hasSameFunctions(given, service)) throw invalid(`${given.name} is listed with other functions than it has`);
+		if (!hasSameFunctions(given, service))
+			throw invalid(`the functions listed for ${given.name} differ from those that it has`);
 		if (service.runsOn === "main") await loadFunctions(service);
 		await service.start(this.#options.runtime as never);
 		return service;

@@ -116,7 +116,7 @@ const lengthOf = ({ start, end, attachments }: Frame): number =>
 	end - start + (attachments?.reduce((sum, { byteLength }) => sum + byteLength + BESIDE, TABLE) ?? 0);
 
 function createFullError(link: Link, bytes: number): SkeinError {
-	const message = `${bytes} bytes of streams wait for node ${link.peer.node.name}, which has asked for them and does not read them`;
+	const message = `${bytes} bytes of streams are buffered for node ${link.peer.node.name}, which requested them but is not reading them`;
 	return new SkeinError("SKEIN_NODE_OVERLOADED", message);
 }
 

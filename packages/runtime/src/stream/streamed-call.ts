@@ -187,7 +187,7 @@ export function findArgumentStreams(args: readonly unknown[]): SentStreams | und
 		return undefined;
 	});
 	if (sources.length > MAX_ARGUMENT_STREAMS) {
-		const message = `${sources.length} streams among the arguments of a call; ${MAX_ARGUMENT_STREAMS} are the most`;
+		const message = `a call has ${sources.length} streams among its arguments; the maximum is ${MAX_ARGUMENT_STREAMS}`;
 		throw new SkeinError("SKEIN_CODEC_LIMIT", message);
 	}
 	return { args: sent, sources, values };

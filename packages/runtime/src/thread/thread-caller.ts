@@ -154,7 +154,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 
 	explain(): Explanation {
 		return {
-			summary: "the call was made by a task; the task's node placed it, and `skein explain` says where and why",
+			summary: "the call was made by a task, whose node placed it; `skein explain` shows where and why",
 			scores: {},
 			rejections: {},
 		};

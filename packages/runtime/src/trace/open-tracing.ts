@@ -20,7 +20,7 @@ export function openTracing(): void {
 	const api = findApi([join(process.cwd(), "program.js"), process.argv[1]]);
 	if (api !== undefined) callTracing.tracer = new OtelTracer(api);
 	else {
-		const message = `calls are not traced: OpenTelemetry is in use, and ${process.cwd()} does not have @opentelemetry/api`;
+		const message = `calls are not traced: OpenTelemetry is in use, but @opentelemetry/api is not installed in ${process.cwd()}`;
 		process.emitWarning(message, { type: "SkeinWarning" });
 	}
 }

@@ -70,7 +70,7 @@ describe("gangs that race for room", () => {
 			["pending", "pending"],
 			[2, 0],
 		]);
-		expect(gang[0]!.handle.explain().summary).toMatch(/of the gang has no node under STRICT_SPREAD/);
+		expect(gang[0]!.handle.explain().summary).toMatch(/of the gang cannot be placed under STRICT_SPREAD/);
 		const b = cluster.nodes[1]!.pool;
 		b.start();
 		b.end(0);

@@ -25,7 +25,7 @@ const DRAINING: readonly Refusal[] = [
 	{ message: "is draining", mayChange: true, phrase: "are draining", remedy: "stop draining" },
 ];
 const BUSY: readonly Refusal[] = [
-	{ message: "is busy: its main loop does not turn", mayChange: true, phrase: "are busy" },
+	{ message: "is busy: its event loop is blocked", mayChange: true, phrase: "are busy" },
 ];
 
 const check: NodeCheck = {

@@ -46,7 +46,7 @@ function refuseAll(
 	const rule = strategy === undefined ? "" : ` under ${strategy}`;
 	const why = gaveUp ? ` (after ${MAX_TRIES} tries)` : "";
 	const summary = (): string =>
-		`member ${culprit + 1} of the gang has no node${rule}${why}: ${refusal.explain().summary}`;
+		`member ${culprit + 1} of the gang cannot be placed${rule}${why}: ${refusal.explain().summary}`;
 	// This member would fit on some node if it were alone, but not under the strategy or beside the others. So it waits
 	// like them.
 	const alone = Object.keys(refusal.explain().scores).length > 0;

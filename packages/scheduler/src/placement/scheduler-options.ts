@@ -59,15 +59,15 @@ export function readSettings(options: SchedulerOptions): PlanSettings {
 
 function pluginProblems(field: string, added: readonly (NodeFilter | NodeScore)[] = []): Problem[] {
 	return added.flatMap(({ name, prepare }) => {
-		if (typeof name !== "string" || name === "") return [{ field, value: name, why: "is no name" }];
-		return typeof prepare === "function" ? [] : [{ field, value: name, why: "has no function prepare" }];
+		if (typeof name !== "string" || name === "") return [{ field, value: name, why: "is not a name" }];
+		return typeof prepare === "function" ? [] : [{ field, value: name, why: "has no prepare function" }];
 	});
 }
 
 function nameProblems(field: string, plugins: readonly { readonly name: string }[]): Problem[] {
 	const names = plugins.map(({ name }) => name);
 	const doubles = names.filter((name, index) => names.indexOf(name) !== index);
-	return doubles.map((value) => ({ field, value, why: "is the name of more than one of them" }));
+	return doubles.map((value) => ({ field, value, why: "is used by more than one plugin" }));
 }
 
 function weightProblems(
@@ -82,6 +82,8 @@ function weightProblems(
 		if (!(value >= 0 && value < Number.POSITIVE_INFINITY))
 			return [{ field, value, why: "is not a number of 0 or more" }];
 		if (scores.some((score) => score.name === name)) return [];
-		return [{ field, value, why: `is for none of the scores: ${scores.map((score) => score.name).join(", ")}` }];
+		return [
+			{ field, value, why: `is for an unknown score; the scores are ${scores.map((score) => score.name).join(", ")}` },
+		];
 	});
 }

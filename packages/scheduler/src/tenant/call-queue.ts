@@ -90,7 +90,7 @@ class TenantQueues<C extends QueuedCall> implements CallQueue<C> {
 		if (this.size >= this.#limit) {
 			throw new SkeinError(
 				"SKEIN_OVERLOADED",
-				`${this.size} calls wait already; raise the limit, or ask for less at once`,
+				`${this.size} calls are already waiting; raise the limit, or make fewer concurrent calls`,
 				{
 					details: { limit: this.#limit },
 				},

@@ -80,7 +80,7 @@ export function explainRules(
 	for (const { term, text } of apart) {
 		if (!(counts[term]! > 0)) continue;
 		const { key } = terms[term]!;
-		const what = text === "" ? "a call that wants no such neighbour" : `a call of ${text}`;
+		const what = text === "" ? "a call with anti-affinity to this one" : `a call of ${text}`;
 		refuse("callAntiAffinity", `has ${what} in its ${key}`, `have ${what} in their ${key}`, `wait for ${what} to end`);
 	}
 	return refusals;
