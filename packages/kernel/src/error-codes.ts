@@ -118,6 +118,9 @@ export const errorCodes = {
 	SKEIN_MESH_INVALID: final("the mesh job has no pieces, or its definition is invalid"),
 	SKEIN_NODE_DRAINING: again("the node is draining and accepts no new calls"),
 	SKEIN_NODE_OVERLOADED: again("the node's queue is full"),
+	SKEIN_NODE_SURROUNDINGS: final(
+		"a function reads arguments or environment variables of its program, which a remote node does not have (a warning)",
+	),
 	SKEIN_OBJECT_FULL: again("the node has no space for a shared object, in memory or on disk"),
 	SKEIN_OBJECT_GONE: final("a shared object was freed, or its owner is gone"),
 	SKEIN_OVERLOADED: again("the caller has too many pending calls"),

@@ -98,6 +98,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_MESH_INVALID: "The message says what is missing. [MESH.md](MESH.md) shows a complete job.",
 	SKEIN_NODE_DRAINING: "No action is needed: the call goes to another node if there is one.",
 	SKEIN_NODE_OVERLOADED: "Start more nodes, or make fewer concurrent calls.",
+	SKEIN_NODE_SURROUNDINGS:
+		"Pass the values to the function as arguments, or set the variables where the node is started.",
 	SKEIN_OBJECT_FULL: "Free objects, or raise `objects.memory` and `objects.disk`.",
 	SKEIN_OBJECT_GONE:
 		"Share the value again, and free it only when it is no longer needed. A kept result is recomputed if its function is `idempotent`.",

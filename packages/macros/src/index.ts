@@ -1,3 +1,4 @@
+export { createSurroundingsCheck } from "./diagnose/find-surroundings.js";
 export type { FunctionKind } from "./find/found-function.js";
 export { createIdIndex, type IdEntry, type IdIndex, type IdIndexOptions } from "./id-index.js";
 export { type InstallOptions, installHooks, takeOrders } from "./install-hooks.js";

@@ -2,5 +2,6 @@
  * What a running program needs from the parser at once: names of functions, and TypeScript files that are loaded with
  * `require`. Most programs need neither.
  */
+export { createSurroundingsCheck, type SurroundingsCheck } from "./diagnose/find-surroundings.js";
 export { createSourceLoader } from "./loader/load-source.js";
 export { createNameFinder, type NamedCall, type NameFinder, type UnnamedCall } from "./names/create-name-finder.js";

@@ -1,8 +1,14 @@
 /** Tests that a function has the arguments, the environment, the Node.js flags and the terminal of its program. */
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
-import { userProject } from "../../support/user-project.js";
+import { type UserProject, userProject } from "../../support/user-project.js";
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -102,4 +108,72 @@ for await (const entry of place().withLogs().spawnFn(print).logs) console.log(JS
 	const command = ["--quiet", "--return", "--command", `'${process.execPath}' app.js`, "/dev/null"];
 	const { stdout } = await runCommand("script", command, { cwd: project.folder, env });
 	expect(stdout).toBe('\x1b[2K\x1b[33m7\x1b[39m\r\n"7\\n"\r\n');
+});
+
+function withLibraries(files: Readonly<Record<string, string>>): UserProject {
+	const project = userProject(files);
+	for (const name of ["commander", "dotenv", "yargs"]) {
+		const installed = fileURLToPath(new URL(`../../../node_modules/${name}`, import.meta.url));
+		symlinkSync(installed, join(project.folder, "node_modules", name));
+	}
+	return project;
+}
+
+const PARSERS = {
+	".env": "DATABASE=orders\n",
+	"flags.js": `import { program } from "commander";
+program.option("--dry-run");
+program.parse();
+export const flags = program.opts();
+`,
+	"app.js": `import { parseArgs } from "node:util";
+import { Command } from "commander";
+import dotenv from "dotenv";
+import { distributed, spawnFn } from "skein";
+import yargs from "yargs";
+import { flags } from "./flags.js";
+dotenv.config({ quiet: true });
+const { values } = parseArgs({ options: { "dry-run": { type: "boolean" } } });
+const argv = yargs(process.argv.slice(2)).boolean("dry-run").parse();
+const command = new Command();
+command.option("--dry-run");
+const options = command.parse().opts();
+export const reading = distributed(() => values["dry-run"]);
+export const readingYargs = distributed(() => argv.dryRun);
+export const readingCommander = distributed(() => options.dryRun);
+export const readingModule = distributed(() => flags.dryRun);
+export const readingEnv = distributed(() => process.env.DATABASE);
+export const given = distributed((...all) => all.map((one) => one.dryRun ?? one["dry-run"]));
+const read = [reading, readingYargs, readingCommander, readingModule, readingEnv];
+console.log(...(await Promise.all(read.map((fn) => spawnFn(fn)))), ...(await spawnFn(given, values, argv, options)));
+`,
+};
+
+describe("functions that read the results of parseArgs, yargs, commander and dotenv", () => {
+	it("get them on a node of `skein run`, without a warning", async () => {
+		using project = withLibraries(PARSERS);
+		const { stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1", "--", "--dry-run");
+		expect({ stdout, stderr }).toEqual({ stdout: "true true true true orders true true true\n", stderr: "" });
+	});
+
+	it("are named with their lines if another node runs them, where values that are passed as arguments arrive", async () => {
+		using project = withLibraries(PARSERS);
+		const address = `unix://${join(project.folder, "far.sock")}`;
+		const flags = ["node", "--name", "far", "--entry", "app.js", "--transport", address, "--threads", "1"];
+		const node = fork(CLI, flags, { cwd: project.folder, execArgv: [], stdio: ["ignore", "ignore", "pipe", "ipc"] });
+		const printedByNode = text(node.stderr!);
+		const linesIn = (output: string): string[] =>
+			[...output.matchAll(/SKEIN_NODE_SURROUNDINGS.*?(\w+\.js:\d+):\d+ reads/g)].map(([, line]) => line!);
+		try {
+			await once(node, "message");
+			const env = { SKEIN_POOL_THREADS: "0", SKEIN_DISCOVERY_STATIC: address };
+			const program = await runCommand(process.execPath, ["app.js", "--dry-run"], { cwd: project.folder, env });
+			expect(program.stdout).toBe("undefined undefined undefined undefined undefined true true true\n");
+			expect(linesIn(program.stderr)).toEqual(["app.js:8", "app.js:9", "app.js:12", "flags.js:3"]);
+		} finally {
+			node.kill();
+		}
+		expect(linesIn(await printedByNode)).toEqual(["app.js:8", "flags.js:3", "app.js:17"]);
+		expect(await printedByNode).toContain("lacks DATABASE");
+	});
 });

@@ -22,5 +22,5 @@ export const leftOutWarning = (file: string, { name, span }: Change): Diagnostic
 	severity: "warning",
 	file,
 	span,
-	message: `this statement runs only on the main thread, so functions that use "${name}" do not see its effect in worker threads; move both to a separate module, or initialize "${name}" where it is declared`,
+	message: `this statement runs only on the main thread, so functions that use "${name}" do not see its effect in worker threads; move both to a separate module, or initialize "${name}" where it is declared, or pass the value as an argument`,
 });

@@ -10,7 +10,7 @@
  */
 import type { Expression, Program } from "oxc-parser";
 import { field, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
-import { calledBy } from "./calls.js";
+import { calledBy, calls } from "./calls.js";
 import type { SliceUnit } from "./slice-unit.js";
 import { importSource } from "./slice-unit.js";
 
@@ -22,10 +22,16 @@ export interface SliceChoice {
 	readonly needs: ReadonlySet<string>;
 }
 
-export function chooseUnits(units: readonly SliceUnit[], { isRoot, needs }: SliceChoice): Set<SliceUnit> {
+/** Only the roots and what they need (K1). */
+export function neededUnits(units: readonly SliceUnit[], { isRoot, needs }: SliceChoice): Set<SliceUnit> {
 	const declaring = byName(units);
 	const needed = [...needs].flatMap((name) => declaring.get(name) ?? []);
-	const kept = reach([...units.filter(isRoot), ...needed], declaring);
+	return reach([...units.filter(isRoot), ...needed], declaring);
+}
+
+export function chooseUnits(units: readonly SliceUnit[], choice: SliceChoice): Set<SliceUnit> {
+	const declaring = byName(units);
+	const kept = neededUnits(units, choice);
 	if (kept.size > 0) keepConfiguring(units, kept, declaring);
 	const listed = listedExports(units);
 	for (const unit of units) {
@@ -48,7 +54,8 @@ function keepConfiguring(units: readonly SliceUnit[], kept: Set<SliceUnit>, decl
 		before = kept.size;
 		for (const unit of units) {
 			if (unit.kind !== "statement" || kept.has(unit)) continue;
-			if (!configures(unit, isUsed) && !extendsLanguage(unit, (name) => declaring.has(name))) continue;
+			const prepares = configures(unit, isUsed) || declaresOptions(unit, kept);
+			if (!prepares && !extendsLanguage(unit, (name) => declaring.has(name))) continue;
 			for (const one of reach([unit], declaring)) kept.add(one);
 		}
 	}
@@ -113,6 +120,20 @@ const CONFIGURES = /^(?:config|configure|extend|use|(?:register|set(?!Timeout$|I
 function configures({ node }: SliceUnit, isUsedImport: (name: string) => boolean): boolean {
 	const called = calledBy(node);
 	return called !== undefined && CONFIGURES.test(called.name) && isUsedImport(called.root);
+}
+
+/** Methods of commander, yargs and argparse that describe a command line. None of them adds a handler. */
+const DESCRIBES =
+	/^(?:(?:required|add|help)?Option|options?|arguments?|add_?[aA]rgument|positional|alias|boolean|string|number|array|choices|default|name|description|version|usage|allow[A-Z]\w*)$/;
+
+/**
+ * Example: `program.option("--dry-run")`, if `const options = program.parse().opts()` is kept. Without the statement, a thread
+ * would refuse the program's arguments.
+ */
+function declaresOptions({ node }: SliceUnit, kept: ReadonlySet<SliceUnit>): boolean {
+	const parser = calledBy(node)?.root;
+	if (parser === undefined || calls(node, ({ root, name }) => root === parser && !DESCRIBES.test(name))) return false;
+	return [...kept].some((unit) => calls(unit.node, ({ root, name }) => root === parser && name.startsWith("parse")));
 }
 
 /** Example: `BigInt.prototype.toJSON = function () { … }`. `isDeclared` says whether the module declares a name. */

@@ -80,10 +80,14 @@ function createChangeFinder(all: UsedNames, units: readonly SliceUnit[]): Change
 	};
 	const calledFunctions = ({ callee, arguments: given }: CallExpression): SyntaxNode[] => {
 		const called = unwrapExpression(callee);
-		const isEach = /^(?:forEach|map)$/.test(calledMember(called)?.name ?? "");
-		const known = called.type === "Identifier" ? functions.get(called.name) : undefined;
-		if (known !== undefined) functions.delete((called as { name: string }).name);
-		return [called, ...(isEach ? given : []), ...(known === undefined ? [] : [known])].filter(isFunction);
+		// `action` and `command` take the handlers of a command line, which run before the program's first call.
+		const callsBack = /^(?:forEach|map|action|command)$/.test(calledMember(called)?.name ?? "");
+		return [called, ...(callsBack ? given : [])].flatMap((one) => {
+			if (one.type !== "Identifier") return isFunction(one) ? [one] : [];
+			const known = functions.get(one.name);
+			functions.delete(one.name);
+			return known ?? [];
+		});
 	};
 	return (statement) => find(statement, all, statement);
 }
@@ -119,7 +123,7 @@ export interface UsedNames {
 
 /** These change their object, also if the program waits for them. */
 const CHANGES =
-	/^(?:set(?!Timeout$|Interval$|Immediate$)|add|push|unshift|splice|fill|sort|reverse|delete|clear(?!Timeout$|Interval$|Immediate$)|append|assign|define|enable|disable|locale|init|load|install|use|extend|config|configure|connect|register|mixin|plugin|import|seed)(?![a-z])/;
+	/^(?:set(?!Timeout$|Interval$|Immediate$)|add|push|unshift|splice|fill|sort|reverse|delete|clear(?!Timeout$|Interval$|Immediate$)|append|assign|define|enable|disable|locale|init|load|install|use|extend|config|configure|connect|register|mixin|plugin|import|seed|parseAsync)(?![a-z])/;
 
 /** These only read, print, send, write, or begin and end something. */
 const CHANGES_NOTHING = new RegExp(

@@ -1,7 +1,8 @@
 /** What a dispatcher needs: the other parts of its runtime, and its limits. */
 import type { Member } from "@skein/cluster";
-import type { Attachment, ClusterView, Scheduler } from "@skein/kernel";
+import type { Attachment, ClusterView, Hello, Scheduler } from "@skein/kernel";
 import type { Node } from "@skein/node";
+import type { RegisteredFunction } from "@skein/registry";
 import type { TenantOptions } from "@skein/scheduler";
 import type { CallHosts } from "../engine/call-hosts.js";
 import type { CallLog } from "./call-log.js";
@@ -23,6 +24,8 @@ export interface DispatcherOptions extends DoubtfulCallsOptions {
 	readonly missingSeeds: () => readonly MissingSeed[];
 	/** Whether nodes were named that have not been tried yet. A call that fits nowhere may fit on one of them. */
 	readonly isMeeting: () => boolean;
+	/** Called for each call that is about to go to another node. */
+	readonly onRemoteCall?: ((entry: RegisteredFunction, peer: Hello) => void) | undefined;
 	/** Gets the attachments of calls that another node has answered. */
 	readonly recycle: (attachments: readonly Attachment[]) => void;
 	/** What runs the calls on this node that do not go to its shared threads. Absent if there are no such calls. */

@@ -70,6 +70,7 @@ export class LinkCalls {
 			this.#owner.failed(call, new SkeinError("SKEIN_FUNCTION_UNKNOWN", message));
 			return;
 		}
+		this.#options.onRemoteCall?.(call.entry, link.peer);
 		const window = this.#windowOf(link, peer);
 		let frame = made;
 		if (frameTyped(made.view, made.start) && offer.function.contract !== call.entry.contract) {

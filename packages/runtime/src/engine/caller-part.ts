@@ -95,6 +95,7 @@ export function createCallerPart(
 		missingSeeds: () => membership().missing(),
 		isMeeting: () => membership().isMeeting,
 		recycle,
+		onRemoteCall: environment.onRemoteCall,
 		hosts: here.hosts,
 		maxPending: config.maxPending,
 		window: config.window,

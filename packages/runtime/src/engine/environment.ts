@@ -2,8 +2,8 @@
  * What an engine needs from outside. A program gets it from the machine, and nodes of a cluster in one process get
  * simulated parts.
  */
-import type { Clock, Pool, PoolOwner, Random } from "@skein/kernel";
-import type { FunctionTable } from "@skein/registry";
+import type { Clock, Hello, Pool, PoolOwner, Random } from "@skein/kernel";
+import type { FunctionTable, RegisteredFunction } from "@skein/registry";
 import type { Transports } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import type { CallHosts } from "./call-hosts.js";
@@ -27,6 +27,8 @@ export interface Environment {
 	readonly certificateEnds?: () => number | undefined;
 	/** Runs the start of the node, which has no asynchronous context, in the one that tells a simulated node its machine. */
 	readonly enter?: <T>(start: () => T) => T;
+	/** Called for each call that is about to go to another node. */
+	readonly onRemoteCall?: ((entry: RegisteredFunction, peer: Hello) => void) | undefined;
 	/** Makes the threads of the node, which start with the first call. */
 	createPool(owner: TaskCalls): Pool;
 	/**

@@ -21,6 +21,7 @@ import { providedServices } from "../service/provided-services.js";
 import { CallHosts } from "./call-hosts.js";
 import type { Environment, TaskCalls } from "./environment.js";
 import { threadOptions } from "./thread-options.js";
+import { warnOfArguments } from "./warn-of-arguments.js";
 
 /** Under Bun, a worker thread with its flags never answers, or ends the whole process. */
 const NO_THREADS =
@@ -105,6 +106,7 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		functions: realmFunctions,
 		transports,
 		traffic,
+		onRemoteCall: warnOfArguments(config, program),
 		renewTrust: async ({ secret, tls }) => trust?.renew({ secret, tls }),
 		certificateEnds: () => trust?.ends?.(),
 		createPool(owner) {

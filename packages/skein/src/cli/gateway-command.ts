@@ -12,7 +12,7 @@ import { outliveOutput } from "@skein/pool/thread";
 import { Runtime } from "@skein/runtime";
 import { configFromFlags, loadConfig, mergeConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { storedRuns } from "../internal/job-desk.js";
-import { offerEntries } from "./offer-entries.js";
+import { offerEntries, warnOfSurroundings } from "./offer-entries.js";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { print, printError } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
@@ -49,6 +49,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const httpAddress = http === undefined ? undefined : addressOf("--http", http, config);
 	const rpcAddress = flags.grpc === undefined ? undefined : addressOf("--grpc", flags.grpc as string, config);
 	const { files, functions } = offerEntries(config.entry);
+	warnOfSurroundings(config.node.name, { files, functions });
 	const { Clients, findTypes, serveAgent, serveGrpc, serveHttp } = await import("@skein/gateway");
 	const settings = config.gateway!;
 	// The nodes of Python processes are in this process, and dial this one.

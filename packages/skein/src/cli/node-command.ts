@@ -11,7 +11,7 @@ import { configFromFlags, type LoadOptions, loadConfig, mergeConfig, type Resolv
 import { sayInLog } from "@skein/runtime/seam";
 import { adoptProgram } from "./adopt-program.js";
 import { findStopGrace } from "./cluster-file.js";
-import { offerEntries } from "./offer-entries.js";
+import { offerEntries, warnOfSurroundings } from "./offer-entries.js";
 import { configFlags, type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { print, printError } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
@@ -53,7 +53,8 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const written = await loadConfig(asked);
 	const config = await withOwnGpus(written, flags["gpu-share"] as string | undefined);
 	if (config.logs === "json") tellLogs(config.node.name, "json", config.log?.level);
-	const { files, built } = offerEntries(config.entry);
+	const { files, functions, built } = offerEntries(config.entry);
+	if (programArgs === undefined) warnOfSurroundings(config.node.name, { files, functions });
 	const offered = { ...config, program: files, built, programArgs };
 	const runtime =
 		flags.faults === undefined

@@ -4,7 +4,7 @@
  */
 import { realpathSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { type KnownFunction, knownFunctions } from "@skein/macros";
+import { createSurroundingsCheck, type KnownFunction, knownFunctions } from "@skein/macros";
 import { addClassModule, registerElsewhere } from "@skein/registry";
 import { distributed, type NodeService } from "@skein/runtime/seam";
 import { noFile, UsageError } from "./parse-flags.js";
@@ -26,6 +26,14 @@ export function offerEntries(entries: readonly string[]): OfferedEntries {
 	for (const one of functions) registerElsewhere(one, { bySyntax: true });
 	for (const { message } of problems) printError(`skein: could not serve the functions of a module: ${message}`);
 	return { files, functions, built };
+}
+
+/** Warns of functions that read what only a program has, on a node that no program has started. */
+export function warnOfSurroundings(node: string, { files, functions }: Omit<OfferedEntries, "built">): void {
+	const modules = [...new Set(functions.map(({ module }) => module))];
+	const check = createSurroundingsCheck(files);
+	for (const module of modules) check.arguments(node, module);
+	check.environment(node, modules);
 }
 
 /** The real path of a module that somebody has named. @throws UsageError */

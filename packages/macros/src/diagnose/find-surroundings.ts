@@ -1,0 +1,157 @@
+/**
+ * Finds the lines at which distributed functions read what only their own program has: its arguments, and the variables that its
+ * entry sets. A node that the program has not started has neither.
+ */
+import { fileURLToPath } from "node:url";
+import type { CallExpression, Expression } from "oxc-parser";
+import { CodeReader, type UsedCode } from "../reach/used-code.js";
+import { calledMember } from "../slice/calls.js";
+import { importSource, type SliceUnit } from "../slice/slice-unit.js";
+import { codeFrame, positionAt } from "../source/position.js";
+import { field, forEachChild, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
+
+export interface SurroundingsCheck {
+	/**
+	 * Warns if the function reads the command line. Each line is reported once.
+	 * @param module a path or a URL
+	 * @param id one function of the module. Default: all of them
+	 */
+	arguments(node: string, module: string, id?: string): void;
+	/** Warns if functions of these modules read variables that this process lacks, and that an entry may set. */
+	environment(node: string, modules: readonly string[]): void;
+}
+
+/** @param entries the paths or URLs of the files whose statements no thread runs */
+export function createSurroundingsCheck(entries: readonly string[]): SurroundingsCheck {
+	const files = entries.map(pathOf);
+	const reader = new CodeReader(new Set(files));
+	const reported = new Set<SyntaxNode>();
+	return {
+		arguments(node, module, id) {
+			for (const code of reader.usedBy(pathOf(module), id)) {
+				const [read] = findIn(code.nodes, readsArguments(code.units));
+				if (read === undefined || reported.has(read)) continue;
+				reported.add(read);
+				const advice =
+					"Parse the command line in the program's entry, and pass the values to the function: spawnFn(fn, file, options)";
+				warn(code, read, `reads the command line, but node ${node} does not have the program's arguments. ${advice}`);
+			}
+		},
+		environment(node, modules) {
+			const setters = files.flatMap((file) => findSetters(reader.read(file)?.units ?? []));
+			if (setters.length === 0) return;
+			const isMissing = (name: string | undefined): boolean =>
+				name !== undefined && process.env[name] === undefined && setters.some((sets) => sets(name));
+			const reads = modules
+				.flatMap((module) => reader.usedBy(pathOf(module)))
+				.flatMap((code) => findIn(code.nodes, (one) => variablesOf(one).some(isMissing)).map((at) => ({ code, at })));
+			const [first] = reads;
+			if (first === undefined) return;
+			const names = [...new Set(reads.flatMap(({ at }) => variablesOf(at).filter(isMissing)))].join(", ");
+			const advice = "Set them where the node is started, for example with `node --env-file=.env`";
+			const why = `node ${node} does not run the statements of the entry that set variables, and lacks ${names}`;
+			warn(first.code, first.at, `reads the environment, but ${why}. ${advice}`);
+		},
+	};
+}
+
+const pathOf = (module: string): string =>
+	module.startsWith("file:") ? fileURLToPath(module.replace(/[?#].*$/, "")) : module;
+
+function warn({ module: { file, code } }: UsedCode, { start }: SyntaxNode, message: string): void {
+	const position = positionAt(code, start);
+	process.emitWarning(`${file}:${position.line}:${position.column} ${message}`, {
+		type: "SkeinWarning",
+		code: "SKEIN_NODE_SURROUNDINGS",
+		detail: codeFrame(code, position),
+	});
+}
+
+/** The outermost nodes that pass the test, in the order of the text. */
+function findIn(roots: readonly SyntaxNode[], test: (node: SyntaxNode, parent?: SyntaxNode) => boolean): SyntaxNode[] {
+	const found: SyntaxNode[] = [];
+	const visit = (node: SyntaxNode, parent?: SyntaxNode): void => {
+		if (test(node, parent)) found.push(node);
+		else forEachChild(node, (child) => visit(child, node));
+	};
+	for (const root of roots) if (root.type !== "ImportDeclaration") visit(root);
+	return found.sort((one, other) => one.start - other.start);
+}
+
+/** Libraries that read `process.argv` by themselves. */
+const PARSERS = /^(?:commander|@commander-js\/extra-typings|yargs|meow|cac|arg|argparse|command-line-args)(?:\/|$)/;
+
+function readsArguments(units: readonly SliceUnit[]): (node: SyntaxNode, parent?: SyntaxNode) => boolean {
+	const parsers = namesFrom(units, PARSERS);
+	const importsArgv = namesFrom(units, /^(?:node:)?process$/).has("argv");
+	const hasParseMethod = units.some((unit) => /commander|^cac$|^argparse$/.test(importSource(unit) ?? ""));
+	return (node, parent) => {
+		if (isOfProcess(node, "argv") || (importsArgv && nameOf(node) === "argv" && !isKeyOf(node, parent))) {
+			// The first two are the paths of Node.js and of the main module.
+			return !(parent?.type === "MemberExpression" && /^[01]$/.test(keyOf(parent) ?? ""));
+		}
+		if (node.type === "VariableDeclarator" && nameOf(field(node, "init")) === "process")
+			return patternKeys(node).includes("argv");
+		if (node.type === "MemberExpression") return keyOf(node) === "argv" && parsers.has(rootOf(node));
+		if (node.type !== "CallExpression") return false;
+		const { callee, arguments: given } = node as CallExpression;
+		const { root = "", name = "" } = calledMember(callee) ?? {};
+		// With `args`, the line counts at which these come from `process.argv`.
+		if (name === "parseArgs") return !propertyKeys(given[0]).includes("args") && given[0]?.type !== "MemberExpression";
+		if (hasParseMethod) return /^parse(?:Async|_args)?$/.test(name) && given.length === 0;
+		return parsers.has(root);
+	};
+}
+
+/** For each statement of an entry that sets variables: whether it may set the one with this name. */
+function findSetters(units: readonly SliceUnit[]): ((name: string) => boolean)[] {
+	const loaders = namesFrom(units, /dotenv/);
+	const loadsFile = (node: SyntaxNode): boolean => {
+		if (node.type !== "CallExpression") return false;
+		const { callee } = node as CallExpression;
+		const { root = "", name = "" } = calledMember(callee) ?? {};
+		const isRequired = findIn([callee], (one) => /dotenv/.test(String(field(one, "value") ?? ""))).length > 0;
+		return name === "loadEnvFile" || loaders.has(root) || (name === "config" && isRequired);
+	};
+	const assigned = (node: SyntaxNode): string[] =>
+		node.type === "AssignmentExpression" ? variablesOf(field(node, "left") as SyntaxNode) : [];
+	const statements = units.filter(({ kind }) => kind === "statement").map(({ node }) => node);
+	return findIn(statements, (node) => loadsFile(node) || assigned(node).length > 0).map(
+		(node) => (name) => loadsFile(node) || assigned(node).includes(name),
+	);
+}
+
+/** The names in `process.env.NAME`, `process.env["NAME"]` and `const { NAME } = process.env`. */
+function variablesOf(node: SyntaxNode): string[] {
+	if (node.type === "VariableDeclarator") return isOfProcess(field(node, "init"), "env") ? patternKeys(node) : [];
+	const name = node.type === "MemberExpression" && isOfProcess(field(node, "object"), "env") ? keyOf(node) : undefined;
+	return name === undefined ? [] : [name];
+}
+
+const namesFrom = (units: readonly SliceUnit[], source: RegExp): ReadonlySet<string> =>
+	new Set(units.filter((unit) => source.test(importSource(unit) ?? "")).flatMap(({ names }) => [...names]));
+
+function isOfProcess(value: unknown, key: string): boolean {
+	const node = value === null ? undefined : unwrapExpression(value as Expression);
+	return node?.type === "MemberExpression" && nameOf(node.object) === "process" && keyOf(node) === key;
+}
+
+const nameOf = (node: unknown): string | undefined =>
+	(node as SyntaxNode | null)?.type === "Identifier" ? (node as { name: string }).name : undefined;
+
+const rootOf = (node: SyntaxNode): string => calledMember(node as Expression)?.root ?? "";
+
+/** The name in `a.name`, `a["name"]`, `a[0]` and `{ name: … }`. Undefined if it is computed. */
+function keyOf(node: SyntaxNode): string | undefined {
+	const key = (field(node, "property") ?? field(node, "key")) as SyntaxNode | undefined;
+	if (key?.type === "Literal") return String(field(key, "value"));
+	return field(node, "computed") === true ? undefined : nameOf(key);
+}
+
+const isKeyOf = (node: SyntaxNode, parent: SyntaxNode | undefined): boolean =>
+	parent?.type === "MemberExpression" && field(parent, "property") === node;
+
+const propertyKeys = (object: unknown): string[] =>
+	((object as { properties?: SyntaxNode[] } | undefined)?.properties ?? []).flatMap((one) => keyOf(one) ?? []);
+
+const patternKeys = (declarator: SyntaxNode): string[] => propertyKeys(field(declarator, "id"));
