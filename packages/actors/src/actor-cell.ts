@@ -57,6 +57,7 @@ export class ActorTurn implements Heir {
 
 	run(method: ActorMethod, args: unknown[]): unknown {
 		const body = (): unknown => method.apply(this.cell.instance, args);
+		this.task.runTimer?.start();
 		return this.limit === 0 ? body() : runWithin(this.task, this.limit, body);
 	}
 }

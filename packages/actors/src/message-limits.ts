@@ -19,6 +19,11 @@ export interface LimitOptions {
 	 */
 	readonly timeout?: Duration;
 	/**
+	 * Like `timeout`, but counted from the start of the method, so that time in the mailbox does not count. It applies to all
+	 * messages and timers, and replaces the default `timeout` of 30 s. Default: none.
+	 */
+	readonly runTimeout?: Duration;
+	/**
 	 * The time that a method has to stop after its signal has fired. If it still runs then and messages wait, a new instance replaces this one.
 	 * Default 5 s.
 	 */
@@ -29,7 +34,7 @@ export interface LimitOptions {
 
 /** The time limits that the class of an actor sets for its messages, in milliseconds. */
 export interface ClassLimits {
-	/** 0 if the class names no limit. */
+	/** For messages without a caller: the shorter of `timeout` and `runTimeout`. 0 if the class sets neither. */
 	readonly timeout: number;
 	readonly stopGrace: number;
 }
@@ -40,6 +45,9 @@ export interface CallLimits {
 	readonly timeout?: number;
 	/** The limit of all other messages. */
 	readonly others?: number;
+	/** The `runTimeout` of ordinary methods, and that of streams and reentrant methods. */
+	readonly runTimeout?: number;
+	readonly otherRunTimeout?: number;
 	readonly stopGrace?: number;
 	/** The names of the methods that run beside others. */
 	readonly reentrant?: readonly string[];
@@ -50,8 +58,8 @@ const known = new WeakMap<ActorClass, ClassLimits>();
 export function classLimits(of: ActorClass): ClassLimits {
 	let limits = known.get(of);
 	if (limits === undefined) {
-		const { timeout, stopGrace } = readLimits(of.name, requireActor(of).options as LimitOptions);
-		limits = { timeout: timeout ?? 0, stopGrace: stopGrace ?? STOP_TIME };
+		const { timeout = 0, runTimeout = 0, stopGrace } = readLimits(of.name, requireActor(of).options as LimitOptions);
+		limits = { timeout: Math.min(timeout, runTimeout) || timeout || runTimeout, stopGrace: stopGrace ?? STOP_TIME };
 		known.set(of, limits);
 	}
 	return limits;
@@ -60,36 +68,51 @@ export function classLimits(of: ActorClass): ClassLimits {
 /** @throws SKEIN_CONFIG_INVALID for a text that is no time */
 export function readLimits(
 	name: string,
-	{ timeout, stopGrace }: LimitOptions,
-): { readonly timeout: number | undefined; readonly stopGrace: number | undefined } {
+	{ timeout, runTimeout, stopGrace }: LimitOptions,
+): Readonly<Record<"timeout" | "runTimeout" | "stopGrace", number | undefined>> {
 	const read = (time: Duration | undefined, what: string): number | undefined =>
 		time === undefined ? undefined : Math.min(LONGEST, parseDuration(time, `${name}: ${what}`));
-	return { timeout: read(timeout, "timeout"), stopGrace: read(stopGrace, "stopGrace") };
+	return {
+		timeout: read(timeout, "timeout"),
+		runTimeout: read(runTimeout, "runTimeout"),
+		stopGrace: read(stopGrace, "stopGrace"),
+	};
 }
+
+type PlacedLimits = Pick<LimitOptions, "timeout" | "runTimeout">;
 
 /**
  * Undefined if all is as usual.
- * @param placed the time limit that `place()` has for this actor
+ * @param placed the time limits that `place()` has for this actor
  */
-export function callLimits(of: ActorClass, placed?: Duration): CallLimits | undefined {
-	if (placed !== undefined) return readCallLimits(of, placed);
+export function callLimits(of: ActorClass, placed: PlacedLimits = {}): CallLimits | undefined {
+	if (placed.timeout !== undefined || placed.runTimeout !== undefined) return readCallLimits(of, placed);
 	if (!usual.has(of)) usual.set(of, readCallLimits(of));
 	return usual.get(of);
 }
 
 const usual = new WeakMap<ActorClass, CallLimits | undefined>();
 
-function readCallLimits(of: ActorClass, placed?: Duration): CallLimits | undefined {
+function readCallLimits(of: ActorClass, placed: PlacedLimits = {}): CallLimits | undefined {
 	const options = requireActor(of).options as LimitOptions;
-	const { timeout, stopGrace } = readLimits(of.name, options);
-	const own = placed === undefined ? timeout : parseDuration(placed, "withTimeout");
-	const said = { timeout: own, others: timeout, stopGrace, reentrant: options.reentrant };
+	const { timeout, runTimeout, stopGrace } = readLimits(of.name, options);
+	const own = placed.timeout === undefined ? timeout : parseDuration(placed.timeout, "withTimeout");
+	const ownRun = placed.runTimeout === undefined ? runTimeout : parseDuration(placed.runTimeout, "withRunTimeout");
+	const said = {
+		timeout: own,
+		others: timeout,
+		runTimeout: ownRun,
+		otherRunTimeout: runTimeout,
+		stopGrace,
+		reentrant: options.reentrant,
+	};
 	const given = Object.entries(said).filter(([, value]) => value !== undefined);
 	return given.length === 0 ? undefined : (Object.fromEntries(given) as CallLimits);
 }
 
 interface CallOptions {
 	readonly timeout: number;
+	readonly runTimeout?: number;
 	readonly countsWaiting?: boolean;
 	readonly stopGrace?: number;
 }
@@ -98,11 +121,16 @@ interface CallOptions {
 const shared = new Map<string, CallOptions>();
 const MOST_SHARED = 64;
 
-function share(timeout: number, stopGrace: number | undefined, countsWaiting = false): CallOptions {
-	const key = `${timeout} ${stopGrace} ${countsWaiting}`;
+function share(timeout: number, stopGrace: number | undefined, countsWaiting = false, runTimeout = 0): CallOptions {
+	const key = `${timeout} ${stopGrace} ${countsWaiting} ${runTimeout}`;
 	let options = shared.get(key);
 	if (options === undefined) {
-		options = { timeout, ...(countsWaiting && { countsWaiting }), ...(stopGrace === undefined ? {} : { stopGrace }) };
+		options = {
+			timeout,
+			...(runTimeout > 0 && { runTimeout }),
+			...(countsWaiting && { countsWaiting }),
+			...(stopGrace === undefined ? {} : { stopGrace }),
+		};
 		if (shared.size >= MOST_SHARED) shared.clear();
 		shared.set(key, options);
 	}
@@ -113,12 +141,12 @@ function share(timeout: number, stopGrace: number | undefined, countsWaiting = f
  * If the class names a limit, limits count from the call on. Otherwise they begin when the actor is there: programs for the first two
  * releases have actors that take longer to start than their calls may take, also with `withTimeout`.
  */
-export const ordinaryCalls = ({ timeout = CALL_TIME, others = 0, stopGrace }: CallLimits = {}): CallOptions =>
-	share(timeout, stopGrace, others > 0);
+export const ordinaryCalls = ({ timeout, others = 0, runTimeout = 0, stopGrace }: CallLimits = {}): CallOptions =>
+	share(timeout ?? (runTimeout > 0 ? 0 : CALL_TIME), stopGrace, others > 0, runTimeout);
 
 /** For streams and reentrant methods. */
-export const otherCalls = ({ others = 0, stopGrace }: CallLimits = {}): CallOptions =>
-	share(others, stopGrace, others > 0);
+export const otherCalls = ({ others = 0, otherRunTimeout, stopGrace }: CallLimits = {}): CallOptions =>
+	share(others, stopGrace, others > 0, otherRunTimeout);
 
 /** For `tell`. Nobody would learn that such a message was dropped, so it waits for the actor however long that takes. */
 export const toldMessages = ({ others = 0, stopGrace }: CallLimits = {}): CallOptions => share(others, stopGrace);

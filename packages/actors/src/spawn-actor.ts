@@ -43,7 +43,7 @@ function spawnActorBy<C extends ActorClass>(where: Placer, of: C, args: readonly
 	const { restart } = options as ActorOptions;
 	const id = nextId();
 	const words = wordsOf(where);
-	const limits = callLimits(of, words.timeout);
+	const limits = callLimits(of, words);
 	const remote = new RemoteActor({ id, entry, streams: streamsOf(of), limits, by: where });
 	const request = { id, entry: name, module: findFunction(entry)?.module, words, restart };
 	remote.settleBy(callHere(where).spawnFn(makeActor, request, ...args));

@@ -111,7 +111,7 @@ export class ByteWriter {
 	/** Discards the message and its attachments, so that the next one can be written. */
 	reset(): void {
 		this.position = 0;
-		this.dropAttachments();
+		if (this.attachments !== undefined && this.attachments.length > 0) this.attachments = [];
 		if (this.bytes.length > KEPT_BYTES) this.#use(Math.min(this.#initialBytes, KEPT_BYTES));
 	}
 

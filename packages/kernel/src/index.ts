@@ -145,7 +145,15 @@ export {
 	TaskNews,
 	writeHeader,
 } from "./frame/frame-header.js";
-export { encodeSection, findSection, ReservedSection, SECTION_HEADER_BYTES, SectionTag } from "./frame/section.js";
+export {
+	encodeRunTimeout,
+	encodeSection,
+	findRunTimeout,
+	findSection,
+	ReservedSection,
+	SECTION_HEADER_BYTES,
+	SectionTag,
+} from "./frame/section.js";
 export {
 	creditFrame,
 	defaultStreamWindow,

@@ -2,7 +2,9 @@
 import { failureFrame } from "@skein/codec";
 import {
 	type Abortable,
+	bareFrame,
 	type CallClaim,
+	CancelCause,
 	type Frame,
 	FrameKind,
 	frameKind,
@@ -44,6 +46,13 @@ export interface CallerAccess {
 	/** @throws SKEIN_ACCESS_DENIED if the caller may not use this part of the service, or may not write there */
 	checkPart(service: string, part: string, purpose?: "write"): void;
 	mayUsePart(service: string, part: string): boolean;
+}
+
+/** What a call needs from the node that has admitted it. */
+export interface CallOwner {
+	/** Called when the call is answered. */
+	finished(call: AdmittedCall): void;
+	abort(call: AdmittedCall): void;
 }
 
 /** Why a node stops a call. */
@@ -91,8 +100,10 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	readonly sink: ReplySink;
 	/** The id that the caller gave the call. */
 	readonly call: number;
-	/** Set by the node that admitted the call, and called when the call is answered. */
-	finished: ((call: AdmittedCall) => void) | undefined = undefined;
+	/** Set by the node that admitted the call. */
+	owner: CallOwner | undefined = undefined;
+	/** True after its `runTimeout`. The caller then has its outcome before the threads have answered. */
+	#hasTimedOut = false;
 	#verdict: Verdict | undefined = undefined;
 
 	constructor(target: number, claim: CallClaim | undefined, sink: ReplySink, call: number) {
@@ -103,7 +114,16 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 		this.call = call;
 	}
 
+	/** The caller gets the outcome at once. The call holds its resources until its task has stopped. */
+	onRunTimeout(): void {
+		if (this.answered || this.aborted) return;
+		this.#hasTimedOut = true;
+		this.sink.reply(bareFrame(FrameKind.cancelled, this.call, CancelCause.runTimeout));
+		this.owner?.abort(this);
+	}
+
 	onStream(frame: Frame): void {
+		if (this.answered || this.#hasTimedOut) return;
 		setFrameCall(frame.view, frame.start, this.call);
 		this.sink.stream(frame);
 	}
@@ -138,10 +158,12 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 		// The node may have answered the call because it ends.
 		if (this.answered) return;
 		this.answered = true;
-		const told = this.#verdict === undefined ? frame : this.#judge(this.#verdict, frame);
-		setFrameCall(told.view, told.start, this.call);
-		this.sink.reply(told);
-		this.finished?.(this);
+		if (!this.#hasTimedOut) {
+			const told = this.#verdict === undefined ? frame : this.#judge(this.#verdict, frame);
+			setFrameCall(told.view, told.start, this.call);
+			this.sink.reply(told);
+		}
+		this.owner?.finished(this);
 	}
 
 	/** Reports the node's decision only for a call that was cut short. A call that ended normally keeps its own outcome. */

@@ -33,7 +33,7 @@ import {
 	stationWatch,
 	writeDevices,
 } from "@skein/kernel";
-import type { AdmittedCall, ReplySink } from "./admitted-call.js";
+import type { AdmittedCall, CallOwner, ReplySink } from "./admitted-call.js";
 import { CallTally } from "./call-tally.js";
 import { AwaitedCalls, abortCalls, giveCallsBack, HostedCalls } from "./calls-apart.js";
 import { findVictims, Holdings } from "./holdings.js";
@@ -235,7 +235,7 @@ class Inbox implements Node {
 	#enter(call: AdmittedCall, held: CallClaim | undefined): void {
 		this.#running += 1;
 		this.#options.onLoad();
-		call.finished = this.#finished;
+		call.owner = this.#asOwner;
 		call.claim = held;
 		call.sink.admitted?.add(call);
 		if (call.host !== undefined) this.#hosted.add(call);
@@ -302,6 +302,8 @@ class Inbox implements Node {
 		if (this.#drained.length === 0 || this.#running > this.#hosted.business) return;
 		for (const resolve of this.#drained.splice(0)) resolve();
 	};
+
+	readonly #asOwner: CallOwner = { finished: this.#finished, abort: (call) => this.abort(call) };
 
 	#giveBack(claim: CallClaim): void {
 		this.#holdings.give(claim);

@@ -13,6 +13,7 @@ import {
 	frameIn,
 	HEADER_BYTES,
 	type LogLine,
+	type SkeinError,
 	writeHeader,
 } from "@skein/kernel";
 import type { DisposalEnd } from "./disposal.js";
@@ -43,6 +44,8 @@ export interface LaneOpening {
 	readonly node: string;
 	/** How many tasks may be under way in the thread. Absent if any number may. */
 	readonly tasks?: number | undefined;
+	/** The bytes of memory above which the thread asks to be replaced. Absent if it never does. */
+	readonly maxMemory?: number | undefined;
 	/** Absent: the node keeps nothing of what tasks write. */
 	readonly logs?: "text" | "json" | undefined;
 	/** Lines below this level are not kept. */
@@ -90,6 +93,16 @@ export interface MemoryQuestion {
 /** `limit` is the new number. */
 export interface MemoryAnswer extends MemoryQuestion {
 	readonly holdsMuch: boolean;
+}
+
+/** The node asks a thread to load the function at the index `preload`. With -1, it only asks for the reply. */
+export interface PreloadRequest {
+	readonly preload: number;
+}
+
+export interface PreloadReply extends PreloadRequest {
+	/** Absent if the function is ready. */
+	readonly failure?: { readonly code: SkeinError["code"]; readonly message: string };
 }
 
 /** The frame that gives a function an index. Later CALL frames in the same direction of a lane use that index. */

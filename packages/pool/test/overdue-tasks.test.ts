@@ -86,6 +86,7 @@ class Lane implements OverdueLane {
 		if (!this.isBlocked) this.ring.pulse += 1;
 	}
 	send(): void {}
+	look(): void {}
 	hasBegun(): boolean {
 		return true;
 	}
@@ -94,7 +95,12 @@ class Lane implements OverdueLane {
 function stage(task: BlockingTask) {
 	const [lane, clock, ended] = [new Lane(), createVirtualClock(), [] as Lane[]];
 	const calls: PoolCall[] = [];
-	const owner = { lanes: () => [lane], calls: () => calls, end: (one: Lane) => ended.push(one) };
+	const owner = {
+		lanes: () => [lane],
+		calls: () => calls,
+		end: (one: Lane) => ended.push(one),
+		release: () => undefined,
+	};
 	const questions: number[] = [];
 	const tasks = new OverdueTasks<Lane>(owner, clock, async (threads) => {
 		questions.push(...threads);

@@ -22,6 +22,7 @@ export {
 	type ActorInfo,
 	actorEntry,
 	describeActor,
+	findActor,
 	findLateEntry,
 	type RegisteredActor,
 	registerActor,

@@ -122,6 +122,9 @@ export const useActorHost = (load: () => ActorHost): void => {
 	table.load ??= load;
 };
 
+/** Returns undefined for anything but a class of actors. */
+export const findActor = (of: object): RegisteredActor | undefined => table.byClass.get(of as ActorClass);
+
 /** @throws SKEIN_FUNCTION_UNREGISTERED */
 export function requireActor(of: ActorClass): RegisteredActor {
 	const known = table.byClass.get(of);

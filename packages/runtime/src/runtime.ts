@@ -12,7 +12,6 @@ import {
 	type Clock,
 	callClock,
 	type Duration,
-	KeepAlive,
 	type NodeChange,
 	type NodeView,
 	parseDuration,
@@ -20,7 +19,7 @@ import {
 	SkeinError,
 } from "@skein/kernel";
 import { useContext } from "@skein/pool/thread";
-import { realmFunctions } from "@skein/registry";
+import { type ActorClass, type AnyFunction, realmFunctions } from "@skein/registry";
 import type { Cluster, ClusterSchema } from "@skein/scheduler";
 import { Address } from "./call/address.js";
 import {
@@ -38,6 +37,7 @@ import type { Joining } from "./engine/cluster-warnings.js";
 import type { Engine } from "./engine/create-engine.js";
 import { drainWithin } from "./engine/drain-within.js";
 import type { Environment } from "./engine/environment.js";
+import { findTargets } from "./find-targets.js";
 import { Insight } from "./insight.js";
 import type { AddressedSpawns, GivesValue, Placer, Spawnable, Streamable } from "./place/placer.js";
 import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
@@ -47,6 +47,7 @@ import type { RuntimeMetrics } from "./runtime-metrics.js";
 import { findServed } from "./service/current-service.js";
 import { withProvided } from "./service/provided-services.js";
 import { Spawner } from "./spawner.js";
+import { staying } from "./staying.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
 import { openTracing } from "./trace/open-tracing.js";
 
@@ -155,6 +156,21 @@ export class Runtime implements AsyncDisposable {
 		...args: NoInfer<ArgumentsOf<A>>
 	): StreamHandle<Arrived<T>, Arrived<R>> {
 		return this.#spawner.spawnStream(fn, ...args);
+	}
+
+	/**
+	 * Starts the worker threads of this process, and loads the modules of these functions and actor classes in each, so that
+	 * their first calls do not wait for it. Threads that start later load them, too. No function runs, and nodes in other
+	 * processes are not affected. Inside a task it does nothing.
+	 *
+	 * @example await Runtime.current().warmUp(render);
+	 * @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_FUNCTION_LOAD, SKEIN_FUNCTION_UNKNOWN, SKEIN_RUNTIME_CLOSED
+	 */
+	async warmUp(...functions: readonly (((...args: never[]) => unknown) | ActorClass)[]): Promise<void> {
+		const targets = findTargets(functions as readonly AnyFunction[], this.#caller.functions);
+		const warm = (): Promise<unknown> =>
+			Promise.all([this, ...this.#locals].map((runtime) => runtime.#engine!.warmUp(targets)));
+		await staying(this.#opened.then(warm));
 	}
 
 	/** Like the function `place`, for this runtime. */
@@ -381,16 +397,5 @@ export class Runtime implements AsyncDisposable {
 		await drainWithin(engine, grace, this.#caller.clock);
 		await engine.close(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
 		await Promise.all([this.#servers?.close(), ...this.#locals.map((local) => local.shutdown())]);
-	}
-}
-
-/** Keeps the process alive until the promise has settled. */
-async function staying<T>(promise: Promise<T>): Promise<T> {
-	const alive = new KeepAlive();
-	alive.hold();
-	try {
-		return await promise;
-	} finally {
-		alive.close();
 	}
 }

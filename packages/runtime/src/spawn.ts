@@ -132,6 +132,9 @@ class TaskRuntime extends Runtime {
 		return Promise.reject(refusal("explainTask"));
 	}
 
+	/** Does nothing, because the threads of the node have started, and this one is busy with the task. */
+	override async warmUp(): Promise<void> {}
+
 	/** Does nothing, because only the node may end the thread. */
 	override async shutdown(): Promise<void> {}
 }

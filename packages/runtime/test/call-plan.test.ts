@@ -22,6 +22,7 @@ describe("the plan of a call", () => {
 			timeout: 0,
 			pendingTimeout: 0,
 			waitForNodes: false,
+			runTimeout: 0,
 			retries: 0,
 			idempotent: false,
 			local: false,

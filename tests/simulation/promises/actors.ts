@@ -187,6 +187,7 @@ export const ACTOR_PROOFS: Proofs = {
 		if (isLate) expect(Math.floor((performance.now() - sent) / 100)).toBe(10);
 		await untilStopped(world);
 	},
+	"Time of the method alone": { test: "tests/e2e/calls/run-timeout.test.ts" },
 	async "A method that does not stop"(world) {
 		const ledger = actorOf(Ledger, "main");
 		await insist(() => ledger.add(1));

@@ -39,6 +39,8 @@ export interface Hello {
 	 * says when it leaves. Default false.
 	 */
 	readonly dialsLate?: boolean;
+	/** True if the node enforces the `runTimeout` of calls. Nodes before 0.4.0 ignore it. */
+	readonly enforcesRunTimeout?: boolean;
 }
 
 /**

@@ -25,6 +25,8 @@ export interface PoolCall {
 	 * `onReply`.
 	 */
 	onStream(frame: Frame): void;
+	/** Called when the task has run for its `runTimeout`. The pool does not abort it, and `onReply` still follows. */
+	onRunTimeout?(): void;
 	/** ---- fields of the pool ---- */
 	id: number;
 	/** Calls with the same key run in the same thread. It is absent if any thread may run the call. */
@@ -41,6 +43,8 @@ export interface PoolCall {
 	 * cancelled.
 	 */
 	aborted?: boolean;
+	/** True if `onReply` was called although a blocked thread still has the call. */
+	isReleased?: boolean;
 	/** It is true if the caller wants the result to stay on this node. */
 	isKept?: boolean;
 	/** It is true if its task has said that it holds large values. */
@@ -107,6 +111,8 @@ export interface PoolOwner {
 	onUpcall(origin: UpcallOrigin, frame: Frame): void;
 	/** This is called when the thread has ended: nobody waits for the answers to its nested calls any more. */
 	onOriginClosed(origin: UpcallOrigin): void;
+	/** Whether nested calls of the thread are in flight that would be aborted with it. Default: false. */
+	awaitsCalls?(origin: UpcallOrigin): boolean;
 }
 
 export interface PoolStats {
@@ -138,9 +144,15 @@ export interface Pool {
 	hurry(call: PoolCall): void;
 	/**
 	 * If the call has not started, it never runs. If it has started, this ends its thread. Every call that the thread
-	 * had started is then answered with a lost frame, and calls that it had not started move to other threads.
+	 * had started is then answered with a lost frame, and calls that it had not started move to other threads. The
+	 * answers do not wait for a thread that native code still holds.
 	 */
 	kill(call: PoolCall): void;
+	/**
+	 * Starts the threads, and resolves when each has loaded the functions at these indexes. Absent if the pool has no threads.
+	 * @throws SKEIN_FUNCTION_LOAD, SKEIN_FUNCTION_UNKNOWN, SKEIN_TASK_LOST, SKEIN_RUNTIME_CLOSED
+	 */
+	warmUp?(targets: readonly number[]): Promise<void>;
 	/** The calls that were submitted and have not been answered. */
 	calls(): readonly PoolCall[];
 	stats(): PoolStats;

@@ -80,15 +80,26 @@ export type AbortMode = (typeof AbortMode)[keyof typeof AbortMode];
 export const KEPT = 1;
 
 /** Why a call was cancelled, in the `target` of CANCELLED. */
-export const CancelCause = { abort: 0, deadline: 1 } as const;
+export const CancelCause = { abort: 0, deadline: 1, runTimeout: 2 } as const;
 export type CancelCause = (typeof CancelCause)[keyof typeof CancelCause];
 
 /**
  * What a thread tells of a task that has begun, in the `target` of STARTED: whether it waits for something of Skein, and which
  * programs it has started. Their numbers are in `remaining`. Between `holds` and `releases`, a task whose result is kept reads
- * its arguments or waits until its node has room for the result.
+ * its arguments or waits until its node has room for the result. With `runs`, `remaining` is what is left of the task's
+ * `runTimeout`, or 0 if that time does not count now. `full` concerns no task: the thread has passed `pool.recycle.memory`.
  */
-export const TaskNews = { begins: 0, rests: 1, goesOn: 2, starts: 3, ended: 4, holds: 5, releases: 6 } as const;
+export const TaskNews = {
+	begins: 0,
+	rests: 1,
+	goesOn: 2,
+	starts: 3,
+	ended: 4,
+	holds: 5,
+	releases: 6,
+	runs: 7,
+	full: 8,
+} as const;
 
 /** Whether a lost call can have run, in the `target` of LOST. */
 export const LostCause = { mayHaveRun: 0, neverBegan: 1 } as const;

@@ -41,6 +41,8 @@ export const SectionTag = {
 	priority: 20,
 	/** A list in the encoding of values: what the `AsyncLocalStorage` instances of the configuration had at the caller. */
 	context: 21,
+	/** u32: how many milliseconds the task may run, counted from its start. */
+	runTimeout: 22,
 } as const;
 export type SectionTag = (typeof SectionTag)[keyof typeof SectionTag];
 
@@ -99,6 +101,23 @@ export function findSection(bytes: Uint8Array, view: DataView, at: number, tag: 
 		if (here === tag) found = content;
 	});
 	return found;
+}
+
+/** Longer times do not fit into one timer of Node.js. */
+const MAX_RUN_TIMEOUT_MS = 2 ** 31 - 2;
+
+export const encodeRunTimeout = (milliseconds: number): Uint8Array =>
+	encodeSection(
+		SectionTag.runTimeout,
+		new Uint8Array(Uint32Array.of(Math.min(Math.ceil(milliseconds), MAX_RUN_TIMEOUT_MS)).buffer),
+	);
+
+/** In milliseconds. 0 if the call has no `runTimeout`. @throws SKEIN_LINK_FRAME */
+export function findRunTimeout(bytes: Uint8Array, view: DataView, at: number): number {
+	const content = findSection(bytes, view, at, SectionTag.runTimeout);
+	if (content === undefined) return 0;
+	if (content.length !== 4) throw malformed(`the runTimeout of a call has ${content.length} bytes, not 4`);
+	return Math.min(view.getUint32(content.byteOffset - bytes.byteOffset, true), MAX_RUN_TIMEOUT_MS);
 }
 
 const known: ReadonlySet<number> = new Set(Object.values(SectionTag));

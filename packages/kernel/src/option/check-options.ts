@@ -80,6 +80,7 @@ const CHECKS: Readonly<Record<keyof DistributedOptions, Check>> = {
 	version: text,
 	service: wants("a name", (value) => isText(value) && value !== ""),
 	timeout: duration,
+	runTimeout: duration,
 	stopGrace: duration,
 	tasks: wants("a whole number of 1 or more", (value) => Number.isInteger(value) && (value as number) >= 1),
 	retries: wants("a whole number of 0 or more", (value) => Number.isInteger(value) && (value as number) >= 0),

@@ -28,6 +28,12 @@ export interface DistributedOptions {
 	/** Time from the spawn to the result. Default: none. */
 	readonly timeout?: Duration;
 	/**
+	 * Time from the start of the task to the result. Waiting for a node, for a thread or for the function's module does not
+	 * count, and each retry gets the whole time. When it has passed, the call fails with SKEIN_TASK_DEADLINE and the task is
+	 * aborted. Default: none.
+	 */
+	readonly runTimeout?: Duration;
+	/**
 	 * How much time a task has to end after its deadline, or after it was aborted. Then its call gives back what it holds,
 	 * and a task that still blocks its thread is ended with it. Default: `node.stopGrace` of the node that runs it, 10 s.
 	 */

@@ -18,6 +18,7 @@
  * P6  a thread in which calls fail that work in others gets fewer calls, not more (`FailingRunners`).
  * P7  a task that was asked to stop and does not is answered at the end of its grace period, and its thread is replaced if
  *     the task blocks it (`OverdueTasks`).
+ * P8  the calls of a thread that was ended are answered within EXIT_TIMEOUT_MS, even if native code still holds it.
  */
 import { failureFrame } from "@skein/codec";
 import {
@@ -39,14 +40,18 @@ import {
 	SlotTable,
 	stationWatch,
 } from "@skein/kernel";
+import type { PreloadReply } from "../lane-messages.js";
 import { WorkEstimate } from "../work-estimate.js";
 import { askThreads } from "./ask-threads.js";
 import { Lane } from "./lane.js";
 import { LaneFailures, takeUnstarted, whyEnded } from "./lane-failures.js";
 import { LaneWatch } from "./lane-watch.js";
+import { LeavingLanes } from "./leaving-lanes.js";
 import { OverdueTasks } from "./overdue-tasks.js";
 import { BACKLOG } from "./pick-lane.js";
 import { QueuedCalls } from "./queued-calls.js";
+import { NO_QUOTA, type RecycleLimits, Recycler } from "./recycler.js";
+import { RunTimeouts } from "./run-timeouts.js";
 import {
 	createOwnThread,
 	createThreadHost,
@@ -54,18 +59,25 @@ import {
 	type ThreadHostOptions,
 	type ThreadHostOwner,
 } from "./thread-host.js";
+import { WarmUp } from "./warm-up.js";
 
 /**
  * A thread whose programs were killed has this many milliseconds to notice it. The system keeps an entry for each of the others
  * until this process ends.
  */
 const NOTICED = 50;
+/** A thread that runs JavaScript exits sooner than this after it was terminated (P8). */
+const EXIT_TIMEOUT_MS = 250;
 /** An idle lane takes half of the unstarted calls of another one if they are at least this many microseconds of work. */
 const WORTH_MOVING = 200;
 
 export interface PoolOptions extends ThreadHostOptions {
 	readonly clock: Clock;
+	/** The clock of `runTimeout`. Default: `clock`. */
+	readonly callClock?: Clock;
 	readonly random: Random;
+	/** Absent if threads are not recycled. */
+	readonly recycle?: RecycleLimits | undefined;
 	/** Whether the memory of tasks decides how many are under way, where no number is set (`MemoryLimits`). */
 	readonly watchesMemory?: boolean;
 }
@@ -92,8 +104,10 @@ class ThreadPool implements PoolOfThreads {
 	readonly #calls = new SlotTable<PoolCall>();
 	readonly #queued: QueuedCalls;
 	readonly #estimate = new WorkEstimate(BACKLOG);
-	/** Other threads have replaced the threads of these lanes. They finish the calls that they run and get no new ones. */
-	readonly #leaving = new Set<Lane>();
+	readonly #leaving: LeavingLanes<Lane>;
+	readonly #recycler: Recycler<Lane> | undefined;
+	readonly #runTimeouts: RunTimeouts;
+	readonly #warmUp = new WarmUp(() => this.#queued.lanes);
 	readonly #failures: LaneFailures<Lane>;
 	readonly #keyed: Pool[] = [];
 	#host: ThreadHost | undefined;
@@ -111,7 +125,7 @@ class ThreadPool implements PoolOfThreads {
 		const watched = {
 			lanes: () => this.#queued.lanes,
 			isBusy: () => this.#calls.size > 0,
-			pump: () => this.#queued.pump(),
+			pump: () => this.#pump(),
 			move: (from: Lane, to: Lane) => this.#move(from, to),
 		};
 		this.#watch = new LaneWatch(watched, options.clock);
@@ -123,12 +137,22 @@ class ThreadPool implements PoolOfThreads {
 			refuse: (call) => this.#failures.imports.size > 0 && this.#refuse(call),
 		});
 		const overdue = {
-			lanes: () => [...this.#queued.lanes, ...this.#leaving],
+			lanes: () => this.#allLanes(),
+			release: (call: PoolCall) => this.#release(call),
 			calls: () => this.#calls.values(),
 			end: (lane: Lane, call: PoolCall | undefined) =>
 				this.#end(lane, call, "blocked it although the time to stop was over"),
 		};
 		this.#overdue = new OverdueTasks(overdue, options.clock, askThreads);
+		this.#runTimeouts = new RunTimeouts(options.callClock ?? options.clock);
+		const leaving = {
+			keepsState: (lane: Lane) => this.#queued.keyed.has(lane),
+			awaitsCalls: (lane: Lane) => owner.awaitsCalls?.(lane) === true,
+			retire: (lane: Lane) => this.#retire(lane),
+		};
+		this.#leaving = new LeavingLanes(leaving, options.clock);
+		const recycled = { lanes: watched.lanes, tasks: this.#queued.limit, replace: (lane: Lane) => this.#replace(lane) };
+		this.#recycler = options.recycle && new Recycler(recycled, options.clock);
 	}
 
 	submit(call: PoolCall, frame: Frame): void {
@@ -170,8 +194,15 @@ class ThreadPool implements PoolOfThreads {
 		else if (!this.#withdraw(call) && call.lane !== undefined) this.#end(call.lane as Lane, call, "was killed");
 	}
 
+	async warmUp(targets: readonly number[]): Promise<void> {
+		if (this.#closed !== undefined) throw this.#closed;
+		if (this.#options.threads === 0) return;
+		this.#host ??= this.#start();
+		await this.#warmUp.add(targets);
+	}
+
 	calls(): readonly PoolCall[] {
-		return this.#calls.values().filter(({ key }) => key === undefined);
+		return this.#calls.values().filter(({ key, isReleased }) => key === undefined && isReleased !== true);
 	}
 
 	of(key: number): Pool {
@@ -191,7 +222,7 @@ class ThreadPool implements PoolOfThreads {
 			abort: (call, grace) => this.abort(call, grace),
 			hurry: (call) => this.hurry(call),
 			kill: (call) => this.kill(call),
-			calls: () => this.#calls.values().filter((call) => call.key === key),
+			calls: () => this.#calls.values().filter((call) => call.key === key && call.isReleased !== true),
 			stats: () => this.stats(),
 			close: async () => undefined,
 		};
@@ -214,10 +245,11 @@ class ThreadPool implements PoolOfThreads {
 		this.#closed = new SkeinError("SKEIN_RUNTIME_CLOSED", "the threads were closed before the call finished");
 		this.#watch.stop();
 		this.#overdue.stop();
+		this.#warmUp.fail(this.#closed);
 		// A thread that waits for a program could not end.
-		for (const lane of [...this.#queued.lanes, ...this.#leaving]) lane.endPrograms();
+		for (const lane of this.#allLanes()) lane.endPrograms();
 		await this.#host?.close();
-		for (const lane of [...this.#queued.lanes, ...this.#leaving]) lane.close();
+		for (const lane of this.#allLanes()) lane.close();
 		this.#failAll(this.#closed);
 	}
 
@@ -229,7 +261,7 @@ class ThreadPool implements PoolOfThreads {
 		this.#watch.stop();
 		this.#overdue.stop();
 		void this.#host?.close();
-		for (const lane of [...this.#queued.lanes, ...this.#leaving]) lane.close();
+		for (const lane of this.#allLanes()) lane.close();
 	}
 
 	/** Returns false if the thread has the call, or if no thread does. */
@@ -246,15 +278,20 @@ class ThreadPool implements PoolOfThreads {
 			createLane: () => {
 				const lane = new Lane(drawOrigin(this.#options.random), {
 					memory: this.#queued.memory,
+					runTimeouts: this.#runTimeouts,
 					function: (index) => this.#owner.function(index),
 					find: (id) => this.#calls.get(id),
 					take: (id) => this.#calls.delete(id),
 					answered: (lane, call, reply) => this.#answered(lane, call, reply),
 					onUpcall: (origin, frame) => this.#owner.onUpcall(origin, frame),
+					onPreloaded: (lane, reply) => this.#preloaded(lane, reply),
+					onFull: (lane) => this.#full(lane),
 					onTurn: (lane) => this.#onTurn(lane),
 				});
 				lane.since = this.#options.clock.now();
+				lane.quota = this.#options.recycle?.tasks ?? NO_QUOTA;
 				this.#queued.lanes = [...this.#queued.lanes, lane];
+				this.#warmUp.onOpened(lane);
 				this.#pumpSoon();
 				return lane;
 			},
@@ -262,7 +299,32 @@ class ThreadPool implements PoolOfThreads {
 			onClosed: (lane, cause) => this.#laneClosed(lane, cause),
 			onFailed: (cause) => this.#failed(cause),
 		};
-		return this.#options.openHere ? createOwnThread(this.#options, owner) : createThreadHost(this.#options, owner);
+		const options = {
+			...this.#options,
+			opening: { ...this.#options.opening, maxMemory: this.#options.recycle?.memory },
+		};
+		return options.openHere ? createOwnThread(options, owner) : createThreadHost(options, owner);
+	}
+
+	#allLanes(): Lane[] {
+		return [...this.#queued.lanes, ...this.#leaving.lanes];
+	}
+
+	#pump(): void {
+		this.#recycler?.check();
+		this.#queued.pump();
+	}
+
+	#preloaded(lane: Lane, { preload, failure }: PreloadReply): void {
+		if (failure === undefined) this.#warmUp.onLoaded(lane, preload);
+		else this.#warmUp.fail(new SkeinError(failure.code, failure.message), preload);
+		// The same thread can never import that module again (P5).
+		if (failure?.code === "SKEIN_FUNCTION_LOAD") this.#replace(lane);
+	}
+
+	#full(lane: Lane): void {
+		lane.quota = 0;
+		this.#reclaim(lane);
 	}
 
 	#pumpSoon(): void {
@@ -275,11 +337,11 @@ class ThreadPool implements PoolOfThreads {
 	}
 
 	#onTurn(lane: Lane): void {
-		if (this.#leaving.size > 0) this.#letGo(lane);
+		if (this.#leaving.lanes.size > 0) this.#leaving.check(lane);
 		if (lane.ring.left > 0) this.#overdue.watch();
-		this.#queued.pump();
+		this.#pump();
 		this.#watch.turn();
-		if (lane.waiting > 0 || lane.closed || this.#queued.lanes.length === 1 || this.#leaving.has(lane)) return;
+		if (lane.waiting > 0 || lane.closed || this.#queued.lanes.length === 1 || this.#leaving.lanes.has(lane)) return;
 		const busiest = this.#queued.lanes.reduce((most, other) => (other.backlog > most.backlog ? other : most));
 		if (busiest.movable > 1 && busiest.backlog >= WORTH_MOVING) this.#move(busiest, lane);
 	}
@@ -292,6 +354,7 @@ class ThreadPool implements PoolOfThreads {
 		call.phase = "done";
 		this.#completed += 1;
 		if (call.aborted === true) this.#overdue.answered(call);
+		if (this.#runTimeouts.timers.size > 0) this.#runTimeouts.clear(call);
 		const { memory } = this.#queued;
 		const isPaced = memory.of[call.target]?.isPaced === true;
 		if (isPaced && call.hasHeld !== true && frameKind(reply.view, reply.start) === FrameKind.ok)
@@ -311,19 +374,20 @@ class ThreadPool implements PoolOfThreads {
 		return failure !== undefined;
 	}
 
-	/** Another thread replaces this one and takes the calls that it has not started. */
-	#replace(lane: Lane): void {
-		if (this.#leaving.has(lane) || !this.#host!.replace(lane)) return;
+	/** Another thread replaces this one and takes the calls that it has not started. Returns false if none can start now. */
+	#replace(lane: Lane): boolean {
+		if (lane.closed || this.#leaving.lanes.has(lane)) return true;
+		if (!this.#host!.replace(lane, lane.verdict !== undefined || this.#leaving.isDrained(lane))) return false;
 		this.#queued.lanes = this.#queued.lanes.filter((other) => other !== lane);
-		this.#leaving.add(lane);
+		this.#leaving.lanes.add(lane);
 		this.#reclaim(lane);
-		this.#letGo(lane);
+		this.#leaving.check(lane);
+		return true;
 	}
 
-	/** Ends a thread that was replaced, when it has nothing left to do. It stays as long as it keeps the state of keys. */
-	#letGo(lane: Lane): void {
-		if (this.#leaving.has(lane) && lane.inFlight === 0 && lane.keyed === 0 && !this.#queued.keyed.has(lane))
-			this.#host!.retire(lane, () => lane.kill());
+	/** Ends a replaced thread that has nothing left to do, after it has disposed of its values. */
+	#retire(lane: Lane): void {
+		if (lane.verdict === undefined) this.#host!.retire(lane, () => lane.kill());
 	}
 
 	/**
@@ -334,33 +398,53 @@ class ThreadPool implements PoolOfThreads {
 		const whose = call === undefined ? "its tasks" : this.#owner.function(call.target).id;
 		lane.verdict = new SkeinError("SKEIN_TASK_EVICTED", `the worker thread was ended, because ${whose} ${why}`);
 		this.#replace(lane);
-		if (lane.endPrograms()) this.#options.clock.schedule(NOTICED, () => lane.kill());
+		const { clock, openHere } = this.#options;
+		if (lane.endPrograms()) clock.schedule(NOTICED, () => lane.kill());
 		else lane.kill();
+		if (openHere !== undefined) return;
+		clock.schedule(EXIT_TIMEOUT_MS, () => {
+			lane.look();
+			this.#laneClosed(lane, lane.verdict!);
+		});
+	}
+
+	/** The call stays in the books of its lane, so that `OverdueTasks` still finds its task if that blocks the thread later. */
+	#release(call: PoolCall): void {
+		if (call.isReleased === true) return;
+		call.isReleased = true;
+		call.onReply(bareFrame(FrameKind.cancelled, call.id));
 	}
 
 	#answer(call: PoolCall, frame: Frame): void {
 		this.#calls.delete(call.id);
 		call.phase = "done";
 		call.lane = undefined;
-		call.onReply(frame);
+		if (call.aborted === true) this.#overdue.answered(call);
+		this.#runTimeouts.clear(call);
+		if (call.isReleased !== true) call.onReply(frame);
 	}
 
 	#laneClosed(lane: Lane, cause: Error): void {
+		if (lane.closed) return;
 		lane.endPrograms(true);
 		lane.close();
 		this.#failures.lanes.forget(lane);
 		this.#queued.lanes = this.#queued.lanes.filter((other) => other !== lane);
 		this.#messagesOfLost += lane.messages;
-		const left = this.#leaving.delete(lane) && lane.verdict === undefined;
+		const left = this.#leaving.lanes.delete(lane) && lane.verdict === undefined;
 		if (!left && this.#closed === undefined) this.#threadsLost += 1;
 		const lost = whyEnded(lane, cause, this.#owner);
+		const { endedLoading } = lane;
+		if (endedLoading < 0) this.#warmUp.check();
+		else this.#warmUp.fail(new SkeinError("SKEIN_FUNCTION_LOAD", lost.message, { cause }), endedLoading);
 		const keyed = new Set(this.#calls.values().filter((call) => this.#queued.keyed.isIn(lane, call)));
 		this.#queued.keyed.leave(lane);
 		this.#failAll(lost, (call) => keyed.has(call));
 		this.#reclaim(lane, lost);
 		for (const call of this.#calls.values()) {
 			if (call.lane !== lane) continue;
-			const could = call.key !== undefined || lane.hasBegun(call) ? LostCause.mayHaveRun : LostCause.neverBegan;
+			// The thread may not have exited yet. Only a call that was withdrawn will certainly never start.
+			const could = call.key === undefined && lane.withdraw(call) ? LostCause.neverBegan : LostCause.mayHaveRun;
 			this.#answer(call, failureFrame(FrameKind.lost, lost, call.id, could));
 		}
 		this.#owner.onOriginClosed(lane);
@@ -382,6 +466,7 @@ class ThreadPool implements PoolOfThreads {
 		const error = new SkeinError("SKEIN_TASK_LOST", `no worker thread can be started: ${cause.message}`, { cause });
 		void this.#host?.close();
 		this.#host = undefined;
+		this.#warmUp.fail(error);
 		this.#failAll(error);
 	}
 
@@ -390,8 +475,7 @@ class ThreadPool implements PoolOfThreads {
 			if (!fails(call)) continue;
 			const kind = call.phase === "queued" ? FrameKind.refused : FrameKind.lost;
 			if (call.phase === "queued") this.#queued.forget(call);
-			// A frame that was posted beside the ring does not tell whether the thread has read it.
-			const isUnread = call.phase === "sent" && call.position >= 0 && !(call.lane as Lane).hasBegun(call);
+			const isUnread = (call.lane as Lane | undefined)?.withdraw(call) === true;
 			this.#answer(call, failureFrame(kind, error, call.id, isUnread ? LostCause.neverBegan : LostCause.mayHaveRun));
 		}
 	}

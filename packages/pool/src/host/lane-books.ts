@@ -1,6 +1,7 @@
 /** Counts the calls that one thread has, so that the pool can choose among threads. */
 import { AbortMode, bareFrame, type Frame, FrameKind, type PoolCall, TaskNews } from "@skein/kernel";
 import type { MemoryLimits } from "./memory-limits.js";
+import { NO_QUOTA } from "./recycler.js";
 
 export class LaneBooks {
 	/** Estimated work that waits in the thread, in microseconds (L2). */
@@ -15,6 +16,8 @@ export class LaneBooks {
 	waiting = 0;
 	/** How many of these may move to another thread. */
 	movable = 0;
+	/** How many more calls without a key the thread takes before it is recycled. */
+	quota: number = NO_QUOTA;
 	/** Tasks that wait for something of Skein. They have given their places back. */
 	readonly #resting = new Set<PoolCall>();
 	/** The same as `underWay`, by the index of the function. */
@@ -43,6 +46,7 @@ export class LaneBooks {
 		this.backlog += call.estimate;
 		this.waiting += 1;
 		if (call.key === undefined) {
+			if (this.quota > 0) this.quota -= 1;
 			this.inFlight += 1;
 			this.underWay += 1;
 			this.movable += 1;

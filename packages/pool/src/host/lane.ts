@@ -16,7 +16,7 @@ import {
 	followCallTime,
 	frameCall,
 	frameKind,
-	frameLength,
+	frameRemaining,
 	frameTarget,
 	nextTurn,
 	type PoolCall,
@@ -28,14 +28,17 @@ import {
 import type { LaneMessage } from "../frame-receiver.js";
 import { FrameReceiver } from "../frame-receiver.js";
 import { FrameSender } from "../frame-sender.js";
-import type { LaneEnds, MemoryAnswer } from "../lane-messages.js";
+import type { LaneEnds, MemoryAnswer, PreloadReply, PreloadRequest } from "../lane-messages.js";
 import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "../lane-messages.js";
 import { LanePrograms } from "../program-tree.js";
+import { RequireGuard } from "../require-guard.js";
 import { allocateRing, openRing, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
 import { LaneBooks, wishToKeep } from "./lane-books.js";
 import type { MemoryLimits } from "./memory-limits.js";
+import type { RunTimeouts } from "./run-timeouts.js";
+import { type TakeCall, UnstartedFrames } from "./unstarted-frames.js";
 
 /** How many frames are read in one turn of the event loop, so that timers and sockets are served too. */
 const MOST = 4_096;
@@ -44,12 +47,16 @@ const SHOW_AT = 4 * 1024;
 
 export interface LaneOwner {
 	readonly memory: MemoryLimits;
+	readonly runTimeouts: RunTimeouts;
 	function(index: number): FunctionSource;
 	find(id: number): PoolCall | undefined;
 	/** Removes and returns the call, because it is being answered now. */
 	take(id: number): PoolCall | undefined;
 	answered(lane: Lane, call: PoolCall, reply: Frame): void;
 	onUpcall(lane: Lane, frame: Frame): void;
+	onPreloaded(lane: Lane, reply: PreloadReply): void;
+	/** Called when the thread has passed its limit of memory. */
+	onFull(lane: Lane): void;
 	/** Called when everything that the thread has sent so far was processed. */
 	onTurn(lane: Lane): void;
 }
@@ -60,12 +67,14 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	/** When the lane was created, by the pool's clock. */
 	since = 0;
 	worker: Worker | undefined;
+	readonly guard: RequireGuard;
 	/** What the thread needs to open its end. */
 	readonly ends: LaneEnds;
 	readonly #owner: LaneOwner;
 	readonly #port: MessagePort;
 	readonly #sender: FrameSender;
 	readonly ring: RingWriter;
+	readonly #unstarted: UnstartedFrames;
 	readonly #replies: RingReader;
 	readonly #frames: FrameReceiver;
 	readonly #sentFunctions: boolean[] = [];
@@ -73,7 +82,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	/** Moves the thread's clock with that of this one. */
 	readonly #unfollow = followCallTime((skipped) => this.#sender.send(encodeJsonFrame(FrameKind.control, skipped)));
 	readonly #programs = new LanePrograms();
-	#killed = false;
+	isKilled = false;
 	/** Why the node has ended the thread. Undefined if it has not, or if somebody asked for it. */
 	verdict: SkeinError | undefined = undefined;
 
@@ -82,10 +91,16 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		super(owner.memory);
 		const { port1, port2 } = new MessageChannel();
 		this.ends = { port: port2, toThread: allocateRing(), toHost: allocateRing(), origin };
+		this.guard = new RequireGuard(this.ends.toThread);
 		this.#owner = owner;
 		this.#port = port1;
 		this.ring = new RingWriter(openRing(this.ends.toThread));
 		this.#sender = new FrameSender(this.ring, port1, SHOW_AT);
+		const findMovable = (id: number): PoolCall | undefined => {
+			const call = owner.find(id);
+			return call?.lane === this && call.key === undefined ? call : undefined;
+		};
+		this.#unstarted = new UnstartedFrames(this.ring, this.#sender, { findMovable, gone: (call) => this.gone(call) });
 		this.#replies = new RingReader(openRing(this.ends.toHost));
 		this.#frames = new FrameReceiver(this.#replies.memory, port1);
 		// The thread sends messages until it has seen that this side is awake.
@@ -109,9 +124,13 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		return this.#sender.closed;
 	}
 
+	get hasMadeCalls(): boolean {
+		return this.#upcallFunctions.length > 0;
+	}
+
 	/** If the thread ended by itself while it was importing a module, the index of that module's function. Otherwise -1. */
 	get endedLoading(): number {
-		return this.#killed ? -1 : Atomics.load(this.ring.memory.words, WORD.loads) - 1;
+		return this.isKilled ? -1 : Atomics.load(this.ring.memory.words, WORD.loads) - 1;
 	}
 
 	/** Whether a call can be sent now. */
@@ -160,53 +179,13 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	 */
 	yieldHalf(other: Lane, room: number, mayMove: (call: PoolCall, moved: number) => boolean): void {
 		if (this.movable === 0) return;
-		const positions = [...this.ring.pending()];
-		const yielded: { call: PoolCall; at: number }[] = [];
-		for (let left = Math.min(room, Math.ceil(this.movable / 2)); left > 0 && positions.length > 0; ) {
-			const position = positions.pop()!;
-			const call = this.#takeFromRing(position, (one) => mayMove(one, yielded.length));
-			if (call === undefined) continue;
-			yielded.push({ call, at: this.ring.offsetOf(position) });
-			left -= 1;
-		}
-		for (const { call, at } of yielded.reverse()) other.call(call, this.#frameInRing(at), false);
+		const count = Math.min(room, Math.ceil(this.movable / 2));
+		this.#unstarted.takeNewest(count, mayMove, (call, frame) => other.call(call, frame, false));
 	}
 
-	/**
-	 * Called after the thread has ended. Takes back the calls that it never started and passes them to `take` in the
-	 * order in which they were sent. Calls whose bytes were posted beside the ring are lost with the port.
-	 */
-	reclaim(take: (call: PoolCall, frame: Frame) => void): void {
-		this.ring.publish();
-		for (const position of this.ring.pending()) {
-			const call = this.#takeFromRing(position);
-			if (call !== undefined) take(call, this.#frameInRing(this.ring.offsetOf(position)));
-		}
-		for (const id of this.#sender.keptCalls()) {
-			const [call, frame] = [this.#owner.find(id), this.#sender.takeBack(id)];
-			if (call?.lane !== this || frame === undefined) continue;
-			this.gone(call);
-			take(call, frame);
-		}
-	}
-
-	/**
-	 * Takes back the call whose frame is at this position. Undefined if the thread has started it, or if the frame is
-	 * not a call.
-	 */
-	#takeFromRing(position: number, mayTake?: (call: PoolCall) => boolean): PoolCall | undefined {
-		const { view } = this.ring.memory;
-		const at = this.ring.offsetOf(position);
-		const call = frameKind(view, at) === FrameKind.call ? this.#owner.find(frameCall(view, at)) : undefined;
-		if (call?.lane !== this || call.key !== undefined || mayTake?.(call) === false) return undefined;
-		if (!this.#sender.withdraw(position, call.id, false)) return undefined;
-		this.gone(call);
-		return call;
-	}
-
-	#frameInRing(at: number): Frame {
-		const { bytes, view } = this.ring.memory;
-		return { bytes, view, start: at, end: at + frameLength(view, at), attachments: undefined };
+	/** Takes back all calls that the thread has not started and that another one can run. */
+	reclaim(take: TakeCall): void {
+		this.#unstarted.takeAll(take);
 	}
 
 	findCall(id: number): PoolCall | undefined {
@@ -224,6 +203,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 
 	/** Processes what the thread has sent. */
 	readonly look = (): void => {
+		if (this.closed) return;
 		const replies = this.#replies;
 		replies.wake();
 		if (this.#sender.blocked) this.#sender.retry();
@@ -250,8 +230,8 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	}
 
 	kill(): void {
-		this.#killed = true;
-		void this.worker?.terminate();
+		this.isKilled = true;
+		this.guard.stop(() => void this.worker?.terminate());
 	}
 
 	/** Sends no more frames. The thread host ends the thread. */
@@ -267,6 +247,11 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		this.#sentFunctions[index] = true;
 		const { id, module, classModules } = this.#owner.function(index);
 		this.#sender.send(encodeDefinition({ index, id, module, classModules }));
+	}
+
+	preload(target: number): void {
+		if (target >= 0) this.define(target);
+		this.#sender.send(encodeJsonFrame(FrameKind.control, { preload: target } satisfies PreloadRequest));
 	}
 
 	/** Defines the function again, as if the thread did not know it. */
@@ -293,11 +278,16 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		if (kind >= FrameKind.items) this.#stream(kind, frame);
 		else if (kind === FrameKind.call || kind === FrameKind.abort) this.#owner.onUpcall(this, frame);
 		else if (kind === FrameKind.started) this.#started(frame);
-		else if (kind === FrameKind.control) this.memory.hear(this, decodeJsonFrame(frame) as MemoryAnswer);
+		else if (kind === FrameKind.control) this.#control(decodeJsonFrame(frame) as MemoryAnswer | PreloadReply);
 		else if (kind === FrameKind.define) {
 			const definition = decodeDefinition(frame);
 			this.#upcallFunctions[definition.index] = definition;
 		} else this.#reply(frame);
+	}
+
+	#control(message: MemoryAnswer | PreloadReply): void {
+		if ("preload" in message) this.#owner.onPreloaded(this, message);
+		else this.memory.hear(this, message);
 	}
 
 	/** A frame of a stream. It belongs to a call that the thread runs, or to one that the thread made. */
@@ -311,7 +301,11 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		if (this.#programs.hear(frame)) return;
 		const call = this.#owner.find(frameCall(frame.view, frame.start));
 		const news = frameTarget(frame.view, frame.start);
-		if (call !== undefined && news !== TaskNews.begins) this.hears(call, news);
+		if (news === TaskNews.full) this.#owner.onFull(this);
+		else if (call === undefined) return;
+		else if (news === TaskNews.runs)
+			this.#owner.runTimeouts.set(call, frameRemaining(frame.view, frame.start), this.look);
+		else if (news !== TaskNews.begins) this.hears(call, news);
 		if (call?.phase !== "sent" || news !== TaskNews.begins) return;
 		this.begun(call);
 		call.phase = "started";
@@ -325,6 +319,6 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		this.progress += 1;
 		this.gone(call);
 		this.#owner.answered(this, call, frame);
-		call.onReply(frame);
+		if (call.isReleased !== true) call.onReply(frame);
 	}
 }

@@ -14,6 +14,8 @@ import {
 	FrameKind,
 	frameCall,
 	frameKind,
+	frameRemaining,
+	frameTarget,
 	keepFrame,
 	type Pool,
 	type PoolCall,
@@ -22,10 +24,12 @@ import {
 	SlotTable,
 	type StreamWindow,
 	setFrameCall,
+	TaskNews,
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { ReplyHold } from "../thread/reply-hold.js";
 import { Tasks } from "../thread/tasks.js";
+import { RunTimeouts } from "./run-timeouts.js";
 
 export interface LoopPoolOptions {
 	/** The name of the node. */
@@ -54,6 +58,7 @@ class LoopPool implements PoolOfLoop {
 	readonly #calls = new SlotTable<PoolCall>();
 	readonly #tasks: Tasks;
 	readonly #ready = new Map<PoolCall, Frame>();
+	readonly #runTimeouts: RunTimeouts;
 	#completed = 0;
 	#isWorking = false;
 	#closed = false;
@@ -61,6 +66,7 @@ class LoopPool implements PoolOfLoop {
 	constructor(options: LoopPoolOptions) {
 		this.#options = options;
 		const { node, streams, clock, owner, asksAtOnce } = options;
+		this.#runTimeouts = new RunTimeouts(clock);
 		const sender = { send: (frame: Frame) => this.#receive(frame), flush() {} };
 		this.#tasks = new Tasks({ node, streams, clock, sender, hold: new ReplyHold(), owner, asksAtOnce });
 	}
@@ -143,13 +149,16 @@ class LoopPool implements PoolOfLoop {
 	#receive(frame: Frame): void {
 		const kind = frameKind(frame.view, frame.start);
 		const call = this.#calls.get(frameCall(frame.view, frame.start));
-		if (call === undefined || kind === FrameKind.started) return;
+		if (call === undefined) return;
 		if (kind >= FrameKind.items) call.onStream(frame);
-		else this.#answer(call, frame);
+		else if (kind !== FrameKind.started) this.#answer(call, frame);
+		else if (frameTarget(frame.view, frame.start) === TaskNews.runs)
+			this.#runTimeouts.set(call, frameRemaining(frame.view, frame.start));
 	}
 
 	#answer(call: PoolCall, frame: Frame): void {
 		this.#calls.delete(call.id);
+		if (this.#runTimeouts.timers.size > 0) this.#runTimeouts.clear(call);
 		this.#completed += 1;
 		call.phase = "done";
 		call.lane = undefined;

@@ -6,6 +6,8 @@
  * O2  if it does not turn, the thread is ended. This happens only if the task that blocks it was asked to stop, and its
  *     grace period is over. So a long calculation that nobody has stopped is safe beside such a task.
  * O3  nothing here costs a call that ends in time.
+ * O4  if another task blocks the thread, or native code does and nobody can say for which task, the call is answered
+ *     without its thread.
  */
 
 import {
@@ -37,6 +39,8 @@ export interface OverdueLane extends PoolCallLane {
 		readonly left: number;
 	};
 	nudge(): void;
+	/** Reads what the thread has sent. */
+	look(): void;
 	hasBegun(call: PoolCall): boolean;
 }
 
@@ -45,6 +49,8 @@ export interface OverdueOwner<L extends OverdueLane> {
 	calls(): readonly PoolCall[];
 	/** Ends the thread. `call` is the one whose task blocks it, if that is known. */
 	end(lane: L, call: PoolCall | undefined): void;
+	/** Answers a call that its thread still has (O4). */
+	release(call: PoolCall): void;
 }
 
 export class OverdueTasks<L extends OverdueLane> {
@@ -130,16 +136,19 @@ export class OverdueTasks<L extends OverdueLane> {
 		const now = this.#clock.now();
 		for (const lane of lanes) {
 			if (lane.closed || lane.ring.pulse !== this.#pulses.get(lane)) continue;
+			lane.look();
 			const task = tasks.get(lane.worker!.threadId);
 			const begun = this.#owner.calls().filter((call) => call.lane === lane && lane.hasBegun(call));
 			const isOver = (call: PoolCall): boolean => (this.#due.get(call) ?? Number.POSITIVE_INFINITY) <= now;
-			const blocks = begun.find(({ id }) => id === task?.call);
+			// A thread in native code cannot reply. A task that has not reached its first await is the one that runs, though.
+			const blocks = begun.find(({ id, phase }) => (task === undefined ? phase === "sent" : id === task.call));
 			// If the thread cannot say what blocks it, or if that is no call, it must be idle otherwise.
 			const isEnough =
 				blocks === undefined
 					? (task?.left ?? 0) >= LEFT_GRACE || (begun.length > 0 && begun.every(isOver))
 					: isOver(blocks);
 			if (isEnough) this.#owner.end(lane, blocks);
+			else for (const call of begun.filter(isOver)) this.#owner.release(call);
 		}
 	}
 }

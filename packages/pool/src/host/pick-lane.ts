@@ -15,6 +15,8 @@ export interface PickedLane {
 	readonly inFlight: number;
 	/** Calls that wait for something of Skein do not count here. */
 	readonly underWay: number;
+	/** 0 if the thread takes no more calls, because it is about to be recycled. */
+	readonly quota?: number;
 }
 
 /**
@@ -28,10 +30,10 @@ export function pickLane<L extends PickedLane>(
 	limit: number = LANE_LIMIT,
 ): L | undefined {
 	const paused = failing.any ? failing.paused() : undefined;
-	const skips = paused !== undefined && paused.size > 0 && lanes.some((lane) => !paused.has(lane));
+	const skips = paused !== undefined && paused.size > 0 && lanes.some((lane) => !paused.has(lane) && lane.quota !== 0);
 	let best: L | undefined;
 	for (const lane of lanes) {
-		if (lane.backlog >= BACKLOG || lane.underWay >= limit || (skips && paused!.has(lane))) continue;
+		if (lane.backlog >= BACKLOG || lane.underWay >= limit || lane.quota === 0 || (skips && paused!.has(lane))) continue;
 		if (
 			best === undefined ||
 			lane.backlog < best.backlog ||

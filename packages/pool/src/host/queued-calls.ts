@@ -10,6 +10,7 @@ import { KeyedCalls } from "./keyed-calls.js";
 import type { Lane } from "./lane.js";
 import { MemoryLimits, waitLong } from "./memory-limits.js";
 import { LANE_LIMIT, pickLane } from "./pick-lane.js";
+import { NO_QUOTA } from "./recycler.js";
 
 /** Stands in `tasks` of a call whose function holds much memory, or has large kept results. `MemoryLimits` may have a number. */
 const BY_MEMORY = Number.POSITIVE_INFINITY;
@@ -124,7 +125,8 @@ export class QueuedCalls {
 
 	/** Gives half of the calls that one thread has not started to another one, as far as the limits allow. */
 	move(from: Lane, to: Lane): void {
-		from.yieldHalf(to, this.limit - to.underWay, ({ target, tasks = BY_MEMORY }, moved) => {
+		const room = Math.min(this.limit - to.underWay, to.quota === NO_QUOTA ? this.limit : to.quota);
+		from.yieldHalf(to, room, ({ target, tasks = BY_MEMORY }, moved) => {
 			if (this.memory.of[target]?.isPaced === true && (moved > 0 || to.holds(target))) return false;
 			// Of the functions with numbers of their own, one call moves at a time.
 			if (tasks !== BY_MEMORY) return moved === 0 && to.underWayOf(target) === 0;

@@ -10,16 +10,21 @@
  * H2  if several threads in a row die before they have opened a lane, no more are started, and the last cause is
  *     reported.
  * H3  besides the `threads` that take calls, there are at most twice as many that only finish the calls that they run, or
- *     keep state.
+ *     keep state. As many again may be about to end, or may be held by native code.
  */
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
+import { realClock, wait } from "@skein/kernel";
 import type { Piscina } from "piscina";
 import { type LaneEnds, type LaneOpening, LEAVES, type OpenHere } from "../lane-messages.js";
+import type { RequireGuard } from "../require-guard.js";
 import { LocalValues } from "../thread/local-values.js";
 import { ThreadDisposal } from "./thread-disposal.js";
 import { describeSurroundings, withWorkerOptions } from "./worker-options.js";
+
+/** How long `close` waits for terminated threads. Native code may hold one for any time. */
+const CLOSE_TIMEOUT_MS = 2_000;
 
 export interface ThreadHostOptions {
 	readonly threads: number;
@@ -37,6 +42,10 @@ export interface ThreadHostOptions {
 
 export interface HostedLane {
 	worker: Worker | undefined;
+	readonly guard: RequireGuard;
+	/** True if the thread is to be terminated. This may be so before `worker` is known. */
+	readonly isKilled: boolean;
+	kill(): void;
 	/** What the thread gets. The port is moved to it. */
 	readonly ends: LaneEnds;
 	/** Takes what the thread sent before it ended. */
@@ -58,8 +67,9 @@ export interface ThreadHost {
 	/**
 	 * Starts a thread that replaces the lane's thread, which goes on until it is ended. Returns false if too many
 	 * replaced threads still run.
+	 * @param isEnding true if the old thread is about to end
 	 */
-	replace(lane: HostedLane): boolean;
+	replace(lane: HostedLane, isEnding: boolean): boolean;
 	/** Calls `kill` when the lane's thread has disposed of its `threadLocal` values, or at once if it has none. */
 	retire(lane: HostedLane, kill: () => void): void;
 	/** Ends all threads, after they have disposed of their values. */
@@ -84,7 +94,7 @@ export function createThreadHost<L extends HostedLane>(
 		get threads() {
 			return host?.threads ?? 0;
 		},
-		replace: (lane) => host!.replace(lane),
+		replace: (lane, isEnding) => host!.replace(lane, isEnding),
 		retire: (lane, kill) => host!.retire(lane, kill),
 		async close() {
 			isClosed = true;
@@ -132,9 +142,12 @@ function startThreads<L extends HostedLane>(
 		const lane = owner.createLane();
 		const disposal = new ThreadDisposal();
 		disposals.set(lane, disposal);
+		// This comes second, so that at the exit of the process a thread disposes of its values before it is stopped.
+		lane.guard.open();
 		const ended = (cause: Error): void => {
 			disposal.close();
 			disposals.delete(lane);
+			lane.guard.close();
 			lane.look();
 			owner.onClosed(lane, cause);
 			if (closing) return;
@@ -164,6 +177,7 @@ function startThreads<L extends HostedLane>(
 		}
 		opened.add(worker);
 		lane.worker = worker;
+		if (lane.isKilled) lane.kill();
 		worker.on("message", (message: unknown) => {
 			if (message === LEAVES) owner.onLeaves(lane);
 		});
@@ -183,8 +197,8 @@ function startThreads<L extends HostedLane>(
 		get threads() {
 			return piscina.threads.length;
 		},
-		replace(lane) {
-			if (replaced.size >= 2 * options.threads) return false;
+		replace(lane, isEnding) {
+			if (closing || replaced.size >= (isEnding ? 4 : 2) * options.threads) return false;
 			replaced.add(lane);
 			piscina.options.maxThreads += 1;
 			openLane();
@@ -197,9 +211,10 @@ function startThreads<L extends HostedLane>(
 		},
 		async close() {
 			closing = true;
-			const holding = [...disposals.values()].filter(({ hasValues }) => hasValues);
-			if (holding.length > 0) await Promise.all(holding.map((disposal) => disposal.finish()));
-			await piscina.destroy();
+			const holding = [...disposals].filter(([lane, { hasValues }]) => hasValues && !lane.isKilled);
+			if (holding.length > 0) await Promise.all(holding.map(([, disposal]) => disposal.finish()));
+			await Promise.all([...disposals.keys()].map(({ guard }) => new Promise<void>((resolve) => guard.stop(resolve))));
+			await Promise.race([piscina.destroy(), wait(realClock, CLOSE_TIMEOUT_MS)]);
 		},
 	};
 }

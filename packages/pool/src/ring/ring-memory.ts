@@ -16,12 +16,13 @@
  * LEFT  reader      how many tasks go on although their calls were answered
  * OWN   reader      the number that the system has given the reading thread, or 0
  * LOADS reader      0, or 1 + the index of the function whose module it imports: a thread that ends during an import cannot report it
+ * REQUIRE both      whether the reading thread is inside `require()`, and whether it is about to be terminated (`require-guard.ts`)
  * ```
  */
 /** In bytes, a power of two. There is room for several milliseconds of the shortest calls. */
 export const CAPACITY: number = 256 * 1024;
 
-export const WORD = { head: 0, tail: 1, sleep: 2, wants: 3, loads: 4, left: 5, own: 6 } as const;
+export const WORD = { head: 0, tail: 1, sleep: 2, wants: 3, loads: 4, left: 5, own: 6, require: 7 } as const;
 const WORD_BYTES = 64;
 
 /** Flags in the header of a frame in the ring. */

@@ -6,6 +6,7 @@ import {
 	copyBytes,
 	type Frame,
 	findPayload,
+	findRunTimeout,
 	findSection,
 	findStreams,
 	frameCall,
@@ -18,6 +19,7 @@ import { findLateEntry, type RegisteredFunction } from "@skein/registry";
 import type { Output } from "../stream/task-logs.js";
 import { TaskStreams } from "../stream/task-streams.js";
 import { hasContext, readContext } from "./call-context.js";
+import { RunTimer } from "./run-timer.js";
 import { currentTaskStore, type RunningTask } from "./running-task.js";
 
 boundReading.to = (read) => {
@@ -62,6 +64,12 @@ export function invokeBeside(task: RunningTask, entry: RegisteredFunction, frame
 	if (findSection(bytes, view, start, SectionTag.logs) !== undefined) {
 		turnOutput();
 		task.openLogs();
+	}
+	const runTimeout = findRunTimeout(bytes, view, start);
+	if (runTimeout > 0) {
+		task.runTimer = new RunTimer(task, runTimeout, end.send);
+		// A message to an actor may have to wait in the mailbox. The actor starts the timer with the method.
+		if (findLateEntry(entry.fn) === undefined) task.runTimer.start();
 	}
 	// Some arguments are read by calls, which this task makes.
 	const run = (): unknown => {

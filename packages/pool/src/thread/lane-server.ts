@@ -14,9 +14,7 @@
 import { kindLoading } from "@skein/codec";
 import {
 	AbortMode,
-	bareFrame,
 	type Clock,
-	checkpointWatch,
 	type Frame,
 	FrameKind,
 	frameCall,
@@ -24,26 +22,24 @@ import {
 	frameTarget,
 	nextTurn,
 	SkeinError,
-	setFrameRemaining,
 	skipCallTime,
 } from "@skein/kernel";
 import type { LaneMessage } from "../frame-receiver.js";
 import { FrameReceiver } from "../frame-receiver.js";
 import { FrameSender } from "../frame-sender.js";
-import type { LaneOpening, MemoryQuestion } from "../lane-messages.js";
+import type { LaneOpening, MemoryQuestion, PreloadReply, PreloadRequest } from "../lane-messages.js";
 import { type Definition, decodeDefinition, decodeJsonFrame, encodeJsonFrame } from "../lane-messages.js";
 import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
-import { createAbortWatch } from "./abort-watch.js";
 import { FunctionLoader } from "./function-loader.js";
 import { endThread } from "./outlive-errors.js";
+import { prepareWorker } from "./prepare-worker.js";
 import { ReplyHold } from "./reply-hold.js";
 import { currentTaskStore } from "./running-task.js";
-import { systemThread, watchPrograms } from "./task-programs.js";
 import { watchWaits } from "./task-waits.js";
 import { Tasks } from "./tasks.js";
-import { tellBlockingTask } from "./tell-blocking-task.js";
+import { watchMemory } from "./watch-memory.js";
 
 /** In milliseconds (T4). */
 const SLICE = 5;
@@ -89,25 +85,12 @@ class Server implements LaneServer {
 		this.#frames = new FrameReceiver(this.#ring.memory, opening.port);
 		this.#sender = new FrameSender(new RingWriter(openRing(opening.toHost)), opening.port, 0);
 		const onLeft = (left: number): void => void Atomics.store(this.#ring.memory.words, WORD.left, left);
-		this.#tasks = new Tasks({ ...opening, clock, sender: this.#sender, hold: this.#hold, onLeft });
+		const sender = opening.maxMemory === undefined ? this.#sender : watchMemory(this.#sender, opening.maxMemory, clock);
+		this.#tasks = new Tasks({ ...opening, clock, sender, hold: this.#hold, onLeft });
 		this.#tasks.kept.look = () => this.#lookBetweenTurns();
 		this.#isOwnThread = opening.isOwnThread === true;
 		watchWaits(() => currentTaskStore.getStore());
-		if (!this.#isOwnThread) {
-			checkpointWatch.look = createAbortWatch(this.#ring, this.#tasks);
-			tellBlockingTask(clock);
-			Atomics.store(this.#ring.memory.words, WORD.own, systemThread());
-			watchPrograms(
-				() => currentTaskStore.getStore(),
-				(news, call, program) => {
-					const frame = bareFrame(FrameKind.started, call, news);
-					setFrameRemaining(frame.view, frame.start, program);
-					this.#sender.send(frame);
-					// The task may block the thread from now on.
-					this.#sender.flush();
-				},
-			);
-		}
+		if (!this.#isOwnThread) prepareWorker({ ring: this.#ring, sender: this.#sender, tasks: this.#tasks, clock });
 		opening.port.on("message", (message: LaneMessage) => {
 			this.#frames.receive(message);
 			this.#turn();
@@ -265,10 +248,22 @@ class Server implements LaneServer {
 
 	/** A number says that a test has moved the clock. Later calls then wait until all has happened that was due by then. */
 	#obey(frame: Frame): void {
-		const order = decodeJsonFrame(frame) as number | MemoryQuestion;
-		if (typeof order !== "number") this.#tellMemory(order).catch(endThread);
-		// The program's own thread has done so already.
-		else if (!this.#isOwnThread) this.#waitFor(skipCallTime(order));
+		const order = decodeJsonFrame(frame) as number | MemoryQuestion | PreloadRequest;
+		if (typeof order === "number") {
+			// The main thread has done so already.
+			if (!this.#isOwnThread) this.#waitFor(skipCallTime(order));
+		} else if ("preload" in order) this.#preload(order);
+		else this.#tellMemory(order).catch(endThread);
+	}
+
+	#preload({ preload }: PreloadRequest): void {
+		const reply = (): void => {
+			const fn = this.#loader.get(preload);
+			const failure = fn instanceof SkeinError && { failure: { code: fn.code, message: fn.message } };
+			this.#sender.send(encodeJsonFrame(FrameKind.control, { preload, ...failure } satisfies PreloadReply));
+		};
+		if (preload >= 0 && this.#loader.get(preload) === undefined) this.#load(preload, reply);
+		else reply();
 	}
 
 	async #tellMemory(question: MemoryQuestion): Promise<void> {
@@ -278,12 +273,13 @@ class Server implements LaneServer {
 		this.#sender.flush();
 	}
 
-	#load(target: number): void {
+	#load(target: number, loaded?: () => void): void {
 		this.#loading = true;
 		const { words } = this.#ring.memory;
 		Atomics.store(words, WORD.loads, target + 1);
 		void this.#loader.load(target).then(() => {
 			Atomics.store(words, WORD.loads, 0);
+			loaded?.();
 			this.#loading = false;
 			this.#turn();
 		});

@@ -25,6 +25,7 @@ import type { Output } from "../stream/task-logs.js";
 import { TaskTelling } from "../stream/task-logs.js";
 import { hasContext, inContext } from "./call-context.js";
 import type { LocalValues } from "./local-values.js";
+import type { RunTimer } from "./run-timer.js";
 import type { TaskPrograms } from "./task-programs.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
 
@@ -121,6 +122,8 @@ export class RunningTask implements CurrentTask {
 	fence: Fence | undefined = undefined;
 	/** Set only for an attempt with a time limit. */
 	declare workTime: WorkTime | undefined;
+	/** Set only if the call has a `runTimeout`. */
+	declare runTimer: RunTimer | undefined;
 	/** Called when the task is over. Set only for an attempt. */
 	declare ended: (() => void) | undefined;
 	/** The resources of the node that the call holds. Set only for calls to services, because nothing else needs it. */

@@ -159,7 +159,8 @@ function measure(limit: number, find: FindTasks): Measure {
 	return { tasks: Math.max(limit, find().length), bytes: usedBytes(), at: realClock.now() };
 }
 
-function usedBytes(): number {
+/** The heap and the buffers of this thread, including garbage. */
+export function usedBytes(): number {
 	const { used_heap_size: heap, external_memory: buffers } = statistics();
 	return heap + buffers;
 }

@@ -4,6 +4,7 @@
  */
 import { type Clock, parseDuration, SkeinError, type Timer, waitWatch } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
+import type { RunTimer } from "./run-timer.js";
 
 export class TaskWaits {
 	/** For how many things the task waits. */
@@ -56,6 +57,7 @@ interface Attempt {
 	readonly clock: Clock;
 	readonly ending: ((hasFailed: boolean, error: unknown) => Promise<void>) | undefined;
 	workTime: WorkTime | undefined;
+	readonly runTimer: RunTimer | undefined;
 	fail(error: unknown): void;
 }
 
@@ -69,7 +71,7 @@ export async function endOf(
 	const limit = parseDuration(timeout, `${id}: timeout`);
 	const late = (): SkeinError =>
 		new SkeinError("SKEIN_TASK_DEADLINE", `${id} did not finish within its time limit of ${timeout}`);
-	if (limit > 0) task.workTime = new WorkTime(task.clock, limit, () => task.fail(late()));
+	if (limit > 0 || task.runTimer !== undefined) task.workTime = new WorkTime(task, limit, () => task.fail(late()));
 	let value: unknown;
 	try {
 		value = await result;
@@ -83,38 +85,45 @@ export async function endOf(
 	return value;
 }
 
-/** The end of an attempt at a durable run, and its time limit, which does not count the time in which the run only waits. */
+/** The `timeout` and `runTimeout` of an attempt at a durable run. They do not count the time in which the run only waits. */
 export class WorkTime {
 	/** For how many milliseconds the attempt has waited so far. */
 	waited = 0;
 	readonly #clock: Clock;
-	readonly #end: number;
+	readonly #runTimer: RunTimer | undefined;
+	/** Undefined if there is only a `runTimeout`. */
+	readonly #end: number | undefined;
 	readonly #over: () => void;
-	#timer: Timer;
+	#timer: Timer | undefined;
 	#isClosed = false;
 
-	/** @param over is called when the attempt has worked for `limit` milliseconds */
-	constructor(clock: Clock, limit: number, over: () => void) {
+	/** @param over is called when the attempt has worked for `limit` milliseconds, unless that is 0 */
+	constructor({ clock, runTimer }: Attempt, limit: number, over: () => void) {
 		this.#clock = clock;
-		this.#end = clock.now() + limit;
+		this.#runTimer = runTimer;
+		this.#end = limit > 0 ? clock.now() + limit : undefined;
 		this.#over = over;
-		this.#timer = clock.schedule(limit, over);
+		if (limit > 0) this.#timer = clock.schedule(limit, over);
 	}
 
 	/** The result is called when the attempt works again. */
 	pause(): () => void {
 		const since = this.#clock.now();
-		this.#timer.cancel();
+		this.#timer?.cancel();
+		this.#runTimer?.pause();
 		return () => {
 			if (this.#isClosed) return;
 			const now = this.#clock.now();
 			this.waited += now - since;
-			this.#timer = this.#clock.schedule(Math.max(0, this.#end + this.waited - now), this.#over);
+			this.#runTimer?.start();
+			if (this.#end !== undefined)
+				this.#timer = this.#clock.schedule(Math.max(0, this.#end + this.waited - now), this.#over);
 		};
 	}
 
 	close(): void {
 		this.#isClosed = true;
-		this.#timer.cancel();
+		this.#timer?.cancel();
+		this.#runTimer?.pause();
 	}
 }

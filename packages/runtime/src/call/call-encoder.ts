@@ -40,16 +40,8 @@ export class CallEncoder {
 	encode(call: OutgoingCall, args: readonly unknown[], extra?: Uint8Array): Frame {
 		stationWatch.pass?.("codec");
 		// A getter of an argument may make a call, which must not overwrite the one that is being encoded.
-		if (this.#isEncoding) return this.#write(attaching(new ByteWriter(512)), call, args, extra);
-		this.#isEncoding = true;
-		try {
-			return this.#write(this.#writer, call, args, extra);
-		} finally {
-			this.#isEncoding = false;
-		}
-	}
-
-	#write(writer: ByteWriter, call: OutgoingCall, args: readonly unknown[], extra: Uint8Array | undefined): Frame {
+		const isNested = this.#isEncoding;
+		const writer = isNested ? attaching(new ByteWriter(512)) : this.#writer;
 		const sections = (call.plan.sections?.length ?? 0) + (extra?.length ?? 0);
 		writer.reset();
 		writer.ensure(HEADER_BYTES + sections);
@@ -57,7 +49,13 @@ export class CallEncoder {
 		if (call.plan.sections !== undefined) position = put(writer, position, call.plan.sections);
 		if (extra !== undefined) position = put(writer, position, extra);
 		writer.position = position;
-		const typed = call.entry.codec.encodeArguments(writer, args);
+		let typed: boolean;
+		this.#isEncoding = true;
+		try {
+			typed = call.entry.codec.encodeArguments(writer, args);
+		} finally {
+			this.#isEncoding = isNested;
+		}
 		const fields = {
 			kind: FrameKind.call,
 			call: call.call,

@@ -87,7 +87,7 @@ export class CallLog {
 		if (kind === FrameKind.ok && !call.abortAsked) this.#ends(call, "ok", reply);
 		else if (kind === FrameKind.threw && !call.abortAsked) this.#ends(call, "threw", reply);
 		else {
-			const isLate = !call.abortAsked && frameTarget(reply.view, reply.start) === CancelCause.deadline;
+			const isLate = !call.abortAsked && frameTarget(reply.view, reply.start) !== CancelCause.abort;
 			this.#ends(call, "cancelled", reply, kind === FrameKind.cancelled && isLate);
 		}
 	}
@@ -117,7 +117,7 @@ export class CallLog {
 		// Nearly all calls end here.
 		if (!hasRoom && call.span === undefined && this.shown === undefined) return;
 		const shown = this.shown?.take(call);
-		const error = isLate ? outOfTime(call) : errorIn(status, answer);
+		const error = isLate ? outOfTime(call, answer) : errorIn(status, answer);
 		if (call.span !== undefined) call.span.ended(status, error && errorInLine(error));
 		if (hasRoom) this.#keep(call, status, { answer, error, shown });
 	}
@@ -179,8 +179,14 @@ function errorIn(status: EndedAs, answer: Frame | Error | undefined): Error | un
 	}
 }
 
-const outOfTime = ({ timeout }: OutgoingCall): Error =>
-	new SkeinError("SKEIN_TASK_DEADLINE", `it did not finish within ${Math.ceil(timeout)} ms`);
+function outOfTime({ timeout, plan }: OutgoingCall, answer: Frame | Error | undefined): Error {
+	const isRunTimeout =
+		answer !== undefined && "view" in answer && frameTarget(answer.view, answer.start) === CancelCause.runTimeout;
+	const message = isRunTimeout
+		? `it exceeded its runTimeout of ${plan.runTimeout} ms`
+		: `it did not finish within ${Math.ceil(timeout)} ms`;
+	return new SkeinError("SKEIN_TASK_DEADLINE", message);
+}
 
 /** The number of calls that are added per second when more calls end at once than the list can hold. */
 const PER_SECOND = 25;

@@ -13,6 +13,7 @@ import {
 	type DistributedOptions,
 	encodeClaim,
 	encodeFence,
+	encodeRunTimeout,
 	encodeSection,
 	type Fence,
 	findClaimProblem,
@@ -46,6 +47,8 @@ export interface CallPlan {
 	readonly gang: boolean;
 	/** In milliseconds. 0 if there is no limit. */
 	readonly timeout: number;
+	/** How many milliseconds the task may run. 0 if there is no limit. */
+	readonly runTimeout: number;
 	/** Whether `timeout` also counts while the call waits for a late address. */
 	readonly countsWaiting: boolean;
 	/** How many milliseconds the call may wait for a node. 0 if there is no limit. */
@@ -77,9 +80,10 @@ export function compilePlan(entry: RegisteredFunction, ...layers: readonly (Plan
 	if (Object.keys(overrides).length > 0) checkOptions(entry.id, options);
 	const amounts = amountsOf(entry.id, resources);
 	const request = requestOf(entry, options, amounts === undefined ? undefined : resources, { node, exclude, data });
-	const time = (key: "timeout" | "pendingTimeout" | "stopGrace"): number | undefined =>
+	const time = (key: "timeout" | "runTimeout" | "pendingTimeout" | "stopGrace"): number | undefined =>
 		options[key] === undefined ? undefined : parseDuration(options[key], `${entry.id}: ${key}`);
 	const claim = claimOf(request, amounts, { gang, stopGrace: time("stopGrace"), tasks: options.tasks });
+	const runTimeout = time("runTimeout") ?? 0;
 	const problem = claim && findClaimProblem(claim);
 	if (problem !== undefined) throw new SkeinError("SKEIN_SCHEDULER_INVALID", `${entry.id}: ${problem}`);
 	return {
@@ -89,11 +93,13 @@ export function compilePlan(entry: RegisteredFunction, ...layers: readonly (Plan
 		sections: joinSections(
 			claim && encodeClaim(claim),
 			logs ? encodeSection(SectionTag.logs, new Uint8Array()) : undefined,
+			runTimeout > 0 ? encodeRunTimeout(runTimeout) : undefined,
 		),
 		booking: bookingOf(request, claim),
 		looks: looksAround(request),
 		gang,
 		timeout: time("timeout") ?? 0,
+		runTimeout,
 		countsWaiting,
 		pendingTimeout: time("pendingTimeout") ?? 0,
 		waitForNodes: options.waitForNodes ?? false,

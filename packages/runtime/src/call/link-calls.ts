@@ -71,6 +71,7 @@ export class LinkCalls {
 			return;
 		}
 		this.#options.onRemoteCall?.(call.entry, link.peer);
+		if (call.plan.runTimeout !== 0 && link.peer.enforcesRunTimeout !== true) warnOfRunTimeout(call, peer);
 		const window = this.#windowOf(link, peer);
 		let frame = made;
 		if (frameTyped(made.view, made.start) && offer.function.contract !== call.entry.contract) {
@@ -212,6 +213,16 @@ export class LinkCalls {
 			this.#owner.failed(call, error as Error);
 		}
 	}
+}
+
+const warned = new WeakSet<Member>();
+
+/** The call runs all the same, as it would have before its caller was upgraded. */
+function warnOfRunTimeout({ entry }: OutgoingCall, peer: Member): void {
+	if (warned.has(peer)) return;
+	warned.add(peer);
+	const message = `${entry.id}: node ${peer.name} runs a release before 0.4.0, which ignores runTimeout; upgrade it, or set timeout as well`;
+	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_FUNCTION_OPTIONS" });
 }
 
 /**

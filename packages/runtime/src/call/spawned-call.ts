@@ -11,18 +11,16 @@ import {
 	frameTarget,
 	frameTyped,
 	isSkeinError,
-	isTelling,
 	JoinError,
 	KEPT,
 	KEPT_STREAM,
 	LOG_STREAM,
 	REPORT_STREAM,
 	SkeinError,
-	type StreamWindow,
 	stationWatch,
 	TO_CALLEE,
 } from "@skein/kernel";
-import { mayHaveContext, StreamInbox, TELLING_WINDOW, takeContext } from "@skein/pool/thread";
+import { mayHaveContext, type StreamInbox, takeContext } from "@skein/pool/thread";
 import type { RegisteredFunction } from "@skein/registry";
 import { CallInputs } from "../kept/call-arguments.js";
 import { declineFrame, type KeptCall, readKeptFrame } from "../kept/kept-call.js";
@@ -32,6 +30,7 @@ import type { CallPlan } from "./call-plan.js";
 import { joinStacks, placeOf } from "./join-stacks.js";
 import { type CallFailure, type Follower, type HandleOwner, OutgoingCall } from "./outgoing-call.js";
 import { decodeFailure } from "./pending-calls.js";
+import { TellingInboxes } from "./telling-inboxes.js";
 import { unawaitedFailures } from "./unawaited-failures.js";
 
 export type TaskStatus = "pending" | "running" | "ok" | "threw" | "cancelled" | "lost";
@@ -138,8 +137,9 @@ export class SpawnedCall extends OutgoingCall {
 	settleReply(reply: Frame): void {
 		const kind = frameKind(reply.view, reply.start);
 		if (this.abortAsked || kind === FrameKind.cancelled) {
-			const deadline = !this.abortAsked && frameTarget(reply.view, reply.start) === CancelCause.deadline;
-			this.settleFailure({ kind: "cancelled", deadline });
+			const cause = this.abortAsked ? CancelCause.abort : frameTarget(reply.view, reply.start);
+			if (cause === CancelCause.runTimeout) this.#exceededRunTimeout();
+			else this.settleFailure({ kind: "cancelled", deadline: cause === CancelCause.deadline });
 			return;
 		}
 		// A node refuses calls that its own tasks make in the same way.
@@ -200,6 +200,11 @@ export class SpawnedCall extends OutgoingCall {
 		}
 	}
 
+	#exceededRunTimeout(): void {
+		const message = `task ${this.id} (${this.entry.id}) exceeded its runTimeout of ${this.plan.runTimeout} ms and was aborted`;
+		this.#finish("cancelled", new JoinError("SKEIN_TASK_DEADLINE", message, { taskId: this.id }));
+	}
+
 	/** Returns true if the call is made again, when an argument that was lost has been computed again. */
 	#waitsForLost(error: unknown): boolean {
 		const decoded = this.inputs?.after(error, this);
@@ -250,51 +255,3 @@ const whyOf = ({ error }: CallFailure): string => (error === undefined ? "" : `:
 const ignore = (): void => undefined;
 /** Bound to a value, it refers to that value. A closure that does nothing with it may be simplified away. */
 const forget = (_: unknown): void => undefined;
-
-/** Receives the reports of one task, and its logs if the caller asked for them. */
-class TellingInboxes {
-	readonly #ask: (stream: number, more: StreamWindow) => void;
-	readonly #inboxes = new Map<number, StreamInbox>();
-	#isOver: boolean;
-
-	constructor(isOver: boolean, ask: (stream: number, more: StreamWindow) => void) {
-		this.#isOver = isOver;
-		this.#ask = ask;
-	}
-
-	inbox(stream: number): StreamInbox {
-		const known = this.#inboxes.get(stream);
-		if (known !== undefined) return known;
-		const inbox = new StreamInbox({
-			window: TELLING_WINDOW,
-			isOpen: true,
-			grant: (more) => this.#ask(stream, more),
-			dropped: () => undefined,
-		});
-		if (this.#isOver) inbox.end(undefined);
-		this.#inboxes.set(stream, inbox);
-		return inbox;
-	}
-
-	/** Returns the latest value of a stream, whether anybody has read it or not. */
-	latest(stream: number): unknown {
-		return this.#inboxes.get(stream)?.latest;
-	}
-
-	receive(frame: Frame): void {
-		const stream = frameTarget(frame.view, frame.start);
-		if (!isTelling(stream)) return;
-		const inbox = this.inbox(stream);
-		try {
-			inbox.receive(frame);
-		} catch (error) {
-			inbox.fail(error);
-		}
-	}
-
-	/** Called when the task has ended. */
-	end(): void {
-		this.#isOver = true;
-		for (const inbox of this.#inboxes.values()) inbox.end(undefined);
-	}
-}

@@ -241,6 +241,16 @@ export const ownTable = {
 		 * whose tasks use a lot of memory.
 		 */
 		tasks: whole({ least: 1 }),
+		/**
+		 * Replaces a thread between tasks, for libraries that leak memory. The old thread finishes its calls first, and stays for
+		 * the actors that it hosts. Default: threads are not replaced.
+		 */
+		recycle: {
+			/** The number of tasks after which a thread is replaced. Messages to actors do not count. Default: no limit. */
+			tasks: whole({ least: 1 }),
+			/** A thread is replaced when a task ends and its heap and buffers exceed this size, such as `"1Gi"`. Default: no limit. */
+			memory: bytes({ least: 1 }),
+		},
 		/** The heap limits of each thread. If the process was started with `--max-old-space-size`, that value applies instead, with a warning. */
 		resourceLimits: {
 			/** The size of the old generation in MiB. Default: chosen by Node.js. */

@@ -57,6 +57,7 @@ export interface ResolvedConfig extends ServiceSettings, TrustSettings {
 	readonly pool: {
 		readonly tasks?: number;
 		readonly threads: number;
+		readonly recycle?: { readonly tasks?: number; readonly memory?: number };
 		readonly resourceLimits?: { readonly maxOldGenerationSizeMb?: number; readonly maxYoungGenerationSizeMb?: number };
 	};
 	readonly limits: LinkLimits;

@@ -29,6 +29,8 @@ export interface Engine {
 	readonly address: string;
 	readonly traffic: Environment["traffic"];
 	stats(): PoolStats;
+	/** Starts the threads, and loads the functions at these indexes of the node's table in each. */
+	warmUp(targets: readonly number[]): Promise<void>;
 	serviceMetrics(): RuntimeMetrics["services"];
 	certificateEnds(): RuntimeMetrics["certificateEnds"];
 	/**
@@ -64,6 +66,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		runtime: owner.runtime,
 		onUpcall: (origin, frame) => caller.upcalls.onFrame(origin, frame),
 		onOriginClosed: (origin) => caller.upcalls.onClosed(origin),
+		awaitsCalls: (origin) => caller.upcalls.awaitsCalls(origin),
 		onChange: report.soon,
 		onLoad: report.later,
 		isBoundHere: ({ sink, call }) => sink === dispatcher && dispatcher.pending.get(call)?.plan.local === true,
@@ -121,6 +124,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		},
 		traffic: environment.traffic,
 		stats: () => here.pool.stats(),
+		warmUp: async (targets) => here.pool.warmUp?.(targets),
 		serviceMetrics: () => here.hosts?.services.metrics() ?? {},
 		certificateEnds: () => environment.certificateEnds?.(),
 		async open() {

@@ -62,6 +62,7 @@ export class Introduction {
 			window,
 			tellsMembers: true,
 			dialsLate: true,
+			enforcesRunTimeout: true,
 		};
 	}
 

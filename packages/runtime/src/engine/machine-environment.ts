@@ -111,7 +111,8 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		certificateEnds: () => trust?.ends?.(),
 		createPool(owner) {
 			const watchesMemory = threads.tasks === undefined && threads.openHere === undefined;
-			pool = createPool({ ...threads, watchesMemory }, withFunctions(owner));
+			const recycle = threads.openHere === undefined ? config.pool.recycle : undefined;
+			pool = createPool({ ...threads, watchesMemory, recycle }, withFunctions(owner));
 			return pool;
 		},
 		createHosts: (owner, runtime, complete) =>

@@ -87,6 +87,11 @@ export class Upcalls {
 		for (const call of this.#calls.of(origin)) if (!call.detached) this.#options.dispatcher.stop(call, AbortMode.abort);
 	}
 
+	/** Whether the end of the thread would abort a call that a program would wait for before it exits. */
+	awaitsCalls(origin: UpcallOrigin): boolean {
+		return this.#calls.of(origin).some(({ detached, plan }) => !detached && !plan.background);
+	}
+
 	#stop(origin: UpcallOrigin, originCall: number, mode: number): void {
 		const { dispatcher } = this.#options;
 		const call = this.#calls.find(origin, originCall);

@@ -136,6 +136,11 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 	/** The same as `withNodeSelector({ zone })`. */
 	inZone(zone: ZoneOf<S>): Placer<S>;
 	withTimeout(timeout: Duration): Placer<S>;
+	/**
+	 * Limits the time from the start of the task to its result. Time in a queue does not count. When it has passed, the call
+	 * fails with SKEIN_TASK_DEADLINE and the task is aborted. For `spawnActor`, it limits each call of a method.
+	 */
+	withRunTimeout(timeout: Duration): Placer<S>;
 	/** The signal aborts the call: before it is sent, while it waits, or while it runs. */
 	withSignal(signal: AbortSignal): Placer<S>;
 	/** Needs an idempotent function. */
@@ -226,6 +231,7 @@ export function createPlacer(words: Spawns, cluster?: Cluster<ClusterSchema>, ov
 			onGpuNodes: (gpu = 1) => next({ resources: { gpu } }),
 			inZone: (zone) => next({ nodeSelector: { zone } }),
 			withTimeout: (timeout) => next({ timeout }),
+			withRunTimeout: (runTimeout) => next({ runTimeout }),
 			// Signals look alike as text, so this placer is not remembered.
 			withSignal: (signal) => createPlacer(under(signal, words), cluster, overrides),
 			withRetries: (retries) => next({ retries }),

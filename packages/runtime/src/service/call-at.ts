@@ -17,7 +17,7 @@ import { currentSpawner } from "../spawn.js";
  */
 export function callAt(
 	to: CallAddress | LateAddress,
-	options?: Pick<PlanOverrides, "timeout" | "countsWaiting" | "stopGrace" | "logs" | "background">,
+	options?: Pick<PlanOverrides, "timeout" | "runTimeout" | "countsWaiting" | "stopGrace" | "logs" | "background">,
 	by?: object,
 ): AddressedSpawns {
 	const spawns = (by && findSpawns(by)) ?? currentSpawner();

@@ -29,6 +29,7 @@ const HELLO_RULES: FieldRules = {
 	9: { max: 1 },
 	10: { max: 1 },
 	11: { max: 1 },
+	12: { max: 1 },
 };
 
 /** With a smaller limit a link could not carry its own messages. */
@@ -47,6 +48,7 @@ export function encodeHello(hello: Hello): Uint8Array {
 		window: hello.window ?? 0,
 		tellsMembers: hello.tellsMembers ?? false,
 		dialsLate: hello.dialsLate ?? false,
+		enforcesRunTimeout: hello.enforcesRunTimeout ?? false,
 	}).finish();
 }
 
@@ -84,6 +86,7 @@ export function decodeHello(payload: Uint8Array): Hello {
 			...(message.window === 0 ? {} : { window: message.window }),
 			...(message.tellsMembers && { tellsMembers: true }),
 			...(message.dialsLate && { dialsLate: true }),
+			...(message.enforcesRunTimeout && { enforcesRunTimeout: true }),
 		};
 	});
 }

@@ -82,6 +82,8 @@ export interface Hello {
    * itself, and may close links that nobody uses.
    */
   dialsLate: boolean;
+  /** The sender enforces the run timeout of calls. Nodes before 0.4.0 skip that section. */
+  enforcesRunTimeout: boolean;
 }
 
 /** The answer to a hello that cannot be accepted. The link closes after it. */
@@ -357,6 +359,7 @@ function createBaseHello(): Hello {
     window: 0,
     tellsMembers: false,
     dialsLate: false,
+    enforcesRunTimeout: false,
   };
 }
 
@@ -394,6 +397,9 @@ export const Hello: MessageFns<Hello> = {
     }
     if (message.dialsLate !== false) {
       writer.uint32(88).bool(message.dialsLate);
+    }
+    if (message.enforcesRunTimeout !== false) {
+      writer.uint32(96).bool(message.enforcesRunTimeout);
     }
     return writer;
   },
@@ -497,6 +503,14 @@ export const Hello: MessageFns<Hello> = {
             }
 
             message.dialsLate = reader.bool();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.enforcesRunTimeout = reader.bool();
             continue;
           }
         }

@@ -1,0 +1,74 @@
+/** Takes calls back out of a lane before its thread has started them, together with their frames, so that another thread can run them. */
+import { type Frame, FrameKind, frameCall, frameKind, frameLength, type PoolCall } from "@skein/kernel";
+import type { FrameSender } from "../frame-sender.js";
+import type { RingWriter } from "../ring/ring-writer.js";
+
+/** Unless the frame waited for room, it is valid only until the next frame is written to the lane. */
+export type TakeCall = (call: PoolCall, frame: Frame) => void;
+
+export interface UnstartedOwner {
+	/** Undefined if the lane does not have the call, or if the call has a key and so must stay in this thread. */
+	findMovable(id: number): PoolCall | undefined;
+	/** Called when the call has left the lane. */
+	gone(call: PoolCall): void;
+}
+
+export class UnstartedFrames {
+	readonly #ring: RingWriter;
+	readonly #sender: FrameSender;
+	readonly #owner: UnstartedOwner;
+
+	constructor(ring: RingWriter, sender: FrameSender, owner: UnstartedOwner) {
+		this.#ring = ring;
+		this.#sender = sender;
+		this.#owner = owner;
+	}
+
+	/**
+	 * Passes up to `count` of the newest calls to `take`, in the order in which they were sent.
+	 * @param mayMove whether a call may go, after so many others
+	 */
+	takeNewest(count: number, mayMove: (call: PoolCall, moved: number) => boolean, take: TakeCall): void {
+		const positions = [...this.#ring.pending()];
+		const taken: { call: PoolCall; position: number }[] = [];
+		while (taken.length < count && positions.length > 0) {
+			const position = positions.pop()!;
+			const call = this.#withdraw(position, (one) => mayMove(one, taken.length));
+			if (call !== undefined) taken.push({ call, position });
+		}
+		for (const { call, position } of taken.reverse()) take(call, this.#frameAt(position));
+	}
+
+	/** Passes all calls to `take`, in order. Calls whose bytes were posted beside the ring stay, because the thread has those. */
+	takeAll(take: TakeCall): void {
+		this.#ring.publish();
+		for (const position of this.#ring.pending()) {
+			const call = this.#withdraw(position);
+			if (call !== undefined) take(call, this.#frameAt(position));
+		}
+		for (const id of this.#sender.keptCalls()) {
+			const call = this.#owner.findMovable(id);
+			const frame = call && this.#sender.takeBack(id);
+			if (call === undefined || frame === undefined) continue;
+			this.#owner.gone(call);
+			take(call, frame);
+		}
+	}
+
+	/** Undefined if the thread has started the call at this position, or if the frame is not a call. */
+	#withdraw(position: number, mayTake?: (call: PoolCall) => boolean): PoolCall | undefined {
+		const { view } = this.#ring.memory;
+		const at = this.#ring.offsetOf(position);
+		const call = frameKind(view, at) === FrameKind.call ? this.#owner.findMovable(frameCall(view, at)) : undefined;
+		if (call === undefined || mayTake?.(call) === false) return undefined;
+		if (!this.#sender.withdraw(position, call.id, false)) return undefined;
+		this.#owner.gone(call);
+		return call;
+	}
+
+	#frameAt(position: number): Frame {
+		const { bytes, view } = this.#ring.memory;
+		const at = this.#ring.offsetOf(position);
+		return { bytes, view, start: at, end: at + frameLength(view, at), attachments: undefined };
+	}
+}

@@ -1,0 +1,74 @@
+/**
+ * Loads the modules of functions in every thread before their first call.
+ *
+ * U1  a thread that starts later loads them, too, so that a replacement is as warm as the thread that it replaces.
+ * U2  a module that fails to load fails those who wait for it, and later threads do not try it.
+ */
+import type { SkeinError } from "@skein/kernel";
+
+/** Stands for no function. A thread confirms it as soon as it runs. */
+const STARTED = -1;
+
+export interface WarmLane {
+	/** Asks the thread to load the module of the function at this index, if there is one, and to confirm. */
+	preload(target: number): void;
+}
+
+interface Waiter {
+	readonly targets: readonly number[];
+	resolve(): void;
+	reject(error: SkeinError): void;
+}
+
+export class WarmUp<L extends WarmLane> {
+	readonly #lanes: () => readonly L[];
+	readonly #targets = new Set<number>();
+	readonly #loaded = new WeakMap<L, Set<number>>();
+	readonly #waiters = new Set<Waiter>();
+
+	/** @param lanes those that take new calls */
+	constructor(lanes: () => readonly L[]) {
+		this.#lanes = lanes;
+	}
+
+	/** Resolves when every thread has loaded these functions. */
+	add(functions: readonly number[]): Promise<void> {
+		const targets = [STARTED, ...functions];
+		for (const target of targets) {
+			if (this.#targets.has(target)) continue;
+			this.#targets.add(target);
+			for (const lane of this.#lanes()) lane.preload(target);
+		}
+		return new Promise((resolve, reject) => {
+			this.#waiters.add({ targets, resolve, reject });
+			this.check();
+		});
+	}
+
+	onOpened(lane: L): void {
+		for (const target of this.#targets) lane.preload(target);
+	}
+
+	onLoaded(lane: L, target: number): void {
+		this.#loaded.set(lane, (this.#loaded.get(lane) ?? new Set<number>()).add(target));
+		this.check();
+	}
+
+	/** @param target the function that could not be loaded; default: the threads themselves have failed */
+	fail(error: SkeinError, target: number = STARTED): void {
+		this.#targets.delete(target);
+		for (const waiter of this.#waiters) {
+			if (waiter.targets.includes(target) && this.#waiters.delete(waiter)) waiter.reject(error);
+		}
+	}
+
+	/** Also called when a lane has gone, because the others may be ready. */
+	check(): void {
+		const lanes = this.#lanes();
+		if (lanes.length === 0) return;
+		for (const waiter of this.#waiters) {
+			const isWarm = (lane: L): boolean => waiter.targets.every((target) => this.#loaded.get(lane)?.has(target));
+			if (lanes.every(isWarm) && this.#waiters.delete(waiter)) waiter.resolve();
+		}
+	}
+}

@@ -1,0 +1,35 @@
+/** Installs what the node needs to stop the tasks of a worker thread, and the thread itself. Tasks in the main thread get none of this. */
+import { bareFrame, type Clock, checkpointWatch, FrameKind, setFrameRemaining } from "@skein/kernel";
+import type { FrameSender } from "../frame-sender.js";
+import { guardRequire } from "../require-guard.js";
+import { WORD } from "../ring/ring-memory.js";
+import type { RingReader } from "../ring/ring-reader.js";
+import { createAbortWatch } from "./abort-watch.js";
+import { currentTaskStore } from "./running-task.js";
+import { systemThread, watchPrograms } from "./task-programs.js";
+import type { Tasks } from "./tasks.js";
+import { tellBlockingTask } from "./tell-blocking-task.js";
+
+interface WorkerParts {
+	readonly ring: RingReader;
+	readonly sender: FrameSender;
+	readonly tasks: Tasks;
+	readonly clock: Clock;
+}
+
+export function prepareWorker({ ring, sender, tasks, clock }: WorkerParts): void {
+	checkpointWatch.look = createAbortWatch(ring, tasks);
+	tellBlockingTask(clock);
+	guardRequire(ring.memory.words);
+	Atomics.store(ring.memory.words, WORD.own, systemThread());
+	watchPrograms(
+		() => currentTaskStore.getStore(),
+		(news, call, program) => {
+			const frame = bareFrame(FrameKind.started, call, news);
+			setFrameRemaining(frame.view, frame.start, program);
+			sender.send(frame);
+			// The task may block the thread from now on.
+			sender.flush();
+		},
+	);
+}
