@@ -131,7 +131,7 @@ describe("the manifests for Kubernetes", () => {
 		expect(await pods[0]!.run(image.check)).toMatchObject({ code: 0 });
 
 		const drained = await pods[1]!.run(lifecycle.preStop.exec.command);
-		expect(drained).toMatchObject({ code: 0, stdout: expect.stringMatching(/^skein-1 runs nothing/) });
+		expect(drained).toMatchObject({ code: 0, stdout: expect.stringMatching(/^skein-1 is drained/) });
 		pods[1]!.child.kill("SIGTERM");
 		expect(await once(pods[1]!.child, "exit")).toEqual([0, null]);
 		expect(pods[1]!.said()).toMatch(/skein-1 changed: \+\S+:NoSchedule, by \S+@/);

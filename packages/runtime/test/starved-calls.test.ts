@@ -34,7 +34,9 @@ it("a call that waits for what the task above it holds is told of after three se
 		expect.stringMatching(/^app\/frame is waiting for slots, but its ancestor task app\/render holds slots: /),
 	]);
 	clock.advance(10_000);
-	expect(said.slice(1)).toEqual([expect.stringMatching(/^app\/encode waits for gpu, and app\/film, /)]);
+	expect(said.slice(1)).toEqual([
+		expect.stringMatching(/^app\/encode is waiting for gpu, but its ancestor task app\/film /),
+	]);
 });
 
 it("nobody is told of a call that began in time, nor of one that needs something else", () => {
