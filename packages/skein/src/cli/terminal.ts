@@ -20,7 +20,8 @@ export function printJson(value: unknown, indent?: number | string): void {
 	try {
 		print(JSON.stringify(value, toJsonForm, indent) ?? "null");
 	} catch (cause) {
-		if (!(cause instanceof TypeError && cause.message.includes("circular"))) throw cause;
+		// A cycle through a `Map` or a `Set` overflows the stack, because their forms are new arrays.
+		if (!(cause instanceof Error && /circular|call stack/.test(cause.message))) throw cause;
 		throw new UsageError("the value has a cycle, which JSON cannot represent; leave out --json to see it", { cause });
 	}
 }
