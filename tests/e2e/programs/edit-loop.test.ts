@@ -147,9 +147,10 @@ function debugThread(send: (message: object) => void, onValue: (value: unknown) 
 
 describe("skein run --inspect-brk", () => {
 	it.each([
-		["main", ["--nodes", "2"]],
-		["worker", ["--inspect-threads"]],
-	])("stops at a breakpoint inside a task, in the %s thread", async (thread, flags) => {
+		["stops at a breakpoint inside a task, in the main thread", "main", ["--nodes", "2"]],
+		["stops at a breakpoint inside a task, in a worker thread", "worker", ["--inspect-threads"]],
+		["does not make worker threads wait for a debugger that ignores them", undefined, ["--inspect-threads"]],
+	])("%s", async (_name, thread, flags) => {
 		using project = userProject({
 			"jobs.ts": JOBS,
 			"app.ts": `
@@ -184,7 +185,7 @@ describe("skein run --inspect-brk", () => {
 			else main(message);
 		});
 		await run.next(/^total 42$/m);
-		await expect.poll(() => stops).toEqual([[thread, 42]]);
+		await expect.poll(() => stops).toEqual(thread === undefined ? [] : [[thread, 42]]);
 		socket.close();
 		expect((await run.ended).code).toBe(0);
 	});

@@ -23,11 +23,11 @@ export function withWorkerOptions<T>(
 	start: (options: WorkerOptions) => T,
 ): T {
 	const options = { argv: [...args], resourceLimits: { ...stackLimit(), ...limits } };
-	// A thread that inherits `--input-type` refuses to load a file.
-	const isInputType = (flag: string, at: number): boolean =>
-		flag.startsWith("--input-type") || process.execArgv[at - 1] === "--input-type";
-	if (!process.execArgv.some(isInputType)) return start(options);
-	const execArgv = process.execArgv.filter((flag, at) => !isInputType(flag, at));
+	// A thread that inherits `--input-type` refuses to load a file. With `--inspect-brk` it would wait for a debugger of its own.
+	const isForMainOnly = (flag: string, at: number): boolean =>
+		/^--(?:input-type|inspect-brk|inspect-wait)/.test(flag) || process.execArgv[at - 1] === "--input-type";
+	if (!process.execArgv.some(isForMainOnly)) return start(options);
+	const execArgv = process.execArgv.filter((flag, at) => !isForMainOnly(flag, at));
 	try {
 		return start({ ...options, execArgv });
 	} catch (error) {
