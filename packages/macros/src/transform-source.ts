@@ -78,7 +78,7 @@ export interface TransformResult {
 	readonly functions: readonly TransformedFunction[];
 	/** True if the file is CommonJS. */
 	readonly isScript: boolean;
-	/** For the program's entry: statements whose changes have no effect for its functions. */
+	/** Statements that threads do not run, although they change what the file's functions use. */
 	readonly leftOut: readonly Change[];
 }
 
@@ -93,7 +93,7 @@ export function transformSource(input: TransformInput): TransformResult | undefi
 	const scanned = scanSource({ ...input, file, always: input.slice === true || input.isForEffect === true });
 	// The file may have had functions before, and the index must forget them.
 	if (scanned === undefined) return index.record(file, []) as undefined;
-	return rewrite(prepare(scanned, { ...input, index }), input);
+	return rewrite(prepare(scanned, { ...input, index }));
 }
 
 type ScannedInput = Omit<TransformInput, "code" | "file">;
@@ -110,7 +110,7 @@ export function transformForCompiler(
 ): Additions | TransformResult {
 	const prepared = prepare(scanned, isScript ? { ...input, moduleUrl: () => "__filename" } : input);
 	const { emission } = prepared;
-	return (emission.text.hasChanged() ? undefined : additionsOf(emission, isScript)) ?? rewrite(prepared, input);
+	return (emission.text.hasChanged() ? undefined : additionsOf(emission, isScript)) ?? rewrite(prepared);
 }
 
 interface Prepared {
@@ -135,8 +135,13 @@ function prepare(scanned: ScannedSource, input: ScannedInput): Prepared {
 	const offsets = rootOffsets(scanned);
 	const sendables = registering.size > 0 ? [] : scanned.sendables;
 	if (input.isBundled === true) keepClassNames(module, text, sendables);
+	let skipped: readonly Change[] = [];
 	if (input.slice !== true) {
-		guardProgram(module, text, { offsets, needs: closureNeeds(closures), isForEffect: input.isForEffect === true });
+		skipped = guardProgram(module, text, {
+			offsets,
+			needs: closureNeeds(closures),
+			isForEffect: input.isForEffect === true,
+		});
 	} else {
 		sliceModule(module, text, {
 			offsets,
@@ -158,7 +163,9 @@ function prepare(scanned: ScannedSource, input: ScannedInput): Prepared {
 		importOf,
 	};
 	const findLeftOut = (): readonly Change[] =>
-		leftOut(module, { isRoot: rootTest({ offsets, registering }), needs: closureNeeds(closures) });
+		input.isEntry === true
+			? leftOut(module, { isRoot: rootTest({ offsets, registering }), needs: closureNeeds(closures) })
+			: skipped;
 	return { emission, functions, findLeftOut };
 }
 
@@ -172,7 +179,7 @@ function keepClassNames({ program }: ParsedModule, text: MagicString, calls: Sca
 	}
 }
 
-function rewrite({ emission, functions, findLeftOut }: Prepared, { isEntry }: ScannedInput): TransformResult {
+function rewrite({ emission, functions, findLeftOut }: Prepared): TransformResult {
 	const { module, text } = emission;
 	const codecs = emitRegistrations(emission);
 	return {
@@ -180,7 +187,7 @@ function rewrite({ emission, functions, findLeftOut }: Prepared, { isEntry }: Sc
 		codecs,
 		map: text.generateMap({ source: module.file, includeContent: true, hires: "boundary" }),
 		isScript: module.isScript,
-		leftOut: isEntry === true ? findLeftOut() : [],
+		leftOut: findLeftOut(),
 		functions: functions.map(({ id, name, line, column, kind }) => ({ id, name, line, column, kind })),
 	};
 }

@@ -88,6 +88,14 @@ describe("a statement of the entry that parses the command line", () => {
 		expect(transform(code + returning(value), false).leftOut.map((one) => one.name)).toEqual([name]);
 	});
 
+	it("is skipped by threads in other modules, too, also behind a function", () => {
+		const code = `${IMPORT}import { program } from "commander";${returning("1")}
+program.action(work); async function main() { await program.parseAsync(); } main();`;
+		const guarded = transformSource({ code, file: "/my-app/commands.js", packageName: "my-app" })!;
+		expect(guarded.code).toContain('if (!globalThis[Symbol.for("skein.thread")]) main();');
+		expect(guarded.leftOut).toEqual([]);
+	});
+
 	it("never takes an action into a thread", () => {
 		const code = `program.option("-a"); program.option("-b").action(work); const options = program.parse().opts();`;
 		const slice = transform(code + returning("options"), true).code;

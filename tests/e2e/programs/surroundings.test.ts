@@ -177,3 +177,18 @@ describe("functions that read the results of parseArgs, yargs, commander and dot
 		expect(await printedByNode).toContain("lacks DATABASE");
 	});
 });
+
+it("threads run no command of a module with functions, and a function that reads its options is warned of", async () => {
+	using project = withLibraries({
+		"app.js": 'import "./commands.js";',
+		"commands.js": `import { program } from "commander";
+import { distributed, spawnFn } from "skein";
+export const tidy = distributed((given) => [given.dryRun, program.opts().dryRun]);
+program.option("--dry-run").action(async (options) => console.log(...(await spawnFn(tidy, options))));
+await program.parseAsync();
+`,
+	});
+	const { stdout, stderr } = await project.node("app.js", "--dry-run");
+	expect(stdout).toBe("true undefined\n");
+	expect(stderr).toMatch(/commands\.js:5:1: warning SKEIN_MACRO_LEFT_OUT: .*; pass the options to the function/);
+});

@@ -10,7 +10,9 @@ import { isTypeScript } from "../project/nearest-package.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import { field, isNode, type SyntaxNode } from "../source/syntax-node.js";
 import { type CallTest, calledBy, calls, isOnceOnly } from "./calls.js";
-import { chooseUnits } from "./choose-units.js";
+import { chooseUnits, neededUnits } from "./choose-units.js";
+import { findCommandLine, PARSER_SOURCES } from "./command-line.js";
+import type { Change } from "./left-out.js";
 import { rootTest } from "./slice-module.js";
 import { definingNames, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
@@ -31,22 +33,31 @@ export interface GuardOptions {
 	readonly isForEffect: boolean;
 }
 
+/** Returns the statements that threads skip although functions read the command line that they parse. */
 export function guardProgram(
 	module: ParsedModule,
 	text: MagicString,
 	{ offsets, needs, isForEffect }: GuardOptions,
-): void {
-	if (!isForEffect && !MAY_WORK.test(module.code)) return;
+): Change[] {
+	if (!isForEffect && !MAY_WORK.test(module.code) && !PARSER_SOURCES.test(module.code)) return [];
 	const units = sliceUnits(module.program);
 	const isRoot = rootTest({ offsets, registering: definingNames(units) });
 	const spawning = findSpawnCalls(module.program).map(({ call }) => call.start);
+	const commandLine = findCommandLine(units);
 	const works = (unit: SliceUnit): boolean =>
-		spawning.some((offset) => offset >= unit.start && offset < unit.end) || (isForEffect && isOnceOnly(unit.node));
+		commandLine?.parses.has(unit) === true ||
+		spawning.some((offset) => offset >= unit.start && offset < unit.end) ||
+		(isForEffect && isOnceOnly(unit.node));
 	const needed = chooseUnits(units, { isRoot, needs });
 	for (const { node, kind } of programUnits({ units, needed, isRoot, works })) {
 		if (kind === "statement") text.appendRight(node.start, `if (!${IN_THREAD}) `);
 		else guardValue(module, text, node);
 	}
+	const used = [...neededUnits(units, { isRoot, needs })].flatMap((unit) => [...unit.needs]).concat([...needs]);
+	return [...(commandLine?.parses ?? [])].flatMap(({ start, end, needs: mentioned }) => {
+		const name = used.find((one) => commandLine!.parsers.has(one) && mentioned.has(one));
+		return name === undefined ? [] : [{ name, span: { start, end }, runsCommands: true }];
+	});
 }
 
 function guardValue(module: ParsedModule, text: MagicString, node: SyntaxNode): void {

@@ -11,6 +11,7 @@ import type { Span } from "../source/position.js";
 import { field, forEachChild, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
 import { calledMember } from "./calls.js";
 import { chooseUnits, type SliceChoice } from "./choose-units.js";
+import { findCommandLine } from "./command-line.js";
 import { importSource, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
 export function leftOut({ program }: ParsedModule, choice: SliceChoice): Change[] {
@@ -19,7 +20,12 @@ export function leftOut({ program }: ParsedModule, choice: SliceChoice): Change[
 	const kept = chooseUnits(units, choice);
 	const others = units.filter((unit) => !kept.has(unit));
 	const findChange = createChangeFinder(usedNames(units, kept, choice), others);
-	return others.flatMap(({ kind, node }) => (kind === "statement" ? (findChange(node) ?? []) : []));
+	const parsers = findCommandLine(units)?.parsers;
+	return others.flatMap(({ kind, node, needs }) => {
+		const change = kind === "statement" ? findChange(node) : undefined;
+		if (change === undefined) return [];
+		return [...needs].some((name) => parsers?.has(name)) ? { ...change, runsCommands: true } : change;
+	});
 }
 
 function usedNames(units: readonly SliceUnit[], kept: ReadonlySet<SliceUnit>, { isRoot }: SliceChoice): UsedNames {
@@ -45,6 +51,8 @@ const isFunctionUnit = ({ node }: SliceUnit): boolean => /Function/.test(node.ty
 export interface Change {
 	readonly span: Span;
 	readonly name: string;
+	/** True for a statement of a command line with handlers. No thread runs it, in whichever module it is. */
+	readonly runsCommands?: boolean;
 }
 
 /**
