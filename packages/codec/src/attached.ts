@@ -83,8 +83,8 @@ export function readAttachedRange(decoding: Decoding, bytesPerElement: number): 
 	const attached = attachment(decoding);
 	const offset = readCount(decoding);
 	const length = readCount(decoding);
-	if (offset + length > attached.byteLength) decoding.fail("a view beyond its buffer");
-	if (length % bytesPerElement !== 0) decoding.fail("a view of a fraction of an element");
+	if (offset + length > attached.byteLength) decoding.fail("a view that exceeds its buffer");
+	if (length % bytesPerElement !== 0) decoding.fail("a view whose length is not a multiple of its element size");
 	const [buffer, base] = attached instanceof Uint8Array ? [attached.buffer, attached.byteOffset] : [attached, 0];
 	const start = base + offset;
 	if (start % bytesPerElement === 0) return { buffer, start, length };
@@ -92,7 +92,7 @@ export function readAttachedRange(decoding: Decoding, bytesPerElement: number): 
 }
 
 function attachment(decoding: Decoding): AttachedBytes {
-	return decoding.attachments[readCount(decoding)] ?? decoding.fail("an attachment that is not there");
+	return decoding.attachments[readCount(decoding)] ?? decoding.fail("a missing attachment");
 }
 
 const KEY = Symbol.for("skein.transferred");
@@ -118,7 +118,7 @@ export function transfer<T extends ArrayBufferLike | ArrayBufferView>(value: T):
 	const buffer: unknown = ArrayBuffer.isView(value) ? value.buffer : value;
 	if (types.isSharedArrayBuffer(buffer)) return value;
 	if (!types.isArrayBuffer(buffer)) {
-		throw new SkeinError("SKEIN_CODEC_UNSENDABLE", "transfer(value): value is no ArrayBuffer and no view over one");
+		throw new SkeinError("SKEIN_CODEC_UNSENDABLE", "transfer(value): value is not an ArrayBuffer or a view of one");
 	}
 	if (Buffer.isBuffer(value) && value.byteLength !== buffer.byteLength) {
 		const message = "transfer(value): value is a Buffer in memory that other Buffers share; transfer a copy of it";

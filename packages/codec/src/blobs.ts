@@ -34,7 +34,7 @@ function writeBytes(blob: Blob, out: PartWriter): void {
 function notReady(blob: Blob): ValueNotReady | SkeinError {
 	const name = blob.constructor.name;
 	if (blob.size > defaultCodecLimits.maxBytes) {
-		const message = `a ${name} of ${blob.size} bytes is above the limit of ${defaultCodecLimits.maxBytes}; give its stream() as an argument itself`;
+		const message = `a ${name} of ${blob.size} bytes exceeds the limit of ${defaultCodecLimits.maxBytes}; pass its stream() as a separate argument`;
 		return new SkeinError("SKEIN_CODEC_LIMIT", message);
 	}
 	const read = blob.arrayBuffer().then((bytes) => bytesOf.set(blob, new Uint8Array(bytes)));

@@ -28,7 +28,7 @@ export function writeRegExp(encoding: Encoding, value: RegExp): void {
 	const source = String(Reflect.get(RegExp.prototype, "source", value));
 	const flags = String(Reflect.get(RegExp.prototype, "flags", value));
 	if (source.length > MAX_PATTERN) {
-		encoding.refuseSize(`a pattern of ${source.length} characters is above the limit of ${MAX_PATTERN}`);
+		encoding.refuseSize(`a pattern of ${source.length} characters exceeds the limit of ${MAX_PATTERN}`);
 		return;
 	}
 	const { writer } = encoding;
@@ -45,7 +45,7 @@ export function readRegExp(decoding: Decoding): RegExp {
 	try {
 		return new RegExp(source, flags);
 	} catch {
-		return decoding.fail("a pattern that is not a regular expression");
+		return decoding.fail("an invalid regular expression");
 	}
 }
 
@@ -61,7 +61,7 @@ export function readUrl(decoding: Decoding): URL {
 	try {
 		return new URL(href);
 	} catch {
-		return decoding.fail("text that is not a URL");
+		return decoding.fail("an invalid URL");
 	}
 }
 
@@ -70,7 +70,7 @@ const sizeOfSet = Object.getOwnPropertyDescriptor(Set.prototype, "size")!.get as
 const entriesOf = Map.prototype.entries;
 const membersOf = Set.prototype.values;
 
-const changed = (): Refusal => new Refusal("SKEIN_CODEC_UNSENDABLE", "it changed while it was encoded");
+const changed = (): Refusal => new Refusal("SKEIN_CODEC_UNSENDABLE", "it was modified while it was being encoded");
 
 /** Throws a TypeError for a value that only looks like a Map. */
 export function writeMap(encoding: Encoding, map: Map<unknown, unknown>): void {
@@ -154,7 +154,7 @@ export function writeBigInt(encoding: Encoding, value: bigint): void {
 	const hex = (value < 0n ? -value : value).toString(16);
 	const size = (hex.length + 1) >> 1;
 	if (size > limits.maxBigInt) {
-		encoding.refuseSize(`a bigint of ${size} bytes is above the limit of ${limits.maxBigInt}`);
+		encoding.refuseSize(`a bigint of ${size} bytes exceeds the limit of ${limits.maxBigInt}`);
 		return;
 	}
 	writer.ensure(size + 7);

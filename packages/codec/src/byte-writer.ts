@@ -121,7 +121,7 @@ export class ByteWriter {
 		try {
 			this.#use(Math.max(needed, old.length * 2));
 		} catch (cause) {
-			throw new SkeinError("SKEIN_CODEC_LIMIT", `no memory for an encoded message of ${needed} bytes`, { cause });
+			throw new SkeinError("SKEIN_CODEC_LIMIT", `out of memory for an encoded message of ${needed} bytes`, { cause });
 		}
 		this.bytes.set(used === old.length ? old : old.subarray(0, used));
 	}

@@ -72,20 +72,21 @@ export function decodeArguments(
 function begin(payload: Payload, limits: CodecLimits): Decoding {
 	const { bytes, start, end } = payload;
 	const decoding = new Decoding(payload, limits);
-	if (!(start >= 0 && start <= end && end <= bytes.length)) decoding.fail(`no bytes ${start}..${end}`);
+	if (!(start >= 0 && start <= end && end <= bytes.length))
+		decoding.fail(`the range ${start}..${end} is out of bounds`);
 	if (end - start > limits.maxBytes) decoding.exceed(`a message of ${end - start} bytes`);
 	return decoding;
 }
 
 function finish(decoding: Decoding): void {
-	if (decoding.position !== decoding.end) decoding.fail(`${decoding.end - decoding.position} bytes too many`);
+	if (decoding.position !== decoding.end) decoding.fail(`${decoding.end - decoding.position} trailing bytes`);
 }
 
 /** Turns any error into a SkeinError. The engine's own limits (length of a string, memory, stack) are reported here. */
 function asSkeinError(error: unknown): SkeinError {
 	takeLate();
 	if (isSkeinError(error)) return error;
-	return new SkeinError("SKEIN_CODEC_LIMIT", `an encoded value is above the engine's limits: ${error}`, {
+	return new SkeinError("SKEIN_CODEC_LIMIT", `an encoded value exceeds a limit of the JavaScript engine: ${error}`, {
 		cause: error,
 	});
 }
@@ -190,7 +191,7 @@ function decodeArray(decoding: Decoding, count: number): unknown[] {
 }
 
 function decodeKnownObject(decoding: Decoding, slot: number, bare: boolean): object {
-	const shape = decoding.shapes?.[slot] ?? decoding.fail("an object of a shape that was not defined");
+	const shape = decoding.shapes?.[slot] ?? decoding.fail("an object with an undefined shape");
 	return decodeFields(decoding, shape, bare ? Object.create(null) : {});
 }
 
@@ -201,7 +202,7 @@ function decodeBare(decoding: Decoding): object {
 	if (tag >= tags.KNOWN_OBJECT && tag < tags.FIRST_TAG) {
 		return decodeKnownObject(decoding, tag - tags.KNOWN_OBJECT, true);
 	}
-	return decoding.fail("no object where only an object may stand");
+	return decoding.fail("expected an object");
 }
 
 function decodeFields(decoding: Decoding, shape: Shape, object: Record<string, unknown>): object {

@@ -57,14 +57,14 @@ export class Decoding {
 	}
 
 	byte(): number {
-		if (this.position >= this.end) this.fail("the bytes end within a value");
+		if (this.position >= this.end) this.fail("unexpected end of input");
 		return this.bytes[this.position++]!;
 	}
 
 	/** Skips `size` bytes and returns the position where they begin. */
 	take(size: number): number {
 		const at = this.position;
-		if (size > this.end - at) this.fail(`the bytes end within a value of ${size}`);
+		if (size > this.end - at) this.fail(`unexpected end of input in a value of ${size} bytes`);
 		this.position = at + size;
 		return at;
 	}
@@ -88,12 +88,12 @@ export class Decoding {
 	fail(what: string): never {
 		throw new SkeinError(
 			"SKEIN_CODEC_MALFORMED",
-			`not an encoded value: ${what} (at byte ${this.position - this.start})`,
+			`malformed encoded value: ${what} (at byte ${this.position - this.start})`,
 		);
 	}
 
 	exceed(what: string): never {
-		throw new SkeinError("SKEIN_CODEC_LIMIT", `an encoded value is above the limits: ${what}`);
+		throw new SkeinError("SKEIN_CODEC_LIMIT", `an encoded value exceeds a limit: ${what}`);
 	}
 }
 

@@ -193,7 +193,7 @@ function encodeFieldValues(encoding: Encoding, object: Record<string, unknown>, 
 	} catch (error) {
 		throw Refusal.within(error, { kind: "property", key: keys[read]! });
 	}
-	if (read !== keys.length) throw new Refusal("SKEIN_CODEC_UNSENDABLE", "it changed while it was encoded");
+	if (read !== keys.length) throw new Refusal("SKEIN_CODEC_UNSENDABLE", "it was modified while it was being encoded");
 }
 
 /** Plain objects, arrays and built-ins of another realm (`node:vm`) have prototypes that the table above cannot contain. */

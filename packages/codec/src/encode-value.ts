@@ -65,7 +65,7 @@ export function encodeArguments(
 
 function begin(writer: ByteWriter, limits: CodecLimits): Encoding {
 	if (writer.busy) {
-		const reason = "a getter of a value that is being encoded may not encode into the same writer";
+		const reason = "a getter of a value that is being encoded must not encode into the same writer";
 		throw new Refusal("SKEIN_CODEC_UNSENDABLE", reason).toError("encoding");
 	}
 	writer.busy = true;
@@ -97,8 +97,7 @@ function retryAsGraph(
 	};
 	discard();
 	try {
-		// A long cycle reaches a limit before it comes back to its start.
-		if (!refusal.isCycle && !(refusal.code === "SKEIN_CODEC_LIMIT" && hasCycle(root))) return refusal;
+		if (!isCausedByCycle(refusal, root)) return refusal;
 		if (isArguments) writeCount(writer, 1);
 		writeGraphMessage(encoding, root);
 		encoding.claim(0);
@@ -108,5 +107,14 @@ function retryAsGraph(
 		return Refusal.from(error);
 	} finally {
 		writer.busy = false;
+	}
+}
+
+function isCausedByCycle({ cycle }: Refusal, root: unknown): boolean {
+	try {
+		return cycle === "found" || (cycle === "possible" && hasCycle(root));
+	} catch {
+		// The value has more objects than a Set can hold, or a getter throws. The limit that it has reached says more.
+		return false;
 	}
 }

@@ -77,7 +77,7 @@ export class Encoding {
 	/** Enters a container of `count` members. Returns false if a note or a reference was written in its place. */
 	enter(container: object, count: number): boolean {
 		if (count > this.limits.maxCollection) {
-			return this.refuseSize(`a collection of ${count} members is above the limit of ${this.limits.maxCollection}`);
+			return this.refuseSize(`a collection of ${count} members exceeds the limit of ${this.limits.maxCollection}`);
 		}
 		if (this.writer.position - this.start > this.limits.maxBytes) throw this.tooLarge();
 		if (this.depth >= this.unwatched && !this.watch(container)) return false;
@@ -144,11 +144,13 @@ export class Encoding {
 	}
 
 	tooDeep(): Refusal {
-		return new Refusal("SKEIN_CODEC_LIMIT", `nested deeper than ${this.limits.maxDepth}`);
+		return new Refusal("SKEIN_CODEC_LIMIT", `nested deeper than ${this.limits.maxDepth}`, { cycle: "possible" });
 	}
 
 	private tooLarge(): Refusal {
-		return new Refusal("SKEIN_CODEC_LIMIT", `the encoded value is above the limit of ${this.limits.maxBytes} bytes`);
+		return new Refusal("SKEIN_CODEC_LIMIT", `the encoded value exceeds the limit of ${this.limits.maxBytes} bytes`, {
+			cycle: "possible",
+		});
 	}
 
 	private note(text: string): false {
@@ -163,7 +165,10 @@ export class Encoding {
 	}
 
 	private watch(container: object): boolean {
-		if (this.depth >= this.limits.maxDepth) return this.refuseSize(`nested deeper than ${this.limits.maxDepth}`);
+		if (this.depth >= this.limits.maxDepth) {
+			if (!this.lenient) throw this.tooDeep();
+			return this.note(`[${this.tooDeep().reason}]`);
+		}
 		if (this.graph !== undefined) return this.graph.enter(this, container);
 		const ancestors = this.ancestors ?? [];
 		this.ancestors = ancestors;
@@ -171,7 +176,7 @@ export class Encoding {
 		for (let i = 0; i < above; i++) {
 			if (ancestors[i] !== container) continue;
 			if (this.lenient) return this.noteLoss("[cycle]");
-			throw new Refusal("SKEIN_CODEC_UNSENDABLE", "a cycle", { isCycle: true });
+			throw new Refusal("SKEIN_CODEC_UNSENDABLE", "a cycle", { cycle: "found" });
 		}
 		ancestors[above] = container;
 		return true;

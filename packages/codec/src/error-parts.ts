@@ -157,7 +157,7 @@ export function readError(decoding: Decoding, decode: (decoding: Decoding) => un
 	decoding.enter(0, 0);
 	const ids: string[] = [];
 	const idCount = readCount(decoding);
-	if (idCount > MAX_IDS) decoding.fail("an error of too many classes");
+	if (idCount > MAX_IDS) decoding.fail("an error with too many class ids");
 	for (let i = 0; i < idCount; i++) ids.push(readText(decoding));
 	const extras = decoding.references === undefined && isExtras(ids.at(-1)) ? ids.pop() : undefined;
 	const name = readText(decoding);
@@ -190,7 +190,7 @@ function readFields(decoding: Decoding, decode: (decoding: Decoding) => unknown)
 	decoding.expect(count, 2);
 	for (let i = 0; i < count; i++) {
 		const key = readText(decoding);
-		if (apart.has(key)) decoding.fail(`the field ${key} of an error`);
+		if (apart.has(key)) decoding.fail(`an error with a duplicate ${key}`);
 		fields.set(key, decode(decoding));
 	}
 	return fields;

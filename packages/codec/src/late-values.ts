@@ -96,7 +96,7 @@ export class ValueNotReady extends Error {
 	constructor(what: string, ready: Promise<unknown> | PrepareArguments, advice = "await a call to it first") {
 		super(
 			typeof ready === "function"
-				? `${what} can only be an argument of a function that is spawned`
+				? `${what} can only be sent as an argument of a spawned function`
 				: `${what} cannot be sent yet; ${advice}`,
 		);
 		this.name = "ValueNotReady";

@@ -31,11 +31,12 @@ const errorKeys = (error: object): string[] =>
 /** The members of a container, including the keys of a map. Empty for every other value. */
 function membersOf(value: object, skipsErrors = false): Iterable<unknown> {
 	switch (shapeOf(value)) {
-		case "array":
 		case "set":
 			return value as Iterable<unknown>;
 		case "map":
 			return [...(value as Map<unknown, unknown>)].flat();
+		// The length of a sparse array may be billions.
+		case "array":
 		case "fields":
 			return Object.values(value);
 		case "error":

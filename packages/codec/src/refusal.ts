@@ -25,15 +25,16 @@ export class Refusal {
 	readonly code: ErrorCode;
 	readonly reason: string;
 	readonly cause: unknown;
-	readonly isCycle: boolean;
+	/** "possible" for the limits that a long cycle reaches before it comes back to its start. */
+	readonly cycle: "found" | "possible" | undefined;
 	/** From the innermost container outwards. */
 	readonly steps: Step[] = [];
 
-	constructor(code: ErrorCode, reason: string, options: { cause?: unknown; isCycle?: boolean } = {}) {
+	constructor(code: ErrorCode, reason: string, options: { cause?: unknown; cycle?: "found" | "possible" } = {}) {
 		this.code = code;
 		this.reason = reason;
 		this.cause = options.cause;
-		this.isCycle = options.isCycle === true;
+		this.cycle = options.cycle;
 	}
 
 	/** Turns anything that was thrown into a refusal. A user's getter or proxy may throw anything. */
@@ -148,11 +149,14 @@ function describeObject(value: object): Unsendable {
 	if (types.isArrayBuffer(value)) return describeBytes(value, nameOfClass(value));
 	if (ArrayBuffer.isView(value)) return describeBytes(value.buffer, nameOfClass(value));
 	if (Symbol.asyncIterator in value) {
-		const advice = "give it as an argument itself, or call what returns it with spawnStream";
+		const advice = "pass it as a separate argument, or call the function that returns it with spawnStream";
 		return { what: "an async iterable", advice };
 	}
 	if (types.isGeneratorObject(value)) {
-		return { what: "a generator", advice: "send its values, [...generator], or call what returns it with spawnStream" };
+		return {
+			what: "a generator",
+			advice: "send its values, [...generator], or call the function that returns it with spawnStream",
+		};
 	}
 	const name = nameOfClass(value);
 	const isPlatform = Object.hasOwn(platformForms, name) && Object.prototype.toString.call(value) === `[object ${name}]`;
@@ -174,13 +178,13 @@ function describeBytes(buffer: ArrayBufferLike, name: string): Unsendable {
 	}
 	if (isDetached(buffer)) {
 		const what = name === "ArrayBuffer" ? "a detached ArrayBuffer" : `${article(name)} over a detached ArrayBuffer`;
-		return { what, advice: "its bytes were transferred away" };
+		return { what, advice: "it was already transferred" };
 	}
 	return instanceOf(name);
 }
 
 function instanceOf(name: string, advice = "send a plain object"): Unsendable {
-	if (name === "") return { what: "an object with a prototype of its own", advice };
+	if (name === "") return { what: "an object with a custom prototype", advice };
 	return { what: `an instance of class ${name}`, advice, note: `instance of ${name}` };
 }
 

@@ -54,7 +54,7 @@ export function readText(decoding: Decoding): string {
 	if (tag >= SHORT_TEXT && tag <= SHORT_TEXT + SHORT_TEXT_MAX) return readLatin1(decoding, tag - SHORT_TEXT);
 	if (tag === LATIN1) return readLatin1(decoding, readCount(decoding));
 	if (tag === UTF16) return readUtf16(decoding);
-	return decoding.fail("a value where only text may stand");
+	return decoding.fail("expected a string");
 }
 
 export function readUtf16(decoding: Decoding): string {

@@ -118,7 +118,8 @@ export function readArrayBuffer(decoding: Decoding): ArrayBuffer {
 export function readView(decoding: Decoding): ArrayBufferView {
 	const kind = viewKinds[decoding.byte()] ?? decoding.fail("an unknown kind of view");
 	const buffer = readArrayBuffer(decoding);
-	if (buffer.byteLength % kind.bytesPerElement !== 0) decoding.fail("a view of a fraction of an element");
+	if (buffer.byteLength % kind.bytesPerElement !== 0)
+		decoding.fail("a view whose length is not a multiple of its element size");
 	return kind.over(buffer, 0, buffer.byteLength / kind.bytesPerElement);
 }
 

@@ -201,7 +201,7 @@ export function readKind(decoding: Decoding, decode: (decoding: Decoding) => unk
 	const isGraph = decoding.references !== undefined && decoding.bytes[decoding.position] === GRAPH;
 	if (isGraph) decoding.take(1);
 	const parts = isGraph ? readGraph(decoding, decode) : decode(decoding);
-	if (!Array.isArray(parts)) return decoding.fail(`a value of the kind ${tag} without its parts`);
+	if (!Array.isArray(parts)) return decoding.fail(`a value of kind ${tag} without parts`);
 	if (tag === GRAPH_KIND) return readGraphMessage(decoding, decode);
 	if (tag.startsWith(CLASS_KIND)) {
 		const isShown = readAs !== undefined;
@@ -219,7 +219,7 @@ export function readKind(decoding: Decoding, decode: (decoding: Decoding) => unk
 	const kind = table.kinds.get(tag);
 	if (kind !== undefined) return LateValue.unless(tag, read(kind, parts));
 	const load = table.modules.get(tag);
-	if (load === undefined) return decoding.fail(`a value of the kind ${tag}, which no module has registered here`);
+	if (load === undefined) return decoding.fail(`unknown value kind ${tag}; import the module that defines it`);
 	const loading = load();
 	const settled = loading.then(noMore, noMore);
 	kindLoading = settled;
@@ -229,7 +229,7 @@ export function readKind(decoding: Decoding, decode: (decoding: Decoding) => unk
 	const placer = readingFor;
 	const readNow = boundReading.to(() => {
 		const registered = table.kinds.get(tag);
-		if (registered === undefined) throw new Error(`the module of the kind ${tag} does not register it`);
+		if (registered === undefined) throw new Error(`the module of value kind ${tag} does not register it`);
 		return readFor(placer, () => read(registered, parts));
 	});
 	const loaded = loading.then(readNow);

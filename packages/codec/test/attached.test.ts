@@ -154,7 +154,7 @@ describe("transfer", () => {
 	});
 
 	it.each([[7], ["text"], [{}], [null]])("refuses %j", (value) => {
-		expect(() => transfer(value as never)).toThrow(/no ArrayBuffer and no view over one/);
+		expect(() => transfer(value as never)).toThrow(/not an ArrayBuffer or a view of one/);
 	});
 
 	it("refuses a Buffer whose memory others share", () => {
@@ -197,9 +197,9 @@ describe("a message that names attachments", () => {
 	const large = encode([new Float64Array(ATTACH_FROM), new ArrayBuffer(ATTACH_FROM)]);
 
 	it("is malformed where they are missing or too short", () => {
-		expect(() => decode(large)).toThrow(/an attachment that is not there/);
-		expect(() => decode(large, [large.attachments![0]!])).toThrow(/an attachment that is not there/);
-		expect(() => decode(large, [new ArrayBuffer(8), large.attachments![1]!])).toThrow(/a view beyond its buffer/);
+		expect(() => decode(large)).toThrow(/a missing attachment/);
+		expect(() => decode(large, [large.attachments![0]!])).toThrow(/a missing attachment/);
+		expect(() => decode(large, [new ArrayBuffer(8), large.attachments![1]!])).toThrow(/a view that exceeds its buffer/);
 	});
 
 	it("gives a value or a typed error whatever its bytes are", () => {

@@ -87,6 +87,9 @@ describe("a value with cycles", () => {
 		while (node.next?.last === node) node = node.next;
 		expect(node.at).toBe(50_000);
 	});
+	it("is not looked for in every hole of a sparse array", () => {
+		expect(() => sent(new Array(4e9))).toThrow("a collection of 4000000000 members");
+	});
 	it("is not sent again for each path through it", () => {
 		const nodes: Loose[] = Array.from({ length: 60 }, () => ({}));
 		for (const node of nodes) node.others = nodes;

@@ -264,7 +264,7 @@ describe("a thrown value with what cannot be sent", () => {
 			return decodeError(writer.bytes, 0, writer.position) as Error;
 		};
 		expect({ ...arrived({ body: "x".repeat(100_000), after: 1 }) }).toEqual({
-			body: "[the encoded value is above the limit of 10000 bytes]",
+			body: "[the encoded value exceeds the limit of 10000 bytes]",
 			after: 1,
 		});
 		const error = arrived(Object.fromEntries(Array.from({ length: 5000 }, (_, i) => [`field${i}`, i])));

@@ -99,7 +99,7 @@ describe("a value that cannot be sent is named with its path", () => {
 			"argument 1: an instance of class Row cannot cross threads; add sendable(Row) at the top level of a module, or send its toJSON()",
 			[new Row()],
 		],
-		["argument 1: an object with a prototype of its own cannot cross threads; send a plain object", [new Unnamed()]],
+		["argument 1: an object with a custom prototype cannot cross threads; send a plain object", [new Unnamed()]],
 		["argument 1: a boxed String cannot cross threads; send the primitive", [Object("x")]],
 		["argument 1: a SharedArrayBuffer cannot cross threads; send a copy of its bytes", [new SharedArrayBuffer(1)]],
 		[
@@ -107,12 +107,12 @@ describe("a value that cannot be sent is named with its path", () => {
 			[new Int32Array(new SharedArrayBuffer(4))],
 		],
 		[
-			"argument 1: a Uint8Array over a detached ArrayBuffer cannot cross threads; its bytes were transferred away",
+			"argument 1: a Uint8Array over a detached ArrayBuffer cannot cross threads; it was already transferred",
 			[detached],
 		],
-		["argument 1: a detached ArrayBuffer cannot cross threads; its bytes were transferred away", [detached.buffer]],
+		["argument 1: a detached ArrayBuffer cannot cross threads; it was already transferred", [detached.buffer]],
 		[
-			"argument 1: a generator cannot cross threads; send its values, [...generator], or call what returns it with spawnStream",
+			"argument 1: a generator cannot cross threads; send its values, [...generator], or call the function that returns it with spawnStream",
 			[(function* () {})()],
 		],
 		[
@@ -128,11 +128,11 @@ describe("a value that cannot be sent is named with its path", () => {
 			[new FormData()],
 		],
 		[
-			"argument 2, .rows: an async iterable cannot cross threads; give it as an argument itself, or call what returns it with spawnStream",
+			"argument 2, .rows: an async iterable cannot cross threads; pass it as a separate argument, or call the function that returns it with spawnStream",
 			[1, { rows: (async function* () {})() }],
 		],
 		[
-			"argument 1: an async iterable cannot cross threads; give it as an argument itself, or call what returns it with spawnStream",
+			"argument 1: an async iterable cannot cross threads; pass it as a separate argument, or call the function that returns it with spawnStream",
 			[{ async *[Symbol.asyncIterator]() {} }],
 		],
 		[
@@ -209,21 +209,21 @@ describe("a failed encoding", () => {
 				return map.set(2, 2).size;
 			},
 		});
-		expect(messageFor([{ map }])).toBe("argument 1, .map: it changed while it was encoded");
+		expect(messageFor([{ map }])).toBe("argument 1, .map: it was modified while it was being encoded");
 		const object = {
 			get x() {
 				return delete (object as { y?: 1 }).y;
 			},
 			y: 1,
 		};
-		expect(messageFor([object])).toBe("argument 1: it changed while it was encoded");
+		expect(messageFor([object])).toBe("argument 1: it was modified while it was being encoded");
 		const set = new Set<unknown>();
 		set.add({
 			get x() {
 				return set.add(2).size;
 			},
 		});
-		expect(messageFor([[set]])).toBe("argument 1, [0]: it changed while it was encoded");
+		expect(messageFor([[set]])).toBe("argument 1, [0]: it was modified while it was being encoded");
 	});
 	it("is the answer to a getter that encodes into the writer of its own value", () => {
 		const value = {
@@ -232,7 +232,7 @@ describe("a failed encoding", () => {
 			},
 		};
 		expect(messageFor([value])).toMatch(
-			/^argument 1, \.x: reading it threw SkeinError: .* may not encode into the same writer/,
+			/^argument 1, \.x: reading it threw SkeinError: .* must not encode into the same writer/,
 		);
 		expect(writer.busy).toBe(false);
 	});
@@ -262,13 +262,13 @@ describe("limits on encoding", () => {
 	});
 	it("a collection, a bigint, a pattern, bytes and text above their limits are refused with a typed error", () => {
 		expect(messageFor([{ a: new Set([1, 2, 3]) }], limited({ maxCollection: 2 }))).toBe(
-			"argument 1, .a: a collection of 3 members is above the limit of 2",
+			"argument 1, .a: a collection of 3 members exceeds the limit of 2",
 		);
-		expect(messageFor([2n ** 524_288n])).toBe("argument 1: a bigint of 65537 bytes is above the limit of 65536");
+		expect(messageFor([2n ** 524_288n])).toBe("argument 1: a bigint of 65537 bytes exceeds the limit of 65536");
 		expect(messageFor([new RegExp("a".repeat(65_537))])).toBe(
-			"argument 1: a pattern of 65537 characters is above the limit of 65536",
+			"argument 1: a pattern of 65537 characters exceeds the limit of 65536",
 		);
-		const tooLarge = /: the encoded value is above the limit of 100 bytes$/;
+		const tooLarge = /: the encoded value exceeds the limit of 100 bytes$/;
 		expect(messageFor([new Uint8Array(101)], limited({ maxBytes: 100 }))).toMatch(tooLarge);
 		expect(messageFor(["x".repeat(100_000)], limited({ maxBytes: 100 }))).toMatch(tooLarge);
 		expect(messageFor([Array(100).fill("x")], limited({ maxBytes: 100 }))).toMatch(tooLarge);

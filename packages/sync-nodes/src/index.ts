@@ -35,7 +35,7 @@ export async function openEnds(
 ): Promise<readonly EndParts[]> {
 	if (given.length === 0) {
 		const message =
-			"the end of a channel is inside a Map, a Set or too many objects; pass it as an argument of its own";
+			"the end of a channel is inside an error or a class with its own write and read; pass it as an argument of its own";
 		throw new SkeinError("SKEIN_CODEC_UNSENDABLE", message);
 	}
 	const alive = new KeepAlive();

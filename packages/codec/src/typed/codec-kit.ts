@@ -247,7 +247,7 @@ function readOrder(order: MemberOrder, reader: TypedReader, at: number): number 
 		const given = bytes.slice(at, at + count);
 		const isWhole =
 			given.length === count && new Set(given).size === count && given.every((position) => position < count);
-		if (!isWhole) reader.bad("an order that does not have each member once");
+		if (!isWhole) reader.bad("an invalid key order");
 		// `places` is replaced and not changed, because an object whose members are still being read keeps using the
 		// old one.
 		order.places = given;

@@ -172,7 +172,7 @@ const later = (): void => undefined;
 const otherVersion = (id: string, version: number): SkeinError =>
 	new SkeinError(
 		"SKEIN_FUNCTION_LOAD",
-		`${id} was built with version ${version} of the encoding of generated codecs, and this runtime has version ${codecKit.version}; build it again with the skein that runs it`,
+		`${id} was built with version ${version} of the encoding of generated codecs, and this runtime has version ${codecKit.version}; rebuild it with the release of Skein that runs it`,
 		{ details: { id } },
 	);
 
@@ -230,7 +230,7 @@ function read<T>(decode: (reader: TypedReader) => T, range: MessageRange, check:
 
 /** The cause is a read beyond the memory, or one of the engine's own limits. */
 const malformed = (cause: unknown): SkeinError =>
-	new SkeinError("SKEIN_CODEC_MALFORMED", `not an encoded value: ${String(cause)}`, { cause });
+	new SkeinError("SKEIN_CODEC_MALFORMED", `malformed encoded value: ${String(cause)}`, { cause });
 
 /** The codec of a function whose types no compiler has seen: it uses the generic encoding and cannot check values. */
 export const genericCodec: FunctionCodec = {
@@ -256,4 +256,7 @@ export const genericCodec: FunctionCodec = {
 };
 
 const noTypes = (what: string): SkeinError =>
-	new SkeinError("SKEIN_CODEC_MALFORMED", `${what} in the encoding of a contract, for a function that has none here`);
+	new SkeinError(
+		"SKEIN_CODEC_MALFORMED",
+		`${what} encoded with a contract, but the function has no contract on this side`,
+	);

@@ -59,7 +59,7 @@ export class TypedReader {
 	#wide = false;
 
 	open({ bytes, view, start, end, owned = false }: MessageRange): void {
-		if (!(start >= 0 && start <= end && end <= bytes.length)) this.bad(`no bytes ${start}..${end}`);
+		if (!(start >= 0 && start <= end && end <= bytes.length)) this.bad(`the range ${start}..${end} is out of bounds`);
 		if (end - start > maxBytes) throw limit(`a message of ${end - start} bytes`);
 		this.bytes = bytes;
 		this.view = view;
@@ -77,11 +77,11 @@ export class TypedReader {
 	 */
 	openText(): number {
 		const at = this.position;
-		if (this.end - at < 4) this.bad("the bytes end within its head");
+		if (this.end - at < 4) this.bad("unexpected end of input in the header");
 		const head = this.view.getUint32(at, true);
 		const size = head >>> 1;
 		this.#wide = (head & 1) === 1;
-		if (size > this.end - at - 4 || (this.#wide && size % 2 !== 0)) this.bad("a text longer than the message");
+		if (size > this.end - at - 4 || (this.#wide && size % 2 !== 0)) this.bad("a string longer than the message");
 		this.#textEnd = this.end;
 		this.end -= size;
 		this.#textAt = this.end;
@@ -106,7 +106,7 @@ export class TypedReader {
 		const length = this.view.getUint32(this.position, true);
 		const size = kind === OWN_UTF16 ? length * 2 : length;
 		const from = this.position + 4;
-		if (kind < OWN_LATIN1 || size > this.end - from) this.bad("a text longer than the message");
+		if (kind < OWN_LATIN1 || size > this.end - from) this.bad("a string longer than the message");
 		this.position = from + size;
 		return (kind === OWN_UTF16 ? ucs2Slice : latin1Slice).call(this.bytes, from, from + size);
 	}
@@ -152,8 +152,8 @@ export class TypedReader {
 
 	/** @throws SKEIN_CODEC_MALFORMED unless exactly all bytes were read */
 	finish(): void {
-		if (this.position !== this.end) this.bad("values and bytes do not end together");
-		if (this.#cursor !== this.#window.length || this.#textAt !== this.#textEnd) this.bad("text is left over");
+		if (this.position !== this.end) this.bad("the length does not match the values");
+		if (this.#cursor !== this.#window.length || this.#textAt !== this.#textEnd) this.bad("trailing string data");
 	}
 
 	/** Stops referring to the message, so that its memory can be freed. */
@@ -166,13 +166,13 @@ export class TypedReader {
 	}
 
 	bad(what: string): never {
-		throw new SkeinError("SKEIN_CODEC_MALFORMED", `not an encoded value: ${what}`);
+		throw new SkeinError("SKEIN_CODEC_MALFORMED", `malformed encoded value: ${what}`);
 	}
 
 	/** Cuts a string that is longer than the rest of the window, after it has moved the window on. */
 	#further(length: number): string {
 		this.#show(length);
-		if (this.#cursor + length > this.#window.length) this.bad("a text longer than the message");
+		if (this.#cursor + length > this.#window.length) this.bad("a string longer than the message");
 		const from = this.#cursor;
 		this.#cursor += length;
 		return this.#window.substring(from, this.#cursor);
@@ -217,4 +217,4 @@ export class TypedReader {
 export const aligned = (offset: number, size: number): number => Math.ceil(offset / size) * size;
 
 const limit = (what: string): SkeinError =>
-	new SkeinError("SKEIN_CODEC_LIMIT", `an encoded value is above the limits: ${what}`);
+	new SkeinError("SKEIN_CODEC_LIMIT", `an encoded value exceeds a limit: ${what}`);

@@ -84,7 +84,7 @@ describe("bytes from anywhere", () => {
 	it("every proper beginning of a message is malformed, whatever follows it in the buffer", () => {
 		const bytes = valid();
 		for (let end = 0; end < bytes.length; end++) {
-			expect(() => decodeArguments(bytes, 0, end)).toThrow(/the bytes end within|declared in too few bytes/);
+			expect(() => decodeArguments(bytes, 0, end)).toThrow(/unexpected end of input|declared in too few bytes/);
 		}
 	});
 	it("a byte too many is malformed", () => {
@@ -93,7 +93,7 @@ describe("bytes from anywhere", () => {
 				const writer = new ByteWriter();
 				encodeValue(writer, value, "value");
 				writer.ensure(1);
-				expect(() => decodeValue(writer.bytes, 0, writer.position + 1)).toThrow(/1 bytes too many/);
+				expect(() => decodeValue(writer.bytes, 0, writer.position + 1)).toThrow(/1 trailing bytes/);
 			}),
 		);
 	});
@@ -157,7 +157,7 @@ describe("what no encoder writes", () => {
 	])("%s of four thousand million members is refused before anything is made for it", (_name, bytes) => {
 		expect([MALFORMED, LIMIT]).toContain(codeOf([...bytes, ...huge, 1, 2, 3]));
 		expect(() => decodeValue(Uint8Array.from([...bytes, 0xff, 0xff, 0x03, 1, 2, 3]), 0, bytes.length + 6)).toThrow(
-			/in too few bytes|end within a value of|above the limits/,
+			/in too few bytes|unexpected end of input in a value|exceeds a limit/,
 		);
 	});
 	it("depth 100,000 is refused without a stack overflow (W116)", () => {
