@@ -28,7 +28,7 @@ const BURN_ROW = /^\S+ +[\d.]+% +burn +jobs\.ts:8$/m;
 
 /** Checks that the file is one tree with samples, and returns the names from the root to each node that has samples. */
 function sampledStacks({ folder }: UserProject, name: string): string[] {
-	const profile = JSON.parse(readFileSync(join(folder, name), "utf8")) as Required<Profiler.Profile>;
+	const profile = JSON.parse(readFileSync(join(folder, name), "utf8")) as Profiler.Profile;
 	const nodes = new Map(profile.nodes.map((node) => [node.id, node]));
 	const stacks = new Map<number, string>();
 	const walk = (id: number, above: string): void => {
@@ -38,8 +38,8 @@ function sampledStacks({ folder }: UserProject, name: string): string[] {
 	};
 	walk(profile.nodes[0]!.id, "");
 	expect(stacks.size).toBe(profile.nodes.length);
-	expect(profile.timeDeltas).toHaveLength(profile.samples.length);
-	expect(profile.timeDeltas.filter((delta) => !(delta >= 0))).toEqual([]);
+	expect(profile.timeDeltas).toHaveLength(profile.samples!.length);
+	expect(profile.timeDeltas!.filter((delta) => !(delta >= 0))).toEqual([]);
 	return [...new Set(profile.samples)].map((id) => stacks.get(id)!);
 }
 
