@@ -124,7 +124,7 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_SYNC_LOST: "Restart the other end, and resend what it did not acknowledge.",
 	SKEIN_SYNC_TIMEOUT: "Increase the timeout, or find out why the operation is slow.",
 	SKEIN_TASK_CANCELLED: "`abort()` was called, or an abort signal fired.",
-	SKEIN_TASK_DEADLINE: "Increase `timeout`, or give the function less work.",
+	SKEIN_TASK_DEADLINE: "Increase `timeout` or `runTimeout`, or give the function less work.",
 	SKEIN_TASK_EVICTED: "The message says why. The call is retried if its function allows it (`idempotent`).",
 	SKEIN_TASK_LOGS: "Spawn it with `place().withLogs()`.",
 	SKEIN_TASK_STARVED:

@@ -11,7 +11,7 @@ export function currentTask(): CurrentTask {
 	if (task === undefined) {
 		throw new SkeinError(
 			"SKEIN_TASK_NONE",
-			"currentTask(): no task runs here; it is known only inside a function that was spawned",
+			"currentTask() was called outside of a task; it works only inside a spawned function",
 		);
 	}
 	return task;

@@ -134,7 +134,7 @@ describe("a thread that ends", () => {
 		const { kind, value } = await call("exit", 3).reply;
 		expect(kind).toBe(FrameKind.lost);
 		// The thread may have ended before its host has looked at it.
-		expect((value as Error).message).toMatch(/code 3|ended as soon as it had started/);
+		expect((value as Error).message).toMatch(/code 3|exited immediately after starting/);
 		expect(await call("add", 1, 2).reply).toMatchObject({ value: 3 });
 		expect(pool.stats().threadsLost).toBe(1);
 	});
@@ -167,7 +167,7 @@ describe("a thread that ends", () => {
 		const { kind, value } = await call("fatal").reply;
 		expect(kind).toBe(FrameKind.refused);
 		expect(value).toMatchObject({ code: "SKEIN_FUNCTION_LOAD" });
-		expect((value as Error).message).toMatch(/test\/fatal: .* ended while it imported file:.*fatal\.mjs: .*code:? 9/);
+		expect((value as Error).message).toMatch(/test\/fatal: .* exited while importing file:.*fatal\.mjs: .*code:? 9/);
 		expect(pool.stats().threadsLost).toBe(1);
 		expect(await call("add", 1, 2).reply).toMatchObject({ value: 3 });
 	});

@@ -313,7 +313,7 @@ describe("a reader", () => {
 		const frames = await framesOf(5);
 		expect(() => {
 			for (const frame of frames) inbox.receive(frame);
-		}).toThrow("stream 3 of a call: more came than the 4 values and 1000 bytes that may be under way");
+		}).toThrow("stream 3 of a call: the sender exceeded the flow-control window of 4 values and 1000 bytes");
 	});
 
 	it("refuses a frame whose lengths do not add up (W92)", async () => {

@@ -28,12 +28,12 @@ describe("a thread", () => {
 		[
 			"module cannot be loaded",
 			"file:///nowhere/entry.mjs",
-			/no worker thread can be started: .*\/nowhere\/entry\.mjs/,
+			/could not start a worker thread: .*\/nowhere\/entry\.mjs/,
 		],
 		[
 			"lane cannot be opened",
 			"data:text/javascript,export function openLane() { throw new Error('no lane'); }",
-			/no worker thread can be started: no lane/,
+			/could not start a worker thread: no lane/,
 		],
 	])("whose %s is tried again, and at last the calls hear why", async (_what, entry, why) => {
 		await using pool = startPool(1, { entry: new URL(entry) });

@@ -44,6 +44,14 @@ describe("a threadLocal in a worker thread", () => {
 		await until(() => !isRunning(made.pid));
 	});
 
+	it("is disposed of when its thread is recycled", async () => {
+		const journal = join(folder, "recycled");
+		await using runtime = await createRuntime({ pool: { threads: 1, recycle: { tasks: 1 } } });
+		const made = await runtime.spawnFn(useHelper, journal);
+		await until(() => !isRunning(made.pid));
+		expect(readFileSync(journal, "utf8")).toBe(`disposed in ${made.threadId}\n`);
+	});
+
 	it("is retried after a failure, and loses its child processes when its thread is killed", async () => {
 		await using runtime = await oneThread();
 		await expect(runtime.spawnFn(useFlaky)).rejects.toThrow("the database is starting");
@@ -59,7 +67,7 @@ describe("a threadLocal in a worker thread", () => {
 		const journal = join(folder, "replaced");
 		await using runtime = await oneThread();
 		const { threadId } = await runtime.spawnFn(useHelper, journal);
-		expect(await runtime.spawnFn(useFaulty)).toMatch(/no task: the connection broke/);
+		expect(await runtime.spawnFn(useFaulty)).toMatch(/outside of any task: the connection broke/);
 		await until(() => existsSync(journal));
 		expect(await runtime.spawnFn(currentThread)).not.toBe(threadId);
 	});

@@ -67,3 +67,20 @@ it("0.3.0 names what it cannot read, and gets errors as it always did", { timeou
 		'true too far {"self":"[cycle]","body":"[the key \\"constructor\\" cannot be sent]"}\n',
 	);
 });
+
+it("0.3.0 runs calls with a runTimeout without that limit, and the caller warns once", {
+	timeout: 900_000,
+}, async () => {
+	const release = await builtRelease("0.3.0");
+	const app = `import { place } from "skein";
+import { show } from "./jobs.js";
+for (const value of [1, 2]) console.log(await place().withRunTimeout("1m").spawnFn(show, value));`;
+	using current = userProject({ "jobs.js": JOBS, "app.js": app });
+	using earlier = userProject({ "jobs.js": JOBS });
+	rmSync(join(earlier.folder, "node_modules/skein"));
+	symlinkSync(join(release.folder, "node_modules/skein"), join(earlier.folder, "node_modules/skein"));
+	const printed = await call(current, earlier);
+	expect(printed).toMatch(/^1\n2\n/);
+	expect(printed.match(/runs a release before 0\.4\.0, which ignores runTimeout/g)).toHaveLength(1);
+	expect(await call(current, current)).toBe("1\n2\n");
+});

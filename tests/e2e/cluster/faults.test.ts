@@ -101,7 +101,7 @@ describe("a thread that ends", () => {
 		const runtime = await createRuntime({ pool: { threads: 1 } });
 		await expect(runtime.spawnFn(neverRuns)).rejects.toMatchObject({
 			code: "SKEIN_FUNCTION_LOAD",
-			message: expect.stringMatching(/ended while it imported file:.*ends-threads\.ts: .*code 3/),
+			message: expect.stringMatching(/exited while importing file:.*ends-threads\.ts: .*code 3/),
 		});
 		await runtime.shutdown();
 	});

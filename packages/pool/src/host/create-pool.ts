@@ -140,8 +140,7 @@ class ThreadPool implements PoolOfThreads {
 			lanes: () => this.#allLanes(),
 			release: (call: PoolCall) => this.#release(call),
 			calls: () => this.#calls.values(),
-			end: (lane: Lane, call: PoolCall | undefined) =>
-				this.#end(lane, call, "blocked it although the time to stop was over"),
+			end: (lane: Lane, call: PoolCall | undefined) => this.#end(lane, call, "blocked it past the grace period"),
 		};
 		this.#overdue = new OverdueTasks(overdue, options.clock, askThreads);
 		this.#runTimeouts = new RunTimeouts(options.callClock ?? options.clock);
@@ -242,7 +241,7 @@ class ThreadPool implements PoolOfThreads {
 
 	async close(): Promise<void> {
 		if (this.#closed !== undefined) return;
-		this.#closed = new SkeinError("SKEIN_RUNTIME_CLOSED", "the threads were closed before the call finished");
+		this.#closed = new SkeinError("SKEIN_RUNTIME_CLOSED", "the thread pool was closed before the call finished");
 		this.#watch.stop();
 		this.#overdue.stop();
 		this.#warmUp.fail(this.#closed);
@@ -396,7 +395,7 @@ class ThreadPool implements PoolOfThreads {
 	 */
 	#end(lane: Lane, call: PoolCall | undefined, why: string): void {
 		const whose = call === undefined ? "its tasks" : this.#owner.function(call.target).id;
-		lane.verdict = new SkeinError("SKEIN_TASK_EVICTED", `the worker thread was ended, because ${whose} ${why}`);
+		lane.verdict = new SkeinError("SKEIN_TASK_EVICTED", `the worker thread was terminated because ${whose} ${why}`);
 		this.#replace(lane);
 		const { clock, openHere } = this.#options;
 		if (lane.endPrograms()) clock.schedule(NOTICED, () => lane.kill());
@@ -463,7 +462,7 @@ class ThreadPool implements PoolOfThreads {
 
 	#failed(cause: Error): void {
 		if (this.#queued.lanes.length > 0) return;
-		const error = new SkeinError("SKEIN_TASK_LOST", `no worker thread can be started: ${cause.message}`, { cause });
+		const error = new SkeinError("SKEIN_TASK_LOST", `could not start a worker thread: ${cause.message}`, { cause });
 		void this.#host?.close();
 		this.#host = undefined;
 		this.#warmUp.fail(error);

@@ -160,15 +160,15 @@ export function takeUnstarted(
 /** The error of the calls that a thread lost. It names the module that the thread was importing when it ended, if there was one. */
 export function whyEnded({ endedLoading, verdict }: Lane, cause: Error, owner: PoolOwner): SkeinError {
 	if (verdict !== undefined) return verdict;
-	let message = `the worker thread that ran the call ended: ${cause.message}`;
+	let message = `the worker thread that ran the call exited: ${cause.message}`;
 	if ((cause as NodeJS.ErrnoException).code === "ERR_WORKER_OUT_OF_MEMORY") {
-		message += "; with the option `tasks: 1`, a function has one task at a time in each thread";
+		message += "; set the function's option `tasks: 1` to run one of its tasks at a time in each thread";
 	}
 	if (endedLoading >= 0) {
 		const { id, module } = owner.function(endedLoading);
 		// The query says who loads the module, which no reader needs.
 		const file = module.replace(/\?skein-by=.*$/, "");
-		message = `${id}: the worker thread ended while it imported ${file}: ${cause.message}`;
+		message = `${id}: the worker thread exited while importing ${file}: ${cause.message}`;
 	}
 	return new SkeinError("SKEIN_TASK_LOST", message, { cause });
 }

@@ -111,7 +111,7 @@ class LatePool implements Pool {
 	}
 }
 
-const closed = (): SkeinError => new SkeinError("SKEIN_RUNTIME_CLOSED", "the node was closed before the call began");
+const closed = (): SkeinError => new SkeinError("SKEIN_RUNTIME_CLOSED", "the node was closed before the call started");
 
 function asSkeinError(error: unknown): SkeinError {
 	if (isSkeinError(error)) return error;

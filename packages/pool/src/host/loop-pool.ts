@@ -101,7 +101,7 @@ class LoopPool implements PoolOfLoop {
 		if (this.#calls.get(call.id) !== call) return;
 		const error = new SkeinError(
 			"SKEIN_TASK_LOST",
-			"the call was killed; its function may still run on its node's main loop",
+			"the call was killed; its function may still be running on its node's main thread",
 		);
 		this.#answer(call, failureFrame(FrameKind.lost, error, call.id));
 	}

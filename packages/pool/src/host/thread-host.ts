@@ -172,7 +172,7 @@ function startThreads<L extends HostedLane>(
 	const watch = (threadId: number, lane: L, ended: (cause: Error) => void): void => {
 		const worker = piscina.threads.find((thread) => thread.threadId === threadId);
 		if (worker === undefined || opened.has(worker)) {
-			ended(lastError ?? new Error(`thread ${threadId} ended as soon as it had started`));
+			ended(lastError ?? new Error(`thread ${threadId} exited immediately after starting`));
 			return;
 		}
 		opened.add(worker);

@@ -161,7 +161,7 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 	#admit(size: number, stream: number): void {
 		if (this.#itemsLeft <= 0 || this.#bytesLeft <= 0) {
 			const { items, bytes } = this.#window;
-			const message = `stream ${stream} of a call: more came than the ${items} values and ${bytes} bytes that may be under way`;
+			const message = `stream ${stream} of a call: the sender exceeded the flow-control window of ${items} values and ${bytes} bytes`;
 			throw new SkeinError("SKEIN_STREAM_OVERRUN", message);
 		}
 		this.#itemsLeft -= 1;
@@ -173,7 +173,7 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 		if (isTyped) {
 			const decode = this.#type?.decode;
 			if (decode !== undefined) return decode(place, this.#hold);
-			const message = "a value in the encoding of a contract, in a stream whose values have none here";
+			const message = "received a contract-encoded value, but this stream has no contract here";
 			throw new SkeinError("SKEIN_CODEC_MALFORMED", message);
 		}
 		const value = decodeValue(place.bytes, place.start, place.end, undefined, place.attachments);

@@ -121,7 +121,7 @@ export class TaskTelling {
 		const before = kindsWritten;
 		const bytes = encoded(progress, "the report");
 		if (bytes.length > REPORT_BYTES) {
-			const message = `a report of ${bytes.length} bytes; ${REPORT_BYTES} are the most, give larger things back as values`;
+			const message = `a progress report of ${bytes.length} bytes exceeds the limit of ${REPORT_BYTES}; return larger values as the result`;
 			throw new SkeinError("SKEIN_CODEC_LIMIT", message);
 		}
 		const route = { call: this.#call, stream: REPORT_STREAM, send: this.#send, encode: bytesToSend };
@@ -138,7 +138,7 @@ export class TaskTelling {
 			send: this.#send,
 			since,
 			reported: () => this.#reported,
-			encode: (entry) => encoded(entry, "an entry of a log"),
+			encode: (entry) => encoded(entry, "a log entry"),
 		});
 	}
 

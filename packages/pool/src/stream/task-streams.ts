@@ -106,7 +106,7 @@ export class TaskStreams {
 
 	/** Called when the task has ended. Nothing more arrives. */
 	close(): void {
-		this.#fail("the task that the stream was an argument of is over");
+		this.#fail("the task that received this stream as an argument has finished");
 	}
 
 	#fail(message: string): void {
@@ -134,7 +134,7 @@ export class TaskStreams {
 async function sendAll(sender: StreamSender, given: unknown): Promise<unknown> {
 	const source = streamOf(await given);
 	if (source !== undefined) return sender.run(source);
-	const message = "the function gives a value and no stream; call it with spawnFn";
+	const message = "the function returned a value, not a stream; call it with spawnFn";
 	throw new SkeinError("SKEIN_STREAM_EXPECTED", `spawnStream: ${message}`);
 }
 

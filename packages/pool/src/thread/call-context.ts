@@ -40,7 +40,7 @@ function encodeContext(): Uint8Array | undefined {
 	encodeValue(writer, values, "context");
 	// Such values may have to be read before the function begins, and nothing waits for them here.
 	if (kindsWritten !== before) {
-		const message = "context: plain values can be sent there, and no files, objects of nodes or references to actors";
+		const message = "context: only plain values can be sent, not files, shared values or actor references";
 		throw new SkeinError("SKEIN_CODEC_UNSENDABLE", message);
 	}
 	return encodeSection(SectionTag.context, writer.bytes.subarray(0, writer.position));

@@ -32,9 +32,9 @@ function settle(error: unknown): void {
 		task.heir.inherit(error);
 		return;
 	}
-	const whose = task === undefined ? "no task" : `${task.function}, whose task ${task.id} was over`;
+	const whose = task === undefined ? "outside of any task" : `in ${task.function}, whose task ${task.id} had finished`;
 	const what = error instanceof Error ? error.message : String(error);
-	process.emitWarning(`nobody awaited or caught an error of ${whose}: ${what}`, {
+	process.emitWarning(`unhandled error ${whose}: ${what}`, {
 		type: "SkeinWarning",
 		code: "SKEIN_TASK_UNAWAITED",
 		detail: inspect(error),

@@ -302,7 +302,7 @@ export class RunningTask implements CurrentTask {
 
 	/** Fires the signal. The task may still finish what it does. */
 	hurry(): void {
-		this.#hurried ??= new SkeinError("SKEIN_TASK_CANCELLED", "the node of the task is about to end");
+		this.#hurried ??= new SkeinError("SKEIN_TASK_CANCELLED", "the task's node is shutting down");
 		this.#controller?.abort(this.#hurried);
 	}
 

@@ -70,7 +70,7 @@ export async function endOf(
 	const { timeout = 0 } = options;
 	const limit = parseDuration(timeout, `${id}: timeout`);
 	const late = (): SkeinError =>
-		new SkeinError("SKEIN_TASK_DEADLINE", `${id} did not finish within its time limit of ${timeout}`);
+		new SkeinError("SKEIN_TASK_DEADLINE", `${id} did not finish within its timeout of ${timeout}`);
 	if (limit > 0 || task.runTimer !== undefined) task.workTime = new WorkTime(task, limit, () => task.fail(late()));
 	let value: unknown;
 	try {

@@ -191,7 +191,7 @@ describe("with messages delivered in any order between threads that die at any p
 					expect(value).toMatchObject({ message: `task ${number} failed`, number });
 				} else if (kind === FrameKind.lost) {
 					expect((value as Error).message).toMatch(
-						/^the worker thread (that ran the call ended: thread-\d+ died|was ended, because simulated\/\w+ was killed)$/,
+						/^the worker thread (that ran the call exited: thread-\d+ died|was terminated because simulated\/\w+ was killed)$/,
 					);
 				} else expect([kind, isAborted]).toEqual([FrameKind.cancelled, true]);
 			}
