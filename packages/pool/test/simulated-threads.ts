@@ -37,6 +37,7 @@ export class SimulatedThreads {
 		return {
 			threads: options.threads,
 			replace: () => false,
+			retire: (_lane, kill) => kill(),
 			close: async () => {
 				this.#isClosing = true;
 				for (const thread of this.threads) this.die(thread);
