@@ -8,6 +8,7 @@ export type { AttachedBytes } from "./decoding.js";
 export { isBuiltInPrototype } from "./encode-any.js";
 export { encodeArguments, encodeValue } from "./encode-value.js";
 export { type ErrorClass, findErrorClass, registerErrorClass } from "./error-classes.js";
+export { graphCount } from "./graph.js";
 export {
 	checkWhole,
 	completeValue,

@@ -1,6 +1,6 @@
 /** A batch travels to a neighbour without the large values that the neighbour has already. */
 import { createHash } from "node:crypto";
-import { ByteWriter, decodeValue, encodeValue, kindsWritten } from "@skein/codec";
+import { ByteWriter, decodeValue, encodeValue, graphCount, kindsWritten } from "@skein/codec";
 import { type Clock, SkeinError, type Timer } from "@skein/kernel";
 import type { Batch, Piece } from "./batch.js";
 
@@ -115,10 +115,13 @@ const nameOf = (bytes: Uint8Array): string => createHash("sha256").update(bytes)
 
 function findLarge(value: unknown): readonly LargeValue[] {
 	const members = hasFewMembers(value) ? Object.entries(value) : [[undefined, value] as const];
-	return members.flatMap(([key, member]) => {
+	const graphs = graphCount;
+	const large = members.flatMap(([key, member]) => {
 		const bytes = encodeLarge(member);
 		return bytes === undefined ? [] : { key, name: nameOf(bytes), bytes };
 	});
+	// A cycle may lead from one member to the others, so they stay together.
+	return graphCount === graphs ? large : [];
 }
 
 function hasFewMembers(value: unknown): value is object {

@@ -25,6 +25,15 @@ it.each([
 	expect(Object.keys((piece!.data as PieceData).value ?? {})).toEqual(Object.keys(value ?? {}));
 });
 
+it("a large piece with a cycle stays whole", async () => {
+	const value = { points: points(1), child: {} as { parent?: unknown } };
+	value.child.parent = value;
+	const batch = { pieces: [{ number: 1, data: new PieceData(value) }], energy: 1, replicas: 1 };
+	const [piece] = unpackBatch(await packBatch(batch, async () => []), new KnownData(createVirtualClock())).pieces;
+	const arrived = (piece!.data as PieceData).value as typeof value;
+	expect(arrived.child.parent).toBe(arrived);
+});
+
 it("large values that a neighbour has are not sent again, and others once", async () => {
 	const known = new KnownData(createVirtualClock());
 	const round = (centres: number[]) => ({
