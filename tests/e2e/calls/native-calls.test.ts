@@ -60,7 +60,8 @@ const SLOW_TO_LINK = {
 	"slow.mjs": `import { ${NAMES.join(", ")} } from "./all.mjs";`,
 	"jobs.js": `const { currentTask, distributed } = require("skein");
 exports.link = distributed({ id: "my-app/link", module: require("node:url").pathToFileURL(__filename).href }, () => {
-	require("./all.mjs");
+	for (let i = 0; i < 100; i += 1) require("./" + i + ".mjs");
+	require("./names.mjs");
 	currentTask().report("linking");
 	require("./slow.mjs");
 });`,
@@ -68,7 +69,7 @@ exports.link = distributed({ id: "my-app/link", module: require("node:url").path
 const handle = spawnFn(require("./jobs.js").link);
 const ways = { exit: () => process.exit(), kill: () => handle.kill(), shutdown: () => Runtime.current().shutdown() };
 handle.outcome();
-handle.progress.next().then(() => setTimeout(ways[process.argv[2]], 60));`,
+handle.progress.next().then(() => setTimeout(ways[process.argv[2]], 40));`,
 };
 
 it.each(["exit", "kill", "shutdown"])(

@@ -187,7 +187,7 @@ export const ACTOR_PROOFS: Proofs = {
 		if (isLate) expect(Math.floor((performance.now() - sent) / 100)).toBe(10);
 		await untilStopped(world);
 	},
-	"Time of the method alone": { test: "tests/e2e/calls/run-timeout.test.ts" },
+	"Time of the method alone": real("exact times, and a blocked thread", "tests/e2e/calls/run-timeout.test.ts"),
 	async "A method that does not stop"(world) {
 		const ledger = actorOf(Ledger, "main");
 		await insist(() => ledger.add(1));

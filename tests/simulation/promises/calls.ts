@@ -138,7 +138,7 @@ export const CALL_PROOFS: Proofs = {
 		const early = place().withSignal(AbortSignal.abort()).spawnFn(workOnce, 0, 0);
 		expect([await endOf(early), staysOf(0)]).toEqual(["SKEIN_TASK_CANCELLED", []]);
 	},
-	"Native code": { test: "tests/e2e/calls/native-calls.test.ts" },
+	"Native code": real("a thread in a system call", "tests/e2e/calls/native-calls.test.ts"),
 	async "Calls of calls"(world) {
 		const first = spawnFn(passOn, 1);
 		await pause(300 * Math.random() ** 2);
@@ -191,7 +191,7 @@ export const CALL_PROOFS: Proofs = {
 		await untilStopped(world);
 		if (isCalm(world)) expect(stays.filter(({ call, ended }) => ended! < spawned + 100 * call)).toEqual([]);
 	},
-	"Time of the task alone": { test: "tests/e2e/calls/run-timeout.test.ts" },
+	"Time of the task alone": real("exact times, and a blocked thread", "tests/e2e/calls/run-timeout.test.ts"),
 	async "Inherited time"(world) {
 		const spawned = performance.now();
 		await place().withTimeout("1s").spawnFn(spawnAndReturn).outcome();
