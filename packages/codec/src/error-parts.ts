@@ -239,7 +239,11 @@ function prototypeFor({ ids, fields }: ErrorParts): Error {
 function create(prototype: Error, message: string, name: string): Error {
 	// Only the constructor of DOMException can set its name and message.
 	if (prototype === DOMException.prototype) return new DOMException(message, name);
+	// The stack is replaced by the sender's, so capturing one here would be wasted. Frozen built-ins refuse the change.
+	const { stackTraceLimit } = Error;
+	const isLimited = Reflect.set(Error, "stackTraceLimit", 0);
 	const error = message === "" ? new Error() : new Error(message);
+	if (isLimited) Error.stackTraceLimit = stackTraceLimit;
 	return prototype === Error.prototype ? error : Object.setPrototypeOf(error, prototype);
 }
 
