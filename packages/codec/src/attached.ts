@@ -12,6 +12,7 @@ import { types } from "node:util";
 import { type Attachment, SkeinError } from "@skein/kernel";
 import type { AttachedBytes, Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
+import { objectsIn } from "./members.js";
 import { readCount, writeCount } from "./numbers.js";
 import { isDetached } from "./refusal.js";
 import { ATTACHED_BUFFER, ATTACHED_VIEW } from "./tags.js";
@@ -103,7 +104,8 @@ const marked: WeakSet<ArrayBuffer> = realm[KEY];
 /**
  * Says that the memory of `value` is to be moved when it is next sent, as an argument or as a result, and returns
  * `value`. A thread of this node gets it without a copy, another node gets its bytes; here it is detached (length 0)
- * as soon as `spawnFn`, or the function that returned it, is done. A view moves the whole buffer under it.
+ * as soon as `spawnFn`, or the function that returned it, is done. A view moves the whole buffer under it. If the send is
+ * refused, the buffer stays, and a later send copies it.
  *
  * Memory that Node cannot transfer, such as that of WebAssembly or of a native addon, is copied whole and stays usable.
  * A SharedArrayBuffer needs no `transfer`: threads of this node share it.
@@ -126,6 +128,15 @@ export function transfer<T extends ArrayBufferLike | ArrayBufferView>(value: T):
 	}
 	marked.add(buffer);
 	return value;
+}
+
+/** Undoes `transfer` for the buffers in a value that was refused. Otherwise a later send would take them without being asked. */
+export function unmark(refused: unknown): void {
+	try {
+		for (const one of objectsIn(refused)) marked.delete((ArrayBuffer.isView(one) ? one.buffer : one) as ArrayBuffer);
+	} catch {
+		// A getter throws, or the value is too large to walk. The refusal reports that.
+	}
 }
 
 export const isMarked = (buffer: ArrayBufferLike): boolean => marked.has(buffer as ArrayBuffer);

@@ -4,6 +4,7 @@
  *
  * The table is stored under a registered symbol, so that all copies of this package share it.
  */
+import { isBuiltInError } from "./error-classes.js";
 
 /** A class, whatever its constructor takes and even if that is private. Skein never calls it. */
 export interface AnyClass<T = object> {
@@ -66,6 +67,7 @@ const COMPILED_PRIVATE = /\b_+(?:classPrivateField|private|class_private_field_)
 export function findHiddenState(of: AnyClass): string | undefined {
 	for (let at: unknown = of; typeof at === "function" && at !== Function.prototype; at = Object.getPrototypeOf(at)) {
 		if (at === Object && at !== of) return undefined;
+		if (isBuiltInError(at as AnyClass)) return undefined;
 		const source = Function.prototype.toString.call(at);
 		if (/\{\s*\[native code\]\s*\}$/.test(source)) return `the internal state of ${at.name}`;
 		if (COMPILED_PRIVATE.test(source)) return "private members";
@@ -73,6 +75,21 @@ export function findHiddenState(of: AnyClass): string | undefined {
 		if (member !== undefined) return `the private member ${member}`;
 	}
 	return undefined;
+}
+
+const checkedErrors = new WeakSet<object>();
+
+/** An error gets its class without the constructor, so reading a private member throws. This warns once for each class. */
+export function warnOfHiddenState(prototype: Error): void {
+	if (checkedErrors.has(prototype)) return;
+	checkedErrors.add(prototype);
+	const of = prototype.constructor as AnyClass;
+	const hidden = findHiddenState(of);
+	if (hidden === undefined) return;
+	process.emitWarning(
+		`an error of class ${of.name} arrived without ${hidden}, so code that uses it will throw; make it a public field, or say what to send: sendable(${of.name}, { write: (error) => …, read: (data) => … })`,
+		{ type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" },
+	);
 }
 
 /** A private member of instances is used after a dot, and declared without one and without `static`. */

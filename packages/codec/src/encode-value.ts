@@ -1,9 +1,11 @@
 /** Encodes arguments and results. If a value in them is refused, the error names that value. */
 
+import { unmark } from "./attached.js";
 import type { ByteWriter } from "./byte-writer.js";
 import { encodeAny } from "./encode-any.js";
 import { Encoding } from "./encoding.js";
 import { writeGraphMessage } from "./graph.js";
+import { ValueNotReady } from "./late-values.js";
 import { type CodecLimits, defaultCodecLimits } from "./limits.js";
 import { hasCycle } from "./members.js";
 import { writeCount } from "./numbers.js";
@@ -31,7 +33,10 @@ export function encodeValue(
 		encoding.ancestors = undefined;
 	} catch (error) {
 		const refusal = retryAsGraph(encoding, Refusal.from(error), { root: value, isArguments: false });
-		if (refusal !== undefined) throw refusal.toError(where);
+		if (refusal === undefined) return;
+		const failure = refusal.toError(where);
+		if (ValueNotReady.in(failure) === undefined) unmark(value);
+		throw failure;
 	}
 }
 

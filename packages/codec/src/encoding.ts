@@ -52,6 +52,8 @@ export class Encoding {
 	openKinds: Set<unknown> | undefined = undefined;
 	/** How often `noteLoss` was called. */
 	losses = 0;
+	/** How many bytes the large non-enumerable fields of errors take so far. */
+	hiddenBytes = 0;
 
 	constructor(writer: ByteWriter, options: EncodingOptions) {
 		this.writer = writer;
@@ -72,6 +74,7 @@ export class Encoding {
 		this.depth = 0;
 		this.shapes = undefined;
 		this.ancestors = undefined;
+		this.hiddenBytes = 0;
 	}
 
 	/** Enters a container of `count` members. Returns false if a note or a reference was written in its place. */
@@ -94,6 +97,7 @@ export class Encoding {
 		this.writer.position = position;
 		this.depth = depth;
 		this.shapes = undefined;
+		if (depth === 0) this.hiddenBytes = 0;
 	}
 
 	/**

@@ -33,6 +33,10 @@ function builtInWith(prototype: object): ErrorClass | undefined {
 	);
 }
 
+/** Whether the encoding of errors has the whole state of the class's own instances. */
+export const isBuiltInError = ({ prototype }: { readonly prototype: object }): boolean =>
+	prototype !== undefined && builtInWith(prototype) !== undefined;
+
 function isErrorPrototype(prototype: object | null | undefined): boolean {
 	if (prototype === null || prototype === undefined) return false;
 	return builtInWith(prototype) !== undefined || isErrorPrototype(Object.getPrototypeOf(prototype));
@@ -52,7 +56,7 @@ function table(): Map<string, ErrorClass> {
  * replaces the earlier, as when a module is reloaded.
  *
  * The constructor does not run when an error arrives: message, stack, cause and own fields are put on an
- * object of the class. State in `#private` fields does not travel.
+ * object of the class. State in `#private` fields does not travel: use `sendable` with `write` and `read` for that.
  *
  * @throws SKEIN_CONFIG_INVALID for an id of a built-in class, an empty id, or a class that is not an error class
  * @example registerErrorClass("my-app/PaymentError", PaymentError);

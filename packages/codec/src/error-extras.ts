@@ -27,6 +27,14 @@ export const isExtras = (id: string | undefined): id is string => id?.startsWith
 /** The non-enumerable fields that have their own place in the encoding of an error. */
 const STANDARD: ReadonlySet<string> = new Set(["name", "message", "stack", "cause", "errors"]);
 
+/**
+ * The bytes that non-enumerable fields may add to one message. HTTP clients hide whole responses in them, which would push
+ * an error past the size limit of a journal or a link.
+ */
+const MAX_HIDDEN_BYTES = 64 * 1024;
+/** A field of up to this size is always sent, so that each of many errors keeps its status. */
+const SMALL_FIELD_BYTES = 256;
+
 /** The other non-enumerable own fields of an error, as far as they can be sent. */
 export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
 	const fields: ExtraField[] = [];
@@ -42,22 +50,30 @@ export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
 	return fields;
 }
 
-/** Throws if the field cannot be read or sent. */
-function sendableField({ limits, encode }: Encoding, error: Error, key: string): unknown {
+/** Throws if the field cannot be read or sent, or is too large. */
+function sendableField(encoding: Encoding, error: Error, key: string): unknown {
 	const value = (error as unknown as Record<string, unknown>)[key];
 	// In zod 4, `instanceof ZodError` looks for the class's name in `_zod.traits`. The rest of `_zod` has functions.
 	const { traits, def } = key === "_zod" ? (value as Record<string, unknown>) : {};
 	if (traits instanceof Set) return { traits, def };
 	if (key === "issues" && Object.hasOwn(error, "_zod")) return value;
-	if (typeof value !== "object" && typeof value !== "function" && typeof value !== "symbol") return value;
-	writeGraph(new Encoding(new ByteWriter(256), { limits, encode, lenient: false, isTrial: true }), value, error);
+	if (typeof value === "number" || typeof value === "boolean") return value;
+	const maxBytes = Math.max(SMALL_FIELD_BYTES, MAX_HIDDEN_BYTES - encoding.hiddenBytes);
+	const limits = { ...encoding.limits, maxBytes };
+	const trial = new Encoding(new ByteWriter(256), { limits, encode: encoding.encode, lenient: false, isTrial: true });
+	writeGraph(trial, value, error);
+	trial.claim(0);
+	if (trial.writer.position > SMALL_FIELD_BYTES) encoding.hiddenBytes += trial.writer.position;
 	return value;
 }
 
 /** Returns the text to add to the ids. References to the error itself stay references to it. */
-export function writeExtras({ limits, encode }: Encoding, error: Error, fields: readonly ExtraField[]): string {
+export function writeExtras(outer: Encoding, error: Error, fields: readonly ExtraField[]): string {
 	const writer = new ByteWriter(512);
-	writeGraph(new Encoding(writer, { limits, encode, lenient: true }), flatten(fields), error);
+	const encoding = new Encoding(writer, { limits: outer.limits, encode: outer.encode, lenient: true });
+	encoding.hiddenBytes = outer.hiddenBytes;
+	writeGraph(encoding, flatten(fields), error);
+	outer.hiddenBytes = encoding.hiddenBytes;
 	return `${PREFIX}${latin1Slice.call(writer.bytes, 0, writer.position)}${SUFFIX}`;
 }
 

@@ -11,16 +11,11 @@
  */
 
 import { errorCodes } from "@skein/kernel";
+import { awaitClass } from "./await-class.js";
+import { warnOfHiddenState } from "./class-table.js";
 import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
-import {
-	type ErrorClass,
-	errorClassIds,
-	findErrorClass,
-	isSkeinPrototype,
-	nameInId,
-	registerErrorClass,
-} from "./error-classes.js";
+import { errorClassIds, findErrorClass, isSkeinPrototype } from "./error-classes.js";
 import { type ExtraField, hiddenFields, isExtras, readExtras, writeExtras } from "./error-extras.js";
 import { readCount, writeCount } from "./numbers.js";
 import { Refusal } from "./refusal.js";
@@ -45,11 +40,13 @@ export function writeError(encoding: Encoding, error: Error): void {
 	const { depth, writer } = encoding;
 	const start = writer.position;
 	const extras = hiddenFields(encoding, error);
+	const { hiddenBytes } = encoding;
 	const lossy = writeErrorBody(encoding, error, { keys, extras });
 	if (lossy.length > 0 && depth === 1) {
 		// The extras of the thrown error itself carry what its fields have lost, also in errors further down.
 		const whole = lossy.map((key) => ({ key, value: fieldOf(error, key), enumerable: !isHidden(error, key) }));
 		encoding.rewind(start, depth);
+		encoding.hiddenBytes = hiddenBytes;
 		writeErrorBody(encoding, error, { keys, extras: [...extras, ...whole] });
 	}
 	encoding.leave();
@@ -212,6 +209,7 @@ const BRAND = Symbol.for("skein.error");
 function reviveError(parts: ErrorParts, ownName: "inherited" | "hidden" | "enumerable"): Error {
 	const { fields, hidden, message, name } = parts;
 	const prototype = prototypeFor(parts);
+	warnOfHiddenState(prototype);
 	const error = create(prototype, message, name);
 	define(error, "stack", parts.stack ?? `${name}: ${message}`);
 	if (ownName === "enumerable") define(error, "name", name, true);
@@ -259,45 +257,6 @@ const isCode = (code: unknown): boolean => typeof code === "string" && Object.ha
 
 function define(error: Error, key: string, value: unknown, enumerable = false): void {
 	Object.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
-}
-
-/** For errors whose nearest class is not known here: the ids of their classes, the nearest first. */
-const unclaimed = new WeakMap<object, readonly string[]>();
-const isInstance = Function.prototype[Symbol.hasInstance];
-let isAsked = false;
-
-/**
- * Gives an error its class when the program asks for it: `error instanceof PaymentError`. The macro registers error classes,
- * but in a program that runs without it, nobody knows the class before this question. From then on it is registered.
- *
- * The question reaches `Error[Symbol.hasInstance]`, which every error class inherits. It is replaced only in a program that
- * gets an error of an unknown class.
- * @param ids of the error's classes. The first one is not registered
- */
-function awaitClass(error: Error, ids: readonly string[]): void {
-	unclaimed.set(error, ids);
-	if (isAsked) return;
-	isAsked = true;
-	// If the built-in objects are frozen, this does nothing, and such errors stay plain ones.
-	Reflect.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, configurable: true, writable: true });
-}
-
-function hasInstance(this: ErrorClass, value: unknown): boolean {
-	return isInstance.call(this, value) || (unclaimed.has(value as object) && claim(this, value as Error));
-}
-
-function claim(asked: ErrorClass, error: Error): boolean {
-	const ids = unclaimed.get(error)!;
-	const at = ids.findIndex((id) => findErrorClass(id) === undefined && nameInId(id) === asked.name);
-	const known = Object.getPrototypeOf(error);
-	const { prototype } = asked;
-	if (at < 0 || !isInstance.call(known.constructor, prototype)) return false;
-	// Only an error that came with the marks of a SkeinError can be one.
-	if (isSkeinPrototype(prototype) && !isSkeinPrototype(known)) return false;
-	registerErrorClass(ids[at]!, asked);
-	Object.setPrototypeOf(error, prototype);
-	if (at === 0) unclaimed.delete(error);
-	return true;
 }
 
 /** Reads a text property of an error that may define it in any way. Empty if it is absent or cannot be read. */

@@ -10,6 +10,7 @@
  */
 import type { Decoding } from "./decoding.js";
 import type { Encoding, Numbering } from "./encoding.js";
+import { readUnread, UnreadInstance } from "./instances.js";
 import { replaceMembers } from "./members.js";
 import { readCount, writeCount } from "./numbers.js";
 import { Refusal, type Step } from "./refusal.js";
@@ -162,8 +163,12 @@ export function readGraph(decoding: Decoding, decode: (decoding: Decoding) => un
 		unresolved -= 1;
 		return numbered[member.number] ?? decoding.fail("a reference to a container that does not exist");
 	};
-	for (const container of containers) replaceMembers(container, resolve);
+	let unread = 0;
+	for (const container of containers) {
+		if (container instanceof UnreadInstance) unread += 1;
+		replaceMembers(container instanceof UnreadInstance ? container.fields : container, resolve);
+	}
 	const value = resolve(root);
-	if (unresolved !== 0) decoding.fail("a graph with nested containers");
-	return value;
+	if (unresolved !== unread) decoding.fail("a graph with nested containers");
+	return unread === 0 ? value : readUnread(decoding, value, containers);
 }

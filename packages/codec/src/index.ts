@@ -1,6 +1,6 @@
 import "./blobs.js";
 
-export { ATTACH_FROM, detachMarked, transfer } from "./attached.js";
+export { ATTACH_FROM, detachMarked, transfer, unmark } from "./attached.js";
 export { ByteWriter } from "./byte-writer.js";
 export { type AnyClass, allowStandIns, classTable, findHiddenState } from "./class-table.js";
 export { decodeArguments, decodeValue } from "./decode-value.js";
@@ -9,6 +9,7 @@ export { isBuiltInPrototype } from "./encode-any.js";
 export { encodeArguments, encodeValue } from "./encode-value.js";
 export { type ErrorClass, findErrorClass, registerErrorClass } from "./error-classes.js";
 export { graphCount } from "./graph.js";
+export { findUnreadableClass } from "./instances.js";
 export {
 	checkWhole,
 	completeValue,

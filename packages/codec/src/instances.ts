@@ -3,9 +3,10 @@
  *
  * I1  No constructor or setter runs for an instance that is sent with its fields: the decoded object gets the prototype.
  */
-import { CLASS_KIND, SkeinError } from "@skein/kernel";
+import { CLASS_KIND, isSkeinError, SkeinError } from "@skein/kernel";
 import { classTable, type SendableClass } from "./class-table.js";
 import type { Decoding } from "./decoding.js";
+import { membersOf, replaceMembers } from "./members.js";
 
 /** The data is what the class's `write` returned. */
 export const CUSTOM_FORM = 1;
@@ -25,15 +26,71 @@ export function readInstance(
 	if (known.custom !== undefined && (form === CUSTOM_FORM || decoding.references === undefined)) {
 		return readCustom(known, data);
 	}
-	if (known.custom !== undefined || form === CUSTOM_FORM) {
-		const [there, here] = form === CUSTOM_FORM ? ["with", "without"] : ["without", "with"];
-		throw unreadable(tag, `it was registered ${there} write and read at the sender, and ${here} them here`);
+	if (form === CUSTOM_FORM) {
+		throw unreadable(tag, "it was registered with write and read at the sender, and without them here");
 	}
 	if (typeof data !== "object" || data === null || Object.getPrototypeOf(data) !== Object.prototype) {
 		return decoding.fail(`an instance of class ${idOf(tag)} without fields`);
 	}
+	if (known.custom !== undefined) {
+		// `readGraph` counts it as resolved if it is one of the containers.
+		decoding.references! += 1;
+		return new UnreadInstance(known, data);
+	}
 	const fields = form === OWN_CONSTRUCTOR_FORM && known.isStandIn !== true ? { constructor: known.of, ...data } : data;
 	return Object.setPrototypeOf(fields, known.of.prototype);
+}
+
+/** In a graph, an instance that was sent with its fields, and whose class has `read` here. */
+export class UnreadInstance {
+	readonly known: SendableClass;
+	readonly fields: object;
+
+	constructor(known: SendableClass, fields: object) {
+		this.known = known;
+		this.fields = fields;
+	}
+}
+
+/**
+ * Replaces each `UnreadInstance` of a graph with what `read` returns, and returns the root. `read` is called only when
+ * nothing that it can reach is unread.
+ */
+export function readUnread(decoding: Decoding, root: unknown, containers: readonly object[]): unknown {
+	const incomplete = new Set<unknown>(containers);
+	const values = new Map<unknown, unknown>();
+	const reading = new Set<UnreadInstance>();
+	const valueFor = (member: unknown): unknown => (values.has(member) ? values.get(member) : member);
+	function complete(start: object): void {
+		const reached = new Set([start]);
+		for (const one of reached) {
+			for (const member of membersOf(one)) {
+				if (member instanceof UnreadInstance) read(member);
+				else if (incomplete.has(member)) reached.add(member as object);
+			}
+		}
+		for (const one of reached) {
+			replaceMembers(one, valueFor);
+			incomplete.delete(one);
+		}
+	}
+	function read(unread: UnreadInstance): void {
+		if (values.has(unread)) return;
+		if (reading.has(unread)) {
+			const why = "it was sent with its fields, and a cycle passes through them, so its read function cannot get them";
+			throw unreadable(unread.known.tag, `${why}; register it without write and read`);
+		}
+		reading.add(unread);
+		decoding.enter(0, 0);
+		complete(unread.fields);
+		decoding.leave();
+		values.set(unread, readCustom(unread.known, unread.fields));
+	}
+	for (const one of containers) {
+		if (one instanceof UnreadInstance) read(one);
+		else if (incomplete.has(one)) complete(one);
+	}
+	return valueFor(root);
 }
 
 function readCustom({ tag, custom }: SendableClass, data: unknown): unknown {
@@ -54,6 +111,12 @@ const unreadable = (tag: string, why: string, cause?: unknown): SkeinError =>
 		details: { id: idOf(tag) },
 		...(cause === undefined ? {} : { cause }),
 	});
+
+/** The tag of the class, if the error says that this side cannot decode an instance of it. */
+export function findUnreadableClass(error: unknown): string | undefined {
+	const id = isSkeinError(error, "SKEIN_CODEC_UNSENDABLE") ? error.details.id : undefined;
+	return typeof id === "string" ? `${CLASS_KIND}${id}` : undefined;
+}
 
 const unknownClass = (tag: string): SkeinError =>
 	unreadable(

@@ -29,7 +29,7 @@ const errorKeys = (error: object): string[] =>
 	Object.getOwnPropertyNames(error).filter((key) => "value" in Object.getOwnPropertyDescriptor(error, key)!);
 
 /** The members of a container, including the keys of a map. Empty for every other value. */
-function membersOf(value: object, skipsErrors = false): Iterable<unknown> {
+export function membersOf(value: object, skipsErrors = false): Iterable<unknown> {
 	switch (shapeOf(value)) {
 		case "set":
 			return value as Iterable<unknown>;

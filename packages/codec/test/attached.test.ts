@@ -216,3 +216,9 @@ describe("a message that names attachments", () => {
 		);
 	});
 });
+
+it("a refused value loses its marks of transfer", () => {
+	const bytes = new Uint8Array(8);
+	expect(() => encode({ onDone() {}, bytes: transfer(bytes) })).toThrow("a function");
+	expect(encode(bytes).attachments).toBeUndefined();
+});

@@ -196,6 +196,17 @@ describe.each([
 		expect(error.cause).toBeInstanceOf(RangeError);
 		expect(Object.keys(error)).not.toContain("cause");
 	});
+	it("errors leave out non-enumerable fields beyond 64 KiB for the whole value, but keep small ones", () => {
+		const failure = (size: number) => hide(hide(new Error("x"), "response", { body: "x".repeat(size) }), "code", "E1");
+		expect(Object.getOwnPropertyNames(pass(failure(1_500_000))).sort()).toEqual(["code", "message", "stack"]);
+		expect(pass(hide(new Error("x"), "body", "x".repeat(65_536))).body).toBeUndefined();
+		const failures = Array.from({ length: 4 }, () => failure(30_000));
+		const nested = failures.map((one) => hide(new Error("outer"), "inner", one));
+		for (const errors of [pass(failures), pass(nested).map(({ inner }: Loose) => inner)]) {
+			const fields = errors.map(({ code, response }: Loose) => `${code} ${response?.body.length}`);
+			expect(fields).toEqual(["E1 30000", "E1 30000", "E1 undefined", "E1 undefined"]);
+		}
+	});
 	it("an error keeps the non-enumerable fields that can be sent, and they stay so", () => {
 		const original = hide(new Error("x", { cause: hide(new Error("inner"), "status", 404) }), "issues", [{ at: 1n }]);
 		hide(original, "owner", { error: original });

@@ -11,6 +11,7 @@ import { type Clock, isSkeinError, parseDuration, type Random, realDate, SkeinEr
 import type { RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import { spawnFenced } from "@skein/runtime/seam";
+import { changedIfUnreadable } from "./journal/changed-code.js";
 import { type Parked, storedJournal } from "./journal/stored-journal.js";
 import { type Attempt, keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
@@ -176,7 +177,7 @@ export class RunWorker {
 			call = spawnFenced(runtime.place(), fence, fn, ...valueBytes.toArguments(body));
 		} catch (error) {
 			// The arguments do not fit the function on this node.
-			return this.#threw(work, error, own);
+			return this.#threw(work, changedIfUnreadable(error, body), own);
 		}
 		running.call = call;
 		if (running.isAborted) call.abort();
@@ -189,7 +190,7 @@ export class RunWorker {
 			running.rest(true);
 			await this.#completed(work, outcome.value, begun, running.hasSteps);
 		} else if (outcome.status === "threw") {
-			if (lease.stands) await this.#threw(work, outcome.error, call.node);
+			if (lease.stands) await this.#threw(work, changedIfUnreadable(outcome.error, body), call.node);
 		} else if (isSkeinError(failure, "SKEIN_TASK_DEADLINE")) await this.#threw(work, failure, call.node);
 		else if (this.#isStopping || wasEvicted(failure)) await this.#next.sleep({ ...work, attempt: attempt + 1 }, 0);
 		else taken.giveBack();
@@ -241,9 +242,10 @@ export class RunWorker {
 		const { server } = this.#options;
 		const isFinal = hasSteps && (await server.use((queue) => storedJournal.isFinal(queue, work.taken.id)));
 		// Its code may be that of another release, which some node still has.
-		if (isSkeinError(error, "SKEIN_DURABLE_CHANGED"))
+		if (isSkeinError(error, "SKEIN_DURABLE_CHANGED")) {
+			if (error.cause !== undefined) this.warn(`${head.function}: ${error.message}`);
 			await this.#next.sleep({ ...work, head: { ...work.head, problem: error.message } }, CHANGED);
-		else if (failures > head.retries || isFinal) await this.#next.failed(next, error);
+		} else if (failures > head.retries || isFinal) await this.#next.failed(next, error);
 		else await this.#next.sleep(next, retryPause(failures, this.#options.random));
 	}
 }

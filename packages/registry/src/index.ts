@@ -39,4 +39,11 @@ export {
 	requireFunction,
 	useNameFinder,
 } from "./require-function.js";
-export { addClassModule, classModules, registerClasses, type SendableOptions, sendable } from "./sendable.js";
+export {
+	addClassModule,
+	classModuleCount,
+	classModules,
+	registerClasses,
+	type SendableOptions,
+	sendable,
+} from "./sendable.js";

@@ -66,16 +66,16 @@ export function sendable(of: AnyClass, options?: SendableOptions<object, unknown
 	const file = callerOf(sendable);
 	if (file !== undefined && !registrations.named.has(file)) addClassModule(file);
 	if (options === undefined && classTable.byPrototype.has(prototype)) return;
-	// Errors keep their stack and cause in their own encoding, which needs only an id.
-	if (custom === undefined && prototype instanceof Error) {
-		registerErrorClass(options?.id ?? `/${id}`, of as never);
-		return;
-	}
 	const hidden = custom === undefined ? findHiddenState(of) : undefined;
 	if (hidden !== undefined) {
 		throw invalid(
 			`instances have ${hidden}, which cannot be copied; say what to send: sendable(${name}, { write: (value) => …, read: (data) => … })`,
 		);
+	}
+	// Errors keep their stack and cause in their own encoding, which needs only an id.
+	if (custom === undefined && prototype instanceof Error) {
+		registerErrorClass(options?.id ?? `/${id}`, of as never);
+		return;
 	}
 	const entry = { tag: `${CLASS_KIND}${id}`, of, custom };
 	if (!claimTag(entry.tag, prototype, file)) {
@@ -117,3 +117,5 @@ export function addClassModule(module: string): void {
 
 /** URLs, or paths for modules that have `__filename`. */
 export const classModules = (): readonly string[] => [...registrations.modules];
+
+export const classModuleCount = (): number => registrations.modules.size;

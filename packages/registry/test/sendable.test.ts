@@ -6,11 +6,12 @@ import {
 	encodeError,
 	encodeValue,
 	lookAt,
+	registerErrorClass,
 	registerValueKind,
 	takeLate,
 } from "@skein/codec";
 import { classModules, sendable } from "@skein/registry";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 
 function encoded(value: unknown): Uint8Array {
 	const writer = new ByteWriter();
@@ -105,6 +106,65 @@ describe("an instance of a sendable class", () => {
 		const stored = "a2ec8b636c6173733a4d6f6e6579a1dc1e018563656e747303ec8c636c6173733a536563726574a2817801";
 		const [money, secret] = decoded<[Money, Secret]>(Buffer.from(stored, "hex"));
 		expect([money.double(), secret.open()]).toEqual([6, "x"]);
+	});
+});
+
+describe("instances that were stored beside a cycle before their class had write and read", () => {
+	class Box {
+		content: unknown;
+		constructor(content: unknown) {
+			this.content = content;
+		}
+	}
+	function reopened<T>(value: T): T {
+		sendable(Box, {});
+		const bytes = encoded(value);
+		// Like a class with private members, it keeps a copy that nothing can complete later.
+		const read = ({ content }: Pick<Box, "content">) => new Box(Array.isArray(content) ? [...content] : content);
+		sendable(Box, { write: ({ content }) => ({ content }), read });
+		return decoded(bytes);
+	}
+	it("are read from the inside out, and keep their identity", () => {
+		const ring: unknown[] = [];
+		ring.push(ring);
+		const inner = new Box(1);
+		const back = reopened({ outer: new Box([inner, ring]), byBox: new Map([[inner, ring]]) });
+		expect(back.outer).toStrictEqual(new Box([new Box(1), ring]));
+		const [box, backRing] = back.outer.content as [Box, unknown[]];
+		expect(back.byBox.get(box)).toBe(backRing);
+		expect(reopened(new Box(ring))).toStrictEqual(new Box([ring]));
+	});
+	it("are refused if the cycle passes through them", () => {
+		const box = new Box(undefined);
+		box.content = new Set([box]);
+		expect(() => reopened(box)).toThrow("class Box: it was sent with its fields, and a cycle passes through them");
+	});
+});
+
+describe("an error with a private member", () => {
+	const declare = () =>
+		class HttpError extends TypeError {
+			readonly #status = 404;
+			get status(): number {
+				return this.#status;
+			}
+		};
+	it("needs write and read, unlike other errors", () => {
+		const HttpError = declare();
+		expect(() => sendable(HttpError)).toThrow("instances have the private member #status");
+		sendable(class Plain extends TypeError {});
+		sendable(class Aborted extends DOMException {});
+		sendable(HttpError, { write: () => 0, read: () => new HttpError() });
+		expect(sent(new HttpError()).status).toBe(404);
+	});
+	it("warns once when it gets its class without that member", () => {
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const [Registered, Asked] = [declare(), declare()];
+		registerErrorClass("test/Registered", Registered);
+		sent([new Registered(), new Registered(), new RangeError("x"), new DOMException("x")]);
+		expect(sent(new Asked()) instanceof Asked).toBe(true);
+		const message = expect.stringContaining("class HttpError arrived without the private member #status");
+		expect(warn.mock.calls.map(([text]) => text)).toEqual([message, message]);
 	});
 });
 

@@ -1,5 +1,5 @@
 /** Turns a function and its arguments into a handle: it finds the registration and the plan, and starts the call. */
-import { ValueNotReady, type WaitingCall } from "@skein/codec";
+import { unmark, ValueNotReady, type WaitingCall } from "@skein/codec";
 import { type DistributedOptions, exploreWatch, stationWatch } from "@skein/kernel";
 import { type AnyFunction, type RegisteredFunction, requireFunction, useNameFinder } from "@skein/registry";
 import type { Cluster, ClusterSchema } from "@skein/scheduler";
@@ -125,7 +125,7 @@ export class Spawner {
 			}
 			// Streams are searched only here, so that calls without streams do not pay for it.
 			const sent = findArgumentStreams(args);
-			if (sent === undefined) throw fromCaller(error, this.#spawn);
+			if (sent === undefined) throw fromCaller(refused(error, args), this.#spawn);
 			return this.#start<T>({ entry, plan, isStream: false, sent }, to).handle;
 		}
 		exploreWatch.spawned?.(call);
@@ -161,7 +161,7 @@ export class Spawner {
 		try {
 			this.#begin(call, options.sent.values, to);
 		} catch (error) {
-			if (ValueNotReady.in(error) === undefined) throw fromCaller(error, this.#start);
+			if (ValueNotReady.in(error) === undefined) throw fromCaller(refused(error, options.sent.values), this.#start);
 			this.#beginWhenReady(call, copyArguments(options.sent.values), to);
 		}
 		return { call, handle };
@@ -280,4 +280,9 @@ export class Spawner {
 		}
 		return plan;
 	}
+}
+
+function refused(error: unknown, args: readonly unknown[]): unknown {
+	unmark(args);
+	return error;
 }

@@ -44,6 +44,14 @@ describe.each([
 		expect(await Promise.all(handles)).toEqual(EXPECTED);
 	});
 
+	it("does not take a buffer in a later call because a refused one was to transfer it", async () => {
+		const [before, after] = [plainMemory(1), plainMemory(2)];
+		const refused = [transfer(before), () => undefined, { bytes: transfer(after) }];
+		expect(() => caller().spawnFn(readBytes, ...(refused as [never]))).toThrow("a function");
+		await Promise.all([before, after].map((bytes) => caller().spawnFn(readBytes, bytes)));
+		expect([before, after].map(contents)).toEqual(EXPECTED.slice(0, 2));
+	});
+
 	it("copies such memory in results, in nested calls and in the values of a stream", async () => {
 		const results = await Promise.all(FILLS.map((fill) => caller().spawnFn(makeFixed, fill)));
 		expect(results.map(contents)).toEqual(EXPECTED);

@@ -115,6 +115,20 @@ spawnFn(twice, new Point()).then((point) => console.log(point));`,
 		expect(await shop.node("app.cjs")).toMatchObject({ stdout: "Point { x: 4 }\n", stderr: "" });
 	});
 
+	it("from a module that is imported after the function's first call", async () => {
+		using shop = project({
+			"late.js": `import { sendable } from "skein";
+export class Late { twice() { return 2; } }
+sendable(Late);`,
+			"app.js": `import { distributed, spawnFn } from "skein";
+export const twice = distributed((value) => value?.twice());
+await spawnFn(twice);
+const { Late } = await import("./late.js");
+console.log(await spawnFn(twice, new Late()));`,
+		});
+		expect(await shop.skein("run", "app.js")).toMatchObject({ stdout: "2\n", stderr: "" });
+	});
+
 	it("from saved states and journals, in the next run of the program", async () => {
 		using shop = project({
 			"app.js": `import { actorOf, actorState, distributed, sendable } from "skein";
@@ -146,6 +160,34 @@ console.log((await run.result()).text());`,
 		});
 		expect(await shop.skein("run", "app.js")).toMatchObject({ stdout: "0 cents false\n4 cents\n", stderr: "" });
 		expect(await shop.skein("run", "app.js")).toMatchObject({ stdout: "1 cents true\n4 cents\n", stderr: "" });
+	});
+});
+
+it("runs wait for other code if this code lacks a class in their journal or arguments", async () => {
+	const program = (id: string) => `import { setTimeout } from "node:timers/promises";
+import { distributed, sendable } from "skein";
+import { durable, step, waitFor } from "skein/durable";
+class Money {}
+sendable(Money, { id: "${id}" });
+export const charge = distributed({ id: "charge", idempotent: true }, async () => { await step("pay", () => new Money()); await waitFor("go"); });
+export const refund = distributed({ id: "refund", idempotent: true }, async (money) => { await waitFor("go"); });
+let warnings = 0;
+process.on("warning", ({ message }) => { if (message.includes("class Money")) warnings++; });
+for (const [index, fn] of [charge, refund].entries()) {
+	const run = await durable({ key: "k" + index, retries: 0 }).spawnFn(fn, ...(fn === refund ? [new Money()] : []));
+	if ("${id}" === "Cash") {
+		await run.signal("go");
+		while (warnings === index && (await run.status()) !== "failed") await setTimeout(20);
+	}
+	while (!["sleeping", "failed"].includes(await run.status())) await setTimeout(20);
+	console.log(await run.status());
+}
+process.exit(0);`;
+	using shop = project({ "first.js": program("Money"), "renamed.js": program("Cash") });
+	expect(await shop.skein("run", "first.js")).toMatchObject({ stdout: "sleeping\nsleeping\n", stderr: "" });
+	expect(await shop.skein("run", "renamed.js")).toMatchObject({
+		stdout: "sleeping\nsleeping\n",
+		stderr: expect.stringMatching(/charge: the workflow's code cannot read.*refund: the workflow's code cannot read/s),
 	});
 });
 

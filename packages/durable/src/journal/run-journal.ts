@@ -15,7 +15,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { nextTurn } from "@skein/kernel";
 import { valueBytes } from "../stored-record.js";
-import { changed, LONG, patienceFor } from "./changed-code.js";
+import { changed, LONG, patienceFor, readOutcome } from "./changed-code.js";
 import type { OwnWork } from "./own-work.js";
 import { RunWait, type WaitOptions, type WaitState } from "./run-wait.js";
 import type { JournalReplay } from "./step-watch.js";
@@ -189,7 +189,7 @@ export class RunJournal {
 		this.#options.replay?.gets(entry);
 		this.#asksToWait = false;
 		this.#options.own?.forgetWaits();
-		const value = valueBytes.toValue(entry.bytes);
+		const value = readOutcome(entry);
 		if (entry.failed === true) {
 			this.#errors.set(value, { entry, asked: this.#count });
 			wait.reject(value);
@@ -200,7 +200,12 @@ export class RunJournal {
 
 	/** Delivers the oldest one that is waited for, so that races have their winners again as far as that is possible. */
 	#deliverUnordered(): void {
-		for (const [id, entry] of this.#unordered) if (this.#deliver(entry)) return void this.#unordered.delete(id);
+		try {
+			for (const [id, entry] of this.#unordered) if (this.#deliver(entry)) return void this.#unordered.delete(id);
+		} catch (error) {
+			this.#isLost = true;
+			this.#options.fail(error);
+		}
 	}
 
 	#open: (entries: readonly JournalEntry[]) => void = () => undefined;

@@ -105,6 +105,8 @@ export interface UpcallOrigin {
 
 export interface PoolOwner {
 	function(index: number): FunctionSource;
+	/** How many `classModules` the functions have. It grows when the program imports another one. Default: 0. */
+	classModuleCount?(): number;
 	/**
 	 * This is called with each CALL or ABORT frame that a task made. The frame is valid only until this function returns.
 	 */

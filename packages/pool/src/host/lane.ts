@@ -49,6 +49,7 @@ export interface LaneOwner {
 	readonly memory: MemoryLimits;
 	readonly runTimeouts: RunTimeouts;
 	function(index: number): FunctionSource;
+	classModuleCount(): number;
 	find(id: number): PoolCall | undefined;
 	/** Removes and returns the call, because it is being answered now. */
 	take(id: number): PoolCall | undefined;
@@ -77,7 +78,8 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	readonly #unstarted: UnstartedFrames;
 	readonly #replies: RingReader;
 	readonly #frames: FrameReceiver;
-	readonly #sentFunctions: boolean[] = [];
+	/** For each function that the thread knows, with how many class modules it was defined. */
+	readonly #sentFunctions: (number | undefined)[] = [];
 	readonly #upcallFunctions: FunctionSource[] = [];
 	/** Moves the thread's clock with that of this one. */
 	readonly #unfollow = followCallTime((skipped) => this.#sender.send(encodeJsonFrame(FrameKind.control, skipped)));
@@ -140,7 +142,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 
 	/** @param fits whether `fits` has just said so */
 	call(call: PoolCall, frame: Frame, fits = true): void {
-		const isDefined = this.#sentFunctions[call.target] === true;
+		const isDefined = this.#sentFunctions[call.target] === this.#owner.classModuleCount();
 		if (!isDefined) this.define(call.target);
 		setFrameCall(frame.view, frame.start, call.id);
 		call.position = this.#sender.send(frame, fits && isDefined);
@@ -243,8 +245,9 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	}
 
 	define(index: number): void {
-		if (this.#sentFunctions[index] === true) return;
-		this.#sentFunctions[index] = true;
+		const count = this.#owner.classModuleCount();
+		if (this.#sentFunctions[index] === count) return;
+		this.#sentFunctions[index] = count;
 		const { id, module, classModules } = this.#owner.function(index);
 		this.#sender.send(encodeDefinition({ index, id, module, classModules }));
 	}
@@ -256,7 +259,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 
 	/** Defines the function again, as if the thread did not know it. */
 	defineAnew(index: number): void {
-		this.#sentFunctions[index] = false;
+		this.#sentFunctions[index] = undefined;
 		this.define(index);
 	}
 

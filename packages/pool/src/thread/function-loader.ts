@@ -52,7 +52,10 @@ export class FunctionLoader {
 	/** Never rejects. Afterwards `get` has an answer. */
 	async load(index: number): Promise<void> {
 		const source = this.#sources[index];
-		this.#loaded[index] = source === undefined ? unknown(`function ${index}`) : await this.#find(source);
+		const loaded = source === undefined ? unknown(`function ${index}`) : await this.#find(source);
+		// The function may have been defined again meanwhile, with more class modules.
+		if (this.#sources[index] !== source) return this.load(index);
+		this.#loaded[index] = loaded;
 	}
 
 	async #find(source: FunctionSource): Promise<Loaded> {

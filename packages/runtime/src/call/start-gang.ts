@@ -1,4 +1,5 @@
 /** Makes the calls of a gang, all in one turn. If one of them has a kept result that is not ready, all wait for it. */
+import { unmark } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 import type { Caller } from "../caller.js";
 import { copyArguments } from "../kept/call-arguments.js";
@@ -35,6 +36,7 @@ function startAll(caller: Caller, members: readonly Member[]): void {
 			caller.start(call, args);
 		} catch (error) {
 			for (const { handle } of members.slice(0, at)) handle.abort();
+			unmark(members.map((member) => member.args));
 			throw error;
 		}
 	}

@@ -1,7 +1,7 @@
 /** The environment of a program: sockets, worker threads, and the clock and random numbers of this machine. */
 import { callClock, type PoolOwner, realClock, realRandom, SkeinError } from "@skein/kernel";
 import { createPool, type PoolOfThreads } from "@skein/pool";
-import { classModules, realmFunctions } from "@skein/registry";
+import { classModuleCount, classModules, realmFunctions } from "@skein/registry";
 import {
 	createAddedTransport,
 	createTransports,
@@ -93,6 +93,7 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 	}
 	const withFunctions = (owner: TaskCalls): PoolOwner => ({
 		...owner,
+		classModuleCount,
 		function(index) {
 			const { id, fullId = id, module = "" } = realmFunctions.list[index] ?? { id: `function ${index}` };
 			const classes = classModules().map((one) => sliced(one, program));

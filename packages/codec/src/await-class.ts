@@ -1,0 +1,43 @@
+/** Errors that arrived before their class was registered, and get it at the first `instanceof`. */
+import { warnOfHiddenState } from "./class-table.js";
+import { type ErrorClass, findErrorClass, isSkeinPrototype, nameInId, registerErrorClass } from "./error-classes.js";
+
+/** For errors whose nearest class is not known here: the ids of their classes, the nearest first. */
+const unclaimed = new WeakMap<object, readonly string[]>();
+const isInstance = Function.prototype[Symbol.hasInstance];
+let isAsked = false;
+
+/**
+ * Gives an error its class when the program asks for it: `error instanceof PaymentError`. The macro registers error classes,
+ * but in a program that runs without it, nobody knows the class before this question. From then on it is registered.
+ *
+ * The question reaches `Error[Symbol.hasInstance]`, which every error class inherits. It is replaced only in a program that
+ * gets an error of an unknown class.
+ * @param ids of the error's classes. The first one is not registered
+ */
+export function awaitClass(error: Error, ids: readonly string[]): void {
+	unclaimed.set(error, ids);
+	if (isAsked) return;
+	isAsked = true;
+	// If the built-in objects are frozen, this does nothing, and such errors stay plain ones.
+	Reflect.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, configurable: true, writable: true });
+}
+
+function hasInstance(this: ErrorClass, value: unknown): boolean {
+	return isInstance.call(this, value) || (unclaimed.has(value as object) && claim(this, value as Error));
+}
+
+function claim(asked: ErrorClass, error: Error): boolean {
+	const ids = unclaimed.get(error)!;
+	const at = ids.findIndex((id) => findErrorClass(id) === undefined && nameInId(id) === asked.name);
+	const known = Object.getPrototypeOf(error);
+	const { prototype } = asked;
+	if (at < 0 || !isInstance.call(known.constructor, prototype)) return false;
+	// Only an error that came with the marks of a SkeinError can be one.
+	if (isSkeinPrototype(prototype) && !isSkeinPrototype(known)) return false;
+	registerErrorClass(ids[at]!, asked);
+	warnOfHiddenState(prototype);
+	Object.setPrototypeOf(error, prototype);
+	if (at === 0) unclaimed.delete(error);
+	return true;
+}
