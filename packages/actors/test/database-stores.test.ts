@@ -57,6 +57,27 @@ it("states that 0.3.0 stored are found, also after the server has ended", async 
 	}
 });
 
+it("the application's own type parsers and binary mode of pg do not change what is loaded", async (context) => {
+	if (postgres.missing !== undefined) context.skip(postgres.missing);
+	const { default: pg } = await import("pg" as string);
+	const { BYTEA, INT8, TEXT } = pg.types.builtins;
+	for (const type of [BYTEA, INT8, TEXT]) {
+		const usual = pg.types.getTypeParser(type);
+		pg.types.setTypeParser(type, () => "parsed by the application");
+		context.onTestFinished(() => pg.types.setTypeParser(type, usual));
+	}
+	context.onTestFinished(() => void Object.assign(pg.defaults, { binary: false }));
+	const bytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+	for (const binary of [false, true]) {
+		pg.defaults.binary = binary;
+		const store = await openDatabaseStore(postgres.uri);
+		const revision = await store.save(`binary: ${binary}`, bytes, 0);
+		expect(revision).toBeGreaterThan(0);
+		expect(await store.load(`binary: ${binary}`)).toEqual({ bytes, revision });
+		await store.close();
+	}
+});
+
 it("a client that is not installed and a server that is away are named, without the password", async () => {
 	const address = "postgres://ann:secret@127.0.0.1:1/shop";
 	await expect(loadClient("no-such-client", address)).rejects.toThrow(

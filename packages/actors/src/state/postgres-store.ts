@@ -14,7 +14,8 @@ interface Pool extends Pick<Client, "query"> {
 }
 interface Row {
 	readonly revision: string;
-	readonly bytes: Uint8Array;
+	/** In base64. */
+	readonly bytes: string;
 }
 interface Postgres {
 	readonly default: { readonly Pool: new (options: object) => Pool };
@@ -42,6 +43,9 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 		connectionTimeoutMillis: CONNECT_TIMEOUT,
 		// An idle connection does not keep a program running.
 		allowExitOnIdle: true,
+		// The type parsers and the binary mode of `pg` are global, and the application may have changed them. So every
+		// column is selected as text, and stays a string.
+		types: { getTypeParser: () => String },
 	});
 	// The next question opens another connection.
 	pool.on("error", () => undefined);
@@ -57,23 +61,24 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 	};
 	return {
 		async load(name) {
-			const [row] = (await pool.query("SELECT revision, bytes FROM skein_states WHERE name = $1", [name])).rows;
-			return row && { bytes: row.bytes, revision: Number(row.revision) };
+			const text = "SELECT revision::text, encode(bytes, 'base64') AS bytes FROM skein_states WHERE name = $1";
+			const [row] = (await pool.query(text, [name])).rows;
+			return row && { bytes: Buffer.from(row.bytes, "base64"), revision: Number(row.revision) };
 		},
 		save: (name, bytes, revision) =>
 			revision === 0
 				? revisionOf(
-						"INSERT INTO skein_states (name, bytes) VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING revision",
+						"INSERT INTO skein_states (name, bytes) VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING revision::text",
 						[name, bytes],
 					)
 				: revisionOf(
-						"UPDATE skein_states SET bytes = $2, revision = nextval('skein_revisions') WHERE name = $1 AND revision = $3 RETURNING revision",
+						"UPDATE skein_states SET bytes = $2, revision = nextval('skein_revisions') WHERE name = $1 AND revision = $3 RETURNING revision::text",
 						[name, bytes, revision],
 					),
 		async delete(name, revision) {
 			if (revision === 0)
-				return (await revisionOf("SELECT revision FROM skein_states WHERE name = $1", [name])) === undefined;
-			const text = "DELETE FROM skein_states WHERE name = $1 AND revision = $2 RETURNING revision";
+				return (await revisionOf("SELECT revision::text FROM skein_states WHERE name = $1", [name])) === undefined;
+			const text = "DELETE FROM skein_states WHERE name = $1 AND revision = $2 RETURNING revision::text";
 			return (await revisionOf(text, [name, revision])) !== undefined;
 		},
 		close: () => pool.end(),
