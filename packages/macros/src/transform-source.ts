@@ -17,7 +17,9 @@ import {
 import { sourceNameOf } from "./find/find-sendables.js";
 import type { FunctionKind, LiftRegistration } from "./find/found-function.js";
 import { createIdIndex, type IdIndex } from "./id-index.js";
+import { isTypeScript } from "./project/nearest-package.js";
 import { DEFAULT_REGISTER_IMPORT, rootOffsets, type ScannedSource, scanSource } from "./scan-source.js";
+import { MAY_READ_ARGUMENTS } from "./slice/argument-actions.js";
 import { guardProgram } from "./slice/guard-program.js";
 import type { Change } from "./slice/left-out.js";
 import { leftOut } from "./slice/left-out.js";
@@ -35,6 +37,8 @@ export interface TransformInput {
 	readonly slice?: boolean | undefined;
 	/** True if the program's entry imports the file without using a name from it, and this is a thread. Default false. */
 	readonly isForEffect?: boolean | undefined;
+	/** True if the loader of a worker thread asks. Default false. */
+	readonly isInThread?: boolean;
 	/** True for a bundler, which finds files itself and does not know Skein's queries. Default false. */
 	readonly isBundled?: boolean;
 	/** True for the file with which the program was started. Default false. */
@@ -91,9 +95,12 @@ export function transformSource(input: TransformInput): TransformResult | undefi
 	const file = pathOf(input.file);
 	const index = input.index ?? createIdIndex();
 	const scanned = scanSource({ ...input, file, always: input.slice === true || input.isForEffect === true });
+	if (scanned !== undefined) return rewrite(prepare(scanned, { ...input, index }));
 	// The file may have had functions before, and the index must forget them.
-	if (scanned === undefined) return index.record(file, []) as undefined;
-	return rewrite(prepare(scanned, { ...input, index }));
+	index.record(file, []);
+	if (input.isInThread !== true || !MAY_READ_ARGUMENTS.test(input.code)) return undefined;
+	const imported = prepare(scanSource({ ...input, file, always: true })!, input, true);
+	return imported.emission.text.hasChanged() || imported.findLeftOut().length > 0 ? rewrite(imported) : undefined;
 }
 
 type ScannedInput = Omit<TransformInput, "code" | "file">;
@@ -119,8 +126,11 @@ interface Prepared {
 	readonly findLeftOut: () => readonly Change[];
 }
 
-/** Makes all changes to the text but the registrations. */
-function prepare(scanned: ScannedSource, input: ScannedInput): Prepared {
+/**
+ * Makes all changes to the text but the registrations.
+ * @param isImported true for a module without functions that a thread loads
+ */
+function prepare(scanned: ScannedSource, input: ScannedInput, isImported = false): Prepared {
 	const { module, errorClasses, registering } = scanned;
 	const { types, importOf, index } = input;
 	// Whoever has read the whole project has decided which functions need their full ids.
@@ -141,6 +151,12 @@ function prepare(scanned: ScannedSource, input: ScannedInput): Prepared {
 			offsets,
 			needs: closureNeeds(closures),
 			isForEffect: input.isForEffect === true,
+			isImported,
+			runsUnchanged:
+				input.isInThread === true &&
+				module.isScript &&
+				!isTypeScript(module.file) &&
+				functions.every(({ kind }) => kind === "call"),
 		});
 	} else {
 		sliceModule(module, text, {

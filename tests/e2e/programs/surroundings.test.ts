@@ -178,6 +178,25 @@ describe("functions that read the results of parseArgs, yargs, commander and dot
 	});
 });
 
+it("threads repeat neither the handler of a command nor an action that an argument asks for", async () => {
+	using project = withLibraries({
+		"migrate.js": 'if (process.argv.includes("charge")) console.log("migrated");\nexport const version = 2;',
+		"app.js": `import { distributed, spawnFn } from "skein";
+import yargs from "yargs";
+import { version } from "./migrate.js";
+const argv = yargs(process.argv.slice(2))
+	.command("charge", "", () => {}, () => console.log("charged"))
+	.command({ command: "refund", handler: () => console.log("refunded") })
+	.parseSync();
+export const price = distributed(() => version * argv.rate);
+console.log(await spawnFn(price));
+`,
+	});
+	const charged = await project.node("app.js", "charge", "--rate", "3");
+	expect(charged).toMatchObject({ stdout: "migrated\ncharged\n6\n", stderr: "" });
+	expect(await project.node("app.js", "refund", "--rate", "4")).toMatchObject({ stdout: "refunded\n8\n", stderr: "" });
+});
+
 it("threads run no command of a module with functions, and a function that reads its options is warned of", async () => {
 	using project = withLibraries({
 		"app.js": 'import "./commands.js";',

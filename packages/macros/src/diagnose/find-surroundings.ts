@@ -81,7 +81,8 @@ function findIn(roots: readonly SyntaxNode[], test: (node: SyntaxNode, parent?: 
 /** Libraries that read `process.argv` by themselves. */
 const PARSERS = /^(?:commander|@commander-js\/extra-typings|yargs|meow|cac|arg|argparse|command-line-args)(?:\/|$)/;
 
-function readsArguments(units: readonly SliceUnit[]): (node: SyntaxNode, parent?: SyntaxNode) => boolean {
+/** Returns a test that says whether a node itself reads the command line. */
+export function readsArguments(units: readonly SliceUnit[]): (node: SyntaxNode, parent?: SyntaxNode) => boolean {
 	const parsers = namesFrom(units, PARSERS);
 	const importsArgv = namesFrom(units, /^(?:node:)?process$/).has("argv");
 	const hasParseMethod = units.some((unit) => /commander|^cac$|^argparse$/.test(importSource(unit) ?? ""));

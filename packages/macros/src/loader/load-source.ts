@@ -77,6 +77,7 @@ function createUnloggedLoader(inThread: boolean): SourceLoader {
 				packageFolder: folder,
 				index,
 				leavesStrays: inThread,
+				isInThread: inThread,
 				isForEffect,
 				isEntry,
 				...(made === "commonjs" ? { moduleUrl: () => "__filename" } : {}),
@@ -108,6 +109,7 @@ function createUnloggedLoader(inThread: boolean): SourceLoader {
 			packageFolder: folder,
 			index,
 			leavesStrays: inThread || format === "commonjs",
+			isInThread: inThread,
 			isForEffect,
 			isEntry,
 		});
@@ -136,6 +138,7 @@ interface MacroInput {
 	readonly packageFolder: string;
 	readonly index: IdIndex;
 	readonly leavesStrays: boolean;
+	readonly isInThread: boolean;
 	readonly moduleUrl?: () => string;
 	readonly isForEffect: boolean;
 	readonly isEntry: boolean;

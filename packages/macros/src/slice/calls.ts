@@ -60,7 +60,7 @@ export function calledMember(callee: Expression): CalledMember | undefined {
 const ONCE =
 	/^(?:fetch|set(?:Timeout|Interval|Immediate)|(?:append|write)File(?:Sync)?|createWriteStream|post|put|patch|schedule|(?:send|publish)(?![a-z]).*)$/;
 
-const isOnce: CallTest = ({ root, name }) => root === "console" || ONCE.test(name);
+export const isOnce: CallTest = ({ root, name }) => root === "console" || ONCE.test(name);
 
 /**
  * Recognises work that a program does once, and that no function needs in its own thread: printing, writing files,

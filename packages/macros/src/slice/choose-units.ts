@@ -123,7 +123,7 @@ function configures({ node }: SliceUnit, isUsedImport: (name: string) => boolean
 }
 
 /** Methods of commander, yargs and argparse that describe a command line. None of them adds a handler. */
-const DESCRIBES =
+export const DESCRIBES =
 	/^(?:(?:required|add|help)?Option|options?|arguments?|add_?[aA]rgument|positional|alias|boolean|string|number|array|choices|default|name|description|version|usage|allow[A-Z]\w*)$/;
 
 /**

@@ -9,15 +9,15 @@ import { findSpawnCalls } from "../find/imported-names.js";
 import { isTypeScript } from "../project/nearest-package.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import { field, isNode, type SyntaxNode } from "../source/syntax-node.js";
+import { asksForMain, MAY_READ_ARGUMENTS } from "./argument-actions.js";
 import { type CallTest, calledBy, calls, isOnceOnly } from "./calls.js";
 import { chooseUnits, neededUnits } from "./choose-units.js";
-import { findCommandLine, PARSER_SOURCES } from "./command-line.js";
-import type { Change } from "./left-out.js";
+import { findCommandLine } from "./command-line.js";
+import { guardArguments, IN_THREAD } from "./guard-arguments.js";
+import { argumentWarnings, type Change, repeatedAt } from "./left-out.js";
 import { rootTest } from "./slice-module.js";
 import { definingNames, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
-/** This is set only in threads that run functions. */
-const IN_THREAD = 'globalThis[Symbol.for("skein.thread")]';
 /** Most modules do no such work, and are not examined further. */
 const MAY_WORK = /spawn(?:Fn|Blocking|Stream|Group)|\.listen\s*\(/;
 
@@ -31,15 +31,19 @@ export interface GuardOptions {
 	 * whole program gets a condition, too.
 	 */
 	readonly isForEffect: boolean;
+	/** True for a module without functions. Only what it does because of the arguments gets a condition. */
+	readonly isImported: boolean;
+	/** True if the module will run without these changes. Then there are warnings instead. */
+	readonly runsUnchanged: boolean;
 }
 
-/** Returns the statements that threads skip although functions read the command line that they parse. */
+/** Returns the statements that threads skip although functions need their effect, and those that they may repeat. */
 export function guardProgram(
 	module: ParsedModule,
 	text: MagicString,
-	{ offsets, needs, isForEffect }: GuardOptions,
+	{ offsets, needs, isForEffect, isImported, runsUnchanged }: GuardOptions,
 ): Change[] {
-	if (!isForEffect && !MAY_WORK.test(module.code) && !PARSER_SOURCES.test(module.code)) return [];
+	if (!isForEffect && !MAY_WORK.test(module.code) && !MAY_READ_ARGUMENTS.test(module.code)) return [];
 	const units = sliceUnits(module.program);
 	const isRoot = rootTest({ offsets, registering: definingNames(units) });
 	const spawning = findSpawnCalls(module.program).map(({ call }) => call.start);
@@ -49,15 +53,26 @@ export function guardProgram(
 		spawning.some((offset) => offset >= unit.start && offset < unit.end) ||
 		(isForEffect && isOnceOnly(unit.node));
 	const needed = chooseUnits(units, { isRoot, needs });
-	for (const { node, kind } of programUnits({ units, needed, isRoot, works })) {
+	const parses = [...(commandLine?.parses ?? [])];
+	const parsing = parses.filter(({ kind }) => kind === "statement");
+	const work = isImported ? new Set(parsing) : programUnits({ units, needed, isRoot, works });
+	const guarded = { units, run: units.filter((unit) => !work.has(unit)), isRoot };
+	const found = guardArguments(module.code, guarded, text);
+	if (runsUnchanged)
+		return [...parsing.filter(({ node }) => !asksForMain(node)), ...found.skipped, ...found.repeated].map(repeatedAt);
+	for (const { node, kind } of work) {
 		if (kind === "statement") text.appendRight(node.start, `if (!${IN_THREAD}) `);
 		else guardValue(module, text, node);
 	}
-	const used = [...neededUnits(units, { isRoot, needs })].flatMap((unit) => [...unit.needs]).concat([...needs]);
-	return [...(commandLine?.parses ?? [])].flatMap(({ start, end, needs: mentioned }) => {
-		const name = used.find((one) => commandLine!.parsers.has(one) && mentioned.has(one));
-		return name === undefined ? [] : [{ name, span: { start, end }, runsCommands: true }];
-	});
+	const usedUnits = neededUnits(units, { isRoot: isImported ? ({ isExported }) => isExported : isRoot, needs });
+	const used = [...usedUnits].flatMap((unit) => [...unit.needs]).concat([...needs]);
+	const unparsed = parses
+		.filter((unit) => !usedUnits.has(unit))
+		.flatMap(({ start, end, needs: mentioned }) => {
+			const name = used.find((one) => commandLine!.parsers.has(one) && mentioned.has(one));
+			return name === undefined ? [] : [{ name, span: { start, end }, runsCommands: true }];
+		});
+	return [...unparsed, ...argumentWarnings(found, guarded, usedUnits)];
 }
 
 function guardValue(module: ParsedModule, text: MagicString, node: SyntaxNode): void {

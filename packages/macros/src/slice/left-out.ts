@@ -12,23 +12,49 @@ import { field, forEachChild, type SyntaxNode, unwrapExpression } from "../sourc
 import { calledMember } from "./calls.js";
 import { chooseUnits, type SliceChoice } from "./choose-units.js";
 import { findCommandLine } from "./command-line.js";
+import { type ArgumentWork, type GuardedUnits, guardArguments } from "./guard-arguments.js";
 import { importSource, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
-export function leftOut({ program }: ParsedModule, choice: SliceChoice): Change[] {
+export function leftOut({ program, code }: ParsedModule, choice: SliceChoice): Change[] {
 	const units = sliceUnits(program);
 	if (!units.some(choice.isRoot) && choice.needs.size === 0) return [];
 	const kept = chooseUnits(units, choice);
 	const others = units.filter((unit) => !kept.has(unit));
 	const findChange = createChangeFinder(usedNames(units, kept, choice), others);
 	const parsers = findCommandLine(units)?.parsers;
-	return others.flatMap(({ kind, node, needs }) => {
+	const statements = others.flatMap(({ kind, node, needs }) => {
 		const change = kind === "statement" ? findChange(node) : undefined;
 		if (change === undefined) return [];
 		return [...needs].some((name) => parsers?.has(name)) ? { ...change, runsCommands: true } : change;
 	});
+	const guarded = { units, run: [...kept], isRoot: choice.isRoot };
+	return [...statements, ...argumentWarnings(guardArguments(code, guarded), guarded, kept)];
 }
 
-function usedNames(units: readonly SliceUnit[], kept: ReadonlySet<SliceUnit>, { isRoot }: SliceChoice): UsedNames {
+/**
+ * What threads may repeat, and what they skip although it changes something that functions use.
+ * @param needed the units that functions use
+ */
+export function argumentWarnings(
+	{ skipped, repeated }: ArgumentWork,
+	{ units, isRoot }: GuardedUnits,
+	needed: ReadonlySet<SliceUnit>,
+): Change[] {
+	const changes = skipped.flatMap((node): Change[] => {
+		const findChange = createChangeFinder(usedNames(units, needed, { isRoot }), units);
+		const change = findChange(isFunction(node) ? (field(node, "body") as SyntaxNode) : node);
+		return change === undefined ? [] : [{ ...change, runsCommands: true }];
+	});
+	return [...changes, ...repeated.map(repeatedAt)];
+}
+
+export const repeatedAt = ({ start, end }: Span): Change => ({ name: "", span: { start, end }, isRepeated: true });
+
+function usedNames(
+	units: readonly SliceUnit[],
+	kept: ReadonlySet<SliceUnit>,
+	{ isRoot }: Pick<SliceChoice, "isRoot">,
+): UsedNames {
 	const sources = new Set([...kept].map(importSource));
 	const state = new Set<string>();
 	const libraries = new Set<string>();
@@ -53,6 +79,8 @@ export interface Change {
 	readonly name: string;
 	/** True for a statement of a command line with handlers. No thread runs it, in whichever module it is. */
 	readonly runsCommands?: boolean;
+	/** True for the opposite case: an action that may depend on the arguments, and that threads do run. It has no name. */
+	readonly isRepeated?: boolean;
 }
 
 /**

@@ -19,6 +19,7 @@ import type { ParsedModule } from "../source/parse-module.js";
 import type { Span } from "../source/position.js";
 import { statementStart } from "../source/syntax-node.js";
 import { chooseUnits, listedExports } from "./choose-units.js";
+import { guardArguments } from "./guard-arguments.js";
 import { definingNames, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
 export interface SliceRoots {
@@ -37,6 +38,7 @@ export function sliceModule(module: ParsedModule, text: MagicString, roots: Slic
 	const needs = closureNeeds(roots.closures);
 	const registering = new Set([...roots.registering, ...definingNames(units)]);
 	const kept = chooseUnits(units, { isRoot: rootTest({ ...roots, registering }), needs });
+	guardArguments(module.code, { units, run: [...kept], isRoot: rootTest({ ...roots, registering }) }, text);
 	const holes = outermost(roots.closures.map(({ node }) => node));
 	const listed = listedExports(units);
 	const stub = stubWriter(module, listed);

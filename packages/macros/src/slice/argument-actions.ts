@@ -1,0 +1,195 @@
+/**
+ * Finds what a module does at its top level because of the program's arguments. Threads have these arguments, too.
+ *
+ * A1  an action that would not happen without arguments belongs to the program, and threads skip it.
+ * A2  threads still run assignments, and calls that only fill a collection of the module. These parse the arguments.
+ * A3  if the syntax does not tell whether an action depends on the arguments, threads run it, and a warning names it.
+ */
+import type { CallExpression, Expression } from "oxc-parser";
+import { readsArguments } from "../diagnose/find-surroundings.js";
+import { field, forEachChild, isNode, type SyntaxNode, syntaxText, unwrapExpression } from "../source/syntax-node.js";
+import { calledMember, isOnce } from "./calls.js";
+import { DESCRIBES } from "./choose-units.js";
+import { isInert, type SliceUnit } from "./slice-unit.js";
+import { ArgumentValues } from "./without-arguments.js";
+
+export const MAY_READ_ARGUMENTS = /\bargv\b|parseArgs|["'](?:commander|@commander-js|yargs|cac|meow|arg)["'/]/;
+
+export interface ArgumentActions {
+	/** Statements, or expressions whose value is not used (A1). */
+	readonly skipped: SyntaxNode[];
+	/** A3 */
+	readonly repeated: SyntaxNode[];
+}
+
+/** @param run the units that threads run */
+export function findArgumentActions(
+	units: readonly SliceUnit[],
+	run: readonly SliceUnit[],
+	code: string,
+): ArgumentActions {
+	const finder = new Finder(units, code);
+	for (const { kind, node } of run) {
+		if (kind === "statement") finder.statement(node);
+		else if (node.type === "VariableDeclarator") finder.declaration(node);
+	}
+	return finder;
+}
+
+const isLater = ({ type }: SyntaxNode): boolean => /Function|^Class/.test(type);
+const part = (node: SyntaxNode, name: string): SyntaxNode => field(node, name) as SyntaxNode;
+
+/** A part of a statement that runs under a condition. `isTaken` is for a program without arguments, and undefined if unknown. */
+type Branch = readonly [body: SyntaxNode | null, isTaken: boolean | undefined];
+
+class Finder implements ArgumentActions {
+	readonly skipped: SyntaxNode[] = [];
+	readonly repeated: SyntaxNode[] = [];
+	readonly #units: readonly SliceUnit[];
+	readonly #values: ArgumentValues;
+
+	constructor(units: readonly SliceUnit[], code: string) {
+		this.#units = units;
+		this.#values = new ArgumentValues(units, code, readsArguments(units));
+	}
+
+	statement(node: SyntaxNode): void {
+		if (isLater(node) || !this.#values.dependsOn(node)) return;
+		if (asksForMain(node)) return;
+		const branches = this.#branchesOf(node.type === "ExpressionStatement" ? part(node, "expression") : node);
+		for (const [body, isTaken] of branches ?? []) {
+			if (body === null) continue;
+			if (isTaken === false) this.#skip(body);
+			else if (isTaken === true) this.statement(body);
+			else if (this.#acts(body, false)) this.repeated.push(body);
+		}
+		if (branches !== undefined) return;
+		if (node.type !== "ExpressionStatement") forEachChild(node, (child) => this.statement(child));
+		else if (this.#acts(node, false)) this.repeated.push(node);
+	}
+
+	/** A declaration has a value that others need, so no part of it is skipped. */
+	declaration(node: SyntaxNode): void {
+		if (isLater(node)) return;
+		const branches = this.#branchesOf(node);
+		if (branches === undefined) forEachChild(node, (child) => this.declaration(child));
+		for (const [body, isTaken] of branches ?? []) {
+			if (body !== null && isTaken !== true && this.#acts(body, false)) this.repeated.push(body);
+		}
+	}
+
+	/** Undefined unless the node chooses by the arguments. */
+	#branchesOf(node: SyntaxNode): Branch[] | undefined {
+		const key = CONDITIONS[node.type];
+		if (key === undefined || !this.#values.dependsOn(part(node, key))) return undefined;
+		const known = this.#values.evaluate(part(node, key));
+		const isTrue = known && Boolean(known.value);
+		const isFalse = known && !known.value;
+		switch (node.type) {
+			case "ForOfStatement":
+				return [[part(node, "body"), Array.isArray(known?.value) ? known.value.length > 0 : undefined]];
+			case "LogicalExpression":
+				return [[part(node, "right"), field(node, "operator") === "&&" ? isTrue : isFalse]];
+			case "SwitchStatement": {
+				const cases = field(node, "cases") as SyntaxNode[];
+				const labels = cases.map((one) => field(one, "test") && this.#values.evaluate(field(one, "test")));
+				const matches = (label: unknown): boolean => label !== null && (label as typeof known)?.value === known?.value;
+				const first = labels.some(matches) ? labels.findIndex(matches) : labels.indexOf(null);
+				const bodies = cases.map((one) => field(one, "consequent") as SyntaxNode[]);
+				const last = bodies.findIndex((body, at) => at >= first && body.some(breaks));
+				const isTaken = (at: number): boolean => first >= 0 && at >= first && (last < 0 || at <= last);
+				const isKnown = known !== undefined && !labels.includes(undefined);
+				return bodies.flatMap((body, at) => body.map((one): Branch => [one, isKnown ? isTaken(at) : undefined]));
+			}
+			default:
+				return [
+					[part(node, "consequent"), isTrue],
+					[part(node, "alternate"), isFalse],
+				];
+		}
+	}
+
+	#skip(node: SyntaxNode): void {
+		if (!this.#acts(node, true, new Set(), !/Statement$|Declaration$/.test(node.type))) return;
+		if (node.type === "VariableDeclaration") this.repeated.push(node);
+		else if (node.type !== "BlockStatement" && node.type !== "IfStatement") this.skipped.push(node);
+		else {
+			const parts = (field(node, "body") ?? [part(node, "consequent"), part(node, "alternate")]) as unknown[];
+			const heads = node.type === "IfStatement" ? [part(node, "test")] : parts.filter(isDeclaration);
+			// The other statements may need the result of an action.
+			if (heads.some((one) => this.#acts(one, true))) this.skipped.push(node);
+			else for (const one of parts.filter(isNode)) this.#skip(one);
+		}
+	}
+
+	/**
+	 * Whether the node does more than compute values: it waits, writes, sends, or makes a call whose result nobody uses.
+	 * @param countsOutput whether printing and exiting count
+	 */
+	#acts(node: SyntaxNode, countsOutput: boolean, seen = new Set<SyntaxNode>(), isUnused = false): boolean {
+		if (isLater(node)) return false;
+		if (node.type === "CallExpression" && this.#callActs(node as CallExpression, { countsOutput, seen, isUnused })) {
+			return true;
+		}
+		const passesOn = isUnused && /^(?:Unary|Chain|Parenthesized|Logical|Conditional)Expression$/.test(node.type);
+		const isForEffect = passesOn || node.type === "ExpressionStatement" || node.type === "AwaitExpression";
+		let found = node.type === "ImportExpression" && isUnused;
+		forEachChild(node, (child) => {
+			found ||= this.#acts(child, countsOutput, seen, isForEffect && child !== field(node, "test"));
+		});
+		return found;
+	}
+
+	#callActs({ callee }: CallExpression, { countsOutput, seen, isUnused }: CallPlace): boolean {
+		const called = calledMember(callee);
+		const value = called === undefined ? unwrapExpression(callee) : this.#valueOf(called.root);
+		if (value !== undefined && /Function/.test(value.type) && called?.root === called?.name) {
+			if (seen.has(value)) return false;
+			const body = part(value, "body");
+			return this.#acts(body, countsOutput, seen.add(value), isUnused && body.type !== "BlockStatement");
+		}
+		if (called === undefined) return isUnused;
+		const { root, name } = called;
+		if (root === "console" || (root === "process" && /^(?:exit|write)$/.test(name))) return countsOutput;
+		if (isOnce(called)) return true;
+		if (root === "Object" || (value !== undefined && isInert(value) && FILLS.test(name))) return false;
+		// Without `countsOutput` the result is a warning, which a parser of its own should not get.
+		const parses = name.startsWith("parse") || DESCRIBES.test(name) || (!countsOutput && FILLS.test(name));
+		return isUnused && !parses;
+	}
+
+	#valueOf(name: string): SyntaxNode | undefined {
+		const node = this.#units.find(({ kind, names }) => kind === "declaration" && names.has(name))?.node;
+		if (node?.type !== "VariableDeclarator") return node;
+		return field(node, "init") === null ? undefined : unwrapExpression(field(node, "init") as Expression);
+	}
+}
+
+interface CallPlace {
+	readonly countsOutput: boolean;
+	/** The functions of the module that were searched already. */
+	readonly seen: Set<SyntaxNode>;
+	readonly isUnused: boolean;
+}
+
+/** The field by which each kind of node chooses. */
+const CONDITIONS: Readonly<Record<string, string>> = {
+	IfStatement: "test",
+	ConditionalExpression: "test",
+	LogicalExpression: "left",
+	SwitchStatement: "discriminant",
+	ForOfStatement: "right",
+};
+
+const FILLS = /^(?:set|add|push|unshift|shift|pop|splice|delete|clear|sort)$/;
+
+/** Whether an `if` checks for the main thread or the main module, so that its author has thought of imports. */
+export const asksForMain = (node: SyntaxNode): boolean =>
+	node.type === "IfStatement" &&
+	/Identifier\("(?:isMainThread|meta|module|__filename)"/.test(syntaxText(part(node, "test")));
+
+const isDeclaration = (node: unknown): node is SyntaxNode => isNode(node) && node.type === "VariableDeclaration";
+
+const breaks = (node: SyntaxNode): boolean =>
+	node.type === "BreakStatement" ||
+	(node.type === "BlockStatement" && (field(node, "body") as SyntaxNode[]).some(breaks));
