@@ -1,14 +1,17 @@
 // All stores in databases have to pass the suite of stores, on real servers.
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StateStore } from "@skein/kernel";
 import { openSqlite } from "@skein/kernel";
-import { startPostgres, startRedis, stateStoreConformance } from "@skein/testkit";
-import { afterAll, describe, expect, it } from "vitest";
+import { createVirtualClock, startPostgres, startRedis, stateStoreConformance } from "@skein/testkit";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 // The store of SQLite has a thread, which loads built code.
 import { openDatabaseStore } from "../dist/state/open-store.js";
-import { loadClient } from "../src/state/load-client.js";
+import { loadClient, RESPONSE_TIMEOUT } from "../src/state/load-client.js";
+import { openRedisStore } from "../src/state/redis-store.js";
 
 const folder = await mkdtemp(join(tmpdir(), "skein-states-"));
 const [postgres, redis] = await Promise.all([startPostgres(), startRedis()]);
@@ -87,4 +90,43 @@ it("a client that is not installed and a server that is away are named, without 
 		await expect(openDatabaseStore(away)).rejects.toThrow(
 			/^the actor store at \w+:\/\/127\.0\.0\.1:1(?:\/shop)? is not responding: connect ECONNREFUSED/,
 		);
+});
+
+/** A proxy before a server. `silence` lets its open connections drop what they get, and resolves when one has. */
+async function proxyOf(uri: string): Promise<{ readonly uri: string; silence(): Promise<unknown> }> {
+	const url = new URL(uri);
+	const port = Number(url.port);
+	const pairs: [Socket, Socket][] = [];
+	const server = createServer((near) => {
+		const far = connect(port, "127.0.0.1");
+		pairs.push([near, far]);
+		for (const socket of [near, far]) socket.on("error", () => undefined);
+		near.pipe(far).pipe(near);
+	});
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	onTestFinished(() => {
+		for (const socket of pairs.flat()) socket.destroy();
+		server.close();
+	});
+	url.port = String((server.address() as AddressInfo).port);
+	return { uri: url.href, silence: () => Promise.race(pairs.map(([near]) => once(near.unpipe().resume(), "data"))) };
+}
+
+it.for(["Redis", "PostgreSQL"])("%s: a connection that has gone silent is replaced", async (kind, context) => {
+	const server = kind === "Redis" ? redis : postgres;
+	if (server.missing) context.skip(server.missing);
+	const [proxy, clock] = [await proxyOf(server.uri), createVirtualClock()];
+	const store = await (kind === "Redis" ? openRedisStore(proxy.uri, clock) : openDatabaseStore(proxy.uri));
+	const revision = await store.save("silent", Buffer.from("one"), 0);
+	// The timer of `pg` is its own.
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+	onTestFinished(() => void vi.useRealTimers());
+	const dropped = proxy.silence();
+	const failure = store.load("silent").catch(String);
+	await dropped;
+	clock.advance(RESPONSE_TIMEOUT);
+	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
+	expect(await failure).toMatch(/no response within 20 s|read timeout/);
+	expect(await textIn(store, "silent")).toEqual(["one", revision]);
+	await store.close();
 });

@@ -1,6 +1,12 @@
 /** Loads the client of a database, which people install only if they use that database. */
 import { SkeinError, withoutLogin, withoutStack } from "@skein/kernel";
 
+/**
+ * In milliseconds. After a failover, or when a NAT has forgotten it, a connection stays open and answers nothing. It is then
+ * closed, and the next request opens another. This is less than the default timeout of an actor's call.
+ */
+export const RESPONSE_TIMEOUT = 20_000;
+
 /** @throws SKEIN_CONFIG_INVALID that names the package if it is missing */
 export async function loadClient<T>(name: string, address: string): Promise<T> {
 	try {

@@ -1,6 +1,6 @@
 /** Keeps states in a table of a PostgreSQL database, with the client `pg`. */
 import type { StateStore } from "@skein/kernel";
-import { loadClient, unreachable } from "./load-client.js";
+import { loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
 
 /** What is used of `pg`. */
 interface Client {
@@ -41,6 +41,7 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 	const pool = new postgres.Pool({
 		connectionString: address,
 		connectionTimeoutMillis: CONNECT_TIMEOUT,
+		query_timeout: RESPONSE_TIMEOUT,
 		// An idle connection does not keep a program running.
 		allowExitOnIdle: true,
 		// The type parsers and the binary mode of `pg` are global, and the application may have changed them. So every

@@ -1,10 +1,11 @@
 /** Keeps states in a Redis or Valkey server, with the client `redis`. Each state is a hash with its revision and its bytes. */
-import type { StateStore } from "@skein/kernel";
-import { loadClient, unreachable } from "./load-client.js";
+import { type Clock, nextTurn, realClock, type StateStore } from "@skein/kernel";
+import { loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
 
 /** What is used of `redis`. */
 interface Client {
 	readonly isReady: boolean;
+	readonly isOpen: boolean;
 	connect(): Promise<unknown>;
 	on(event: "error", listener: () => void): void;
 	unref(): void;
@@ -41,19 +42,33 @@ local next = string.format('%.0f', math.max(tonumber(now) + 1, time[1] * 1000000
 redis.call('HSET', KEYS[1], 'revision', next, 'bytes', ARGV[2])
 return next`;
 
-/** The store connects again when the connection has ended. */
-export async function openRedisStore(address: string): Promise<StateStore> {
+/** The store connects again when the connection has ended or gone silent. */
+export async function openRedisStore(address: string, clock: Clock = realClock): Promise<StateStore> {
 	const { createClient } = await loadClient<Redis>("redis", address);
+	const inTime = (client: Client, response: Promise<unknown>): Promise<unknown> =>
+		new Promise((resolve, reject) => {
+			let isPending = true;
+			const expire = (): void => {
+				if (!isPending) return;
+				reject(unreachable(address, new Error(`no response within ${RESPONSE_TIMEOUT / 1000} s`)));
+				if (client.isOpen) client.destroy();
+			};
+			// If this thread was blocked, the response may be waiting to be read.
+			const timer = clock.schedule(RESPONSE_TIMEOUT, () => nextTurn(expire));
+			void response.then(resolve, reject).then(() => {
+				isPending = false;
+				timer.cancel();
+			});
+		});
 	const connect = async (): Promise<Client> => {
 		const socket = { connectTimeout: CONNECT_TIMEOUT, reconnectStrategy: false };
 		const client = createClient({ url: address, disableOfflineQueue: true, socket });
 		// Whoever waits for an answer gets the error.
 		client.on("error", () => undefined);
-		try {
-			await client.connect();
-		} catch (error) {
+		const connected = client.connect().catch((error: unknown) => {
 			throw unreachable(address, error);
-		}
+		});
+		await inTime(client, connected);
 		client.unref();
 		return client;
 	};
@@ -66,7 +81,8 @@ export async function openRedisStore(address: string): Promise<StateStore> {
 			() => false,
 		);
 		if (!isReady && opened === before) opened = connect();
-		return (await opened).sendCommand(words, AS_BYTES);
+		const client = await opened;
+		return inTime(client, client.sendCommand(words, AS_BYTES));
 	};
 	const change = async (name: string, ...values: readonly (string | Uint8Array)[]): Promise<number | undefined> => {
 		const revision = await send("EVAL", CHANGE, "1", keyOf(name), ...values);
