@@ -10,6 +10,7 @@ import { isSkeinError, SkeinError } from "@skein/kernel";
 import { readAttachedBuffer } from "./attached.js";
 import { readBigInt, readDate, readMap, readMatch, readRegExp, readSet, readUrl } from "./built-ins.js";
 import { type AttachedBytes, Decoding, type Payload, type Shape } from "./decoding.js";
+import { isExtras, readGraphText } from "./error-extras.js";
 import { readError } from "./error-parts.js";
 import { readReference } from "./graph.js";
 import { takeLate } from "./late-values.js";
@@ -209,8 +210,8 @@ function decodeFields(decoding: Decoding, shape: Shape, object: Record<string, u
 	const { keys } = shape;
 	decoding.enter(keys.length, 1);
 	if (shape.sparse) preferSparse(object);
-	if (shape.guarded) defineFields(decoding, keys, object);
-	else for (let i = 0; i < keys.length; i++) object[keys[i]!] = decodeAny(decoding);
+	if (shape.guarded) return decodeGuarded(decoding, keys, object);
+	for (let i = 0; i < keys.length; i++) object[keys[i]!] = decodeAny(decoding);
 	decoding.leave();
 	return object;
 }
@@ -224,9 +225,15 @@ function preferSparse(object: Record<string, unknown>): void {
 	delete object[FAR_INDEX];
 }
 
-function defineFields(decoding: Decoding, keys: readonly string[], object: Record<string, unknown>): void {
-	for (const key of keys) {
+/** Also leaves the object. */
+function decodeGuarded(decoding: Decoding, keys: readonly string[], object: Record<string, unknown>): object {
+	let extras: unknown;
+	for (const [at, key] of keys.entries()) {
 		const value = decodeAny(decoding);
+		if (at === 0 && key === keys[1] && decoding.depth === 1 && decoding.references === undefined) extras = value;
 		Object.defineProperty(object, key, { value, enumerable: true, writable: true, configurable: true });
 	}
+	decoding.leave();
+	if (typeof extras !== "string" || !isExtras(extras)) return object;
+	return readGraphText(decoding, { text: extras }, decodeAny) ?? object;
 }

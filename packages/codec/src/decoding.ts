@@ -103,7 +103,10 @@ export type AttachedBytes = Attachment | Uint8Array;
 /** The list of an object's keys, and the slot under which both ends remember it during one message. */
 export interface Shape {
 	readonly keys: readonly string[];
-	/** True if a key is also a name of Object.prototype. If that prototype is frozen, assigning such a key would fail. */
+	/**
+	 * True if a key is also a name of Object.prototype. If that prototype is frozen, assigning such a key would fail. Also
+	 * true if the first key occurs twice (X2 in error-extras.ts).
+	 */
 	readonly guarded: boolean;
 	/** True if the array indexes are so far apart that V8 must not reserve memory for those between them. */
 	readonly sparse: boolean;

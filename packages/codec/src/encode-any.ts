@@ -93,9 +93,17 @@ function encodeInstance(encoding: Encoding, value: object, prototype: object): v
 	const encoder = encoders.get(prototype);
 	const known = encoder === undefined ? classTable.byPrototype.get(prototype) : undefined;
 	if (encoder !== undefined) encoder(encoding, value as never);
+	else if (known !== undefined && encoding.isLegacy && encoding.depth > 0) encodeAsUnregistered(encoding, value);
 	else if (known !== undefined) encodeSendable(encoding, value, known);
 	else if (value instanceof Error || types.isNativeError(value)) writeError(encoding, value);
 	else if (!writeKind(encoding, value)) encodeForeign(encoding, value, prototype);
+}
+
+/** Inside a thrown value, an instance is written as 0.3.0 did. The extras of that value carry it whole. */
+function encodeAsUnregistered(encoding: Encoding, value: object): void {
+	encoding.losses += 1;
+	if (value instanceof Error) writeError(encoding, value);
+	else encoding.refuse(value);
 }
 
 /** Whether instances with this prototype have an encoding of their own. */

@@ -15,6 +15,8 @@ import { writeText } from "./text.js";
 
 const WATCHED_DEPTH = 32;
 const EARLY_DEPTH = 3;
+/** A lenient encoding follows each path through a value with cycles, and there can be billions. After so many containers it stops. */
+const MAX_VISITS_AFTER_CYCLE = 10_000;
 const LARGE_BUFFER = 1024 * 1024;
 
 /** Numbers the containers of a graph. */
@@ -52,6 +54,8 @@ export class Encoding {
 	openKinds: Set<unknown> | undefined = undefined;
 	/** How often `noteLoss` was called. */
 	losses = 0;
+	/** Set once a lenient encoding has found a cycle. `seen` has the containers that came after the limit of visits. */
+	afterCycle: { visits: number; readonly seen: Set<object> } | undefined = undefined;
 	/** How many bytes the large non-enumerable fields of errors take so far. */
 	hiddenBytes = 0;
 
@@ -179,8 +183,14 @@ export class Encoding {
 		const above = this.depth - this.unwatched;
 		for (let i = 0; i < above; i++) {
 			if (ancestors[i] !== container) continue;
-			if (this.lenient) return this.noteLoss("[cycle]");
-			throw new Refusal("SKEIN_CODEC_UNSENDABLE", "a cycle", { cycle: "found" });
+			if (!this.lenient) throw new Refusal("SKEIN_CODEC_UNSENDABLE", "a cycle", { cycle: "found" });
+			this.afterCycle ??= { visits: 0, seen: new Set() };
+			return this.noteLoss("[cycle]");
+		}
+		const { afterCycle } = this;
+		if (afterCycle !== undefined && ++afterCycle.visits > MAX_VISITS_AFTER_CYCLE) {
+			if (afterCycle.seen.has(container)) return this.noteLoss("[repeated]");
+			afterCycle.seen.add(container);
 		}
 		ancestors[above] = container;
 		return true;

@@ -1,14 +1,17 @@
 /**
  * The parts of an error that release 0.3.0 has no form for: non-enumerable fields, and fields of a thrown error with a
- * cycle or a key such as `constructor`.
+ * cycle, an instance or a key such as `constructor`.
  *
  * X1  They are encoded as a message of their own, which is added to the error's class ids as one more text. 0.3.0 ignores
  *     ids that it does not know, so it decodes the same error as if they were not there.
+ * X2  A thrown plain object has no ids. Its first key is written twice instead, first with that text. 0.3.0 overwrites it.
+ * X3  If the receiver cannot read an instance in them, it gets what 0.3.0 gets, so the error itself is not lost.
  */
 import { ByteWriter } from "./byte-writer.js";
 import { Decoding } from "./decoding.js";
 import { Encoding } from "./encoding.js";
 import { readGraph, writeGraph } from "./graph.js";
+import { findUnreadableClass } from "./instances.js";
 import { GRAPH } from "./tags.js";
 import { latin1Slice } from "./text.js";
 
@@ -68,13 +71,34 @@ function sendableField(encoding: Encoding, error: Error, key: string): unknown {
 }
 
 /** Returns the text to add to the ids. References to the error itself stay references to it. */
-export function writeExtras(outer: Encoding, error: Error, fields: readonly ExtraField[]): string {
+export const writeExtras = (outer: Encoding, error: Error, fields: readonly ExtraField[]): string =>
+	writeGraphText(outer, flatten(fields), error);
+
+export function writeGraphText(outer: Encoding, root: unknown, owner?: object): string {
 	const writer = new ByteWriter(512);
 	const encoding = new Encoding(writer, { limits: outer.limits, encode: outer.encode, lenient: true });
 	encoding.hiddenBytes = outer.hiddenBytes;
-	writeGraph(encoding, flatten(fields), error);
+	writeGraph(encoding, root, owner);
 	outer.hiddenBytes = encoding.hiddenBytes;
 	return `${PREFIX}${latin1Slice.call(writer.bytes, 0, writer.position)}${SUFFIX}`;
+}
+
+/** Undefined in the case of X3. */
+export function readGraphText(
+	outer: Decoding,
+	{ text, owner }: { readonly text: string; readonly owner?: object },
+	decode: (decoding: Decoding) => unknown,
+): object | undefined {
+	const bytes = Buffer.from(text.slice(PREFIX.length, -SUFFIX.length), "latin1");
+	const decoding = new Decoding({ bytes, start: 0, end: bytes.length }, outer.limits);
+	try {
+		const root = decoding.byte() === GRAPH ? readGraph(decoding, decode, owner) : undefined;
+		const isValid = typeof root === "object" && root !== null && decoding.position === decoding.end;
+		return isValid ? root : outer.fail("a thrown value with invalid extras");
+	} catch (error) {
+		if (findUnreadableClass(error) === undefined) throw error;
+		return undefined;
+	}
 }
 
 export function readExtras(
@@ -82,10 +106,8 @@ export function readExtras(
 	{ text, error }: { readonly text: string; readonly error: Error },
 	decode: (decoding: Decoding) => unknown,
 ): ExtraField[] {
-	const bytes = Buffer.from(text.slice(PREFIX.length, -SUFFIX.length), "latin1");
-	const decoding = new Decoding({ bytes, start: 0, end: bytes.length }, outer.limits);
-	const list = decoding.byte() === GRAPH ? readGraph(decoding, decode, error) : undefined;
-	if (!Array.isArray(list) || decoding.position !== decoding.end) return outer.fail("an error with invalid extras");
+	const list = readGraphText(outer, { text, owner: error }, decode) ?? [];
+	if (!Array.isArray(list)) return outer.fail("an error with invalid extras");
 	const fields: ExtraField[] = [];
 	for (let at = 0; at < list.length; at += 3) {
 		const [key, value, enumerable] = list.slice(at, at + 3);

@@ -45,14 +45,23 @@ export function writeError(encoding: Encoding, error: Error): void {
 	if (lossy.length > 0 && depth === 1) {
 		// The extras of the thrown error itself carry what its fields have lost, also in errors further down.
 		const whole = lossy.map((key) => ({ key, value: fieldOf(error, key), enumerable: !isHidden(error, key) }));
-		encoding.rewind(start, depth);
-		encoding.hiddenBytes = hiddenBytes;
-		writeErrorBody(encoding, error, { keys, extras: [...extras, ...whole] });
+		const rewrite = (all: readonly ExtraField[]): void => {
+			encoding.rewind(start, depth);
+			encoding.hiddenBytes = hiddenBytes;
+			encoding.afterCycle = undefined;
+			writeErrorBody(encoding, error, { keys, extras: all });
+		};
+		try {
+			rewrite([...extras, ...whole]);
+		} catch {
+			// The `write` of a class has thrown, for example. The fields keep their notes.
+			rewrite(extras);
+		}
 	}
 	encoding.leave();
 }
 
-/** Returns the keys of the fields in which a lenient encoding has lost a cycle or a key. */
+/** Returns the keys of the fields in which a lenient encoding has lost a cycle, a key or an instance. */
 function writeErrorBody(
 	encoding: Encoding,
 	error: Error,

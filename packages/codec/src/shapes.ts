@@ -56,6 +56,7 @@ export function readShape(decoding: Decoding): Shape {
 		}
 		keys.push(key);
 	}
+	guarded ||= count > 1 && keys[0] === keys[1];
 	const shape: Shape = { keys, guarded, sparse: highestIndex > DENSE_FACTOR * count };
 	decoding.shapes ??= [];
 	decoding.shapes[slot] = shape;

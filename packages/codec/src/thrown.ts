@@ -16,12 +16,17 @@ import {
 	writeHeader,
 } from "@skein/kernel";
 import { ByteWriter } from "./byte-writer.js";
+import { findClassOf } from "./class-table.js";
 import { decodeValue } from "./decode-value.js";
 import { encodeAny } from "./encode-any.js";
 import { Encoding } from "./encoding.js";
+import { writeGraphText } from "./error-extras.js";
 import { writeBareError } from "./error-parts.js";
 import { writeGraphMessage } from "./graph.js";
 import { type CodecLimits, defaultCodecLimits } from "./limits.js";
+import { objectsIn } from "./members.js";
+import { isNewKey, writeShape } from "./shapes.js";
+import { BARE } from "./tags.js";
 import { writeText } from "./text.js";
 
 /** How many characters are kept of a message or stack that is too large to send whole. */
@@ -57,12 +62,41 @@ export function decodeError(bytes: Uint8Array, start: number, end: number, limit
 	return decodeValue(bytes, start, end, limits);
 }
 
-/** An error carries its cycles itself (error-extras.ts). Any other value with one becomes a graph. */
+/**
+ * Errors and plain objects carry in their extras what 0.3.0 has no form for (error-extras.ts). Any other value keeps its
+ * notes, because 0.3.0 must be able to read it, unless the program has opted in to a new form with `sendable`.
+ */
 function encodeWhole(encoding: Encoding, thrown: unknown): void {
 	encodeAny(encoding, thrown);
-	if (encoding.losses === 0 || thrown instanceof Error || types.isNativeError(thrown)) return;
+	if (encoding.losses === 0) return;
+	const isInstance = findClassOf(thrown as object) !== undefined;
+	if (!isInstance && (thrown instanceof Error || types.isNativeError(thrown))) return;
+	const prototype: unknown = Object.getPrototypeOf(thrown);
+	if ((prototype === Object.prototype || prototype === null) && !Object.keys(thrown as object).some(isNewKey)) {
+		encodeWithExtras(encoding, thrown as Record<string, unknown>);
+	} else if ([...objectsIn(thrown)].some(findClassOf)) {
+		encoding.rewind(encoding.start, 0);
+		writeGraphMessage(encoding, thrown);
+	}
+}
+
+function encodeWithExtras(encoding: Encoding, thrown: Record<string, unknown>): void {
+	const keys = Object.keys(thrown);
+	let extras: string;
+	try {
+		extras = writeGraphText(encoding, thrown);
+	} catch {
+		// The `write` of a class has thrown, for example. The value keeps its notes.
+		return;
+	}
 	encoding.rewind(encoding.start, 0);
-	writeGraphMessage(encoding, thrown);
+	encoding.afterCycle = undefined;
+	encoding.enter(thrown, keys.length);
+	if (Object.getPrototypeOf(thrown) === null) encoding.writeByte(BARE);
+	writeShape(encoding, [keys[0]!, ...keys]);
+	writeText(encoding.writer, extras);
+	for (const key of keys) encodeAny(encoding, thrown[key]);
+	encoding.leave();
 }
 
 function encodeBare(encoding: Encoding, thrown: unknown): void {

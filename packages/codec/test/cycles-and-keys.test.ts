@@ -166,7 +166,7 @@ describe.each([
 
 	it("an object keeps keys that objects inherit, and no prototype changes", () => {
 		const bare = Object.assign(Object.create(null), JSON.parse(JSON_TEXT));
-		const [plain, backBare] = pass([JSON.parse(JSON_TEXT), bare]);
+		const [plain, backBare] = pass({ both: [JSON.parse(JSON_TEXT), bare] }).both;
 		expect([JSON.stringify(plain), JSON.stringify(backBare)]).toEqual([JSON_TEXT, JSON_TEXT]);
 		expect([Object.getPrototypeOf(plain), Object.getPrototypeOf(backBare)]).toEqual([Object.prototype, null]);
 		expect(plain.polluted).toBeUndefined();
@@ -174,9 +174,20 @@ describe.each([
 	it("such a key may lead back to its object", () => {
 		const value = {};
 		Object.defineProperty(value, "__proto__", { value, enumerable: true });
-		const back = pass(value);
+		const back = pass({ value }).value;
 		expect(Object.getOwnPropertyDescriptor(back, "__proto__")?.value).toBe(back);
 		expect(Object.getPrototypeOf(back)).toBe(Object.prototype);
+	});
+	it("a board whose cells know their neighbours arrives whole, in few bytes", () => {
+		const cells = Array.from({ length: 64 }, (_, id): Loose => ({ id }));
+		for (const cell of cells) cell.near = [-1, 1, -8, 8].flatMap((step) => cells[cell.id + step] ?? []);
+		const fields = { cell: cells[0], last: cells[63] };
+		for (const value of [fields, Object.assign(new Error("no path"), fields)]) {
+			const { cell, last } = pass(value);
+			expect(writer.position).toBeLessThan(256 * 1024);
+			expect(cell.near[0].near[0]).toBe(cell);
+			expect(last.near[0].near[1]).toBe(last);
+		}
 	});
 	it("an error keeps such keys, in itself and in its cause", () => {
 		const cause = Object.assign(new Error("inner"), { body: JSON.parse(JSON_TEXT) });

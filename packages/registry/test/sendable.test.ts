@@ -70,6 +70,28 @@ describe("an instance of a sendable class", () => {
 		encodeError(writer, Object.assign(new Error("x"), { due: new Money(4) }));
 		expect(decoded<{ due: Money }>(writer.bytes.slice(0, writer.position)).due.double()).toBe(8);
 	});
+	it("becomes a note in a thrown value if it cannot be written or read, and the other fields arrive", () => {
+		class Unknown {}
+		class Broken {}
+		sendable(Unknown);
+		sendable(Broken, { write: () => JSON.parse(""), read: () => new Broken() });
+		classTable.byTag.delete("class:Unknown");
+		for (const due of [new Unknown(), new Broken()]) {
+			for (const thrown of [Object.assign(new Error("x"), { code: 1, due }), { code: 1, due }]) {
+				const writer = new ByteWriter();
+				encodeError(writer, thrown);
+				const back = decoded<object>(writer.bytes.slice(0, writer.position));
+				expect({ ...back }).toEqual({ code: 1, due: `[instance of ${due.constructor.name}]` });
+			}
+		}
+	});
+	it("can be thrown, alone or in a list", () => {
+		for (const thrown of [Object.assign(new Money(1), { owner: new Money(2) }), [new Money(3)]]) {
+			const writer = new ByteWriter();
+			encodeError(writer, thrown);
+			expect(decoded(writer.bytes.slice(0, writer.position))).toStrictEqual(thrown);
+		}
+	});
 	it("gets values that take time to read", async () => {
 		class Later {}
 		registerValueKind({ tag: "test.later", is: (value) => value instanceof Later, write() {}, read: async () => 7 });

@@ -8,11 +8,19 @@ import { builtRelease } from "../../support/releases.js";
 import { runCommand } from "../../support/run-command.js";
 import { type UserProject, userProject } from "../../support/user-project.js";
 
-const JOBS = `import { distributed } from "skein";
+const JOBS = `import * as skein from "skein";
+import { distributed } from "skein";
 export const show = distributed((value) => (value instanceof Error ? [value.name, Object.getOwnPropertyNames(value)] : value));
 export const fail = distributed(() => {
 	const error = Object.defineProperty(new RangeError("too far"), "issues", { value: [1] });
 	throw Object.assign(error, { self: error, body: { constructor: 1 } });
+});
+class Price {}
+skein.sendable?.(Price);
+export const reject = distributed((kind) => {
+	if (kind === "instance") throw Object.assign(new Error("x"), { code: 1, due: new Price() });
+	const response = kind === "array" ? [402] : { status: 402, 0: { constructor: 1 } };
+	throw Object.assign(response, { 1: response });
 });`;
 
 const NEW_CALLER = `import { sendable, spawnFn } from "skein";
@@ -27,9 +35,10 @@ for (const value of [cycle, { constructor: 1 }, new Money(), hidden]) {
 }`;
 
 const OLD_CALLER = `import { spawnFn } from "skein";
-import { fail } from "./jobs.js";
+import { fail, reject } from "./jobs.js";
 const error = await spawnFn(fail).catch((thrown) => thrown);
-console.log(error instanceof RangeError, error.message, JSON.stringify(error));`;
+console.log(error instanceof RangeError, error.message, JSON.stringify(error));
+for (const kind of ["instance", "object", "array"]) console.log(await spawnFn(reject, kind).catch(JSON.stringify));`;
 
 /** Runs the caller's program against a node of the other project, and returns what it printed. */
 async function call(caller: UserProject, { folder }: UserProject): Promise<string> {
@@ -63,9 +72,13 @@ it("0.3.0 names what it cannot read, and gets errors as it always did", { timeou
 		'["Error",["stack","message"]]',
 		"",
 	]);
-	expect(await call(earlier, current)).toBe(
-		'true too far {"self":"[cycle]","body":"[the key \\"constructor\\" cannot be sent]"}\n',
-	);
+	expect((await call(earlier, current)).split("\n")).toEqual([
+		'true too far {"self":"[cycle]","body":"[the key \\"constructor\\" cannot be sent]"}',
+		'{"code":1,"due":"[instance of Price]"}',
+		'{"0":"[the key \\"constructor\\" cannot be sent]","1":"[cycle]","status":402}',
+		'[402,"[cycle]"]',
+		"",
+	]);
 });
 
 it("0.3.0 runs calls with a runTimeout without that limit, and the caller warns once", {
