@@ -1,9 +1,10 @@
-import { parseTypeText } from "@skein/macros/types";
+import { type ManifestFunction, parseTypeText } from "@skein/macros/types";
 import { describe, expect, it } from "vitest";
 import { Value } from "../src/generated/google/protobuf/struct.js";
 import { readValue } from "../src/grpc/read-value.js";
 import { compileReader } from "../src/json/compile-reader.js";
 import { parseJson } from "../src/json/parse-json.js";
+import { readArguments } from "../src/json/read-arguments.js";
 import { MISFIT, Reading } from "../src/json/reading.js";
 import { writeJson } from "../src/json/write-json.js";
 
@@ -158,4 +159,23 @@ it("a result that JSON has no form for can be sent back as an argument", () => {
 	const type = "{ map: Map<string, bigint>; set: Set<Date>; bytes: Buffer; numbers: Float32Array; url: URL }";
 	expect(read(type, text)).toEqual(value);
 	expect(writeJson(undefined, true)).toBe("null");
+});
+
+describe("an argument on a command line that does not fit as JSON", () => {
+	const typed = (type: string, text: string): unknown[] =>
+		readArguments(
+			{ id: "f", parameters: { names: [] }, types: { parameters: `[${type}]` } } as unknown as ManifestFunction,
+			[text],
+		);
+
+	it.each([BIG, `{"id":${BIG}}`])("is the text %s for a string", (text) => {
+		expect(typed("string", text)).toEqual([text]);
+	});
+	it.each([
+		["unknown", BIG],
+		["unknown", `{"id":${BIG}}`],
+		["string | { id: number }", `{"id":${BIG}}`],
+	])("is refused for %s: %s", (type, text) => {
+		expect(() => typed(type, text)).toThrow("which a number cannot represent exactly");
+	});
 });

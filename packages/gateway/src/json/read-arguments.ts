@@ -1,13 +1,14 @@
 /** Reads the arguments of a command line by the types of a function's parameters. */
 import { SkeinError } from "@skein/kernel";
-import { type ManifestFunction, parseTypeText } from "@skein/macros/types";
+import { type ManifestFunction, parseTypeText, type TypeModel } from "@skein/macros/types";
 import { compileReader } from "./compile-reader.js";
 import { parseJson } from "./parse-json.js";
 import { MISFIT, Reading } from "./reading.js";
 
 /**
  * Each argument is JSON, or else a string. One that does not fit as JSON is tried as a string, too, because a shell
- * removes the quotes around "42".
+ * removes the quotes around "42". That does not apply to a mistake inside an object or a list, or to a parameter that takes
+ * anything: the JSON was meant as such there.
  * @throws SKEIN_CONTRACT_VIOLATION, SKEIN_GATEWAY_TYPES
  */
 export function readArguments({ id, parameters, types }: ManifestFunction, texts: readonly string[]): unknown[] {
@@ -21,10 +22,18 @@ export function readArguments({ id, parameters, types }: ManifestFunction, texts
 		const json = texts.map((text, at) => (errors.has(at) ? text : jsonOrString(text)));
 		const values = read(json, reading);
 		if (values !== MISFIT) return values as unknown[];
-		const at = reading.misfit!.path[0] as number;
+		const { path } = reading.misfit!;
+		const at = path[0] as number;
 		if (errors.has(at)) throw errors.get(at);
-		errors.set(at, reading.error(id, parameters.names));
+		const error = reading.error(id, parameters.names);
+		if (path.length > 1 || parameterAt(type, at)?.kind === "any") throw error;
+		errors.set(at, error);
 	}
+}
+
+function parameterAt(parameters: TypeModel, at: number): TypeModel | undefined {
+	if (parameters.kind === "tuple") return parameters.items[at]?.type ?? parameters.rest;
+	return parameters.kind === "array" ? parameters.item : undefined;
 }
 
 function jsonOrString(text: string): unknown {
