@@ -37,11 +37,17 @@ const STANDARD: ReadonlySet<string> = new Set(["name", "message", "stack", "caus
 const MAX_HIDDEN_BYTES = 64 * 1024;
 /** A field of up to this size is always sent, so that each of many errors keeps its status. */
 const SMALL_FIELD_BYTES = 256;
+/** What a large field counts for although it is left out. Otherwise each of many errors would try the same one at length. */
+const FAILED_TRIAL_BYTES = 2048;
 
 /** The other non-enumerable own fields of an error, as far as they can be sent. */
 export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
 	const fields: ExtraField[] = [];
-	if (encoding.isTrial) return fields;
+	if (encoding.isTrial) {
+		// An error may lead to others by its own such fields, so a field with one is never small.
+		encoding.hiddenBytes += SMALL_FIELD_BYTES;
+		return fields;
+	}
 	for (const key of Object.getOwnPropertyNames(error)) {
 		if (STANDARD.has(key) || Object.prototype.propertyIsEnumerable.call(error, key)) continue;
 		try {
@@ -53,21 +59,33 @@ export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
 	return fields;
 }
 
-/** Throws if the field cannot be read or sent, or is too large. */
+/** Throws if the field cannot be sent, or is too large. */
 function sendableField(encoding: Encoding, error: Error, key: string): unknown {
-	const value = (error as unknown as Record<string, unknown>)[key];
+	const fields = error as unknown as Record<string, unknown>;
 	// In zod 4, `instanceof ZodError` looks for the class's name in `_zod.traits`. The rest of `_zod` has functions.
-	const { traits, def } = key === "_zod" ? (value as Record<string, unknown>) : {};
+	const { traits, def } = key === "_zod" ? (fields[key] as Record<string, unknown>) : {};
 	if (traits instanceof Set) return { traits, def };
-	if (key === "issues" && Object.hasOwn(error, "_zod")) return value;
-	if (typeof value === "number" || typeof value === "boolean") return value;
+	if (key === "issues" && Object.hasOwn(error, "_zod")) return fields[key];
+	const field = Object.getOwnPropertyDescriptor(error, key)!;
+	if (!("value" in field)) throw new Error("a getter, which may have effects");
+	if (typeof field.value !== "number" && typeof field.value !== "boolean") charge(encoding, error, field.value);
+	return field.value;
+}
+
+/** Encodes the value on trial, and counts its size. Throws if it cannot be sent or does not fit. */
+function charge(encoding: Encoding, error: Error, value: unknown): void {
 	const maxBytes = Math.max(SMALL_FIELD_BYTES, MAX_HIDDEN_BYTES - encoding.hiddenBytes);
-	const limits = { ...encoding.limits, maxBytes };
+	const limits = { ...encoding.limits, maxBytes, maxCollection: Math.min(maxBytes, encoding.limits.maxCollection) };
 	const trial = new Encoding(new ByteWriter(256), { limits, encode: encoding.encode, lenient: false, isTrial: true });
-	writeGraph(trial, value, error);
-	trial.claim(0);
-	if (trial.writer.position > SMALL_FIELD_BYTES) encoding.hiddenBytes += trial.writer.position;
-	return value;
+	const size = (): number => trial.writer.position + trial.hiddenBytes;
+	try {
+		writeGraph(trial, value, error);
+		trial.claim(trial.hiddenBytes);
+	} catch (refusal) {
+		if (size() > SMALL_FIELD_BYTES) encoding.hiddenBytes += FAILED_TRIAL_BYTES;
+		throw refusal;
+	}
+	if (size() > SMALL_FIELD_BYTES) encoding.hiddenBytes += size();
 }
 
 /** Returns the text to add to the ids. References to the error itself stay references to it. */

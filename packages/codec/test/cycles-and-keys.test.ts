@@ -211,12 +211,31 @@ describe.each([
 		const failure = (size: number) => hide(hide(new Error("x"), "response", { body: "x".repeat(size) }), "code", "E1");
 		expect(Object.getOwnPropertyNames(pass(failure(1_500_000))).sort()).toEqual(["code", "message", "stack"]);
 		expect(pass(hide(new Error("x"), "body", "x".repeat(65_536))).body).toBeUndefined();
-		const failures = Array.from({ length: 4 }, () => failure(30_000));
+		const failures = Array.from({ length: 3 }, () => failure(25_000));
 		const nested = failures.map((one) => hide(new Error("outer"), "inner", one));
 		for (const errors of [pass(failures), pass(nested).map(({ inner }: Loose) => inner)]) {
 			const fields = errors.map(({ code, response }: Loose) => `${code} ${response?.body.length}`);
-			expect(fields).toEqual(["E1 30000", "E1 30000", "E1 undefined", "E1 undefined"]);
+			expect(fields).toEqual(["E1 25000", "E1 25000", "E1 undefined"]);
 		}
+	});
+	it("many errors that share a non-enumerable field are not each searched at length", () => {
+		let reads = 0;
+		const row = Object.defineProperty({}, "id", { enumerable: true, get: () => ++reads });
+		const input = Array.from({ length: 1000 }, () => Object.create(null, Object.getOwnPropertyDescriptors(row)));
+		input.push({ onDone() {} });
+		const errors: Error[] = [];
+		for (let at = 0; at < 300; at++) {
+			const error = hide(hide(new Error("x"), "input", input), "all", errors);
+			errors.push(hide(hide(error, "previous", errors.at(-1)), "stack", ""));
+		}
+		expect(pass(new AggregateError(errors)).errors).toHaveLength(300);
+		expect(reads).toBeLessThan(50_000);
+		expect(writer.position).toBeLessThan(100_000);
+	});
+	it("an error's non-enumerable getters are not called", () => {
+		const get = vi.fn();
+		pass(Object.defineProperty(new Error("x"), "body", { get }));
+		expect(get).not.toHaveBeenCalled();
 	});
 	it("an error keeps the non-enumerable fields that can be sent, and they stay so", () => {
 		const original = hide(new Error("x", { cause: hide(new Error("inner"), "status", 404) }), "issues", [{ at: 1n }]);
