@@ -119,7 +119,7 @@ export const errorCodes = {
 	SKEIN_NODE_DRAINING: again("the node is draining and accepts no new calls"),
 	SKEIN_NODE_OVERLOADED: again("the node's queue is full"),
 	SKEIN_NODE_SURROUNDINGS: final(
-		"a function reads arguments or environment variables of its program, which a remote node does not have (a warning)",
+		"a function uses something of its program, such as arguments, variables or the input, that its node or thread does not have (a warning)",
 	),
 	SKEIN_OBJECT_FULL: again("the node has no space for a shared object, in memory or on disk"),
 	SKEIN_OBJECT_GONE: final("a shared object was freed, or its owner is gone"),
@@ -150,7 +150,7 @@ export const errorCodes = {
 	),
 	SKEIN_TASK_LOGS: final("the task's logs were read, but it was spawned without log capture"),
 	SKEIN_TASK_STARVED: final("a child call is waiting for resources that its parent task holds (a warning)"),
-	SKEIN_TASK_UNAWAITED: final("an unhandled error occurred after its task had finished (a warning)"),
+	SKEIN_TASK_UNAWAITED: final("work that no task has awaited has failed or was cut off (a warning)"),
 	SKEIN_TASK_LOST: again("the thread or node that was running the task was lost"),
 	SKEIN_TASK_NONE: final("the current task was requested outside a task"),
 	SKEIN_THREAD_LOCAL_DISPOSE: final("disposing of the value of a threadLocal failed or timed out (a warning)"),

@@ -11,10 +11,14 @@ export interface DisposalEnd {
 	readonly port: MessagePort;
 	/** One 32-bit word. It is 1 while the thread has values. */
 	readonly holds: SharedArrayBuffer;
+	/** One 32-bit word. It counts the writes to files that are in flight in the thread. */
+	readonly writes: SharedArrayBuffer;
 }
 
 /** A thread that has values, or a node that runs in this thread. */
 export interface ValueHolder {
+	/** True for a worker thread whose end has to wait for something. */
+	readonly needsTime?: boolean;
 	/** Never rejects. New values may be made afterwards. */
 	dispose(): Promise<void>;
 	/** Called when the event loop has nothing left to do. The program may go on nevertheless. */
@@ -41,6 +45,9 @@ export function removeHolder(holder: ValueHolder): void {
 	if (holders.size === 0) process.off("beforeExit", beforeExit).off("exit", atExit);
 }
 
+/** Whether a worker thread has values to dispose of, or writes to finish. */
+export const threadsNeedTime = (): boolean => [...holders].some(({ needsTime }) => needsTime === true);
+
 function beforeExit(): void {
 	for (const holder of holders) holder.beforeExit?.();
 }
@@ -66,8 +73,11 @@ export async function within(milliseconds: number, work: Promise<unknown>): Prom
 	return isInTime;
 }
 
+export const warnOfDisposal = (message: string, detail?: string): void =>
+	warnAtOnce("SKEIN_THREAD_LOCAL_DISPOSE", message, detail);
+
 /** `process.emitWarning` waits for the next tick, which an ending thread does not have. */
-export function warnOfDisposal(message: string, detail?: string): void {
-	const fields = { name: "SkeinWarning", code: "SKEIN_THREAD_LOCAL_DISPOSE", detail };
+export function warnAtOnce(code: string, message: string, detail?: string): void {
+	const fields = { name: "SkeinWarning", code, detail };
 	process.emit("warning", Object.assign(new Error(message), fields));
 }

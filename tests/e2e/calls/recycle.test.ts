@@ -34,6 +34,11 @@ describe("pool.recycle", () => {
 		expect(runtime.metrics().threadsLost).toBe(0);
 	});
 
+	it("answers a call that moves between threads while they start", async () => {
+		await using runtime = await createRuntime({ pool: { threads: 2, recycle: { tasks: 1 } } });
+		expect(await runtime.spawnFn(whichThread)).not.toBe(await runtime.spawnFn(whichThread));
+	});
+
 	it("replaces a thread after the task that takes it over `memory`", async () => {
 		await using runtime = await recycling({ memory: "300Mi" });
 		const threads: number[] = [];

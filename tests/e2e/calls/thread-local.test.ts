@@ -104,7 +104,7 @@ import { distributed, spawnFn, threadLocal } from "skein";
 const where = isMainThread ? "main" : "thread";
 const pool = threadLocal(() => "pool", (name) => console.log(where, name));
 const cache = threadLocal(async () => (await pool.get()) && "cache", async (name) => {
-	if (!isMainThread) await setTimeout(10);
+	if (!isMainThread) await setTimeout(process.argv[2] === "slow" ? 3_200 : 10);
 	console.log(where, name);
 	if (process.argv[2] === "faults") throw new Error("the disk is full");
 });
@@ -128,6 +128,12 @@ describe("when the program ends, values are disposed of, the newest first", () =
 		const { code, stdout, stderr } = await project.node(...command);
 		expect({ code, stderr }).toEqual({ code: exitCode, stderr: "" });
 		expect(stdout).toBe("main cache\nmain pool\nthread cache\nthread pool\n");
+	});
+
+	it("also if that takes a node of `skein run` several seconds", async () => {
+		using project = userProject({ "app.js": PROGRAM });
+		const { stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1", "--", "slow");
+		expect({ stdout, stderr }).toEqual({ stdout: expect.stringContaining("thread cache"), stderr: "" });
 	});
 
 	it("also after one that fails and one that never finishes, which warnings name", async () => {

@@ -110,6 +110,25 @@ for await (const entry of place().withLogs().spawnFn(print).logs) console.log(JS
 	expect(stdout).toBe('\x1b[2K\x1b[33m7\x1b[39m\r\n"7\\n"\r\n');
 });
 
+it("a node has the umask of its program, and warnings name what a function does not share with it", async () => {
+	using project = userProject({
+		"app.js": `import { text } from "node:stream/consumers";
+import { distributed, spawnFn } from "skein";
+process.umask(0o077);
+process.chdir("node_modules");
+export const lint = distributed(async () => {
+	await text(process.stdin);
+	process.exitCode = 1;
+	return process.umask().toString(8);
+});
+console.log(await spawnFn(lint));
+`,
+	});
+	const { stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1");
+	expect(stdout).toBe("77\n");
+	expect(stderr).toMatch(/changed its working directory.*process\.stdin is empty.*process\.exitCode was set to 1/s);
+});
+
 function withLibraries(files: Readonly<Record<string, string>>): UserProject {
 	const project = userProject(files);
 	for (const name of ["commander", "dotenv", "yargs"]) {

@@ -191,7 +191,7 @@ export const CALL_PROOFS: Proofs = {
 		await untilStopped(world);
 		if (isCalm(world)) expect(stays.filter(({ call, ended }) => ended! < spawned + 100 * call)).toEqual([]);
 	},
-	"Time of the task alone": real("exact times, and a blocked thread", "tests/e2e/calls/run-timeout.test.ts"),
+	"Time from the task's start": real("exact times, and a blocked thread", "tests/e2e/calls/run-timeout.test.ts"),
 	async "Inherited time"(world) {
 		const spawned = performance.now();
 		await place().withTimeout("1s").spawnFn(spawnAndReturn).outcome();

@@ -295,7 +295,10 @@ class ThreadPool implements PoolOfThreads {
 				this.#pumpSoon();
 				return lane;
 			},
-			onLeaves: (lane) => this.#replace(lane),
+			onLeaves: (lane) => {
+				this.#warmUp.onUncaughtError(lane, this.#completed);
+				this.#replace(lane);
+			},
 			onClosed: (lane, cause) => this.#laneClosed(lane, cause),
 			onFailed: (cause) => this.#failed(cause),
 		};

@@ -1,4 +1,4 @@
-/** Asks a worker thread to dispose of its `threadLocal` values, and waits for it. A thread without values is not asked. */
+/** Asks a worker thread to dispose of its `threadLocal` values, and waits for that and for its writes to files. A thread without values is not asked. */
 import { MessageChannel } from "node:worker_threads";
 import { realClock } from "@skein/kernel";
 import {
@@ -7,6 +7,7 @@ import {
 	type DisposalEnd,
 	removeHolder,
 	type ValueHolder,
+	warnAtOnce,
 	warnOfDisposal,
 	within,
 } from "../disposal.js";
@@ -14,6 +15,12 @@ import {
 /** The thread keeps its own deadline and names what is late. This one is for a thread whose event loop is blocked. */
 const TIMEOUT_MS = DISPOSE_TIMEOUT_MS + 1_000;
 const BLOCKED = `a worker thread was blocked for ${TIMEOUT_MS / 1_000} s, and ends without disposing of its threadLocal values`;
+
+const warnOfWrites = (): void =>
+	warnAtOnce(
+		"SKEIN_TASK_UNAWAITED",
+		`a worker thread ends although it has not finished writing files within ${TIMEOUT_MS / 1_000} s. Await the writes in the function`,
+	);
 
 /** Node.js 20 has this, but ES2023 does not. */
 const { waitAsync } = Atomics as unknown as {
@@ -25,16 +32,23 @@ export class ThreadDisposal implements ValueHolder {
 	readonly end: DisposalEnd;
 	readonly #channel = new MessageChannel();
 	readonly #holds = new Int32Array(new SharedArrayBuffer(4));
+	readonly #writes = new Int32Array(new SharedArrayBuffer(4));
+	/** False if the program exits by `process.exit()` or an error, which cuts off the writes of the main thread, too. */
+	#isEndingByItself = false;
 	#ended: Promise<void> | undefined;
 	#exitDeadline = 0;
 
 	constructor() {
-		this.end = { port: this.#channel.port2, holds: this.#holds.buffer };
+		this.end = { port: this.#channel.port2, holds: this.#holds.buffer, writes: this.#writes.buffer };
 		addHolder(this);
 	}
 
 	get hasValues(): boolean {
 		return Atomics.load(this.#holds, 0) === 1;
+	}
+
+	get needsTime(): boolean {
+		return this.hasValues || Atomics.load(this.#writes, 0) > 0;
 	}
 
 	dispose(): Promise<void> {
@@ -43,8 +57,14 @@ export class ThreadDisposal implements ValueHolder {
 
 	/** Like `dispose`, and the thread makes no value afterwards. Idempotent. */
 	finish(): Promise<void> {
-		this.#ended ??= this.#ask(true);
+		this.#ended ??= Promise.all([this.#ask(true), within(TIMEOUT_MS, this.#written())]).then(([, isInTime]) => {
+			if (!isInTime) warnOfWrites();
+		});
 		return this.#ended;
+	}
+
+	beforeExit(): void {
+		this.#isEndingByItself = true;
 	}
 
 	/** Worker threads still run while the main thread exits, even after `process.exit()` or an uncaught error. */
@@ -54,16 +74,30 @@ export class ThreadDisposal implements ValueHolder {
 	}
 
 	awaitExit(): void {
-		const left = Math.max(0, this.#exitDeadline - realClock.now());
-		if (Atomics.wait(this.#holds, 0, 1, left) === "timed-out") warnOfDisposal(BLOCKED);
+		const left = (): number => Math.max(0, this.#exitDeadline - realClock.now());
+		if (Atomics.wait(this.#holds, 0, 1, left()) === "timed-out") warnOfDisposal(BLOCKED);
+		if (!this.#isEndingByItself) return;
+		for (let count = Atomics.load(this.#writes, 0); count > 0; count = Atomics.load(this.#writes, 0)) {
+			if (Atomics.wait(this.#writes, 0, count, left()) !== "timed-out") continue;
+			warnOfWrites();
+			return;
+		}
 	}
 
 	/** Called when the thread has ended. */
 	close(): void {
 		removeHolder(this);
 		this.#channel.port1.close();
-		Atomics.store(this.#holds, 0, 0);
-		Atomics.notify(this.#holds, 0);
+		for (const word of [this.#holds, this.#writes]) {
+			Atomics.store(word, 0, 0);
+			Atomics.notify(word, 0);
+		}
+	}
+
+	async #written(): Promise<void> {
+		for (let count = Atomics.load(this.#writes, 0); count > 0; count = Atomics.load(this.#writes, 0)) {
+			await waitAsync(this.#writes, 0, count).value;
+		}
 	}
 
 	async #ask(isFinal: boolean): Promise<void> {

@@ -45,6 +45,8 @@ export interface HostedLane {
 	readonly guard: RequireGuard;
 	/** True if the thread is to be terminated. This may be so before `worker` is known. */
 	readonly isKilled: boolean;
+	/** How many calls without a key the thread has. */
+	readonly inFlight: number;
 	kill(): void;
 	/** What the thread gets. The port is moved to it. */
 	readonly ends: LaneEnds;
@@ -70,7 +72,7 @@ export interface ThreadHost {
 	 * @param isEnding true if the old thread is about to end
 	 */
 	replace(lane: HostedLane, isEnding: boolean): boolean;
-	/** Calls `kill` when the lane's thread has disposed of its `threadLocal` values, or at once if it has none. */
+	/** Calls `kill` when the lane's thread has disposed of its `threadLocal` values and finished its writes, or at once if it has none. */
 	retire(lane: HostedLane, kill: () => void): void;
 	/** Ends all threads, after they have disposed of their values. */
 	close(): Promise<void>;
@@ -206,12 +208,15 @@ function startThreads<L extends HostedLane>(
 		},
 		retire(lane, kill) {
 			const disposal = disposals.get(lane);
-			if (disposal?.hasValues === true) void disposal.finish().then(kill);
+			if (disposal?.needsTime === true) void disposal.finish().then(kill);
 			else kill();
 		},
 		async close() {
 			closing = true;
-			const holding = [...disposals].filter(([lane, { hasValues }]) => hasValues && !lane.isKilled);
+			// Tasks that still run are cut off together with their writes. They may also block the thread.
+			const holding = [...disposals].filter(
+				([lane, { needsTime, hasValues }]) => (lane.inFlight === 0 ? needsTime : hasValues) && !lane.isKilled,
+			);
 			if (holding.length > 0) await Promise.all(holding.map(([, disposal]) => disposal.finish()));
 			await Promise.all([...disposals.keys()].map(({ guard }) => new Promise<void>((resolve) => guard.stop(resolve))));
 			await Promise.race([piscina.destroy(), wait(realClock, CLOSE_TIMEOUT_MS)]);

@@ -3,8 +3,9 @@
  *
  * U1  a thread that starts later loads them, too, so that a replacement is as warm as the thread that it replaces.
  * U2  a module that fails to load fails those who wait for it, and later threads do not try it.
+ * U3  if threads keep failing outside of any task before a call has finished, the modules may be the cause, and U1 ends.
  */
-import type { SkeinError } from "@skein/kernel";
+import { SkeinError } from "@skein/kernel";
 
 /** Stands for no function. A thread confirms it as soon as it runs. */
 const STARTED = -1;
@@ -25,6 +26,8 @@ export class WarmUp<L extends WarmLane> {
 	readonly #targets = new Set<number>();
 	readonly #loaded = new WeakMap<L, Set<number>>();
 	readonly #waiters = new Set<Waiter>();
+	/** The threads that have failed since the pool had finished `completed` calls (U3). */
+	#failed = { completed: -1, lanes: new Set<L>() };
 
 	/** @param lanes those that take new calls */
 	constructor(lanes: () => readonly L[]) {
@@ -52,6 +55,19 @@ export class WarmUp<L extends WarmLane> {
 	onLoaded(lane: L, target: number): void {
 		this.#loaded.set(lane, (this.#loaded.get(lane) ?? new Set<number>()).add(target));
 		this.check();
+	}
+
+	/** @param completed how many calls the pool has finished */
+	onUncaughtError(lane: L, completed: number): void {
+		if (this.#targets.size === 0) return;
+		if (this.#failed.completed !== completed) this.#failed = { completed, lanes: new Set() };
+		if (this.#failed.lanes.add(lane).size <= 2 * this.#lanes().length) return;
+		this.#failed.lanes.clear();
+		const error = new SkeinError(
+			"SKEIN_FUNCTION_LOAD",
+			"threads that load the functions keep failing with unhandled errors",
+		);
+		for (const target of this.#targets) if (target !== STARTED) this.fail(error, target);
 	}
 
 	/** @param target the function that could not be loaded; default: the threads themselves have failed */

@@ -1,13 +1,17 @@
 /** Makes a worker thread look like the program's main thread to the code that it loads: its arguments and its terminal. */
 import { fileURLToPath } from "node:url";
 import type { LaneOpening, TerminalSize } from "../lane-messages.js";
+import { countWrites } from "./pending-writes.js";
 import { currentTaskStore } from "./running-task.js";
+import { watchStdin } from "./thread-only-state.js";
 
-export function adoptSurroundings({ surroundings, logs }: LaneOpening): void {
+export function adoptSurroundings({ surroundings, logs, disposal }: LaneOpening): void {
 	// Checks for the main module compare this with their own file, and some resolve it first. So it is a file that
 	// exists, and whose name no file of a program has. Piscina's is called `worker.js`.
 	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
 	denyMainModule();
+	watchStdin();
+	if (disposal !== undefined) countWrites(new Int32Array(disposal.writes));
 	if (logs === "json") return;
 	if (surroundings?.stdout !== undefined) actAsTerminal("stdout", surroundings.stdout);
 	if (surroundings?.stderr !== undefined) actAsTerminal("stderr", surroundings.stderr);

@@ -3,6 +3,7 @@ import { type FunctionSource, SkeinError } from "@skein/kernel";
 import { findFunctionById, nameFunctions, prepareNames, type RegisteredFunction } from "@skein/registry";
 import type { Definition, LaneOpening } from "../lane-messages.js";
 import { useContext } from "./call-context.js";
+import { watchImport } from "./outlive-errors.js";
 
 export type Loaded = RegisteredFunction | SkeinError;
 
@@ -68,12 +69,12 @@ export class FunctionLoader {
 		let { module } = source;
 		try {
 			this.#extended ??= this.#extend();
-			await this.#extended;
+			await watchImport(this.#extended);
 			// The function's module comes first, because it may import something that the others rely on.
 			const modules = isLoaded ? classModules : [source.module, ...classModules];
 			// A module that is imported before the loader is active would stay untransformed.
 			for (const one of modules) await this.#prepareFor(one);
-			for (module of modules) await this.#import(module);
+			for (module of modules) await watchImport(this.#import(module));
 			// The macro does not transform installed packages, so their functions are named here.
 			if (findFunctionById(source.id) === undefined) {
 				await prepareNames();

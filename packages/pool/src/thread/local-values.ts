@@ -31,19 +31,23 @@ interface LocalValue {
 	ready?: { readonly value: unknown };
 }
 
+type Fail = (error: unknown) => void;
 type Enter = <T>(body: () => T) => T;
 
 const withoutContext: Enter = AsyncLocalStorage.snapshot();
-const owning = new AsyncLocalStorage<LocalValues>();
+const owning = new AsyncLocalStorage<{ readonly values: LocalValues; readonly fail: Fail | undefined }>();
 
 /** The values whose `create` or `dispose` has led to the calling code. */
-export const findOwningValues = (): LocalValues | undefined => owning.getStore();
+export const findOwningValues = (): LocalValues | undefined => owning.getStore()?.values;
+
+/** Called with an uncaught error. If a `create` that has not finished has led to it, that fails, because it may be waiting for what has failed. */
+export const failCreation = (error: unknown): void => owning.getStore()?.fail?.(error);
 
 export class LocalValues implements ValueHolder {
 	/** The child processes that `create` has started and that still run. They get SIGTERM after disposal. */
 	readonly programs = new Set<number>();
 	readonly #values = new Map<LocalDefinition, LocalValue>();
-	readonly #enter: Enter;
+	readonly #enter: <T>(body: () => T, fail?: Fail) => T;
 	/** The word that tells the host of a worker thread whether there is something to dispose of. */
 	#holds: Int32Array | undefined;
 	#disposing: Promise<void> | undefined;
@@ -51,7 +55,7 @@ export class LocalValues implements ValueHolder {
 
 	/** @param enter runs code on a simulated node */
 	constructor(enter: Enter = (body) => body()) {
-		this.#enter = (body) => withoutContext(() => enter(() => owning.run(this, body)));
+		this.#enter = (body, fail) => withoutContext(() => enter(() => owning.run({ values: this, fail }, body)));
 	}
 
 	get isEmpty(): boolean {
@@ -66,7 +70,7 @@ export class LocalValues implements ValueHolder {
 			return Promise.reject(new SkeinError("SKEIN_RUNTIME_CLOSED", message));
 		}
 		this.#hold(true);
-		const made: LocalValue = { promise: this.#enter(() => Promise.resolve().then(() => definition.create())) };
+		const made: LocalValue = { promise: this.#create(definition) };
 		this.#values.set(definition, made);
 		const forget = (): boolean => this.#values.get(definition) === made && this.#values.delete(definition);
 		made.promise.then((value) => {
@@ -127,6 +131,23 @@ export class LocalValues implements ValueHolder {
 		}
 		this.#values.clear();
 		this.#hold(false);
+	}
+
+	#create(definition: LocalDefinition): Promise<unknown> {
+		return new Promise((resolve, reject) => {
+			let hasFailed = false;
+			const fail: Fail = (error) => {
+				hasFailed = true;
+				reject(error);
+			};
+			// Nobody gets a value that becomes ready after the failure.
+			const deliver = (value: unknown): unknown => (hasFailed ? definition.dispose?.(value) : resolve(value));
+			const create = (): Promise<unknown> =>
+				Promise.resolve()
+					.then(() => definition.create())
+					.then(deliver, reject);
+			this.#enter(create, fail).catch((error: unknown) => warnOfFailure(definition, error));
+		});
 	}
 
 	async #disposeAll(): Promise<void> {

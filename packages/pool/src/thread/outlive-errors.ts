@@ -6,11 +6,14 @@
  *     names its function.
  * E2  an error that belongs to no task, for example from a connection that a module opened, leaves the module in an
  *     unknown state. Another thread replaces this one, which ends when its tasks have ended.
+ *     If the thread is making a `threadLocal` value or importing a module, these may never finish, and they fail with the error.
  * E3  if a program listens for such errors itself, or has told Node only to warn, nothing is changed.
  */
 import { inspect } from "node:util";
 import { parentPort } from "node:worker_threads";
+import { nextTurn, realClock, type Timer } from "@skein/kernel";
 import { LEAVES } from "../lane-messages.js";
+import { failCreation } from "./local-values.js";
 import { currentTaskStore } from "./running-task.js";
 
 const ONLY_WARNS = /--unhandled-rejections[= ](warn|none)/;
@@ -39,7 +42,37 @@ function settle(error: unknown): void {
 		code: "SKEIN_TASK_UNAWAITED",
 		detail: inspect(error),
 	});
-	if (task === undefined) parentPort?.postMessage(LEAVES);
+	if (task !== undefined) return;
+	failCreation(error);
+	if (importing === undefined) leave();
+	else importing(error);
+}
+
+const leave = (): void => parentPort?.postMessage(LEAVES);
+
+/** How long an import may go on after an error of no task, which need not be its own. */
+const IMPORT_GRACE_MS = 3_000;
+
+/** Gets the errors of no task while the thread imports a module. */
+let importing: ((error: unknown) => void) | undefined;
+
+/**
+ * Rejects if an error of no task occurs and the import does not finish soon. Until then the thread is not replaced: its call
+ * would go to the next thread, where the same would happen.
+ */
+export function watchImport<T>(imported: Promise<T>): Promise<T> {
+	let timer: Timer | undefined;
+	const failed = new Promise<never>((_, reject) => {
+		importing = (error) => {
+			timer ??= realClock.schedule(IMPORT_GRACE_MS, () => reject(error));
+		};
+	});
+	return Promise.race([imported, failed]).finally(() => {
+		importing = undefined;
+		timer?.cancel();
+		// By then the call that waits for the module has started.
+		if (timer !== undefined) nextTurn(leave);
+	});
 }
 
 /** Ends the thread because of an error in Skein's own code, after which the thread could not go on. */

@@ -36,6 +36,7 @@ import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } fr
 import { currentTaskStore, RunningTask, type TaskHost } from "./running-task.js";
 import { type MeasuredTasks, TaskMemory } from "./task-memory.js";
 import { endOf, TaskWaits } from "./task-waits.js";
+import { checkExitCode } from "./thread-only-state.js";
 
 export interface TasksOptions {
 	/** The name of the node. */
@@ -137,7 +138,7 @@ export class Tasks {
 				result = task.enter(() => invoke(task, fn, fn.codec.decodeArguments(findPayload(frame), typed)));
 			else result = currentTaskStore.run(task, invoke, task, fn, fn.codec.decodeArguments(findPayload(frame), typed));
 		} catch (error) {
-			task.end();
+			this.#end(task);
 			this.#replies.threw(call, error, this.#elapsed(before));
 			this.#ended();
 			return;
@@ -151,7 +152,7 @@ export class Tasks {
 			if (this.#isLimited(fn)) this.#tellWaits(task);
 		} else {
 			this.#estimate.learn(target, microseconds);
-			task.end();
+			this.#end(task);
 			this.#replies.ok(call, result, codec, microseconds);
 		}
 		this.#ended();
@@ -200,6 +201,11 @@ export class Tasks {
 	withdrawn(call: number): void {
 		this.kept.forget(call);
 		this.#replies.bare(FrameKind.cancelled, call, 0);
+	}
+
+	#end(task: RunningTask): void {
+		task.end();
+		if (!this.#readsInside) checkExitCode(task.function);
 	}
 
 	/** Called when the call that was started last has something to report. */
@@ -295,7 +301,7 @@ export class Tasks {
 		}
 		this.#running.delete(task.call);
 		this.kept.forget(task.call);
-		task.end();
+		this.#end(task);
 		this.aborting.delete(task);
 		if (task.aborted) this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
 		return !task.aborted;

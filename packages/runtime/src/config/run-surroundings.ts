@@ -11,6 +11,8 @@ export interface Surroundings {
 	readonly args: readonly string[];
 	/** Absent until the program has written a record. */
 	readonly env?: NodeJS.ProcessEnv;
+	readonly cwd?: string;
+	readonly umask?: number;
 }
 
 /** The keys of the orders that name the file. Their values are `descriptor:inode`. */
@@ -52,7 +54,7 @@ let published = "";
 export function publishSurroundings(): void {
 	const file = findSurroundings("writeSurroundings");
 	if (file === undefined) return;
-	const record = { args: process.argv.slice(2), env: process.env };
+	const record = { args: process.argv.slice(2), env: process.env, cwd: process.cwd(), umask: process.umask() };
 	if (JSON.stringify(record) !== published) published = append(file, record);
 }
 

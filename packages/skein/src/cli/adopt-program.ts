@@ -15,7 +15,9 @@ export function adoptProgram(): ResolvedConfig["programArgs"] {
 	const file = findSurroundings("readSurroundings");
 	if (file === undefined) return undefined;
 	const inherited = { ...process.env };
-	const adopt = ({ args, env = inherited }: Surroundings): readonly string[] => {
+	const adopt = ({ args, env = inherited, cwd = process.cwd(), umask }: Surroundings): readonly string[] => {
+		if (umask !== undefined) process.umask(umask);
+		if (cwd !== process.cwd()) warnOfDirectory(cwd);
 		for (const name of Object.keys({ ...inherited, ...env })) {
 			if (PER_PROCESS.test(name) || env[name] === inherited[name]) continue;
 			// `TZ` takes effect only if the main thread sets it.
@@ -33,4 +35,13 @@ export function adoptProgram(): ResolvedConfig["programArgs"] {
 		const surroundings = readSurroundings(file);
 		return surroundings.env === undefined ? adoptLater() : adopt(surroundings);
 	};
+}
+
+/** The node does not follow, because the relative paths of its stores would then name other files. */
+function warnOfDirectory(ofProgram: string): void {
+	const what = `the program has changed its working directory to ${ofProgram}, but functions on this node run in ${process.cwd()}`;
+	process.emitWarning(`${what}. Pass absolute paths to them, or start \`skein run\` in that directory`, {
+		type: "SkeinWarning",
+		code: "SKEIN_NODE_SURROUNDINGS",
+	});
 }

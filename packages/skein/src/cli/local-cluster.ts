@@ -215,12 +215,26 @@ async function keepNode(name: string, launch: (address?: string) => ChildProcess
 const causeOf = (code: number | null, signal: NodeJS.Signals | null): string =>
 	signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
 
-/** Asks the process to end, and kills it after three seconds. */
+const KILL_AFTER_MS = 3_000;
+/** For a node whose threads have values to dispose of. It covers their own timeout, after which they warn. */
+const KILL_DISPOSING_AFTER_MS = 8_000;
+
+/** Asks the process to end, and kills it if it does not. */
 async function end(child: ChildProcess): Promise<void> {
 	if (child.exitCode !== null || child.signalCode !== null) return;
 	const exited = once(child, "exit");
 	child.kill("SIGTERM");
-	const insist = realClock.schedule(3_000, () => child.kill("SIGKILL"));
+	let insist = realClock.schedule(KILL_AFTER_MS, () => child.kill("SIGKILL"));
+	child.on("message", ({ needsTime }: { needsTime?: boolean }) => {
+		if (needsTime !== true || child.exitCode !== null || child.signalCode !== null) return;
+		insist.cancel();
+		insist = realClock.schedule(KILL_DISPOSING_AFTER_MS, () => {
+			printError(
+				"skein: killing a node that has not finished disposing of its threadLocal values or writing its files",
+			);
+			child.kill("SIGKILL");
+		});
+	});
 	await exited;
 	insist.cancel();
 }

@@ -4,6 +4,7 @@ import "../internal/control.js";
 import { spawn } from "node:child_process";
 import { type Clock, KeepAlive, parseDuration, realClock } from "@skein/kernel";
 import { takeOrders } from "@skein/macros";
+import { threadsNeedTime } from "@skein/pool";
 import { outliveOutput, tellLogs } from "@skein/pool/thread";
 import { GpuService, readGpus } from "@skein/process/gpus";
 import { Runtime, type SkeinConfig } from "@skein/runtime";
@@ -86,6 +87,9 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	process.send?.({ ready: runtime.address });
 	alive.hold();
 	const told = await stop;
+	// `skein run` then waits longer before it kills the node.
+	if (programArgs !== undefined && process.connected && threadsNeedTime())
+		process.send?.({ needsTime: true }, () => undefined);
 	const heard = manager.stopping();
 	const why = told === "disconnect" ? "its parent process exited" : `it received ${told}`;
 	sayInLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });

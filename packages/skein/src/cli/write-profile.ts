@@ -25,7 +25,11 @@ export function profileFile(wanted: string | undefined): string {
 /** @param print prints one line of the summary */
 export function writeProfile(threads: readonly ThreadProfile[], file: string, print: (line: string) => void): void {
 	const profile = mergeProfiles(threads);
-	writeFileSync(file, JSON.stringify(profile));
+	try {
+		writeFileSync(file, JSON.stringify(profile));
+	} catch (cause) {
+		throw new UsageError(`cannot write ${file}: ${(cause as Error).message}`, { cause });
+	}
 	printTable(hottestFunctions(profile, HOTTEST).map(rowOf), print);
 	const nodes = new Set(threads.map(({ node }) => node));
 	print(`\nwrote ${file}: ${countOf(threads.length, "thread")} in ${countOf(nodes.size, "process", "es")}`);

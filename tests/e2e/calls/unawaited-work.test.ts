@@ -1,0 +1,76 @@
+/** Tests what becomes of writes and errors in a worker thread that no task waits for. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { describe, expect, it, vi } from "vitest";
+import { userProject } from "../../support/user-project.js";
+
+vi.setConfig({ testTimeout: 60_000 });
+
+const WRITES = `import { randomBytes } from "node:crypto";
+import { createWriteStream } from "node:fs";
+import { appendFile } from "node:fs/promises";
+import { PassThrough } from "node:stream";
+import { createGzip } from "node:zlib";
+import { createRuntime, distributed } from "skein";
+export const save = distributed((name) => {
+	const idle = new PassThrough();
+	idle.pipe(createWriteStream(name + ".log"));
+	idle.write("open");
+	const gzip = createGzip();
+	gzip.pipe(createWriteStream(name + ".gz"));
+	gzip.end(randomBytes(3e6));
+	void appendFile(name + ".txt", "a").then(() => appendFile(name + ".txt", "b"));
+});
+const end = process.argv[2];
+const runtime = await createRuntime({ pool: { threads: 1, ...(end === "recycled" && { recycle: { tasks: 1 } }) } });
+await runtime.spawnFn(save, "first");
+if (end === "recycled") await runtime.spawnFn(save, "second");
+if (end === "shut down") await runtime.shutdown().then(() => process.exit());
+`;
+
+it.each(["left behind", "shut down", "recycled"])(
+	"a thread that is %s first finishes its writes to files",
+	async (end) => {
+		using project = userProject({ "app.js": WRITES });
+		expect(await project.node("app.js", end)).toMatchObject({ code: 0, stderr: "" });
+		const read = (name: string): Buffer => readFileSync(join(project.folder, name));
+		expect([gunzipSync(read("first.gz")).length, `${read("first.txt")}`, `${read("first.log")}`]).toEqual([
+			3e6,
+			"ab",
+			"open",
+		]);
+	},
+);
+
+describe("an uncaught error of no task", () => {
+	const program = (body: string) => ({
+		"app.js": `import { createRuntime } from "skein";
+import { job } from "./jobs.js";
+const runtime = await createRuntime({ pool: { threads: 1 } });
+${body}`,
+	});
+	const IMPORTS =
+		'import { isMainThread } from "node:worker_threads";\nimport { distributed, threadLocal } from "skein";\n';
+	const NEVER = 'new Promise(() => setImmediate(() => { throw new Error("refused"); }))';
+	const CALL = "await runtime.spawnFn(job).catch((error) => console.log(error.code, error.message));";
+
+	it("fails the calls that wait for the threadLocal that has caused it", async () => {
+		const jobs = `${IMPORTS}const db = threadLocal(() => ${NEVER});\nexport const job = distributed(() => db.get());`;
+		using project = userProject({ ...program(CALL), "jobs.js": jobs });
+		expect(await project.node("app.js")).toMatchObject({ code: 0, stdout: "undefined refused\n" });
+	});
+
+	it("fails the call whose module never finishes loading", async () => {
+		const jobs = `${IMPORTS}export const job = distributed(() => 1);\nif (!isMainThread) await ${NEVER};`;
+		using project = userProject({ ...program(CALL), "jobs.js": jobs });
+		expect((await project.node("app.js")).stdout).toMatch(/^SKEIN_FUNCTION_LOAD .*jobs\.js failed: refused\n$/);
+	});
+
+	it("does not fail a call whose module loads nevertheless", async () => {
+		const later = `${NEVER}; await new Promise((resolve) => setTimeout(resolve, 50));`;
+		const jobs = `${IMPORTS}export const job = distributed(() => 1);\nif (!isMainThread) { ${later} }`;
+		using project = userProject({ ...program("console.log(await runtime.spawnFn(job));"), "jobs.js": jobs });
+		expect((await project.node("app.js")).stdout).toBe("1\n");
+	});
+});
