@@ -6,10 +6,10 @@
  * A3  if the syntax does not tell whether an action depends on the arguments, threads run it, and a warning names it.
  */
 import type { CallExpression, Expression } from "oxc-parser";
-import { readsArguments } from "../diagnose/find-surroundings.js";
 import { field, forEachChild, isNode, type SyntaxNode, syntaxText, unwrapExpression } from "../source/syntax-node.js";
 import { calledMember, isOnce } from "./calls.js";
 import { DESCRIBES } from "./choose-units.js";
+import { readsArguments } from "./process-reads.js";
 import { isInert, type SliceUnit } from "./slice-unit.js";
 import { ArgumentValues } from "./without-arguments.js";
 

@@ -55,6 +55,12 @@ export class LaneBooks {
 		} else this.keyed += 1;
 	}
 
+	/** Only calls that run here count towards recycling. Otherwise a call that moves between starting threads would use them up. */
+	protected movedAway(call: PoolCall): PoolCall {
+		if (this.quota !== NO_QUOTA) this.quota += 1;
+		return call;
+	}
+
 	protected begun(call: PoolCall): void {
 		this.backlog -= call.estimate;
 		this.waiting -= 1;

@@ -37,7 +37,6 @@ import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
 import { LaneBooks, wishToKeep } from "./lane-books.js";
 import type { MemoryLimits } from "./memory-limits.js";
-import { NO_QUOTA } from "./recycler.js";
 import type { RunTimeouts } from "./run-timeouts.js";
 import { type TakeCall, UnstartedFrames } from "./unstarted-frames.js";
 
@@ -183,11 +182,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	yieldHalf(other: Lane, room: number, mayMove: (call: PoolCall, moved: number) => boolean): void {
 		if (this.movable === 0) return;
 		const count = Math.min(room, Math.ceil(this.movable / 2));
-		this.#unstarted.takeNewest(count, mayMove, (call, frame) => {
-			// Only calls that run here count towards recycling. Otherwise a call that moves between starting threads would use them up.
-			if (this.quota !== NO_QUOTA) this.quota += 1;
-			other.call(call, frame, false);
-		});
+		this.#unstarted.takeNewest(count, mayMove, (call, frame) => other.call(this.movedAway(call), frame, false));
 	}
 
 	/** Takes back all calls that the thread has not started and that another one can run. */
