@@ -17,7 +17,7 @@ import { signalValue, unheardSignal } from "../internal/job-desk.js";
 import { configFlags, listOf, parseFlags, UsageError, unknownWord, wholeNumber } from "./parse-flags.js";
 import { printTable, truncate } from "./printing.js";
 import { askQueue, writeJournalLine } from "./stored-runs.js";
-import { plainText, print, printError, printJson, printValue } from "./terminal.js";
+import { plainText, print, printError, printJson, printJsonWithNotes, printValue } from "./terminal.js";
 
 const FLAGS = {
 	...configFlags(),
@@ -87,7 +87,7 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 		const value = holds === "arguments" ? valueBytes.toArguments(body) : body.length > 0 && valueBytes.toValue(body);
 		const journal = journalLines(await runControl.journal(queue, run));
 		const shown = { ...withoutBody(run), ...(holds === "nothing" ? {} : { [holds]: value }) };
-		if (json) printJson({ ...shown, ...(journal.length === 0 ? {} : { journal }) }, 2);
+		if (json) printJsonWithNotes({ ...shown, ...(journal.length === 0 ? {} : { journal }) }, 2);
 		else {
 			printValue(shown);
 			for (const line of journal) print(writeJournalLine(line));

@@ -39,7 +39,7 @@ export const writeJournalLine = ({ at, what, name, ...outcome }: JournalLine): s
 	const [how, result] = "error" in outcome ? ["failed with", outcome.error] : ["returned", outcome.value];
 	const text =
 		result instanceof Error
-			? `${result.name}: ${result.message}`
+			? `${result.name}: ${result.message.replace(/\n\s*/g, " ")}`
 			: formatValue(result, { breakLength: Number.POSITIVE_INFINITY });
 	return plainText(`${at}  ${what} ${truncate(name)} ${what === "sleep" ? "ended" : `${how} ${text}`}`);
 };

@@ -3,6 +3,7 @@
  * control characters in them are escaped. File contents and the output of programs do not pass through this module.
  */
 import { inspect } from "node:util";
+import { hasCycle } from "@skein/codec";
 import { inJson } from "@skein/gateway/json";
 import { UsageError } from "./parse-flags.js";
 
@@ -24,6 +25,18 @@ export function printJson(value: unknown, indent?: number | string): void {
 		if (!(cause instanceof Error && /circular|call stack/.test(cause.message))) throw cause;
 		throw new UsageError("the value has a cycle, which JSON cannot represent; leave out --json to see it", { cause });
 	}
+}
+
+/** Like `printJson`, but if the value has a cycle, each object that occurs again is written as the note `"[cycle]"`. */
+export function printJsonWithNotes(value: unknown, indent?: number): void {
+	const seen = hasCycle(value) ? new Set<unknown>() : undefined;
+	function withNotes(this: Readonly<Record<string, unknown>>, key: string, written: unknown): unknown {
+		const own = this[key];
+		if (seen?.has(own)) return "[cycle]";
+		if (typeof own === "object" && own !== null) seen?.add(own);
+		return toJsonForm.call(this, key, written);
+	}
+	print(JSON.stringify(value, withNotes, indent));
 }
 
 /** Scripts read the `data` of a `Buffer` and the own fields of an error, which the gateway's forms do not have. */
