@@ -55,7 +55,7 @@ export function encodeAny(encoding: Encoding, value: unknown): void {
 			writeNumber(encoding.writer, value);
 			break;
 		case "string":
-			if (value.length > LONG_TEXT) encoding.claim(value.length);
+			if (value.length > LONG_TEXT) encoding.claimText(value.length);
 			writeText(encoding.writer, value);
 			break;
 		case "object":

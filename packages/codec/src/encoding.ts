@@ -52,6 +52,8 @@ export class Encoding {
 	graph: Numbering | undefined = undefined;
 	/** In a graph, the values of kinds whose parts are being written. */
 	openKinds: Set<unknown> | undefined = undefined;
+	/** False if a thrown value keeps its notes, and is not written a second time to carry what they stand for. */
+	repairsLosses = true;
 	/** How often `noteLoss` was called. */
 	losses = 0;
 	/** Set once a lenient encoding has found a cycle. `seen` has the containers that came after the limit of visits. */
@@ -149,6 +151,12 @@ export class Encoding {
 	/** Throws if `bytes` more bytes would exceed the limit. */
 	claim(bytes: number): void {
 		if (this.writer.position - this.start + bytes > this.limits.maxBytes) throw this.tooLarge();
+	}
+
+	/** Like `claim`, for a long text. Each lap through a cycle would copy it, as it would a buffer. */
+	claimText(length: number): void {
+		this.claim(length);
+		this.noteBuffer(length);
 	}
 
 	tooDeep(): Refusal {

@@ -42,7 +42,7 @@ export function writeError(encoding: Encoding, error: Error): void {
 	const extras = hiddenFields(encoding, error);
 	const { hiddenBytes } = encoding;
 	const lossy = writeErrorBody(encoding, error, { keys, extras });
-	if (lossy.length > 0 && depth === 1) {
+	if (lossy.length > 0 && depth === 1 && encoding.repairsLosses) {
 		// The extras of the thrown error itself carry what its fields have lost, also in errors further down.
 		const whole = lossy.map((key) => ({ key, value: fieldOf(error, key), enumerable: !isHidden(error, key) }));
 		const rewrite = (all: readonly ExtraField[]): void => {

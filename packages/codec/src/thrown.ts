@@ -37,12 +37,26 @@ const KEPT_TEXT = 4096;
  * stack, cause and own fields. Never throws, unless memory runs out.
  */
 export function encodeError(writer: ByteWriter, error: unknown, limits: CodecLimits = defaultCodecLimits): void {
+	append(writer, error, { limits, repairsLosses: true });
+}
+
+/** Like `encodeError`, but cycles and the like only become notes. That can halve the size. */
+export function encodeErrorWithNotes(writer: ByteWriter, error: unknown): void {
+	append(writer, error, { limits: defaultCodecLimits, repairsLosses: false });
+}
+
+function append(
+	writer: ByteWriter,
+	error: unknown,
+	{ limits, repairsLosses }: { readonly limits: CodecLimits; readonly repairsLosses: boolean },
+): void {
 	const { position, busy } = writer;
 	for (const attempt of [encodeWhole, encodeBare, encodeNote]) {
 		writer.busy = true;
 		writer.position = position;
 		try {
 			const encoding = new Encoding(writer, { limits, lenient: true, encode: encodeAny });
+			encoding.repairsLosses = repairsLosses;
 			attempt(encoding, error);
 			encoding.claim(0);
 			break;
@@ -68,7 +82,7 @@ export function decodeError(bytes: Uint8Array, start: number, end: number, limit
  */
 function encodeWhole(encoding: Encoding, thrown: unknown): void {
 	encodeAny(encoding, thrown);
-	if (encoding.losses === 0) return;
+	if (encoding.losses === 0 || !encoding.repairsLosses) return;
 	const isInstance = findClassOf(thrown as object) !== undefined;
 	if (!isInstance && (thrown instanceof Error || types.isNativeError(thrown))) return;
 	const prototype: unknown = Object.getPrototypeOf(thrown);

@@ -105,6 +105,13 @@ describe("a value with cycles", () => {
 		expect(own.attachments).toHaveLength(1);
 		expect(copies.mock.calls.length).toBeLessThan(8);
 	});
+	it("does not copy a long text for each lap", () => {
+		const own = new ByteWriter();
+		const page: Loose = { text: "x".repeat(1 << 20) };
+		page.self = page;
+		encodeValue(own, page, "result");
+		expect(own.bytes.length).toBeLessThan(10 << 20);
+	});
 	it("is refused with the path to what cannot be sent", () => {
 		const root: Loose = { self: undefined, list: [new Map([["key", { onDone() {} }]])] };
 		root.self = root;

@@ -6,7 +6,15 @@
  * steps. Records of later versions are refused, so that an older node leaves them to others.
  */
 
-import { ByteWriter, decodeArguments, decodeValue, encodeArguments, encodeError, encodeValue } from "@skein/codec";
+import {
+	ByteWriter,
+	decodeArguments,
+	decodeValue,
+	encodeArguments,
+	encodeError,
+	encodeErrorWithNotes,
+	encodeValue,
+} from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 
 const RECORD_VERSION = 3;
@@ -57,13 +65,19 @@ const write = (encode: (writer: ByteWriter) => void): Uint8Array => {
 	return writer.bytes.slice(0, writer.position);
 };
 
+/** A NATS server takes 1 MiB by default. It is better to store an error without its cycles than to fail its run. */
+const LARGE_ERROR_BYTES = 1_000_000;
+
 /** Encodes values for the queue, in the generic encoding and without separate buffers. */
 export const valueBytes = {
 	/** @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
 	ofArguments: (args: readonly unknown[]): Uint8Array => write((writer) => encodeArguments(writer, args)),
 	/** @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
 	ofResult: (value: unknown): Uint8Array => write((writer) => encodeValue(writer, value, "result")),
-	ofError: (error: unknown): Uint8Array => write((writer) => encodeError(writer, error)),
+	ofError(error: unknown): Uint8Array {
+		const whole = write((writer) => encodeError(writer, error));
+		return whole.length <= LARGE_ERROR_BYTES ? whole : write((writer) => encodeErrorWithNotes(writer, error));
+	},
 	toArguments: (bytes: Uint8Array): unknown[] => decodeArguments(bytes, 0, bytes.length),
 	/** Decodes both results and errors. */
 	toValue: (bytes: Uint8Array): unknown => decodeValue(bytes, 0, bytes.length),

@@ -68,3 +68,15 @@ it.each([
 	expect(() => readRecord(Buffer.from(text))).toThrow(named);
 	expect(() => readRecord(Buffer.from(text))).toThrow(expect.objectContaining({ code: "SKEIN_DURABLE_FORMAT" }));
 });
+
+it("a thrown value is stored with notes for its cycles if it would otherwise be too large for NATS", () => {
+	const stored = (size: number, thrown: object): unknown => {
+		const response: Record<string, unknown> = { body: "x".repeat(size) };
+		response.self = response;
+		const bytes = valueBytes.ofError(Object.assign(thrown, { response }));
+		expect(bytes.length).toBeLessThan(1_000_000);
+		return (valueBytes.toValue(bytes) as { response: typeof response }).response.self;
+	};
+	expect([stored(700_000, new Error("x")), stored(700_000, {})]).toEqual(["[cycle]", "[cycle]"]);
+	expect(stored(400_000, new Error("x"))).toBeTypeOf("object");
+});
