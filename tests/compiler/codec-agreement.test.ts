@@ -281,7 +281,7 @@ it("generated code is of Latin-1 characters, whatever its types are made of", ()
 
 it("generated code of another version of the encoding is refused with what to do", () => {
 	const factory = (() => ({ version: 99 })) as unknown as CodecFactory;
-	expect(() => createFunctionCodec("p/f", factory)).toThrow(/version 99 .* version 2; build it again/);
+	expect(() => createFunctionCodec("p/f", factory)).toThrow(/version 99 .* version 2; rebuild it/);
 });
 
 it("generated code of the first encoding, as programs have it that were built earlier, goes on", () => {

@@ -22,7 +22,7 @@ it("warnings say which node was outvoted, and that there were too few nodes", as
 		await using cluster = createTestCluster({ nodes: 4 });
 		const sum = (replicas: number) =>
 			cluster.program.run(() => diffuse(squares, [1, 2, 3, 4, 5, 6, 7, 8], { replicas }));
-		const outvoted = expect.stringMatching(/^diffuse: node-2 was outvoted: .* is [1-8]$/);
+		const outvoted = expect.stringMatching(/^diffuse: node-2 was outvoted: .* for [1-8] of its pieces$/);
 
 		expect(await sum(3)).toEqual({ square: 204 });
 		expect(warn.mock.calls.map(([message]) => message)).toEqual([outvoted]);
