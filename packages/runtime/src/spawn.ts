@@ -12,7 +12,7 @@ import type { Spawner } from "./spawner.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
 
 // The nodes of `skein run` may resume stored work before the program starts a runtime. The top of its entry runs in this turn.
-if (findOrders() !== undefined) setImmediate(publishSurroundings);
+if (findOrders() !== undefined) setImmediate(publishSurroundings, false);
 
 /**
  * Runs a distributed function where the scheduler places it: on a thread of this node, or on another node.

@@ -61,6 +61,31 @@ ${body}`,
 		expect(await project.node("app.js")).toMatchObject({ code: 0, stdout: "undefined refused\n" });
 	});
 
+	it("gives an actor new values in place of the one that has caused it, and of those made from that", async () => {
+		const jobs = `import { once } from "node:events";
+import { actor, threadLocal } from "skein";
+let made = 0;
+const db = threadLocal(() => {
+	let reset;
+	void new Promise((resolve) => { reset = resolve; }).then(() => setImmediate(() => { throw new Error("reset"); }));
+	return { id: ++made, reset };
+}, ({ id }) => console.log("closed", id));
+const orders = threadLocal(async () => ({ db: await db.get() }));
+export class Cart {
+	async read() {
+		const first = (await orders.get()).db;
+		first.reset();
+		await once(process, "warning");
+		return [first.id, (await orders.get()).db.id];
+	}
+}
+actor(Cart, { id: "app/Cart", module: import.meta.url });`;
+		const call = 'import { actorOf } from "skein";\nconsole.log(...(await actorOf(Cart, "ann").read()));';
+		using project = userProject({ "app.js": `import { Cart } from "./jobs.js";\n${call}`, "jobs.js": jobs });
+		const { stdout, stderr } = await project.node("app.js");
+		expect(stdout, stderr).toBe("1 2\nclosed 2\nclosed 1\n");
+	});
+
 	it("fails the call whose module never finishes loading", async () => {
 		const jobs = `${IMPORTS}export const job = distributed(() => 1);\nif (!isMainThread) await ${NEVER};`;
 		using project = userProject({ ...program(CALL), "jobs.js": jobs });

@@ -4,6 +4,8 @@
  * V1  a value is made and disposed of outside of any task, and without the asynchronous context of whoever asked first.
  * V2  values are disposed of in the reverse order in which they became ready, so a value can use those that it was made from.
  * V3  disposal ends after DISPOSE_TIMEOUT_MS. A value that takes more than half of the remaining time does not delay the next.
+ * V4  after an uncaught error of a value, `get` makes a new one, and so it does for the values that were made from it. This matters
+ *     to actors, which stay in a thread that was replaced. The old values are disposed of later, because tasks may still use them.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { inspect } from "node:util";
@@ -29,25 +31,34 @@ export interface LocalDefinition {
 interface LocalValue {
 	readonly promise: Promise<unknown>;
 	ready?: { readonly value: unknown };
+	/** The definitions whose `create` has asked for this value. */
+	readonly users: Set<LocalDefinition>;
 }
 
-type Fail = (error: unknown) => void;
+/** How long a value that has failed is kept for the tasks that have it already. */
+const FAILED_VALUE_MS = 60_000;
+
+interface Creation {
+	readonly definition: LocalDefinition;
+	fail(error: unknown): void;
+}
+
 type Enter = <T>(body: () => T) => T;
 
 const withoutContext: Enter = AsyncLocalStorage.snapshot();
-const owning = new AsyncLocalStorage<{ readonly values: LocalValues; readonly fail: Fail | undefined }>();
+const owning = new AsyncLocalStorage<{ readonly values: LocalValues; readonly creation: Creation | undefined }>();
 
 /** The values whose `create` or `dispose` has led to the calling code. */
 export const findOwningValues = (): LocalValues | undefined => owning.getStore()?.values;
 
-/** Called with an uncaught error. If a `create` that has not finished has led to it, that fails, because it may be waiting for what has failed. */
-export const failCreation = (error: unknown): void => owning.getStore()?.fail?.(error);
+/** Called with an uncaught error. If a `create` has led to it, its value is given up (V4). One that has not finished fails, because it may wait for what has failed. */
+export const failCreation = (error: unknown): void => owning.getStore()?.creation?.fail(error);
 
 export class LocalValues implements ValueHolder {
 	/** The child processes that `create` has started and that still run. They get SIGTERM after disposal. */
 	readonly programs = new Set<number>();
 	readonly #values = new Map<LocalDefinition, LocalValue>();
-	readonly #enter: <T>(body: () => T, fail?: Fail) => T;
+	readonly #enter: <T>(body: () => T, creation?: Creation) => T;
 	/** The word that tells the host of a worker thread whether there is something to dispose of. */
 	#holds: Int32Array | undefined;
 	#disposing: Promise<void> | undefined;
@@ -55,7 +66,7 @@ export class LocalValues implements ValueHolder {
 
 	/** @param enter runs code on a simulated node */
 	constructor(enter: Enter = (body) => body()) {
-		this.#enter = (body, fail) => withoutContext(() => enter(() => owning.run({ values: this, fail }, body)));
+		this.#enter = (body, creation) => withoutContext(() => enter(() => owning.run({ values: this, creation }, body)));
 	}
 
 	get isEmpty(): boolean {
@@ -64,13 +75,18 @@ export class LocalValues implements ValueHolder {
 
 	get(definition: LocalDefinition): Promise<unknown> {
 		const known = this.#values.get(definition);
+		const user = owning.getStore()?.creation?.definition;
+		if (user !== undefined) known?.users.add(user);
 		if (known !== undefined) return known.promise;
 		if (this.#isEnding) {
 			const message = `${nameOf(definition)} has no value, because its thread is ending`;
 			return Promise.reject(new SkeinError("SKEIN_RUNTIME_CLOSED", message));
 		}
 		this.#hold(true);
-		const made: LocalValue = { promise: this.#create(definition) };
+		const made: LocalValue = {
+			promise: this.#create(definition, () => this.#values.get(definition) === made && this.#giveUp(definition)),
+			users: new Set(user === undefined ? [] : [user]),
+		};
 		this.#values.set(definition, made);
 		const forget = (): boolean => this.#values.get(definition) === made && this.#values.delete(definition);
 		made.promise.then((value) => {
@@ -133,12 +149,27 @@ export class LocalValues implements ValueHolder {
 		this.#hold(false);
 	}
 
-	#create(definition: LocalDefinition): Promise<unknown> {
+	#giveUp(definition: LocalDefinition): void {
+		const made = this.#values.get(definition);
+		if (made?.ready === undefined || this.#disposing !== undefined) return;
+		// Under a key that nobody asks for, the value keeps its place in the order of disposal.
+		const hidden = { ...definition };
+		const entries = [...this.#values];
+		this.#values.clear();
+		for (const [key, value] of entries) this.#values.set(key === definition ? hidden : key, value);
+		for (const user of made.users) this.#giveUp(user);
+		realClock.schedule(FAILED_VALUE_MS, () => {
+			this.close(hidden).catch((error: unknown) => warnOfFailure(hidden, error));
+		});
+	}
+
+	#create(definition: LocalDefinition, onUncaught: () => void): Promise<unknown> {
 		return new Promise((resolve, reject) => {
 			let hasFailed = false;
-			const fail: Fail = (error) => {
+			const fail = (error: unknown): void => {
 				hasFailed = true;
 				reject(error);
+				onUncaught();
 			};
 			// Nobody gets a value that becomes ready after the failure.
 			const deliver = (value: unknown): unknown => (hasFailed ? definition.dispose?.(value) : resolve(value));
@@ -146,7 +177,7 @@ export class LocalValues implements ValueHolder {
 				Promise.resolve()
 					.then(() => definition.create())
 					.then(deliver, reject);
-			this.#enter(create, fail).catch((error: unknown) => warnOfFailure(definition, error));
+			this.#enter(create, { definition, fail }).catch((error: unknown) => warnOfFailure(definition, error));
 		});
 	}
 

@@ -11,6 +11,8 @@ export interface Surroundings {
 	readonly args: readonly string[];
 	/** Absent until the program has written a record. */
 	readonly env?: NodeJS.ProcessEnv;
+	/** True if the program had started a runtime. */
+	readonly hasRuntime?: boolean;
 	readonly cwd?: string;
 	readonly umask?: number;
 }
@@ -49,12 +51,20 @@ export function findSurroundings(role: Role): number | undefined {
 }
 
 let published = "";
+let hasRuntime = false;
 
 /** Does nothing unless `skein run` has started nodes for this program. */
-export function publishSurroundings(): void {
+export function publishSurroundings(startsRuntime: boolean): void {
 	const file = findSurroundings("writeSurroundings");
 	if (file === undefined) return;
-	const record = { args: process.argv.slice(2), env: process.env, cwd: process.cwd(), umask: process.umask() };
+	hasRuntime ||= startsRuntime;
+	const record = {
+		args: process.argv.slice(2),
+		env: process.env,
+		hasRuntime,
+		cwd: process.cwd(),
+		umask: process.umask(),
+	};
 	if (JSON.stringify(record) !== published) published = append(file, record);
 }
 

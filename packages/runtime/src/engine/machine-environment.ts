@@ -55,7 +55,7 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		throw new SkeinError("SKEIN_CONFIG_INVALID", NO_THREADS);
 	}
 	warnOfSystem();
-	publishSurroundings();
+	publishSurroundings(true);
 	const time = { clock: realClock, random: realRandom };
 	const program = programFiles(config.program);
 	nameOffered();

@@ -1,4 +1,5 @@
 /** Gives a node of `skein run` the arguments and the environment of its program, just before the node's threads start. */
+import { readFileSync, statSync } from "node:fs";
 import { realClock, wait } from "@skein/kernel";
 import { findSurroundings, type ResolvedConfig, readSurroundings, type Surroundings } from "@skein/runtime/config";
 
@@ -11,7 +12,7 @@ const TIMEOUT_MS = 10_000;
 const POLL_MS = 20;
 
 /** Undefined if `skein run` has not started this process. Call this before the node changes its own environment. */
-export function adoptProgram(): ResolvedConfig["programArgs"] {
+export function adoptProgram(entries: readonly string[]): ResolvedConfig["programArgs"] {
 	const file = findSurroundings("readSurroundings");
 	if (file === undefined) return undefined;
 	const inherited = { ...process.env };
@@ -26,22 +27,48 @@ export function adoptProgram(): ResolvedConfig["programArgs"] {
 		}
 		return args;
 	};
+	const adoptNow = (): readonly string[] => {
+		const surroundings = readSurroundings(file);
+		if (surroundings.hasRuntime !== true) warnOfLaterVariables(file, surroundings.env ?? inherited);
+		return adopt(surroundings);
+	};
+	const isReady = (): boolean => {
+		const { env, hasRuntime } = readSurroundings(file);
+		return hasRuntime === true || (env !== undefined && !entries.some(setsVariables));
+	};
 	const adoptLater = async (): Promise<readonly string[]> => {
 		const deadline = realClock.now() + TIMEOUT_MS;
-		while (readSurroundings(file).env === undefined && realClock.now() < deadline) await wait(realClock, POLL_MS);
-		return adopt(readSurroundings(file));
+		while (!isReady() && realClock.now() < deadline) await wait(realClock, POLL_MS);
+		return adoptNow();
 	};
-	return () => {
-		const surroundings = readSurroundings(file);
-		return surroundings.env === undefined ? adoptLater() : adopt(surroundings);
-	};
+	return () => (isReady() ? adoptNow() : adoptLater());
 }
+
+const SETS_VARIABLES = /process\.env(?:\.\w+|\[.*\])\s*(?:\?\?|\|\|)?=(?!=)|assign\(\s*process\.env/;
+
+/** Such an entry may first await the values. The node waits only for these, because other programs may never start a runtime. */
+const setsVariables = (entry: string): boolean =>
+	statSync(entry, { throwIfNoEntry: false })?.isFile() === true && SETS_VARIABLES.test(readFileSync(entry, "utf8"));
+
+/** Waits until the program starts a runtime, and names the variables that it has set by then and that the threads lack. */
+function warnOfLaterVariables(file: number, adopted: NodeJS.ProcessEnv): void {
+	realClock.schedule(10 * POLL_MS, () => {
+		const { env = {}, hasRuntime } = readSurroundings(file);
+		if (hasRuntime !== true) return warnOfLaterVariables(file, adopted);
+		const names = Object.keys(env).filter((name) => !PER_PROCESS.test(name) && env[name] !== adopted[name]);
+		if (names.length === 0) return;
+		const why = "this node had started its threads for stored work or another caller";
+		warn(
+			`functions do not see ${names.join(", ")}: when the program set them, ${why}. Set them with --env-file or in the shell`,
+		);
+	});
+}
+
+const warn = (message: string): void =>
+	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_NODE_SURROUNDINGS" });
 
 /** The node does not follow, because the relative paths of its stores would then name other files. */
 function warnOfDirectory(ofProgram: string): void {
 	const what = `the program has changed its working directory to ${ofProgram}, but functions on this node run in ${process.cwd()}`;
-	process.emitWarning(`${what}. Pass absolute paths to them, or start \`skein run\` in that directory`, {
-		type: "SkeinWarning",
-		code: "SKEIN_NODE_SURROUNDINGS",
-	});
+	warn(`${what}. Pass absolute paths to them, or start \`skein run\` in that directory`);
 }

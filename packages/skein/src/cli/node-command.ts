@@ -13,7 +13,7 @@ import { sayInLog } from "@skein/runtime/seam";
 import { adoptProgram } from "./adopt-program.js";
 import { findStopGrace } from "./cluster-file.js";
 import { offerEntries, warnOfSurroundings } from "./offer-entries.js";
-import { configFlags, type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
+import { configFlags, type FlagValues, listOf, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { print, printError } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
@@ -43,7 +43,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const grace = parseDuration((flags.grace as string | undefined) ?? "10s", "--grace");
 	outliveOutput();
 	takeOrders();
-	const programArgs = adoptProgram();
+	const programArgs = adoptProgram(listOf(flags.entry));
 	const stop = toldToStop();
 	const alive = new KeepAlive();
 	const asked = {
