@@ -59,13 +59,7 @@ const AT_THREAD_START = 'import "../index.js";\nimport "../register-function.js"
 
 rmSync(dist, { recursive: true, force: true });
 await bundle();
-writeFileSync(
-	join(dist, "LICENSES.txt"),
-	[...taken]
-		.sort()
-		.map(([folder, modules]) => licenceOf(folder, modules))
-		.join("\n\n"),
-);
+writeFileSync(join(dist, "LICENSES.txt"), licences());
 await bundleTypes({ packages: built(""), names, folder: join(dist, "types") });
 writeRequired(join(dist, "require"), names);
 
@@ -109,6 +103,17 @@ async function bundle() {
 	}
 }
 
+/** Packages with the same licence text are listed together above one copy of it. */
+function licences() {
+	/** @type {Map<string, string>} */
+	const titles = new Map();
+	for (const [folder, modules] of [...taken].sort()) {
+		const { title, text } = licenceOf(folder, modules);
+		titles.set(text, `${titles.get(text) ?? ""}${title}\n`);
+	}
+	return [...titles].map(([text, title]) => `${title}\n${text}`).join("\n\n");
+}
+
 /**
  * Returns the licence of a package, from a file or from a comment above the code.
  * @param {string} folder
@@ -119,7 +124,7 @@ function licenceOf(folder, modules) {
 	const files = readdirSync(folder).filter((file) => /^(?:licen[cs]e|notice)/i.test(file));
 	const heads = [...modules].map((file) => /^(?:\/\/.*\n)+/.exec(readFileSync(file, "utf8"))?.[0] ?? "");
 	const texts = files.length > 0 ? files.map((file) => readFileSync(join(folder, file), "utf8")) : new Set(heads);
-	return [`${name} ${version} (${license})`, ...texts].join("\n\n");
+	return { title: `${name} ${version} (${license})`, text: [...texts].join("\n\n") };
 }
 
 /**

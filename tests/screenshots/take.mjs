@@ -1,9 +1,9 @@
 // @ts-check
 /**
  * `npm run screenshots` makes the pictures of the dashboard in docs/pictures. They show a real cluster. It needs
- * Debian's chromium and about a minute. `-- 10` takes the pictures after ten seconds.
+ * Debian's chromium and pngquant, and about a minute. `-- 10` takes the pictures after ten seconds.
  */
-import { fork } from "node:child_process";
+import { execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -98,7 +98,10 @@ async function takePictures(address) {
 		await page.locator(`nav a[href="#${name}"]`).click();
 		await prepare?.(page);
 		await page.waitForTimeout(2500);
-		await page.screenshot({ path: join(pictures, `${name}.png`) });
+		const path = join(pictures, `${name}.png`);
+		await page.screenshot({ path });
+		// Users install these pictures, and a palette makes them a third as large.
+		execFileSync("pngquant", ["--force", "--strip", "--output", path, path]);
 		console.log(`docs/pictures/${name}.png`);
 	}
 	await browser.close();
