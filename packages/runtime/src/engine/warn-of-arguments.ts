@@ -28,9 +28,8 @@ export function warnOfArguments(
 		checked[index] = true;
 		if (module === undefined || service !== undefined || isElsewhere) return;
 		try {
-			check ??= (createRequire(import.meta.url)("@skein/macros/names") as typeof Names).createSurroundingsCheck([
-				...program,
-			]);
+			const require = createRequire(import.meta.url);
+			check ??= (require("@skein/macros/names") as typeof Names).createSurroundingsCheck([...program]);
 			check.arguments(peer.node.name, module, id);
 		} catch {
 			// A bundle may run without the parser, or without its sources. The call is valid anyway, and the node warns, too.
