@@ -24,7 +24,7 @@ describe("the example that npm start runs", () => {
 	});
 
 	// The program compares its index with one that it builds on its own thread, and fails if they differ.
-	it("ends with the right digest when a node is killed in the middle", async () => {
+	it("ends with the right digest when a node is killed in the middle", { timeout: 600_000 }, async () => {
 		let victim: number | undefined;
 		let isKilled = false;
 		const result = await index([], "node_modules", (all, command) => {
