@@ -8,7 +8,7 @@ import { createRuntime, type Runtime, stopActor, tell } from "skein";
 import type { Shared } from "skein/objects";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
-import { addArrays, keepAndRead, LastNumbers } from "../fixtures/chain.js";
+import { addArrays, collectGarbage, keepAndRead, LastNumbers } from "../fixtures/chain.js";
 
 const directory = mkdtempSync(join(tmpdir(), "skein-lost-"));
 const nodes = new Map<string, NodeProcess>();
@@ -100,5 +100,10 @@ it("random graphs give the results of a plain run under kills, and then no node 
 		await Promise.all(kept.map((value) => value.free()));
 	});
 	await fc.assert(property, { numRuns: 3, seed: 46, endOnFailure: true });
-	await expect.poll(() => [...nodes.values()].flatMap(memoryOf), { timeout: 30_000 }).toEqual([]);
-}, 120_000);
+	// A thread unmaps a result when it collects its garbage, and Skein forces that only after 128 MiB were freed.
+	const memoryInUse = async (): Promise<string[]> => {
+		await Promise.all([...nodes.keys()].map((name) => runtime.place().onNode(name).spawnFn(collectGarbage)));
+		return [...nodes.values()].flatMap(memoryOf);
+	};
+	await expect.poll(memoryInUse, { interval: 500 }).toEqual([]);
+});
