@@ -11,7 +11,8 @@ import { findBreaks } from "./find-breaks.js";
 const EXCEPTIONS = {
 	madeBySkein: ["Placer"],
 	// The engine's own arguments to the constructor of `Runtime`. No entry exports or returns them: programs call `createRuntime`.
-	opaque: ["ResolvedConfig", "Environment"],
+	// `TaskPrograms` is a field of the engine's record of a task, of which programs see only `CurrentTask`.
+	opaque: ["ResolvedConfig", "Environment", "TaskPrograms"],
 };
 
 describe.for(RELEASES.filter(({ version }) => gte(version, "0.3.0")))("$version", ({ version, commit }) => {

@@ -25,7 +25,7 @@ describe("variables", () => {
 	it("that the program has set are there in its threads, and programs that a task starts have none of skein's own", async () => {
 		expect((await run("variables")).stdout).toBe('["","yes"]\n');
 		expect((await run("variables", "--nodes", "1", "--transport", "memory")).stdout).toBe('["","yes"]\n');
-		expect((await run("variables", "--nodes", "1")).stdout).toBe('["","missing"]\n');
+		expect((await run("variables", "--nodes", "1")).stdout).toBe('["","yes"]\n');
 	});
 });
 
