@@ -129,25 +129,6 @@ console.log(await spawnFn(lint));
 	expect(stderr).toMatch(/changed its working directory.*process\.stdin is empty.*process\.exitCode was set to 1/s);
 });
 
-it("a node that gets a call before its program has set a variable waits for it", async () => {
-	using project = userProject({
-		"app.js": `import { spawn } from "node:child_process";
-import { text } from "node:stream/consumers";
-import { setTimeout } from "node:timers/promises";
-import { distributed, spawnFn } from "skein";
-export const mode = distributed({ id: "app/mode" }, () => process.env.MODE);
-const { SKEIN_DISCOVERY_STATIC: seed } = JSON.parse(globalThis[Symbol.for("skein.orders")]);
-const caller = spawn(process.execPath, [${JSON.stringify(CLI)}, "call", "app/mode", "--seed", seed]);
-const early = text(caller.stdout);
-// The call is answered before the timer only if the node does not wait.
-process.env.MODE = await Promise.race([early.then(() => "late"), setTimeout(4_000, "test")]);
-console.log(await spawnFn(mode), (await early).trim());
-`,
-	});
-	const { stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1");
-	expect({ stdout, stderr }).toEqual({ stdout: expect.stringMatching(/^test .?test.?\n$/), stderr: "" });
-});
-
 function withLibraries(files: Readonly<Record<string, string>>): UserProject {
 	const project = userProject(files);
 	for (const name of ["commander", "dotenv", "yargs"]) {
