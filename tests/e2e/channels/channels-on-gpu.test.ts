@@ -88,7 +88,9 @@ it("what a GPU cannot do is refused with the name of the error", async () => {
 		refused("cuModuleGetFunction failed: CUDA_ERROR_NOT_FOUND (500)"),
 	);
 	const run = gpu.kernel(brighten, "brighten", ["data", "data", "f32", "u32"]);
-	expect(() => run(size, data, new Float32Array(1), 1, 1)).toThrow(
+	// Any memory that begins at a page is accepted, and one small buffer in 256 does. These are too close for all to do so.
+	const others = Array.from({ length: 16 }, () => new Float32Array(1));
+	expect(() => others.map((other) => run(size, data, other, 1, 1))).toThrow(
 		refused("a kernel can only use data in the slots of a channel"),
 	);
 	expect(() => run(size, data, 5 as never, 1, 1)).toThrow(refused("value 2 of a kernel must be data, not number"));
