@@ -41,7 +41,6 @@ export {
 } from "./require-function.js";
 export {
 	addClassModule,
-	classModuleCount,
 	classModules,
 	registerClasses,
 	type SendableOptions,

@@ -115,7 +115,5 @@ export function addClassModule(module: string): void {
 	registrations.modules.add(module);
 }
 
-/** URLs, or paths for modules that have `__filename`. */
-export const classModules = (): readonly string[] => [...registrations.modules];
-
-export const classModuleCount = (): number => registrations.modules.size;
+/** URLs, or paths for modules that have `__filename`. It grows when the program imports another one. */
+export const classModules: ReadonlySet<string> = registrations.modules;

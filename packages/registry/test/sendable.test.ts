@@ -227,6 +227,6 @@ describe("sendable", () => {
 		expect(sent(new Secret(1)).open()).toBe(1);
 	});
 	it("names the module that threads must import", () => {
-		expect(classModules().map((url) => url.replace(/\?.*/, ""))).toEqual([import.meta.url]);
+		expect([...classModules].map((url) => url.replace(/\?.*/, ""))).toEqual([import.meta.url]);
 	});
 });

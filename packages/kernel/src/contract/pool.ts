@@ -105,8 +105,8 @@ export interface UpcallOrigin {
 
 export interface PoolOwner {
 	function(index: number): FunctionSource;
-	/** How many `classModules` the functions have. It grows when the program imports another one. Default: 0. */
-	classModuleCount?(): number;
+	/** The modules that call `sendable`. When the set grows, threads get the definitions of functions again. */
+	readonly classModules?: ReadonlySet<string>;
 	/**
 	 * This is called with each CALL or ABORT frame that a task made. The frame is valid only until this function returns.
 	 */

@@ -279,7 +279,7 @@ class ThreadPool implements PoolOfThreads {
 					memory: this.#queued.memory,
 					runTimeouts: this.#runTimeouts,
 					function: (index) => this.#owner.function(index),
-					classModuleCount: () => this.#owner.classModuleCount?.() ?? 0,
+					classModules: this.#owner.classModules ?? new Set(),
 					find: (id) => this.#calls.get(id),
 					take: (id) => this.#calls.delete(id),
 					answered: (lane, call, reply) => this.#answered(lane, call, reply),

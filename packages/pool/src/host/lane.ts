@@ -49,7 +49,7 @@ export interface LaneOwner {
 	readonly memory: MemoryLimits;
 	readonly runTimeouts: RunTimeouts;
 	function(index: number): FunctionSource;
-	classModuleCount(): number;
+	readonly classModules: ReadonlySet<string>;
 	find(id: number): PoolCall | undefined;
 	/** Removes and returns the call, because it is being answered now. */
 	take(id: number): PoolCall | undefined;
@@ -142,7 +142,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 
 	/** @param fits whether `fits` has just said so */
 	call(call: PoolCall, frame: Frame, fits = true): void {
-		const isDefined = this.#sentFunctions[call.target] === this.#owner.classModuleCount();
+		const isDefined = this.#sentFunctions[call.target] === this.#owner.classModules.size;
 		if (!isDefined) this.define(call.target);
 		setFrameCall(frame.view, frame.start, call.id);
 		call.position = this.#sender.send(frame, fits && isDefined);
@@ -245,7 +245,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	}
 
 	define(index: number): void {
-		const count = this.#owner.classModuleCount();
+		const count = this.#owner.classModules.size;
 		if (this.#sentFunctions[index] === count) return;
 		this.#sentFunctions[index] = count;
 		const { id, module, classModules } = this.#owner.function(index);

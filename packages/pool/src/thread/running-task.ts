@@ -28,6 +28,7 @@ import type { LocalValues } from "./local-values.js";
 import type { RunTimer } from "./run-timer.js";
 import type { TaskPrograms } from "./task-programs.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
+import { warnOfExitCode } from "./thread-only-state.js";
 
 /** What `currentTask()` returns. */
 export interface CurrentTask {
@@ -288,6 +289,7 @@ export class RunningTask implements CurrentTask {
 
 	/** Called when the task has ended, before its call is answered. */
 	end(): void {
+		if (process.exitCode) warnOfExitCode(this.function);
 		this.isOver = true;
 		this.ended?.();
 		this.#telling?.end();

@@ -36,7 +36,6 @@ import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } fr
 import { currentTaskStore, RunningTask, type TaskHost } from "./running-task.js";
 import { type MeasuredTasks, TaskMemory } from "./task-memory.js";
 import { endOf, TaskWaits } from "./task-waits.js";
-import { checkExitCode } from "./thread-only-state.js";
 
 export interface TasksOptions {
 	/** The name of the node. */
@@ -138,7 +137,7 @@ export class Tasks {
 				result = task.enter(() => invoke(task, fn, fn.codec.decodeArguments(findPayload(frame), typed)));
 			else result = currentTaskStore.run(task, invoke, task, fn, fn.codec.decodeArguments(findPayload(frame), typed));
 		} catch (error) {
-			this.#end(task);
+			task.end();
 			this.#replies.threw(call, error, this.#elapsed(before));
 			this.#ended();
 			return;
@@ -152,7 +151,7 @@ export class Tasks {
 			if (this.#isLimited(fn)) this.#tellWaits(task);
 		} else {
 			this.#estimate.learn(target, microseconds);
-			this.#end(task);
+			task.end();
 			this.#replies.ok(call, result, codec, microseconds);
 		}
 		this.#ended();
@@ -201,11 +200,6 @@ export class Tasks {
 	withdrawn(call: number): void {
 		this.kept.forget(call);
 		this.#replies.bare(FrameKind.cancelled, call, 0);
-	}
-
-	#end(task: RunningTask): void {
-		task.end();
-		if (!this.#readsInside) checkExitCode(task.function);
 	}
 
 	/** Called when the call that was started last has something to report. */
@@ -301,7 +295,7 @@ export class Tasks {
 		}
 		this.#running.delete(task.call);
 		this.kept.forget(task.call);
-		this.#end(task);
+		task.end();
 		this.aborting.delete(task);
 		if (task.aborted) this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
 		return !task.aborted;

@@ -1,13 +1,14 @@
 /** Warns when a function uses state of `process` that a worker thread does not share with its program. Each warning comes once in a thread. */
+import { isMainThread } from "node:worker_threads";
 import { warnAtOnce } from "../disposal.js";
 
 const CODE = "SKEIN_NODE_SURROUNDINGS";
 
 let hasWarnedOfExitCode = false;
 
-/** Called before a task is answered, because the program may end right afterwards. Node.js allows no setter for this property. */
-export function checkExitCode(id: string): void {
-	if (!process.exitCode || hasWarnedOfExitCode) return;
+/** Called before a task is answered if `process.exitCode` is set, because the program may end right afterwards. Node.js allows no setter for this property. */
+export function warnOfExitCode(id: string): void {
+	if (isMainThread || hasWarnedOfExitCode) return;
 	hasWarnedOfExitCode = true;
 	const what = `process.exitCode was set to ${process.exitCode} in the worker thread of ${id}`;
 	warnAtOnce(CODE, `${what}, which does not affect the program. Return the code, or throw an error`);

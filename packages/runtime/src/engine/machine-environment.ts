@@ -1,7 +1,7 @@
 /** The environment of a program: sockets, worker threads, and the clock and random numbers of this machine. */
 import { callClock, type PoolOwner, realClock, realRandom, SkeinError } from "@skein/kernel";
 import { createPool, type PoolOfThreads } from "@skein/pool";
-import { classModuleCount, classModules, realmFunctions } from "@skein/registry";
+import { classModules, realmFunctions } from "@skein/registry";
 import {
 	createAddedTransport,
 	createTransports,
@@ -93,10 +93,10 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 	}
 	const withFunctions = (owner: TaskCalls): PoolOwner => ({
 		...owner,
-		classModuleCount,
+		classModules,
 		function(index) {
 			const { id, fullId = id, module = "" } = realmFunctions.list[index] ?? { id: `function ${index}` };
-			const classes = classModules().map((one) => sliced(one, program));
+			const classes = [...classModules].map((one) => sliced(one, program));
 			return { id: fullId, module: sliced(module, program), classModules: classes };
 		},
 	});
