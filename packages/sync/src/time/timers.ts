@@ -44,13 +44,23 @@ export function sleepUntil(instant: number, { signal }: Waiting = {}): Promise<v
  *
  * @example const page = await timeout("5s", (signal) => fetch(url, { signal }));
  */
-export const timeout = <T>(duration: Duration, work: Work<T>, waiting?: Waiting): Promise<T> =>
-	timeoutAt(now() + parseDuration(duration, "timeout"), work, waiting);
+export const timeout = <T>(duration: Duration, work: Work<T>, waiting?: Waiting): Promise<T> => {
+	const start = now();
+	return runUntil({ start, instant: start + parseDuration(duration, "timeout") }, work, waiting);
+};
 
 /** Like `timeout`, but the time limit is an instant on the clock of `now()`. */
-export async function timeoutAt<T>(instant: number, work: Work<T>, { signal }: Waiting = {}): Promise<T> {
+export function timeoutAt<T>(instant: number, work: Work<T>, { signal }: Waiting = {}): Promise<T> {
+	return runUntil({ start: now(), instant }, work, { signal });
+}
+
+/** The error names the time from `start` to `instant`, so both come from one reading of the clock. */
+async function runUntil<T>(
+	{ start, instant }: { readonly start: number; readonly instant: number },
+	work: Work<T>,
+	{ signal }: Waiting = {},
+): Promise<T> {
 	signal?.throwIfAborted();
-	const start = now();
 	let made: unknown;
 	const task = new LocalTask((signal) => {
 		const result = work(signal);
