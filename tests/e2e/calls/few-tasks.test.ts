@@ -47,8 +47,9 @@ describe("tasks for which nobody has set a number", () => {
 		// A function that has run before is known to begin quickly, so nothing else holds its calls back.
 		await runtime.spawnFn(holdMuch, 0);
 		const calls = Array.from({ length: 60 }, () => runtime.spawnFn(holdMuch, 300));
-		// Four fit, and a thread tries twice as many now and then. Garbage may hide some of them at first.
-		expect(Math.max(...(await Promise.all(calls)))).toBeLessThanOrEqual(16);
+		// Four fit. While garbage hides them, a thread doubles its limit up to 16, and then takes half as many again to
+		// measure them after a collection. Without a limit, each thread would have 30.
+		expect(Math.max(...(await Promise.all(calls)))).toBeLessThanOrEqual(24);
 	});
 
 	it("let other functions pass meanwhile, and never stand still", async () => {
