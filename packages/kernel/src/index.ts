@@ -208,7 +208,7 @@ export type {
 	TopologySpread,
 } from "./option/placement.js";
 export { formatRequirement } from "./option/placement.js";
-export { KeepAlive, realClock, realDate, realRandom } from "./real-world.js";
+export { KeepAlive, keepAliveUntil, realClock, realDate, realRandom } from "./real-world.js";
 export { SchemeTable, type SchemeTableOptions } from "./scheme-table.js";
 export { isSkeinError, JoinError, SkeinError, type SkeinErrorOptions, withoutStack } from "./skein-error.js";
 export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";

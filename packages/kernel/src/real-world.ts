@@ -41,3 +41,14 @@ export class KeepAlive {
 		clearInterval(this.#timer);
 	}
 }
+
+/** Keeps the process alive until the promise has settled. */
+export async function keepAliveUntil<T>(promise: Promise<T>): Promise<T> {
+	const alive = new KeepAlive();
+	alive.hold();
+	try {
+		return await promise;
+	} finally {
+		alive.close();
+	}
+}

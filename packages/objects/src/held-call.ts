@@ -2,7 +2,7 @@
  * Whatever somebody holds on a node is one long call in the background. The program may end while the call runs, but
  * not while it waits for the call to begin or end.
  */
-import { KeepAlive } from "@skein/kernel";
+import { keepAliveUntil } from "@skein/kernel";
 import type { JoinHandle } from "@skein/runtime";
 
 interface Held<T> {
@@ -24,7 +24,7 @@ export class HeldCall {
 	 * Threads of a node do not know it.
 	 */
 	static async start<T = string>(life: JoinHandle<void>): Promise<Held<T>> {
-		const { value, done } = await staying(life.progress.next());
+		const { value, done } = await keepAliveUntil(life.progress.next());
 		if (done === true) await life;
 		// The end of this call is not a failure.
 		life.then(undefined, () => undefined);
@@ -48,16 +48,6 @@ export class HeldCall {
 
 	/** Resolves when the node has released what it held. */
 	end(): Promise<void> {
-		return staying(this.#life[Symbol.asyncDispose]());
-	}
-}
-
-async function staying<T>(work: Promise<T>): Promise<T> {
-	const alive = new KeepAlive();
-	alive.hold();
-	try {
-		return await work;
-	} finally {
-		alive.close();
+		return keepAliveUntil(this.#life[Symbol.asyncDispose]());
 	}
 }

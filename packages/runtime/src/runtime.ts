@@ -12,6 +12,7 @@ import {
 	type Clock,
 	callClock,
 	type Duration,
+	keepAliveUntil,
 	type NodeChange,
 	type NodeView,
 	parseDuration,
@@ -47,7 +48,6 @@ import type { RuntimeMetrics } from "./runtime-metrics.js";
 import { findServed } from "./service/current-service.js";
 import { withProvided } from "./service/provided-services.js";
 import { Spawner } from "./spawner.js";
-import { staying } from "./staying.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
 import { openTracing } from "./trace/open-tracing.js";
 
@@ -112,7 +112,7 @@ export class Runtime implements AsyncDisposable {
 	 * others have one second to answer. The process stays alive until then.
 	 */
 	get ready(): Promise<void> {
-		const ready = staying(this.#joined);
+		const ready = keepAliveUntil(this.#joined);
 		ready.catch(() => undefined);
 		return ready;
 	}
@@ -170,7 +170,7 @@ export class Runtime implements AsyncDisposable {
 		const targets = findTargets(functions as readonly AnyFunction[], this.#caller.functions);
 		const warm = (): Promise<unknown> =>
 			Promise.all([this, ...this.#locals].map((runtime) => runtime.#engine!.warmUp(targets)));
-		await staying(this.#opened.then(warm));
+		await keepAliveUntil(this.#opened.then(warm));
 	}
 
 	/** Like the function `place`, for this runtime. */
@@ -318,7 +318,7 @@ export class Runtime implements AsyncDisposable {
 	 * keeps busy ends properly in any case. Idempotent.
 	 */
 	shutdown(options: { grace?: Duration } = {}): Promise<void> {
-		this.#closing ??= staying(this.#shutdown(parseDuration(options.grace ?? 0, "grace")));
+		this.#closing ??= keepAliveUntil(this.#shutdown(parseDuration(options.grace ?? 0, "grace")));
 		return this.#closing;
 	}
 
@@ -384,7 +384,7 @@ export class Runtime implements AsyncDisposable {
 	}
 
 	#asking<T>(ask: (engine: Engine) => Promise<T>): Promise<T> {
-		return staying(this.#joined.then(() => ask(this.#engine!)));
+		return keepAliveUntil(this.#joined.then(() => ask(this.#engine!)));
 	}
 
 	async #shutdown(grace: number): Promise<void> {
