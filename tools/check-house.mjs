@@ -14,10 +14,7 @@ import { layers } from "./layers.mjs";
 const lineLimit = (/** @type {string} */ name) => (/^tests\/|\/test\//.test(name) ? 500 : 250);
 
 /** The files that may be longer, each with the reason. @type {Record<string, string>} */
-const longFiles = {
-	"packages/pool/src/host/create-pool.ts":
-		"the books of the pool: who has which call; what can be asked of them alone stands in files beside it",
-};
+const longFiles = {};
 
 /** These names do not say what a file contains. */
 const emptyNames = ["util", "utils", "helper", "helpers", "common", "misc", "manager", "base", "impl"];

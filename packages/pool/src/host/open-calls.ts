@@ -1,0 +1,78 @@
+/** The calls of a pool that have no answer yet. The pool's own answers go through here, so that each call gets exactly one (P2). */
+import { failureFrame } from "@skein/codec";
+import {
+	bareFrame,
+	type Clock,
+	type Frame,
+	FrameKind,
+	LostCause,
+	type PoolCall,
+	type SkeinError,
+	SlotTable,
+} from "@skein/kernel";
+import type { Lane } from "./lane.js";
+import { RunTimeouts } from "./run-timeouts.js";
+
+export interface OpenCallsOwner {
+	/** Removes a call from the pool's queue. */
+	dequeue(call: PoolCall): void;
+	/** Called when a call that was asked to stop is answered. */
+	onStopped(call: PoolCall): void;
+}
+
+export class OpenCalls {
+	/** By `PoolCall.id`. A lane removes the calls that its thread answers. */
+	readonly table: SlotTable<PoolCall> = new SlotTable();
+	readonly runTimeouts: RunTimeouts;
+	readonly #owner: OpenCallsOwner;
+
+	/** @param callClock the clock of `runTimeout` */
+	constructor(owner: OpenCallsOwner, callClock: Clock) {
+		this.#owner = owner;
+		this.runTimeouts = new RunTimeouts(callClock);
+	}
+
+	answer(call: PoolCall, frame: Frame): void {
+		this.table.delete(call.id);
+		call.phase = "done";
+		call.lane = undefined;
+		if (call.aborted === true) this.#owner.onStopped(call);
+		this.runTimeouts.clear(call);
+		if (call.isReleased !== true) call.onReply(frame);
+	}
+
+	/** Answers a call that has not started as cancelled. Returns false if a thread has started it, or if it is answered. */
+	cancel(call: PoolCall): boolean {
+		if (call.phase === "queued") this.#owner.dequeue(call);
+		else if ((call.lane as Lane | undefined)?.withdraw(call) !== true) return false;
+		this.answer(call, bareFrame(FrameKind.cancelled, call.id));
+		return true;
+	}
+
+	/** Answers a call that its lane keeps, so that `OverdueTasks` still finds its task if that blocks the thread later. */
+	release(call: PoolCall): void {
+		if (call.isReleased === true) return;
+		call.isReleased = true;
+		call.onReply(bareFrame(FrameKind.cancelled, call.id));
+	}
+
+	failAll(error: SkeinError, fails: (call: PoolCall) => boolean = () => true): void {
+		for (const call of this.table.values()) {
+			if (!fails(call)) continue;
+			const kind = call.phase === "queued" ? FrameKind.refused : FrameKind.lost;
+			if (call.phase === "queued") this.#owner.dequeue(call);
+			const isUnread = (call.lane as Lane | undefined)?.withdraw(call) === true;
+			this.answer(call, failureFrame(kind, error, call.id, isUnread ? LostCause.neverBegan : LostCause.mayHaveRun));
+		}
+	}
+
+	/** Answers the calls that are still in a lane whose thread has ended. */
+	loseAll(lane: Lane, error: SkeinError): void {
+		for (const call of this.table.values()) {
+			if (call.lane !== lane) continue;
+			// The thread may not have exited yet. Only a call that was withdrawn will certainly never start.
+			const cause = call.key === undefined && lane.withdraw(call) ? LostCause.neverBegan : LostCause.mayHaveRun;
+			this.answer(call, failureFrame(FrameKind.lost, error, call.id, cause));
+		}
+	}
+}
