@@ -145,7 +145,7 @@ export class Insight {
 		}
 		const shown = log.shown?.get(call);
 		const inside = call.here && this.#inside(call.here);
-		const first = call.queued ? undefined : call.window?.first;
+		const first = call.isQueued ? undefined : call.window?.first;
 		return {
 			task: this.#view([call])[0]!,
 			showsArguments,
@@ -200,7 +200,7 @@ export class Insight {
 		listTasks({ ...this.#listed, calls, log: { recent: [] } }).tasks;
 
 	#openState(id: string, calls: readonly OutgoingCall[]): Pick<FunctionState, "function" | "open" | "waiting"> {
-		const waiting = calls.filter((call) => !isRunning(call) || call.queued);
+		const waiting = calls.filter((call) => !isRunning(call) || call.isQueued);
 		return { function: id, open: calls.length, ...(waiting.length > 0 && { waiting: this.#waiting(waiting) }) };
 	}
 

@@ -10,7 +10,7 @@ export function readMetrics(engine: Engine | undefined, deadLetters: number): Ru
 	const open = engine?.dispatcher.pending.values() ?? [];
 	const certificateEnds = engine?.certificateEnds();
 	return {
-		waiting: open.filter(({ phase, queued }) => phase === "pending" || queued).length,
+		waiting: open.filter(({ state, isQueued }) => state === "pending" || isQueued).length,
 		...(certificateEnds !== undefined && { certificateEnds }),
 		pending: engine?.dispatcher.pending.size ?? 0,
 		running: engine?.node.running ?? 0,

@@ -82,7 +82,7 @@ export class RuntimeCaller implements Caller {
 		this.#alive.close();
 		for (const [call, { frame, since }] of this.#takeEarly()) {
 			try {
-				call.context = contextSection(call.context);
+				if (call.extras.context !== undefined) call.ownExtras().context = contextSection(call.extras.context);
 			} catch (error) {
 				call.settleFailure({ kind: "unplaced", error: error as Error });
 				continue;
@@ -124,12 +124,12 @@ export class RuntimeCaller implements Caller {
 	}
 
 	detach(call: OutgoingCall): void {
-		call.detached = true;
+		call.ownExtras().detached = true;
 		this.#engine?.dispatcher.detach(call);
 	}
 
 	keep(call: OutgoingCall): void {
-		call.isKept = true;
+		call.ownExtras().isKept = true;
 		this.#engine?.dispatcher.keep(call);
 	}
 
@@ -147,14 +147,14 @@ export class RuntimeCaller implements Caller {
 		let frame: Frame;
 		const before = kindsWritten;
 		try {
-			const isPlain = call.to === undefined && call.span === undefined && call.context === undefined;
+			const isPlain = call.to === undefined && call.extras.span === undefined && call.extras.context === undefined;
 			frame = this.#encoder.encode(call, args, isPlain ? undefined : ownSections(call, node.description.name));
 			if (frame.attachments !== undefined) detachMarked(frame.attachments);
 		} catch (error) {
 			dispatcher.pending.remove(call);
 			// Another call may get the number while this one waits for its arguments.
 			call.call = -1;
-			call.span?.ended("threw", (error as Error).message);
+			call.extras.span?.ended("threw", (error as Error).message);
 			throw error;
 		}
 		if (kindsWritten !== before) {

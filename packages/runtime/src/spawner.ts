@@ -194,9 +194,9 @@ export class Spawner {
 	): PromiseLike<unknown> | undefined {
 		const fail = (error: Error): void => {
 			// It may have been aborted while it waited.
-			if (call.phase !== "done") call.settleFailure({ kind: "unplaced", error });
+			if (call.state !== "done") call.settleFailure({ kind: "unplaced", error });
 		};
-		if (call.phase === "done") return undefined;
+		if (call.state === "done") return undefined;
 		if (call.abortAsked) call.settleFailure({ kind: "cancelled", deadline: false });
 		else if (address instanceof Error) fail(address);
 		else {
@@ -206,7 +206,7 @@ export class Spawner {
 				const waitsFor = ValueNotReady.in(error);
 				if (waitsFor === undefined) fail(error as Error);
 				else if (typeof waitsFor.ready !== "function") {
-					call.waiting = () => ({
+					call.ownExtras().waiting = () => ({
 						summary: `it is waiting until ${waitsFor.what} is ready`,
 						scores: {},
 						rejections: {},
@@ -239,7 +239,7 @@ export class Spawner {
 			const entry = requireFunction(fn as AnyFunction, "place().spawnGroup", this.#caller.functions);
 			const plan = compilePlan(entry, this.#configured[entry.id], { ...overrides, gang: true });
 			const call = new SpawnedCall(entry, plan, this.#caller, this.#sites.take(this.#spawn));
-			call.gang = gang;
+			call.ownExtras().gang = gang;
 			return call;
 		});
 		const handles = calls.map((call) => createHandle<unknown>(this.#caller, call));

@@ -51,7 +51,7 @@ function use(limit: number) {
 		make(priority = 0): void {
 			const call = new TestCall(made, priority);
 			made += 1;
-			call.window = window;
+			call.awaitLink(window);
 			if (window.isOpen) send(call);
 			else {
 				window.wait(call);
@@ -63,7 +63,7 @@ function use(limit: number) {
 			if (call === undefined) return;
 			calls.delete(call);
 			window.leave(call);
-			call.window = undefined;
+			call.leave();
 			pump();
 		},
 	};
@@ -103,7 +103,7 @@ describe("the window of a link", () => {
 			const window = new PeerWindow<TestCall>(1, {} as Member);
 			const calls = Array.from({ length: 100_000 }, (_, number) => new TestCall(number, number % priorities));
 			for (const call of calls) {
-				call.window = window;
+				call.awaitLink(window);
 				window.wait(call);
 			}
 			const sent: number[] = [];

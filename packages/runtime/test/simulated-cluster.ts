@@ -33,6 +33,11 @@ import { SimulatedPool } from "./simulated-pool.js";
 
 /** A call that counts how often it was settled. */
 export class CountedCall extends SpawnedCall {
+	get phase(): "pending" | "running" | "done" {
+		if (this.state === "done") return "done";
+		return this.isUnplaced ? "pending" : "running";
+	}
+
 	settled = 0;
 	/** By the simulated clock. Undefined until it is settled. */
 	settledAt: number | undefined;
@@ -156,7 +161,7 @@ export class SimulatedCluster {
 			send: (call: OutgoingCall, frame: Frame) => dispatcher.sendBeside(call, frame),
 		};
 		const call = new CountedCall(entry, compilePlan(entry, overrides), owner, undefined);
-		call.gang = gang;
+		if (gang !== undefined) call.ownExtras().gang = gang;
 		call.handle = createHandle(owner, call);
 		// Failures are checked at the end of the run, and need no warning before.
 		call.handle.catch(() => undefined);

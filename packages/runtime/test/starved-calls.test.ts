@@ -13,8 +13,8 @@ function setUp() {
 	const clock = createVirtualClock();
 	const said: string[] = [];
 	const starved = new StarvedCalls(clock, (message) => said.push(message));
-	const call = (id: string, amounts: Record<string, number>, maker: Holder): { phase: string } => {
-		const made = { entry: { id }, plan: { amounts }, maker, phase: "pending" };
+	const call = (id: string, amounts: Record<string, number>, maker: Holder): { isUnplaced: boolean } => {
+		const made = { entry: { id }, plan: { amounts }, maker, isUnplaced: true };
 		starved.watch(made as unknown as RelayCall);
 		return made;
 	};
@@ -42,7 +42,7 @@ it("a call that waits for what the task above it holds is told of after three se
 it("nobody is told of a call that began in time, nor of one that needs something else", () => {
 	const { clock, said, call } = setUp();
 	const parent = holder("app/render", { slots: 1 });
-	call("app/frame", { slots: 1 }, parent).phase = "running";
+	call("app/frame", { slots: 1 }, parent).isUnplaced = false;
 	call("app/encode", { gpu: 1 }, parent);
 	clock.advance(60_000);
 	expect(said).toEqual([]);

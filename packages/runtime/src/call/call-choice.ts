@@ -25,8 +25,8 @@ export function recordChoice(
 	const { booking, claim } = call.plan;
 	if (claim?.priority !== undefined) writePreempts(frame, preempts);
 	if (claim?.reservation !== undefined) writeReservation(frame, reservation);
-	call.booking = gpus.length === 0 ? booking : withDevices(booking, gpus);
-	if (reservation !== 0) call.booking = { ...call.booking, reservation };
+	call.ownExtras().booking = gpus.length === 0 ? booking : withDevices(booking, gpus);
+	if (reservation !== 0) call.ownExtras().booking = { ...call.extras.booking, reservation };
 	if (gpus.length > 0) writeDevices(frame, gpus);
 }
 
@@ -38,16 +38,16 @@ export interface ChoiceNotes {
 }
 
 /** Whether a call on this node may have to be made again on another one. Its frame is then kept. */
-export function mayComeAgain({ plan, attempt, evictions }: OutgoingCall, frame: Frame): boolean {
-	if (plan.idempotent || plan.retries > attempt - evictions) return true;
+export function mayComeAgain({ plan, attempt, extras }: OutgoingCall, frame: Frame): boolean {
+	if (plan.idempotent || plan.retries > attempt - extras.evictions) return true;
 	// A call that waits for a thread may have to leave. A large one stays, because keeping its frame would cost a copy.
 	return plan.amounts !== undefined && frame.attachments === undefined && frame.end - frame.start <= LARGE_FRAME;
 }
 
 /** The claim of a call on this node, if its plan has one. A call on another node has it in its frame. */
-export function claimOfCall({ plan, booking }: OutgoingCall, preempts: boolean, again: boolean): CallClaim {
+export function claimOfCall({ plan, extras }: OutgoingCall, preempts: boolean, again: boolean): CallClaim {
 	const claim = plan.claim!;
-	const { gpus, reservation } = booking ?? {};
+	const { gpus, reservation } = extras.booking ?? {};
 	if (gpus === undefined && reservation === undefined && !preempts && again) return claim;
 	return {
 		...claim,

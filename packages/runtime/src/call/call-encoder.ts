@@ -87,7 +87,7 @@ export const sectionsOf = (call: OutgoingCall, node: string): Uint8Array | undef
 	joinSections(call.plan.sections, ownSections(call, node));
 
 /** Those that other calls with the same plan may not have. */
-export function ownSections({ to, span, context }: OutgoingCall, node: string): Uint8Array | undefined {
+export function ownSections({ to, extras: { span, context } }: OutgoingCall, node: string): Uint8Array | undefined {
 	const address = to?.sectionFrom(node);
 	if (span === undefined && context === undefined) return address;
 	return joinSections(address, span && traceSection(span.trace), contextSection(context));

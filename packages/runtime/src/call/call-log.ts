@@ -115,10 +115,10 @@ export class CallLog {
 		}
 		const hasRoom = (status === "ok" ? this.#ok : this.#others).hasRoom(at);
 		// Nearly all calls end here.
-		if (!hasRoom && call.span === undefined && this.shown === undefined) return;
+		if (!hasRoom && call.extras.span === undefined && this.shown === undefined) return;
 		const shown = this.shown?.take(call);
 		const error = isLate ? outOfTime(call, answer) : errorIn(status, answer);
-		if (call.span !== undefined) call.span.ended(status, error && errorInLine(error));
+		if (call.extras.span !== undefined) call.extras.span.ended(status, error && errorInLine(error));
 		if (hasRoom) this.#keep(call, status, { answer, error, shown });
 	}
 

@@ -66,10 +66,10 @@ export class Dispatcher implements ReplySink {
 		this.doubts = new DoubtfulCalls(options, {
 			isPending: (call) => this.pending.get(call.call) === call,
 			again: (call) => {
-				if (call.phase === "running") {
+				if (call.state === "inDoubt") {
 					// The ended link may have begun with this call. The next one must not have the same name.
-					call.attempt += 1;
-					call.evictions += 1;
+					call.nextAttempt();
+					call.ownExtras().evictions += 1;
 				}
 				this.#placeAgain(call);
 			},
@@ -104,20 +104,20 @@ export class Dispatcher implements ReplySink {
 
 	stop(call: OutgoingCall, mode: typeof AbortMode.abort | typeof AbortMode.kill): void {
 		call.abortAsked = true;
-		if (call.phase === "pending" || call.queued || isInDoubt(call)) this.#cancel(call, false);
-		else if (call.here !== undefined) this.#here.stop(call.here, mode);
-		else this.links.tell(call, mode);
+		if (call.state === "local") this.#here.stop(call.here!, mode);
+		else if (call.state === "remote") this.links.tell(call, mode);
+		else if (call.state !== "done") this.#cancel(call, false);
 	}
 
 	/** From now on the call continues when this node ends, or when its link to the call's node ends. */
 	detach(call: OutgoingCall): void {
-		call.detached = true;
+		call.ownExtras().detached = true;
 		this.links.tell(call, AbortMode.detach);
 	}
 
 	/** The result of the call stays on the node that runs it. */
 	keep(call: OutgoingCall): void {
-		call.isKept = true;
+		call.ownExtras().isKept = true;
 		if (call.here === undefined) this.links.tell(call, AbortMode.keep);
 		else keepResult(this.#options.node, call.here);
 	}
@@ -138,15 +138,14 @@ export class Dispatcher implements ReplySink {
 
 	/** Sends a frame of a stream beside `call` to its task. */
 	sendBeside(call: OutgoingCall, frame: Frame): void {
-		if (call.phase !== "running" || call.queued) return;
-		if (call.link !== undefined) this.streams.send(call.link, frame);
-		else if (call.here !== undefined) this.#options.node.stream(call.here, frame);
+		if (call.state === "remote") this.streams.send(call.link!, frame);
+		else if (call.state === "local") this.#options.node.stream(call.here!, frame);
 	}
 
 	/** Gets a reply frame, or a frame of a stream beside a call. `link` is undefined if it comes from this node. */
 	onReply(link: Link | undefined, frame: Frame): void {
 		const call = this.pending.get(frameCall(frame.view, frame.start));
-		if (call === undefined || call.link !== link || call.phase !== "running") {
+		if (call === undefined || call.link !== link || call.state !== (link === undefined ? "local" : "remote")) {
 			this.lateReplies += 1;
 			return;
 		}
@@ -154,7 +153,7 @@ export class Dispatcher implements ReplySink {
 		if (kind === FrameKind.lost) this.#lost(call, decodeFailure(frame), mayHaveRun(frame));
 		else if (kind === FrameKind.refused) this.#refused(call, decodeFailure(frame));
 		else if (kind >= FrameKind.items) {
-			call.hasSpoken = true;
+			call.ownExtras().hasSpoken = true;
 			call.onStream(frame);
 		} else {
 			// The callee has read the whole call, so none of it is still being written.
@@ -179,14 +178,16 @@ export class Dispatcher implements ReplySink {
 		const calls = this.pending.callsOn(link);
 		for (const call of calls) {
 			if (this.links.mayGoAgain(call, callsRead)) this.#placeAgain(call);
-			else if (callsRead === undefined && this.doubts.take(call, cause, calls.length)) this.links.leave(call);
-			else this.#lost(call, cause, call.mayHaveBegun(callsRead));
+			else if (callsRead === undefined && this.doubts.take(call, cause, calls.length)) {
+				this.links.leave(call);
+				call.doubt();
+			} else this.#lost(call, cause, call.mayHaveBegun(callsRead));
 		}
 	}
 
 	/** Called when the peer does not answer. Calls that were still waiting for their turn on the link go elsewhere. */
 	onLinkSilent(link: Link): void {
-		for (const call of this.pending.callsOn(link)) if (call.queued && call.to === undefined) this.#placeAgain(call);
+		for (const call of this.pending.callsOn(link)) if (call.isQueued && call.to === undefined) this.#placeAgain(call);
 	}
 
 	/**
@@ -206,7 +207,10 @@ export class Dispatcher implements ReplySink {
 	close(error: SkeinError): void {
 		this.#closed = error;
 		this.doubts.close();
-		for (const call of this.pending.values()) this.#fail(call, { kind: "cancelled", deadline: false, error });
+		const calls = this.pending.values();
+		// The others stay in their windows, so that no queued call is sent in their place.
+		for (const call of calls) if (call.isQueued) this.links.leave(call);
+		for (const call of calls) this.#fail(call, { kind: "cancelled", deadline: false, error });
 		this.pending.close();
 	}
 
@@ -239,11 +243,11 @@ export class Dispatcher implements ReplySink {
 		const evicted = isSkeinError(error, "SKEIN_TASK_EVICTED");
 		// An attempt at a durable run must not begin twice with one fencing token. Its queue makes the next attempt.
 		const mayRepeat = call.plan.idempotent && call.plan.overrides?.fence === undefined;
-		const again = evicted ? mayRepeat || !mayHaveRun : call.attempt - call.evictions < call.plan.retries;
+		const again = evicted ? mayRepeat || !mayHaveRun : call.attempt - call.extras.evictions < call.plan.retries;
 		const frame = again && call.to === undefined ? this.#kept.get(call.call) : undefined;
-		if (evicted) call.evictions += 1;
+		if (evicted) call.ownExtras().evictions += 1;
 		if (frame !== undefined && !call.abortAsked && this.#closed === undefined) {
-			call.attempt += 1;
+			call.nextAttempt();
 			this.retried += 1;
 			call.retreat();
 			this.#placing.place(call, frame, [from]);
@@ -269,10 +273,10 @@ export class Dispatcher implements ReplySink {
 	}
 
 	#drop(call: OutgoingCall): void {
-		call.here = undefined;
+		if (call.state !== "returned") call.leave();
 		this.pending.remove(call);
 		this.#kept.drop(call.call);
-		if (call.hasWaited) this.#placing.room.leave(call);
+		if (call.extras.hasWaited) this.#placing.room.leave(call);
 		if (call.plan.gang) this.gangs.leave(call);
 	}
 
@@ -295,7 +299,3 @@ export class Dispatcher implements ReplySink {
 		call.settleFailure(failure);
 	}
 }
-
-/** Whether the call was sent over a link that has ended, and its node has not said whether it has begun. */
-const isInDoubt = ({ phase, link, here }: OutgoingCall): boolean =>
-	phase === "running" && link === undefined && here === undefined;

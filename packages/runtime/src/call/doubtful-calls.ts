@@ -74,8 +74,8 @@ export class DoubtfulCalls {
 	take(call: OutgoingCall, cause: Error, calls: number): boolean {
 		const { link, window, plan, to } = call;
 		if (this.#options.questions === undefined || link === undefined || window === undefined) return false;
-		const isLast = to !== undefined || call.attempt - call.evictions >= plan.retries;
-		if (!isSilence(cause) || !isLast || call.abortAsked || call.hasSpoken) return false;
+		const isLast = to !== undefined || call.attempt - call.extras.evictions >= plan.retries;
+		if (!isSilence(cause) || !isLast || call.abortAsked || call.extras.hasSpoken) return false;
 		if (call.entry.service !== undefined && to?.key === undefined) return false;
 		const { clock, idleTimeout } = this.#options;
 		const heardAt = clock.now() - idleTimeout;
@@ -180,6 +180,6 @@ export class DoubtfulCalls {
 
 function hold(call: OutgoingCall, among: OutgoingCall[], summary: string): true {
 	among.push(call);
-	call.waiting = () => ({ summary, scores: {}, rejections: {} });
+	call.ownExtras().waiting = () => ({ summary, scores: {}, rejections: {} });
 	return true;
 }

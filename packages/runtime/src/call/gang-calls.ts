@@ -48,13 +48,13 @@ export class GangCalls {
 	}
 
 	/** Whether the gang of a call has not been placed yet. */
-	holds({ gang }: OutgoingCall): boolean {
+	holds({ extras: { gang } }: OutgoingCall): boolean {
 		return gang !== undefined && !gang.isOver;
 	}
 
 	/** Adds a member. The last one starts the placement of the gang. */
 	join(call: OutgoingCall, frame: Frame): void {
-		const gang = call.gang!;
+		const gang = call.extras.gang!;
 		this.#gangs.add(gang);
 		gang.members.push(call);
 		this.#kept.keep(call.call, frame);
@@ -66,7 +66,7 @@ export class GangCalls {
 
 	/** Called when a member ends before its gang was placed. The other members then end, too. */
 	leave(call: OutgoingCall): void {
-		const { gang } = call;
+		const { gang } = call.extras;
 		if (gang === undefined || gang.isOver) return;
 		const at = gang.members.indexOf(call);
 		if (at >= 0) gang.members.splice(at, 1);
@@ -135,7 +135,7 @@ export class GangCalls {
 
 	#wait(gang: Gang, refused: readonly Unplaced[]): void {
 		const { missingSeeds, isMeeting, peers, joinTimeout } = this.#options;
-		for (const [at, call] of gang.members.entries()) call.waiting = () => refused[at]!.explain();
+		for (const [at, call] of gang.members.entries()) call.ownExtras().waiting = () => refused[at]!.explain();
 		const isHopeless = refused.some(({ code }) => code === "SKEIN_UNSCHEDULABLE");
 		if (!isHopeless || gang.members.some(({ plan }) => plan.waitForNodes)) return;
 		const giveUp = (): void => {

@@ -33,15 +33,14 @@ export class HereCalls {
 		const { node, clock, log } = this.#options;
 		const again = mayComeAgain(call, frame);
 		const moment = log.now ?? log.moment;
-		call.enter(this.#name, frame, moment);
+		const claim = call.plan.claim && claimOfCall(call, preempts, again);
+		const asked = new AdmittedCall(call.entry.index, claim, this.#sink, call.call);
+		asked.isKept = call.extras.isKept;
+		call.enterHere(this.#name, frame, moment, asked);
 		if (again) this.#kept.keep(call.call, frame);
 		setFrameTarget(frame.view, frame.start, call.entry.index);
 		// The frame of a call that was made just now says how much time it has.
 		if (call.deadline !== 0 && call.made !== moment) stampRemaining(frame, call.deadline, clock);
-		const claim = call.plan.claim && claimOfCall(call, preempts, again);
-		const asked = new AdmittedCall(call.entry.index, claim, this.#sink, call.call);
-		asked.isKept = call.isKept;
-		call.here = asked;
 		if (call.to !== undefined || call.entry.service !== undefined) {
 			const refusal = this.#host(asked, call);
 			if (refusal !== undefined) return refusal;

@@ -49,14 +49,14 @@ export class LateCall implements Follower {
 	 */
 	doubts(loss: CallFailure): boolean {
 		const call = this.#call;
-		const asked = call.hasSpoken ? undefined : this.#to.finder?.findEnd();
+		const asked = call.extras.hasSpoken ? undefined : this.#to.finder?.findEnd();
 		if (asked === undefined) return false;
 		const { node } = call;
 		call.late = undefined;
 		call.retreat();
 		const fail = (failure: CallFailure): void => {
-			if (call.phase === "done") return;
-			call.node = node;
+			if (call.state === "done") return;
+			call.lostOn(node);
 			call.settleFailure(failure);
 		};
 		const timer = call.deadline === 0 ? undefined : atDeadline(call, this.#clock, () => fail(loss));
@@ -77,7 +77,7 @@ export function inTime(call: SpawnedCall, clock: Clock, use: Use): Use {
 	call.made ??= { at: now };
 	call.deadline ||= now + call.timeout;
 	const timer = atDeadline(call, clock, () => {
-		if (call.phase !== "done") call.settleFailure(TOO_LATE);
+		if (call.state !== "done") call.settleFailure(TOO_LATE);
 	});
 	return (address) => {
 		const waitsFor = use(address);

@@ -49,8 +49,6 @@ export class LinkCalls {
 		this.#unlinked = new UnlinkedCalls(options.connect, kept, (call, isLinked) => {
 			this.queued -= 1;
 			this.leave(call);
-			// The runtime was closed in the meantime.
-			if (call.phase === "done") return;
 			if (isLinked || call.to === undefined) owner.again(call);
 			else owner.failed(call, unreached(call.entry.id, call.to.node));
 		});
@@ -85,12 +83,10 @@ export class LinkCalls {
 			return;
 		}
 		setFrameTarget(frame.view, frame.start, offer.index);
-		call.enter(name, frame, this.#options.log.moment);
+		call.enterLink(link, window, frame, this.#options.log.moment);
 		this.#kept.keep(call.call, frame);
 		peer.count(call.load);
-		if (call.booking !== undefined) peer.book(call.booking);
-		call.link = link;
-		call.window = window;
+		if (call.extras.booking !== undefined) peer.book(call.extras.booking);
 		if (window.isOpen) this.#sendOn(link, call, frame);
 		else {
 			window.wait(call);
@@ -116,9 +112,9 @@ export class LinkCalls {
 
 	/** Sends a request about the call to its node. If the call still waits for its turn, no node has it. */
 	tell(call: OutgoingCall, mode: AbortMode): void {
-		if (call.link === undefined || call.queued) return;
+		if (call.state !== "remote") return;
 		const { bytes, start, end } = bareFrame(FrameKind.abort, call.call, mode);
-		call.link.send(bytes, start, end);
+		call.link!.send(bytes, start, end);
 	}
 
 	/** Called when the attempt has ended. */
@@ -126,11 +122,10 @@ export class LinkCalls {
 		const { link, window } = call;
 		if (window === undefined) return;
 		window.peer.count(-call.load);
-		if (call.booking !== undefined) window.peer.unbook(call.booking);
-		if (call.queued) this.queued -= 1;
+		if (call.extras.booking !== undefined) window.peer.unbook(call.extras.booking);
+		if (call.state !== "remote") this.queued -= 1;
 		window.leave(call);
-		call.link = undefined;
-		call.window = undefined;
+		call.leave();
 		if (link !== undefined && window.waiting > 0) this.#pump(link);
 	}
 
@@ -206,8 +201,8 @@ export class LinkCalls {
 			window.sent = (window.sent + 1) >>> 0;
 			if (window.sent === 1) window.first = firstTask(frame);
 			call.sentAs = window.sent;
-			if (call.detached) this.tell(call, AbortMode.detach);
-			if (call.isKept) this.tell(call, AbortMode.keep);
+			if (call.extras.detached) this.tell(call, AbortMode.detach);
+			if (call.extras.isKept) this.tell(call, AbortMode.keep);
 		} catch (error) {
 			this.leave(call);
 			this.#owner.failed(call, error as Error);
@@ -249,16 +244,16 @@ class UnlinkedCalls {
 	wait(call: OutgoingCall, frame: Frame, member: Member): void {
 		this.#kept.keep(call.call, frame);
 		member.count(call.load);
-		if (call.booking !== undefined) member.book(call.booking);
+		if (call.extras.booking !== undefined) member.book(call.extras.booking);
 		const summary = `it is waiting for a link to node ${member.name}`;
-		call.waiting = () => ({ summary, scores: {}, rejections: {} });
+		call.ownExtras().waiting = () => ({ summary, scores: {}, rejections: {} });
 		let window = this.#windows.get(member);
 		if (window === undefined) {
 			window = new PeerWindow(Number.POSITIVE_INFINITY, member);
 			this.#windows.set(member, window);
 			void this.#connect(member).then(() => this.#dialled(member));
 		}
-		call.window = window;
+		call.awaitLink(window);
 		window.wait(call);
 	}
 

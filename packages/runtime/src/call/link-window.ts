@@ -16,9 +16,9 @@ const CUT_AT = 1_024;
 /** The fields of a call that a window uses. */
 export interface WindowedCall {
 	readonly priority: number;
-	/** True if the call waits for its turn on the link and was not sent. */
-	queued: boolean;
-	window: unknown;
+	readonly state: string;
+	readonly window: unknown;
+	transmit(): void;
 }
 
 /** The calls of one priority. */
@@ -50,32 +50,27 @@ class LinkWindow<C extends WindowedCall> {
 	}
 
 	/** Called when a call is being sent. */
-	enter(_call: C): void {
+	enter(call: C): void {
+		call.transmit();
 		this.underWay += 1;
 	}
 
 	wait(call: C): void {
-		call.queued = true;
 		this.#laneOf(call.priority).calls.push(call);
 		this.waiting += 1;
 	}
 
 	/** Called when the call was answered, was lost, or gave up waiting. */
 	leave(call: C): void {
-		if (!call.queued) {
-			this.underWay -= 1;
-			return;
-		}
-		call.queued = false;
-		this.#stopWaiting();
+		if (call.state === "remote") this.underWay -= 1;
+		else this.#stopWaiting();
 	}
 
-	/** Returns the next call, which then waits no longer. Undefined if there is none, or no room. */
+	/** Returns the next call, which must then `enter`. Undefined if there is none, or no room. */
 	next(): C | undefined {
 		while (this.waiting > 0 && this.#hasRoom) {
 			const call = this.#first();
-			if (!call.queued || call.window !== this) continue;
-			call.queued = false;
+			if (call.state === "remote" || call.window !== this) continue;
 			this.#stopWaiting();
 			return call;
 		}

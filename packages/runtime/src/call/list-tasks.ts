@@ -147,7 +147,7 @@ const fitting =
 		(filter.node === undefined || one.node === filter.node) &&
 		(filter.status === undefined || one.status === filter.status);
 
-export const isRunning = ({ phase, node }: OutgoingCall): boolean => phase !== "pending" && node !== undefined;
+export const isRunning = ({ isUnplaced, node }: OutgoingCall): boolean => !isUnplaced && node !== undefined;
 const statusOf = (call: OutgoingCall): TaskView["status"] => (isRunning(call) ? "running" : "pending");
 const nodeOf = (call: OutgoingCall): string | undefined => (isRunning(call) ? call.node : undefined);
 
@@ -177,8 +177,8 @@ export function explainTask(
 ): TaskExplanation | undefined {
 	const call = calls.find((one) => one.sequence > 0 && taskIdOf(one, origin) === task);
 	if (call === undefined) return undefined;
-	const { entry, node, attempt, phase } = call;
-	const waits = phase === "pending" || node === undefined;
+	const { entry, node, attempt } = call;
+	const waits = call.isUnplaced || node === undefined;
 	const place = waits ? {} : { node };
 	const said = {
 		task,

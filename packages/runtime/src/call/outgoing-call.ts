@@ -1,63 +1,65 @@
 /**
- * One call, from the spawn to its only outcome. These are its states, each with the part that has the call and moves it on:
+ * One call, from the spawn to its only outcome. Only its own methods change its state.
  *
  * ```
- * the call                     phase    and                     has it
- * waits for a node             pending  waiting                 WaitingRoom; GangCalls for a gang
- * waits for its link           running  queued                  LinkCalls; UnlinkedCalls while the node is dialled
- * is on another node           running  link                    Dispatcher, which gets the reply
- * is in doubt: its link ended  running  no link, not here       DoubtfulCalls
- * waits for a thread here      running  here.phase is queued    QueuedCalls of the pool
- * is on its way to a thread    running  here.phase is sent      Lane
- * runs in a thread here        running  here.phase is started   Lane; OverdueTasks after it was asked to stop
- * is over                      done                             its handle
+ * state     the call                                                  who moves it on
+ * pending   waits for a node, its arguments or its address            WaitingRoom; GangCalls for a gang
+ * dialling  waits while its node is dialled                           UnlinkedCalls
+ * queued    waits for its turn on a link                              LinkCalls
+ * remote    was sent to another node                                  Dispatcher, which gets the reply
+ * local     is on this node; `here.phase` says whether it has begun   the pool
+ * relayed   was given to the node by a worker thread                  ThreadCaller; the node has a RelayCall for it
+ * inDoubt   may have begun: its link has ended                        DoubtfulCalls
+ * returned  has left its node, and its outcome is being decided       Dispatcher; the call itself while it reads its result
+ * done      has its outcome
  * ```
  *
- * On another node the call has the three states with `here`, in an `AdmittedCall` of that node. `abortAsked` can be set in each state.
- * An attempt begins with `enter`, and `retreat` takes a call back to `pending`.
+ * `abortAsked` can be set in each state. An attempt begins with `enterHere` or `enterLink`, and `retreat` takes a call
+ * back to `pending`.
  *
- * C1  `settle` is called exactly once.
+ * C1  a call is settled exactly once.
  */
-import type { Booking } from "@skein/cluster";
-import { type CallSpan, type Explanation, type Frame, type Link, setFrameAttempt, setFrameCall } from "@skein/kernel";
+import { type Explanation, type Frame, type Link, setFrameAttempt, setFrameCall } from "@skein/kernel";
 import type { AdmittedCall } from "@skein/node";
-import type { CallContext } from "@skein/pool/thread";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Address } from "./address.js";
+import { CallExtras } from "./call-extras.js";
 import type { CallPlan } from "./call-plan.js";
-import type { Gang } from "./gang.js";
 import type { PeerWindow } from "./link-window.js";
 
-export type CallPhase = "pending" | "running" | "done";
+export type CallState =
+	| "pending"
+	| "dialling"
+	| "queued"
+	| "remote"
+	| "local"
+	| "relayed"
+	| "inDoubt"
+	| "returned"
+	| "done";
+
+/** The call as its own methods see it. Others read plain fields, because a getter is one more function for each call. */
+type Own = { -readonly [Field in keyof OutgoingCall]: OutgoingCall[Field] };
+
+const NO_EXTRAS = new CallExtras<OutgoingCall>();
 
 export abstract class OutgoingCall {
 	/** The call's number in frames. -1 before it has one. */
 	call = -1;
 	sequence = 0;
-	phase: CallPhase = "pending";
-	node: string | undefined;
+	readonly state: CallState = "pending";
+	/** The node of the current attempt, or of the last one if the call is done. */
+	readonly node: string | undefined;
 	/** The record of the current attempt if it is on this node. Otherwise undefined. */
-	here: AdmittedCall | undefined;
-	/** The link that carries the call. Undefined on this node. */
-	link: Link | undefined;
-	/** The window of that link. */
-	window: PeerWindow<OutgoingCall> | undefined;
-	/** True if the call waits for its turn on the link and was not sent. */
-	queued = false;
+	readonly here: AdmittedCall | undefined;
+	/** The link that carries the call, or for which it is queued. */
+	readonly link: Link | undefined;
+	/** The window of that link, or of the node that is being dialled. */
+	readonly window: PeerWindow<OutgoingCall> | undefined;
 	/** The call's number among those sent over the link, from 1, modulo 2^32. */
 	sentAs = 0;
-	attempt = 0;
-	/** How often a node has refused to admit the call. */
-	refusals = 0;
-	/** How many attempts a node has ended by its own decision. They do not count as retries. */
-	evictions = 0;
+	readonly attempt: number = 0;
 	abortAsked = false;
-	/** True if the call continues when the task or program that made it has ended. */
-	detached = false;
-	/** True if the result is to stay on the node that runs the call. */
-	isKept = false;
-	/** True if the current attempt has sent a report, a line of a log or a value of a stream, so it has begun. */
-	hasSpoken = false;
 	/** How many milliseconds the call may take. 0 if there is no limit. */
 	timeout: number;
 	/** When the call must have ended, by the runtime's clock. 0 if there is no deadline. */
@@ -65,23 +67,13 @@ export abstract class OutgoingCall {
 	/** The time at which the call was made. Undefined if that was in this turn. */
 	made: Moment | undefined = undefined;
 	/** The time at which the last node got the call. */
-	entered: Moment | undefined = undefined;
-	/** Undefined if the call is not traced. */
-	span: CallSpan | undefined = undefined;
-	/** What the caller has in the program's `AsyncLocalStorage` instances. Undefined if it has nothing there. */
-	context: CallContext = undefined;
+	readonly entered: Moment | undefined = undefined;
 	/** The bytes of the frame and of its attachments. */
 	sent = 0;
-	/** True if the call has waited for a node. */
-	hasWaited = false;
-	/** Set only while the call waits. It says why. */
-	waiting: (() => Explanation) | undefined;
-	/** What is booked for the current attempt. Set only if the call's plan books anything. */
-	booking: Booking | undefined;
 	/** The address of the call. A call with an address is never sent elsewhere, and never sent twice. */
 	to: Address | undefined;
-	/** The gang, for calls that are placed together. */
-	gang: Gang<OutgoingCall> | undefined;
+	/** To change one of them, use `ownExtras()`. */
+	readonly extras: Readonly<CallExtras<OutgoingCall>> = NO_EXTRAS;
 	readonly entry: RegisteredFunction;
 	plan: CallPlan;
 
@@ -107,12 +99,27 @@ export abstract class OutgoingCall {
 		return this.plan.local || this.to !== undefined;
 	}
 
+	/** Whether the call waits for a link, or for its turn on one. It was not sent. */
+	get isQueued(): boolean {
+		return this.state === "queued" || this.state === "dialling";
+	}
+
+	/** Whether the call has not been given to any node or link. */
+	get isUnplaced(): boolean {
+		return this.state === "pending" || this.state === "dialling";
+	}
+
+	/** Whether a node has got the call, and the call has no outcome yet. It may still wait for a thread there. */
+	get isRunning(): boolean {
+		return this.state !== "done" && this.state !== "pending" && !this.isQueued;
+	}
+
 	/**
 	 * Called after the call's link has ended. @param callsRead how many calls the peer has read, according to its last
 	 * message; undefined if it did not say
 	 */
 	mayHaveBegun(callsRead: number | undefined): boolean {
-		return !this.queued && (callsRead === undefined || ((this.sentAs - callsRead) | 0) <= 0);
+		return !this.isQueued && (callsRead === undefined || ((this.sentAs - callsRead) | 0) <= 0);
 	}
 
 	/** Where the program made the call, if that was recorded. */
@@ -125,27 +132,77 @@ export abstract class OutgoingCall {
 		return undefined;
 	}
 
-	/**
-	 * Begins an attempt on `node` with `frame`. The frame may have been used here before, and threads write their own
-	 * numbers into it.
-	 */
-	enter(node: string, frame: Frame, now: Moment): void {
-		this.phase = "running";
-		this.node = node;
-		this.entered = now;
-		this.span?.entered(node, this.attempt);
-		this.waiting = undefined;
-		this.hasSpoken = false;
-		setFrameCall(frame.view, frame.start, this.call);
-		setFrameAttempt(frame.view, frame.start, this.attempt);
+	/** Returns a record that belongs to this call alone. */
+	ownExtras(this: Own): CallExtras<OutgoingCall> {
+		if (this.extras === NO_EXTRAS) this.extras = new CallExtras();
+		return this.extras;
+	}
+
+	/** Begins an attempt on this node. */
+	enterHere(this: Own, node: string, frame: Frame, now: Moment, admitted: AdmittedCall): void {
+		this.state = "local";
+		this.here = admitted;
+		enter(this, node, frame, now);
+	}
+
+	/** Begins an attempt on another node. The call is queued until `transmit`. */
+	enterLink(this: Own, link: Link, window: PeerWindow<OutgoingCall>, frame: Frame, now: Moment): void {
+		this.state = "queued";
+		this.link = link;
+		this.window = window;
+		enter(this, window.peer.name, frame, now);
+	}
+
+	/** The call waits in this window while its node is dialled. */
+	awaitLink(this: Own, window: PeerWindow<OutgoingCall>): void {
+		this.state = "dialling";
+		this.window = window;
+	}
+
+	/** Called when it is the call's turn in its window. */
+	transmit(this: Own): void {
+		this.state = "remote";
+	}
+
+	/** Called when a worker thread gives the call to its node. */
+	relay(this: Own): void {
+		this.state = "relayed";
+	}
+
+	/** Called when the attempt has ended. `node` stays, for messages. */
+	leave(this: Own): void {
+		this.here = undefined;
+		this.link = undefined;
+		this.window = undefined;
+		if (this.state === "dialling") this.state = "pending";
+		else if (this.state !== "pending" && this.state !== "done") this.state = "returned";
+	}
+
+	/** Called after `leave` if the link has ended and nobody knows whether the call has begun. */
+	doubt(this: Own): void {
+		this.state = "inDoubt";
 	}
 
 	/** Called when the attempt has failed and another one may follow. */
-	retreat(): void {
-		this.phase = "pending";
+	retreat(this: Own): void {
+		this.state = "pending";
 		this.node = undefined;
 		this.entered = undefined;
 		this.here = undefined;
+	}
+
+	/** Counts an attempt that was lost. */
+	nextAttempt(this: Own): void {
+		this.attempt += 1;
+	}
+
+	/** Names the node of an earlier attempt again, because the call ends with the loss of that attempt. */
+	lostOn(this: Own, node: string | undefined): void {
+		this.node = node;
+	}
+
+	protected finish(this: Own): void {
+		this.state = "done";
 	}
 
 	/** Takes over better options, because the call was made before the configuration was read. */
@@ -169,6 +226,20 @@ export abstract class OutgoingCall {
 	abstract settleReply(reply: Frame): void;
 	/** Gets an outcome that this runtime has decided itself. */
 	abstract settleFailure(failure: CallFailure): void;
+}
+
+/** The frame may have been used here before, and threads write their own numbers into it. */
+function enter(call: Own, node: string, frame: Frame, now: Moment): void {
+	call.node = node;
+	call.entered = now;
+	if (call.extras !== NO_EXTRAS) {
+		const extras = call.ownExtras();
+		extras.span?.entered(node, call.attempt);
+		extras.waiting = undefined;
+		extras.hasSpoken = false;
+	}
+	setFrameCall(frame.view, frame.start, call.call);
+	setFrameAttempt(frame.view, frame.start, call.attempt);
 }
 
 /** `unplaced` means that the call was never sent. The error says why. */

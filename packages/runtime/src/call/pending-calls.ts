@@ -94,7 +94,7 @@ export class PendingCalls {
 	/** The calls that the link carries, or that wait for it, in the order in which they were made. */
 	callsOn(link: Link): OutgoingCall[] {
 		return this.values()
-			.filter((call) => call.link === link && call.phase === "running")
+			.filter((call) => call.link === link)
 			.sort((one, other) => one.sequence - other.sequence);
 	}
 

@@ -87,7 +87,7 @@ export const overloaded = (waiting: number): SkeinError =>
 	);
 
 export function tookTooLong(call: OutgoingCall, milliseconds: number): SkeinError {
-	const { summary, remedy } = call.waiting?.() ?? {
+	const { summary, remedy } = call.extras.waiting?.() ?? {
 		summary: "nodes rejected it, because other calls took their capacity first",
 	};
 	const change = remedy === undefined ? "" : `; ${remedy}`;
@@ -102,5 +102,7 @@ const OWN: ReadonlySet<string> = new Set(["SKEIN_NODE_OVERLOADED", "SKEIN_NODE_D
  * Whether a call that its node refused for this reason may go to another one. If the module could not be loaded there,
  * it tries one more node.
  */
-export const mayGoElsewhere = ({ isBound, refusals }: OutgoingCall, error: Error): boolean =>
-	!isBound && isSkeinError(error) && (OWN.has(error.code) || (error.code === "SKEIN_FUNCTION_LOAD" && refusals === 0));
+export const mayGoElsewhere = ({ isBound, extras }: OutgoingCall, error: Error): boolean =>
+	!isBound &&
+	isSkeinError(error) &&
+	(OWN.has(error.code) || (error.code === "SKEIN_FUNCTION_LOAD" && extras.refusals === 0));

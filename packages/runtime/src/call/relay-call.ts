@@ -84,7 +84,7 @@ export class RelayCall extends OutgoingCall {
 	}
 
 	#end(): void {
-		this.phase = "done";
+		this.finish();
 		this.siblings?.delete(this);
 		this.#onOver(this);
 	}

@@ -60,7 +60,8 @@ export class SpawnedCall extends OutgoingCall {
 		super(entry, plan);
 		this.#owner = owner;
 		this.#spawned = spawned;
-		if (mayHaveContext && entry.service === undefined) this.context = takeContext();
+		const context = mayHaveContext && entry.service === undefined ? takeContext() : undefined;
+		if (context !== undefined) this.ownExtras().context = context;
 		// Until the stack is a text, it refers to the objects whose methods were running. A call that holds something in the
 		// background would keep them.
 		if (plan.background) void spawned?.stack;
@@ -68,6 +69,10 @@ export class SpawnedCall extends OutgoingCall {
 
 	get id(): string {
 		return formatTaskId(this.#owner.origin, this.sequence);
+	}
+
+	get detached(): boolean {
+		return this.extras.detached;
 	}
 
 	/** The task's reports in order, until the task ends. */
@@ -106,7 +111,7 @@ export class SpawnedCall extends OutgoingCall {
 			this.inputs ??= new CallInputs();
 			this.inputs.hold(this, values, frame);
 		}
-		if (this.isKept && this.plan.idempotent) this.remember(frame);
+		if (this.extras.isKept && this.plan.idempotent) this.remember(frame);
 	}
 
 	override remember(frame: Frame): void {
@@ -127,9 +132,8 @@ export class SpawnedCall extends OutgoingCall {
 	}
 
 	#told(): TellingInboxes {
-		this.#telling ??= new TellingInboxes(this.phase === "done", (stream, more) => {
-			const { phase } = this;
-			if (phase === "running") this.#owner.send(this, creditFrame(TO_CALLEE.credit, this.call, stream, more));
+		this.#telling ??= new TellingInboxes(this.state === "done", (stream, more) => {
+			if (this.isRunning) this.#owner.send(this, creditFrame(TO_CALLEE.credit, this.call, stream, more));
 		});
 		return this.#telling;
 	}
@@ -214,7 +218,7 @@ export class SpawnedCall extends OutgoingCall {
 		this.call = -1;
 		decoded.then(
 			(args) => this.#owner.begin!(this as never, args),
-			() => this.phase === "done" || this.#finish("threw", error),
+			() => this.state === "done" || this.#finish("threw", error),
 		);
 		return true;
 	}
@@ -229,7 +233,7 @@ export class SpawnedCall extends OutgoingCall {
 
 	#finish(status: TaskStatus, value: unknown): void {
 		stationWatch.pass?.("runtime");
-		this.phase = "done";
+		this.finish();
 		if (this.inputs !== undefined && status === "ok") this.kept?.made(this.inputs);
 		this.inputs = undefined;
 		this.#telling?.end();

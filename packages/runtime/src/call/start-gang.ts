@@ -25,7 +25,7 @@ export function startGang(caller: Caller, members: readonly Member[]): void {
 	const waiting = members.map((member) => ({ ...member, args: copyArguments(member.args) }));
 	startLater(caller, waiting, waits).catch((error: Error) => {
 		for (const { call } of waiting)
-			if (call.phase !== "done" && !call.abortAsked) call.settleFailure({ kind: "unplaced", error });
+			if (call.state !== "done" && !call.abortAsked) call.settleFailure({ kind: "unplaced", error });
 	});
 }
 
@@ -45,11 +45,11 @@ function startAll(caller: Caller, members: readonly Member[]): void {
 async function startLater(caller: Caller, members: readonly Member[], first: Promise<unknown>): Promise<void> {
 	const ended = Promise.race(members.map(({ call }) => call.ended()));
 	for (const { call } of members)
-		call.waiting = () => ({ summary: "its gang is waiting for a kept result", scores: {}, rejections: {} });
+		call.ownExtras().waiting = () => ({ summary: "its gang is waiting for a kept result", scores: {}, rejections: {} });
 	// A result may be lost while another one is made.
 	for (let waits: Promise<unknown> | undefined = first; waits !== undefined; ) {
 		await Promise.race([waits, ended]);
-		if (members.some(({ call }) => call.phase === "done" || call.abortAsked))
+		if (members.some(({ call }) => call.state === "done" || call.abortAsked))
 			throw new SkeinError("SKEIN_TASK_CANCELLED", "another member of the gang ended before all members were placed");
 		waits = waitInside(members.map(({ args }) => args));
 	}

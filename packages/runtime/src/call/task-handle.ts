@@ -133,8 +133,8 @@ class TaskHandle<T> extends Promise<T> implements JoinHandle<T> {
 	}
 
 	get status(): TaskStatus {
-		const { status, phase, queued } = this.#call;
-		return status === "pending" && phase === "running" && !queued ? "running" : status;
+		const { status, isRunning } = this.#call;
+		return status === "pending" && isRunning ? "running" : status;
 	}
 
 	get progress(): AsyncIterableIterator<unknown> {
@@ -166,12 +166,12 @@ class TaskHandle<T> extends Promise<T> implements JoinHandle<T> {
 	}
 
 	detach(): void {
-		if (this.isFinished() || this.#call.detached) return;
+		if (this.isFinished() || this.#call.extras.detached) return;
 		this.#owner.detach(this.#call);
 	}
 
 	isFinished(): boolean {
-		return this.#call.phase === "done";
+		return this.#call.state === "done";
 	}
 
 	keep(): Shared<T> {
@@ -212,11 +212,11 @@ const thenOf =
 /** Returns a function that makes such a call again and keeps its result. It does not refer to the first call. */
 function spawnLike(
 	owner: HandleOwner,
-	{ entry, plan, context }: SpawnedCall,
+	{ entry, plan, extras: { context } }: SpawnedCall,
 ): (args: readonly unknown[]) => SharedValue {
 	return (args) => {
 		const call = new SpawnedCall(entry, plan, owner, undefined);
-		call.context = context;
+		call.ownExtras().context = context;
 		const result = new TaskHandle(owner, call).keep();
 		owner.begin!(call as never, args);
 		return result as unknown as SharedValue;

@@ -59,8 +59,7 @@ export class WaitingCalls {
 	/** @throws SKEIN_OVERLOADED */
 	add(call: OutgoingCall): void {
 		if (this.#calls.size >= this.#options.limit) throw overloaded(this.#calls.size);
-		call.phase = "pending";
-		call.node = undefined;
+		call.retreat();
 		this.#options.turns?.add(call);
 		if (this.#woken?.call === call) {
 			this.#calls.set(call, this.#woken);

@@ -60,7 +60,7 @@ export class WaitingRoom {
 		if (this.#turns === undefined) {
 			if (call.plan.booking === undefined || !this.#waiting.goBefore(call.priority)) return false;
 		} else if (this.#turns.has(call)) return false;
-		call.waiting = () => this.#explainTurn(call);
+		call.ownExtras().waiting = () => this.#explainTurn(call);
 		if (this.#keep(call, frame)) this.#waiting.wake();
 		return true;
 	}
@@ -77,7 +77,7 @@ export class WaitingRoom {
 			giveUp();
 			return;
 		}
-		call.waiting = () => placement.explain();
+		call.ownExtras().waiting = () => placement.explain();
 		if (!this.#keep(call, frame)) return;
 		if (isHopeless && joinTimeout > 0) this.#waiting.expire(call, joinTimeout, giveUp);
 	}
@@ -88,9 +88,9 @@ export class WaitingRoom {
 	 */
 	rests(call: OutgoingCall, frame: Frame, { message }: Error): boolean {
 		call.retreat();
-		call.refusals += 1;
-		if (call.refusals % REFUSALS_IN_A_ROW !== 0) return false;
-		call.waiting = () => ({ summary: message, scores: {}, rejections: {} });
+		call.ownExtras().refusals += 1;
+		if (call.extras.refusals % REFUSALS_IN_A_ROW !== 0) return false;
+		call.ownExtras().waiting = () => ({ summary: message, scores: {}, rejections: {} });
 		this.rest(call, frame);
 		return true;
 	}
@@ -106,11 +106,11 @@ export class WaitingRoom {
 	}
 
 	/** Says where the call runs, or why it waits, or where it would go now and why. */
-	explain({ waiting, plan, phase, node, queued }: OutgoingCall): Explanation {
+	explain({ extras, plan, state, node, isRunning }: OutgoingCall): Explanation {
 		const { scheduler, view } = this.#options;
-		if (phase === "done") return { summary: "it has finished", scores: {}, rejections: {} };
-		if (phase === "running" && !queued) return { summary: `it runs on node ${node}`, scores: {}, rejections: {} };
-		return waiting?.() ?? scheduler.place(plan.request, view(plan.looks)).explain();
+		if (state === "done") return { summary: "it has finished", scores: {}, rejections: {} };
+		if (isRunning) return { summary: `it runs on node ${node}`, scores: {}, rejections: {} };
+		return extras.waiting?.() ?? scheduler.place(plan.request, view(plan.looks)).explain();
 	}
 
 	/** Called when a call that has waited here has ended. */
@@ -121,7 +121,7 @@ export class WaitingRoom {
 	}
 
 	#keep(call: OutgoingCall, frame: Frame): boolean {
-		call.hasWaited = true;
+		call.ownExtras().hasWaited = true;
 		try {
 			this.#waiting.add(call);
 			this.#kept.keep(call.call, frame);

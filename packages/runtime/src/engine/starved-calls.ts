@@ -61,12 +61,12 @@ export class StarvedCalls {
 		let next = Number.POSITIVE_INFINITY;
 		for (const [call, { since, message }] of this.#suspicions) {
 			const left = since + SILENT_WAIT - now;
-			if (call.phase === "pending" && left > 0 && !this.#told.has(message)) {
+			if (call.isUnplaced && left > 0 && !this.#told.has(message)) {
 				next = Math.min(next, left);
 				continue;
 			}
 			this.#suspicions.delete(call);
-			if (call.phase !== "pending" || this.#told.has(message)) continue;
+			if (!call.isUnplaced || this.#told.has(message)) continue;
 			this.#told.add(message);
 			this.#warn(message);
 		}

@@ -84,12 +84,13 @@ export class Upcalls {
 
 	/** Called when a thread has ended. Nobody waits any longer for the calls of its tasks, except for detached ones. */
 	onClosed(origin: UpcallOrigin): void {
-		for (const call of this.#calls.of(origin)) if (!call.detached) this.#options.dispatcher.stop(call, AbortMode.abort);
+		for (const call of this.#calls.of(origin))
+			if (!call.extras.detached) this.#options.dispatcher.stop(call, AbortMode.abort);
 	}
 
 	/** Whether the end of the thread would abort a call that a program would wait for before it exits. */
 	awaitsCalls(origin: UpcallOrigin): boolean {
-		return this.#calls.of(origin).some(({ detached, plan }) => !detached && !plan.background);
+		return this.#calls.of(origin).some(({ extras, plan }) => !extras.detached && !plan.background);
 	}
 
 	#stop(origin: UpcallOrigin, originCall: number, mode: number): void {
@@ -120,12 +121,12 @@ export class Upcalls {
 		try {
 			const call = this.#create(origin, frame, Object.keys(wish).length === 0 ? undefined : wish);
 			if (copies !== undefined) call.planAgain(planWith(call.plan, copies));
-			call.gang = gang;
+			if (gang !== undefined) call.ownExtras().gang = gang;
 			const within = findTrace(frame);
 			// The memory of the frame will be used again, so the bytes are copied.
 			if (within !== undefined) traceCall(call, copyBytes(within));
 			const context = placed(frame) ? findSection(bytes, view, start, SectionTag.context) : undefined;
-			if (context !== undefined) call.context = encodeSection(SectionTag.context, context);
+			if (context !== undefined) call.ownExtras().context = encodeSection(SectionTag.context, context);
 			const to = placed(frame) ? findAddress(frame) : undefined;
 			if (to !== undefined) call.to = new Address(to);
 			// The thread knows how much time its task has left, and uses the same options as this node.

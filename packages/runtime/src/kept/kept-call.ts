@@ -65,7 +65,7 @@ export class KeptCall implements ResultOf {
 		this.shared = new SharedValue(this.#follow(), this);
 		// What this class awaits is not what a user awaits.
 		call.awaited = this.#isAwaited;
-		if (call.phase === "done") return;
+		if (call.state === "done") return;
 		owner.keep(call);
 		const frame = call.plan.idempotent ? owner.frameOf?.(call) : undefined;
 		if (frame !== undefined) call.remember(frame);
@@ -80,7 +80,7 @@ export class KeptCall implements ResultOf {
 	}
 
 	async stop(): Promise<void> {
-		if (this.#call.phase !== "done" && !this.#call.abortAsked) this.#owner.abort(this.#call);
+		if (this.#call.state !== "done" && !this.#call.abortAsked) this.#owner.abort(this.#call);
 		await this.#call.ended();
 	}
 
@@ -90,8 +90,8 @@ export class KeptCall implements ResultOf {
 		this.#taken = this.#take(offer);
 		// The node then sends the value itself.
 		this.#taken.catch(() => {
-			const { phase, call } = this.#call;
-			if (phase !== "running") return;
+			const { isRunning, call } = this.#call;
+			if (!isRunning) return;
 			this.#owner.send(this.#call, declineFrame(call));
 		});
 	}

@@ -139,12 +139,12 @@ export class StreamedCall extends SpawnedCall {
 	}
 
 	#send(frame: Frame): void {
-		if (this.phase === "running") this.#caller.send(this, frame);
+		if (this.isRunning) this.#caller.send(this, frame);
 	}
 
 	/** Called when the reader has left. The task is aborted, and this waits until it has stopped. */
 	async #dropped(): Promise<void> {
-		if (this.phase !== "done" && !this.abortAsked) this.#caller.abort(this);
+		if (this.state !== "done" && !this.abortAsked) this.#caller.abort(this);
 		await this.promise!.then(ignore, ignore);
 	}
 }

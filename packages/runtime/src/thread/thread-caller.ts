@@ -101,9 +101,9 @@ export class ThreadCaller implements Caller, NestedCalls {
 			// Its result may be kept, and then lost.
 			if (call.plan.idempotent) call.remember(frame);
 			setFrameOrigin(frame.view, frame.start, parent === undefined || parent.isOver ? NO_CALL : parent.call);
-			call.phase = "running";
+			call.relay();
 			server.send(frame);
-			if (call.isKept) this.#tell(call, AbortMode.keep);
+			if (call.extras.isKept) this.#tell(call, AbortMode.keep);
 		} catch (error) {
 			this.#remove(call);
 			throw error;
@@ -130,12 +130,12 @@ export class ThreadCaller implements Caller, NestedCalls {
 	abort(call: OutgoingCall): void {
 		call.abortAsked = true;
 		// A call that waits for its arguments was never sent.
-		if (call.phase === "pending") call.settleFailure({ kind: "cancelled", deadline: false });
+		if (call.isUnplaced) call.settleFailure({ kind: "cancelled", deadline: false });
 		else this.#tell(call, AbortMode.abort);
 	}
 
 	kill(call: OutgoingCall): void {
-		if (call.phase === "pending") this.abort(call);
+		if (call.isUnplaced) this.abort(call);
 		else {
 			call.abortAsked = true;
 			this.#tell(call, AbortMode.kill);
@@ -143,13 +143,13 @@ export class ThreadCaller implements Caller, NestedCalls {
 	}
 
 	detach(call: OutgoingCall): void {
-		call.detached = true;
+		call.ownExtras().detached = true;
 		this.#tell(call, AbortMode.detach);
 	}
 
 	keep(call: OutgoingCall): void {
-		call.isKept = true;
-		if (call.phase === "running") this.#tell(call, AbortMode.keep);
+		call.ownExtras().isKept = true;
+		if (call.state === "relayed") this.#tell(call, AbortMode.keep);
 	}
 
 	explain(): Explanation {
@@ -203,13 +203,16 @@ function sectionsOf(
 	copies: Copies | undefined,
 ): Uint8Array | undefined {
 	const wish = wishOf(call, copies);
-	const { context } = call;
+	const { context } = call.extras;
 	if (trace === undefined && context === undefined) return wish;
 	return joinSections(wish, trace && traceSection(trace), contextSection(context));
 }
 
 /** What the node must know about the call, besides its function's options. Undefined if nothing. */
-function wishOf({ call, plan, gang, to }: OutgoingCall, copies: Copies | undefined): Uint8Array | undefined {
+function wishOf(
+	{ call, plan, extras: { gang }, to }: OutgoingCall,
+	copies: Copies | undefined,
+): Uint8Array | undefined {
 	const { overrides, local } = plan;
 	if (overrides === undefined && !local && copies === undefined) return to?.section;
 	const wish: Wish = {

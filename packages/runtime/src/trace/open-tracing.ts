@@ -56,7 +56,8 @@ export function inTrace<T>(trace: Uint8Array | undefined, spawn: () => T): T {
  * @param within the trace of the task that makes the call. A node that does not trace passes it on
  */
 export function traceCall(call: OutgoingCall, within = givenTrace ?? callTracing.tracer?.current()): void {
-	if (within !== undefined) call.span = callTracing.tracer?.spawns(call.entry.id, within) ?? passedOn(within);
+	if (within !== undefined)
+		call.ownExtras().span = callTracing.tracer?.spawns(call.entry.id, within) ?? passedOn(within);
 }
 
 const passedOn = (trace: Uint8Array): CallSpan => ({ trace, entered: () => undefined, ended: () => undefined });

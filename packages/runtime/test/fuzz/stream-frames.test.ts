@@ -196,7 +196,7 @@ function callerEnd(reads: boolean): End {
 	const handle = createHandle(caller, call);
 	handle.then(nothing, nothing);
 	call.call = CALL;
-	call.phase = "running";
+	call.relay();
 	if (reads) for (const values of [call.inbox!, handle.progress, handle.logs]) read(values);
 	return {
 		receive: (frame) => call.onStream(frame),

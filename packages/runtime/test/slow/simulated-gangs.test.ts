@@ -99,7 +99,7 @@ describe("gangs that race for room", () => {
 		const cluster = new SimulatedCluster(["a", "b", "c"], (number) => number, { slots: 2 });
 		await cluster.join();
 		const gang = cluster.spawnGroup(ID, [1, 2], room, "STRICT_SPREAD");
-		const wanted = gang[0]!.gang!.rooms.flat().map(({ node }) => node);
+		const wanted = gang[0]!.extras.gang!.rooms.flat().map(({ node }) => node);
 		const linkTo = (name: string) => cluster.links.find(({ peer }) => peer.node.name === name)!;
 		const [first, second] = wanted.map(linkTo);
 		first!.other.deliver(100);
@@ -120,7 +120,7 @@ describe("gangs that race for room", () => {
 		const cluster = new SimulatedCluster(["a", "b"], (number) => number, { slots: 4 }, ["p", "q"]);
 		await cluster.join();
 		const gang = cluster.spawnGroup(ID, [1, 2], room, "STRICT_PACK", cluster.programs[1]);
-		const wanted = gang[0]!.gang!.rooms[0]![0]!.node;
+		const wanted = gang[0]!.extras.gang!.rooms[0]![0]!.node;
 		// This call is faster than the gang. The room is taken when the gang asks for it, and that news arrives before
 		// the refusal.
 		cluster.spawn(ID, 0, { resources: { slots: 4 }, affinity: onlyOn(wanted) });
@@ -134,7 +134,7 @@ describe("gangs that race for room", () => {
 		const cluster = new SimulatedCluster(["a", "b", "c"], (number) => number, { slots: 2 });
 		await cluster.join();
 		const gang = cluster.spawnGroup(ID, [1, 2], room, "STRICT_SPREAD");
-		const [first] = gang[0]!.gang!.rooms;
+		const [first] = gang[0]!.extras.gang!.rooms;
 		const lost = cluster.links.find((link) => link.peer.node.name === first![0]!.node)!;
 		lost.lose();
 		await settle(cluster);

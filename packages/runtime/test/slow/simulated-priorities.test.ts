@@ -1,7 +1,6 @@
 // Tests calls with different priorities on nodes with little room: no less important call may overtake a waiting call
 // and take room that it could have used. Dispatchers, books and links are the real ones, and a seed decides what
 // happens next.
-import type { Frame } from "@skein/kernel";
 import { registerFunction } from "@skein/registry";
 import { createScheduler } from "@skein/scheduler";
 import fc from "fast-check";
@@ -40,14 +39,14 @@ it("a call does not take the place that a more important one waits for, whatever
 			const calls = new Map<CountedCall, SimulatedNode>();
 			const inversions: string[] = [];
 			// A call that was refused three times in a row waits for a short time, which is allowed.
-			vi.spyOn(CountedCall.prototype, "enter").mockImplementation(function (this: CountedCall, name, frame: Frame) {
+			vi.spyOn(CountedCall.prototype, "enterLink").mockImplementation(function (this: CountedCall, ...entering) {
 				const program = calls.get(this);
 				for (const [other, owner] of calls) {
 					if (owner !== program || other.phase !== "pending" || other.priority <= this.priority) continue;
-					if (other.refusals >= 3 || !judge.place(other.plan.request, owner.membership.view).ok) continue;
-					inversions.push(`${this.priority} before ${other.priority} on ${name}`);
+					if (other.extras.refusals >= 3 || !judge.place(other.plan.request, owner.membership.view).ok) continue;
+					inversions.push(`${this.priority} before ${other.priority} on ${entering[1].peer.name}`);
 				}
-				Object.getPrototypeOf(CountedCall.prototype).enter.call(this, name, frame);
+				Object.getPrototypeOf(CountedCall.prototype).enterLink.apply(this, entering);
 			});
 			let made = 0;
 			const spawn = (who: SimulatedNode, priority: number, slots: number, chain: number): void => {

@@ -44,6 +44,9 @@ export function createScheduler(options: SchedulerOptions = {}): BatchScheduler 
 	const chooser = new Chooser();
 	const { waitForPreferred = true } = options;
 
+	/** Most programs have one node, and get the same answer for call after call. */
+	let last: Placed | undefined;
+
 	function place(request: PlacementRequest, view: ClusterView): Placement {
 		let plan = plans.get(request);
 		const state = stateOf(view);
@@ -55,7 +58,10 @@ export function createScheduler(options: SchedulerOptions = {}): BatchScheduler 
 			choice = chooser.choose(plan, nodes, state)!;
 		}
 		state?.chose(choice.position);
-		return new Placed(plan, view, nodes[choice.position]!, choice.score);
+		if (nodes.length > 1 || choice.score !== undefined)
+			return new Placed(plan, view, nodes[choice.position]!, choice.score);
+		if (last?.isFor(plan, view, nodes[0]!) !== true) last = new Placed(plan, view, nodes[0]!, undefined);
+		return last;
 	}
 
 	function placeAll(requests: readonly PlacementRequest[], view: ClusterView, batch: BatchOptions = {}): Placement[] {

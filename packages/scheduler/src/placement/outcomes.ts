@@ -14,7 +14,7 @@ export class Placed {
 	readonly ok = true;
 	readonly node: string;
 	readonly gpus: readonly number[];
-	#score: number | undefined;
+	readonly #score: number | undefined;
 	readonly #plan: Plan;
 	readonly #view: ClusterView;
 
@@ -29,8 +29,12 @@ export class Placed {
 
 	/** If only one node fits, its score is worked out when it is read, in the same way as for `explain`. */
 	get score(): number {
-		this.#score ??= this.explain().scores[this.node] ?? 0;
-		return this.#score;
+		return this.#score ?? this.explain().scores[this.node] ?? 0;
+	}
+
+	/** Whether a new answer for these would be the same. Which devices are free may have changed. */
+	isFor(plan: Plan, view: ClusterView, { name }: NodeView): boolean {
+		return plan === this.#plan && view === this.#view && name === this.node && this.gpus === NO_GPUS;
 	}
 
 	/** Reads the view that `place` got, so the view must not have been changed. */

@@ -1,0 +1,30 @@
+/** What few calls use. All other calls share one record with the defaults, so they pay for one field. */
+import type { Booking } from "@skein/cluster";
+import type { CallSpan, Explanation } from "@skein/kernel";
+import type { CallContext } from "@skein/pool/thread";
+import type { Gang } from "./gang.js";
+
+export class CallExtras<Call> {
+	/** How often a node has refused to admit the call. */
+	refusals = 0;
+	/** How many attempts a node has ended by its own decision. They do not count as retries. */
+	evictions = 0;
+	/** True if the call continues when the task or program that made it has ended. */
+	detached = false;
+	/** True if the result is to stay on the node that runs the call. */
+	isKept = false;
+	/** True if the current attempt has sent a report, a line of a log or a value of a stream, so it has begun. */
+	hasSpoken = false;
+	/** True if the call has waited for a node. */
+	hasWaited = false;
+	/** Set only while the call waits. It says why. */
+	waiting: (() => Explanation) | undefined = undefined;
+	/** Undefined if the call is not traced. */
+	span: CallSpan | undefined = undefined;
+	/** What the caller has in the program's `AsyncLocalStorage` instances. Undefined if it has nothing there. */
+	context: CallContext = undefined;
+	/** What is booked for the current attempt. Set only if the call's plan books anything. */
+	booking: Booking | undefined = undefined;
+	/** The gang, for calls that are placed together. */
+	gang: Gang<Call> | undefined = undefined;
+}
