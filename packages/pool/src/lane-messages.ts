@@ -55,6 +55,7 @@ export interface LaneOpening {
 	/** True if the thread is the program's own. It has the functions already, and always uses their newest versions. */
 	readonly isOwnThread?: boolean;
 	readonly surroundings?: ThreadSurroundings;
+	readonly barFlag?: BarFlag;
 	/** For a worker thread. */
 	readonly disposal?: DisposalEnd;
 	/** For the main thread: the values of `threadLocal` that the tasks of this lane get. */
@@ -68,6 +69,13 @@ export interface ThreadSurroundings {
 	readonly stderr: TerminalSize | undefined;
 	/** Under `node --eval`, `process.argv[1]` is not a file but the first argument, if there is one. */
 	readonly firstArgument?: readonly string[];
+}
+
+/** Where a thread reads whether progress bars are on the terminal. */
+export interface BarFlag {
+	readonly word: Int32Array;
+	/** A descriptor, in the nodes of `skein run`. */
+	readonly file: number | undefined;
 }
 
 export interface TerminalSize {

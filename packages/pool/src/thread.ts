@@ -3,8 +3,8 @@
  * left out, because each imported module costs every starting thread half a millisecond.
  */
 export { currentTask, findCurrentTask } from "./current-task.js";
-export type { LaneOpening } from "./lane-messages.js";
-export { encodeDefinition } from "./lane-messages.js";
+export type { BarFlag, LaneOpening } from "./lane-messages.js";
+export { decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "./lane-messages.js";
 export { TELLING_WINDOW } from "./stream/lossy-sender.js";
 export { StreamInbox } from "./stream/stream-inbox.js";
 export { StreamSender, sharedInResults } from "./stream/stream-sender.js";

@@ -2,6 +2,7 @@
 import type { Clock, StreamWindow } from "@skein/kernel";
 import type { FunctionTable } from "@skein/registry";
 import type { HandleOwner, OutgoingCall } from "./call/outgoing-call.js";
+import type { MapListener } from "./map/map-progress.js";
 
 export interface Caller extends HandleOwner {
 	readonly clock: Clock;
@@ -9,6 +10,8 @@ export interface Caller extends HandleOwner {
 	readonly functions: FunctionTable;
 	/** How much of each stream may be under way. */
 	readonly streams: StreamWindow;
+	/** Lists its maps. */
+	readonly maps: MapListener;
 	/**
 	 * Encodes and sends the call, which gets its outcome later, exactly once.
 	 * @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT, before anything is sent

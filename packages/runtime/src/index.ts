@@ -17,6 +17,7 @@ export {
 } from "./control.js";
 export { createRuntime } from "./create-runtime.js";
 export type { CallSight, FunctionSight, InsideNode, Symptoms, ThreadsState } from "./insight.js";
+export type { ListedMap } from "./map/progress-list.js";
 export type { Placer } from "./place/placer.js";
 export { Runtime } from "./runtime.js";
 export type { RuntimeMetrics } from "./runtime-metrics.js";

@@ -19,6 +19,7 @@ import { type EndedTask, isRunning, type ListedCalls, listing, listTasks, type T
 import type { OutgoingCall } from "./call/outgoing-call.js";
 import { ChildCalls, taskIdOf } from "./call/relay-call.js";
 import type { Engine } from "./engine/create-engine.js";
+import type { ListedMap, MapList } from "./map/progress-list.js";
 
 export interface Symptoms {
 	/** The functions that this program or tasks of its node have called: those that wait or fail first, then the busiest. */
@@ -73,12 +74,19 @@ const MOST = 100;
 export class Insight {
 	readonly #engine: Engine;
 	readonly #listed: ListedCalls;
+	readonly #maps: MapList;
 	readonly #isListed = listing();
 
 	/** @param listed the calls as they are now */
-	constructor(engine: Engine, listed: ListedCalls) {
+	constructor(engine: Engine, listed: ListedCalls, maps: MapList) {
 		this.#engine = engine;
 		this.#listed = listed;
+		this.#maps = maps;
+	}
+
+	/** The maps of this program and of the tasks of its node. */
+	maps(): readonly ListedMap[] {
+		return this.#maps.list();
 	}
 
 	symptoms(): Symptoms {

@@ -26,6 +26,7 @@ import { preferCopies } from "./call/prefer-copies.js";
 import type { Caller } from "./caller.js";
 import type { Engine } from "./engine/create-engine.js";
 import type { Environment } from "./engine/environment.js";
+import { MapList } from "./map/progress-list.js";
 import type { Spawner } from "./spawner.js";
 import { givenTrace, traceCall } from "./trace/open-tracing.js";
 
@@ -40,6 +41,7 @@ export class RuntimeCaller implements Caller {
 	readonly clock: Clock;
 	readonly functions: FunctionTable;
 	readonly origin: number;
+	readonly maps: MapList;
 	/** The default values, until the configuration was read. */
 	streams: StreamWindow = defaultStreamWindow;
 	placer: HandleOwner["placer"] = undefined;
@@ -55,6 +57,7 @@ export class RuntimeCaller implements Caller {
 		this.clock = clock;
 		this.functions = functions;
 		this.origin = drawOrigin(random);
+		this.maps = new MapList(clock);
 		this.#encoder = new CallEncoder(this.origin);
 	}
 

@@ -281,7 +281,7 @@ export class Runtime implements AsyncDisposable {
 	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
 	get insight(): Insight | undefined {
-		return this.#engine && new Insight(this.#engine, this.#listed());
+		return this.#engine && new Insight(this.#engine, this.#listed(), this.#caller.maps);
 	}
 
 	/**
@@ -342,6 +342,7 @@ export class Runtime implements AsyncDisposable {
 				planFor: (entry, overrides) => this.#spawner.planFor(entry, overrides),
 				recycle: (attachments) => this.#caller.recycle(attachments),
 				origin: this.#caller.origin,
+				maps: this.#caller.maps,
 				onEvent: (event) => this.#events.tell(event),
 			});
 			const joining = await engine.open();

@@ -1,6 +1,7 @@
 /** Says what is wrong now, and leads from there to a function or a node, and on to a single call. */
 import { byId, glyph, html, keep, show, time, update, whole } from "/elements.mjs";
 import { tableOfFailures } from "/failures-table.mjs";
+import { drawMaps } from "/maps-table.mjs";
 import { linkTo, opened } from "/overview-address.mjs";
 import { drawSubject } from "/subject-view.mjs";
 import { followTask, openTask } from "/task-panel.mjs";
@@ -43,7 +44,7 @@ function redraw() {
 	else void drawSubject(said);
 }
 
-function drawList({ troubles, changes, functions, failures, calm, silent, denials }) {
+function drawList({ troubles, changes, functions, failures, maps, calm, silent, denials }) {
 	update(
 		byId("calm"),
 		troubles.length === 0 ? [html("span", { class: "live" }, glyph("ok")), calm] : "Current problems",
@@ -58,6 +59,7 @@ function drawList({ troubles, changes, functions, failures, calm, silent, denial
 	const mute =
 		silent.length > 0 && `No response from ${silent.slice(0, 5).join(", ")}${silent.length > 5 ? " and others" : ""}.`;
 	byId("mute").textContent = [mute, denials[0]].filter(Boolean).join(" ");
+	drawMaps(byId("maps"), maps);
 	update(byId("failures"), tableOfFailures(failures));
 	byId("busiest").hidden = functions.length === 0;
 	keep(byId("busiest").tBodies[0], functions, (one) => one.function, functionRow);

@@ -2,6 +2,7 @@
 import { chartsOf, timeOf } from "/charts.mjs";
 import { byId, html, keep, send, time, update, whole } from "/elements.mjs";
 import { tableOfFailures } from "/failures-table.mjs";
+import { drawMaps } from "/maps-table.mjs";
 import { linkTo, opened } from "/overview-address.mjs";
 import { rowHead, taskRow, withState } from "/task-row.mjs";
 import { keyOf, troubleRow } from "/trouble-row.mjs";
@@ -59,6 +60,7 @@ const skeleton = ({ function: name, node }) => [
 	html("p", {}, html("a", { href: "#overview" }, "Overview"), " ›"),
 	html("h2", {}, name ?? `Node ${node}`),
 	html("ol", { id: "its-troubles", "aria-label": "Problems" }),
+	html("div", { id: "its-maps" }),
 	html("div", { id: "its-charts" }),
 	html("div", { id: "its-day" }),
 	html("div", { id: "its-failures" }),
@@ -78,10 +80,12 @@ const skeleton = ({ function: name, node }) => [
 	html("div", { id: "its-calls" }),
 ];
 
-function draw(subject, { troubles, failures }) {
+function draw(subject, { troubles, failures, maps }) {
 	const isIts = (one) =>
 		subject.function === undefined ? one.node === subject.node : one.function === subject.function;
 	keep(byId("its-troubles"), troubles.filter(isIts), keyOf, (one) => troubleRow(one, true));
+	const itsMaps = maps.filter((one) => one.function === subject.function || one.by === subject.node);
+	drawMaps(byId("its-maps"), itsMaps);
 	if (answer === undefined) return;
 	const { history, nodes, tasks, ended } = answer;
 	drawCharts(history);

@@ -9,6 +9,7 @@ import {
 	type FunctionSight,
 	type InsideNode,
 	type KnownNode,
+	type ListedMap,
 	Runtime,
 	type Symptoms,
 } from "@skein/runtime";
@@ -29,6 +30,8 @@ export interface Report extends Symptoms {
 	readonly program: { readonly name?: string; readonly version?: string; readonly up: number };
 	/** Absent for a program that does not listen, and in releases before 0.3.0. */
 	readonly self?: OwnState;
+	/** Absent in releases before 0.4.0. */
+	readonly maps?: readonly ListedMap[];
 }
 
 interface OwnState {
@@ -52,9 +55,11 @@ export const report = distributed({ id: "$skein/report", ...own }, (): Report =>
 	const odd = nodes.filter(({ state }) => state === "lost" || state === "silent" || state === "refused");
 	const left = nodes.filter(({ state, ago = 0 }) => state === "left" && ago < LATELY);
 	const [self] = runtime.nodes();
+	const { insight } = runtime;
 	return {
 		...(self !== undefined && isClusterNode(self) && { self: describeSelf(self) }),
-		...(runtime.insight?.symptoms() ?? NOTHING),
+		...(insight?.symptoms() ?? NOTHING),
+		maps: insight?.maps() ?? [],
 		cluster: { nodes: odd, left, ...(apart !== undefined && { apart }) },
 		program: { ...versionOfProgram(), up: process.uptime() * 1000 },
 	};

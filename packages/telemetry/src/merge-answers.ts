@@ -1,7 +1,7 @@
-/** Puts together what several programs say of the calls of one function, and of failed calls. */
+/** Puts together what several programs say of the calls of one function, of failed calls, and of maps. */
 
 import { groupBy } from "@skein/kernel";
-import type { EndedTask, FailureGroup, FunctionSight, HistoryView, TaskView } from "@skein/runtime";
+import type { EndedTask, FailureGroup, FunctionSight, HistoryView, ListedMap, TaskView } from "@skein/runtime";
 import type { Answer } from "./ask-each.js";
 import type { Report } from "./cause-questions.js";
 
@@ -53,6 +53,21 @@ function addHistory(one: HistoryView | undefined, other: HistoryView): HistoryVi
 		ran: sum("ran"),
 		longest,
 	};
+}
+
+export interface ClusterMap extends ListedMap {
+	/** The name of the node whose program or task started it. */
+	readonly by: string;
+}
+
+const MAX_ENDED_MAPS = 10;
+
+/** The running maps, oldest first, and then those that ended last. */
+export function mergeMaps(reports: readonly Answer<Report>[]): readonly ClusterMap[] {
+	const maps = reports.flatMap(({ node, answer }) => (answer.maps ?? []).map((map) => ({ ...map, by: node })));
+	const running = maps.filter(({ state }) => state === "running").sort((one, other) => other.elapsed - one.elapsed);
+	const ended = maps.filter(({ state }) => state !== "running").sort((one, other) => one.endedAgo! - other.endedAgo!);
+	return [...running.slice(0, MOST), ...ended.slice(0, MAX_ENDED_MAPS)];
 }
 
 export interface Failure extends Omit<FailureGroup, "nodes"> {

@@ -8,7 +8,7 @@ import { mergeDays } from "./day-figures.js";
 import { findChanges, sayInside } from "./find-changes.js";
 import { findTroubles, sayCalm, sumFunctions } from "./find-troubles.js";
 import { readLogs } from "./log-service.js";
-import { mergeFailures, mergeSights, mergeTasks } from "./merge-answers.js";
+import { mergeFailures, mergeMaps, mergeSights, mergeTasks } from "./merge-answers.js";
 import { askAll, listLinks, lookAround } from "./sight-service.js";
 
 /** What a page asks, or changes. The answer is sent as JSON. */
@@ -50,7 +50,7 @@ async function describeTroubles(runtime: Runtime): Promise<object> {
 	const functions = sumFunctions(answers).slice(0, MOST);
 	const failures = mergeFailures(answers);
 	const sentences = { troubles: findTroubles(answers), changes: findChanges(answers), calm: sayCalm(answers) };
-	return { ...sentences, functions, failures, silent, denials };
+	return { ...sentences, functions, failures, maps: mergeMaps(answers), silent, denials };
 }
 
 /** What pages can change by asking the nodes. */

@@ -29,6 +29,7 @@ const FILES: Readonly<Record<string, URL>> = {
 	"/functions-page.mjs": new URL("../page/functions-page.mjs", import.meta.url),
 	"/journal-panel.mjs": new URL("../page/journal-panel.mjs", import.meta.url),
 	"/lists-page.mjs": new URL("../page/lists-page.mjs", import.meta.url),
+	"/maps-table.mjs": new URL("../page/maps-table.mjs", import.meta.url),
 	"/mark.svg": new URL("../page/mark.svg", import.meta.url),
 	"/mesh-page.mjs": new URL("../page/mesh-page.mjs", import.meta.url),
 	"/node-panel.mjs": new URL("../page/node-panel.mjs", import.meta.url),

@@ -58,6 +58,8 @@ export const FrameKind = {
 	itemsDown: 24,
 	creditDown: 25,
 	endDown: 26,
+	/** In lanes only: how far a map of a task has come; the payload is JSON. */
+	mapProgress: 27,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 

@@ -22,12 +22,16 @@ const OUTPUTS = [
  *
  * Normally the main thread writes it: a thread posts its first text, and keeps the following ones until its own event
  * loop turns. So the output of a long task came late, and what the program had not read when it ended was lost.
+ * @param prefix returns the text that precedes a write to that output
  */
-export function printAtOnce(): void {
+export function printAtOnce(prefix: (output: "stdout" | "stderr") => string): void {
 	for (const [output, descriptor] of OUTPUTS) {
 		const write: WriteMany = (pieces, done) => {
 			for (const { chunk, encoding } of pieces) {
-				writeAll(descriptor, typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk);
+				const bytes = typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk;
+				const before = prefix(output);
+				// One write, so that no other thread comes between the two.
+				writeAll(descriptor, before === "" ? bytes : Buffer.concat([Buffer.from(before), bytes]));
 			}
 			done();
 		};

@@ -13,6 +13,7 @@ import type { DispatcherOptions } from "../call/dispatcher-options.js";
 import { ShownArguments } from "../call/ended-call.js";
 import type { PlanOverrides } from "../call/merge-options.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
+import type { MapList } from "../map/progress-list.js";
 import { addedScores } from "../place/for-capabilities.js";
 import { CallsView, type ChangingNode } from "./calls-view.js";
 import type { Environment } from "./environment.js";
@@ -31,6 +32,8 @@ export interface EngineOwner {
 	readonly questions?: (node: string) => Questions;
 	planFor(entry: RegisteredFunction, overrides: PlanOverrides | undefined): CallPlan;
 	readonly recycle: DispatcherOptions["recycle"];
+	/** Lists the maps of tasks. */
+	readonly maps?: MapList;
 	/** Called when another node has joined, left or changed. */
 	readonly onEvent?: (event: ClusterEvent) => void;
 }
@@ -49,7 +52,7 @@ export function createCallerPart(
 	environment: Environment,
 	{ owner, here, membership }: { owner: EngineOwner; here: NodePart; membership: () => Membership },
 ): CallerPart {
-	const { planFor, recycle } = owner;
+	const { planFor, recycle, maps } = owner;
 	const { functions, callClock: clock = environment.clock } = environment;
 	const viewOf = (tellsCalls: boolean): CallsView =>
 		new CallsView({
@@ -107,7 +110,7 @@ export function createCallerPart(
 	return {
 		dispatcher,
 		log,
-		upcalls: new Upcalls({ dispatcher, node: here.node, planFor, functions, starved: new StarvedCalls(clock) }),
+		upcalls: new Upcalls({ dispatcher, node: here.node, planFor, functions, maps, starved: new StarvedCalls(clock) }),
 		onNews(node) {
 			// All nodes are looked at only to find out whether the last such call has ended.
 			if (isAvoided || node === undefined || (node as ChangingNode).avoids) isAvoided = avoidsAny();

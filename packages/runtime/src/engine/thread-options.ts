@@ -3,6 +3,7 @@ import type { ThreadHostOptions } from "@skein/pool";
 import { hasFoundNames } from "@skein/registry";
 import { filesForThreads } from "../config/extensions.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
+import { getBarFlag } from "../map/progress-flag.js";
 
 /** @param program the URLs of the files whose statements no thread runs */
 export function threadOptions(
@@ -23,6 +24,7 @@ export function threadOptions(
 			logLevel: log?.level,
 			extensions: filesForThreads(),
 			built,
+			barFlag: getBarFlag(),
 			...loader(built !== undefined),
 		},
 		// The command line of `skein node` is not that of a program.

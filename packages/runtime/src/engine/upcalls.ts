@@ -29,6 +29,7 @@ import {
 } from "@skein/kernel";
 import type { AdmittedCall, Node } from "@skein/node";
 import { failureFrame } from "@skein/pool";
+import { decodeJsonFrame } from "@skein/pool/thread";
 import { type FunctionTable, learnFunction, type RegisteredFunction } from "@skein/registry";
 import { Address } from "../call/address.js";
 import { sectionsOf, withSections } from "../call/call-encoder.js";
@@ -39,6 +40,8 @@ import type { PlanOverrides } from "../call/merge-options.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import { planWith } from "../call/prefer-copies.js";
 import { ChildCalls, RelayCall, type Wish } from "../call/relay-call.js";
+import type { MapList } from "../map/progress-list.js";
+import type { MapReport } from "../map/progress-reports.js";
 import { failedEnd } from "../stream/streamed-call.js";
 import { traceCall } from "../trace/open-tracing.js";
 import { findTrace } from "../trace/trace-runs.js";
@@ -51,6 +54,7 @@ export interface UpcallOptions {
 	readonly starved: StarvedCalls;
 	readonly dispatcher: Dispatcher;
 	readonly functions: FunctionTable;
+	readonly maps: MapList | undefined;
 	readonly node: Pick<Node, "description">;
 	readonly planFor: (entry: RegisteredFunction, overrides: PlanOverrides | undefined) => CallPlan;
 }
@@ -68,7 +72,8 @@ export class Upcalls {
 		const originCall = frameCall(frame.view, frame.start);
 		const kind = frameKind(frame.view, frame.start);
 		if (kind >= FrameKind.itemsDown) {
-			this.#stream(origin, frame);
+			if (kind === FrameKind.mapProgress) this.#options.maps?.onReport(origin, decodeJsonFrame(frame) as MapReport);
+			else this.#stream(origin, frame);
 			return;
 		}
 		if (kind === FrameKind.abort) {
@@ -84,6 +89,7 @@ export class Upcalls {
 
 	/** Called when a thread has ended. Nobody waits any longer for the calls of its tasks, except for detached ones. */
 	onClosed(origin: UpcallOrigin): void {
+		this.#options.maps?.onThreadEnd(origin);
 		for (const call of this.#calls.of(origin))
 			if (!call.extras.detached) this.#options.dispatcher.stop(call, AbortMode.abort);
 	}

@@ -1,29 +1,14 @@
 /**
- * Counts how far a map has come. The progress bar, the dashboard and `skein top` read these records.
+ * Tracks how far a map has come, for the progress bar, the dashboard and `skein top`.
  *
  * A map calls `trackMap` when it starts, `count` once for each chunk, and `end` once.
  */
-import type { Caller } from "../caller.js";
+import { type Clock, formatTaskId, realClock } from "@skein/kernel";
+import { canDrawBar } from "./progress-bars.js";
+import { type MapState, ProgressRecord } from "./progress-record.js";
+import { formatLine } from "./progress-text.js";
 
-/** `done` means that every item has an outcome, even if some of them are errors. */
-export type MapState = "running" | "done" | "failed" | "aborted";
-
-export interface MapProgress {
-	/** Unique in the cluster. */
-	readonly id: string;
-	/** The id of the function. */
-	readonly function: string;
-	/** The number of items. Undefined until the end of an iterable has been read. */
-	readonly total: number | undefined;
-	/** The items that have an outcome, including the failed ones. */
-	readonly done: number;
-	readonly failed: number;
-	/** A time of the caller's clock. */
-	readonly startedAt: number;
-	readonly state: MapState;
-}
-
-export interface MapTracker extends MapProgress {
+export interface MapTracker {
 	/** Adds `items` that have got their last outcome, of which `failed` are errors. */
 	count(items: number, failed: number): void;
 	/** Sets the number of items, when the input has ended. */
@@ -40,30 +25,65 @@ export interface TrackOptions {
 	readonly progress: boolean;
 }
 
+/** Where the maps of a caller are listed: in its runtime, or in the node of its thread. */
+export interface MapListener {
+	onStart(map: ProgressRecord): void;
+	onChange?(map: ProgressRecord): void;
+	onEnd(map: ProgressRecord): void;
+}
+
+/** What makes the calls of a map. */
+export interface MapOwner {
+	readonly clock: Clock;
+	readonly origin: number;
+	readonly maps: MapListener;
+}
+
+/** Without a terminal, the time between two lines doubles from the first of these to the second. */
+const FIRST_LINE_MS = 2_000;
+const MAX_LINE_INTERVAL_MS = 300_000;
+
 let sequence = 0;
 
-/** @param caller makes the calls of the map */
-export function trackMap(caller: Caller, options: TrackOptions): MapTracker {
+export function trackMap({ clock, origin, maps }: MapOwner, options: TrackOptions): MapTracker {
 	sequence += 1;
-	const map = {
-		id: `${caller.origin.toString(16)}-m${sequence}`,
-		function: options.function,
-		total: options.total,
-		done: 0,
-		failed: 0,
-		startedAt: caller.clock.now(),
-		state: "running" as MapState,
-		count(items: number, failed: number): void {
+	const { total, progress } = options;
+	const id = `map-${formatTaskId(origin, sequence)}`;
+	const map = new ProgressRecord(clock, { id, function: options.function, total, hasBar: progress && canDrawBar() });
+	const stopLines = progress && !map.hasBar ? printLines(map, realClock) : undefined;
+	maps.onStart(map);
+	return {
+		count(items, failed) {
 			if (map.state !== "running") return;
-			map.done += items;
-			map.failed += failed;
+			map.count(items, failed);
+			maps.onChange?.(map);
 		},
-		setTotal(total: number): void {
-			map.total = total;
+		setTotal(items) {
+			if (map.state !== "running") return;
+			map.total = items;
+			maps.onChange?.(map);
 		},
-		end(state: MapState): void {
-			if (map.state === "running") map.state = state;
+		end(state) {
+			if (map.state !== "running") return;
+			map.end(state);
+			stopLines?.();
+			maps.onEnd(map);
+			if (progress) printLine(map);
 		},
 	};
-	return map;
 }
+
+/** Prints a line now and then, until the returned function is called. */
+export function printLines(map: ProgressRecord, clock: Clock): () => void {
+	let interval = FIRST_LINE_MS;
+	const print = (): void => {
+		printLine(map);
+		interval = Math.min(2 * interval, MAX_LINE_INTERVAL_MS);
+		timer = clock.schedule(interval, print);
+	};
+	let timer = clock.schedule(interval, print);
+	return () => timer.cancel();
+}
+
+/** With `console`, the line of a task goes to the logs of its node or caller, and a closed pipe is not an error. */
+const printLine = (map: ProgressRecord): void => console.error(formatLine(map.read()));

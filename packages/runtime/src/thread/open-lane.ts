@@ -10,6 +10,7 @@ import {
 	tellLogs,
 	threadValues,
 } from "@skein/pool/thread";
+import { adoptBarFlag } from "../map/progress-flag.js";
 import { setThreadSpawner } from "../spawn.js";
 import { Spawner } from "../spawner.js";
 import { openTracing } from "../trace/open-tracing.js";
@@ -23,7 +24,8 @@ const MARK = Symbol.for("skein.thread");
 
 /** The pool calls this once. It returns the thread's id. */
 export function openLane(opening: LaneOpening): number {
-	printAtOnce();
+	const eraseBars = adoptBarFlag(opening.barFlag);
+	printAtOnce((output) => (opening.surroundings?.[output] === undefined ? "" : eraseBars()));
 	adoptSurroundings(opening);
 	if (opening.disposal !== undefined) threadValues.serve(opening.disposal);
 	openTracing();

@@ -45,6 +45,7 @@ import { type Copies, copiesOf } from "../call/prefer-copies.js";
 import type { Wish } from "../call/relay-call.js";
 import type { Caller } from "../caller.js";
 import { fetchToSend, holdInside } from "../kept/fetch-inside.js";
+import { MapReports } from "../map/progress-reports.js";
 import { traceSection } from "../trace/open-tracing.js";
 
 export class ThreadCaller implements Caller, NestedCalls {
@@ -52,6 +53,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 	readonly functions = realmFunctions;
 	readonly origin: number;
 	readonly streams: StreamWindow;
+	readonly maps: MapReports;
 	placer: HandleOwner["placer"] = undefined;
 	begin: HandleOwner["begin"] = undefined;
 	readonly node: string | undefined;
@@ -69,6 +71,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#pending = new PendingCalls(clock, (call) => this.#expire(call));
 		this.origin = origin;
 		this.streams = streams;
+		this.maps = new MapReports(clock, (frame) => this.#server!.send(frame));
 		this.#encoder = new CallEncoder(origin);
 	}
 

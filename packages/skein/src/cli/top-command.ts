@@ -1,21 +1,24 @@
-/** `skein top`: what is wrong now, and then the nodes and functions that have most to do, by what they count from one second to the next. */
+/** `skein top`: what is wrong now, and then the nodes, maps and functions that have most to do, by what they count from one second to the next. */
 import { type NodeView, realClock, wait } from "@skein/kernel";
 import {
 	askAround,
+	type ClusterMap,
 	findChanges,
 	findTroubles,
 	lookAround,
+	mergeMaps,
 	type Report,
 	type Sight,
 	sayCalm,
 } from "@skein/telemetry/sight";
-import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
+import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
-import { eachSecond, printTable, writeHeld } from "./printing.js";
+import { eachSecond, printTable, writeHeld, writeTime } from "./printing.js";
 import { complain } from "./task-commands.js";
-import { plainText, print } from "./terminal.js";
+import { plainText, print, printJson } from "./terminal.js";
 
-const USAGE = "usage: skein top [options]; if the output is not a terminal, it samples for one second and prints once";
+const USAGE =
+	"usage: skein top [options]; with --json, or if the output is not a terminal, it samples for one second and prints once";
 /** Rows of each table. */
 const MOST = 20;
 const PAUSE = 1_000;
@@ -26,7 +29,7 @@ interface Look {
 }
 
 export async function topCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, JOIN_FLAGS, USAGE);
+	const { flags, positionals, help } = parseFlags(args, CLUSTER_FLAGS, USAGE);
 	if (help !== undefined) {
 		print(help);
 		return 0;
@@ -38,59 +41,114 @@ export async function topCommand(args: string[]): Promise<number> {
 		let before = await look();
 		// The first rates are those of a second, too.
 		if (answer.nodes.length > 0) await wait(realClock, PAUSE);
-		return eachSecond(process.stdout.isTTY, async () => {
+		return eachSecond(process.stdout.isTTY && flags.json !== true, async () => {
 			const [now, { answers }] = await Promise.all([look(), askAround<Report>(runtime, "$skein/report")]);
-			const troubles = findTroubles(answers);
+			const activity = measureActivity(runtime.nodes().slice(1), before, now);
+			const [troubles, changes, maps] = [findTroubles(answers), findChanges(answers), mergeMaps(answers)];
+			before = now;
+			if (flags.json === true) {
+				printJson({ troubles, changes, ...activity, maps }, 2);
+				return complain(answer, now);
+			}
 			for (const { text, remedy } of troubles) print(plainText(`! ${text}${remedy ? ` Suggestion: ${remedy}.` : ""}`));
 			if (troubles.length === 0 && answers.length > 0) print(sayCalm(answers));
-			for (const { text } of findChanges(answers)) print(plainText(`> ${text}`));
+			for (const { text } of changes) print(plainText(`> ${text}`));
 			print();
-			printActivity(runtime.nodes().slice(1), before, now);
-			before = now;
+			printNodes(activity);
+			printMaps(maps);
+			printFunctions(activity);
 			return complain(answer, now);
 		});
 	});
 }
 
-function printActivity(nodes: readonly NodeView[], before: Look, now: Look): void {
+interface Activity {
+	readonly running: number;
+	readonly waiting: number;
+	/** The busiest come first, in both lists. */
+	readonly nodes: readonly NodeActivity[];
+	readonly functions: readonly FunctionActivity[];
+}
+
+interface NodeActivity extends Pick<NodeView, "name" | "threads" | "running" | "capacity" | "free"> {
+	readonly state: "draining" | "busy" | "ready";
+	readonly callsPerSecond: number;
+}
+
+interface FunctionActivity extends Count {
+	readonly function: string;
+	readonly okPerSecond: number;
+	readonly failedPerSecond: number;
+}
+
+function measureActivity(views: readonly NodeView[], before: Look, now: Look): Activity {
 	const seconds = (now.at - before.at) / 1000;
-	const rate = (later: number, earlier = later): string => String(Math.round(Math.max(0, later - earlier) / seconds));
+	const rate = (later: number, earlier = later): number => Math.max(0, later - earlier) / seconds;
 	const completed = (look: Look, name: string): number | undefined =>
 		look.sights.find(({ by }) => by === name)?.metrics.completed;
-	const waiting = now.sights.reduce((sum, { pending }) => sum + pending, 0);
-	const running = nodes.reduce((sum, node) => sum + node.running, 0);
+	const nodes = views.map(({ name, threads, running, capacity, free, draining, busy }): NodeActivity => {
+		const callsPerSecond = rate(completed(now, name) ?? 0, completed(before, name));
+		const state = draining ? "draining" : busy === true ? "busy" : "ready";
+		return { name, state, threads, running, callsPerSecond, capacity, free };
+	});
+	const then = countFunctions(before.sights);
+	const functions = [...countFunctions(now.sights)].map(([name, count]): FunctionActivity => {
+		const { ok = 0, failed = 0 } = then.get(name) ?? {};
+		return { function: name, ...count, okPerSecond: rate(count.ok, ok), failedPerSecond: rate(count.failed, failed) };
+	});
+	const recent = (one: FunctionActivity): number => one.okPerSecond + one.failedPerSecond;
+	return {
+		running: nodes.reduce((sum, { running }) => sum + running, 0),
+		waiting: now.sights.reduce((sum, { pending }) => sum + pending, 0),
+		nodes: nodes.sort((one, other) => other.running - one.running),
+		functions: functions.sort(
+			(one, other) => recent(other) - recent(one) || other.open - one.open || other.ok - one.ok,
+		),
+	};
+}
+
+function printNodes({ nodes, running, waiting }: Activity): void {
 	print(`${nodes.length} ${nodes.length === 1 ? "node" : "nodes"}, ${running} running, ${waiting} waiting\n`);
 	printTable(
-		[...nodes]
-			.sort((one, other) => other.running - one.running)
-			.slice(0, MOST)
-			.map((node) => ({
-				node: node.name,
-				threads: String(node.threads),
-				running: String(node.running),
-				"calls/s": rate(completed(now, node.name) ?? 0, completed(before, node.name)),
-				...writeHeld(node),
-				state: node.draining ? "draining" : node.busy === true ? "busy" : "ready",
-			})),
+		nodes.slice(0, MOST).map((node) => ({
+			node: node.name,
+			threads: String(node.threads),
+			running: String(node.running),
+			"calls/s": node.callsPerSecond.toFixed(0),
+			...writeHeld(node),
+			state: node.state,
+		})),
 	);
-	const then = countFunctions(before.sights);
-	const functions = [...countFunctions(now.sights)].map(([name, { open, ok, failed }]) => {
-		const earlier = then.get(name) ?? { ok: 0, failed: 0 };
-		return { name, open, ok, failed, earlier, lately: ok + failed - earlier.ok - earlier.failed };
-	});
+}
+
+function printMaps(maps: readonly ClusterMap[]): void {
+	if (maps.length > 0) print();
+	printTable(
+		maps.slice(0, MOST).map(({ function: name, by, inTask, state, done, total, failed, rate, elapsed, remaining }) => ({
+			map: name,
+			by: inTask ? `a task on ${by}` : by,
+			state,
+			done: total === undefined ? "-" : `${done >= total ? 100 : Math.floor((done * 100) / total)}%`,
+			items: `${done}/${total ?? "?"}`,
+			failed: String(failed),
+			"items/s": rate > 0 && rate < 10 ? rate.toPrecision(2) : rate.toFixed(0),
+			elapsed: writeTime(elapsed),
+			left: remaining === undefined ? "-" : writeTime(remaining),
+		})),
+	);
+}
+
+function printFunctions({ functions }: Activity): void {
 	if (functions.length > 0) print();
 	printTable(
-		functions
-			.sort((one, other) => other.lately - one.lately || other.open - one.open || other.ok - one.ok)
-			.slice(0, MOST)
-			.map(({ name, open, ok, failed, earlier }) => ({
-				function: name,
-				open: String(open),
-				"ok/s": rate(ok, earlier.ok),
-				"failed/s": rate(failed, earlier.failed),
-				ok: String(ok),
-				failed: String(failed),
-			})),
+		functions.slice(0, MOST).map((one) => ({
+			function: one.function,
+			open: String(one.open),
+			"ok/s": one.okPerSecond.toFixed(0),
+			"failed/s": one.failedPerSecond.toFixed(0),
+			ok: String(one.ok),
+			failed: String(one.failed),
+		})),
 	);
 }
 
