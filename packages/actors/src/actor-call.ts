@@ -36,13 +36,15 @@ export type ChainLink = readonly [actor: string, name: string, message: number];
 
 export type ActorEntry = (head: ActorHead, ...args: unknown[]) => unknown;
 
-/** How an actor ended. */
+/** How an actor ended. `watchActor` yields it. */
 export interface ActorEnd {
 	/**
-	 * `crashed`: an error came outside of a call and no restart was left, or the clean-up failed · `killed`: `killActor` ended it · `lost`: its
-	 * thread or its node is gone, or the program that made it.
+	 * `stopped`: it was stopped gracefully. `crashed`: an error occurred outside a call and no restart was left, or its
+	 * cleanup failed. `killed`: `killActor` ended it. `lost`: its thread, its node or the program that spawned it is
+	 * gone.
 	 */
 	readonly reason: "stopped" | "crashed" | "killed" | "lost";
+	/** The error that ended the actor, if there was one. */
 	readonly error?: unknown;
 }
 

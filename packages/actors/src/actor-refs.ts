@@ -272,9 +272,10 @@ type HandleOf<R> =
 		: JoinHandle<Arrived<Awaited<R>>>;
 
 /**
- * The type of a reference to an actor. Its members are the methods of the actor, and calling one sends a message.
- * A reference to an actor. Each method is a call to it: messages of one caller are answered in the order in which they were sent, one at a
- * time. It is a value: it can be an argument or a result of distributed functions and of actors.
+ * A reference to an actor. Calling one of its methods sends a message and returns a `JoinHandle`, or a `StreamHandle`
+ * for a generator. The actor handles the messages of one caller one at a time, in the order in which they were sent.
+ *
+ * A reference can be an argument or a result of distributed functions and of other actors.
  */
 export type ActorRef<T> = ValueOfKind<"skein.actor"> & {
 	readonly [K in MethodsOf<T>]: T[K] extends (...args: infer A) => infer R
@@ -282,7 +283,7 @@ export type ActorRef<T> = ValueOfKind<"skein.actor"> & {
 		: never;
 };
 
-/** The same methods, for messages that get no answer. */
+/** The methods of an actor as fire-and-forget messages, which return nothing. `tell` returns it. */
 export type ToldActor<T> = {
 	readonly [K in MethodsOf<T>]: T[K] extends (...args: infer A) => unknown ? (...args: ArgumentsOf<A>) => void : never;
 };

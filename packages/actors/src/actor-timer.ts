@@ -23,6 +23,7 @@ export interface TimerOptions {
 	readonly run: () => unknown;
 }
 
+/** A timer of an actor, created by `currentActor().every()` or `after()`. It ends with the actor's instance. */
 export class ActorTimer implements Disposable {
 	readonly #options: TimerOptions;
 	readonly #clock: Clock;
@@ -41,7 +42,7 @@ export class ActorTimer implements Disposable {
 		this.#wait(this.#clock.now() + options.delay);
 	}
 
-	/** No tick begins any longer. Idempotent. */
+	/** Stops the timer: no further tick starts. Idempotent. */
 	cancel(): void {
 		this.#timer?.cancel();
 		if (this.#isOver) return;
@@ -49,6 +50,7 @@ export class ActorTimer implements Disposable {
 		this.#options.cell.timers -= 1;
 	}
 
+	/** Cancels the timer at the end of a `using` block. */
 	[Symbol.dispose](): void {
 		this.cancel();
 	}

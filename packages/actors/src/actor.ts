@@ -4,27 +4,31 @@ import { type ActorClass, describeActor, registerActor } from "@skein/registry";
 import { type LimitOptions, readLimits } from "./message-limits.js";
 import type { RestartRule } from "./restart-budget.js";
 
+/** The options of an actor class: restarts, idle timeout and message timeouts. */
 export interface ActorOptions extends LimitOptions {
 	/**
-	 * After a crash the actor begins anew, under the same reference and with new state, at most `limit` times within `within`. Default: a crash is
-	 * its end.
+	 * Restarts the actor after a crash, with the same reference and fresh state, at most `limit` times within `within`.
+	 * By default a crash ends the actor.
 	 */
 	readonly restart?: RestartRule;
 	/**
-	 * An actor by identity (`actorOf`) ends when nobody has called it for that long, and the next call makes it again. Default 15 m; 0: it stays.
+	 * A keyed actor (`actorOf`) is deactivated after this long without a call, and the next call activates it again.
+	 * Default: 15 minutes. 0 keeps it active.
 	 */
 	readonly idleTimeout?: Duration;
-	/** Names the class without the macro, together with `module`. */
+	/** The id of the class. Needed, together with `module`, only if the macro does not process the class's file. */
 	readonly id?: string;
 	/** `import.meta.url` of the module that declares the class. */
 	readonly module?: string;
 }
 
+/** The class decorator that `actor()` returns. It works as a legacy and as a standard decorator. */
 export type ActorDecorator = <C extends ActorClass>(of: C, context?: ClassDecoratorContext) => void;
 
 /**
- * `@actor()` or `@actor({…})` above a class, `actor(Room)` or `actor(Room, {…})` below it. The macro gives the class its name; without it,
- * `id` and `module` do.
+ * Returns a decorator that declares a class as an actor: `@actor()` or `@actor({ timeout: "2s" })`. An actor is an
+ * instance that lives in one thread of one node and handles one message at a time. Start one with `spawnActor` or
+ * `actorOf`.
  *
  * @example
  * @actor()
@@ -33,6 +37,10 @@ export type ActorDecorator = <C extends ActorClass>(of: C, context?: ClassDecora
  * }
  */
 export function actor(options?: ActorOptions): ActorDecorator;
+/**
+ * Declares a class as an actor without a decorator, and returns the class.
+ * @example actor(Room, { restart: { limit: 3, within: "5s" } });
+ */
 export function actor<C extends ActorClass>(of: C, options?: ActorOptions): C;
 export function actor(first?: ActorClass | ActorOptions, second: ActorOptions = {}): unknown {
 	if (typeof first === "function") return declare(first, second);

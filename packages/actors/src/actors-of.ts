@@ -9,19 +9,21 @@ import { identityOf } from "./identity/identity.js";
 import { callLimits } from "./message-limits.js";
 import { hostsOfActors, type ListedActor, type PageRequest, pageOfActors } from "./page-of-actors.js";
 
+/** A running actor, as `actorsOf` lists it. */
 export interface LivingActor<T> {
-	/** Undefined for an actor that `spawnActor` made. */
+	/** The key of a keyed actor. Undefined for an actor from `spawnActor`. */
 	readonly key: string | undefined;
 	/** The name of the node on which it lives. */
 	readonly node: string;
-	/** The number of messages that run or wait. */
+	/** The number of messages that are running or in its mailbox. */
 	readonly waiting: number;
+	/** A reference through which to call the actor. */
 	readonly ref: ActorRef<T>;
 }
 
 /**
- * Lists the actors of the class that live on any node, without making or waking one. They are read page by page, so those that begin, end or
- * move meanwhile may be missing or come twice.
+ * Lists the running actors of a class on all nodes, without activating any. The list is read page by page, so actors
+ * that start, end or move meanwhile may be missing or appear twice.
  *
  * @example for await (const { key, node, waiting } of actorsOf(Cart)) console.log(key, node, waiting);
  */

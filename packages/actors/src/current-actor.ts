@@ -12,31 +12,35 @@ import { callLimits } from "./message-limits.js";
 import { type RemindArguments, type Reminder, type RemindMethod, remind, remindersOf } from "./reminders/reminders.js";
 import { type ActorState, findState } from "./state/actor-state.js";
 
+/** The context of a running actor: its reference, key, timers and reminders. `currentActor()` returns it. */
 export interface CurrentActor<T = unknown> {
 	/** The reference that the actor gives to others. If it awaits a call to itself, that call fails with SKEIN_ACTOR_DEADLOCK. */
 	readonly ref: ActorRef<T>;
-	/** The key of an actor by identity. It is undefined for an actor that `spawnActor` made. */
+	/** The key of a keyed actor. Undefined for an actor from `spawnActor`. */
 	readonly key: string | undefined;
 	/** The value of its field `actorState(…)`. It is undefined if the actor has no such field. */
 	readonly state: ActorState<unknown> | undefined;
 	/** This signal fires when the instance has ended. */
 	readonly signal: AbortSignal;
 	/**
-	 * Runs `run` again and again, as a message of the actor: while it runs no other does. The next time is counted from its end.
+	 * Runs `run` periodically as a message of the actor, so never concurrently with another message. Each period starts
+	 * when the previous run has ended. The timer is not persisted.
+	 *
 	 * @example currentActor().every("5s", () => this.refresh());
 	 */
 	every(period: Duration, run: () => unknown): ActorTimer;
-	/** Runs `run` once, as a message of the actor. */
+	/** Runs `run` once after `delay`, as a message of the actor. The timer is not persisted; see `remind`. */
 	after(delay: Duration, run: () => unknown): ActorTimer;
 	/**
-	 * Calls a method of this actor later, whatever has ended or restarted meanwhile. Resolves when the reminder is stored. It replaces an earlier
-	 * one for the same method. Only actors by identity have reminders.
+	 * Schedules a call of one of this actor's methods that survives restarts of the actor and of the cluster. Resolves
+	 * when the reminder is persisted. It replaces an earlier reminder for the same method. Only keyed actors have
+	 * reminders.
 	 *
-	 * @example await currentActor().remind("renew", "30d", "basic");
 	 * @throws SKEIN_ACTOR_STATE, SKEIN_ACTOR_METHOD, SKEIN_CODEC_UNSENDABLE
+	 * @example await currentActor().remind("renew", "30d", "basic");
 	 */
 	remind<M extends RemindMethod<T>>(method: M, delay: Duration, ...args: RemindArguments<T, M>): Promise<Reminder>;
-	/** Resolves with the reminders of this actor whose methods have not ended, from the first to the last. */
+	/** Resolves with this actor's reminders whose methods have not finished, the earliest first. */
 	reminders(): Promise<readonly Reminder[]>;
 }
 

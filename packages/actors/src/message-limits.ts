@@ -14,8 +14,8 @@ const LONGEST = 2 ** 31 - 1;
 /** The options of a class that say how long its messages may take. */
 export interface LimitOptions {
 	/**
-	 * A call ends after this time, and `currentTask().signal` fires. Default 30 s; 0: no limit. If the class names a time, it also counts for
-	 * `tell`, timers, streams and `reentrant` methods, which have no limit otherwise.
+	 * A call fails after this time, and `currentTask().signal` fires. Default: 30 s. 0 means no limit. An explicit value
+	 * also applies to `tell`, timers, streams and `reentrant` methods, which otherwise have no limit.
 	 */
 	readonly timeout?: Duration;
 	/**
@@ -24,11 +24,11 @@ export interface LimitOptions {
 	 */
 	readonly runTimeout?: Duration;
 	/**
-	 * The time that a method has to stop after its signal has fired. If it still runs then and messages wait, a new instance replaces this one.
-	 * Default 5 s.
+	 * The grace period of a method after its signal has fired. If it is still running then and messages are waiting, a
+	 * new instance replaces this one. Default: 5 s.
 	 */
 	readonly stopGrace?: Duration;
-	/** The names of methods that run at once, also while another message runs. */
+	/** The names of methods that bypass the mailbox and run concurrently with other messages. Default: none. */
 	readonly reentrant?: readonly string[];
 }
 

@@ -1,9 +1,11 @@
 /** Counts the restarts of an actor or a supervisor. It allows exactly `limit` of them within any `within` milliseconds. */
 import { type Duration, parseDuration, SkeinError } from "@skein/kernel";
 
+/** Limits restarts, like the restart intensity of an OTP supervisor: at most `limit` within any period of `within`. */
 export interface RestartRule {
-	/** How many restarts are allowed within that time. The next crash is the end. With 0 there are none. */
+	/** How many restarts are allowed within the period. The next crash is final. 0 allows none. */
 	readonly limit: number;
+	/** The length of the period. */
 	readonly within: Duration;
 }
 

@@ -21,7 +21,7 @@ import { callLimits } from "./message-limits.js";
 
 declare module "@skein/runtime/verbs" {
 	interface PlaceVerbs {
-		/** Works like `spawnActor`, on a node that the words before it allow. */
+		/** Like `spawnActor`, on a node that the placer's options allow. */
 		spawnActor<C extends ActorClass>(of: C, ...args: ConstructorParameters<C>): ActorRef<InstanceType<C>>;
 	}
 }
@@ -29,11 +29,29 @@ declare module "@skein/runtime/verbs" {
 addPlaceVerb("spawnActor", (placer, of: ActorClass, ...args: never[]) => spawnActorBy(placer, of, args));
 
 /**
- * Makes an actor on some node and gives its reference at once; calls wait until it has started. It lives until it is stopped, or until the
- * program that made it is gone. When the constructor throws, every call to it gets that error.
+ * Starts an actor on a node that the scheduler chooses, and returns its reference immediately. Calls wait until the
+ * actor has started. If the constructor throws, every call rejects with that error.
  *
- * @example const room = spawnActor(Room, "lobby"); await room.say("ann", "hi");
+ * The actor lives until it is stopped, or until the program that spawned it ends.
+ *
  * @throws SKEIN_FUNCTION_UNREGISTERED for a class that is not declared as an actor
+ * @example
+ * ```ts
+ * import { spawnActor, stopActor } from "skein";
+ *
+ * export class Counter {
+ *   count = 0;
+ *   add(amount: number): number {
+ *     this.count += amount;
+ *     return this.count;
+ *   }
+ * }
+ *
+ * const counter = spawnActor(Counter);
+ * await counter.add(2);
+ * console.log(await counter.add(3)); // prints 5
+ * await stopActor(counter);
+ * ```
  */
 export const spawnActor = <C extends ActorClass>(of: C, ...args: ConstructorParameters<C>): ActorRef<InstanceType<C>> =>
 	spawnActorBy(place(), of, args);
@@ -51,8 +69,10 @@ function spawnActorBy<C extends ActorClass>(where: Placer, of: C, args: readonly
 }
 
 /**
- * Returns the methods of the actor for messages without an answer. An error is printed where the actor lives. A message to an actor that has
- * ended is dropped, and counted in `metrics().deadLetters`.
+ * Returns the actor's methods as fire-and-forget messages. An error is printed on the actor's node. A message to an
+ * actor that has ended is dropped, and counted in `metrics().deadLetters`.
+ *
+ * @example tell(room).say("ann", "bye");
  */
 export function tell<T>(ref: ActorRef<T>): ToldActor<T> {
 	const remote = remoteOf(ref);
@@ -67,9 +87,10 @@ export function tell<T>(ref: ActorRef<T>): ToldActor<T> {
 const drop = (): void => void callHere().spawnFn(countDeadLetter).outcome();
 
 /**
- * Ends the actor after the message that runs now, and resolves when its `[Symbol.asyncDispose]()` is done. What waits is refused with
- * SKEIN_ACTOR_GONE; with `drain` it is worked off first. An actor that has ended stays as it is. An actor that stops itself does not wait
- * for its end.
+ * Stops an actor gracefully after its current message, and resolves when its `[Symbol.asyncDispose]()` has finished.
+ * Messages in the mailbox are rejected with SKEIN_ACTOR_GONE, or handled first with `drain: true`.
+ *
+ * Stopping an actor that has ended does nothing. An actor that stops itself does not wait for its own end.
  */
 export async function stopActor(
 	ref: ActorRef<unknown>,
@@ -83,8 +104,8 @@ export async function stopActor(
 }
 
 /**
- * Abandons the actor at once: calls that run or wait fail, and its clean-up does not run. Its thread ends only if it is stuck; then other
- * actors there begin anew, if they may.
+ * Ends an actor immediately: running and queued calls fail, and its cleanup does not run. Its thread is terminated only
+ * if it is blocked. Other actors in that thread then restart if their options allow it.
  */
 export function killActor(ref: ActorRef<unknown>): void {
 	end(remoteOf(ref), "kill").catch(() => undefined);
@@ -114,8 +135,10 @@ type End = IteratorResult<ActorEnd, void>;
 const NOTHING: End = { done: true, value: undefined };
 
 /**
- * `watchActor` tells how an actor ended.
- * Yields exactly one value, which says how the actor ended. A restart is no end. `return()` stops watching.
+ * Monitors an actor. Yields exactly one value, when the actor has ended permanently; a restart does not count.
+ * `return()` stops watching.
+ *
+ * @example for await (const { reason } of watchActor(room)) console.log(reason);
  */
 export const watchActor = (ref: ActorRef<unknown>): AsyncGenerator<ActorEnd, void, undefined> =>
 	new Watch(remoteOf(ref));

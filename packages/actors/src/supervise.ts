@@ -17,10 +17,11 @@ import type { ChildRestart, SupervisorStrategy } from "./supervisor.js";
 export type ActorStart = readonly [of: ActorClass, ...args: unknown[]];
 
 export interface ChildOptions {
+	/** The class and the arguments of its constructor. */
 	readonly actor: ActorStart;
 	/**
-	 * `permanent`: it is restarted whenever it ends · `transient`: only when it ends by a failure · `temporary`: never. An actor that somebody
-	 * else stops or kills has ended for good. Default: permanent.
+	 * When the child is restarted: `permanent` (the default) after every exit, `transient` only after a failure,
+	 * `temporary` never. A child that other code stops or kills is not restarted.
 	 */
 	readonly restart?: ChildRestart;
 	/** The time that the actor has to stop before it is killed. Default 5 s. */
@@ -29,13 +30,17 @@ export interface ChildOptions {
 
 export type Child = ActorStart | ChildOptions | SupervisorOptions;
 
+/** The children of a supervisor, and how it restarts them. */
 export interface SupervisorOptions<C extends Children = Children> {
 	/**
-	 * Who is restarted when a child fails: that child (`oneForOne`, the default), all children (`oneForAll`), or that child and those that stand
-	 * behind it (`restForOne`).
+	 * Which children are restarted when one fails: that child (`oneForOne`, the default), all of them (`oneForAll`), or
+	 * that child and those listed after it (`restForOne`).
 	 */
 	readonly strategy?: SupervisorStrategy;
-	/** How often children are restarted. At the next failure the supervisor stops its children and fails itself. Default: once within 5 s. */
+	/**
+	 * The restart limit. At the next failure the supervisor stops its children and fails itself. Default: once within 5
+	 * s.
+	 */
 	readonly restart?: RestartRule;
 	/** The children start in this order, one after the other, and stop in the opposite order. A child may be a supervisor with children of its own. */
 	readonly children: C;
@@ -64,20 +69,22 @@ type Checked<C> = C extends readonly [infer A extends ActorClass, ...infer P]
 			? Omit<C, "children"> & { readonly children: { readonly [K in keyof M]: Checked<M[K]> } }
 			: C;
 
-/** `stopActor`, `killActor` and `watchActor` take it as they take an actor. */
+/** A reference to a supervisor. `stopActor`, `killActor` and `watchActor` accept it like an actor. */
 export type SupervisorRef<C> = ActorRef<unknown> & {
+	/** The references of the children, by name. They stay valid across restarts. */
 	readonly children: { readonly [K in keyof C]: RefOf<C[K]> };
 };
 
 /**
- * Starts actors that belong together, and restarts them when they fail, as supervisors of Erlang/OTP do. It gives the references at once;
- * calls wait until their actor has started. If one does not start, those before it stop again.
+ * Starts a supervision tree, as in Erlang/OTP: a group of actors that are restarted when they fail. It returns the
+ * references immediately, and calls wait until their actor has started. If a child fails to start, the earlier ones are
+ * stopped.
  *
+ * @throws SKEIN_CONFIG_INVALID, SKEIN_FUNCTION_UNREGISTERED, before any child starts
  * @example
  * const shop = supervise({ strategy: "restForOne", children: { stock: [Stock], orders: [Orders, "eu"] } });
  * await shop.children.orders.add("tea");
  * await stopActor(shop);
- * @throws SKEIN_CONFIG_INVALID, SKEIN_FUNCTION_UNREGISTERED, before any child starts
  */
 export function supervise<const C extends Children>(
 	options: SupervisorOptions<C> & { readonly children: { readonly [K in keyof C]: Checked<C[K]> } },

@@ -21,10 +21,11 @@ export interface ChannelSettings<T, V = T> {
 	readonly wishes?: WrittenWishes | undefined;
 }
 
-/** A slot into which a message is written. Nobody else sees the message before `commit`. */
+/** A claimed slot of a channel, into which a message is written in place. Readers see it only after `commit`. */
 export interface Slot<T> extends Disposable {
+	/** The memory of the slot, typed by the channel's message type. */
 	readonly data: T;
-	/** Sends the message. In channels of `bytes`, `length` says how many of the bytes. Default: all. */
+	/** Sends the message. In a channel of `bytes`, `length` is the number of bytes to send. Default: all. */
 	commit(length?: number): void;
 }
 
@@ -33,26 +34,33 @@ export interface Slot<T> extends Disposable {
  * another message.
  */
 export interface Frame<T> extends Disposable {
+	/** The message, as a view of the slot's memory. Valid until `release`. */
 	readonly data: T;
 	/** With `trace: true`, the `traceparent` of the span in which the message was sent, if there was one. Valid until `release`. */
 	readonly trace: string | undefined;
 	/** Calls `body`. The spans, calls and messages that it makes belong to the trace of this message. */
 	withinTrace<R>(body: () => R): R;
+	/** Returns the slot to the channel. `data` must not be used afterwards. */
 	release(): void;
 }
 
 /**
- * `T` is what lies in a slot, and `V` is what `send` takes and `receive` returns. For most messages both are the same.
- *
- * A ring of slots between those who write messages and those who read them. Each message goes to one reader, or to all of
+ * A ring buffer of typed messages between threads, processes or machines. Each message goes to one reader, or to all of
  * them, in the order in which the slots were claimed. A channel can be an argument of distributed functions.
+ *
+ * @typeParam T the data of a slot, as it is laid out in memory
+ * @typeParam V what `send` takes and `receive` returns; usually the same as `T`
  */
 export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIterable<Frame<T>>, Iterable<Frame<T>> {
+	/** The address with which the channel was opened. */
 	readonly address: string;
+	/** The type of its messages. */
 	readonly of: MessageType<T, V>;
-	/** How many messages can wait. If the channel grows, this is the present number. */
+	/** The capacity in messages. For a channel that grows, this is the current capacity. */
 	readonly slots: number;
-	/** Whether messages stay where they were written, or are copied through a socket. Before a channel is open it is "socket". */
+	/**
+	 * Whether messages stay in shared memory or are copied through a socket. It is `"socket"` until the channel is open.
+	 */
 	readonly carrier: "memory" | "socket";
 
 	/**
@@ -60,9 +68,15 @@ export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIt
 	 * SKEIN_CHANNEL_CLOSED, SKEIN_CHANNEL_FULL
 	 */
 	claim(): Promise<Slot<T>>;
-	/** The result is undefined if all slots are full. @throws SKEIN_CHANNEL_CLOSED */
+	/**
+	 * Claims a slot without waiting. Returns undefined if all slots are full.
+	 * @throws SKEIN_CHANNEL_CLOSED
+	 */
 	tryClaim(): Slot<T> | undefined;
-	/** Blocks the thread while all slots are full. @throws SKEIN_CHANNEL_CLOSED, SKEIN_CHANNEL_BLOCKING on the program's own thread */
+	/**
+	 * Like `claim`, but blocks the thread while all slots are full.
+	 * @throws SKEIN_CHANNEL_CLOSED, SKEIN_CHANNEL_BLOCKING on the main thread
+	 */
 	blockingClaim(): Slot<T>;
 
 	/**
@@ -78,6 +92,7 @@ export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIt
 
 	/** Copies a message into the next slot. @throws SKEIN_CHANNEL_CLOSED, SKEIN_CHANNEL_MESSAGE for values that do not fit */
 	send(values: Values<V>): Promise<void>;
+	/** Like `send`, but blocks the thread while all slots are full. For worker threads only. */
 	blockingSend(values: Values<V>): void;
 
 	/** Returns a copy of the next message. The result is undefined if the channel is closed and everything was read. */
@@ -87,10 +102,14 @@ export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIt
 	 * the channel is closed and everything was read.
 	 */
 	receiveMany(most: number): Promise<V[]>;
-	/** The result is undefined if there is no message now. */
+	/** Returns a copy of the next message without waiting, or undefined if there is none. */
 	tryReceive(): V | undefined;
+	/** Like `receive`, but blocks the thread until there is a message. For worker threads only. */
 	blockingReceive(): V | undefined;
-	/** Copies of all messages that come. @example for await (const order of orders.values()) */
+	/**
+	 * Yields a copy of each message until the channel is closed and empty.
+	 * @example for await (const order of orders.values())
+	 */
 	values(): AsyncGenerator<V, undefined>;
 
 	/**
@@ -100,18 +119,21 @@ export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIt
 	readonly dropped: number;
 
 	/**
-	 * For `from` when this program comes back: the number after that of the last message that it took. Undefined in a
-	 * channel without `replay`, and before the first message.
+	 * The sequence number after the last message that this program received. Pass it as `from` to resume there. Undefined
+	 * in a channel without `replay`, and before the first message.
 	 */
 	readonly position?: number | undefined;
 
 	/**
-	 * From now on nobody can claim a slot. Readers end after they have read everything that was claimed before. Calling
-	 * it again does nothing.
+	 * Closes the channel: no further slot can be claimed, and readers end after the messages that were already claimed.
+	 * Idempotent.
 	 *
-	 * Resolves when the other programs have everything that this one has sent. If it has the ring, it waits up to 5 seconds for
-	 * a reader to come. @throws SKEIN_CHANNEL_LOST, only if it is awaited, when messages were lost with the other program
+	 * Resolves when the other programs have received everything that this one sent. If this program hosts the ring
+	 * buffer, it waits up to 5 s for a reader to connect.
+	 *
+	 * @throws SKEIN_CHANNEL_LOST, only if it is awaited, when messages were lost with the other program
 	 */
 	close(): Promise<void>;
+	/** Whether the channel has been closed. */
 	readonly isClosed: boolean;
 }

@@ -17,6 +17,7 @@ import { checkWishes, type Wishes, type WrittenWishes } from "./socket/wishes.js
 import { SocketChannel } from "./socket-channel.js";
 import { announceChannels, watchThreads } from "./thread-channels.js";
 
+/** The options of `channel`: message type, capacity, and who may read and write. */
 export interface ChannelOptions<T, V = T> extends Wishes<NoInfer<V>> {
 	/** The type of the messages, such as `vector("f32", 1024)`, `bytes(65_536)` or `value<Order>(4096)`. */
 	readonly of: MessageType<T, V>;
@@ -26,15 +27,23 @@ export interface ChannelOptions<T, V = T> extends Wishes<NoInfer<V>> {
 	 */
 	readonly producers?: "one" | "many";
 	/**
-	 * The same for those who read. With "all", each reader gets each message, and `whenFull` says whether a slow one holds
-	 * the writers or misses messages. Default: "many", so that each message goes to one of them.
+	 * Who reads. `"many"` (the default) gives each message to one of the readers. `"one"` allows a single reader, as for
+	 * `producers`. `"all"` broadcasts, and `whenFull` decides whether a slow reader blocks the writers or misses
+	 * messages.
 	 */
 	readonly consumers?: "one" | "many" | "all";
 	/**
-	 * How many messages can wait, including those that are being written or read. With `{ min, max }`, a
-	 * `memory://` or `ipc://` channel uses more slots while messages pile up. Other channels always have `max`. Default: 64.
+	 * The capacity in messages, including those that are being written or read. With `{ min, max }`, a `memory://` or
+	 * `ipc://` channel grows under backlog; other channels always have `max`. Default: 64.
 	 */
-	readonly slots?: number | { readonly min: number; readonly max: number };
+	readonly slots?:
+		| number
+		| {
+				/** The number of slots with which the channel starts. */
+				readonly min: number;
+				/** The number of slots to which it may grow. */
+				readonly max: number;
+		  };
 	/**
 	 * What a producer does if all slots are full: it waits, gets SKEIN_CHANNEL_FULL, or drops its own message or the
 	 * oldest one. Default: "wait".
@@ -45,7 +54,7 @@ export interface ChannelOptions<T, V = T> extends Wishes<NoInfer<V>> {
 	 * can open it. Channels that other machines reach need one, with at least 16 characters.
 	 */
 	readonly secret?: string | undefined;
-	/** Puts the slots into pages of 2 MB where the system allows it. Needs `koffi`. Default: false. */
+	/** Backs the slots with 2 MB huge pages where the operating system allows it. Needs `koffi`. Default: false. */
 	readonly hugePages?: boolean | undefined;
 	/**
 	 * Each message carries the OpenTelemetry span in which it was sent: see `Frame.withinTrace`. All programs that open the
@@ -68,10 +77,20 @@ export const openChannels = (): readonly RingChannel<unknown>[] =>
 		.flatMap((one) => (one instanceof RingChannel ? one : (one.inner ?? [])));
 
 /**
- * Opens a channel, or returns the open one with this address.
- * @example const frames = channel("memory://frames", { of: matrix("f32", 480, 640), slots: 64 });
+ * Opens a channel, or returns the open one with this address. The scheme decides who can use it: `memory://` the
+ * threads of a process, `ipc://` the processes of a machine, `tcp://` and `ws://` other machines.
+ *
  * @throws SKEIN_CHANNEL_INVALID for an invalid address or invalid options, SKEIN_CHANNEL_TYPE if the open channel has
  * messages of another type
+ * @example
+ * ```ts
+ * import { channel, vector } from "skein/channels";
+ *
+ * const samples = channel("memory://samples", { of: vector("f32", 3), slots: 8 });
+ * await samples.send([1, 2, 3]);
+ * console.log((await samples.receive())?.join()); // prints 1,2,3
+ * await samples.close();
+ * ```
  */
 export function channel<T, V = T>(address: string, options: ChannelOptions<T, V>): Channel<T, V> {
 	const { slots = 64, whenFull = "wait", producers = "many", consumers = "many", secret, origins } = options;

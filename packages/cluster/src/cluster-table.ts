@@ -34,14 +34,15 @@ export interface KnownAddress extends Fate {
 	readonly uri: string;
 }
 
+/** What a node knows about its cluster. `Runtime.cluster()` returns it. */
 export interface ClusterTable {
-	/** The other nodes. */
+	/** The other nodes, each with its state. */
 	readonly nodes: readonly KnownNode[];
-	/** The configured addresses and names. */
+	/** The configured seed addresses and DNS names, each with its state. */
 	readonly addresses: readonly KnownAddress[];
 	/**
-	 * Why this node is not in its cluster: it was refused, or it has met none of the configured addresses. It is absent
-	 * if it is in, or if no address is configured.
+	 * Why this node has not joined its cluster: it was refused, or it has reached none of its seeds. Absent if it has
+	 * joined, or has no seeds.
 	 */
 	readonly apart?: string;
 }

@@ -8,42 +8,52 @@ import type { RunStatus } from "./run-control.js";
 import type { EndHead } from "./run-records.js";
 import { readRecord, valueBytes } from "./stored-record.js";
 
+/** A handle to a run: one stored execution of a workflow. Any program can get one with `durableRun(id)`. */
 export interface DurableRun<T = unknown> {
-	/** All calls with the same key have the same id. */
+	/** The id of the run. Calls of one function with the same key have the same id. */
 	readonly id: string;
 	/**
-	 * Resolves when the run has ended, however long that takes. Rejects with the function's own error.
+	 * Resolves with the result when the run has ended, however long that takes. Rejects with the function's own error.
 	 * @throws SKEIN_DURABLE_CANCELLED, SKEIN_DURABLE_UNKNOWN
 	 */
 	result(): Promise<T>;
 	/**
-	 * What the function reports with `currentTask().report()`: the latest report first, then later ones until the run
-	 * ends. Reports that follow each other quickly may be left out.
+	 * What the function reports with `currentTask().report()`: the latest report, then later ones until the run ends.
+	 * Reports in quick succession may be skipped.
+	 *
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
 	readonly progress: AsyncIterableIterator<unknown>;
 	/**
-	 * What the run has waited for so far, and how that ended, the oldest first. Empty when it was cancelled.
+	 * Returns the history of the run: its steps, timers, signals and child runs, oldest first. Empty for a cancelled run.
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
 	journal(): Promise<readonly JournalLine[]>;
-	/** @throws SKEIN_DURABLE_UNKNOWN */
+	/**
+	 * Returns the current status of the run.
+	 * @throws SKEIN_DURABLE_UNKNOWN
+	 */
 	status(): Promise<RunStatus>;
 	/**
-	 * Keeps the run from starting, or makes its `currentTask().signal` fire if it is running. Returns false if it had
-	 * ended before.
+	 * Cancels the run: it does not start, or its `currentTask().signal` fires if it is running. Returns false if it had
+	 * already ended.
+	 *
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
 	cancel(): Promise<boolean>;
 	/**
-	 * Gives `value` to a `waitFor` of that name in the run. It is kept if the run does not wait for it yet. Returns false if
-	 * the run had ended before.
+	 * Sends a signal to the run's `waitFor` of that name. The signal is buffered until the run waits for it. Returns
+	 * false if the run had already ended.
+	 *
 	 * @throws SKEIN_DURABLE_UNKNOWN, SKEIN_CODEC_UNSENDABLE
 	 */
 	signal(name: string, value?: unknown): Promise<boolean>;
 }
 
-/** Nothing is sent until one of its methods is called. */
+/**
+ * Returns the handle of an existing run by its id. Nothing is sent until one of its methods is called, so an unknown id
+ * fails only then, with SKEIN_DURABLE_UNKNOWN.
+ */
 export const durableRun = <T = unknown>(id: string): DurableRun<T> => runOf(id, false);
 
 /** The same for a run that this program has stored, so that nobody needs to look whether there is one. */

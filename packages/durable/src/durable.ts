@@ -25,35 +25,38 @@ import { valueBytes } from "./stored-record.js";
 /** The greatest limit. The server has a record of that many starts, which each start replaces. */
 const MOST_LIMITED = 1_000;
 
+/** The options of `durable`: idempotency key, retries, delay, priority, limits and schedule. */
 export interface DurableOptions {
 	/**
-	 * What the call is for, such as the id of an order. As long as the run is kept, another call with the same key does
-	 * not run again. By default each call gets a new key.
+	 * An idempotency key, such as the id of an order. While the run is retained (`durable.keep`), another call with the
+	 * same key returns that run and starts no new one. Default: a new key for each call.
 	 */
 	readonly key?: string | number;
-	/** How often the call is made again after the function has thrown an error. Default 0. */
-	readonly retries?: number;
-	/** The shortest time before the call starts. By default it starts at once. */
-	readonly delay?: Duration;
 	/**
-	 * Runs with a greater priority start first, however many wait. Those with a negative one start when no others wait.
-	 * Default 0.
+	 * How often the run is retried after the function throws, with exponential backoff from 1 s to 5 minutes. Default: 0.
 	 */
+	readonly retries?: number;
+	/** The minimum time before the run starts. Default: none. */
+	readonly delay?: Duration;
+	/** Runs with a higher priority start first. Those with a negative one start only when no others wait. Default: 0. */
 	readonly priority?: number;
-	/** A limit that all runs with the same `limit.key` share. */
+	/** A concurrency or rate limit that all runs with the same `limit.key` share. Default: none. */
 	readonly limit?: DurableLimit;
 	/**
-	 * Makes a schedule instead of a single run: minute, hour, day of the month, month, day of the week, such as `"0 9 *
-	 * * mon-fri"`. Creating the same schedule again changes nothing. One with another expression replaces the earlier
-	 * one with the same key, or with the same function and arguments.
+	 * Creates a schedule instead of a single run. The five fields are minute, hour, day of month, month and day of week:
+	 * `"0 9 * * mon-fri"`. Creating the same schedule again changes nothing. A different expression replaces the schedule
+	 * with the same key, or with the same function and arguments.
 	 */
 	readonly cron?: string;
 	/** The time zone of `cron`, such as `"Europe/Berlin"`. Default `"UTC"`. */
 	readonly timeZone?: string;
-	/** What happens after times of `cron` at which no node was running: one run for all of them, or none. Default `"run"`. */
+	/**
+	 * What to do about scheduled times at which no node was running: one run for all of them, or none. Default: `"run"`.
+	 */
 	readonly missed?: "run" | "skip";
 }
 
+/** A concurrency and rate limit for a group of runs. Give all runs of the group the same limit. */
 export interface DurableLimit {
 	/** What the runs have in common, such as the id of a customer. */
 	readonly key: string | number;
@@ -61,13 +64,14 @@ export interface DurableLimit {
 	readonly concurrency?: number;
 	/** How many of them may start within `per`, up to 1000. Default: any number. */
 	readonly rate?: number;
-	/** Default `"1s"`. */
+	/** The window of `rate`. Default: 1 s. */
 	readonly per?: Duration;
 }
 
+/** Starts workflows with the options that were given to `durable`. */
 export interface DurableSpawns {
 	/**
-	 * Resolves when the call was stored.
+	 * Stores a call of `fn`, which must be declared `idempotent`. Resolves with its run as soon as it is stored.
 	 * @throws SKEIN_DURABLE_NOT_IDEMPOTENT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL,
 	 * SKEIN_CODEC_UNSENDABLE, SKEIN_TRANSPORT_UNREACHABLE if the server cannot be reached for a minute
 	 */
@@ -78,10 +82,26 @@ export interface DurableSpawns {
 }
 
 /**
- * @example
- * const run = await durable({ key: order.id, retries: 5 }).spawnFn(sendInvoice, order);
- * await run.result();
+ * Starts workflows: calls that are stored before they run, so that they survive a crash of the caller, the node or the
+ * whole cluster. A run executes at least once and has one result. Use `step` inside it for work that must not be
+ * repeated on replay.
+ *
+ * Runs are stored in `./.skein/durable`, unless `durable.store` or `durable.server` is configured.
+ *
  * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID
+ * @example
+ * ```ts
+ * import { distributed } from "skein";
+ * import { durable, step } from "skein/durable";
+ *
+ * export const sell = distributed({ idempotent: true }, async (order: string) => {
+ *   const payment = await step("charge", () => `payment for ${order}`);
+ *   return step("ship", () => `shipped after ${payment}`);
+ * });
+ *
+ * const run = await durable({ key: "order-1", retries: 5 }).spawnFn(sell, "order-1");
+ * console.log(await run.result()); // prints shipped after payment for order-1
+ * ```
  */
 export function durable(options: DurableOptions = {}): DurableSpawns {
 	const { retries, delay, cron, priority, limit } = checked(options);
@@ -136,9 +156,9 @@ type CheckedCalls<L extends readonly AnyCall[]> = {
 };
 
 /**
- * Stores many calls in one go, and resolves when all are stored. The options hold for each of them.
- * @example const runs = await durable.many(orders.map((order) => [sendInvoice, order] as const));
+ * Stores many calls in one batch, and resolves with their runs when all are stored. The options apply to each call.
  * @throws the errors of `durable` and its `spawnFn`
+ * @example const runs = await durable.many(orders.map((order) => [sendInvoice, order] as const));
  */
 async function many<const L extends readonly AnyCall[]>(
 	calls: L & CheckedCalls<L>,

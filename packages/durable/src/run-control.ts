@@ -11,8 +11,8 @@ import { runSchedule } from "./run-schedule.js";
 import { readRecord, valueBytes, writeRecord } from "./stored-record.js";
 
 /**
- * `waiting` for a node · `running` · `sleeping` until a certain time, or until the next attempt · `completed` with a
- * result · `failed` for good · `cancelled`
+ * The status of a run: `waiting` for a node, `running`, `sleeping` (suspended until a timer, a signal or its next
+ * retry), `completed` with a result, `failed` permanently, or `cancelled`.
  */
 export type RunStatus = "waiting" | "running" | "sleeping" | EndHead["status"];
 

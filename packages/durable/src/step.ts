@@ -18,20 +18,24 @@ const LONGEST_SLEEP = 366 * 24 * 3_600_000;
 /** Timers cannot wait for more than 24 days. */
 const LONGEST_TIMER = 24 * 3_600_000;
 
+/** The retry policy and timeout of a step. Both apply within one attempt of the run. */
 export interface StepOptions {
-	/** How often `body` is called again after an error, with pauses as for runs. Default 0. */
+	/** How often `body` is retried after an error, with exponential backoff from 1 s to 5 minutes. Default: 0. */
 	readonly retries?: number;
-	/** How long one call of `body` may take. Default: any time. */
+	/** How long one call of `body` may take. Default: no limit. */
 	readonly timeout?: Duration;
 }
 
 /**
- * Calls `body` and stores its result, or its error. If the run begins again, because its node was lost or because a later
- * step has failed, it gets the same and does not call `body` again. Outside a durable run it only calls `body`.
+ * Runs `body` and records its result or error in the run's journal. When the workflow is replayed, after a wait, a
+ * retry or a lost node, the step returns the recorded outcome without calling `body`. Put all side effects and
+ * non-deterministic code into steps.
  *
- * @param name must be different for each step of a run. Only a step that has failed can be made again.
- * @example const payment = await step("charge", () => charge(order));
+ * A step runs again if its node is lost before the outcome is recorded. Outside a workflow, this only calls `body`.
+ *
+ * @param name must be unique within the run. Only a step that has failed can be repeated
  * @throws the errors of `body`, SKEIN_TASK_DEADLINE, SKEIN_DURABLE_STEP, SKEIN_DURABLE_TOO_LARGE, SKEIN_CODEC_UNSENDABLE
+ * @example const payment = await step("charge", () => charge(order));
  */
 export const step = <T>(name: string, body: () => T, options: StepOptions = {}): Promise<Awaited<T>> =>
 	OwnWork.apart(() => makeStep(name, body, options));
@@ -75,13 +79,13 @@ function within(name: string, body: () => unknown, limit: number): Promise<unkno
 }
 
 /**
- * Continues at the given time, which may be a year away. A durable run holds no thread until then: its function is
- * called again, and gets what it had waited for. The code after `sleepUntil` runs only in that later call, `finally`
- * included. Outside a durable run it waits in place.
+ * A durable timer that fires at the given time, up to a year away. The workflow is suspended meanwhile and holds no
+ * thread. It is then replayed, so the code after `sleepUntil`, including `finally` blocks, runs only in that later
+ * execution. Outside a workflow it is an ordinary timer.
  *
  * @param time a date, or milliseconds since 1970
- * @example await sleepUntil(new Date("2027-01-01"));
  * @throws SKEIN_FUNCTION_OPTIONS
+ * @example await sleepUntil(new Date("2027-01-01"));
  */
 export const sleepUntil = (time: Date | number): Promise<void> => OwnWork.apart(() => sleepTo(time), true);
 
@@ -99,19 +103,19 @@ async function sleepTo(time: Date | number): Promise<void> {
 }
 
 /**
- * The same for a time from now on.
- * @example await sleep("3d");
+ * A durable timer that fires after `duration`, up to a year. See `sleepUntil`.
  * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID
+ * @example await sleep("3d");
  */
 export const sleep = (duration: Duration): Promise<void> =>
 	OwnWork.apart(async () => sleepTo(realDate() + parseDuration(duration, "sleep()")), true);
 
 /**
- * Waits for `durableRun(id).signal(name, value)`, and returns the value. Signals of one name wait in a queue, and each
- * `waitFor` takes one. The run holds no thread meanwhile.
+ * Waits for `durableRun(id).signal(name, value)`, and returns the value. Signals of one name are queued, and each
+ * `waitFor` takes one. The workflow is suspended meanwhile and holds no thread. By default there is no timeout.
  *
- * @example const approval = await waitFor<Approval>("approval", { timeout: "3d" });
  * @throws SKEIN_DURABLE_TIMEOUT, SKEIN_DURABLE_OUTSIDE in a call that is not durable
+ * @example const approval = await waitFor<Approval>("approval", { timeout: "3d" });
  */
 export const waitFor = <T = unknown>(name: string, options: { readonly timeout?: Duration } = {}): Promise<T> =>
 	OwnWork.apart(() => nextSignal<T>(name, options), true);
@@ -126,11 +130,11 @@ async function nextSignal<T>(name: string, options: { readonly timeout?: Duratio
 }
 
 /**
- * The path by which others give the run a signal without a key, such as a service that calls back: put the address of your
- * gateway before it. It takes a POST request with JSON, a form or text, and works until the run ends.
+ * Returns a URL path through which a webhook can signal this run without an API key. Prefix it with the address of your
+ * gateway. It accepts a POST request with JSON, a form or text, and is valid until the run ends.
  *
- * @example const link = `https://app.example${await signalLink("paid")}`;
  * @throws SKEIN_DURABLE_OUTSIDE
+ * @example const link = `https://app.example${await signalLink("paid")}`;
  */
 export const signalLink = (name: string): Promise<string> =>
 	OwnWork.apart(async () => {

@@ -15,28 +15,36 @@ import { withinLimit } from "./within-limit.js";
 import { openForWriting, type WriteOptions } from "./write/write-file.js";
 import type { WrittenFile } from "./write/written-file.js";
 
+/** The options of `openFile` for reading. */
 export interface OpenFileOptions extends OpenOptions {
 	/**
-	 * The address of the file's manifest, or of that of its folder, which `skein manifest` makes. Everything that is read is
-	 * then checked against it, and has its size of blocks.
+	 * The address of a manifest from `skein manifest`, for the file or its directory. All reads are verified against it,
+	 * and use its block size.
 	 */
 	readonly manifest?: string;
-	/** A PEM file with the public key or certificate of whoever must have signed the manifest. */
+	/** A PEM file with the public key or certificate that must have signed the manifest. */
 	readonly signer?: string;
 }
 
 /**
- * Opens a file: `skein://node/folder/path` of what a node offers, `s3://bucket/key`, `https://…` or
- * `http://…`, `file:path`. If several sources have the file, give all addresses: it is read from those that answer.
+ * Opens a file for reading: `skein://node/folder/path` on a node, `s3://bucket/key`, `https://…`, `http://…` or
+ * `file:path`. If several sources have the file, pass all addresses, and it is read from those that respond.
  *
- * @example
- * const file = await openFile("skein://node-a/data/log.csv");
- * for await (const line of file.lines()) console.log(line);
  * @throws SKEIN_FILES_MISSING, SKEIN_FILES_DENIED, SKEIN_FILES_KIND, SKEIN_FILES_SOURCE, SKEIN_FILES_TIMEOUT, SKEIN_FILES_INVALID
+ * @example
+ * ```ts
+ * import { openFile, writeFile } from "skein/files";
+ *
+ * await writeFile("file:notes.txt", "one line\n");
+ * const file = await openFile("file:notes.txt");
+ * for await (const line of file.lines()) console.log(line); // prints one line
+ * await file.close();
+ * ```
  */
 export function openFile(address: string | readonly string[], options?: OpenFileOptions): Promise<OpenedFile>;
 /**
- * Opens a file for writing. Nobody sees any of it before `close()` has stored all of it. With `"wx"`, it must be new.
+ * Opens a file for writing. Nothing is visible to readers until `close()` stores the whole file atomically. With
+ * `"wx"`, the file must not exist.
  *
  * @example
  * await using file = await openFile("skein://node-a/data/out.csv", "w");
@@ -105,11 +113,11 @@ async function storedManifest(options: OpenFileOptions): Promise<Manifest | Fold
 
 export interface FolderOptions extends OpenOptions {
 	/**
-	 * The address of the folder's manifest, which `skein manifest` makes. The folder then has what the manifest lists, and
-	 * everything that is read is checked against it.
+	 * The address of the directory's manifest, from `skein manifest`. The directory then contains what the manifest
+	 * lists, and all reads are verified against it.
 	 */
 	readonly manifest?: string;
-	/** A PEM file with the public key or certificate of whoever must have signed the manifest. */
+	/** A PEM file with the public key or certificate that must have signed the manifest. */
 	readonly signer?: string;
 }
 

@@ -17,9 +17,12 @@ import { fileOnServer, WebSource } from "./source/web-source.js";
 import { StoreSource, type StoreSourceOptions } from "./store/store-source.js";
 
 export interface StoreOptions {
-	/** Shows a store as it was at this moment: `"2026-12-01"`, which is midnight in UTC, `"2026-12-01T08:30+01:00"`, or a date. */
+	/**
+	 * Reads a versioned store as it was at this time: `"2026-12-01"` (midnight UTC), `"2026-12-01T08:30+01:00"`, or a
+	 * `Date`.
+	 */
 	readonly at?: string | Date;
-	/** Whether a file that is in an archive is ordered from there. That costs money, and takes hours. Default false. */
+	/** Whether to request the restore of an archived object. That costs money and takes hours. Default: false. */
 	readonly restore?: boolean;
 }
 

@@ -8,6 +8,7 @@ interface CodeMeaning {
 const final = (meaning: string): CodeMeaning => ({ meaning, retryable: false });
 const again = (meaning: string): CodeMeaning => ({ meaning, retryable: true });
 
+/** All error codes of Skein, each with its meaning and whether a retry can help. */
 export const errorCodes = {
 	SKEIN_ACTOR_DEADLOCK: final("a chain of calls returned to an actor that is waiting for it to finish"),
 	SKEIN_ACCESS_DENIED: final("the node's access rules deny the request"),
@@ -162,4 +163,5 @@ export const errorCodes = {
 	SKEIN_UNSCHEDULABLE: final("no node can ever run the call"),
 } as const satisfies Record<string, CodeMeaning>;
 
+/** The `code` of a `SkeinError`, of the form `SKEIN_<AREA>_<WHAT>`. */
 export type ErrorCode = keyof typeof errorCodes;

@@ -16,11 +16,14 @@ export interface SkeinErrorOptions {
 
 /** Any failure that Skein itself reports. A task's own error is never wrapped in it. */
 export class SkeinError extends Error {
+	/** What went wrong. Codes are stable across releases, and messages are not. */
 	readonly code: ErrorCode;
-	/** Whether the same call may succeed when it is made again. */
+	/** Whether a retry of the same call may succeed. */
 	readonly retryable: boolean;
+	/** Plain data about the failure, such as names, limits and offending values. */
 	readonly details: Readonly<Record<string, unknown>>;
 
+	/** Creates an error. `retryable` follows from the code. */
 	constructor(code: ErrorCode, message: string, options: SkeinErrorOptions = {}) {
 		super(message, options.cause === undefined ? undefined : { cause: options.cause });
 		this.name = "SkeinError";
@@ -31,7 +34,10 @@ export class SkeinError extends Error {
 	}
 }
 
-/** The result is true for a SkeinError of any copy of this package; with `code`, for one of that code only. */
+/**
+ * Returns whether `error` is a `SkeinError`, even one from another copy of the package. With `code`, it must have that
+ * code.
+ */
 export function isSkeinError(error: unknown, code?: ErrorCode): error is SkeinError {
 	if (typeof error !== "object" || error === null || !(BRAND in error)) return false;
 	return code === undefined || (error as unknown as SkeinError).code === code;
@@ -45,6 +51,7 @@ export function withoutStack(error: SkeinError): SkeinError {
 
 /** The error of a task without an outcome of its own: it was cancelled, or its thread or node ended. */
 export class JoinError extends SkeinError {
+	/** The id of the task. */
 	readonly taskId: string;
 	/** For a lost task, false only if it certainly never started. */
 	readonly mayHaveRun: boolean;
@@ -56,15 +63,20 @@ export class JoinError extends SkeinError {
 		this.mayHaveRun = options.mayHaveRun ?? false;
 	}
 
+	/** Whether the task was aborted or passed its deadline. */
 	isCancelled(): boolean {
 		return this.code === "SKEIN_TASK_CANCELLED" || this.code === "SKEIN_TASK_DEADLINE";
 	}
 
+	/** Whether the task was lost with its thread or node. */
 	isLost(): boolean {
 		return this.code === "SKEIN_TASK_LOST";
 	}
 
-	/** A task that throws rejects with its own error, so this is never true for a JoinError that `await` throws. */
+	/**
+	 * Whether the task was neither cancelled nor lost. A task that throws rejects with its own error, so this is false
+	 * for every `JoinError` that `await` throws.
+	 */
 	isPanic(): boolean {
 		return !this.isCancelled() && !this.isLost();
 	}

@@ -7,10 +7,13 @@
 export declare const valueKind: unique symbol;
 
 /**
- * The type of the values must extend this. It adds nothing to them.
+ * Marks a type as belonging to the value kind `Tag`, so that the build knows it is sendable. It adds nothing at run
+ * time.
+ *
  * @example export interface ActorRef<A> extends ValueOfKind<"skein.actor"> { … }
  */
 export interface ValueOfKind<Tag extends string> {
+	/** The tag of the value kind. It exists only in the type. */
 	readonly [valueKind]?: Tag;
 }
 

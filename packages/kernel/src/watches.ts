@@ -28,11 +28,11 @@ export interface CheckpointWatch {
 export const checkpointWatch: CheckpointWatch = shared("skein.checkpoint", { look: undefined });
 
 /**
- * Throws if the current task was aborted or has reached its deadline, even if its loop has not let anything else run
- * since. Call it in every round of a long loop. It takes a few nanoseconds. Outside a spawned function it does nothing.
+ * Throws if the current task was aborted or has passed its deadline, even in a synchronous loop that never yields. Call
+ * it in each iteration of a long loop. It takes a few nanoseconds, and does nothing outside a task.
  *
- * @example for (const point of points) { checkpoint(); sum += weigh(point); }
  * @throws SKEIN_TASK_CANCELLED
+ * @example for (const point of points) { checkpoint(); sum += weigh(point); }
  */
 export function checkpoint(): void {
 	checkpointWatch.look?.();

@@ -5,12 +5,13 @@ import { spawnBlocking } from "@skein/runtime/seam";
 import { startJob } from "./mesh-service.js";
 import type { Votes } from "./vote.js";
 
+/** The options of `diffuse`. */
 export interface DiffuseOptions {
-	/** How many times a piece may be passed on to a neighbour. Default 8. */
+	/** The hop limit: how many times a piece may be forwarded to a neighbour. Default: 8. */
 	readonly energy?: number;
 	/**
-	 * How many nodes do each piece, 1 to 5. The result that most of them have counts. A warning of the process names the
-	 * nodes that were outvoted, and says if there were too few nodes. Default 1.
+	 * How many nodes compute each piece, 1 to 5. The majority result wins. A process warning names nodes that were
+	 * outvoted, and says if there were too few nodes. Default: 1.
 	 */
 	readonly replicas?: number;
 }
@@ -19,12 +20,12 @@ export interface DiffuseOptions {
 const MOST_REPLICAS = 5;
 
 /**
- * The pieces go to neighbours of this program's node, and from nodes with much work on to nodes with less. Results are
- * merged on their way back. If a node ends in the meantime, other nodes do its pieces, so `work` may run more than once
- * for a piece.
+ * Runs a map-reduce job without a coordinator, and resolves with the merged result. Pieces spread from busy nodes to
+ * less busy neighbours, and results are merged on their way back. If a node is lost, others take over its pieces, so
+ * `work` may run more than once for a piece.
  *
- * @example const counts = await diffuse(wordCount, "./docs");
  * @throws SKEIN_MESH_INVALID, SKEIN_MESH_FAILED if a function of the job threw an error
+ * @example const counts = await diffuse(wordCount, "./docs");
  */
 export async function diffuse<I, P, R>(job: Job<I, P, R>, input: I, options: DiffuseOptions = {}): Promise<R> {
 	const { energy = 8, replicas = 1 } = options;
@@ -56,19 +57,22 @@ function warnOfVotes({ fewest, outvoted }: Votes, replicas: number): void {
 	if (fewest < replicas) warn(`too few nodes could vote: some pieces have ${fewest} of ${replicas} votes`);
 }
 
+/** A map-reduce job for `diffuse`, with input `I`, pieces `P` and result `R`. */
 export interface Job<I, P, R> {
 	/** Splits the input into pieces. The program that starts the job calls this. */
 	readonly split: (input: I) => Iterable<P> | AsyncIterable<P> | Promise<Iterable<P>>;
-	/** Does one piece. This must be a distributed function that the nodes offer. */
+	/** Computes the result of one piece. It must be a distributed function that the nodes offer. */
 	readonly work: (piece: P) => R | Promise<R>;
 	/** Merges two results into one. They may come in any order. This must be a distributed function, too. */
 	readonly merge: (one: R, other: R) => R | Promise<R>;
 }
 
 /**
+ * Checks a job for `diffuse` and returns it.
+ *
+ * @throws SKEIN_MESH_INVALID
  * @example
  * const total = defineJob({ split: (numbers: number[]) => numbers, work: square, merge: add });
- * @throws SKEIN_MESH_INVALID
  */
 export function defineJob<I, P, R>(job: Job<I, P, R>): Job<I, P, R> {
 	for (const name of ["split", "work", "merge"] as const) {

@@ -18,12 +18,13 @@ import {
 	writeKept,
 } from "./seek-memory.js";
 
+/** The options of `allocate`. */
 export interface AllocateOptions {
-	/** Bytes, or text such as `"64Mi"`. */
+	/** The size in bytes, or a string such as `"64Mi"`. */
 	readonly size: number | string;
 	/**
-	 * A name, under which the memory stays on disk until it is freed. It outlives its program and its node, and whoever
-	 * allocates the same name and size gets the same memory.
+	 * A name under which the memory is persisted on disk until it is freed. It outlives its program and its node, and
+	 * allocating the same name and size returns the same memory. Default: not persisted.
 	 */
 	readonly persist?: string;
 }
@@ -41,13 +42,13 @@ declare module "@skein/runtime/verbs" {
 addPlaceVerb("allocate", (placer, size: number | string | AllocateOptions) => allocateBy(placer, size));
 
 /**
- * Reserves memory on some node, filled with zeros. It counts as used memory of that node (`resources.memory`), and
- * waits until a node has enough. It exists until it is freed, or until the program, or the thread of the task, that has
+ * Allocates zero-filled memory on a node that the scheduler chooses. It counts against that node's `resources.memory`,
+ * and the call waits until a node has enough. It exists until it is freed, or until the program or worker thread that
  * allocated it ends.
  *
- * @param size bytes, or text such as `"64Mi"`
- * @example const memory = await allocate("64Mi"); await memory.write(0, bytes);
+ * @param size bytes, or a string such as `"64Mi"`
  * @throws SKEIN_CONFIG_INVALID, SKEIN_UNSCHEDULABLE, SKEIN_MEMORY_FULL, SKEIN_MEMORY_AWAY
+ * @example const memory = await allocate("64Mi"); await memory.write(0, bytes);
  */
 export const allocate = async (size: number | string | AllocateOptions): Promise<RemoteMemory> =>
 	allocateBy(place(), size);

@@ -2,19 +2,25 @@
 import { SkeinError } from "@skein/kernel";
 import { checkBounds, inParts } from "./byte-parts.js";
 
+/** A block of memory on some node, from `allocate`. It cannot be an argument of a call. */
 export interface RemoteMemory extends AsyncDisposable {
 	/** The name of the node that has the memory. */
 	readonly node: string;
+	/** The size in bytes. */
 	readonly byteLength: number;
 	/**
-	 * Resolves when the bytes were written. Up to 4 MiB are written at once, and more in parts.
+	 * Writes `bytes` at a byte offset. Up to 4 MiB are written atomically, and more in several parts.
 	 * @throws SKEIN_MEMORY_BOUNDS, SKEIN_MEMORY_GONE
 	 */
 	write(offset: number, bytes: ArrayBufferView | ArrayBufferLike): Promise<void>;
-	/** Returns a copy. @throws SKEIN_MEMORY_BOUNDS, SKEIN_MEMORY_GONE */
+	/**
+	 * Returns a copy of `length` bytes from a byte offset.
+	 * @throws SKEIN_MEMORY_BOUNDS, SKEIN_MEMORY_GONE
+	 */
 	read(offset: number, length: number): Promise<Uint8Array>;
 	/**
-	 * Resolves when the memory was overwritten. @throws SKEIN_MEMORY_GONE if it was freed before, or was lost with its
+	 * Releases the memory, and resolves when its bytes have been overwritten.
+	 * @throws SKEIN_MEMORY_GONE if it was freed before, or was lost with its
 	 * node
 	 */
 	free(): Promise<void>;

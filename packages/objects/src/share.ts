@@ -9,13 +9,24 @@ import { encodeToPack } from "./pack-value.js";
 import { SharedObject } from "./shared-object.js";
 
 /**
- * Copies a value into memory that all threads of this node share. The result can be passed as an argument in place of
- * the value, and each node that needs the value fetches it once. It exists as long as something refers to the result
- * or a call uses it, and ends with the program, or the thread of the task, that has shared it.
+ * Copies a value into memory that all threads of this node share, and returns a reference to it. Pass the reference as
+ * an argument in place of the value: each node fetches the value only once. Functions must not modify it.
  *
- * @example const model = await share(weights); await Promise.all(batches.map((batch) => spawnFn(score, model, batch)));
- * await model.free();
+ * The value is retained until `free()`, or until nothing refers to it and no call uses it. It ends with the program or
+ * worker thread that shared it.
+ *
  * @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT, SKEIN_OBJECT_FULL
+ * @example
+ * ```ts
+ * import { distributed, spawnFn } from "skein";
+ * import { share } from "skein/objects";
+ *
+ * export const pick = distributed((weights: Float32Array, index: number) => weights[index]);
+ *
+ * const model = await share(new Float32Array([0.5, 1.5]));
+ * console.log(await spawnFn(pick, model, 1)); // prints 1.5
+ * await model.free();
+ * ```
  */
 export async function share<T>(value: T): Promise<Shared<T>> {
 	return new SharedValue({ object: await storeObject(value) }) as unknown as Shared<T>;

@@ -9,11 +9,11 @@
 const KEPT = 1024 * 1024;
 
 /**
- * The output in pieces and in order, until the program ends. It can be read once: a second loop continues where the
- * first one ended.
+ * The stdout or stderr of a program, as chunks in order. It can be read once: a second loop continues where the first
+ * one stopped.
  */
 export interface ProcessOutput extends AsyncIterable<Buffer> {
-	/** How many bytes were lost because nobody read them. */
+	/** How many bytes were dropped. Until the output is read, only its last 1 MiB is retained. */
 	readonly dropped: number;
 }
 

@@ -6,18 +6,21 @@ import type { Explanation } from "@skein/kernel";
 import type { ProcessOutput } from "./process-output.js";
 
 /**
- * `await run` resolves with how the program ended, whatever its exit code. It rejects if the program could not be
- * started, or if its node is lost.
+ * A program that `spawnProcess` started. Awaiting it resolves with how the program ended, whatever its exit code. It
+ * rejects if the program could not be started, or if its node is lost.
  */
 export interface ProcessRun extends PromiseLike<ProcessEnd>, AsyncDisposable {
+	/** The current status of the program. */
 	readonly status: ProcessStatus;
 	/** The name of the node. Known when the program has started. */
 	readonly node: string | undefined;
 	/** The process id on its node. Known when the program has started. */
 	readonly pid: number | undefined;
-	/** How the program is kept within its cores and memory. Known when it has started. */
+	/** How its CPU and memory limits are enforced. Known when it has started. */
 	readonly limits: ProcessLimits | undefined;
+	/** Its standard output. Once you start reading, backpressure applies to the program. */
 	readonly stdout: ProcessOutput;
+	/** Its standard error. If you read both outputs, read them concurrently. */
 	readonly stderr: ProcessOutput;
 	/** Says why the program runs on its node, or why it waits. */
 	explain(): Explanation;
@@ -26,30 +29,36 @@ export interface ProcessRun extends PromiseLike<ProcessEnd>, AsyncDisposable {
 	 * starts. After the program has ended, this does nothing.
 	 */
 	kill(signal?: NodeJS.Signals): void;
-	/** Lets the program go on after this one has ended. Resolves when its node knows. */
+	/** Lets the program keep running after this process has ended. Resolves when its node has confirmed that. */
 	detach(): Promise<void>;
-	/** Ends the program, by force after one second, and waits until it has ended. */
+	/** Sends SIGTERM, and SIGKILL a second later, and waits until the program has ended. */
 	[Symbol.asyncDispose](): Promise<void>;
 }
 
 /**
- * `pending`: it waits for a node · `completed`: it ended with exit code 0 · `failed`: it ended with another code, or
- * never started · `killed`: a signal ended it · `timeout`: it was ended because its time was over.
+ * The status of a program: `pending` (waiting for a node), `running`, `completed` (exit code 0), `failed` (another exit
+ * code, or it never started), `killed` by a signal, or ended by its `timeout`.
  */
 export type ProcessStatus = "pending" | "running" | "completed" | "failed" | "killed" | "timeout";
 
-/** Exactly one of `code` and `signal` is null. Both are null if the node could not report the end in time. */
+/**
+ * How a program ended. Exactly one of `code` and `signal` is null, or both if the node could not report the end in
+ * time.
+ */
 export interface ProcessEnd {
+	/** The exit code, or null if a signal ended the program. */
 	readonly code: number | null;
+	/** The signal that ended the program, or null if it exited. */
 	readonly signal: NodeJS.Signals | null;
+	/** The final status. */
 	readonly status: Exclude<ProcessStatus, "pending" | "running">;
 	/** Set if the program, or a process that it started, was killed because it used more of this than it had asked for. */
 	readonly exceeded?: "memory";
 }
 
-/** How a program is kept within what it asked for. */
+/** How a node enforces the CPU and memory that a program requested. */
 export interface ProcessLimits {
-	/** `none`: its cores are counted, but it can use others. It is absent if it asked for none. */
+	/** `none` means that its cores are reserved but not limited. Absent if it requested none. */
 	readonly cpu?: "cgroup" | "none";
 	/**
 	 * `cgroup`: limits all of its processes together · `prlimit`: limits each process separately · `watch`: checks all

@@ -53,17 +53,20 @@ async function* alone(piece: string | Uint8Array): AsyncGenerator<string | Uint8
 	yield piece;
 }
 
-/** These options say how a program runs. Its node gets a part of them. */
+/** The resources, environment and input of a program that `spawnProcess` starts. */
 export interface ProcessOptions {
-	/** How many cores the program holds on its node. */
+	/** How many cores are reserved for the program on its node. Default: none, and no limit. */
 	readonly cpu?: number;
-	/** How much memory it holds there, in bytes, or as text such as `"4Gi"`. */
+	/** How much memory is reserved for it, in bytes or as a string such as `"4Gi"`. Default: none, and no limit. */
 	readonly memory?: number | string;
-	/** The GPUs that it holds there, as with `place().onGpuNodes(…)`. */
+	/** The GPUs that are reserved for it, as with `place().onGpuNodes(…)`. Default: it sees none. */
 	readonly gpu?: number | GpuRequest;
 	/** The program is ended after this time. Default: never. */
 	readonly timeout?: Duration;
-	/** Variables for the program. It also gets a few variables of its node: docs/PROCESSES.md. */
+	/**
+	 * Environment variables, in addition to the node's `PATH`, `HOME`, `USER`, `LOGNAME`, `LANG`, `LC_ALL`, `TZ` and
+	 * `TMPDIR`.
+	 */
 	readonly env?: Readonly<Record<string, string | undefined>>;
 	/** A directory on its node. Default: the directory in which the node was started. */
 	readonly cwd?: string;
@@ -72,7 +75,7 @@ export interface ProcessOptions {
 	 * Default false.
 	 */
 	readonly sandbox?: boolean;
-	/** Text, bytes, or a stream of both. Default: nothing. */
+	/** Its standard input: a string, bytes, or a stream of either. Default: empty. */
 	readonly stdin?: string | Uint8Array | AsyncIterable<Uint8Array | string>;
 }
 

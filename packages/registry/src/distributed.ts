@@ -19,17 +19,30 @@ export interface DistributedDecorator {
 }
 
 /**
- * Call form, `distributed(fn)` or `distributed(options, fn)`: returns the function.
- * Decorator form, `@distributed()` or `@distributed(options)` on a static method.
+ * Declares a function that `spawnFn` can run on another thread or node, and returns it. A direct call still runs it
+ * here. Declare it at the top level of a module.
  *
- * @example
- * export const add = distributed((a: number, b: number): number => a + b);
  * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_FUNCTION_DUPLICATE, SKEIN_CONFIG_INVALID
+ * @example
+ * ```ts
+ * import { distributed, spawnFn } from "skein";
+ *
+ * export const add = distributed((a: number, b: number) => a + b);
+ *
+ * console.log(add(1, 2)); // prints 3
+ * console.log(await spawnFn(add, 3, 4)); // prints 7
+ * ```
  */
 // The type is not `AnyFunction`, because TypeScript would then take parameters without a written type from it, as
 // `any`.
 export function distributed<F extends CallableFunction>(fn: F): F;
+/**
+ * Declares a distributed function with default options for its calls, such as `timeout` and `retries`.
+ * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_FUNCTION_DUPLICATE, SKEIN_CONFIG_INVALID
+ * @example const load = distributed({ idempotent: true, retries: 2 }, (path: string) => readFile(path));
+ */
 export function distributed<F extends CallableFunction>(options: DistributedOptions, fn: F): F;
+/** Returns a decorator that declares a static method as distributed: `@distributed({ timeout: "30s" })`. */
 export function distributed(options?: DistributedOptions): DistributedDecorator;
 export function distributed(first?: AnyFunction | DistributedOptions, second?: AnyFunction): unknown {
 	if (typeof first === "function") return declare({}, first);

@@ -75,7 +75,9 @@ realm[KEY] ??= {
 const table: Table = realm[KEY];
 
 /**
- * Gives a function its identity and returns it unchanged.
+ * Registers a function under its id and returns it unchanged. The macro generates this call; programs use
+ * `distributed`.
+ *
  * @throws SKEIN_FUNCTION_DUPLICATE, SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID
  */
 export function registerFunction<F extends AnyFunction>(fn: F, info: RegistrationInfo): F {

@@ -63,7 +63,7 @@ realm[KEY] ??= {
 };
 const table: Table = realm[KEY];
 
-/** Creates a function for calls to actors of the class. Each method has its own, because each has its own types. */
+/** Creates the function through which one method of an actor class is called. The macro generates this call. */
 export function actorEntry(of: ActorClass): AnyFunction {
 	const entry: AnyFunction = (...call) => {
 		table.host ??= table.load!();
@@ -76,7 +76,10 @@ export function actorEntry(of: ActorClass): AnyFunction {
 /** Returns undefined for a function that is not for calls to actors. */
 export const findLateEntry = (fn: AnyFunction): LateEntry | undefined => table.late.get(fn);
 
-/** @throws SKEIN_FUNCTION_DUPLICATE, SKEIN_FUNCTION_OPTIONS */
+/**
+ * Registers an actor class under its id and returns it. The macro generates this call; programs use `actor`.
+ * @throws SKEIN_FUNCTION_DUPLICATE, SKEIN_FUNCTION_OPTIONS
+ */
 export function registerActor<C extends ActorClass>(
 	of: C,
 	{ hidden = [], actor, inherited: factories, ...info }: ActorInfo,

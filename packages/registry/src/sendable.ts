@@ -8,17 +8,26 @@ import { type AnyClass, classTable, findHiddenState, isBuiltInPrototype, registe
 import { CLASS_KIND, SkeinError } from "@skein/kernel";
 import { readCallSite, takeCallSite } from "./call-site.js";
 
+/** The options of `sendable`: the id of the class, and optionally a custom serialization. */
 export type SendableOptions<T, Data> = {
-	/** Tells classes of one name apart. It is stored with each instance, so keep it stable. Default: the name of the class. */
+	/**
+	 * Distinguishes classes with the same name. It is stored with each instance, so keep it stable. Default: the name of
+	 * the class.
+	 */
 	readonly id?: string;
 } & (
 	| {
 			/** Returns what is sent in place of an instance: any value that can be sent. */
 			write(value: T): Data;
-			/** Makes an instance from what `write` returned. Both are synchronous. */
+			/** Rebuilds an instance from what `write` returned. Both are synchronous. */
 			read(data: Data): T;
 	  }
-	| { readonly write?: undefined; readonly read?: undefined }
+	| {
+			/** Omit both `write` and `read` to send the instance's own enumerable fields. */
+			readonly write?: undefined;
+			/** Omit both `write` and `read` to send the instance's own enumerable fields. */
+			readonly read?: undefined;
+	  }
 );
 
 interface Registrations {
@@ -103,7 +112,7 @@ function callerOf(below: (...args: never[]) => unknown): string | undefined {
 	return isAbsolute(file) && !/[\\/]\[(?:eval|stdin)\d*\]$/.test(file) ? pathToFileURL(file).href : undefined;
 }
 
-/** The macro writes this call into a module that calls `sendable`, because only it knows what threads load in a bundle. */
+/** Records that a module calls `sendable`, so that worker threads load it. The macro generates this call. */
 export function registerClasses({ module }: { readonly module: string }): void {
 	const file = callerOf(registerClasses);
 	if (file !== undefined) registrations.named.add(file);

@@ -32,8 +32,8 @@ export interface EnforcedSelection extends NodeSelection {
 }
 
 /**
- * Whether a selection allows a node. Preferences do not count.
- * `nodeSelector`, `required` and `added` must all match. Null restricts nothing. An invalid term matches no node.
+ * Returns whether a selection allows a node. `nodeSelector`, `required` and `added` must all match, and preferences are
+ * ignored. Null allows every node. An invalid term matches no node.
  *
  * @example matchesNode({ name: "n1", labels: { zone: "eu-1" } }, { nodeSelector: { zone: "eu-1" } }) // true
  */

@@ -18,7 +18,9 @@ import { isLabelKey, isLabelValue, NOT_A_LABEL_KEY, NOT_A_LABEL_VALUE } from "./
 import { invalidInput, type Problem } from "./problem.js";
 import { HOSTNAME } from "./topology/topology.js";
 
+/** A typed description of a cluster. `defineCluster` returns it. */
 export interface Cluster<S extends ClusterSchema> {
+	/** The schema that was given to `defineCluster`. */
 	readonly schema: S;
 	/**
 	 * Returns the request. It is checked by its type and again at run time, for values from outside. @throws
@@ -28,11 +30,14 @@ export interface Cluster<S extends ClusterSchema> {
 }
 
 /**
+ * Declares the labels, GPU models, taints and resources of a cluster, so that a placement request for anything else is
+ * a compile error.
+ *
+ * @throws SKEIN_SCHEDULER_INVALID for keys and values that no label can have
  * @example
  * const cluster = defineCluster({ labels: { zone: ["eu-1", "eu-2"] }, gpus: ["H200", "L4"] });
  * cluster.request({ nodeSelector: { zone: "eu-2" }, resources: { gpu: { count: 1, model: "L4" } } });
  * // cluster.request({ nodeSelector: { zone: "eu-3" } }) does not compile
- * @throws SKEIN_SCHEDULER_INVALID for keys and values that no label can have
  */
 export function defineCluster<const S extends ClusterSchema>(schema: S): Cluster<S> {
 	const [problem, ...others] = schemaProblems(schema);

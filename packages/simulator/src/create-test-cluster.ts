@@ -5,10 +5,22 @@ import { simulateRealm } from "./simulated-realm.js";
 import type { TestCluster, TestClusterOptions } from "./test-cluster.js";
 
 /**
- * @example
- * await using cluster = createTestCluster({ nodes: 5, seed: 7 });
- * await cluster.program.spawnFn(count, text);
+ * Creates a simulated cluster in this process, with a virtual clock and a network that the test controls. The
+ * simulation is deterministic: the same seed gives the same order of events.
+ *
  * @throws SKEIN_CONFIG_INVALID
+ * @example
+ * ```ts
+ * import { distributed } from "skein";
+ * import { createTestCluster } from "skein/testing";
+ *
+ * export const double = distributed((n: number) => n * 2);
+ *
+ * await using cluster = createTestCluster({ nodes: 3, seed: 7 });
+ * cluster.kill("node-1");
+ * await cluster.advance("1m");
+ * console.log(await cluster.program.spawnFn(double, 21)); // prints 42
+ * ```
  */
 export function createTestCluster(options: TestClusterOptions = {}): TestCluster {
 	const { nodes = 3, seed = 1, loss = 0, repeats = 0 } = options;

@@ -14,6 +14,7 @@ export {
 	type TestRunner,
 } from "@skein/testkit";
 
+/** The addresses that `transportConformance` uses. */
 export interface TransportKindSuiteOptions {
 	/** An address to listen on. Each call returns another one. */
 	address(): string;
@@ -21,7 +22,9 @@ export interface TransportKindSuiteOptions {
 	readonly nobody: string;
 }
 
-/** Defines one test for each behaviour. The links are encrypted, as between nodes that have a secret. */
+/**
+ * Defines the conformance tests for a custom transport. The links are encrypted, as between nodes that share a secret.
+ */
 export function transportConformance(
 	runner: TestRunner,
 	kind: TransportKind,

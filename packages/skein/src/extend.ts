@@ -49,25 +49,30 @@ export type { PlaceVerbs } from "@skein/runtime/verbs";
 export type { NodeScore } from "@skein/scheduler";
 export type { TransportKind } from "@skein/transport";
 
-/** Lets instances of a class be arguments and results. A thread knows the kind when it has imported this module. */
+/**
+ * Registers a value kind, so that instances of a class can be arguments and results. Each thread must import the module
+ * that calls this. For plain data classes, `sendable` is simpler.
+ */
 export function defineValueKind<T>(kind: ValueKind<T>): void {
 	noteDefinition();
 	registerValueKind(kind);
 }
 
-/** Gives every node that starts from now on a service: functions that the node answers itself. */
+/** Registers a service on every node that starts from now on: functions that run on the node's main thread. */
 export function defineService(service: LazyService): void {
 	noteDefinition();
 	provideService(service);
 }
 
+/** A method that `defineVerb` adds to `place()`. */
 export interface PlaceVerb {
+	/** The name of the method. */
 	readonly name: string;
-	/** It is called with the placer, and therefore with everything that was chosen on it before. */
+	/** Implements the method. It gets the placer, with all options chosen so far, and the method's arguments. */
 	readonly run: (placer: Placer, ...args: never[]) => unknown;
 }
 
-/** Adds a method to `place()`. */
+/** Adds a method to `place()`. Declare its type by augmenting the interface `PlaceVerbs`. */
 export function defineVerb({ name, run }: PlaceVerb): void {
 	noteDefinition();
 	addPlaceVerb(name as never, run);
@@ -83,8 +88,9 @@ export function defineStateStore(kind: StateStoreKind): void {
 }
 
 /**
- * Adds a score to those that choose among the nodes on which a call fits. Runtimes that start from now on use it. If the best
- * node by this score has no free thread, it does not count.
+ * Adds a score with which the scheduler ranks the nodes that fit a call. Runtimes that start from now on use it. It is
+ * ignored if its best node has no free thread.
+ *
  * @throws SKEIN_SCHEDULER_INVALID
  */
 export function defineScore(score: NodeScore): void {
@@ -93,8 +99,9 @@ export function defineScore(score: NodeScore): void {
 }
 
 /**
- * Adds a source of files. `openFile("ftp://host/file")`, and everything else that takes the address of a file, then uses the one
- * with the scheme `ftp`. Names in an address may be written with `%`, as in a web address.
+ * Registers a file source for a URL scheme. `openFile("ftp://host/file")`, and everything else that takes a file's
+ * address, then uses the source with the scheme `ftp`. Names in an address may be percent-encoded.
+ *
  * @throws SKEIN_CONFIG_INVALID
  */
 export function defineSource(kind: FileSourceKind): void {
@@ -103,8 +110,9 @@ export function defineSource(kind: FileSourceKind): void {
 }
 
 /**
- * Adds a transport. `transport: "proxy://host:7420"` and the addresses of other nodes then use the one with the scheme `proxy`. It gives
- * connected sockets, and Skein does the rest: encryption, handshake, and noticing that a node is gone.
+ * Registers a transport for a URL scheme, such as `proxy` for `transport: "proxy://host:7420"`. The transport provides
+ * connected sockets, and Skein adds encryption, the handshake and failure detection.
+ *
  * @throws SKEIN_CONFIG_INVALID
  */
 export function defineTransport(kind: TransportKind): void {

@@ -1,4 +1,8 @@
 /** The macro in rollup: `plugins: [skein()]`. */
 import { bundlers } from "@skein/macros/bundlers";
 
+/**
+ * The Rollup plugin. It registers distributed functions and emits the files that worker threads load.
+ * @example export default { plugins: [skein({ types: "tsconfig.json" })] };
+ */
 export const skein = bundlers.rollup;

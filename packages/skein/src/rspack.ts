@@ -1,4 +1,8 @@
 /** The macro in rspack: `plugins: [skein()]`. */
 import { bundlers } from "@skein/macros/bundlers";
 
+/**
+ * The Rspack plugin. It registers distributed functions and emits the files that worker threads load.
+ * @example export default { plugins: [skein({ types: "tsconfig.json" })] };
+ */
 export const skein = bundlers.rspack;

@@ -4,6 +4,7 @@
  */
 import { Line, waitWatch } from "@skein/kernel";
 
+/** Makes a wait cancellable. */
 export interface Waiting {
 	/** Ends the wait: the promise rejects with the signal's reason. */
 	readonly signal?: AbortSignal | undefined;

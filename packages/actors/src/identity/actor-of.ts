@@ -17,11 +17,28 @@ const NOT_SOUGHT = new SkeinError("SKEIN_UNSCHEDULABLE", "the actor has not been
 export type IdentityClass = ActorClass & (new (key: string) => object);
 
 /**
- * Returns a reference to the actor of that class and key. There is one in the cluster. The first call makes it, and it ends when nobody has
- * called it for its `idleTimeout`. A later call makes it again. Nothing happens before the first call.
+ * Returns a reference to the keyed (virtual) actor of a class. The cluster has one instance for each key. The first
+ * call activates it and passes the key to its constructor. It is deactivated after its `idleTimeout`, and a later call
+ * activates it again.
  *
- * @example const lobby = actorOf(Room, "lobby"); await lobby.say("ann", "hi");
+ * @param key any string of up to 1,024 characters
  * @throws SKEIN_FUNCTION_UNREGISTERED for a class that is not declared as an actor, SKEIN_ACTOR_KEY
+ * @example
+ * ```ts
+ * import { actor, actorOf, actorState } from "skein";
+ *
+ * export class Cart {
+ *   readonly items = actorState<string[]>([]);
+ *   async add(item: string): Promise<number> {
+ *     await this.items.update((items) => [...items, item]);
+ *     return this.items.value.length;
+ *   }
+ * }
+ * actor(Cart, { idleTimeout: "10m" });
+ *
+ * await actorOf(Cart, "ann").add("pear");
+ * console.log(await actorOf(Cart, "ann").add("tea")); // prints 2
+ * ```
  */
 export function actorOf<C extends IdentityClass>(of: C, key: string): ActorRef<InstanceType<C>> {
 	const { id: entry, entry: fn } = requireActor(of);

@@ -12,12 +12,15 @@ import { decodeState, encodeState } from "../state/state-record.js";
 import { cancelReminder, listReminders, setReminder } from "./reminder-calls.js";
 import type { StoredReminder } from "./reminder-record.js";
 
+/** A persisted call of an actor's method at a later time. `currentActor().remind()` creates it. */
 export interface Reminder {
 	/** The method that is called. */
 	readonly method: string;
+	/** When the method is due to be called. */
 	readonly due: Date;
+	/** The arguments that the method gets. */
 	readonly args: readonly unknown[];
-	/** Resolves when the reminder is removed. A method that runs already goes on. */
+	/** Removes the reminder. A method that is already running continues. */
 	cancel(): Promise<void>;
 }
 

@@ -12,12 +12,13 @@ import { refusal, type SavedField } from "./saved-fields.js";
 import { deleteState, loadState, saveState } from "./state-calls.js";
 import { decodeState, encodeState } from "./state-record.js";
 
+/** The event-sourced state of a keyed actor. `actorLog` creates it. */
 export interface ActorLog<T, E> {
-	/** What the events have made of the initial value. Only events change it. */
+	/** The initial value with all events applied. Only events change it. */
 	readonly value: T;
-	/** Resolves when the event is in the store and the value has changed. If this rejects, neither has happened. */
+	/** Persists an event and applies it to `value`. If this rejects, neither has happened. */
 	add(event: E): Promise<void>;
-	/** Reads all events, from the first to the last one that was there when this was called. */
+	/** Reads the events in order, up to the last one that existed when this was called. */
 	events(): AsyncIterableIterator<E>;
 	/** Removes all events. `value` is then the initial one again. */
 	clear(): Promise<void>;
@@ -43,15 +44,16 @@ interface Kept {
 const NOTHING: Kept = { value: undefined, events: [], earlier: [] };
 
 /**
- * A saved state of an actor by identity that is made of events, as a field of its class.
+ * Declares event-sourced state as a field of a keyed actor. The events are persisted, and `reduce` folds them into a
+ * value.
  *
- * @param reduce must give the same value for the same events, because it runs again when the actor begins
+ * @param reduce must be deterministic, because events are replayed when the actor is activated
+ * @throws SKEIN_ACTOR_STATE if it is not a field, SKEIN_ACTOR_STATE_FORMAT, SKEIN_CODEC_UNSENDABLE
  * @example
  * class Account {
  *   readonly log = actorLog((balance: number, amount: number) => balance + amount, 0);
  *   async pay(amount: number) { await this.log.add(-amount); }
  * }
- * @throws like `actorState`
  */
 export function actorLog<T, E>(reduce: Reduce<T, E>, initial: T): ActorLog<T, E> {
 	const fields = findFields();

@@ -4,19 +4,21 @@ import { type Fields, findFields } from "./find-fields.js";
 import { fieldsOf, refusal, type SavedField } from "./saved-fields.js";
 import { decodeState, encodeState } from "./state-record.js";
 
+/** The persisted state of a keyed actor. `actorState` creates it. */
 export interface ActorState<T> {
-	/** The actor reads and changes this like any value. This alone saves nothing. */
+	/** The current value. Changing it persists nothing until `save()` or `update()`. */
 	value: T;
 	/**
-	 * Changes the value and saves it, or does neither. `change` gets the value, and returns the new one. It may also change the value that it
-	 * got and return nothing. If this rejects, all states of the actor have the values that are in the store.
+	 * Changes the value and saves it, or does neither. `change` returns the new value, or mutates its argument and
+	 * returns nothing. If this rejects, all states of the actor are reset to their stored values.
 	 *
 	 * @example await this.items.update((items) => [...items, "pear"]);
 	 */
 	update(change: (value: T) => T | undefined | Promise<T | undefined>): Promise<void>;
 	/**
-	 * Resolves when the values of all states of the actor, as they are now, are in the store. When the actor was activated twice and the other one
-	 * has written first, it rejects with SKEIN_ACTOR_STATE_CONFLICT and this one ends: the next call finds what was written.
+	 * Persists the current values of all states of the actor.
+	 * @throws SKEIN_ACTOR_STATE_CONFLICT if another instance with the same key has saved first. This instance then ends,
+	 * and the next call sees what the other one saved
 	 */
 	save(): Promise<void>;
 	/** Removes the saved value. `value` is then the initial one again. */
@@ -28,9 +30,10 @@ export const findState = (cell: ActorCell): ActorState<unknown> | undefined =>
 	fieldsOf(cell)?.all.find((field) => field instanceof SavedState);
 
 /**
- * A saved state of an actor, as a field of its class. Several are saved together, by the names of their fields. Outside of actors by identity
- * it is a plain value that cannot be saved.
+ * Declares persisted state as a field of a keyed actor (`actorOf`). It holds the last saved value, or `initial`.
+ * Several states are saved together, by their field names. In other actors it is a plain value that cannot be saved.
  *
+ * @throws SKEIN_ACTOR_STATE if it is not a field, SKEIN_ACTOR_STATE_FORMAT, SKEIN_CODEC_UNSENDABLE
  * @example
  * class Cart {
  *   readonly items = actorState<string[]>([]);
@@ -38,7 +41,6 @@ export const findState = (cell: ActorCell): ActorState<unknown> | undefined =>
  *     await this.items.update((items) => [...items, item]);
  *   }
  * }
- * @throws SKEIN_ACTOR_STATE if it is no field, SKEIN_ACTOR_STATE_FORMAT, SKEIN_CODEC_UNSENDABLE
  */
 export function actorState<T>(initial: T): ActorState<T> {
 	const fields = findFields();

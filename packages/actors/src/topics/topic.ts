@@ -6,28 +6,31 @@ import { identityOf } from "../identity/identity.js";
 import { decodeState, encodeState } from "../state/state-record.js";
 import { publishValue, subscribeTopic, type TopicNews } from "./topic-calls.js";
 
+/** A cluster-wide publish/subscribe topic. Values are not stored. */
 export interface Topic<T> {
+	/** The name that identifies the topic in the cluster. */
 	readonly name: string;
 	/**
-	 * Sends the value to all subscriptions. Nobody needs to wait for the promise, which resolves when all nodes have the value.
+	 * Sends the value to all subscriptions. Awaiting is optional: the promise resolves when all nodes have the value.
 	 * @throws SKEIN_CODEC_UNSENDABLE
 	 */
 	publish(value: T): Promise<void>;
-	/** Gives the values that are published from now on. Each subscription gets each of them. */
+	/** Subscribes to the values that are published from now on. Each subscription receives all of them. */
 	subscribe(): Subscription<T>;
 }
 
+/** The values of a topic, to read with `for await`. It buffers 10,000 values, and then drops the oldest. */
 export interface Subscription<T> extends AsyncIterableIterator<T> {
-	/** Resolves when values that others publish arrive, too. */
+	/** Resolves when the subscription also receives what other programs publish. */
 	readonly ready: Promise<void>;
-	/** How many values were dropped, because too many waited to be read. */
+	/** How many values were dropped because the buffer was full. */
 	readonly dropped: number;
 	/** Ends the subscription, as leaving the loop does. */
 	return(): Promise<IteratorResult<T>>;
 }
 
 /**
- * Returns the topic with that name. It needs no declaration, and there is one of each name in the cluster.
+ * Returns the publish/subscribe topic with this name. It needs no declaration, and the name is cluster-wide.
  *
  * @example
  * const prices = topic<Tick>("prices");

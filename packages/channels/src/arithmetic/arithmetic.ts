@@ -13,7 +13,7 @@ const SCALE = {
 } as const;
 
 /**
- * Adds all numbers, with the precision of 64 bits. A `Uint16Array` has numbers of the type f16, as in channels of them.
+ * Returns the sum of all elements, computed in 64-bit floating point. A `Uint16Array` is read as f16.
  * @example const mean = sum(frame.data) / frame.data.length;
  */
 export function sum(data: Numbers): number {
@@ -25,15 +25,16 @@ export function sum(data: Numbers): number {
 	return done < data.length ? total + sumInLoop(data, done) : total;
 }
 
-/** Multiplies all numbers with a factor, in place. The results are rounded as in `convert`. */
+/** Multiplies all elements by `factor`, in place. The results are rounded as in `convert`. */
 export const scale = (data: Numbers, factor: number): void => convert(data, data, factor);
 
 /**
- * Writes the numbers of `from` into `to`, which may have another type, and multiplies them with a factor on the way. Each
- * result is the nearest number of its type, or the even one of two. For bytes, this is one from -128 to 127, and 0 for NaN.
- * A `Uint16Array` has numbers of the type f16.
- * @example convert(frame.data, slot.data);
+ * Converts the elements of `from` to the type of `to`, and multiplies them by `factor` (default: 1). Results are
+ * rounded to the nearest value, ties to even. For i8 they saturate at -128 and 127, and NaN becomes 0. A `Uint16Array`
+ * holds f16.
+ *
  * @throws SKEIN_CHANNEL_MESSAGE if the two have different lengths
+ * @example convert(frame.data, slot.data);
  */
 export function convert(from: Numbers, to: Numbers, factor = 1): void {
 	const kernel = SCALE[typeOf(from)][typeOf(to)];
@@ -60,8 +61,7 @@ function bringClose(from: Numbers, to: Numbers): Numbers {
 }
 
 /**
- * The Adler-32 checksum of the bytes of a message, as zlib has it. It finds changed bytes, but protects against nobody who
- * changes them on purpose.
+ * Returns the Adler-32 checksum of the bytes, as zlib computes it. It detects corruption, but not tampering.
  * @example slot.data[1023] = checksum(slot.data.subarray(0, 1023));
  */
 export function checksum({ buffer, byteOffset, byteLength }: ArrayBufferView): number {
@@ -81,10 +81,7 @@ function typeOf(data: Numbers): NumberType {
 	throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 }
 
-/**
- * These are numbers as they lie in a slot: those of the types f32 and i8, and the bits of those of the type f16, for
- * which older versions of Node have no array.
- */
+/** The arrays that the arithmetic functions accept: f32, i8, and f16 as raw bits in a `Uint16Array`. */
 export type Numbers = Float32Array | Int8Array | Uint16Array;
 
 /** Plain loops do the numbers that fill no block, and all of them where there is no WebAssembly. */

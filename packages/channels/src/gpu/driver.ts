@@ -71,10 +71,10 @@ const WRITE = {
 	f64: (view: DataView, at: number, value: number) => view.setFloat64(at, value, true),
 } as const;
 
-/** The type of a parameter. "data" is the address of numbers in a slot. */
+/** The type of a kernel's parameter. `"data"` is a pointer to the elements in a slot. */
 export type Parameter = "data" | keyof typeof WRITE;
 
-/** This type gives each parameter its type in JavaScript. */
+/** The JavaScript types of the arguments of a kernel with the parameters `P`. */
 export type ParametersOf<P extends readonly Parameter[]> = {
 	[I in keyof P]: P[I] extends "data" ? ArrayBufferView : number;
 };

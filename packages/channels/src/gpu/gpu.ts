@@ -6,6 +6,7 @@ import { SkeinError } from "@skein/kernel";
 import { checkCount } from "../message/elements.js";
 import { type Driver, loadDriver, type Parameter, Parameters, type ParametersOf } from "./driver.js";
 
+/** The options of `openGpu`. */
 export interface GpuOptions {
 	/** The number of the device. Default: 0. */
 	readonly device?: number;
@@ -13,12 +14,15 @@ export interface GpuOptions {
 	readonly library?: string;
 }
 
-/** How many threads run a kernel: so many blocks, each with so many threads. */
+/** The launch configuration of a CUDA kernel. */
 export interface KernelSize {
+	/** The number of blocks in the grid. */
 	readonly blocks: number;
+	/** The number of threads in each block. */
 	readonly threads: number;
 }
 
+/** A CUDA device that runs kernels directly on the slots of channels. `openGpu` returns it. */
 export interface Gpu extends Disposable {
 	/**
 	 * Loads a kernel from source in PTX. The returned function runs it, and returns when it has finished.
@@ -32,7 +36,7 @@ export interface Gpu extends Disposable {
 		name: string,
 		takes: P,
 	): (size: KernelSize, ...values: ParametersOf<P>) => void;
-	/** Gives the memory of channels back. The kernels cannot be used any more. */
+	/** Unregisters the memory of channels from the device. Its kernels cannot be used afterwards. */
 	close(): void;
 }
 

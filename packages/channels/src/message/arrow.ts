@@ -10,10 +10,11 @@ import { SkeinError } from "@skein/kernel";
 import { checkCount } from "./elements.js";
 import type { MessageType, Values } from "./message-type.js";
 
+/** An Apache Arrow record batch in the slot of a channel. */
 export interface ArrowData<B> {
 	/** The batch as it lies in the slot. Its columns are not copied, so it is valid until `release`. */
 	readonly batch: B;
-	/** The same in the IPC format. */
+	/** The same batch in Arrow's IPC format. */
 	readonly bytes: Uint8Array;
 }
 
@@ -28,9 +29,11 @@ interface Arrow {
 }
 
 /**
- * Record batches of up to `length` bytes, with any schema. `B` is the class `RecordBatch` of `apache-arrow`.
- * @example arrow<RecordBatch>(1_000_000)
+ * A message type for Apache Arrow record batches of up to `length` bytes, with any schema. `B` is the class
+ * `RecordBatch` of `apache-arrow`.
+ *
  * @throws SKEIN_CHANNEL_INVALID if `apache-arrow` is not installed
+ * @example arrow<RecordBatch>(1_000_000)
  */
 export function arrow<B>(length: number): MessageType<ArrowData<B>, B> {
 	checkCount("the maximum message length", length);

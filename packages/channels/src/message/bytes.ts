@@ -7,8 +7,9 @@ import type { MessageType, Values } from "./message-type.js";
 const writer = new ByteWriter();
 
 /**
- * A value needs at most `length` bytes when it is encoded. The data of a slot is the encoded value, so use `send`, `receive`
- * and `values`.
+ * A message type for any sendable value that takes at most `length` bytes when encoded. A slot holds the encoded bytes,
+ * so use `send`, `receive` and `values`.
+ *
  * @example value<Order>(4096)
  */
 export function value<T>(length: number): MessageType<Uint8Array, T> {

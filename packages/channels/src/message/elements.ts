@@ -16,9 +16,12 @@ export const elements = {
 	u64: BigUint64Array,
 } as const;
 
+/** The numeric type of an element: a float (`f`), a signed (`i`) or an unsigned (`u`) integer, and its bits. */
 export type ElementType = keyof typeof elements;
 
-/** The typed array in which numbers of a type lie in memory: `ArrayOf<"f32">` is Float32Array. For "f16" it has their bits. */
+/**
+ * The typed array that holds elements of a type: `ArrayOf<"f32">` is `Float32Array`. For `"f16"` it holds the raw bits.
+ */
 export type ArrayOf<E extends ElementType> = InstanceType<(typeof elements)[E]>;
 
 /** The typed array in which `receive` returns numbers of a type. */

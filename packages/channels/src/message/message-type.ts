@@ -33,14 +33,16 @@ export type Values<V> = V extends { readonly BYTES_PER_ELEMENT: number; readonly
 	: V;
 
 /**
- * `T` is the type of a slot's data, as it lies in memory. `V` is what `send` takes and `receive` returns. For most types of
- * messages, both are the same.
+ * The type and memory layout of a channel's messages. `vector`, `struct`, `bytes` and others create one.
+ * @typeParam T the data of a slot, as it is laid out in memory
+ * @typeParam V what `send` takes and `receive` returns; usually the same as `T`
  */
 export interface MessageType<T, V = T> {
+	/** The type as plain data. Two types are the same if their descriptions are equal. */
 	readonly description: MessageDescription;
-	/** The bytes of the longest message. */
+	/** The size of the largest message, in bytes. */
 	readonly bytes: number;
-	/** The data of a message in memory that begins at a multiple of 8. */
+	/** Returns a view of the message at the byte offset `start`, which must be a multiple of 8. */
 	view(memory: ArrayBufferLike, start: number, length: number): T;
 	/**
 	 * Writes values into the data of a slot, and returns the bytes of the message. @throws SKEIN_CHANNEL_MESSAGE for

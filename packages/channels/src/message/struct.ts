@@ -53,7 +53,10 @@ function checkFields(fields: Fields): void {
 	throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 }
 
-/** @example struct({ id: "u32", price: "f64" }) */
+/**
+ * A message type for records with fixed numeric fields.
+ * @example struct({ id: "u32", price: "f64" })
+ */
 export function struct<const F extends Fields>(fields: F): MessageType<StructOf<F>> {
 	checkFields(fields);
 	const { offsets, bytes } = placeFields(fields);

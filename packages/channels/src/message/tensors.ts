@@ -15,8 +15,7 @@ import {
 import type { MessageType } from "./message-type.js";
 
 /**
- * A tensor has numbers of one type in any number of dimensions. The index of the last dimension changes fastest.
- * Vectors, matrices and complex numbers are tensors, too.
+ * A message type for tensors of a fixed shape, in row-major order.
  * @example tensor("u8", [3, 480, 640])
  */
 export function tensor<E extends ElementType>(
@@ -54,12 +53,15 @@ export function tensor<E extends ElementType>(
 	};
 }
 
-/** @example vector("f32", 1024) */
+/**
+ * A message type for vectors of `length` elements.
+ * @example vector("f32", 1024)
+ */
 export const vector = <E extends ElementType>(element: E, length: number): MessageType<ArrayOf<E>, NumbersOf<E>> =>
 	tensor(element, [length]);
 
 /**
- * The data is one typed array with the rows one after the other.
+ * A message type for matrices. The data is one typed array in row-major order.
  * @example matrix("f32", 480, 640)
  */
 export const matrix = <E extends ElementType>(
@@ -69,7 +71,7 @@ export const matrix = <E extends ElementType>(
 ): MessageType<ArrayOf<E>, NumbersOf<E>> => tensor(element, [rows, columns]);
 
 /**
- * The data is one typed array with two numbers for each element: the real part and the imaginary part.
+ * A message type for tensors of complex numbers. The data is one typed array with interleaved real and imaginary parts.
  * @example complex("f32", [1024])
  */
 export function complex<E extends "f32" | "f64">(element: E, shape: readonly number[]): MessageType<ArrayOf<E>> {
@@ -78,9 +80,13 @@ export function complex<E extends "f32" | "f64">(element: E, shape: readonly num
 	return { ...parts, description: { kind: "complex", element, shape: [...shape] } };
 }
 
-/** In the memory of a slot, `values` has as many numbers as the shape. Set the shape first. */
+/**
+ * A tensor together with its shape. When you write into a slot, set `shape` first: it decides the length of `values`.
+ */
 export interface Shaped<A> {
+	/** The size of each dimension. */
 	shape: readonly number[];
+	/** The elements, in row-major order. */
 	readonly values: A;
 }
 
@@ -89,7 +95,7 @@ const MOST_DIMENSIONS = 7;
 const HEAD = 4 * (1 + MOST_DIMENSIONS);
 
 /**
- * Tensors of any shape with at most `most` elements.
+ * A message type for tensors of any shape with at most `most` elements.
  * @example shaped("u8", 3 * 1080 * 1920)
  */
 export function shaped<E extends Exclude<ElementType, "f16">>(

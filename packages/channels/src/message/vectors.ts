@@ -3,17 +3,18 @@ import { SkeinError } from "@skein/kernel";
 import { type ArrayOf, arrayOf, checkCount, checkLength, countOf, type ElementType } from "./elements.js";
 import type { MessageType } from "./message-type.js";
 
+/** How bytes map to numbers in a `quantised` message: `(byte - zero) * scale`. */
 export interface Quantisation {
-	/** The difference between two neighbouring numbers. */
+	/** The step between two adjacent values. */
 	readonly scale: number;
 	/** The byte that means 0. Default: 0. */
 	readonly zero?: number;
 }
 
 /**
- * Each number of these messages is stored in one byte.
- * The data has bytes, and each means `(byte - zero) * scale`. `send` takes numbers, and stores the nearest byte; `receive`
- * returns numbers.
+ * A message type for tensors with one byte for each element, which stands for `(byte - zero) * scale`. `send` rounds
+ * numbers to the nearest byte, and `receive` converts them back.
+ *
  * @example quantised("i8", [1024], { scale: 0.05 })
  */
 export function quantised<E extends "i8" | "u8">(
@@ -41,14 +42,17 @@ export function quantised<E extends "i8" | "u8">(
 	};
 }
 
-/** These are the elements of a long vector that are not 0: `values[i]` is the element at `indices[i]`. */
+/** The non-zero elements of a vector: `values[i]` is the element at `indices[i]`. */
 export interface Sparse<A> {
+	/** The positions of the non-zero elements. */
 	readonly indices: Uint32Array;
+	/** The non-zero elements. */
 	readonly values: A;
 }
 
-/** The same in the memory of a slot. The arrays have room for the longest message, and `count` says how much of it is used. */
+/** A sparse vector in the memory of a slot. Its arrays are sized for the largest message. */
 export interface SparseData<A> extends Sparse<A> {
+	/** How many entries of `indices` and `values` are used. */
 	count: number;
 }
 
@@ -56,7 +60,7 @@ export interface SparseData<A> extends Sparse<A> {
 const HEAD = 8;
 
 /**
- * A vector of `length` numbers, of which at most `most` are not 0.
+ * A message type for vectors of `length` elements, of which at most `most` are non-zero.
  * @example sparse("f32", 1_000_000, 500)
  */
 export function sparse<E extends Exclude<ElementType, "f16">>(

@@ -7,19 +7,22 @@ import type { Consumers, WhenFull } from "../ring/ring-memory.js";
 /** All programs that open the channel give the same `acknowledge`, `replay` and `routeBy`, because any of them may have the ring. */
 export interface Wishes<V> {
 	/**
-	 * Keeps each message until its reader has released it. If a reader ends before, another one gets the message, so a
-	 * message can come twice. Default: false.
+	 * At-least-once delivery: a message is retained until its reader releases it, and is redelivered to another reader if
+	 * that one ends first. Default: false.
 	 */
 	readonly acknowledge?: boolean | undefined;
-	/** How many of the last messages are kept for readers that come late or come back. Default: none. */
+	/** How many recent messages are retained for readers that join late or reconnect. Default: none. */
 	readonly replay?: number | undefined;
-	/** Where this end begins to read: with the oldest message that is kept, or with this number. Default: with new ones. */
+	/**
+	 * Where this end starts reading: at the oldest retained message, or at this sequence number. Default: at new
+	 * messages.
+	 */
 	readonly from?: "start" | number | undefined;
-	/** This end gets only such messages. Those that no reader wants are dropped. Default: all. */
+	/** A filter: this end receives only matching messages. Messages that match no reader are dropped. Default: all. */
 	readonly where?: Where<V> | undefined;
-	/** Messages with the same value in this field go to the same reader, until a reader comes or goes. */
+	/** Messages with the same value in this field go to the same reader, until a reader joins or leaves. */
 	readonly routeBy?: (keyof V & string) | undefined;
-	/** Compresses messages on their way. Default: false. */
+	/** Compresses messages in transit. Default: false. */
 	readonly compress?: boolean | undefined;
 }
 

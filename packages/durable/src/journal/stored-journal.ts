@@ -188,15 +188,17 @@ export const storedJournal = {
 	},
 };
 
+/** One event in the history of a run, as `DurableRun.journal()` returns it. */
 export interface JournalLine {
 	/** When it was stored, in ISO 8601. */
 	readonly at: string;
-	/** A `call` is a durable call that the run has made, and a `run` one whose result it has got. */
+	/** The kind of event. `call` is a child run that was started, and `run` is a run whose result was received. */
 	readonly what: "step" | "sleep" | "signal" | "run" | "call";
-	/** The name of a step or a signal, the id of a run, and the position of a sleep or a call among the others. */
+	/** The name of a step or signal, the id of a run, or the sequence number of a sleep or call. */
 	readonly name: string;
+	/** The result of the step or run, or the value of the signal. */
 	readonly value?: unknown;
-	/** Set instead if it has failed. */
+	/** The error, in place of `value`, if it failed. */
 	readonly error?: unknown;
 }
 

@@ -9,35 +9,46 @@ import { MountWatch } from "./mount-watch.js";
 import { MountedFolder } from "./mounted-folder.js";
 import { openTree } from "./mounted-tree.js";
 
+/** The options of `mount`. */
 export interface MountOptions extends FolderOptions {
 	/** Whether other users of this machine may read the files, too. Default false. */
 	readonly allowOthers?: boolean;
 	/** Whether programs may change files, too. A file is stored as a whole when it is closed. Default false. */
 	readonly write?: boolean;
-	/** Whether links are shown as links, and not as the files that they lead to. A mount that is written always does that. Default false. */
+	/**
+	 * Whether symbolic links appear as links instead of as their targets. Always true for a writable mount. Default:
+	 * false.
+	 */
 	readonly links?: boolean;
-	/** The numbers of the user and the group to whom the files belong. Only that user can write. Default: those of this process. */
-	readonly owner?: { readonly user: number; readonly group: number };
+	/** The owner of the files. Only that user can write. Default: the user and group of this process. */
+	readonly owner?: {
+		/** The numeric user id. */
+		readonly user: number;
+		/** The numeric group id. */
+		readonly group: number;
+	};
 }
 
+/** A mounted FUSE file system. `mount` returns it. */
 export interface Mount extends AsyncDisposable {
-	/** The path of the mount. */
+	/** The path of the mount point. */
 	readonly folder: string;
-	/** Resolves when the mount has ended, whoever ended it. */
+	/** Resolves when the file system has been unmounted, by anyone. */
 	readonly ended: Promise<void>;
-	/** What the mount has done so far, and whether its source answers. */
+	/** Returns the mount's counters, and whether its source responds. */
 	metrics(): MountMetrics;
-	/** From now on, open files there return errors. Idempotent. */
+	/** Unmounts the file system. Files that are still open there return errors. Idempotent. */
 	close(): Promise<void>;
 }
 
 /**
- * Mounts a folder. If several sources have it, give all addresses, and its manifest. This works only on Linux.
- * Without the rights of root, it needs `fusermount3` and the package `koffi`. The program itself serves the
- * mount as long as it runs. So it must not read there with blocking calls such as `readFileSync`.
+ * Mounts a remote directory as a local file system, with FUSE. If several sources have it, pass all addresses and its
+ * manifest. Linux only. Without root, it needs `fusermount3` and the package `koffi`.
  *
- * @example await using view = await mount("skein://node-a/data", "/mnt/data");
+ * This program serves the mount while it runs, so it must not read from it with blocking calls such as `readFileSync`.
+ *
  * @throws SKEIN_FILES_DENIED, SKEIN_FILES_MISSING, SKEIN_FILES_KIND, SKEIN_FILES_SOURCE, SKEIN_FILES_TIMEOUT
+ * @example await using view = await mount("skein://node-a/data", "/mnt/data");
  */
 export async function mount(
 	from: string | readonly string[],

@@ -41,10 +41,11 @@ const TOGETHER = 8;
 /** How many of the longer ranges are fetched ahead. */
 const TOGETHER_ONCE = 4;
 
+/** A file that is open for reading, through a block cache. `openFile` returns it. */
 export class OpenedFile implements AsyncDisposable {
 	/** The size in bytes. */
 	readonly size: number;
-	/** Milliseconds since 1970. 0 if the source does not tell it. */
+	/** The modification time, in milliseconds since 1970. 0 if the source does not report it. */
 	readonly modified: number;
 	readonly #options: OpenedFileOptions;
 	readonly #ahead: ReadAhead;
@@ -70,7 +71,7 @@ export class OpenedFile implements AsyncDisposable {
 		return this.#read({ offset, length }, this.#ahead);
 	}
 
-	/** Does the same as `read` without a copy, if it can. Nobody may change the bytes, because others read them, too. */
+	/** Like `read`, but avoids the copy where possible. Do not modify the bytes: they are shared with the cache. */
 	look(offset: number, length: number): Promise<Uint8Array> {
 		return this.#read({ offset, length, isShared: true }, this.#ahead);
 	}
@@ -84,8 +85,8 @@ export class OpenedFile implements AsyncDisposable {
 	}
 
 	/**
-	 * The bytes from `start` to the end, in pieces. Use it with `for await`, or with anything that takes a web stream.
-	 * @param options.once says that nobody reads them again. They then pass the cache by, which is faster
+	 * Returns the bytes from `start` (default: 0) to the end as a web stream.
+	 * @param options.once bypasses the cache, which is faster for bytes that are read only once
 	 */
 	stream({
 		start = 0,
@@ -98,7 +99,7 @@ export class OpenedFile implements AsyncDisposable {
 	}
 
 	/**
-	 * The lines without their line ends. The encoding is recognised: UTF-8, UTF-16 or Windows-1252.
+	 * Yields the lines without their line endings. UTF-8, UTF-16 and Windows-1252 are detected.
 	 * @param options.encoding the encoding of other files, such as `"shift_jis"`
 	 */
 	lines({ encoding }: { readonly encoding?: string } = {}): AsyncGenerator<string, void, undefined> {
@@ -110,6 +111,7 @@ export class OpenedFile implements AsyncDisposable {
 		return this.#options.source.close();
 	}
 
+	/** Closes the file at the end of an `await using` block. */
 	[Symbol.asyncDispose](): Promise<void> {
 		return this.close();
 	}

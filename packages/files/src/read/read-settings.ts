@@ -8,20 +8,18 @@ import { fileError } from "../file-error.js";
 import type { StoreOptions } from "../open-source.js";
 import { Bandwidth } from "./read-pace.js";
 
+/** Caching, timeout and bandwidth of reads. */
 export interface OpenOptions extends StoreOptions {
-	/**
-	 * A folder that keeps what was read after the program has ended, such as `"~/.cache/skein"`. By default the cache
-	 * is only in memory.
-	 */
+	/** A directory for a persistent cache, such as `"~/.cache/skein"`. By default the cache is only in memory. */
 	readonly cache?: string;
 	/**
-	 * The size of the cache in bytes. Default: 10 GiB for a folder. In memory, all files that are opened without this
+	 * The size of the cache in bytes. Default: 10 GiB for a directory. In memory, all files that are opened without this
 	 * option share 256 MiB.
 	 */
 	readonly limit?: number | string;
-	/** The most bytes that reading this address adds to the folder. Then its own blocks make room. Default: `limit`. */
+	/** This address's quota in the cache directory, in bytes. Beyond it, its own blocks are evicted. Default: `limit`. */
 	readonly share?: number | string;
-	/** A file with a secret of at least 32 bytes, with which the blocks in the folder are encrypted. */
+	/** A file with a secret of at least 32 bytes, with which the blocks in the cache directory are encrypted. */
 	readonly cacheKey?: string;
 	/** How many bytes are fetched at once, from 64 KiB to 16 MiB. Default 1 MiB. */
 	readonly block?: number | string;

@@ -5,15 +5,17 @@ import { knowSources, openSource } from "../open-source.js";
 import { withinLimit } from "../within-limit.js";
 import { WrittenFile, writingOf } from "./written-file.js";
 
+/** The options of `openFile` for writing. */
 export interface WriteOptions {
-	/** Writing fails after this much time without an answer. Default 30 s. */
+	/** Writing fails after this long without a response. Default: 30 s. */
 	readonly timeout?: Duration;
 }
 
+/** The options of `writeFile`. */
 export interface WriteFileOptions extends WriteOptions {
 	/** With `"wx"`, the file must be new. Default `"w"`. */
 	readonly flag?: "w" | "wx";
-	/** How texts become bytes, as in `node:fs`. Default `"utf8"`. */
+	/** The encoding of strings, as in `node:fs`. Default: `"utf8"`. */
 	readonly encoding?: BufferEncoding;
 	/** When it fires before the last piece is written, nothing is stored. */
 	readonly signal?: AbortSignal;
@@ -22,14 +24,14 @@ export interface WriteFileOptions extends WriteOptions {
 type Piece = string | ArrayBufferView | ArrayBuffer;
 
 /**
- * Stores a file at `skein://node/folder/path`, `s3://bucket/key` or `file:path`. Readers see the earlier file until they
- * see all of the new one.
+ * Writes a file atomically to `skein://node/folder/path`, `s3://bucket/key` or `file:path`. Readers see either the old
+ * file or all of the new one.
  *
- * @param data a text, bytes, or pieces of them one after the other, such as a stream
- * @param options or only the encoding
- * @example await writeFile("s3://bucket/out.csv", "a,b\n");
+ * @param data a string, bytes, or an iterable of chunks, such as a stream
+ * @param options the options, or only the encoding
  * @throws SKEIN_FILES_CHANGED if somebody else has written it meanwhile, SKEIN_FILES_DENIED, SKEIN_FILES_CONFLICT, and the
  * errors of `openFile`
+ * @example await writeFile("s3://bucket/out.csv", "a,b\n");
  */
 export async function writeFile(
 	address: string,

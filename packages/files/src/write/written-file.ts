@@ -29,6 +29,7 @@ export function writingOf({ writing }: FileSource, address: string): FileWriting
 	throw fileError("EROFS", `${address} is read-only; only served directories of nodes, s3:// and file: can be written`);
 }
 
+/** A file that is open for writing. `openFile(address, "w")` returns it, and only `close()` stores it. */
 export class WrittenFile implements AsyncDisposable {
 	readonly #options: WrittenFileOptions;
 	/** The part that is being filled. It grows, so that a small file needs little memory. */
@@ -49,7 +50,7 @@ export class WrittenFile implements AsyncDisposable {
 	}
 
 	/**
-	 * Adds bytes, or a text as UTF-8. When this has resolved, the bytes may be changed, and there is room for more.
+	 * Appends bytes, or a string as UTF-8. Await it for backpressure; the bytes may be reused afterwards.
 	 * @throws SKEIN_FILES_TIMEOUT, SKEIN_FILES_SOURCE, SKEIN_FILES_LIMIT, SKEIN_FILES_DENIED; `close` then fails, too
 	 */
 	write(data: string | ArrayBufferView | ArrayBuffer): Promise<void> {
@@ -59,7 +60,7 @@ export class WrittenFile implements AsyncDisposable {
 		return written;
 	}
 
-	/** For `pipeTo`. The end of the stream closes the file, and its error discards it. */
+	/** Returns a web stream for `pipeTo`. Ending the stream closes the file, and an error discards it. */
 	stream(): WritableStream<string | Uint8Array> {
 		return new WritableStream({
 			write: (data) => this.write(data),
@@ -77,12 +78,12 @@ export class WrittenFile implements AsyncDisposable {
 		return this.#closing;
 	}
 
-	/** Leaves everything as it was, unless `close` was called. Idempotent. */
+	/** Abandons what was written, unless `close` was called. Idempotent. */
 	async discard(): Promise<void> {
 		if (this.#closing === undefined) await this.#fail(fileError("EINVAL", `${this.#address} was discarded`));
 	}
 
-	/** The end of a block cannot tell whether an error has cut it short. So only `close` stores. */
+	/** Discards the file with a warning unless `close` was called, because an error may have ended the block early. */
 	async [Symbol.asyncDispose](): Promise<void> {
 		if (this.#closing === undefined && this.#failure === undefined)
 			process.emitWarning(`${this.#address} was not stored, because close() was not called`, "SkeinWarning");

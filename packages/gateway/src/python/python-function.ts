@@ -2,16 +2,19 @@
 import { type DistributedOptions, SkeinError } from "@skein/kernel";
 import { distributed } from "@skein/runtime/seam";
 
+/** The options of `pythonFunction`: those of `distributed` that apply to a function in Python. */
 export interface PythonFunctionOptions
 	extends Omit<DistributedOptions, "id" | "module" | "aliases" | "version" | "service" | "checkpoints"> {}
 
 /**
- * @param id as Python says it: `@skein.function("vision/embed")`
- * @typeParam F the type of the function. Nothing checks that Python gives what it says.
+ * Declares a function that is implemented in Python, so that `spawnFn` can call it.
+ *
+ * @typeParam F the type of the function. It is not checked against what Python returns
+ * @param id the id from the Python side: `@skein.function("vision/embed")`
+ * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_FUNCTION_DUPLICATE
  * @example
  * const embed = pythonFunction<(texts: string[]) => Float32Array>("vision/embed", { gpu: 1 });
  * const vector = await spawnFn(embed, ["to be"]);
- * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_FUNCTION_DUPLICATE
  */
 // biome-ignore lint/suspicious/noExplicitAny: any function may be served
 export function pythonFunction<F extends (...args: any[]) => unknown>(

@@ -14,11 +14,13 @@ export interface GpuDevice {
 /** What does not change while a node lives. */
 export interface NodeDescription {
 	/**
-	 * In a view each name belongs to one node: if several nodes use the same name, later ones get a number behind it,
-	 * as in `worker#2`.
+	 * The name of the node, unique within a view. If several nodes use one name, later ones get a suffix, as in
+	 * `worker#2`.
 	 */
 	readonly name: string;
+	/** The labels that node selectors and affinity match. */
 	readonly labels: Labels;
+	/** The taints that repel calls without a matching toleration. */
 	readonly taints: readonly Taint[];
 	/** `cpu` in cores, `memory` in bytes, `gpu` in devices, custom names in whole or fractional units. */
 	readonly capacity: ResourceAmounts;
@@ -34,6 +36,7 @@ export interface NodeState {
 	readonly free: ResourceAmounts;
 	/** Calls admitted and not finished. */
 	readonly running: number;
+	/** Whether the node is draining, and so accepts no new calls. */
 	readonly draining: boolean;
 	/**
 	 * The share of each device that no call holds, in the order of `gpus`: 1 if the device is free, 0 if it is given
@@ -41,7 +44,7 @@ export interface NodeState {
 	 */
 	readonly gpuFree?: readonly number[] | undefined;
 	/**
-	 * The admitted calls, in groups of calls that are alike. If absent, the node did not tell them, and they count as
+	 * The admitted calls, grouped by what placement looks at. Absent if the node did not report them, which counts as
 	 * none.
 	 */
 	readonly calls?: readonly CallGroup[] | undefined;
@@ -66,18 +69,16 @@ export interface CallGroup {
 	readonly avoids?: readonly CallAffinityTerm[];
 }
 
+/** A node as the scheduler sees it: its description and its current load. */
 export interface NodeView extends NodeDescription, NodeState {
-	/** Identifies one start of the node. All nodes see the same text, while names may differ from view to view. */
+	/** Identifies one start of the node. It is the same in all views, while names may differ. */
 	readonly instance?: string;
 	/** The address at which others dial the node. It is empty for a program that does not listen. */
 	readonly address?: string;
-	/**
-	 * It is true if the node does not answer, because long synchronous work blocks its main loop or because its process
-	 * is stopped. Default false.
-	 */
+	/** True if the node does not respond because its event loop is blocked or its process is stopped. Default: false. */
 	readonly busy?: boolean;
 	/**
-	 * It is true if other nodes suspect it, and there is no link to it. It soon contradicts, or counts as lost. Default
+	 * True if other nodes suspect it and there is no link to it. It soon refutes that or is declared lost. Default:
 	 * false.
 	 */
 	readonly silent?: boolean;
@@ -85,7 +86,7 @@ export interface NodeView extends NodeDescription, NodeState {
 	readonly services?: readonly string[];
 	/** Ids of the functions that the node can run. If absent, it takes any function. */
 	readonly functions?: ReadonlySet<string> | undefined;
-	/** Whether this node takes part in what is unique in the cluster. Known of the own node, if `cluster.split` is set. */
+	/** The node's side in a network partition. Known only for the local node, and only if `cluster.split` is set. */
 	readonly standing?: Standing | undefined;
 }
 
@@ -94,8 +95,9 @@ export interface NodeView extends NodeDescription, NodeState {
  */
 export type Standing = "whole" | "unsure" | "cut-off";
 
-/** An immutable value: the scheduler never changes it. */
+/** An immutable snapshot of the nodes of a cluster, on which the scheduler decides. */
 export interface ClusterView {
+	/** The nodes, each with a unique name. */
 	readonly nodes: readonly NodeView[];
 }
 

@@ -1,5 +1,6 @@
 /** Where files come from. Nodes, web servers, stores and local folders all have this interface. */
 
+/** The metadata of a file or directory in a `FileSource`. */
 export interface FileState {
 	/** `other` is a device, or a link that leads nowhere or out of the folder. It has a name but cannot be read. */
 	readonly kind: "file" | "folder" | "other";
@@ -7,46 +8,51 @@ export interface FileState {
 	readonly size: number;
 	/** Milliseconds since 1970. */
 	readonly modified: number;
-	/** It differs if the bytes differ. */
+	/** An opaque version, like an ETag. It changes when the content changes. */
 	readonly version: string;
 	/**
-	 * Where a link leads, seen from its folder. It is empty if that is outside of what is offered. The kind is then `other`.
-	 * Only the source that `withLinks` returns tells this, and the rights.
+	 * The target of a symbolic link, relative to its directory. It is empty, and `kind` is `other`, if the target is
+	 * outside the source. Only the source from `withLinks` reports this and `mode`.
 	 */
 	readonly link?: string;
-	/** The rights, such as 0o644. */
+	/** The permission bits, such as 0o644. */
 	readonly mode?: number;
 }
 
+/** An entry of a directory, as `FileSource.list` returns it. */
 export interface FolderEntry extends FileState {
+	/** The name of the entry, without its directory. */
 	readonly name: string;
 }
 
+/** A request for a byte range of one version of a file. */
 export interface ReadOrder {
 	/** The version of the state that the caller knows. */
 	readonly version: string;
+	/** The first byte of the range. */
 	readonly offset: number;
+	/** The length of the range in bytes. */
 	readonly length: number;
 }
 
-/** Limits how long somebody waits for data. */
+/** The idle timeout of one request to a `FileSource`. */
 export interface Patience {
-	/** Fires when nobody waits any longer. */
+	/** Fires when the request has timed out or was abandoned. */
 	readonly signal: AbortSignal;
-	/** This must be called when data has arrived. The waiting time then starts again. */
+	/** Call this whenever data arrives. It resets the idle timeout. */
 	heard(): void;
 }
 
 /**
- * Paths are relative to the address that was opened, which is `""`. Errors have a `code` of the operating system, such as
- * `"ENOENT"`. If the same request may succeed later, they also have `retryIn`, in milliseconds.
+ * A backend for `openFile` and `mount`. Paths are relative to the address that was opened, whose own path is `""`.
+ * Errors have an operating system `code`, such as `"ENOENT"`. Transient ones also have `retryIn`, in milliseconds.
  */
 export interface FileSource {
-	/** It is true if the bytes are already on this machine, so that a copy in another folder would bring nothing. */
+	/** True if the bytes are already on this machine, so that caching them on disk gains nothing. */
 	readonly isHere: boolean;
-	/** The same text for everybody who means this file, however they wrote its address. */
+	/** Returns the canonical name of a file, which is the same however its address was written. */
 	nameOf(path: string): string;
-	/** Fails with ENOENT, or with EACCES if the path leads out of what is offered. */
+	/** Returns the metadata of a path. Fails with ENOENT, or with EACCES if the path leads out of the source. */
 	stat(path: string, patience: Patience): Promise<FileState>;
 	/** The entries in any order. Fails with ENOTDIR for a file. */
 	list(path: string, patience: Patience): Promise<FolderEntry[]>;
@@ -56,15 +62,15 @@ export interface FileSource {
 	 */
 	read(path: string, order: ReadOrder, patience: Patience): Promise<Uint8Array>;
 	/**
-	 * The SHA-256 hash of what `read` would return, in hexadecimal digits. A source has this if it can compute it without
-	 * sending the bytes.
+	 * Returns the SHA-256 of what `read` would return, in hexadecimal. Implement it if that needs no transfer of the
+	 * bytes.
 	 */
 	hash?(path: string, order: ReadOrder, patience: Patience): Promise<string>;
-	/** A source has this if it has links or rights. It returns the same source, which tells of them in its states. */
+	/** Returns the same source, but reporting symbolic links and permissions. Implement it if the source has either. */
 	withLinks?(): FileSource;
-	/** A source has this if its files can be changed. */
+	/** The write operations. Absent for a read-only source. */
 	readonly writing?: FileWriting;
-	/** It may be called more than once. */
+	/** Releases the source's connections and files. It may be called more than once. */
 	close(): Promise<void>;
 }
 
@@ -73,16 +79,18 @@ export interface FileWriting {
 	/** Fails if it is certain that nothing can be written in this folder. */
 	check(path: string, patience: Patience): Promise<void>;
 	/**
-	 * Begins a file that nobody sees before it is stored. Folders on its path are made if they are missing.
-	 * @param replaces the version that the file must have until then, or null if there must be no file. Default: as it is now
-	 * @param mode the rights of the file, if the source keeps any. Default: those that it has now
+	 * Starts a file that is invisible until it is stored. Missing parent directories are created.
+	 *
+	 * @param replaces the version that the file must still have when it is stored, or null if it must not exist. Default:
+	 * its current version
+	 * @param mode the permission bits, if the source has any. Default: the file's current ones
 	 */
 	begin(path: string, replaces: string | null | undefined, patience: Patience, mode?: number): Promise<FileDraft>;
-	/** Fails with EEXIST. */
+	/** Creates a directory. Fails with EEXIST if the path exists. */
 	makeFolder(path: string, patience: Patience, mode?: number): Promise<void>;
-	/** A source has this if it keeps rights. */
+	/** Sets the permission bits. Implement it if the source has permissions. */
 	setMode?(path: string, mode: number, patience: Patience): Promise<void>;
-	/** Fails with ENOTEMPTY for a folder with something in it. */
+	/** Removes a file or an empty directory. Fails with ENOTEMPTY for a directory with entries. */
 	remove(path: string, kind: "file" | "folder", patience: Patience): Promise<void>;
 	/** Replaces what is at `to`. Fails with EXDEV if the source cannot do it, so that the caller has to copy. */
 	rename(path: string, to: string, patience: Patience): Promise<void>;
@@ -90,10 +98,13 @@ export interface FileWriting {
 	hasLink?(path: string, patience: Patience): Promise<boolean>;
 }
 
+/** One part of a multipart upload to a `FileDraft`. */
 export interface DraftPart {
 	/** The first part is 0. */
 	readonly index: number;
+	/** The byte offset of the part in the file. */
 	readonly offset: number;
+	/** The content of the part. */
 	readonly bytes: Uint8Array;
 }
 
@@ -101,7 +112,7 @@ export interface DraftPart {
 export interface FileDraft {
 	/** How many bytes this part has, unless it is the last. */
 	partLength(index: number): number;
-	/** Several parts may be under way at once. */
+	/** Uploads one part. Several parts may be in flight at once. */
 	write(part: DraftPart, patience: Patience): Promise<void>;
 	/**
 	 * Adds the last part, which may be empty, and puts the whole file in its place in one step. Fails with ESTALE if
@@ -116,6 +127,6 @@ export interface FileDraft {
 export interface FileSourceKind {
 	/** `"ftp"` for `openFile("ftp://host/file")`. */
 	readonly scheme: string;
-	/** Connects to nothing yet: the functions of the source do that. */
+	/** Returns the source for an address. It must not connect yet: the source's methods do that. */
 	open(address: string): FileSource;
 }

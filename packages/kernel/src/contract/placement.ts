@@ -11,12 +11,15 @@ import type {
 } from "../option/placement.js";
 import type { CallGroup, ClusterView, NodeView } from "./cluster-view.js";
 
+/** What a call needs from a node, as the scheduler gets it: resources, selectors, tolerations and priority. */
 export interface PlacementRequest extends NodeSelection {
 	/** Id of the function. Only nodes that offer it are considered. If absent, any node is. */
 	readonly function?: string;
+	/** The resources that the call holds while it runs. Default: none. */
 	readonly resources?: ResourceRequest;
+	/** The taints that the call tolerates. Default: none. */
 	readonly tolerations?: readonly Toleration[];
-	/** Default `"balanced"`. */
+	/** How to rank the nodes that fit. Default: `"balanced"`. */
 	readonly strategy?: Strategy;
 	/**
 	 * A service that answers the call. Only nodes that have the service are considered, with or without worker threads.
@@ -29,7 +32,7 @@ export interface PlacementRequest extends NodeSelection {
 	readonly exclude?: readonly string[];
 	/** Labels of the call itself. The selectors of other calls see them. */
 	readonly labels?: Labels;
-	/** At most 16. */
+	/** How evenly calls are spread over the values of node labels. At most 16 constraints. */
 	readonly topologySpread?: readonly TopologySpread[];
 	/** Selects calls that this call should run near. */
 	readonly callAffinity?: CallAffinity;
@@ -65,32 +68,48 @@ export interface Explanation {
 	readonly summary: string;
 	/** If no node fits, the smallest change that would let one fit: `tolerate dedicated=ml:NoSchedule: 3 nodes would fit`. */
 	readonly remedy?: string;
+	/** The score of each node that fits, by its name. */
 	readonly scores: Readonly<Record<string, number>>;
+	/** Why each of the other nodes was rejected, by its name. */
 	readonly rejections: Readonly<Record<string, readonly Rejection[]>>;
 }
 
+/** The scheduler's decision for one request: a node, or the reasons why none fits. */
 export type Placement =
 	| {
+			/** A node was chosen. */
 			readonly ok: true;
+			/** The name of the chosen node. */
 			readonly node: string;
 			/** Indexes of devices on the node, in rising order; empty for a call without GPUs. */
 			readonly gpus: readonly number[];
+			/** The score of the chosen node. Higher is better. */
 			readonly score: number;
+			/** Explains why this node was chosen. */
 			explain(): Explanation;
 	  }
 	| {
+			/** No node fits. */
 			readonly ok: false;
 			/** `SKEIN_UNSCHEDULABLE` if no node could ever take the call, `SKEIN_NODE_OVERLOADED` if none can take it now. */
 			readonly code: "SKEIN_UNSCHEDULABLE" | "SKEIN_NODE_OVERLOADED";
+			/** Why each node was rejected, by its name. */
 			readonly reasons: Readonly<Record<string, readonly Rejection[]>>;
+			/** Explains why no node fits, and what would help. */
 			explain(): Explanation;
 	  };
 
 /** Calls to stop on one node so that another call fits there. */
 export interface PreemptionPlan {
+	/** The name of the node. */
 	readonly node: string;
-	/** The fewest and least important calls whose end makes enough room: `count` calls of each group. */
-	readonly victims: readonly { readonly group: CallGroup; readonly count: number }[];
+	/** The fewest, lowest-priority calls whose preemption frees enough capacity. */
+	readonly victims: readonly {
+		/** A group of alike calls on the node. */
+		readonly group: CallGroup;
+		/** How many calls of the group to preempt. */
+		readonly count: number;
+	}[];
 }
 
 export interface Scheduler {

@@ -1,20 +1,23 @@
 /** Where actors save their states. A store keeps states by name. Each has a revision, so that a writer learns when another was first. */
 
+/** The saved state of one actor in a `StateStore`. */
 export interface StoredState {
+	/** The encoded state, which is opaque to the store. */
 	readonly bytes: Uint8Array;
 	/** The revision is a whole number of 1 or more, and greater after each write. */
 	readonly revision: number;
 }
 
+/** A backend for the persisted state of actors: a key-value store with compare-and-swap on revisions. */
 export interface StateStore {
 	/** Resolves with undefined if nothing is saved under the name, which has only letters and digits. */
 	load(name: string): Promise<StoredState | undefined>;
 	/**
-	 * Writes if the store has this revision, with 0 for none. Otherwise it writes nothing and resolves with undefined.
-	 * @returns the new revision
+	 * Writes only if the stored revision equals `revision`, where 0 means that nothing is stored.
+	 * @returns the new revision, or undefined after a conflict
 	 */
 	save(name: string, bytes: Uint8Array, revision: number): Promise<number | undefined>;
-	/** Resolves with false if the store has another revision. That one stays. */
+	/** Deletes only if the stored revision equals `revision`. Resolves with false after a conflict. */
 	delete(name: string, revision: number): Promise<boolean>;
 	/** This is called when the node that uses the store stops. */
 	close(): Promise<void>;

@@ -4,8 +4,9 @@ import type { Frame } from "./frame.js";
 import { frameSections } from "./frame-header.js";
 import { encodeSection, findSection, SectionTag } from "./section.js";
 
-/** The calls of one key run on one thread of the node, in their order. */
+/** Pins a call to a node. Calls with the same key also run on one thread of that node, in order. */
 export interface CallAddress {
+	/** The name of the node. */
 	readonly node: string;
 	/** A whole number from 0 to 2^32 - 2. If absent, any thread or a service of the node may answer. */
 	readonly key?: number | undefined;

@@ -9,9 +9,10 @@ import type {
 	TopologySpread,
 } from "./placement.js";
 
-/** A number of milliseconds, or text such as `"250ms"`, `"30s"`, `"5m"`, `"2h"`. */
+/** A length of time: milliseconds, or a string such as `"250ms"`, `"30s"`, `"5m"`, `"2h"` or `"3d"`. */
 export type Duration = number | string;
 
+/** The options of a distributed function: its identity, timeouts, retries, resources and placement. */
 export interface DistributedOptions {
 	/** `<package>/<name>`. The macro sets it if it is absent. */
 	readonly id?: string;
@@ -19,13 +20,17 @@ export interface DistributedOptions {
 	readonly module?: string;
 	/** Earlier ids under which callers may still call the function. */
 	readonly aliases?: readonly string[];
+	/** A label for your own use. It has no effect on calls: contracts decide which versions are compatible. */
 	readonly version?: string;
 	/**
-	 * The service that answers the calls in place of worker threads. Needed if the program's own node does not have the
+	 * The service that handles the calls in place of worker threads. Needed if the caller's node does not have the
 	 * service.
 	 */
 	readonly service?: string;
-	/** Time from the spawn to the result. Default: none. */
+	/**
+	 * The time from the spawn to the result, including time in queues. Then the call fails with SKEIN_TASK_DEADLINE.
+	 * Default: none.
+	 */
 	readonly timeout?: Duration;
 	/**
 	 * Time from the start of the task to the result. Waiting for a node, for a thread or for the function's module does not
@@ -34,35 +39,45 @@ export interface DistributedOptions {
 	 */
 	readonly runTimeout?: Duration;
 	/**
-	 * How much time a task has to end after its deadline, or after it was aborted. Then its call gives back what it holds,
-	 * and a task that still blocks its thread is ended with it. Default: `node.stopGrace` of the node that runs it, 10 s.
+	 * The grace period of a task after its deadline or an abort. Then its resources are released, and if it still blocks
+	 * its thread, the thread is terminated. Default: `node.stopGrace` of the node that runs it, 10 s.
 	 */
 	readonly stopGrace?: Duration;
 	/**
-	 * How many tasks of this function may be under way in one thread, at least 1. Those that wait for Skein do not count:
-	 * for another call, an actor, a channel, a lock or a sleep. Default: fewer the more memory they hold.
+	 * How many tasks of this function may be in flight in one thread, at least 1. Tasks that wait for another call, an
+	 * actor, a channel, a lock or a sleep do not count. Default: adaptive, lower for tasks that hold more memory.
 	 */
 	readonly tasks?: number;
-	/** How often a call is made again after its node or thread was lost. Needs `idempotent`. Default 0. */
+	/** How often a call is retried after its node or thread was lost. Needs `idempotent`. Default: 0. */
 	readonly retries?: number;
-	/** It is true if running the function twice does no harm. Default false. */
+	/** Declares that running the function twice does no harm. Default: false. */
 	readonly idempotent?: boolean;
 	/**
 	 * `true` puts a checkpoint into every loop that is written in the function, so that an abort ends a loop that lets
 	 * nothing else run. The macro does this, so it must see the literal `true` and the function. Default false.
 	 */
 	readonly checkpoints?: boolean;
+	/** The resources that each call holds on its node while it runs. Default: none. */
 	readonly resources?: ResourceRequest;
+	/** Short for `resources.cpu`: cores, which may be fractional. */
 	readonly cpu?: number;
+	/** Short for `resources.memory`: bytes, or a string such as `"512Mi"`. */
 	readonly memory?: number | string;
+	/** Short for `resources.gpu`: a number of devices, or a request with a model and memory. */
 	readonly gpu?: ResourceRequest["gpu"];
+	/** Labels that the node must have. Default: any node. */
 	readonly nodeSelector?: NodeSelection["nodeSelector"];
+	/** Required and preferred node affinity, as in Kubernetes. Default: none. */
 	readonly affinity?: Pick<NodeSelection, "required" | "preferred">;
 	/**
-	 * Tolerations, or text such as `"dedicated=ml:NoSchedule"`. Those of the definition, the configuration and
+	 * Tolerations, or strings such as `"dedicated=ml:NoSchedule"`. Those of the definition, the configuration and
 	 * `place()` are combined.
 	 */
 	readonly tolerations?: readonly (Toleration | string)[];
+	/**
+	 * How to rank the nodes that fit: the emptiest (`spread`), the fullest (`pack`), the most evenly used (`balanced`,
+	 * the default), or the one with the call's data (`locality`).
+	 */
 	readonly spread?: Strategy;
 	/**
 	 * A whole number of 32 bits. Among the calls that wait for a node here, those with a higher number are placed
@@ -70,8 +85,8 @@ export interface DistributedOptions {
 	 */
 	readonly priority?: number;
 	/**
-	 * Whether a running call may be stopped for a call of higher priority. It is then made again. Needs `idempotent`.
-	 * Default false.
+	 * Whether a running call may be preempted by a call of higher priority. It is then retried. Needs `idempotent`.
+	 * Default: false.
 	 */
 	readonly preemptible?: boolean;
 	/** Labels of the call itself. The selectors of other calls see them. */
@@ -90,8 +105,8 @@ export interface DistributedOptions {
 	/** How long the call may wait for a node before it fails with SKEIN_PENDING_TIMEOUT. Default: no limit. */
 	readonly pendingTimeout?: Duration;
 	/**
-	 * It is true if the call also waits when no current node could ever run it, because a suitable node may join. By
-	 * default it fails with SKEIN_UNSCHEDULABLE at once.
+	 * Whether a call that no current node could ever run waits for a suitable node to join. By default it fails
+	 * immediately with SKEIN_UNSCHEDULABLE.
 	 */
 	readonly waitForNodes?: boolean;
 }

@@ -1,5 +1,6 @@
 /** Kubernetes' terms for placement, as data. The scheduler gives them their meaning. */
 
+/** Key-value labels of a node or a call, as in Kubernetes: `{ zone: "eu-1" }`. */
 export type Labels = Readonly<Record<string, string>>;
 
 /**
@@ -16,18 +17,27 @@ export type GroupStrategy = "PACK" | "SPREAD" | "STRICT_PACK" | "STRICT_SPREAD";
 
 export type TaintEffect = "NoSchedule" | "PreferNoSchedule" | "NoExecute";
 
+/** A mark on a node that repels calls without a matching toleration, as in Kubernetes. */
 export interface Taint {
+	/** The key that tolerations match, such as `"dedicated"`. */
 	readonly key: string;
+	/** The value that tolerations match. Default: empty. */
 	readonly value?: string;
+	/** `NoSchedule` refuses new calls, `PreferNoSchedule` avoids them, and `NoExecute` also evicts running ones. */
 	readonly effect: TaintEffect;
 }
 
+/** Lets a call run on nodes with a matching taint, as in Kubernetes. */
 export interface Toleration {
+	/** The key of the taint. If absent, every key matches. */
 	readonly key?: string;
+	/** How `value` is compared with the taint's. `Lt` and `Gt` compare numbers. Default: `"Equal"`. */
 	readonly operator?: "Equal" | "Exists" | "Lt" | "Gt";
+	/** The value to compare with. Omit it for `Exists`. */
 	readonly value?: string;
 	/** If absent, every effect is tolerated. */
 	readonly effect?: TaintEffect;
+	/** How many seconds a running call may stay after a `NoExecute` taint is added. Default: no limit. */
 	readonly tolerationSeconds?: number;
 }
 
@@ -48,10 +58,16 @@ export interface PreferredTerm extends NodeSelectorTerm {
 	readonly weight: number;
 }
 
+/** Selects nodes by their labels, like Kubernetes' node selector and node affinity. */
 export interface NodeSelection {
+	/** Labels that the node must have, with exactly these values. */
 	readonly nodeSelector?: Labels;
-	/** One matching term is enough. */
-	readonly required?: { readonly terms: readonly NodeSelectorTerm[] | null };
+	/** Required node affinity. */
+	readonly required?: {
+		/** The node must match at least one of these terms. */
+		readonly terms: readonly NodeSelectorTerm[] | null;
+	};
+	/** Preferred node affinity. Each matching term adds its weight to the node's rating. */
 	readonly preferred?: readonly PreferredTerm[];
 }
 
@@ -115,12 +131,13 @@ export interface CallAffinity {
 /** Parsed amounts: `cpu` in cores, `memory` in bytes, `gpu` in devices, custom names in units. */
 export type ResourceAmounts = Readonly<Record<string, number>>;
 
-/** Amounts as a user writes them. */
+/** The resources that a call holds while it runs. Other keys name custom resources of nodes. */
 export interface ResourceRequest {
 	/** Cores; fractions allowed. */
 	readonly cpu?: number;
-	/** Bytes, or text such as `"512Mi"`. */
+	/** Bytes, or a string such as `"512Mi"`. */
 	readonly memory?: number | string;
+	/** A number of devices, a fraction of one, or a request with a model and memory. */
 	readonly gpu?: number | GpuRequest;
 	readonly [custom: string]: number | string | GpuRequest | undefined;
 }

@@ -50,10 +50,11 @@ export interface NodeCheck {
 	refuse(node: NodeView): readonly Refusal[];
 }
 
+/** A scheduler plugin that rules out nodes for a request, like a filter plugin of Kubernetes. */
 export interface NodeFilter {
 	/** A unique name. It becomes the `rule` of the filter's rejections. */
 	readonly name: string;
-	/** Makes the check for one request. The result is undefined if the request needs nothing from this filter. */
+	/** Returns the check for one request, or undefined if this filter does not apply to it. */
 	prepare(prepared: PreparedRequest): NodeCheck | undefined;
 }
 

@@ -20,11 +20,11 @@ const OPERATORS: Readonly<Record<string, NodeRequirement["operator"]>> = {
 };
 
 /**
- * Returns requirements sorted by key. The values of each are sorted and unique. `=` and `==` become `In` with one
- * value, and `!=` becomes `NotIn`. A missing value is the empty text.
+ * Parses a Kubernetes label selector into requirements, sorted by key, with sorted and unique values. `=` and `==`
+ * become `In` with one value, and `!=` becomes `NotIn`. A missing value is the empty string.
  *
- * @example parseSelector("zone in (a,b),!gpu,disk=ssd")
  * @throws SKEIN_SCHEDULER_INVALID
+ * @example parseSelector("zone in (a,b),!gpu,disk=ssd")
  */
 export function parseSelector(text: string): LabelSelector {
 	const reader = new SelectorReader(text);

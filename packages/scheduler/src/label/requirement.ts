@@ -42,8 +42,7 @@ function has(labels: Labels, key: string): boolean {
 }
 
 /**
- * Says in words what is wrong with a requirement on a label, whether it comes from an object or from selector text. The
- * list is empty if nothing is.
+ * Returns a message for each problem of a label requirement. The list is empty if it is valid.
  * @example validateRequirement({ key: "zone", operator: "In", values: [] }) // ['values: [] must hold at least one
  * value for In and NotIn']
  */

@@ -13,13 +13,15 @@ import { ChangeLog, type ChangeReader } from "./change-log.js";
 /** After this many changes, all nodes are copied for older views. With more nodes it happens after more changes. */
 const COPY_AFTER = 1024;
 
+/** A mutable set of nodes with immutable views for the scheduler. `createClusterState` returns it. */
 export interface ClusterState {
 	/** The nodes as they are now. */
 	readonly view: ClusterView;
 	/** Adds a node, or replaces the one with the same name. The object and everything in it must not change afterwards. */
 	set(node: NodeView): void;
-	/** Returns whether there was a node with this name. */
+	/** Removes a node. Returns whether there was one with this name. */
 	remove(name: string): boolean;
+	/** Returns the node with this name, or undefined. */
 	get(name: string): NodeView | undefined;
 }
 

@@ -31,13 +31,16 @@ export interface BatchScheduler extends Scheduler {
 }
 
 /**
+ * Creates a standalone scheduler, which places requests on the nodes of a view and has no side effects. Runtimes have
+ * their own.
+ *
  * Freeze a request that is placed more than once. The scheduler then recognises the object and need not compare its
  * contents.
  *
+ * @throws SKEIN_SCHEDULER_INVALID for invalid options; `place` throws it for invalid requests
  * @example const scheduler = createScheduler({ seed: 7 }); const placement = scheduler.place({ resources: { gpu: 1 } },
  * { nodes }); if (!placement.ok) console.log(placement.explain().summary); // 0/3 nodes fit: 3 lack gpu (need 1, have
  * 0)
- * @throws SKEIN_SCHEDULER_INVALID for invalid options; `place` throws it for invalid requests
  */
 export function createScheduler(options: SchedulerOptions = {}): BatchScheduler {
 	const plans = new PlanCache(readSettings(options));

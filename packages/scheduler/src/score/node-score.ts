@@ -11,20 +11,20 @@ import { tolerates } from "../taints/tolerations.js";
  */
 export type RateNode = (node: NodeView) => number;
 
+/** A scheduler plugin that ranks the nodes that fit a request, like a score plugin of Kubernetes. */
 export interface NodeScore {
+	/** The name of the score, by which `weights` refers to it. */
 	readonly name: string;
-	/** The weight beside other scores, for each strategy or for all. 0 switches the score off. Default 1. */
+	/** The weight relative to other scores, for all strategies or for each. 0 turns the score off. Default: 1. */
 	readonly weight?: number | Readonly<Record<Strategy, number>>;
 	/**
 	 * How ratings are turned into 0 to 100 among the nodes that fit. `"highest"` gives the largest rating 100 and the
 	 * others their share of it. `"lowest"` subtracts that share from 100. If absent, ratings are from 0 to 100 already.
 	 */
 	readonly scale?: "highest" | "lowest";
-	/**
-	 * It is true if the rating depends only on the name, labels, taints, threads and functions of a node. Default false.
-	 */
+	/** True if the rating depends only on the name, labels, taints, threads and functions of a node. Default: false. */
 	readonly steady?: boolean;
-	/** Makes the rating for one request. The result is undefined if the score has no effect on this request. */
+	/** Returns the rating function for one request, or undefined if this score does not apply to it. */
 	prepare(prepared: PreparedRequest): RateNode | undefined;
 }
 

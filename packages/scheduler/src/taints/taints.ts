@@ -25,7 +25,7 @@ export function parseTaint(text: string): Taint {
 	throw invalidInput({ field: "taint", value: text, why: `is not a taint: ${describeProblem(problem)}` });
 }
 
-/** Says in words what is wrong with a taint. The list is empty if nothing is. */
+/** Returns a message for each problem of a taint. The list is empty if it is valid. */
 export function validateTaint(taint: Taint): string[] {
 	return taintProblems(taint).map(describeProblem);
 }

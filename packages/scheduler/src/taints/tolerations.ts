@@ -81,7 +81,7 @@ export function parseToleration(text: string): Toleration {
 	throw invalidInput({ field: "toleration", value: text, why: `is not a toleration: ${describeProblem(problem)}` });
 }
 
-/** Says in words what is wrong with a toleration. The list is empty if nothing is. */
+/** Returns a message for each problem of a toleration. The list is empty if it is valid. */
 export function validateToleration(toleration: Toleration): string[] {
 	return tolerationProblems(toleration).map(describeProblem);
 }

@@ -64,7 +64,12 @@ export interface CallQueue<C extends QueuedCall> {
 const MOST_WAITING = 1_000_000;
 const PLAIN: Tenant = { weight: 1, quota: [] };
 
-/** @throws SKEIN_SCHEDULER_INVALID */
+/**
+ * Creates a standalone queue of pending calls, with priorities, weighted fair sharing between tenants, and quotas. By
+ * default it holds up to 1,000,000 calls.
+ *
+ * @throws SKEIN_SCHEDULER_INVALID
+ */
 export function createCallQueue<C extends QueuedCall>(options: QueueOptions = {}): CallQueue<C> {
 	return new TenantQueues<C>(options);
 }

@@ -7,17 +7,17 @@ import { Deadlocks } from "./deadlocks.js";
 import { findDisorder } from "./find-order.js";
 import { ProgramCalls } from "./program-calls.js";
 
-/** Each is made unless it is false. */
+/** The built-in checks of `explore`. Each one is on unless it is set to false. */
 export interface Checks {
-	/** Promises that nobody awaits: questions to services, and calls and other promises that fail. */
+	/** Reports promises that nobody awaits: requests to services, and calls and other promises that reject. */
 	readonly unawaited?: boolean;
 	/** Calls that have no outcome ten simulated minutes after the end of the program. */
 	readonly unsettled?: boolean;
 	/** Tasks, actors and locks that wait for each other. */
 	readonly deadlocks?: boolean;
-	/** Answers of an actor by identity that no single order of its messages explains. */
+	/** Checks that the responses of each keyed actor are linearizable: one order of its messages explains them all. */
 	readonly order?: boolean;
-	/** Memory that stays after each run. It needs 80 runs. */
+	/** Reports memory that leaks from run to run. It needs 80 runs. */
 	readonly memory?: boolean;
 }
 

@@ -11,6 +11,7 @@ import { createRealWorkWatch, noteRealWork } from "./real-work.js";
 import { type Explored, endOf, kindOf, type RunResult, runOnce } from "./run-once.js";
 import { type RunSeed, readSeed, writeSeed } from "./run-seed.js";
 
+/** The options of `explore`. */
 export interface ExploreOptions {
 	/** How many runs. Default: 100. */
 	readonly runs?: number;
@@ -18,7 +19,7 @@ export interface ExploreOptions {
 	readonly seed?: number;
 	/** The number of nodes. Their names are `node-1`, `node-2` and so on. Default: 3. */
 	readonly nodes?: number;
-	/** Turns off checks that are made besides those of the program: `{ memory: false }`. */
+	/** Turns off built-in checks: `{ memory: false }`. Default: all are on. */
 	readonly checks?: Checks;
 }
 
@@ -28,8 +29,11 @@ const CALM: RunSeed = { number: 0, faults: [] };
 const SEEDS = 2 ** 24;
 
 /**
- * Rejects with the error of the first run that fails. Its message has the seed, and what happened.
+ * Deterministic simulation testing: runs `program` many times on a simulated cluster, each time with a different
+ * schedule and different faults. Rejects with the error of the first run that fails. Its message has the seed that
+ * reproduces the run, and what happened in it.
  *
+ * @throws SKEIN_CONFIG_INVALID, and what the program throws
  * @example
  * await explore(async (world) => {
  *   useBank(world.service("bank", { charge: async (order: string) => "paid" }));
@@ -37,7 +41,6 @@ const SEEDS = 2 ** 24;
  *   await run.result();
  *   expect(world.calls("bank.charge")).toHaveLength(1);
  * }, { runs: 2_000 });
- * @throws SKEIN_CONFIG_INVALID, and what the program throws
  */
 export async function explore(program: Explored, options: ExploreOptions = {}): Promise<void> {
 	const { runs = 100, seed = 1, nodes = 3, checks = {} } = options;

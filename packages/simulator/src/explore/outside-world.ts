@@ -12,10 +12,11 @@ import type { RunChecks } from "../checks/run-checks.js";
 import { Machine } from "../machine.js";
 import type { RunStory } from "./run-story.js";
 
+/** The methods of a fake external service, for `World.service`. */
 // biome-ignore lint/suspicious/noExplicitAny: any parameter list is inferred here
 export type ServiceMethods = Readonly<Record<string, (...args: any[]) => unknown>>;
 
-/** The same methods. Each returns a promise. */
+/** The client of a fake external service: the same methods, each returning a promise. */
 export type ServiceClient<S extends ServiceMethods> = {
 	readonly [K in keyof S]: (...args: Parameters<S[K]>) => Promise<Awaited<ReturnType<S[K]>>>;
 };

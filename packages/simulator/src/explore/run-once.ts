@@ -13,23 +13,24 @@ import { RunStory } from "./run-story.js";
 /** Simulated milliseconds after which a program counts as one that never ends. */
 const ENDLESS = 3_600_000;
 
-/** What an explored function gets. */
+/** The simulated environment of one run of `explore`. */
 export interface World {
 	/** The runtime in which the function runs. It makes calls, and the nodes run them. */
 	readonly program: Runtime;
+	/** The simulated cluster of this run. */
 	readonly cluster: TestCluster;
 	/**
-	 * A service outside of the cluster, such as a bank or a database. Give what it returns to your program. Each method may
-	 * answer late.
+	 * Creates a fake external service, such as a bank or a database, and returns its client for your program. Responses
+	 * may be delayed.
 	 */
 	service<S extends ServiceMethods>(name: string, methods: S): ServiceClient<S>;
 	/**
-	 * What a method of a service was asked: the arguments of each call, in their order.
+	 * Returns the arguments of each call of a service's method, in order.
 	 * @example expect(world.calls("bank.charge")).toHaveLength(1);
 	 */
 	calls(method: string): readonly (readonly unknown[])[];
 	/**
-	 * What `explore` has done to nodes in this run so far.
+	 * Returns the faults that `explore` has injected in this run so far.
 	 * @example if (world.faults().length === 0) expect(outcome.status).toBe("ok");
 	 */
 	faults(): readonly Pick<NodeFault, "kind" | "node">[];

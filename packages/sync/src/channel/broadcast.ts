@@ -30,6 +30,7 @@ class Log<T> {
 	}
 }
 
+/** The sending end of a `broadcast` channel. */
 export class BroadcastSender<T> implements Disposable {
 	readonly #log: Log<T>;
 	#isOpen = true;
@@ -40,7 +41,10 @@ export class BroadcastSender<T> implements Disposable {
 		log.openSenders += 1;
 	}
 
-	/** Returns the number of receivers, which may not have read the value yet. @throws SKEIN_SYNC_CLOSED if there are none */
+	/**
+	 * Sends a value to all receivers without waiting, and returns their number.
+	 * @throws SKEIN_SYNC_CLOSED if there are none
+	 */
 	send(value: T): number {
 		const log = this.#log;
 		if (log.receivers.size === 0 || !this.#isOpen) throw closedError(value);
@@ -55,6 +59,7 @@ export class BroadcastSender<T> implements Disposable {
 		return new BroadcastReceiver(this.#log);
 	}
 
+	/** The number of open receivers. */
 	receiverCount(): number {
 		return this.#log.receivers.size;
 	}
@@ -69,6 +74,7 @@ export class BroadcastSender<T> implements Disposable {
 		return this.#log.receivers.size === 0 ? Promise.resolve() : this.#log.whenClosed.wait(undefined, waiting);
 	}
 
+	/** Creates another sender for the channel. */
 	clone(): BroadcastSender<T> {
 		return new BroadcastSender(this.#log);
 	}
@@ -81,11 +87,13 @@ export class BroadcastSender<T> implements Disposable {
 		if (this.#log.openSenders === 0) this.#log.waiting.serveAll();
 	}
 
+	/** Closes this sender. */
 	[Symbol.dispose](): void {
 		this.close();
 	}
 }
 
+/** A receiving end of a `broadcast` channel. */
 export class BroadcastReceiver<T> implements Disposable, AsyncIterable<T> {
 	readonly #log: Log<T>;
 	#next: number;
@@ -121,7 +129,10 @@ export class BroadcastReceiver<T> implements Disposable, AsyncIterable<T> {
 		return this.#take();
 	}
 
-	/** @throws SKEIN_SYNC_EMPTY if there is no value now, SKEIN_SYNC_CLOSED if none will come, SKEIN_SYNC_LAGGED */
+	/**
+	 * Returns the next value without waiting.
+	 * @throws SKEIN_SYNC_EMPTY if there is no value now, SKEIN_SYNC_CLOSED if none will come, SKEIN_SYNC_LAGGED
+	 */
 	tryReceive(): T {
 		if (this.len() > 0) return this.#take();
 		if (this.#log.openSenders === 0)
@@ -146,6 +157,7 @@ export class BroadcastReceiver<T> implements Disposable, AsyncIterable<T> {
 		}
 	}
 
+	/** Whether this receiver has read everything that was sent. */
 	isEmpty(): boolean {
 		return this.len() === 0;
 	}
@@ -155,12 +167,13 @@ export class BroadcastReceiver<T> implements Disposable, AsyncIterable<T> {
 		return new BroadcastReceiver(this.#log);
 	}
 
-	/** It may be called more than once. */
+	/** Unsubscribes this receiver. Idempotent. */
 	close(): void {
 		this.#log.receivers.delete(this);
 		if (this.#log.receivers.size === 0) this.#log.whenClosed.serveAll();
 	}
 
+	/** Closes this receiver. */
 	[Symbol.dispose](): void {
 		this.close();
 	}
@@ -180,7 +193,13 @@ export class BroadcastReceiver<T> implements Disposable, AsyncIterable<T> {
 	}
 }
 
-/** @example const [sender, receiver] = broadcast<string>(16); const second = sender.subscribe(); */
+/**
+ * Creates a channel in which every receiver gets every value that is sent after it subscribed. The channel retains the
+ * last `capacity` values. A receiver that lags further gets SKEIN_SYNC_LAGGED, and continues with the oldest one left.
+ *
+ * @throws SKEIN_SYNC_INVALID unless `capacity` is an integer of 1 or more
+ * @example const [sender, receiver] = broadcast<string>(16); const second = sender.subscribe();
+ */
 export function broadcast<T>(capacity: number): [BroadcastSender<T>, BroadcastReceiver<T>] {
 	if (!Number.isInteger(capacity) || capacity < 1)
 		throw new SkeinError(

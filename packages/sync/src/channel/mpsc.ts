@@ -29,18 +29,22 @@ export class SendPermit<T> implements Disposable {
 		queue.push(value);
 	}
 
+	/** Returns the slot without sending. */
 	release(): void {
 		const queue = this.#queue;
 		this.#queue = undefined;
 		queue?.release();
 	}
 
+	/** Returns the slot if it was not used. */
 	[Symbol.dispose](): void {
 		this.release();
 	}
 }
 
+/** A sending end of an `mpsc` channel. As an argument of a distributed function, it moves to that function. */
 export class Sender<T> implements Disposable {
+	/** Marks the type as sendable. It does not exist at run time. */
 	declare readonly [valueKind]?: "skein.end";
 	readonly #queue: Queue<T>;
 	#isOpen = true;
@@ -67,12 +71,18 @@ export class Sender<T> implements Disposable {
 		);
 	}
 
-	/** @throws SKEIN_SYNC_TIMEOUT if no slot becomes free within `duration`, SKEIN_SYNC_CLOSED */
+	/**
+	 * Like `send`, but waits at most `duration` for a free slot.
+	 * @throws SKEIN_SYNC_TIMEOUT if no slot becomes free within `duration`, SKEIN_SYNC_CLOSED
+	 */
 	sendTimeout(value: T, duration: Duration): Promise<void> {
 		return timeout(duration, (signal) => this.send(value, { signal }));
 	}
 
-	/** @throws SKEIN_SYNC_FULL, SKEIN_SYNC_CLOSED, each with the value in `details.value` */
+	/**
+	 * Sends a value without waiting.
+	 * @throws SKEIN_SYNC_FULL, SKEIN_SYNC_CLOSED, each with the value in `details.value`
+	 */
 	trySend(value: T): void {
 		const queue = this.#queue;
 		if (this.isClosed()) throw closedError(value);
@@ -104,11 +114,12 @@ export class Sender<T> implements Disposable {
 		return Math.max(0, this.#queue.free);
 	}
 
+	/** The capacity with which the channel was created. */
 	maxCapacity(): number {
 		return this.#queue.capacity;
 	}
 
-	/** The result is true if the receiver takes no more values, or if this sender was closed. */
+	/** Whether the receiver accepts no more values, or this sender was closed. */
 	isClosed(): boolean {
 		return this.#queue.isClosed || !this.#isOpen;
 	}
@@ -118,7 +129,7 @@ export class Sender<T> implements Disposable {
 		return this.#queue.isClosed ? Promise.resolve() : this.#queue.whenClosed.wait(undefined, waiting);
 	}
 
-	/** Creates another sender for the channel. The receiver's end comes when all senders are closed. */
+	/** Creates another sender for the channel. The receiver ends when all senders are closed. */
 	clone(): Sender<T> {
 		return new Sender(this.#queue);
 	}
@@ -131,11 +142,12 @@ export class Sender<T> implements Disposable {
 		this.#queue.check();
 	}
 
+	/** Closes this sender. */
 	[Symbol.dispose](): void {
 		this.close();
 	}
 
-	/** Closes this sender. What the function sends comes into the queue as from a feeder. */
+	/** Used by Skein to move this end to a task. It closes this sender. */
 	[giveEnd](): GivenEnd {
 		if (!this.#isOpen) throw givenAway("this sender was already closed or moved to a function; pass a clone()");
 		const queue = this.#queue;
@@ -146,7 +158,9 @@ export class Sender<T> implements Disposable {
 	}
 }
 
+/** The receiving end of an `mpsc` channel. As an argument of a distributed function, it moves to that function. */
 export class Receiver<T> implements Disposable, AsyncIterable<T> {
+	/** Marks the type as sendable. It does not exist at run time. */
 	declare readonly [valueKind]?: "skein.end";
 	#queue: Queue<T>;
 
@@ -182,7 +196,10 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 		return value;
 	}
 
-	/** @throws SKEIN_SYNC_EMPTY if there is no value now, SKEIN_SYNC_CLOSED if none will come */
+	/**
+	 * Returns the next value without waiting.
+	 * @throws SKEIN_SYNC_EMPTY if there is no value now, SKEIN_SYNC_CLOSED if none will come
+	 */
 	tryReceive(): T {
 		if (this.#queue.values.size > 0) return this.#take();
 		if (this.#isOver())
@@ -212,15 +229,17 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 		return values;
 	}
 
-	/** The result is true if no more values are accepted. There may be some to receive. */
+	/** Whether the channel accepts no more values. Buffered ones can still be received. */
 	isClosed(): boolean {
 		return this.#queue.isClosed || this.#queue.openSenders + this.#queue.feeders === 0;
 	}
 
+	/** The number of buffered values. */
 	len(): number {
 		return this.#queue.values.size;
 	}
 
+	/** Whether no value is buffered. */
 	isEmpty(): boolean {
 		return this.len() === 0;
 	}
@@ -233,6 +252,7 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 		this.#queue.close();
 	}
 
+	/** Yields the values in order, until the channel is closed and empty. */
 	async *[Symbol.asyncIterator](): AsyncGenerator<T, void, undefined> {
 		for (;;) {
 			while (this.#queue.values.size > 0) yield this.#take();
@@ -241,12 +261,13 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 		}
 	}
 
+	/** Closes the channel and drops the buffered values. */
 	[Symbol.dispose](): void {
 		this.close();
 		while (this.#queue.values.size > 0) this.#queue.values.shift();
 	}
 
-	/** From now on this receiver only has an error, and another one takes its place. */
+	/** Used by Skein to move this end to a task. This receiver is unusable afterwards. */
 	[giveEnd](): GivenEnd {
 		const queue = this.#queue;
 		if (queue.isOver && queue.failure !== undefined) throw queue.failure;
@@ -273,11 +294,19 @@ const fullError = (capacity: number, value?: unknown): SkeinError =>
 	new SkeinError("SKEIN_SYNC_FULL", `the channel is full (${capacity} values)`, { details: { value } });
 
 /**
- * A bounded channel. With `Infinity` it has no bound: a sender never waits, and only memory limits it.
+ * Creates a bounded multi-producer, single-consumer channel. `send` waits while `capacity` values are buffered. With
+ * `Infinity` the channel is unbounded.
  *
- * @example const [sender, receiver] = mpsc<string>(16); await sender.send("hello"); for await (const text of receiver)
- * console.log(text);
  * @throws SKEIN_SYNC_INVALID for a capacity below 1
+ * @example
+ * ```ts
+ * import { mpsc } from "skein/sync";
+ *
+ * const [sender, receiver] = mpsc<string>(16);
+ * await sender.send("hello");
+ * sender.close();
+ * for await (const word of receiver) console.log(word); // prints hello
+ * ```
  */
 export function mpsc<T>(capacity: number): [Sender<T>, Receiver<T>] {
 	if (!(capacity >= 1) || (capacity !== Number.POSITIVE_INFINITY && !Number.isInteger(capacity)))

@@ -15,7 +15,9 @@ interface Cell<T> {
 	readonly whenClosed: WaitQueue;
 }
 
+/** The sending end of a `oneshot` channel. */
 export class OneshotSender<T> implements Disposable {
+	/** Marks the type as sendable. It does not exist at run time. */
 	declare readonly [valueKind]?: "skein.end";
 	#cell: Cell<T>;
 
@@ -25,6 +27,7 @@ export class OneshotSender<T> implements Disposable {
 	}
 
 	/**
+	 * Sends the value without waiting.
 	 * @throws SKEIN_SYNC_CLOSED with the value in `details.value` if the receiver was closed, or if a value was sent
 	 * already
 	 */
@@ -36,6 +39,7 @@ export class OneshotSender<T> implements Disposable {
 		cell.receivers.serveAll();
 	}
 
+	/** Whether the receiver no longer accepts a value. */
 	isClosed(): boolean {
 		return this.#cell.isClosed;
 	}
@@ -51,11 +55,12 @@ export class OneshotSender<T> implements Disposable {
 		this.#cell.receivers.serveAll();
 	}
 
+	/** Closes the sender. */
 	[Symbol.dispose](): void {
 		this.close();
 	}
 
-	/** From now on this sender is closed, and another one takes its place. */
+	/** Used by Skein to move this end to a task. It closes this sender. */
 	[giveEnd](): GivenEnd {
 		const cell = this.#cell;
 		if (cell.isSent) throw givenAway("this sender was already used, closed or moved to a function");
@@ -64,7 +69,9 @@ export class OneshotSender<T> implements Disposable {
 	}
 }
 
+/** The receiving end of a `oneshot` channel. */
 export class OneshotReceiver<T> implements Disposable {
+	/** Marks the type as sendable. It does not exist at run time. */
 	declare readonly [valueKind]?: "skein.end";
 	#cell: Cell<T>;
 
@@ -74,6 +81,7 @@ export class OneshotReceiver<T> implements Disposable {
 	}
 
 	/**
+	 * Waits for the value.
 	 * @throws SKEIN_SYNC_CLOSED if the sender was closed without a value, SKEIN_SYNC_INVALID if the value was received
 	 * already
 	 */
@@ -92,7 +100,10 @@ export class OneshotReceiver<T> implements Disposable {
 		return this.tryReceive();
 	}
 
-	/** @throws SKEIN_SYNC_EMPTY when no value is there yet, and as `receive` */
+	/**
+	 * Returns the value without waiting.
+	 * @throws SKEIN_SYNC_EMPTY when no value is there yet, and as `receive`
+	 */
 	tryReceive(): T {
 		const cell = this.#cell;
 		if (cell.isTaken) throw new SkeinError("SKEIN_SYNC_INVALID", "the value of this channel was already received");
@@ -114,22 +125,23 @@ export class OneshotReceiver<T> implements Disposable {
 		cell.receivers.serveAll();
 	}
 
-	/** The result is true while there is no value to take. */
+	/** Whether there is no value to take. */
 	isEmpty(): boolean {
 		return this.#cell.held === undefined || this.#cell.isTaken;
 	}
 
-	/** The result is true when no value will come: it was taken, or the channel was closed without one. */
+	/** Whether no value will come: it was taken, or the channel was closed without one. */
 	isTerminated(): boolean {
 		const { held, isTaken, isSent, isClosed } = this.#cell;
 		return isTaken || (held === undefined && (isSent || isClosed));
 	}
 
+	/** Closes the receiver. */
 	[Symbol.dispose](): void {
 		this.close();
 	}
 
-	/** From now on this receiver is closed, and another one takes its place. */
+	/** Used by Skein to move this end to a task. It closes this receiver. */
 	[giveEnd](): GivenEnd {
 		const cell = this.#cell;
 		if (cell.isTaken) throw givenAway("this receiver was already used or moved to a function");
@@ -147,7 +159,10 @@ const newCell = <T>(): Cell<T> => ({
 	whenClosed: new WaitQueue(),
 });
 
-/** @example const [sender, receiver] = oneshot<number>(); sender.send(1); await receiver.receive(); */
+/**
+ * Creates a channel for exactly one value.
+ * @example const [sender, receiver] = oneshot<number>(); sender.send(1); await receiver.receive();
+ */
 export function oneshot<T>(): [OneshotSender<T>, OneshotReceiver<T>] {
 	const cell = newCell<T>();
 	return [new OneshotSender(cell), new OneshotReceiver(cell)];

@@ -16,7 +16,9 @@ interface Watched<T> {
 	readonly whenClosed: WaitQueue;
 }
 
+/** A sending end of a `watch` channel. */
 export class WatchSender<T> implements Disposable {
+	/** Marks the type as sendable. It does not exist at run time. */
 	declare readonly [valueKind]?: "skein.end";
 	readonly #watched: Watched<T>;
 	#isOpen = true;
@@ -27,7 +29,10 @@ export class WatchSender<T> implements Disposable {
 		watched.openSenders += 1;
 	}
 
-	/** @throws SKEIN_SYNC_CLOSED if nobody watches; `sendReplace` sets the value even then */
+	/**
+	 * Sets the value and notifies the receivers.
+	 * @throws SKEIN_SYNC_CLOSED if there are no receivers; `sendReplace` sets the value even then
+	 */
 	send(value: T): void {
 		if (this.#watched.receivers.size === 0) throw closedError(value);
 		this.sendReplace(value);
@@ -47,39 +52,46 @@ export class WatchSender<T> implements Disposable {
 		this.sendReplace(change(this.#watched.value));
 	}
 
-	/** Changes the value in place. Receivers are only told if `change` returns true. Returns what `change` returned. */
+	/**
+	 * Changes the value in place. Receivers are notified only if `change` returns true. Returns what `change` returned.
+	 */
 	sendIfModified(change: (value: T) => boolean): boolean {
 		const isModified = change(this.#watched.value);
 		if (isModified) this.sendReplace(this.#watched.value);
 		return isModified;
 	}
 
+	/** Returns the current value. */
 	borrow(): T {
 		return this.#watched.value;
 	}
 
+	/** Creates a receiver, for which the current value counts as seen. */
 	subscribe(): WatchReceiver<T> {
 		return new WatchReceiver(this.#watched);
 	}
 
+	/** The number of open receivers. */
 	receiverCount(): number {
 		return this.#watched.receivers.size;
 	}
 
+	/** Whether there are no receivers. */
 	isClosed(): boolean {
 		return this.#watched.receivers.size === 0;
 	}
 
-	/** Resolves when nobody watches. */
+	/** Resolves when there are no receivers. */
 	closed(waiting?: Waiting): Promise<void> {
 		return this.isClosed() ? Promise.resolve() : this.#watched.whenClosed.wait(undefined, waiting);
 	}
 
+	/** Creates another sender for the channel. */
 	clone(): WatchSender<T> {
 		return new WatchSender(this.#watched);
 	}
 
-	/** It may be called more than once. */
+	/** Closes this sender. Receivers end when all senders are closed. Idempotent. */
 	close(): void {
 		if (!this.#isOpen) return;
 		this.#isOpen = false;
@@ -87,11 +99,12 @@ export class WatchSender<T> implements Disposable {
 		if (this.#watched.openSenders === 0) this.#watched.waiting.serveAll();
 	}
 
+	/** Closes this sender. */
 	[Symbol.dispose](): void {
 		this.close();
 	}
 
-	/** Closes this sender, and another one takes its place. */
+	/** Used by Skein to move this end to a task. It closes this sender. */
 	[giveEnd](): GivenEnd {
 		const end = this.clone();
 		this.close();
@@ -99,7 +112,9 @@ export class WatchSender<T> implements Disposable {
 	}
 }
 
+/** A receiving end of a `watch` channel. It sees the latest value, and may skip earlier ones. */
 export class WatchReceiver<T> implements Disposable, AsyncIterable<T> {
+	/** Marks the type as sendable. It does not exist at run time. */
 	declare readonly [valueKind]?: "skein.end";
 	readonly #watched: Watched<T>;
 	#seen: number;
@@ -136,12 +151,12 @@ export class WatchReceiver<T> implements Disposable, AsyncIterable<T> {
 		return rememberUndo(changed, () => this.markChanged());
 	}
 
-	/** The present value counts as not seen. */
+	/** Marks the current value as unseen. */
 	markChanged(): void {
 		this.#seen = -1;
 	}
 
-	/** The present value counts as seen. */
+	/** Marks the current value as seen. */
 	markUnchanged(): void {
 		this.#seen = this.#watched.version;
 	}
@@ -184,18 +199,19 @@ export class WatchReceiver<T> implements Disposable, AsyncIterable<T> {
 		}
 	}
 
-	/** It may be called more than once. */
+	/** Closes this receiver. Idempotent. */
 	close(): void {
 		this.#watched.receivers.delete(this);
 		this.#watched.waiting.serveAll();
 		if (this.#watched.receivers.size === 0) this.#watched.whenClosed.serveAll();
 	}
 
+	/** Closes this receiver. */
 	[Symbol.dispose](): void {
 		this.close();
 	}
 
-	/** The function gets a copy. */
+	/** Used by Skein to pass a copy of this receiver to a task. */
 	[giveEnd](): GivenEnd {
 		const end = this.clone();
 		return { kind: "watch-receiver", start: end.borrow(), end };
@@ -209,7 +225,10 @@ export class WatchReceiver<T> implements Disposable, AsyncIterable<T> {
 const ended = (): SkeinError =>
 	new SkeinError("SKEIN_SYNC_CLOSED", "all senders are closed: the value will not change");
 
-/** @example const [sender, receiver] = watch("starting"); await receiver.waitFor((state) => state === "ready"); */
+/**
+ * Creates a channel that holds one value, and notifies its receivers when the value changes.
+ * @example const [sender, receiver] = watch("starting"); await receiver.waitFor((state) => state === "ready");
+ */
 export function watch<T>(initial: T): [WatchSender<T>, WatchReceiver<T>] {
 	const watched: Watched<T> = {
 		value: initial,

@@ -5,10 +5,11 @@ import { type LockOptions, Semaphore, type SemaphorePermit } from "./semaphore.j
 
 /** A held lock. `value` is what it protects. Disposing this releases the lock. */
 export interface MutexGuard<T> extends Disposable {
+	/** The value that the lock protects. */
 	value: T;
-	/** For a lock of the whole cluster, as `SemaphorePermit.lost`. */
+	/** For a cluster-wide mutex, fires when the lock is no longer held. See `SemaphorePermit.lost`. */
 	readonly lost: AbortSignal | undefined;
-	/** It may be called more than once. */
+	/** Releases the lock. Idempotent. */
 	release(): void;
 }
 
@@ -21,8 +22,9 @@ export class Mutex<T = undefined> {
 	#value: T;
 
 	/**
-	 * @example const mutex = new Mutex(undefined, { name: "nightly" }); // one for the whole cluster
+	 * Creates a mutex that protects `value`. With a `name`, the mutex is cluster-wide.
 	 * @throws SKEIN_SYNC_INVALID for a value together with a name, because others would not see the value
+	 * @example const mutex = new Mutex(undefined, { name: "nightly" }); // one for the whole cluster
 	 */
 	constructor(
 		...[value, options]: undefined extends T ? [value?: T, options?: LockOptions] : [value: T, options?: LockOptions]
@@ -41,7 +43,10 @@ export class Mutex<T = undefined> {
 		return this.#guard(await this.#semaphore.acquire(waiting));
 	}
 
-	/** @throws SKEIN_SYNC_FULL if it is held */
+	/**
+	 * Takes the lock without waiting.
+	 * @throws SKEIN_SYNC_FULL if it is held
+	 */
 	tryLock(): MutexGuard<T> {
 		return this.#guard(orHeld(() => this.#semaphore.tryAcquire(), "the lock is already held"));
 	}
@@ -68,48 +73,59 @@ export class Mutex<T = undefined> {
 /** One process can never have this many readers. */
 const ALL = 2 ** 29;
 
-/** The held right to read. Disposing this releases it. */
+/** A held read lock. Disposing of it releases the lock. */
 export interface ReadGuard<T> extends Disposable {
+	/** The value that the lock protects. */
 	readonly value: T;
-	/** It may be called more than once. */
+	/** Releases the lock. Idempotent. */
 	release(): void;
 }
 
-/** The held right to write. */
+/** A held write lock. Disposing of it releases the lock. */
 export interface WriteGuard<T> extends Disposable {
+	/** The value that the lock protects. */
 	value: T;
-	/** It may be called more than once. */
+	/** Releases the lock. Idempotent. */
 	release(): void;
 	/** Becomes a reader, without another writer in between. */
 	downgrade(): ReadGuard<T>;
 }
 
 /**
- * A lock for many readers or one writer. Readers that arrive after a waiting writer wait behind it, so the writer
- * always gets its turn.
+ * A lock for many readers or one writer. It is fair: readers that arrive after a waiting writer queue up, so writers do
+ * not starve.
  */
 export class RwLock<T = undefined> {
 	readonly #semaphore = new Semaphore(ALL);
 	#value: T;
 
+	/** Creates a lock that protects `value`. */
 	constructor(...[value]: undefined extends T ? [value?: T] : [value: T]) {
 		this.#value = value as T;
 	}
 
+	/** Waits for shared read access. */
 	async read(waiting?: Waiting): Promise<ReadGuard<T>> {
 		return this.#reading(await this.#semaphore.acquire(waiting));
 	}
 
-	/** @throws SKEIN_SYNC_FULL if somebody writes or waits to write */
+	/**
+	 * Takes read access without waiting.
+	 * @throws SKEIN_SYNC_FULL if somebody writes or waits to write
+	 */
 	tryRead(): ReadGuard<T> {
 		return this.#reading(orHeld(() => this.#semaphore.tryAcquire(), "a writer holds the lock or is waiting for it"));
 	}
 
+	/** Waits for exclusive write access. */
 	async write(waiting?: Waiting): Promise<WriteGuard<T>> {
 		return this.#writing(await this.#semaphore.acquireMany(ALL, waiting));
 	}
 
-	/** @throws SKEIN_SYNC_FULL if somebody reads or writes */
+	/**
+	 * Takes write access without waiting.
+	 * @throws SKEIN_SYNC_FULL if somebody reads or writes
+	 */
 	tryWrite(): WriteGuard<T> {
 		return this.#writing(orHeld(() => this.#semaphore.tryAcquireMany(ALL), "a reader or writer holds the lock"));
 	}

@@ -48,8 +48,9 @@ export class Notify {
 	}
 }
 
+/** What `Barrier.wait` resolves with. */
 export interface BarrierResult {
-	/** The result is true for exactly one task of each round. */
+	/** True for exactly one task of each round. */
 	isLeader(): boolean;
 }
 
@@ -63,7 +64,7 @@ export class Barrier {
 		this.#size = size;
 	}
 
-	/** A task whose signal fires while it waits no longer counts. */
+	/** Waits until `size` tasks are waiting. A task whose signal fires meanwhile no longer counts. */
 	async wait(waiting?: Waiting): Promise<BarrierResult> {
 		waiting?.signal?.throwIfAborted();
 		if (this.#waiting.size + 1 < this.#size) return this.#waiting.wait(undefined, waiting);
@@ -82,11 +83,15 @@ export class OnceCell<T> {
 		return this.#held?.value;
 	}
 
+	/** Whether the cell has a value. */
 	initialized(): boolean {
 		return this.#held !== undefined;
 	}
 
-	/** @throws SKEIN_SYNC_FULL if it has a value, or if one is being created */
+	/**
+	 * Sets the value.
+	 * @throws SKEIN_SYNC_FULL if it has a value, or if one is being created
+	 */
 	set(value: T): void {
 		if (this.#held !== undefined) throw new SkeinError("SKEIN_SYNC_FULL", "the cell is already initialized");
 		if (this.#turn.availablePermits() === 0) throw new SkeinError("SKEIN_SYNC_FULL", "the cell is being initialized");

@@ -5,10 +5,12 @@
 import { exploreWatch, SkeinError } from "@skein/kernel";
 import { type Waiting, WaitQueue } from "../wait-queue.js";
 
+/** The options of a `Semaphore` or `Mutex`. */
 export interface LockOptions {
 	/**
-	 * All semaphores and mutexes of the cluster with this name are one. Their permits come back when the process or
-	 * thread that holds them has died. They only have `acquire`, `acquireMany` and `lock`, which ask another node.
+	 * Makes the lock cluster-wide: all locks with this name are the same one. Permits are released when the process or
+	 * thread that holds them dies. Such a lock supports only `acquire`, `acquireMany` and `lock`. Default: local to this
+	 * thread.
 	 */
 	readonly name?: string;
 }
@@ -32,6 +34,7 @@ export class SemaphorePermit implements Disposable {
 		this.lost = inCluster?.lost;
 	}
 
+	/** The number of permits that this object holds. */
 	numPermits(): number {
 		return this.#held;
 	}
@@ -68,12 +71,17 @@ export class SemaphorePermit implements Disposable {
 		return new SemaphorePermit(this.#semaphore, count);
 	}
 
+	/** Releases the permits. */
 	[Symbol.dispose](): void {
 		this.release();
 	}
 }
 
+/**
+ * A counting semaphore. It is fair: waiting tasks are served in FIFO order, even if the first one needs many permits.
+ */
 export class Semaphore {
+	/** The largest number of permits that a semaphore can have. */
 	static readonly MAX_PERMITS = Number.MAX_SAFE_INTEGER;
 
 	readonly #waiting = new WaitQueue<SemaphorePermit, number>();
@@ -82,8 +90,9 @@ export class Semaphore {
 	#isClosed = false;
 
 	/**
-	 * @example const licences = new Semaphore(3, { name: "licences" }); using licence = await licences.acquire();
+	 * Creates a semaphore with `permits` permits. With a `name`, it is cluster-wide.
 	 * @throws SKEIN_SYNC_INVALID unless `permits` is a whole number of 0 or more
+	 * @example const licences = new Semaphore(3, { name: "licences" }); using licence = await licences.acquire();
 	 */
 	constructor(permits: number, { name }: LockOptions = {}) {
 		this.#available = checked(permits);
@@ -92,6 +101,7 @@ export class Semaphore {
 			throw new SkeinError("SKEIN_SYNC_INVALID", "a cluster-wide semaphore needs a name and at least one permit");
 	}
 
+	/** The number of permits that are free now. */
 	availablePermits(): number {
 		this.#checkLocal("availablePermits");
 		return this.#available;
@@ -140,13 +150,14 @@ export class Semaphore {
 		return forgotten;
 	}
 
-	/** Waiting and later tasks get SKEIN_SYNC_CLOSED. Held permits remain valid. */
+	/** Closes the semaphore: waiting and later tasks get SKEIN_SYNC_CLOSED. Held permits remain valid. */
 	close(): void {
 		this.#checkLocal("close");
 		this.#isClosed = true;
 		this.#waiting.failAll(closed);
 	}
 
+	/** Whether `close()` was called. */
 	isClosed(): boolean {
 		return this.#isClosed;
 	}

@@ -5,7 +5,9 @@ import { type GivenEnd, giveEnd } from "../channel/give-end.js";
 import type { Waiting } from "../wait-queue.js";
 import { LocalTask, type Work } from "./local-task.js";
 
+/** Signals cancellation to many tasks. Tokens form a tree: cancelling one also cancels its descendants. */
 export class CancellationToken {
+	/** Marks the type as sendable. It does not exist at run time. */
 	declare readonly [valueKind]?: "skein.end";
 	readonly #own = new AbortController();
 	/** Can be passed to everything that accepts an `AbortSignal`: `fetch(url, { signal: token.signal })`. */
@@ -18,11 +20,12 @@ export class CancellationToken {
 		setMaxListeners(0, this.signal);
 	}
 
-	/** It may be called more than once. When it returns, the signals of all tokens below have fired. */
+	/** Cancels this token and its descendants. All their signals have fired when it returns. Idempotent. */
 	cancel(reason?: unknown): void {
 		this.#own.abort(reason);
 	}
 
+	/** Whether the token has been cancelled. */
 	isCancelled(): boolean {
 		return this.signal.aborted;
 	}
@@ -71,7 +74,10 @@ export class CancellationToken {
 	}
 
 	/** Cancels the token when it is disposed: `using guard = token.dropGuard()`. After `disarm()` it does not. */
-	dropGuard(): Disposable & { disarm(): CancellationToken } {
+	dropGuard(): Disposable & {
+		/** Prevents the cancellation, and returns the token. */
+		disarm(): CancellationToken;
+	} {
 		let isArmed = true;
 		return {
 			disarm: () => {
@@ -84,7 +90,7 @@ export class CancellationToken {
 		};
 	}
 
-	/** The function gets a copy. Cancelling one cancels the other. */
+	/** Used by Skein to pass a copy of this token to a task. Cancelling either one cancels the other. */
 	[giveEnd](): GivenEnd {
 		const { aborted, reason } = this.signal;
 		const why = reason instanceof Error ? reason.message : String(reason);

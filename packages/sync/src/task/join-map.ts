@@ -9,6 +9,7 @@ interface Finished<K, T> {
 	readonly end: PromiseSettledResult<T>;
 }
 
+/** A `JoinSet` with a key for each task. Disposing of it aborts the tasks that are still running. */
 export class JoinMap<K, T> implements AsyncDisposable {
 	/** Running tasks, and finished ones whose results were not taken. */
 	readonly #tasks = new Map<K, LocalTask<T>>();
@@ -60,33 +61,39 @@ export class JoinMap<K, T> implements AsyncDisposable {
 		return finished;
 	}
 
-	/** Returns false if no task has the key. */
+	/** Aborts the task with this key. Returns false if there is none. */
 	abort(key: K): boolean {
 		const task = this.#tasks.get(key);
 		task?.abort();
 		return task !== undefined;
 	}
 
+	/** Aborts the tasks for whose keys `fits` returns true. */
 	abortMatching(fits: (key: K) => boolean): void {
 		for (const [key, task] of this.#tasks) if (fits(key)) task.abort();
 	}
 
+	/** Aborts all running tasks. `joinNext` still returns their outcomes. */
 	abortAll(): void {
 		for (const task of this.#tasks.values()) task.abort();
 	}
 
+	/** Whether the map has a task with this key. */
 	containsKey(key: K): boolean {
 		return this.#tasks.has(key);
 	}
 
+	/** The keys of the tasks in the map. */
 	keys(): IterableIterator<K> {
 		return this.#tasks.keys();
 	}
 
+	/** The number of running tasks and of outcomes that were not taken. */
 	len(): number {
 		return this.#tasks.size;
 	}
 
+	/** Whether `len()` is 0. */
 	isEmpty(): boolean {
 		return this.#tasks.size === 0;
 	}
@@ -102,6 +109,7 @@ export class JoinMap<K, T> implements AsyncDisposable {
 		this.#waiting.serveAll();
 	}
 
+	/** Calls `shutdown()`. */
 	[Symbol.asyncDispose](): Promise<void> {
 		return this.shutdown();
 	}

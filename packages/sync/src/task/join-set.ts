@@ -8,6 +8,10 @@ interface End<T> {
 	readonly end: PromiseSettledResult<T>;
 }
 
+/**
+ * A set of tasks whose results are taken in the order in which they finish. Disposing of it aborts the tasks that are
+ * still running.
+ */
 export class JoinSet<T> implements AsyncDisposable, AsyncIterable<T> {
 	readonly #running = new Set<LocalTask<T>>();
 	readonly #finished = new Line<End<T>>();
@@ -83,6 +87,7 @@ export class JoinSet<T> implements AsyncDisposable, AsyncIterable<T> {
 		return this.#running.size + this.#finished.size;
 	}
 
+	/** Whether `len()` is 0. */
 	isEmpty(): boolean {
 		return this.len() === 0;
 	}
@@ -107,10 +112,12 @@ export class JoinSet<T> implements AsyncDisposable, AsyncIterable<T> {
 		this.detachAll();
 	}
 
+	/** Yields the results as the tasks finish, until the set is empty. It throws the error of a failed task. */
 	async *[Symbol.asyncIterator](): AsyncGenerator<T, void, undefined> {
 		for (let next = await this.joinNextWithId(); next !== undefined; next = await this.joinNextWithId()) yield next[1];
 	}
 
+	/** Calls `shutdown()`. */
 	[Symbol.asyncDispose](): Promise<void> {
 		return this.shutdown();
 	}

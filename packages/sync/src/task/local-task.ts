@@ -9,7 +9,7 @@
 import { isSkeinError, JoinError } from "@skein/kernel";
 import { startWork } from "../wait-queue.js";
 
-/** A promise cannot be cancelled, so the work is a function that gets a signal. */
+/** Cancellable work: a function that gets an `AbortSignal`. A promise alone cannot be cancelled. */
 export type Work<T> = (signal: AbortSignal) => T | PromiseLike<T>;
 
 /** Anything that can be told to stop, such as a `JoinHandle`. */
@@ -22,15 +22,21 @@ const isStoppable = (value: unknown): value is Stoppable =>
 
 let made = 0;
 
+/**
+ * Asynchronous work in this thread that can be awaited and aborted, like a `JoinHandle`. Aborting is cooperative: it
+ * fires the work's signal, and the task finishes only when the work has stopped.
+ */
 export class LocalTask<T> implements PromiseLike<T>, AsyncDisposable {
+	/** Identifies the task within this thread. */
 	readonly id: string;
 	readonly #controller = new AbortController();
 	readonly #done: Promise<T>;
 	#inner: Stoppable | undefined;
 	#isFinished = false;
-	/** It is true if somebody has asked for the outcome, and will therefore handle an error. */
+	/** Whether some code has asked for the outcome, and will therefore handle an error. */
 	isAwaited = false;
 
+	/** Starts `work` in a later microtask. A task that is aborted before then never runs. */
 	constructor(work: Work<T>) {
 		if (typeof work !== "function")
 			throw new TypeError("the work must be a function that takes an AbortSignal, not a promise");
@@ -68,10 +74,12 @@ export class LocalTask<T> implements PromiseLike<T>, AsyncDisposable {
 		this.#inner?.abort(reason);
 	}
 
+	/** Whether the work has stopped. */
 	isFinished(): boolean {
 		return this.#isFinished;
 	}
 
+	/** Awaits the result of the work, as with a promise. */
 	// biome-ignore lint/suspicious/noThenProperty: a task is awaited like the handle of a distributed one.
 	then<A = T, B = never>(
 		onFulfilled?: ((value: T) => A | PromiseLike<A>) | null,
@@ -87,6 +95,7 @@ export class LocalTask<T> implements PromiseLike<T>, AsyncDisposable {
 		return end;
 	}
 
+	/** Aborts the task and waits until it has stopped. */
 	async [Symbol.asyncDispose](): Promise<void> {
 		this.abort();
 		await this.settled();

@@ -12,13 +12,14 @@ export const noMatch: unique symbol = Symbol("noMatch");
 
 type Branches = Readonly<Record<string, Work<unknown>>>;
 type Given<W> = W extends Work<infer T> ? Exclude<Awaited<T>, typeof noMatch> : never;
-/** The branch that won, and its result. */
+/** The branch of `select` that won, and its result. */
 export type Selected<B extends Branches> = {
 	[K in keyof B]: { readonly branch: K; readonly value: Given<B[K]> };
 }[keyof B];
 
+/** The options of `select`. */
 export interface SelectOptions extends Waiting {
-	/** If several branches are ready in the same turn, the first one in the text wins. By default a random one wins. */
+	/** If several branches are ready in the same turn, the one listed first wins. By default a random one wins. */
 	readonly biased?: boolean;
 }
 
@@ -117,7 +118,7 @@ export async function tryJoin<const W extends readonly Work<unknown>[]>(...works
 }
 
 /**
- * Lets the event loop turn once, so that timers, sockets and other tasks can run. Use it in long work that awaits
- * nothing else.
+ * Yields to the event loop once, so that timers, I/O and other tasks can run. Use it in long work that awaits nothing
+ * else.
  */
 export const yieldNow = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

@@ -11,6 +11,10 @@ import { type Waiting, WaitQueue } from "../wait-queue.js";
 import { CancellationToken } from "./cancellation-token.js";
 import { LocalTask, type Work } from "./local-task.js";
 
+/**
+ * Structured concurrency: tasks that cannot outlive the block that started them. When the block ends, running tasks are
+ * aborted and awaited. The error of a task that nobody awaited rejects the scope.
+ */
 export class TaskScope implements AsyncDisposable {
 	readonly #token: CancellationToken;
 	readonly #tasks = new Set<LocalTask<unknown>>();
@@ -20,6 +24,7 @@ export class TaskScope implements AsyncDisposable {
 	readonly #failed = new Map<LocalTask<unknown>, unknown>();
 	#isOver = false;
 
+	/** Creates a scope for `await using`. Its tasks are also aborted when `signal` fires. */
 	constructor({ signal }: Waiting = {}) {
 		this.#token = new CancellationToken(signal);
 	}
@@ -51,11 +56,14 @@ export class TaskScope implements AsyncDisposable {
 	}
 
 	/**
-	 * Takes over something that runs elsewhere, and ends it with the scope: a `JoinHandle` and a process by disposing
-	 * them, anything else by `end`.
-	 * @example const room = scope.own(spawnActor(Room, "lobby"), stopActor);
+	 * Ties a `JoinHandle`, a process or another disposable to the scope, which disposes of it when it ends.
+	 * @example const run = scope.own(spawnProcess("ffmpeg", args));
 	 */
 	own<T extends AsyncDisposable>(owned: T): T;
+	/**
+	 * Ties any resource to the scope, which calls `end` with it when it ends.
+	 * @example const room = scope.own(spawnActor(Room, "lobby"), stopActor);
+	 */
 	own<T>(owned: T, end: (owned: T) => PromiseLike<unknown>): T;
 	own<T>(owned: T, end?: (owned: T) => PromiseLike<unknown>): T {
 		this.#checkOpen();
@@ -69,6 +77,7 @@ export class TaskScope implements AsyncDisposable {
 		this.#throwUnheard();
 	}
 
+	/** Ends the scope: aborts its tasks, ends what it owns, and waits for both. */
 	async [Symbol.asyncDispose](): Promise<void> {
 		this.#isOver = true;
 		this.#token.cancel(new SkeinError("SKEIN_TASK_CANCELLED", "the task's scope has exited"));
@@ -93,7 +102,8 @@ export class TaskScope implements AsyncDisposable {
 }
 
 /**
- * Runs `block` and returns its result when all its tasks have stopped.
+ * Runs `block` with a `TaskScope`. When the block ends, tasks that are still running are aborted. Resolves with the
+ * block's result once all of them have stopped.
  *
  * @example const pages = await taskScope(async (scope) => { const first = scope.spawn((signal) => fetch(a, { signal
  * })); const second = scope.spawn(() => spawnFn(render, b)); return [await first, await second]; });
@@ -111,7 +121,7 @@ export async function taskScope<T>(block: (scope: TaskScope) => T | PromiseLike<
 	return result;
 }
 
-/** Tells when all tasks of a group have ended, so that a program can stop cleanly. It keeps no results. */
+/** Tracks a group of tasks, so that a graceful shutdown can wait for all of them. It retains no results. */
 export class TaskTracker {
 	readonly #waiting = new WaitQueue();
 	#running = 0;
@@ -152,21 +162,24 @@ export class TaskTracker {
 		return changed;
 	}
 
-	/** Returns false if the tracker was open already. */
+	/** Undoes `close()`. Returns false if the tracker was already open. */
 	reopen(): boolean {
 		const changed = this.#isClosed;
 		this.#isClosed = false;
 		return changed;
 	}
 
+	/** Whether the tracker is closed. */
 	isClosed(): boolean {
 		return this.#isClosed;
 	}
 
+	/** The number of running tasks and held tokens. */
 	len(): number {
 		return this.#running;
 	}
 
+	/** Whether `len()` is 0. */
 	isEmpty(): boolean {
 		return this.#running === 0;
 	}

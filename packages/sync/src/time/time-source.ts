@@ -171,8 +171,9 @@ export const pause = (): void => timeSource.pause();
 export const resume = (): void => timeSource.resume();
 
 /**
- * Moves the stopped clock forward. Timers run in order, each at its own time, and whatever follows from one runs before
- * the next. What the runtime times for this program moves, too: see `call-clock.ts`.
+ * Moves the paused clock forward. Timers fire in order, each at its own time, and their effects run before the next
+ * one. The timeouts of this program's calls and the timers of its actors advance, too.
+ *
  * @throws SKEIN_SYNC_INVALID if the clock is not stopped
  */
 export const advance = (duration: Duration): Promise<void> =>

@@ -102,9 +102,8 @@ async function runUntil<T>(
 }
 
 /**
- * What happens to ticks that nobody took in time. `burst`: they follow at once, until the ticks are on time again.
- * `delay`: the next one comes a whole period after the late one. `skip`: missed ticks are left out, and the others come
- * at their planned times.
+ * What an `Interval` does about missed ticks. `burst` fires them immediately until it has caught up. `delay` schedules
+ * the next tick a whole period after the late one. `skip` drops them and keeps the original schedule.
  */
 export type MissedTickBehavior = "burst" | "delay" | "skip";
 
@@ -146,6 +145,7 @@ export class Interval implements AsyncIterable<number> {
 		this.resetAt(now());
 	}
 
+	/** The next tick comes after `duration`. */
 	resetAfter(duration: Duration): void {
 		this.resetAt(now() + parseDuration(duration, "resetAfter"));
 	}
@@ -161,6 +161,7 @@ export class Interval implements AsyncIterable<number> {
 		return this.#period;
 	}
 
+	/** Yields the scheduled time of each tick, without end. */
 	async *[Symbol.asyncIterator](): AsyncGenerator<number, void, undefined> {
 		for (;;) yield await this.tick();
 	}
@@ -182,8 +183,9 @@ export class Interval implements AsyncIterable<number> {
 }
 
 /**
- * @example for await (const _ of interval("10s")) await report();
+ * Creates an `Interval` that ticks once in each `period`, starting immediately. `missed` defaults to `"burst"`.
  * @throws SKEIN_SYNC_INVALID for a period of 0
+ * @example for await (const _ of interval("10s")) await report();
  */
 export function interval(period: Duration, options: { readonly missed?: MissedTickBehavior } = {}): Interval {
 	const milliseconds = parseDuration(period, "interval");

@@ -10,6 +10,7 @@ import type { TestRunner } from "../transport/transport-conformance.js";
 /** Waits as long as it takes. */
 export const patient: Patience = { signal: new AbortController().signal, heard: () => undefined };
 
+/** A file source that `sourceConformance` tests. */
 export interface SourceUnderTest {
 	/** The source for one path below the folder. `""` is the folder itself. */
 	open(path: string): FileSource;
@@ -17,11 +18,13 @@ export interface SourceUnderTest {
 	readonly keepsVersion?: boolean;
 	/** True if the source has no links. Default false. */
 	readonly hasNoLinks?: boolean;
+	/** Releases what `start` has set up. */
 	close?(): Promise<void>;
 }
 
+/** How `sourceConformance` starts a source, and which features it has. */
 export interface SourceSuiteOptions {
-	/** Offers the files of a folder of this machine. */
+	/** Serves a local directory through the source. */
 	start(folder: string): Promise<SourceUnderTest>;
 	/** Whether the source has folders. Default true. */
 	readonly hasFolders?: boolean;
@@ -205,7 +208,7 @@ async function makeFolder(): Promise<string> {
 	return folder;
 }
 
-/** Defines one test for each behaviour. */
+/** Defines the conformance tests for a custom file source. */
 export function sourceConformance({ describe, it }: TestRunner, name: string, options: SourceSuiteOptions): void {
 	describe(`files of ${name}`, () => {
 		for (const [behaviour, run] of Object.entries({

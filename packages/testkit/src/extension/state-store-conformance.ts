@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import type { StateStore } from "@skein/kernel";
 import type { TestRunner } from "../transport/transport-conformance.js";
 
+/** How `stateStoreConformance` opens a store. */
 export interface StateStoreSuiteOptions {
 	/** Opens the same store each time, as another node would. */
 	open(): StateStore | Promise<StateStore>;
@@ -70,11 +71,8 @@ const cases: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
 };
 
 /**
- * Defines one test for each behaviour.
- *
- * ```ts
- * stateStoreConformance({ describe, it }, "redis", { open: () => openRedisStore("redis://localhost") });
- * ```
+ * Defines the conformance tests for a custom store of actor state.
+ * @example stateStoreConformance({ describe, it }, "redis", { open: () => openRedisStore("redis://localhost") });
  */
 export function stateStoreConformance(
 	{ describe, it }: TestRunner,

@@ -15,11 +15,15 @@ export const transportCases: readonly TransportCase[] = [
 	...closingCases,
 ];
 
-/** The few functions that the suite needs from a test runner. */
+/** The functions of a test runner that the conformance suites need. Vitest's `describe` and `it` fit. */
 export interface TestRunner {
+	/** Defines a group of tests. */
 	describe(name: string, define: () => void): unknown;
+	/** Defines a test. */
 	it: {
+		/** Defines a test. */
 		(name: string, run: (context: TestContext) => Promise<void>): unknown;
+		/** Defines a test that is skipped. */
 		skip(name: string, run: () => Promise<void>): unknown;
 	};
 }

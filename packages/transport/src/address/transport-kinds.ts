@@ -2,7 +2,7 @@
 import type { Socket } from "node:net";
 import { type Listener, nearestName, SchemeTable, SkeinError, type Transport } from "@skein/kernel";
 
-/** A transport that others add only connects sockets. Everything above is the same for all transports. */
+/** A custom transport for `defineTransport`. It only connects sockets, and Skein runs its protocol over them. */
 export interface TransportKind {
 	/** `"proxy"` for `transport: "proxy://host:7420"`. */
 	readonly scheme: string;
@@ -10,7 +10,7 @@ export interface TransportKind {
 	readonly isLocal?: boolean;
 	/** Resolves with a connected socket. After `signal` has fired, the result is not used. */
 	connect(uri: string, signal: AbortSignal): Promise<Socket>;
-	/** Resolves when others can connect. An address that is taken is an error with the code `EADDRINUSE`. */
+	/** Resolves when peers can connect. If the address is in use, it must reject with the code `EADDRINUSE`. */
 	listen(uri: string, onSocket: (socket: Socket) => void): Promise<Listener>;
 }
 
