@@ -93,6 +93,8 @@ function encodeInstance(encoding: Encoding, value: object, prototype: object): v
 	const encoder = encoders.get(prototype);
 	const known = encoder === undefined ? classTable.byPrototype.get(prototype) : undefined;
 	if (encoder !== undefined) encoder(encoding, value as never);
+	else if (encoding.isPlainOnly && (known !== undefined || value instanceof Error || types.isNativeError(value)))
+		encoding.refuse(value);
 	else if (known !== undefined && encoding.isLegacy && encoding.depth > 0) encodeAsUnregistered(encoding, value);
 	else if (known !== undefined) encodeSendable(encoding, value, known);
 	else if (value instanceof Error || types.isNativeError(value)) writeError(encoding, value);

@@ -48,6 +48,8 @@ export class Encoding {
 	/** The containers around the current one, from `unwatched` on. */
 	ancestors: object[] | undefined = undefined;
 	readonly isTrial: boolean;
+	/** True if it refuses errors and instances of `sendable` classes, whose decoding depends on the receiver. */
+	isPlainOnly = false;
 	/** Set while a graph is written. */
 	graph: Numbering | undefined = undefined;
 	/** In a graph, the values of kinds whose parts are being written. */

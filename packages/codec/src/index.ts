@@ -39,3 +39,4 @@ export {
 	type ValueKind,
 	written as kindsWritten,
 } from "./value-kinds.js";
+export { unpackValues, ValuePacker } from "./value-packer.js";

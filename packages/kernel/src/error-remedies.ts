@@ -94,6 +94,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_MEMORY_BOUNDS: "Use a position between 0 and the length of the memory.",
 	SKEIN_MEMORY_FULL: "Allocate less, free other memory, or use a node with more memory.",
 	SKEIN_MEMORY_GONE: "Allocate it again. Remote memory does not survive its node.",
+	SKEIN_MAP_INVALID: "The message says what is expected. [MAP.md](MAP.md) lists the inputs and options.",
+	SKEIN_MAP_ITEM: "`cause` is the thrown value, and `itemIndex` the index of the item.",
 	SKEIN_MESH_FAILED: "`cause` is the function's error.",
 	SKEIN_MESH_INVALID: "The message says what is missing. [MESH.md](MESH.md) shows a complete job.",
 	SKEIN_NODE_DRAINING: "No action is needed: the call goes to another node if there is one.",

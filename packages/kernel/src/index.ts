@@ -11,7 +11,7 @@ export type {
 	NodeView,
 	Standing,
 } from "./contract/cluster-view.js";
-export { CUT_OFF, isClusterNode, SINCE, UNSCHEDULABLE } from "./contract/cluster-view.js";
+export { CUT_OFF, countThreads, isClusterNode, SINCE, UNSCHEDULABLE } from "./contract/cluster-view.js";
 export type {
 	ControlMessage,
 	Hello,
@@ -88,6 +88,19 @@ export {
 	findAddress,
 	findFence,
 } from "./frame/address-sections.js";
+export {
+	CAPTURE_KEY_BYTES,
+	CHUNK_STREAM,
+	type ChunkMessage,
+	ChunkNews,
+	type ChunkSection,
+	chunkFrame,
+	encodeChunk,
+	isMandatoryChunk,
+	NO_BYTES,
+	readChunk,
+	readChunkFrame,
+} from "./frame/chunks.js";
 export {
 	encodeClaim,
 	encodeDevices,
@@ -213,7 +226,7 @@ export { SchemeTable, type SchemeTableOptions } from "./scheme-table.js";
 export { isSkeinError, JoinError, SkeinError, type SkeinErrorOptions, withoutStack } from "./skein-error.js";
 export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";
 export { findSystemCalls } from "./system-calls.js";
-export { atTurnEnd, nextTurn } from "./turns.js";
+export { afterMicrotasks, atTurnEnd, nextTurn } from "./turns.js";
 export type { ValueOfKind, valueKind } from "./values-sent.js";
 export { CLASS_KIND, platformForms, SHARED_KIND, sendableAdvice } from "./values-sent.js";
 export { SKEIN_VERSION } from "./version.js";

@@ -9,6 +9,13 @@ export const nextTurn = (callback: () => void): unknown => setImmediate(callback
 /** `then` on this promise makes a microtask without the resource object that `queueMicrotask` makes for each one. */
 const resolved = Promise.resolve();
 
+const { nextTick } = process;
+
+/** Runs `callback` when no microtask is left, before the event loop goes on. What is pending by then really waits. */
+export function afterMicrotasks(callback: () => void): void {
+	void resolved.then(() => nextTick(callback));
+}
+
 /** The waiting steps are the entries from `next` to `end`. The array is used again for later turns. */
 const steps: ((() => void) | undefined)[] = [];
 let next = 0;

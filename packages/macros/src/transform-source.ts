@@ -224,18 +224,20 @@ const ARGUMENTS = "__skein_arguments";
 /**
  * Moves a closure out of the call that spawns it, into a function at the end of the module that gets the captured
  * values as arguments: `spawnFn(() => f(a))` becomes `spawnFn(lifted, a)`, with `function lifted(a) { return (() =>
- * f(a))(); }`.
+ * f(a))(); }`. `spawnMap` gets the function and the values as one argument.
  *
  * The closure's own text is moved, so that stack traces show the user's lines. Its line breaks also remain in the
  * original position, so that later lines keep their numbers.
  */
 function liftClosure({ code }: ParsedModule, text: MagicString, closure: LiftRegistration): void {
-	const { node, local, captures, argumentEnd, takesArguments } = closure;
+	const { node, local, captures, argumentEnd, isMapped, takesArguments } = closure;
 	const names = captures.map(({ name }) => name);
 	const given = takesArguments ? [`...${ARGUMENTS}`] : [];
-	text.appendLeft(node.start, local + code.slice(node.start, node.end).replace(/[^\n]+/g, ""));
+	const isBundled = isMapped && names.length > 0;
+	const lifted = isBundled ? `{ skeinClosure: ${local}, captured: [${names.join(", ")}] }` : local;
+	text.appendLeft(node.start, lifted + code.slice(node.start, node.end).replace(/[^\n]+/g, ""));
 	text.move(node.start, node.end, code.length);
-	if (names.length > 0) text.appendRight(argumentEnd, `, ${names.join(", ")}`);
+	if (names.length > 0 && !isBundled) text.appendRight(argumentEnd, `, ${names.join(", ")}`);
 	text.appendRight(node.start, `\nfunction ${local}(${[...names, ...given].join(", ")}) { return (`);
 	text.appendLeft(node.end, `)(${given.join("")}); }`);
 }

@@ -14,6 +14,7 @@ export function currentTask(): CurrentTask {
 			"currentTask() was called outside of a task; it works only inside a spawned function",
 		);
 	}
+	task.isSeen = true;
 	return task;
 }
 

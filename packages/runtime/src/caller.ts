@@ -12,6 +12,10 @@ export interface Caller extends HandleOwner {
 	readonly streams: StreamWindow;
 	/** Lists its maps. */
 	readonly maps: MapListener;
+	/** The number of threads in the cluster, or undefined while the runtime starts. Absent in tasks, which do not know it. */
+	threads?(): number | undefined;
+	/** These are called when that number may have changed. */
+	readonly threadWatchers?: Set<() => void>;
 	/**
 	 * Encodes and sends the call, which gets its outcome later, exactly once.
 	 * @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT, before anything is sent

@@ -9,9 +9,15 @@ const MOST_UNREAD = 10_000;
 
 export class ClusterEvents {
 	readonly #readers = new Set<EventReader>();
+	readonly #onEvent: (() => void) | undefined;
 	#isOver = false;
 
+	constructor(onEvent?: () => void) {
+		this.#onEvent = onEvent;
+	}
+
 	tell(event: ClusterEvent): void {
+		this.#onEvent?.();
 		for (const reader of this.#readers) reader.take(event);
 	}
 

@@ -17,11 +17,12 @@ export {
 } from "./control.js";
 export { createRuntime } from "./create-runtime.js";
 export type { CallSight, FunctionSight, InsideNode, Symptoms, ThreadsState } from "./insight.js";
+export type { MapHandle, MapOptions, MapOutcome } from "./map/map-types.js";
 export type { ListedMap } from "./map/progress-list.js";
 export type { Placer } from "./place/placer.js";
 export { Runtime } from "./runtime.js";
 export type { RuntimeMetrics } from "./runtime-metrics.js";
 export type { LogSettings } from "./service/node-service.js";
 export type { NodeService } from "./service/service.js";
-export { place, spawnBlocking, spawnFn, spawnStream } from "./spawn.js";
+export { place, spawnBlocking, spawnFn, spawnMap, spawnStream } from "./spawn.js";
 export type { StreamHandle } from "./stream/stream-handle.js";

@@ -8,6 +8,7 @@ import {
 	type Attachment,
 	type Clock,
 	callTracing,
+	countThreads,
 	defaultStreamWindow,
 	drawOrigin,
 	type Explanation,
@@ -46,6 +47,7 @@ export class RuntimeCaller implements Caller {
 	streams: StreamWindow = defaultStreamWindow;
 	placer: HandleOwner["placer"] = undefined;
 	begin: HandleOwner["begin"] = undefined;
+	readonly threadWatchers = new Set<() => void>();
 	readonly #encoder: CallEncoder;
 	#engine: Engine | undefined;
 	#failure: Error | undefined;
@@ -70,6 +72,15 @@ export class RuntimeCaller implements Caller {
 		return this.#sequence;
 	}
 
+	threads(): number | undefined {
+		if (this.#engine !== undefined) return countThreads(this.#engine.membership.view);
+		return this.#failure === undefined ? undefined : 0;
+	}
+
+	onThreadsChanged(): void {
+		for (const watcher of this.threadWatchers) watcher();
+	}
+
 	start(call: OutgoingCall, args: readonly unknown[]): void {
 		this.#sequence += 1;
 		call.sequence = this.#sequence;
@@ -82,6 +93,7 @@ export class RuntimeCaller implements Caller {
 	/** Calls that were made before the configuration was read get a new plan. */
 	open(engine: Engine, spawner: Spawner): void {
 		this.#engine = engine;
+		this.onThreadsChanged();
 		this.#alive.close();
 		for (const [call, { frame, since }] of this.#takeEarly()) {
 			try {
@@ -102,6 +114,7 @@ export class RuntimeCaller implements Caller {
 
 	fail(error: Error): void {
 		this.#failure = error;
+		this.onThreadsChanged();
 		this.#alive.close();
 		for (const [call] of this.#takeEarly()) call.settleFailure({ kind: "unplaced", error });
 	}

@@ -17,7 +17,6 @@ import {
 	type NodeView,
 	parseDuration,
 	realRandom,
-	SkeinError,
 } from "@skein/kernel";
 import { useContext } from "@skein/pool/thread";
 import { type ActorClass, type AnyFunction, realmFunctions } from "@skein/registry";
@@ -36,10 +35,11 @@ import type { ResolvedConfig } from "./config/resolved-config.js";
 import { type OpenServers, openServers } from "./control.js";
 import type { Joining } from "./engine/cluster-warnings.js";
 import type { Engine } from "./engine/create-engine.js";
-import { drainWithin } from "./engine/drain-within.js";
+import { closeEngine } from "./engine/drain-within.js";
 import type { Environment } from "./engine/environment.js";
 import { findTargets } from "./find-targets.js";
 import { Insight } from "./insight.js";
+import type { MapHandle, MapInput, MapOptions, Mappable } from "./map/map-types.js";
 import type { AddressedSpawns, GivesValue, Placer, Spawnable, Streamable } from "./place/placer.js";
 import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
 import { readMetrics } from "./read-metrics.js";
@@ -89,7 +89,7 @@ export class Runtime implements AsyncDisposable {
 	readonly #caller: RuntimeCaller;
 	readonly #spawner: Spawner;
 	readonly #locals: Runtime[] = [];
-	readonly #events = new ClusterEvents();
+	readonly #events = new ClusterEvents(() => this.#caller.onThreadsChanged());
 	#engine: Engine | undefined;
 	#servers: OpenServers | undefined;
 	#closing: Promise<void> | undefined;
@@ -156,6 +156,11 @@ export class Runtime implements AsyncDisposable {
 		...args: NoInfer<ArgumentsOf<A>>
 	): StreamHandle<Arrived<T>, Arrived<R>> {
 		return this.#spawner.spawnStream(fn, ...args);
+	}
+
+	/** Runs `fn` for each item, like the function `spawnMap`. */
+	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Arrived<Awaited<R>>> {
+		return this.#spawner.spawnMap(fn, items, options);
 	}
 
 	/**
@@ -394,9 +399,7 @@ export class Runtime implements AsyncDisposable {
 		await this.#opened.catch(() => undefined);
 		const engine = this.#engine;
 		if (engine === undefined) return;
-		engine.membership.broadcast({ kind: "goodbye", reason: "the node is shutting down" });
-		await drainWithin(engine, grace, this.#caller.clock);
-		await engine.close(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
+		await closeEngine(engine, grace, this.#caller.clock);
 		await Promise.all([this.#servers?.close(), ...this.#locals.map((local) => local.shutdown())]);
 	}
 }

@@ -1,10 +1,11 @@
-/** `spawnFn`, `spawnBlocking`, `spawnStream` and `place` for the current runtime. */
+/** `spawnFn`, `spawnBlocking`, `spawnStream`, `spawnMap` and `place` for the current runtime. */
 
 import { type Clock, SkeinError } from "@skein/kernel";
 import { findCurrentTask } from "@skein/pool/thread";
 import type { Cluster, ClusterSchema } from "@skein/scheduler";
 import type { JoinHandle } from "./call/task-handle.js";
 import { findOrders, publishSurroundings } from "./config/run-surroundings.js";
+import type { MapHandle, MapInput, MapOptions, Mappable } from "./map/map-types.js";
 import type { GivesValue, Placer, Spawnable, Streamable } from "./place/placer.js";
 import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
 import { Runtime, setDefaultRuntime } from "./runtime.js";
@@ -54,6 +55,26 @@ export function spawnStream<A extends unknown[], T, R>(
 }
 
 /**
+ * Runs a distributed function, or a closure, for each item of an array, an iterable or an async iterable, on all threads
+ * and nodes. Short items travel in chunks. The input is pulled lazily, so a slow reader slows the map down, and an
+ * endless input needs bounded memory. An item must not be changed until its result has arrived.
+ *
+ * `await` gives the results as an array, `for await` one by one, and `outcomes()` together with the errors. Timeouts,
+ * retries and resources apply to each item. A lost item of an `idempotent` function is retried twice, unless `retries` is set.
+ *
+ * @example const sizes = await spawnMap(resize, paths);
+ * @example for await (const size of spawnMap((path) => resize(path, quality), walk("photos"), { ordered: false })) total += size;
+ * @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_MAP_INVALID, and SKEIN_CODEC_UNSENDABLE for a captured variable, before anything is sent
+ */
+export function spawnMap<T, R>(
+	fn: Mappable<T, R>,
+	items: MapInput<T>,
+	options?: MapOptions,
+): MapHandle<T, Arrived<Awaited<R>>> {
+	return currentSpawner().spawnMap(fn, items, options);
+}
+
+/**
  * Says where a call may run. With a cluster (`defineCluster`), the options are checked against the cluster's schema,
  * and what no node can have does not compile.
  *
@@ -94,8 +115,10 @@ function findTaskSpawner(): Spawner | undefined {
  * Finds what makes the calls of `spawnFn` and similar functions: in a worker thread the thread's spawner, and elsewhere
  * the current runtime.
  */
-export const currentSpawner = (): Pick<Spawner, "spawnFn" | "spawnBlocking" | "spawnStream" | "place" | "at"> =>
-	threadSpawner ?? findTaskSpawner() ?? Runtime.current();
+export const currentSpawner = (): Pick<
+	Spawner,
+	"spawnFn" | "spawnBlocking" | "spawnStream" | "spawnMap" | "place" | "at"
+> => threadSpawner ?? findTaskSpawner() ?? Runtime.current();
 
 /** This runtime has no engine, so it never needs a configuration. */
 const NEVER = new Promise<never>(() => undefined);
@@ -108,6 +131,7 @@ class TaskRuntime extends Runtime {
 	override readonly spawnFn: Runtime["spawnFn"];
 	override readonly spawnBlocking: Runtime["spawnBlocking"];
 	override readonly spawnStream: Runtime["spawnStream"];
+	override readonly spawnMap: Runtime["spawnMap"];
 	override readonly place: Runtime["place"];
 	override readonly at: Runtime["at"];
 
@@ -116,6 +140,7 @@ class TaskRuntime extends Runtime {
 		this.spawnFn = spawner.spawnFn.bind(spawner);
 		this.spawnBlocking = spawner.spawnBlocking.bind(spawner);
 		this.spawnStream = spawner.spawnStream.bind(spawner);
+		this.spawnMap = spawner.spawnMap.bind(spawner);
 		this.place = spawner.place.bind(spawner);
 		this.at = spawner.at.bind(spawner);
 	}

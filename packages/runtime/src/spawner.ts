@@ -4,9 +4,10 @@ import { type DistributedOptions, exploreWatch, stationWatch } from "@skein/kern
 import { type AnyFunction, type RegisteredFunction, requireFunction, useNameFinder } from "@skein/registry";
 import type { Cluster, ClusterSchema } from "@skein/scheduler";
 import { Address, type Use } from "./call/address.js";
-import { type CallPlan, compilePlan, withFence } from "./call/call-plan.js";
+import type { CallPlan } from "./call/call-plan.js";
 import { createGang } from "./call/gang.js";
 import { fromCaller, SpawnSites } from "./call/join-stacks.js";
+import { KnownPlans } from "./call/known-plans.js";
 import { inTime, LateCall } from "./call/late-call.js";
 import type { PlanOverrides } from "./call/merge-options.js";
 import type { OutgoingCall } from "./call/outgoing-call.js";
@@ -16,6 +17,8 @@ import { createHandle, type JoinHandle } from "./call/task-handle.js";
 import type { Caller } from "./caller.js";
 import { findNames, loadNameFinder } from "./find-names.js";
 import { copyArguments } from "./kept/call-arguments.js";
+import type { MapHandle, MapInput, MapOptions, Mappable } from "./map/map-types.js";
+import { type MapSpawner, startMap } from "./map/start-map.js";
 import {
 	type AddressedSpawns,
 	type AnyAddress,
@@ -40,10 +43,7 @@ const isOpen = (to: AnyAddress): boolean => to instanceof Address || to.open !==
 
 export class Spawner {
 	readonly #caller: Caller;
-	#configured: Readonly<Record<string, DistributedOptions>> = {};
-	#plans = new WeakMap<RegisteredFunction, WeakMap<PlanOverrides, CallPlan>>();
-	/** The plans without further options, by the index of the function. */
-	#defaults: { readonly entry: RegisteredFunction; readonly plan: CallPlan }[] = [];
+	#plans = new KnownPlans({});
 	readonly #placers = new WeakMap<object, Placer>();
 	readonly #sites: SpawnSites;
 
@@ -56,9 +56,7 @@ export class Spawner {
 
 	/** Takes over the options of functions from the configuration. Earlier plans are forgotten. */
 	configure(functions: Readonly<Record<string, DistributedOptions>>): void {
-		this.#configured = functions;
-		this.#plans = new WeakMap();
-		this.#defaults = [];
+		this.#plans = new KnownPlans(functions);
 	}
 
 	spawnFn<A extends unknown[], R>(fn: Spawnable<A, R>, ...args: ArgumentsOf<A>): JoinHandle<Arrived<Awaited<R>>> {
@@ -74,6 +72,10 @@ export class Spawner {
 		...args: ArgumentsOf<A>
 	): StreamHandle<Arrived<T>, Arrived<R>> {
 		return this.#stream(undefined, fn as AnyFunction, args, "spawnStream");
+	}
+
+	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Arrived<Awaited<R>>> {
+		return startMap(this.#maps, undefined, [fn, items, options]);
 	}
 
 	/** Makes calls for one address, whatever the scheduler would choose. */
@@ -97,7 +99,7 @@ export class Spawner {
 
 	/** The plan of a call that a thread has asked for. */
 	planFor(entry: RegisteredFunction, overrides: PlanOverrides | undefined): CallPlan {
-		return overrides === undefined ? this.#default(entry) : compilePlan(entry, this.#configured[entry.id], overrides);
+		return overrides === undefined ? this.#plans.default(entry) : this.#plans.compile(entry, overrides);
 	}
 
 	#spawn<T>(
@@ -109,7 +111,7 @@ export class Spawner {
 	): JoinHandle<T> {
 		stationWatch.pass?.("runtime");
 		const entry = requireFunction(fn, asked, this.#caller.functions);
-		const plan = overrides === undefined ? this.#default(entry) : this.#with(entry, overrides);
+		const plan = overrides === undefined ? this.#plans.default(entry) : this.#plans.with(entry, overrides);
 		// The arguments of this call are not encoded now, so nothing else would find the streams among them.
 		const early = to === undefined || isOpen(to) ? undefined : findArgumentStreams(args);
 		if (early !== undefined) return this.#start<T>({ entry, plan, isStream: false, sent: early }, to).handle;
@@ -141,7 +143,7 @@ export class Spawner {
 	): StreamHandle<T, R> {
 		stationWatch.pass?.("runtime");
 		const entry = requireFunction(fn, asked, this.#caller.functions);
-		const plan = overrides === undefined ? this.#default(entry) : this.#with(entry, overrides);
+		const plan = overrides === undefined ? this.#plans.default(entry) : this.#plans.with(entry, overrides);
 		const sent = findArgumentStreams(args) ?? { args: [], sources: [], values: args };
 		const { call, handle } = this.#start<R>({ entry, plan, isStream: true, sent }, to);
 		return createStreamHandle<T, R>(call, handle);
@@ -237,7 +239,7 @@ export class Spawner {
 		const gang = createGang<OutgoingCall>(members.length, strategy);
 		const calls = members.map(([fn]) => {
 			const entry = requireFunction(fn as AnyFunction, "place().spawnGroup", this.#caller.functions);
-			const plan = compilePlan(entry, this.#configured[entry.id], { ...overrides, gang: true });
+			const plan = this.#plans.compile(entry, { ...overrides, gang: true });
 			const call = new SpawnedCall(entry, plan, this.#caller, this.#sites.take(this.#spawn));
 			call.ownExtras().gang = gang;
 			return call;
@@ -250,36 +252,19 @@ export class Spawner {
 		return handles;
 	};
 
+	readonly #maps: MapSpawner = {
+		caller: () => this.#caller,
+		plans: () => this.#plans,
+		spawn: (overrides, fn, args) => this.#spawn(overrides, fn, args, "spawnMap"),
+	};
+
 	readonly #place: Spawns = {
 		value: (overrides, fn, args) => this.#spawn(overrides, fn as AnyFunction, args, "place().spawnFn"),
 		stream: (overrides, fn, args) => this.#stream(overrides, fn as AnyFunction, args, "place().spawnStream"),
+		map: (overrides, ...given) => startMap(this.#maps, overrides, given),
 		group: (overrides, members, strategy) => this.#placeGroup(overrides, members, strategy),
 		at: (to, options) => this.at(to, options),
 	};
-
-	#default(entry: RegisteredFunction): CallPlan {
-		const known = this.#defaults[entry.index];
-		// A function that was registered again has another entry.
-		if (known?.entry === entry) return known.plan;
-		const plan = compilePlan(entry, this.#configured[entry.id]);
-		this.#defaults[entry.index] = { entry, plan };
-		return plan;
-	}
-
-	#with(entry: RegisteredFunction, overrides: PlanOverrides): CallPlan {
-		if (overrides.fence !== undefined) return withFence(this.#default(entry), overrides.fence, overrides);
-		let plans = this.#plans.get(entry);
-		if (plans === undefined) {
-			plans = new WeakMap();
-			this.#plans.set(entry, plans);
-		}
-		let plan = plans.get(overrides);
-		if (plan === undefined) {
-			plan = compilePlan(entry, this.#configured[entry.id], overrides);
-			plans.set(overrides, plan);
-		}
-		return plan;
-	}
 }
 
 function refused(error: unknown, args: readonly unknown[]): unknown {

@@ -26,7 +26,8 @@ export interface GeneratedCodec {
 	readonly version: number;
 	readonly encodeArguments: (writer: ByteWriter, args: readonly unknown[]) => boolean;
 	readonly decodeArguments: (reader: TypedReader) => unknown[];
-	readonly checkArguments: (args: readonly unknown[]) => ArgumentViolation | undefined;
+	/** @param skip how many of the first arguments need no check. Code from before 0.4.0 checks them, too. */
+	readonly checkArguments: (args: readonly unknown[], skip?: number) => ArgumentViolation | undefined;
 	readonly encodeResult: (writer: ByteWriter, value: unknown) => boolean;
 	readonly decodeResult: (reader: TypedReader) => unknown;
 	readonly checkResult: (value: unknown) => Violation | undefined;

@@ -116,3 +116,5 @@ export const isClusterNode = ({ address = "", taints }: Pick<NodeView, "address"
 
 /** The taint of a node that takes no new calls, as `skein cordon` and `skein drain` set it. */
 export const UNSCHEDULABLE = "skein/unschedulable";
+
+export const countThreads = ({ nodes }: ClusterView): number => nodes.reduce((sum, { threads }) => sum + threads, 0);

@@ -43,6 +43,8 @@ export const SectionTag = {
 	context: 21,
 	/** u32: how many milliseconds the task may run, counted from its start. */
 	runTimeout: 22,
+	/** The call belongs to a map, see `chunks.ts`. Mandatory if it has further items or captured variables. */
+	chunk: 23,
 } as const;
 export type SectionTag = (typeof SectionTag)[keyof typeof SectionTag];
 

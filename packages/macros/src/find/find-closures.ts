@@ -53,6 +53,7 @@ export function findClosures(module: ParsedModule): FoundFunction[] {
 					node,
 					captures,
 					argumentEnd: spawn.call.arguments[0]!.end,
+					isMapped: spawn.spawner === "spawnMap",
 					takesArguments: takesArguments(node, spawn),
 				},
 			};

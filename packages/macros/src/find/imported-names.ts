@@ -111,12 +111,14 @@ export function isCalled(callee: Expression, names: NamesOf): boolean {
 	return object.type === "Identifier" && names.namespaces.has(object.name) && property.name === names.export;
 }
 
-const SPAWNERS: ReadonlySet<string> = new Set(["spawnFn", "spawnBlocking", "spawnStream"]);
-const SPAWNER = /spawn(?:Fn|Blocking|Stream)/;
+const SPAWNERS: ReadonlySet<string> = new Set(["spawnFn", "spawnBlocking", "spawnStream", "spawnMap"]);
+const SPAWNER = /spawn(?:Fn|Blocking|Stream|Map)/;
 const SPAWN_SOURCES: ReadonlySet<string> = new Set(["skein", "@skein/runtime"]);
 
 export interface SpawnCall {
 	readonly call: CallExpression;
+	/** The name of the function or method in Skein, whatever it was imported as. */
+	readonly spawner: string;
 	/** The first argument, without parentheses and type assertions. */
 	readonly spawned: Expression;
 	/** The nodes around the call, the innermost last. */
@@ -124,7 +126,7 @@ export interface SpawnCall {
 }
 
 /**
- * Finds the calls of a module that spawn: `spawnFn`, `spawnBlocking`, `spawnStream` and methods with these names,
+ * Finds the calls of a module that spawn: `spawnFn`, `spawnBlocking`, `spawnStream`, `spawnMap` and methods with these names,
  * together with the nodes around each.
  *
  * A method counts only if the module imports something from `skein`, even if it is only a type, because other objects
@@ -143,12 +145,9 @@ export function findSpawnCalls(program: Program, spawners = SPAWNERS): SpawnCall
 		if (node.type === "CallExpression") {
 			const call = node as CallExpression;
 			const [first] = call.arguments;
-			if (
-				first !== undefined &&
-				first.type !== "SpreadElement" &&
-				isSpawner(call.callee, { imported, spawners, ancestors })
-			) {
-				found.push({ call, spawned: unwrapExpression(first), ancestors: [...ancestors] });
+			const spawner = findSpawner(call.callee, { imported, spawners, ancestors });
+			if (spawner !== undefined && first !== undefined && first.type !== "SpreadElement") {
+				found.push({ call, spawner, spawned: unwrapExpression(first), ancestors: [...ancestors] });
 			}
 		}
 		ancestors.push(node);
@@ -159,28 +158,30 @@ export function findSpawnCalls(program: Program, spawners = SPAWNERS): SpawnCall
 	return found;
 }
 
-/** The local names of the spawning functions. Undefined if the module imports nothing from Skein. */
-function importedSpawners(program: Program, spawners: ReadonlySet<string>): ReadonlySet<string> | undefined {
+/** The spawning functions by their local names. Undefined if the module imports nothing from Skein. */
+function importedSpawners(program: Program, spawners: ReadonlySet<string>): ReadonlyMap<string, string> | undefined {
 	const { members, isImported } = importedNames(program, SPAWN_SOURCES);
-	return isImported ? new Set([...members.keys()].filter((local) => spawners.has(members.get(local)!))) : undefined;
+	return isImported ? new Map([...members].filter(([, name]) => spawners.has(name))) : undefined;
 }
 
 interface CalledAt {
-	readonly imported: ReadonlySet<string>;
+	readonly imported: ReadonlyMap<string, string>;
 	readonly spawners: ReadonlySet<string>;
 	readonly ancestors: readonly SyntaxNode[];
 }
 
 /**
- * True for a name imported from `skein`, or for a method with such a name: of a runtime, of `place()`, or of the
+ * Finds the spawner behind a name imported from `skein`, or behind a method with such a name: of a runtime, of `place()`, or of the
  * imported namespace.
  */
-function isSpawner(called: Expression, at: CalledAt): boolean {
+function findSpawner(called: Expression, at: CalledAt): string | undefined {
 	const { imported, spawners, ancestors } = at;
 	const callee = unwrapExpression(called);
-	if (callee.type === "SequenceExpression") return isSpawner(callee.expressions.at(-1)!, at);
+	if (callee.type === "SequenceExpression") return findSpawner(callee.expressions.at(-1)!, at);
 	if (callee.type === "Identifier") {
-		return imported.has(callee.name) && findBinding(callee.name, ancestors) === undefined;
+		const name = imported.get(callee.name);
+		return name !== undefined && findBinding(callee.name, ancestors) === undefined ? name : undefined;
 	}
-	return callee.type === "MemberExpression" && !callee.computed && spawners.has(callee.property.name);
+	if (callee.type !== "MemberExpression" || callee.computed) return undefined;
+	return spawners.has(callee.property.name) ? callee.property.name : undefined;
 }

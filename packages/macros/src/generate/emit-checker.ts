@@ -25,7 +25,10 @@ export class CheckerEmitter {
 		return code.text();
 	}
 
-	/** Writes a function `name(v)` that checks the arguments of a call. A violation names its argument, counted from 1. */
+	/**
+	 * Writes a function `name(v, skip)` that checks the arguments of a call, except the first `skip`. A violation names its
+	 * argument, counted from 1.
+	 */
 	emitArguments(name: string, { items, rest }: TupleModel): string {
 		const code = new CodeWriter(this.#names);
 		const required = items.filter(({ optional }) => !optional).length;
@@ -36,7 +39,7 @@ export class CheckerEmitter {
 				: most === undefined
 					? `at least ${required} arguments`
 					: `${required} to ${most} arguments`;
-		code.line(`function ${name}(v) {`, "const n = v.length;");
+		code.line(`function ${name}(v, skip = 0) {`, "const n = v.length;");
 		const wrong = most === undefined ? `n < ${required}` : `n < ${required} || n > ${most}`;
 		if (wrong !== "n < 0") {
 			code.line(
@@ -47,7 +50,7 @@ export class CheckerEmitter {
 			const check = this.functionFor({ type, scope: [] });
 			if (check === undefined) return;
 			const ask = `const found = ${check}(v[${at}]); if (found !== undefined) return { ...found, argument: ${at + 1} };`;
-			code.line(optional ? `if (v[${at}] !== undefined) { ${ask} }` : `{ ${ask} }`);
+			code.line(`if (skip <= ${at}${optional ? ` && v[${at}] !== undefined` : ""}) { ${ask} }`);
 		});
 		const check = rest === undefined ? undefined : this.functionFor({ type: rest, scope: [] });
 		if (check !== undefined) {

@@ -11,6 +11,7 @@ import {
 	findStreams,
 	frameCall,
 	frameTyped,
+	readChunk,
 	SectionTag,
 	type StreamWindow,
 	waitWatch,
@@ -19,6 +20,7 @@ import { findLateEntry, type RegisteredFunction } from "@skein/registry";
 import type { Output } from "../stream/task-logs.js";
 import { TaskStreams } from "../stream/task-streams.js";
 import { hasContext, readContext } from "./call-context.js";
+import { openChunk } from "./run-chunk.js";
 import { RunTimer } from "./run-timer.js";
 import { currentTaskStore, type RunningTask } from "./running-task.js";
 
@@ -28,7 +30,7 @@ boundReading.to = (read) => {
 };
 
 /** This must be called in the turn in which the arguments were decoded. */
-export function invoke(task: RunningTask, entry: RegisteredFunction, args: unknown[]): unknown {
+export function invoke(task: RunningTask, entry: Pick<RegisteredFunction, "fn" | "owner">, args: unknown[]): unknown {
 	const late = takeLate();
 	const { fn, owner } = entry;
 	if (late === undefined) return fn.apply(owner, args);
@@ -47,7 +49,7 @@ export interface StreamEnd {
 }
 
 /**
- * Calls a function whose frame has more than its arguments: streams beside the call, or a request for its logs.
+ * Calls a function whose frame has more than its arguments: streams beside the call, a request for its logs, or further items of a map.
  * The answer of the call, or a promise of it.
  */
 export function invokeBeside(task: RunningTask, entry: RegisteredFunction, frame: Frame, end: StreamEnd): unknown {
@@ -71,8 +73,13 @@ export function invokeBeside(task: RunningTask, entry: RegisteredFunction, frame
 		// A message to an actor may have to wait in the mailbox. The actor starts the timer with the method.
 		if (findLateEntry(entry.fn) === undefined) task.runTimer.start();
 	}
+	const chunk = findSection(bytes, view, start, SectionTag.chunk);
 	// Some arguments are read by calls, which this task makes.
 	const run = (): unknown => {
+		if (chunk !== undefined && streams === undefined && task.fence === undefined) {
+			const { fn, args } = openChunk({ task, entry, send: end.send }, readChunk(chunk), frame);
+			return invoke(task, { fn, owner: undefined }, args);
+		}
 		const args = entry.codec.decodeArguments(findPayload(frame), frameTyped(view, start), fill);
 		if (task.fence === undefined || waitWatch.attempt === undefined) return invoke(task, entry, args);
 		return waitWatch.attempt(task, () => invoke(task, entry, args));

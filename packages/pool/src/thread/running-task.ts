@@ -7,6 +7,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import {
 	bareFrame,
+	CHUNK_STREAM,
 	type Clock,
 	type Fence,
 	type Frame,
@@ -125,7 +126,11 @@ export class RunningTask implements CurrentTask {
 	declare workTime: WorkTime | undefined;
 	/** Set only if the call has a `runTimeout`. */
 	declare runTimer: RunTimer | undefined;
-	/** Called when the task is over. Set only for an attempt. */
+	/** True once `currentTask()` has returned this task. The items of a chunk cannot share it then. */
+	declare isSeen: boolean | undefined;
+	/** Set only for a chunk of a map: how often its item was attempted in earlier calls. */
+	declare earlierAttempts: number | undefined;
+	/** Called when the task is over. Set only for an attempt, and for a chunk. */
 	declare ended: (() => void) | undefined;
 	/** The resources of the node that the call holds. Set only for calls to services, because nothing else needs it. */
 	amounts: ResourceAmounts = NOTHING;
@@ -133,7 +138,7 @@ export class RunningTask implements CurrentTask {
 	heir: Heir | undefined = undefined;
 	/** Called when the function has ended, before its call is answered. What it throws is the error of the call. */
 	ending: ((hasFailed: boolean, error: unknown) => Promise<void>) | undefined = undefined;
-	/** Called with each answer of the caller to `tellOfKept`. The frame is valid only until this returns. */
+	/** Called with each answer of the caller to `tellOfKept`, or to a chunk. The frame is valid only until this returns. */
 	answered: ((frame: Frame) => void) | undefined = undefined;
 	/** Settles when the arguments were read. Undefined if they were there at once, and after the task has begun. */
 	reading: Promise<unknown> | undefined = undefined;
@@ -171,7 +176,7 @@ export class RunningTask implements CurrentTask {
 	}
 
 	get attempt(): number {
-		return this.fence?.attempt ?? this.#identity.attempt;
+		return this.fence?.attempt ?? this.#identity.attempt + (this.earlierAttempts ?? 0);
 	}
 
 	get fencingToken(): number | undefined {
@@ -282,7 +287,7 @@ export class RunningTask implements CurrentTask {
 	/** Called with each frame from the caller that belongs to a stream beside the call. */
 	receive(frame: Frame): void {
 		const stream = frameTarget(frame.view, frame.start);
-		if (stream === KEPT_STREAM) this.answered?.(frame);
+		if (stream === KEPT_STREAM || stream === CHUNK_STREAM) this.answered?.(frame);
 		else if (isTelling(stream)) this.#telling?.grant(stream, frameRemaining(frame.view, frame.start));
 		else this.streams?.receive(frame);
 	}

@@ -3,7 +3,7 @@
  * and waits for the outcome.
  */
 import type { ClusterEvent, Membership } from "@skein/cluster";
-import { hashText, type NodeView } from "@skein/kernel";
+import { countThreads, hashText, type NodeView } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { createScheduler, FEWEST_INDEXED } from "@skein/scheduler";
 import { CallLog } from "../call/call-log.js";
@@ -110,7 +110,15 @@ export function createCallerPart(
 	return {
 		dispatcher,
 		log,
-		upcalls: new Upcalls({ dispatcher, node: here.node, planFor, functions, maps, starved: new StarvedCalls(clock) }),
+		upcalls: new Upcalls({
+			dispatcher,
+			node: here.node,
+			planFor,
+			functions,
+			maps,
+			threads: () => countThreads(membership().view),
+			starved: new StarvedCalls(clock),
+		}),
 		onNews(node) {
 			// All nodes are looked at only to find out whether the last such call has ended.
 			if (isAvoided || node === undefined || (node as ChangingNode).avoids) isAvoided = avoidsAny();

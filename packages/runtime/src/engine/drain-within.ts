@@ -18,7 +18,13 @@ const BEFORE_SIGNALS = 0.75;
 /** How many milliseconds services have for their end if there is no time for calls. */
 const CLEAN_UP = 5_000;
 
-export async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise<void> {
+export async function closeEngine(engine: Engine, grace: number, clock: Clock): Promise<void> {
+	engine.membership.broadcast({ kind: "goodbye", reason: "the node is shutting down" });
+	await drainWithin(engine, grace, clock);
+	await engine.close(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
+}
+
+async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise<void> {
 	let isDrained = false;
 	const drained = engine.drain().then(() => {
 		isDrained = true;

@@ -4,6 +4,8 @@
 import {
 	AbortMode,
 	bareFrame,
+	ChunkNews,
+	chunkFrame,
 	copyBytes,
 	encodeSection,
 	encodeStreams,
@@ -19,7 +21,9 @@ import {
 	frameSections,
 	frameSequence,
 	frameTarget,
+	NO_BYTES,
 	type PoolCall,
+	readChunk,
 	SectionTag,
 	SkeinError,
 	setFrameCall,
@@ -40,6 +44,7 @@ import type { PlanOverrides } from "../call/merge-options.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import { planWith } from "../call/prefer-copies.js";
 import { ChildCalls, RelayCall, type Wish } from "../call/relay-call.js";
+import { withChunk } from "../map/chunk-call.js";
 import type { MapList } from "../map/progress-list.js";
 import type { MapReport } from "../map/progress-reports.js";
 import { failedEnd } from "../stream/streamed-call.js";
@@ -56,6 +61,8 @@ export interface UpcallOptions {
 	readonly functions: FunctionTable;
 	readonly maps: MapList | undefined;
 	readonly node: Pick<Node, "description">;
+	/** The number of threads in the cluster. */
+	readonly threads: () => number;
 	readonly planFor: (entry: RegisteredFunction, overrides: PlanOverrides | undefined) => CallPlan;
 }
 
@@ -159,9 +166,22 @@ export class Upcalls {
 		const { bytes, view, start } = frame;
 		const relay = { origin, originCall: frameCall(view, start), onOver: this.#onOver };
 		const entry = this.#entry(origin, frameTarget(view, start));
-		const plan = this.#options.planFor(entry, wish);
+		const plan = this.#withChunk(this.#options.planFor(entry, wish), origin, frame);
 		const streams = placed(frame) ? findStreams(bytes, view, start) : undefined;
 		return new RelayCall(entry, streams === undefined ? plan : withStreams(plan, encodeStreams(streams)), relay);
+	}
+
+	/** A call of a map keeps its section. The map may also ask how many threads it has to keep busy. */
+	#withChunk(plan: CallPlan, origin: UpcallOrigin, frame: Frame): CallPlan {
+		const { bytes, view, start } = frame;
+		const content = placed(frame) ? findSection(bytes, view, start, SectionTag.chunk) : undefined;
+		if (content === undefined) return plan;
+		const chunk = readChunk(content);
+		if (chunk.asksThreads) {
+			const message = { news: ChunkNews.threads, number: this.#options.threads(), bytes: NO_BYTES };
+			origin.send(chunkFrame(FrameKind.items, frameCall(view, start), message));
+		}
+		return withChunk(plan, chunk);
 	}
 
 	readonly #onOver = (call: RelayCall): void => this.#calls.delete(call);

@@ -9,6 +9,7 @@ import { type MapState, ProgressRecord } from "./progress-record.js";
 import { formatLine } from "./progress-text.js";
 
 export interface MapTracker {
+	readonly record: Readonly<Pick<ProgressRecord, "id" | "state" | "total">>;
 	/** Adds `items` that have got their last outcome, of which `failed` are errors. */
 	count(items: number, failed: number): void;
 	/** Sets the number of items, when the input has ended. */
@@ -53,6 +54,7 @@ export function trackMap({ clock, origin, maps }: MapOwner, options: TrackOption
 	const stopLines = progress && !map.hasBar ? printLines(map, realClock) : undefined;
 	maps.onStart(map);
 	return {
+		record: map,
 		count(items, failed) {
 			if (map.state !== "running") return;
 			map.count(items, failed);

@@ -17,10 +17,14 @@ import { parseToleration } from "@skein/scheduler/taint";
 import type { Address, LateAddress } from "../call/address.js";
 import { mergeOptions, type PlanOverrides } from "../call/merge-options.js";
 import type { JoinHandle } from "../call/task-handle.js";
+import type { MapHandle, MapInput, MapOptions, Mappable } from "../map/map-types.js";
 import type { StreamHandle } from "../stream/stream-handle.js";
+import type { GivesValue, Streamed } from "./gives-value.js";
 import type { ArgumentsOf, Arrived } from "./stand-in.js";
 import { stoppedBy } from "./stopped-by.js";
 import type { PlaceVerbs } from "./verbs.js";
+
+export type { GivesValue, Streamed };
 
 /** The object from which all placers inherit. */
 export const verbs: object = {};
@@ -28,19 +32,9 @@ export const verbs: object = {};
 // biome-ignore lint/suspicious/noExplicitAny: any parameter list is inferred here
 export type Spawnable<A extends any[], R> = (...args: A) => R;
 
-/** An async iterable, or an iterator, which a plain `function*` returns. */
-export type Streamed<T, R> = AsyncIterable<T, R, never> | IterableIterator<T, R, never>;
-
 /** A function that returns a stream: a generator, or a function that returns an async iterable. */
 // biome-ignore lint/suspicious/noExplicitAny: any parameter list is inferred here
 export type Streamable<A extends any[], T, R> = (...args: A) => Streamed<T, R> | PromiseLike<Streamed<T, R>>;
-
-/** A function that returns a stream cannot be used with `spawnFn`. */
-export type GivesValue<R> = [Awaited<R>] extends [never]
-	? unknown
-	: Awaited<R> extends Streamed<unknown, unknown>
-		? { readonly "a function that gives a stream is called with spawnStream": never }
-		: unknown;
 
 /** A function and its arguments. */
 // biome-ignore lint/suspicious/noExplicitAny: any parameter list is inferred here
@@ -67,6 +61,7 @@ export interface Spawns {
 		fn: Streamable<A, T, R>,
 		args: ArgumentsOf<A>,
 	): StreamHandle<Arrived<T>, Arrived<R>>;
+	map(overrides: PlanOverrides, fn: unknown, items: unknown, options: unknown): MapHandle<unknown, unknown>;
 	group(
 		overrides: PlanOverrides,
 		members: readonly GroupMember[],
@@ -186,6 +181,8 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 		fn: Streamable<A, T, R>,
 		...args: NoInfer<ArgumentsOf<A>>
 	): StreamHandle<Arrived<T>, Arrived<R>>;
+	/** Like the function `spawnMap`. The options of this placer apply to each item, and its signal aborts the map. */
+	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Arrived<Awaited<R>>>;
 	/**
 	 * Spawns several calls that start either together or not at all, each with the options of this placer. No node runs
 	 * one of them before there is room for all. They wait together, and if one is aborted before they start, the others
@@ -249,6 +246,7 @@ export function createPlacer(words: Spawns, cluster?: Cluster<ClusterSchema>, ov
 			near: ({ node }) => near(node),
 			spawnFn: (fn, ...args) => words.value(overrides, fn, args),
 			spawnStream: (fn, ...args) => words.stream(overrides, fn, args),
+			spawnMap: (fn, items, options) => words.map(overrides, fn, items, options) as never,
 			spawnGroup: (members, strategy) => words.group(overrides, members, strategy) as never,
 		} satisfies OwnWords,
 		verbs,
@@ -265,6 +263,7 @@ function under(signal: AbortSignal, words: Spawns): Spawns {
 	return {
 		value: (overrides, fn, args) => link(words.value(overrides, fn, args)),
 		stream: (overrides, fn, args) => link(words.stream(overrides, fn, args)),
+		map: (...given) => link(words.map(...given)),
 		group: (overrides, members, strategy) => words.group(overrides, members, strategy).map(link),
 		at(to, options) {
 			const there = words.at(to, options);

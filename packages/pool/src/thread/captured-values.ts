@@ -1,0 +1,156 @@
+/**
+ * Keeps the variables that the closure of a map has captured, so that a thread gets and decodes them once.
+ *
+ * A thread does not learn when a map ends. It drops values that were not used for a while, and asks again if it must.
+ */
+import { completeValue, decodeError, decodeValue, takeLate } from "@skein/codec";
+import {
+	CAPTURE_KEY_BYTES,
+	ChunkNews,
+	type Clock,
+	chunkFrame,
+	type Frame,
+	FrameKind,
+	frameKind,
+	NO_BYTES,
+	payloadStart,
+	readChunkFrame,
+	type Timer,
+} from "@skein/kernel";
+import type { RunningTask } from "./running-task.js";
+
+/** Values are dropped after one to two periods without use. */
+const IDLE_PERIOD_MS = 10_000;
+const MAX_KEPT_MAPS = 64;
+/** The limit for the values of all maps but the two that were used last. */
+const MAX_KEPT_BYTES = 64 * 1024 * 1024;
+
+interface Asker {
+	readonly task: RunningTask;
+	readonly entry: { readonly id: string };
+	readonly send: (frame: Frame) => void;
+}
+
+export class Captured {
+	/** Whether the values were checked against the contract of the function. */
+	isChecked = false;
+	isUsed = true;
+	readonly byteLength: number;
+	readonly #values: readonly unknown[];
+	/** The positions of the variables that travel with each call instead. */
+	readonly #gaps: readonly number[];
+
+	constructor(decoded: unknown, byteLength: number) {
+		[this.#values, this.#gaps] = decoded as [unknown[], number[]];
+		this.byteLength = byteLength;
+	}
+
+	/** The arguments of the function. Those of the call fill the gaps, and then comes the item. */
+	join(own: readonly unknown[]): unknown[] {
+		const args = [...this.#values, ...own.slice(this.#gaps.length)];
+		for (const [at, position] of this.#gaps.entries()) args[position] = own[at];
+		return args;
+	}
+}
+
+class CapturedCache {
+	/** The one that was used last comes last. */
+	readonly #kept = new Map<string, Captured>();
+	readonly #loading = new Map<string, Promise<Captured>>();
+	readonly #clock: Clock;
+	#timer: Timer | undefined;
+
+	constructor(clock: Clock) {
+		this.#clock = clock;
+	}
+
+	use(asker: Asker, part: Buffer, run: (captured: Captured) => unknown): unknown {
+		const key = `${part.toString("hex", 0, CAPTURE_KEY_BYTES)} ${asker.entry.id}`;
+		const kept = this.#kept.get(key);
+		if (kept !== undefined) return run(this.#keep(key, kept));
+		const { task } = asker;
+		const inline = part.subarray(CAPTURE_KEY_BYTES);
+		const other = this.#loading.get(key);
+		const loaded = other ?? (inline.length > 0 ? decode(inline) : ask(asker));
+		if (loaded instanceof Captured) return run(this.#keep(key, loaded));
+		task.runTimer?.pause();
+		const resume = (body: () => unknown): unknown => {
+			if (task.aborted) return undefined;
+			task.runTimer?.start();
+			return task.enter(body);
+		};
+		if (other !== undefined) {
+			// If the other task fails, for example because it was aborted, this one tries by itself.
+			const again = (): unknown => resume(() => this.use(asker, part, run));
+			return other.then(again, again);
+		}
+		const loading = loaded.then((captured) => this.#keep(key, captured)).finally(() => this.#loading.delete(key));
+		this.#loading.set(key, loading);
+		return loading.then((captured) => resume(() => run(captured)));
+	}
+
+	#keep(key: string, captured: Captured): Captured {
+		const isNew = !this.#kept.delete(key);
+		this.#kept.set(key, captured);
+		captured.isUsed = true;
+		if (isNew) this.#trim();
+		this.#timer ??= this.#clock.schedule(IDLE_PERIOD_MS, this.#dropUnused);
+		return captured;
+	}
+
+	#trim(): void {
+		let bytes = 0;
+		for (const [at, [key, { byteLength }]] of [...this.#kept].reverse().slice(2).entries()) {
+			if (at < MAX_KEPT_MAPS && bytes + byteLength <= MAX_KEPT_BYTES) bytes += byteLength;
+			else this.#kept.delete(key);
+		}
+	}
+
+	readonly #dropUnused = (): void => {
+		for (const [key, captured] of this.#kept) {
+			if (!captured.isUsed) this.#kept.delete(key);
+			captured.isUsed = false;
+		}
+		this.#timer = this.#kept.size === 0 ? undefined : this.#clock.schedule(IDLE_PERIOD_MS, this.#dropUnused);
+	};
+}
+
+/** By the `send` of their lanes, because the nodes of a test share one thread. */
+const caches = new WeakMap<Asker["send"], CapturedCache>();
+
+/**
+ * Returns what `run` returns, or a promise of it if the values are not here yet.
+ * @param part the captured part of the chunk's section
+ */
+export function withCaptured(asker: Asker, part: Buffer, run: (captured: Captured) => unknown): unknown {
+	const cache = caches.get(asker.send) ?? new CapturedCache(asker.task.clock);
+	caches.set(asker.send, cache);
+	return cache.use(asker, part, run);
+}
+
+function decode(bytes: Uint8Array): Captured | Promise<Captured> {
+	const { length } = bytes;
+	const value = decodeValue(bytes, 0, length);
+	const late = takeLate();
+	if (late === undefined) return new Captured(value, length);
+	return completeValue(value, late).then((whole) => new Captured(whole, length));
+}
+
+function ask({ task, send }: Asker): Promise<Captured> {
+	return new Promise((resolve, reject) => {
+		const { signal } = task;
+		signal.throwIfAborted();
+		signal.addEventListener("abort", () => task.aborted && reject(signal.reason), { once: true });
+		task.answered = (frame) => {
+			task.answered = undefined;
+			const { bytes, view, start, end } = frame;
+			try {
+				if (frameKind(view, start) === FrameKind.endDown) reject(decodeError(bytes, payloadStart(view, start), end));
+				else resolve(task.enter(() => decode(readChunkFrame(frame)?.bytes ?? NO_BYTES)));
+			} catch (error) {
+				reject(error);
+			}
+		};
+		send(chunkFrame(FrameKind.items, task.call, { news: ChunkNews.captured, number: 0, bytes: NO_BYTES }));
+	});
+}

@@ -1,0 +1,46 @@
+/** Compiles the plans of calls for one configuration, and keeps them. */
+import type { DistributedOptions } from "@skein/kernel";
+import type { RegisteredFunction } from "@skein/registry";
+import { type CallPlan, compilePlan, withFence } from "./call-plan.js";
+import type { PlanOverrides } from "./merge-options.js";
+
+export class KnownPlans {
+	/** The options of functions in the configuration, by their ids. */
+	readonly configured: Readonly<Record<string, DistributedOptions>>;
+	readonly #plans = new WeakMap<RegisteredFunction, WeakMap<PlanOverrides, CallPlan>>();
+	/** The plans without further options, by the index of the function. */
+	readonly #defaults: { readonly entry: RegisteredFunction; readonly plan: CallPlan }[] = [];
+
+	constructor(configured: Readonly<Record<string, DistributedOptions>>) {
+		this.configured = configured;
+	}
+
+	/** A plan that is not kept. */
+	compile(entry: RegisteredFunction, overrides: PlanOverrides): CallPlan {
+		return compilePlan(entry, this.configured[entry.id], overrides);
+	}
+
+	default(entry: RegisteredFunction): CallPlan {
+		const known = this.#defaults[entry.index];
+		// A function that was registered again has another entry.
+		if (known?.entry === entry) return known.plan;
+		const plan = compilePlan(entry, this.configured[entry.id]);
+		this.#defaults[entry.index] = { entry, plan };
+		return plan;
+	}
+
+	with(entry: RegisteredFunction, overrides: PlanOverrides): CallPlan {
+		if (overrides.fence !== undefined) return withFence(this.default(entry), overrides.fence, overrides);
+		let plans = this.#plans.get(entry);
+		if (plans === undefined) {
+			plans = new WeakMap();
+			this.#plans.set(entry, plans);
+		}
+		let plan = plans.get(overrides);
+		if (plan === undefined) {
+			plan = this.compile(entry, overrides);
+			plans.set(overrides, plan);
+		}
+		return plan;
+	}
+}

@@ -1,0 +1,58 @@
+/** Encodes the variables that the closure of a map has captured, once, when the map starts. */
+import { ByteWriter, encodeValue, findValueKind, objectsIn, ValueNotReady } from "@skein/codec";
+import { CAPTURE_KEY_BYTES, NO_BYTES } from "@skein/kernel";
+
+/** Up to this size the encoded values travel with each chunk, which saves each thread a round trip. */
+const MAX_INLINE_BYTES = 1024;
+
+export interface CapturedVariables {
+	/** The variables that are arguments of each call. */
+	readonly args: readonly unknown[];
+	/** What the section of each chunk says about the others. Empty if there are none. */
+	readonly part: Uint8Array;
+	/** The answer to a thread that asks for them. */
+	readonly encoded: Uint8Array;
+}
+
+export const asArguments = (args: readonly unknown[]): CapturedVariables => ({
+	args,
+	part: NO_BYTES,
+	encoded: NO_BYTES,
+});
+
+/** @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
+export function encodeCaptured(captured: readonly unknown[]): CapturedVariables {
+	const gaps = [...captured.keys()].filter((at) => hasReference(captured[at]));
+	if (captured.every((value, at) => gaps.includes(at) || isSmall(value))) return asArguments(captured);
+	const writer = new ByteWriter(MAX_INLINE_BYTES);
+	const values = captured.map((value, at) => (gaps.includes(at) ? undefined : value));
+	try {
+		encodeValue(writer, [values, gaps], "the captured variables");
+	} catch (error) {
+		if (ValueNotReady.in(error) !== undefined) return asArguments(captured);
+		// This gives the error a path that begins at the variable.
+		for (const [at, value] of values.entries()) encodeValue(new ByteWriter(), value, `captured variable ${at + 1}`);
+		throw error;
+	}
+	const encoded = writer.bytes.subarray(0, writer.position);
+	// Nobody can guess the key, and so use the values of another caller.
+	const key = crypto.getRandomValues(new Uint8Array(CAPTURE_KEY_BYTES));
+	const part = encoded.length > MAX_INLINE_BYTES ? key : Buffer.concat([key, encoded]);
+	return { args: gaps.map((at) => captured[at]), part, encoded };
+}
+
+/** Whether the value cannot change, and is shorter than what would stand for it. */
+const isSmall = (value: unknown): boolean =>
+	typeof value === "string" ? value.length < 64 : value == null || ["number", "boolean"].includes(typeof value);
+
+/** Shared values, actors, channels and shared memory decide where a call runs, and must live as long as it does. */
+function hasReference(value: unknown): boolean {
+	if (typeof value === "function") return findValueKind(value) !== undefined;
+	for (const object of objectsIn(value)) {
+		const prototype: unknown = Object.getPrototypeOf(object);
+		if (prototype === Object.prototype || prototype === Array.prototype) continue;
+		const { buffer = object } = object as { readonly buffer?: unknown };
+		if (buffer instanceof SharedArrayBuffer || findValueKind(object) !== undefined) return true;
+	}
+	return false;
+}

@@ -1,0 +1,189 @@
+/** Turns items of a map into a call: it packs those that can travel together, and chooses the plan. */
+import { unmark, ValueNotReady, ValuePacker } from "@skein/codec";
+import { type FunctionCodec, genericCodec } from "@skein/codec/typed";
+import { type ChunkMessage, exploreWatch, NO_BYTES } from "@skein/kernel";
+import type { RegisteredFunction } from "@skein/registry";
+import type { CallPlan } from "../call/call-plan.js";
+import { joinStacks } from "../call/join-stacks.js";
+import type { PlanOverrides } from "../call/merge-options.js";
+import { createHandle, type JoinHandle } from "../call/task-handle.js";
+import type { Caller } from "../caller.js";
+import { copyArguments } from "../kept/call-arguments.js";
+import { findArgumentStreams } from "../stream/streamed-call.js";
+import { asArguments, type CapturedVariables, encodeCaptured } from "./captured-variables.js";
+import { ChunkCall } from "./chunk-call.js";
+import type { MapPacer } from "./map-pacer.js";
+
+/** The most bytes of the further items of a chunk. A larger frame could not move between threads. */
+const MAX_PACKED_BYTES = 12 * 1024;
+/** How often a lost item of an idempotent function is retried, if `retries` is not set. */
+const DEFAULT_RETRIES = 2;
+/** A task asks its node for the number of threads at most this often. */
+const THREADS_INTERVAL_MS = 100;
+
+/** What a map needs of its spawner. */
+export interface MapHost {
+	readonly caller: Caller;
+	readonly entry: RegisteredFunction;
+	readonly captured: readonly unknown[];
+	/** The options of `place()`. */
+	readonly overrides: PlanOverrides | undefined;
+	/** Where the program started the map. */
+	readonly site: { stack?: string };
+	planWith(overrides: PlanOverrides | undefined): CallPlan;
+	/** Undefined if neither the function, nor the configuration, nor `place()` sets `retries`. */
+	statedRetries(): number | undefined;
+	/** Makes an ordinary call. */
+	spawn(overrides: PlanOverrides | undefined, args: unknown[]): JoinHandle<unknown>;
+}
+
+export interface SentChunk {
+	readonly handle: JoinHandle<unknown>;
+	/** Undefined for an ordinary call. */
+	readonly call: ChunkCall | undefined;
+}
+
+export class ChunkSender {
+	/** The answer to a thread that asks for the captured variables. */
+	readonly encodedVariables: Uint8Array;
+	#captured: CapturedVariables;
+	readonly #host: MapHost;
+	readonly #pacer: MapPacer;
+	readonly #omitsItem: boolean;
+	readonly #overrides = new Map<number, PlanOverrides>();
+	#entry: RegisteredFunction;
+	#packer: ValuePacker | undefined;
+	#isSupported = true;
+	#askedAt = Number.NEGATIVE_INFINITY;
+	/** The encoded size of the arguments of the last call. */
+	#argumentBytes = 0;
+
+	/** @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT for a captured variable */
+	constructor(host: MapHost, pacer: MapPacer) {
+		const { entry, captured } = host;
+		this.#host = host;
+		this.#pacer = pacer;
+		this.#captured = encodeCaptured(captured);
+		this.encodedVariables = this.#captured.encoded;
+		this.#entry = this.#measuredEntry();
+		// TypeScript accepts a function without parameters here, but its contract would refuse an argument.
+		const check = entry.codec.generated?.checkArguments;
+		const skip = Number.POSITIVE_INFINITY;
+		this.#omitsItem = check?.([...captured, undefined], skip)?.argument === 0 && check(captured, skip) === undefined;
+	}
+
+	/** False if each item needs a call of its own. A call has one timer, and is preempted as a whole. */
+	get allowsChunks(): boolean {
+		const { timeout, runTimeout, request } = this.#plan;
+		return this.#isSupported && timeout === 0 && runTimeout === 0 && request.preemptible !== true;
+	}
+
+	get isIdempotent(): boolean {
+		return this.#plan.idempotent;
+	}
+
+	get retries(): number {
+		return this.isIdempotent ? (this.#host.statedRetries() ?? DEFAULT_RETRIES) : 0;
+	}
+
+	/** From now on it makes only calls that every release understands. */
+	sendSingly(): void {
+		this.#isSupported = false;
+		this.#captured = asArguments(this.#host.captured);
+		this.#entry = this.#measuredEntry();
+	}
+
+	/** Returns how many of the first items can share a call, at least 1. `send` must follow. */
+	pack(items: readonly unknown[]): number {
+		this.#packer?.clear();
+		if (items.length === 1) return 1;
+		this.#packer ??= new ValuePacker(MAX_PACKED_BYTES);
+		const packer = this.#packer;
+		// Only plain data is certain not to fail the others, and to be there if it has to be sent again.
+		const isPlain = this.#omitsItem || packer.add(items[0]);
+		packer.clear();
+		for (let at = 1; isPlain && at < items.length && packer.add(this.#omitsItem ? undefined : items[at]); ) at += 1;
+		return 1 + packer.count;
+	}
+
+	/** @throws what `spawnFn` throws for the first item, before anything is sent */
+	send(first: unknown, attempts: number, onMessage: (message: ChunkMessage) => void): SentChunk {
+		const { caller, site } = this.#host;
+		const items = this.#packer?.bytes() ?? NO_BYTES;
+		const overrides = this.#overridesFor(items.length > 0 ? undefined : attempts);
+		const { budget } = this.#pacer;
+		const asksThreads = caller.threads === undefined && this.#isTimeToAsk();
+		const section = { attempts, budget, omitsItem: this.#omitsItem, asksThreads, captured: this.#captured.part, items };
+		const plan = this.#host.planWith(overrides);
+		const call = new ChunkCall({ entry: this.#entry, plan, section, caller, site, onMessage });
+		const handle = createHandle<unknown>(caller, call);
+		const item = this.#omitsItem ? [] : [first];
+		const args = [...this.#captured.args, ...item];
+		try {
+			caller.start(call, args);
+			this.#pacer.sentBytes((this.#argumentBytes + items.length) / (1 + (this.#packer?.count ?? 0)));
+		} catch (error) {
+			if (ValueNotReady.in(error) !== undefined) caller.begin!(call as never, copyArguments(args));
+			else if (findArgumentStreams(item) !== undefined) {
+				return { handle: this.#host.spawn(overrides, [...this.#host.captured, first]), call: undefined };
+			} else {
+				unmark(item);
+				throw joinStacks(error, site, this.#entry.id);
+			}
+		}
+		exploreWatch.spawned?.(call);
+		return { handle, call };
+	}
+
+	get #plan(): CallPlan {
+		return this.#host.planWith(this.#host.overrides);
+	}
+
+	#isTimeToAsk(): boolean {
+		const now = this.#host.caller.clock.now();
+		if (now < this.#askedAt + THREADS_INTERVAL_MS) return false;
+		this.#askedAt = now;
+		return true;
+	}
+
+	/**
+	 * The dispatcher retries a single item. It must not repeat several, because some of them may have been handed back.
+	 * @param attempts undefined for several items
+	 */
+	#overridesFor(attempts: number | undefined): PlanOverrides | undefined {
+		const { overrides } = this.#host;
+		if (!this.isIdempotent) return overrides;
+		const key = attempts ?? -1;
+		let own = this.#overrides.get(key);
+		if (own === undefined) {
+			const retries = attempts === undefined ? 0 : Math.max(0, this.retries - attempts);
+			own = { ...overrides, retries, idempotent: attempts !== undefined };
+			this.#overrides.set(key, own);
+		}
+		return own;
+	}
+
+	/** The function with a codec that notes sizes. Arguments without all captured variables do not fit the contract. */
+	#measuredEntry(): RegisteredFunction {
+		const { entry } = this.#host;
+		const encoder = this.#captured.part.length === 0 ? entry.codec : genericCodec;
+		const codec: FunctionCodec = {
+			...entry.codec,
+			encodeArguments: (writer, args) => {
+				const { position } = writer;
+				const isTyped = encoder.encodeArguments(writer, args);
+				this.#argumentBytes = writer.position - position + sizeOf(writer.attachments);
+				return isTyped;
+			},
+			decodeResult: (range, isTyped) => {
+				this.#pacer.receivedBytes(range.end - range.start + sizeOf(range.attachments));
+				return entry.codec.decodeResult(range, isTyped);
+			},
+		};
+		return { ...entry, codec };
+	}
+}
+
+/** Shared memory is not copied, so it does not count. */
+const sizeOf = (buffers: readonly { readonly byteLength: number }[] = []): number =>
+	buffers.reduce((sum, buffer) => sum + (buffer instanceof SharedArrayBuffer ? 0 : (buffer.byteLength ?? 0)), 0);

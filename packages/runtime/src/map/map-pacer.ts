@@ -1,0 +1,116 @@
+/** Decides from measurements how large the chunks of a map are, how many are in flight, and how far it runs ahead of its reader. */
+import type { MapOptions } from "./map-types.js";
+
+/** How long a chunk should take. A call then costs about 2 % of its work. */
+const TARGET_MS = 1;
+/** After this time a thread hands back the items that have not started. */
+const BUDGET_MS = 4;
+const BUDGET_OF_FIXED_CHUNK_MS = 100;
+const GROWTH = 4;
+const MAX_SHRINKING = 8;
+const MAX_CHUNK_ITEMS = 4_096;
+/** After a chunk whose items could not share a call, the size stays for this many chunks. */
+const CHUNKS_BEFORE_GROWTH = 32;
+/** How much work is in flight for each thread, so that it is busy while the caller's event loop is delayed. */
+const WORK_PER_THREAD_MS = 8;
+const MIN_CALLS_PER_THREAD = 2;
+const MAX_CALLS_PER_THREAD = 64;
+/** The default limit for items that are waiting for something. */
+const MAX_WAITING_ITEMS = 1_024;
+/** The limits for items that were pulled and whose results were not read. They grow with what the reader has read. */
+const AHEAD = { ofBusyReader: 64, ofNoReader: 1_024, ofWaitingReader: 4_096, max: 32_768 };
+/** The limit for the encoded items and results that a map holds, unless the threads would then be idle. */
+const MAX_BYTES = 64 * 1024 * 1024;
+/** The weight of a new measurement in a mean. */
+const WEIGHT = 0.25;
+
+export type ReaderState = "ofBusyReader" | "ofNoReader" | "ofWaitingReader";
+
+export class MapPacer {
+	/** The number of threads in the cluster, as far as it is known. */
+	threads = 1;
+	/** False if each item needs a call of its own. */
+	allowsChunks = true;
+	readonly budget: number;
+	readonly #concurrency: number | undefined;
+	readonly #fixedSize: number | undefined;
+	#size: number;
+	#chunksBeforeGrowth = 0;
+	#callMs: number | undefined;
+	#itemBytes = 0;
+	#resultBytes = 0;
+
+	constructor({ concurrency, chunk }: MapOptions) {
+		this.#concurrency = concurrency;
+		this.#fixedSize = chunk;
+		this.#size = chunk ?? 1;
+		this.budget = chunk === undefined ? BUDGET_MS : BUDGET_OF_FIXED_CHUNK_MS;
+	}
+
+	/** @param left how many items have not been sent, if that is known */
+	chunkSize(left = Number.POSITIVE_INFINITY): number {
+		if (!this.allowsChunks) return 1;
+		const concurrency = this.#concurrency ?? Number.POSITIVE_INFINITY;
+		if (this.#fixedSize !== undefined) return Math.min(this.#size, concurrency);
+		// Near the end the chunks shrink, so that the threads finish together.
+		const nearEnd = Math.max(left / this.#minCalls, this.#size / MAX_SHRINKING);
+		return Math.ceil(Math.min(this.#size, nearEnd, concurrency / this.#minCalls));
+	}
+
+	/** How many further items may be in flight. */
+	room(inFlight: { readonly calls: number; readonly waiting: number; readonly items: number }): number {
+		const { calls, waiting, items } = inFlight;
+		const perThread = Math.min(Math.ceil(WORK_PER_THREAD_MS / (this.#callMs ?? Infinity)), MAX_CALLS_PER_THREAD);
+		if (calls - waiting >= Math.max(this.#minCalls, perThread * this.threads)) return 0;
+		if (this.#concurrency === undefined && waiting >= Math.max(MAX_WAITING_ITEMS, this.#minCalls)) return 0;
+		// The bytes of items that are waiting count only against the default limit, because they may wait for each other.
+		const held = this.#concurrency === undefined ? items : items - waiting;
+		if (calls >= this.#minCalls && held * this.#itemBytes > MAX_BYTES) return 0;
+		return (this.#concurrency ?? Number.POSITIVE_INFINITY) - items;
+	}
+
+	/** How many items may have been pulled whose results were not read. */
+	ahead(reader: ReaderState, read: number): number {
+		const byCount = Math.min(Math.max(AHEAD[reader], read), AHEAD.max);
+		const byBytes = Math.floor(MAX_BYTES / (this.#itemBytes + this.#resultBytes));
+		if (this.#concurrency !== undefined && this.#concurrency !== Infinity) return 2 * this.#concurrency;
+		return Math.max(Math.min(byCount, byBytes), 2 * this.#minCalls);
+	}
+
+	/** Called when a thread has run this many items of a chunk in this time. */
+	ran(items: number, milliseconds: number): void {
+		const mayGrow = --this.#chunksBeforeGrowth < 0;
+		// Larger chunks are better than many calls.
+		const isGrowing = mayGrow && this.allowsChunks && this.#fixedSize === undefined;
+		this.tookTime(isGrowing ? Math.max(milliseconds, TARGET_MS) : milliseconds);
+		const limit = mayGrow ? Math.max(this.#size, GROWTH * items) : this.#size;
+		const target = this.#fixedSize === undefined ? TARGET_MS : this.budget;
+		const fitting = Math.floor((target * items) / milliseconds);
+		this.#size = Math.max(1, Math.min(limit, fitting, this.#fixedSize ?? MAX_CHUNK_ITEMS));
+	}
+
+	/** Called when only this many items could share a call. */
+	cut(items: number): void {
+		this.#size = items;
+		this.#chunksBeforeGrowth = CHUNKS_BEFORE_GROWTH;
+	}
+
+	tookTime(milliseconds: number): void {
+		this.#callMs = mean(this.#callMs, milliseconds);
+	}
+
+	sentBytes(perItem: number): void {
+		this.#itemBytes = mean(this.#itemBytes || undefined, perItem);
+	}
+
+	receivedBytes(perItem: number): void {
+		this.#resultBytes = mean(this.#resultBytes || undefined, perItem);
+	}
+
+	get #minCalls(): number {
+		return MIN_CALLS_PER_THREAD * this.threads;
+	}
+}
+
+const mean = (before: number | undefined, value: number): number =>
+	before === undefined ? value : before + WEIGHT * (value - before);

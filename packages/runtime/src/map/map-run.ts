@@ -1,0 +1,171 @@
+/**
+ * Moves the items of a map from its input into chunks, as fast as the threads and the reader take them.
+ *
+ * R1  items that were handed back go first, in the order of their indexes, however far the reader is. An ordered reader
+ *     may be waiting for them.
+ * R2  all calls are made, and all items pulled, in the async context in which the map was started: its task, trace and
+ *     `AsyncLocalStorage` values.
+ */
+import { AsyncResource } from "node:async_hooks";
+import { atTurnEnd, isSkeinError, KeepAlive } from "@skein/kernel";
+import { findCurrentTask } from "@skein/pool/thread";
+import type { MapHost } from "./chunk-sender.js";
+import { ChunksInFlight, type EndedItems, type ItemRange } from "./chunks-in-flight.js";
+import { MapPacer } from "./map-pacer.js";
+import { type MapSource, openSource } from "./map-source.js";
+import type { MapOptions } from "./map-types.js";
+
+export interface RunOwner {
+	/** How many items may have been pulled in all, by now. */
+	pullLimit(): number;
+	ended(items: EndedItems): void;
+	/** Called when no further item can run, because the runtime was shut down or the task that runs the map has to end. */
+	cancelled(error: unknown): void;
+	/** Called after each attempt to send more. */
+	pumped(): void;
+}
+
+export class MapRun {
+	/** The number of items that were taken from the input. */
+	pulled = 0;
+	readonly source: MapSource;
+	readonly pacer: MapPacer;
+	readonly #host: MapHost;
+	readonly #owner: RunOwner;
+	readonly #chunks: ChunksInFlight;
+	readonly #context = new AsyncResource("skein.map");
+	readonly #parent = findCurrentTask();
+	/** Holds the process until the runtime has started. After that the calls do. */
+	#alive: KeepAlive | undefined;
+	/** The items that were handed back. The lowest index comes last. */
+	#queue: ItemRange[] = [];
+	/** No item from this index on is started. */
+	#end = Number.POSITIVE_INFINITY;
+	#isScheduled = false;
+	#closing: Promise<void> | undefined;
+
+	constructor(host: MapHost, { input, options }: { input: object; options: MapOptions }, owner: RunOwner) {
+		this.#host = host;
+		this.#owner = owner;
+		this.pacer = new MapPacer(options);
+		this.#chunks = new ChunksInFlight(host, this.pacer, {
+			ended: (items) => this.#ended(items),
+			handedBack: (range) => this.#handedBack(range),
+			changed: this.pump,
+		});
+		this.source = openSource(input, host.caller.clock, this.pump);
+		host.caller.threadWatchers?.add(this.pump);
+		this.pump();
+	}
+
+	/** True if every item that was pulled has an outcome, or was given up. */
+	get isIdle(): boolean {
+		return this.#chunks.calls === 0 && this.#queue.length === 0;
+	}
+
+	/** Sends what there is room for, at the end of this turn. */
+	readonly pump = (): void => {
+		if (this.#isScheduled) return;
+		this.#isScheduled = true;
+		atTurnEnd(this.#pumpInContext);
+	};
+
+	/** Pulls the rest of an input that is an array. */
+	pullRest(): ItemRange {
+		const range = { from: this.pulled, items: this.source.take(this.source.total! - this.pulled), attempts: 0 };
+		this.pulled += range.items.length;
+		return range;
+	}
+
+	/** Gives up the items from this index on, and pulls no more. Returns those of them that were pulled and have no outcome. */
+	stopFrom(index: number): ItemRange[] {
+		this.#end = Math.min(this.#end, index);
+		this.release();
+		if (this.#closing === undefined) {
+			this.#closing = this.#context.runInAsyncScope(() => this.source.close());
+			// Whoever waits for `inputClosed` gets the error.
+			this.#closing.catch(() => undefined);
+		}
+		const queued = this.#queue.filter(({ from }) => from >= index);
+		this.#queue = this.#queue.filter(({ from }) => from < index);
+		return [...this.#chunks.abortFrom(index), ...queued];
+	}
+
+	/** Rejects with the error of the input's `return`. */
+	async inputClosed(): Promise<void> {
+		await this.#closing;
+	}
+
+	tasksStopped(): Promise<void> {
+		return this.#chunks.stopped();
+	}
+
+	/** Called when nothing more is pulled. */
+	release(): void {
+		this.#host.caller.threadWatchers?.delete(this.pump);
+		this.#alive?.close();
+	}
+
+	readonly #pumpInContext = (): void => {
+		this.#isScheduled = false;
+		this.#context.runInAsyncScope(this.#pumpNow, this);
+	};
+
+	#pumpNow(): void {
+		const { caller } = this.#host;
+		const threads = caller.threads === undefined ? this.pacer.threads : caller.threads();
+		if (threads === undefined) {
+			// The configuration may set options of the function, which decide how its items are sent.
+			if (this.#closing === undefined && !this.source.isEnded) this.#alive ??= new KeepAlive();
+			this.#alive?.hold();
+		} else {
+			this.#alive?.close();
+			this.pacer.threads = Math.max(1, threads);
+			this.pacer.allowsChunks = this.#chunks.sender.allowsChunks;
+			for (let range = this.#next(); range !== undefined; range = this.#next()) this.#chunks.send(range);
+		}
+		this.#owner.pumped();
+	}
+
+	/** The items of the next chunk. Undefined if there are none, or if there is no room for them. */
+	#next(): ItemRange | undefined {
+		const { source, pacer } = this;
+		const room = pacer.room(this.#chunks);
+		if (room <= 0) return undefined;
+		const queued = this.#queue.pop();
+		const left = source.total === undefined ? undefined : source.total - this.pulled + (queued?.items.length ?? 0);
+		const size = Math.min(pacer.chunkSize(left), room);
+		// Lost items are retried one by one, so that an item that ends its thread does not use up the retries of others.
+		if (queued !== undefined) return this.#takeFirst(queued, queued.attempts > 0 ? 1 : size);
+		const count = Math.min(size, this.#owner.pullLimit() - this.pulled);
+		if (count <= 0 || source.isEnded || this.#closing !== undefined) return undefined;
+		const range = { from: this.pulled, items: source.take(count), attempts: 0 };
+		// The input may have aborted the map.
+		if (range.items.length === 0 || this.#closing !== undefined) return undefined;
+		this.pulled += range.items.length;
+		return range;
+	}
+
+	#takeFirst(range: ItemRange, count: number): ItemRange {
+		const { from, items, attempts } = range;
+		if (items.length <= count) return range;
+		this.#queue.push({ from: from + count, items: items.slice(count), attempts });
+		return { from, items: items.slice(0, count), attempts };
+	}
+
+	#handedBack(range: ItemRange): void {
+		if (range.from >= this.#end) return;
+		this.#queue.splice(this.#queue.findLastIndex(({ from }) => from > range.from) + 1, 0, range);
+	}
+
+	#ended(items: EndedItems): void {
+		if (items.from >= this.#end) return;
+		this.#owner.ended(items);
+		if (items.failure?.status !== "cancelled") return;
+		const { error } = items.failure;
+		const parent = this.#parent;
+		const isParentOver =
+			parent !== undefined && (parent.aborted || (!parent.isOver && parent.left(parent.clock.now()) <= 0));
+		if (isParentOver || isSkeinError((error as Error).cause, "SKEIN_RUNTIME_CLOSED")) this.#owner.cancelled(error);
+	}
+}
