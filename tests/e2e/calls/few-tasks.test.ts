@@ -9,8 +9,11 @@ import {
 	descendWithMuch,
 	fewAtOnce,
 	holdMuch,
+	keepBusy,
 	manyAtOnce,
 	meet,
+	pollForAll,
+	readThenCompute,
 	stopChurning,
 	useTable,
 } from "../fixtures/few-tasks.js";
@@ -87,6 +90,36 @@ describe("tasks for which nobody has set a number", () => {
 		runtime = await createRuntime({ pool: { threads: 1 } });
 		// If they counted, only the pauses of five seconds would let further ones begin, and this needs four of them.
 		expect(await runtime.place().withTimeout("19s").spawnFn(descendWithMuch, 50)).toBe(50);
+	});
+});
+
+describe("a thread starts only as many tasks as keep it busy", () => {
+	it("so the calls after a task that blocks it go to another thread", async () => {
+		runtime = await createRuntime({ pool: { threads: 2 } });
+		const gate = new Int32Array(new SharedArrayBuffer(4));
+		const quick = (): PromiseLike<void> => runtime.spawnFn(readThenCompute, undefined);
+		await runtime.warmUp(readThenCompute);
+		await Promise.all(Array.from({ length: 20 }, quick));
+		const before = Array.from({ length: 10 }, quick);
+		const blocker = runtime.spawnFn(readThenCompute, gate);
+		const calls = [...before, ...Array.from({ length: 190 }, quick)];
+		let done = 0;
+		for (const call of calls) void call.then(() => (done += 1));
+		try {
+			// Without a limit, the blocked thread has started half of them. On a loaded machine, the limit is above 4.
+			await expect.poll(() => done, { timeout: 20_000 }).toBeGreaterThanOrEqual(170);
+		} finally {
+			Atomics.store(gate, 0, 1);
+			Atomics.notify(gate, 0);
+		}
+		await Promise.all([blocker, ...calls]);
+	});
+
+	it("but all that poll for each other, beside a timer that keeps it busy", async () => {
+		runtime = await createRuntime({ pool: { threads: 1 } });
+		await runtime.spawnFn(keepBusy);
+		const calls = Array.from({ length: 50 }, () => runtime.place().withTimeout("25s").spawnFn(pollForAll, 50));
+		expect(await Promise.all(calls)).toEqual(calls.map(() => 50));
 	});
 });
 

@@ -49,6 +49,8 @@ export interface PoolCall {
 	isKept?: boolean;
 	/** It is true if its task has said that it holds large values. */
 	hasHeld?: boolean;
+	/** Set when its task first awaits something, if it counts against an adaptive limit of its thread. */
+	epoch?: number;
 	/** How many threads have ended that had the call and had not started it. */
 	returns?: number;
 	/** The position of the call's frame in the lane, while the frame may still be taken back. */

@@ -45,7 +45,7 @@ export interface DistributedOptions {
 	readonly stopGrace?: Duration;
 	/**
 	 * How many tasks of this function may be in flight in one thread, at least 1. Tasks that wait for another call, an
-	 * actor, a channel, a lock or a sleep do not count. Default: adaptive, lower for tasks that hold more memory.
+	 * actor, a channel, a lock or a sleep do not count. Default: adaptive, lower for tasks that compute or hold much memory.
 	 */
 	readonly tasks?: number;
 	/** How often a call is retried after its node or thread was lost. Needs `idempotent`. Default: 0. */

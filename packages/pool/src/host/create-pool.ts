@@ -8,7 +8,7 @@
  * This file connects the parts: `OpenCalls`, `QueuedCalls`, `LaneBalancer`, `LaneSupervisor` and `OverdueTasks`.
  *
  * P1  a lane is given a call only while its backlog is under BACKLOG microseconds and fewer than LANE_LIMIT calls run
- *     in it.
+ *     in it. An asynchronous function also has an adaptive limit in each lane (`AdaptiveLimits`).
  * P2  every submitted call is answered exactly once.
  * P3  a call that no thread has started is never delayed by a busy thread while another one is idle: the idle thread
  *     gets half of the calls that the busy one has not started, as far as it has places for their tasks.
@@ -55,8 +55,8 @@ export interface PoolOptions extends SupervisorOptions {
 	/** The clock of `runTimeout`. Default: `clock`. */
 	readonly callClock?: Clock;
 	readonly random: Random;
-	/** Whether the memory of tasks decides how many are under way, where no number is set (`MemoryLimits`). */
-	readonly watchesMemory?: boolean;
+	/** Whether load and memory decide how many tasks a thread starts, where no number is set (`AdaptiveLimits`, `MemoryLimits`). */
+	readonly adaptsLimits?: boolean;
 }
 
 export interface PoolOfThreads extends Pool {
@@ -236,6 +236,7 @@ class ThreadPool implements PoolOfThreads {
 		const { table, runTimeouts } = this.#calls;
 		return new Lane(drawOrigin(this.#options.random), {
 			memory: this.#queued.memory,
+			adaptive: this.#queued.adaptive,
 			runTimeouts,
 			function: (index) => this.#owner.function(index),
 			classModules: this.#owner.classModules ?? new Set(),
@@ -246,6 +247,7 @@ class ThreadPool implements PoolOfThreads {
 			onPreloaded: (lane, reply) => this.#lanes.onPreloaded(lane, reply),
 			onFull: (lane) => this.#lanes.onFull(lane),
 			onTurn: (lane) => this.#onTurn(lane),
+			beforeSkip: () => this.#queued.flush(),
 		});
 	}
 

@@ -12,7 +12,7 @@ import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
 import type { Lane } from "./lane.js";
 
 /** Chooses among the lanes that have a place for a task of this call's function. */
-type PickLane = (call: PoolCall) => Lane | undefined;
+type PickLane = (call: PoolCall, frame: Frame) => Lane | undefined;
 
 export class FewTasks {
 	/** The calls that wait, by the index of their function. */
@@ -58,8 +58,8 @@ export class FewTasks {
 
 	#send(queue: CallQueue): void {
 		for (let call = queue.peek(); call !== undefined; call = queue.peek()) {
-			const lane = this.#pick(call);
 			const frame = queue.frame();
+			const lane = this.#pick(call, frame);
 			if (lane?.fits(frame) !== true) return;
 			queue.shift();
 			leaveQueue(call, frame, this.#clock);

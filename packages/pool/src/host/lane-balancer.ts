@@ -45,6 +45,7 @@ export class LaneBalancer {
 
 	/** Called when everything that the lane's thread has sent so far was processed. */
 	onTurn(lane: Lane): void {
+		this.#options.queued.adaptive?.sample(lane);
 		this.#pump();
 		this.watch.turn();
 		const { lanes } = this.#options.queued;

@@ -18,35 +18,32 @@ import {
 	frameKind,
 	frameRemaining,
 	frameTarget,
-	nextTurn,
 	type PoolCall,
 	type SkeinError,
 	setFrameCall,
 	TaskNews,
 	type UpcallOrigin,
 } from "@skein/kernel";
-import type { LaneMessage } from "../frame-receiver.js";
-import { FrameReceiver } from "../frame-receiver.js";
 import { FrameSender } from "../frame-sender.js";
 import type { LaneEnds, MemoryAnswer, PreloadReply, PreloadRequest } from "../lane-messages.js";
 import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "../lane-messages.js";
 import { LanePrograms } from "../program-tree.js";
 import { RequireGuard } from "../require-guard.js";
 import { allocateRing, openRing, WORD } from "../ring/ring-memory.js";
-import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
+import type { AdaptiveLimits } from "./adaptive-limits.js";
 import { LaneBooks, wishToKeep } from "./lane-books.js";
 import type { MemoryLimits } from "./memory-limits.js";
+import { ReplyReader } from "./reply-reader.js";
 import type { RunTimeouts } from "./run-timeouts.js";
 import { type TakeCall, UnstartedFrames } from "./unstarted-frames.js";
 
-/** How many frames are read in one turn of the event loop, so that timers and sockets are served too. */
-const MOST = 4_096;
 /** After this many bytes of calls, a thread that is awake can begin before the turn is over. */
 const SHOW_AT = 4 * 1024;
 
 export interface LaneOwner {
 	readonly memory: MemoryLimits;
+	readonly adaptive: AdaptiveLimits | undefined;
 	readonly runTimeouts: RunTimeouts;
 	function(index: number): FunctionSource;
 	readonly classModules: ReadonlySet<string>;
@@ -60,6 +57,8 @@ export interface LaneOwner {
 	onFull(lane: Lane): void;
 	/** Called when everything that the thread has sent so far was processed. */
 	onTurn(lane: Lane): void;
+	/** Called before the thread is told that a test skips time. */
+	beforeSkip(): void;
 }
 
 export class Lane extends LaneBooks implements UpcallOrigin {
@@ -76,13 +75,17 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	readonly #sender: FrameSender;
 	readonly ring: RingWriter;
 	readonly #unstarted: UnstartedFrames;
-	readonly #replies: RingReader;
-	readonly #frames: FrameReceiver;
+	readonly #replies: ReplyReader;
+	/** Processes what the thread has sent. */
+	readonly look: () => void;
 	/** For each function that the thread knows, with how many class modules it was defined. */
 	readonly #sentFunctions: (number | undefined)[] = [];
 	readonly #upcallFunctions: FunctionSource[] = [];
 	/** Moves the thread's clock with that of this one. */
-	readonly #unfollow = followCallTime((skipped) => this.#sender.send(encodeJsonFrame(FrameKind.control, skipped)));
+	readonly #unfollow = followCallTime((skipped) => {
+		this.#owner.beforeSkip();
+		this.#sender.send(encodeJsonFrame(FrameKind.control, skipped));
+	});
 	readonly #programs = new LanePrograms();
 	isKilled = false;
 	/** Why the node has ended the thread. Undefined if it has not, or if somebody asked for it. */
@@ -103,15 +106,14 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 			return call?.lane === this && call.key === undefined ? call : undefined;
 		};
 		this.#unstarted = new UnstartedFrames(this.ring, this.#sender, { findMovable, gone: (call) => this.gone(call) });
-		this.#replies = new RingReader(openRing(this.ends.toHost));
-		this.#frames = new FrameReceiver(this.#replies.memory, port1);
-		// The thread sends messages until it has seen that this side is awake.
-		this.#replies.sleep();
-		port1.on("message", (message: LaneMessage) => {
-			this.#frames.receive(message);
-			this.look();
+		this.#replies = new ReplyReader({
+			ring: this.ends.toHost,
+			port: port1,
+			sender: this.#sender,
+			onFrame: this.#receive.bind(this),
+			onTurn: () => owner.onTurn(this),
 		});
-		port1.unref();
+		this.look = this.#replies.read;
 	}
 
 	get origin(): number {
@@ -124,6 +126,11 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 
 	get closed(): boolean {
 		return this.#sender.closed;
+	}
+
+	/** For how many milliseconds the thread's event loop has idled so far. 0 until the thread is known. */
+	get idleMs(): number {
+		return this.worker?.performance.eventLoopUtilization().idle ?? 0;
 	}
 
 	get hasMadeCalls(): boolean {
@@ -200,29 +207,8 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 
 	/** False if `look` would find nothing to do. */
 	get hasNews(): boolean {
-		return this.#replies.seen !== this.#replies.tail() || this.#sender.blocked || this.ring.left > 0;
+		return this.#replies.hasUnread || this.#sender.blocked || this.ring.left > 0;
 	}
-
-	/** Processes what the thread has sent. */
-	readonly look = (): void => {
-		if (this.closed) return;
-		const replies = this.#replies;
-		replies.wake();
-		if (this.#sender.blocked) this.#sender.retry();
-		let taken = 0;
-		for (;;) {
-			let all = true;
-			for (const tail = replies.tail(); all && replies.seen !== tail; taken += 1) all = this.#receiveNext();
-			if (replies.free()) this.#sender.nudge();
-			if (taken >= MOST) {
-				nextTurn(this.look);
-				break;
-			}
-			// If a message is on its way, its arrival leads to the next look.
-			if (this.closed || replies.sleep() || !all) break;
-		}
-		this.#owner.onTurn(this);
-	};
 
 	/** Kills the programs of its tasks that are under way. Returns false if there are none. */
 	endPrograms(isOver = false): boolean {
@@ -263,19 +249,6 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		this.define(index);
 	}
 
-	/** Returns false if the next frame is still being posted. */
-	#receiveNext(): boolean {
-		const replies = this.#replies;
-		const at = replies.at(replies.seen);
-		const next = replies.after(replies.seen);
-		const frame = at < 0 ? undefined : this.#frames.take(at);
-		if (at >= 0 && frame === undefined) return false;
-		replies.seen = next;
-		if (frame !== undefined) this.#receive(frame);
-		replies.done(next);
-		return true;
-	}
-
 	#receive(frame: Frame): void {
 		const kind = frameKind(frame.view, frame.start);
 		if (kind >= FrameKind.items) this.#stream(kind, frame);
@@ -313,6 +286,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		this.begun(call);
 		call.phase = "started";
 		this.memory.awaits(call.target);
+		this.#owner.adaptive?.onStarted(this, call);
 		this.progress += 1;
 	}
 
@@ -321,6 +295,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		if (call === undefined) return;
 		this.progress += 1;
 		this.gone(call);
+		if (call.epoch !== undefined) this.#owner.adaptive!.onFinished(this, call);
 		this.#owner.answered(this, call, frame);
 		if (call.isReleased !== true) call.onReply(frame);
 	}

@@ -1,9 +1,13 @@
 /**
  * The calls of a pool that no thread has yet. They wait in three kinds of queues: those that any thread may run at any time, those that
  * belong together by a key (`KeyedCalls`), and those of functions of which few tasks may be under way in a thread (`FewTasks`).
+ *
+ * A call that an adaptive limit holds back stays first in its queue, so that calls start in order. The wait is short unless
+ * the threads are busy, and then the calls after it could not run either.
  */
 import type { Clock, FailingRunners, Frame, PoolCall } from "@skein/kernel";
 import type { WorkEstimate } from "../work-estimate.js";
+import { AdaptiveLimits, isExempt } from "./adaptive-limits.js";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
 import { FewTasks } from "./few-tasks.js";
 import { KeyedCalls } from "./keyed-calls.js";
@@ -19,7 +23,7 @@ export interface QueuedCallsOptions {
 	readonly threads: number;
 	/** How many tasks may be under way in a lane. */
 	readonly tasks?: number | undefined;
-	readonly watchesMemory?: boolean;
+	readonly adaptsLimits?: boolean;
 	readonly clock: Clock;
 	readonly failing: FailingRunners<Lane>;
 	/** The expected microseconds of each function. */
@@ -34,16 +38,19 @@ export class QueuedCalls {
 	lanes: readonly Lane[] = [];
 	readonly limit: number;
 	readonly memory: MemoryLimits;
+	readonly adaptive: AdaptiveLimits | undefined;
 	readonly #plain = new CallQueue();
 	readonly #few: FewTasks;
 	readonly #options: QueuedCallsOptions;
+	#isFlushing = false;
 
 	constructor(options: QueuedCallsOptions) {
 		const { threads, tasks = LANE_LIMIT, clock } = options;
-		this.memory = new MemoryLimits(options.watchesMemory === true);
+		this.memory = new MemoryLimits(options.adaptsLimits === true);
+		this.adaptive = options.adaptsLimits === true ? new AdaptiveLimits(clock) : undefined;
 		this.limit = tasks;
 		this.keyed = new KeyedCalls(threads, clock, () => this.lanes);
-		this.#few = new FewTasks(clock, (call) => this.#pickAmongFew(call));
+		this.#few = new FewTasks(clock, (call, frame) => this.#pickAmongFew(call, frame));
 		this.#options = options;
 	}
 
@@ -68,7 +75,7 @@ export class QueuedCalls {
 		const waitsLong = limits !== undefined && waitLong(limits);
 		let lane: Lane | undefined;
 		if (isFirst && limits === undefined) lane = pickLane(this.lanes, failing, this.limit);
-		else if (isFirst && !waitsLong) lane = this.#pickByMemory(call);
+		else if (isFirst && !waitsLong) lane = this.#pickWithinLimits(call, frame);
 		if (lane?.fits(frame) === true) lane.call(call, frame);
 		else {
 			enterQueue(call, frame, clock.now());
@@ -101,12 +108,20 @@ export class QueuedCalls {
 				this.#few.take(call, frame);
 				continue;
 			}
-			const lane = limits === undefined ? pickLane(this.lanes, failing, this.limit) : this.#pickByMemory(call);
+			const lane =
+				limits === undefined ? pickLane(this.lanes, failing, this.limit) : this.#pickWithinLimits(call, frame);
 			if (lane?.fits(frame) !== true) return;
 			this.#plain.shift();
 			leaveQueue(call, frame, clock);
 			lane.call(call, frame);
 		}
+	}
+
+	/** Sends calls regardless of adaptive limits. Tasks must start before a test skips the time for which they will sleep. */
+	flush(): void {
+		this.#isFlushing = true;
+		this.pump();
+		this.#isFlushing = false;
 	}
 
 	/** Takes back calls that a thread had and has not started. They go before all others. */
@@ -130,26 +145,32 @@ export class QueuedCalls {
 			if (this.memory.of[target]?.isPaced === true && (moved > 0 || to.holds(target))) return false;
 			// Of the functions with numbers of their own, one call moves at a time.
 			if (tasks !== BY_MEMORY) return moved === 0 && to.underWayOf(target) === 0;
-			if (this.memory.hasRoom(to, target, moved)) return true;
+			if (this.memory.hasRoom(to, target, moved)) return this.adaptive?.admits(to, target, moved) ?? true;
 			this.memory.ask([to], target);
 			return false;
 		});
 	}
 
-	#pickAmongFew(call: PoolCall): Lane | undefined {
+	#pickAmongFew(call: PoolCall, frame: Frame): Lane | undefined {
 		const { target, tasks } = call;
 		const free = this.lanes.filter((lane) => lane.underWayOf(target) < tasks! && !lane.holds(target));
-		return tasks === BY_MEMORY ? this.#pickByMemory(call, free) : pickLane(free, this.#options.failing, this.limit);
+		if (tasks === BY_MEMORY) return this.#pickWithinLimits(call, frame, free);
+		return pickLane(free, this.#options.failing, this.limit);
 	}
 
-	#pickByMemory({ target }: PoolCall, lanes = this.lanes): Lane | undefined {
+	#pickWithinLimits({ target }: PoolCall, frame: Frame, lanes = this.lanes): Lane | undefined {
 		const { memory } = this;
 		const { failing } = this.#options;
 		const best = pickLane(lanes, failing, this.limit);
-		if (best === undefined || memory.hasRoom(best, target)) return best;
+		if (best === undefined || this.#admits(best, target, frame)) return best;
 		memory.ask(this.lanes, target);
-		const free = lanes.filter((lane) => memory.hasRoom(lane, target));
+		const free = lanes.filter((lane) => lane !== best && this.#admits(lane, target, frame));
 		return pickLane(free, failing, this.limit);
+	}
+
+	#admits(lane: Lane, target: number, frame: Frame): boolean {
+		const isWithinLoad = this.adaptive?.admits(lane, target) !== false || this.#isFlushing || isExempt(frame);
+		return isWithinLoad && this.memory.hasRoom(lane, target);
 	}
 
 	#queueOf({ key, tasks, target }: PoolCall): CallQueue {

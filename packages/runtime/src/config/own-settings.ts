@@ -238,7 +238,7 @@ export const ownTable = {
 		/**
 		 * The maximum number of concurrent tasks in one thread. Tasks that are waiting on Skein (another call, an actor, a
 		 * channel, a lock or a sleep) do not count, and neither do messages to actors. Default: 4,096, or fewer for a function
-		 * whose tasks use a lot of memory.
+		 * whose tasks keep the thread busy or use a lot of memory.
 		 */
 		tasks: whole({ least: 1 }),
 		/**

@@ -111,9 +111,9 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		renewTrust: async ({ secret, tls }) => trust?.renew({ secret, tls }),
 		certificateEnds: () => trust?.ends?.(),
 		createPool(owner) {
-			const watchesMemory = threads.tasks === undefined && threads.openHere === undefined;
+			const adaptsLimits = threads.tasks === undefined && threads.openHere === undefined;
 			const recycle = threads.openHere === undefined ? config.pool.recycle : undefined;
-			pool = createPool({ ...threads, watchesMemory, recycle }, withFunctions(owner));
+			pool = createPool({ ...threads, adaptsLimits, recycle }, withFunctions(owner));
 			return pool;
 		},
 		createHosts: (owner, runtime, complete) =>

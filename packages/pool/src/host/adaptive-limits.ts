@@ -1,0 +1,149 @@
+/**
+ * Keeps a `ConcurrencyLimit` for each asynchronous function in each thread, and measures the threads for them. Node tells
+ * how long the event loop of a worker has idled, even while the worker is blocked, so threads do no work for this.
+ *
+ * A1  a function is limited from when one of its tasks first awaits something, unless it has a number in `tasks`.
+ * A2  while a limit holds a call back, its thread is sampled every few milliseconds. Otherwise there is no timer.
+ */
+import { type Clock, type Frame, findFence, findStreams, type PoolCall, type Timer } from "@skein/kernel";
+import { ConcurrencyLimit } from "./concurrency-limit.js";
+
+/** The milliseconds between two samples while the limit may grow quickly, and otherwise (A2). */
+const [FAST_SAMPLE_MS, SLOW_SAMPLE_MS] = [1, 5];
+
+export interface SampledLane {
+	readonly inFlight: number;
+	readonly keyed: number;
+	/** For how many milliseconds the thread's event loop has idled so far. */
+	readonly idleMs: number;
+	/** Changes when the event loop of the thread has turned after `nudge`. */
+	readonly ring: { readonly pulse: number };
+	underWayOf(target: number): number;
+	nudge(): void;
+	/** Reads what the thread has sent, which leads to `sample`. */
+	look(): void;
+}
+
+/** One function in one thread. */
+interface Entry {
+	readonly target: number;
+	readonly limit: ConcurrencyLimit;
+	/** False while the thread has no call of the function. */
+	isActive: boolean;
+	isHeld: boolean;
+	wasIdle: boolean;
+	/** The clock, and the lane's `idleMs` and pulse, at the last sample. */
+	at: number;
+	idleMs: number;
+	pulse: number;
+}
+
+interface LaneEntries {
+	readonly byTarget: (Entry | undefined)[];
+	readonly active: Set<Entry>;
+}
+
+export class AdaptiveLimits {
+	readonly #clock: Clock;
+	readonly #lanes = new WeakMap<SampledLane, LaneEntries>();
+	/** By the index of each limited function: its latest cost in any thread, with which other threads begin. */
+	readonly #functions: ({ cost: number | undefined } | undefined)[] = [];
+	/** The lanes that the timer samples. */
+	#due = new Set<SampledLane>();
+	#timer: Timer | undefined;
+
+	constructor(clock: Clock) {
+		this.#clock = clock;
+	}
+
+	/**
+	 * Whether the thread may get another call of the function. If not, the call counts as held back.
+	 * @param coming how many calls of it the thread is about to get
+	 */
+	admits(lane: SampledLane, target: number, coming = 0): boolean {
+		if (this.#functions[target] === undefined) return true;
+		const entry = this.#activate(lane, target);
+		if (lane.underWayOf(target) + coming < entry.limit.value) return true;
+		entry.isHeld = true;
+		this.#due.add(lane);
+		const delay = entry.wasIdle && entry.limit.growsQuickly ? FAST_SAMPLE_MS : SLOW_SAMPLE_MS;
+		this.#timer ??= this.#clock.schedule(delay, this.#onTimer);
+		return false;
+	}
+
+	/** Called when the task of a call first awaits something. */
+	onStarted(lane: SampledLane, call: PoolCall): void {
+		if (call.key !== undefined || Number.isFinite(call.tasks)) return;
+		this.#functions[call.target] ??= { cost: undefined };
+		call.epoch = this.#activate(lane, call.target).limit.start();
+	}
+
+	/** Called when a thread has answered a call that has an `epoch`. */
+	onFinished(lane: SampledLane, { target, epoch }: PoolCall): void {
+		this.#lanes.get(lane)!.byTarget[target]!.limit.finish(epoch!);
+	}
+
+	/** Must be called right after the replies of the thread were read, or finished tasks would seem to wait. */
+	sample(lane: SampledLane): void {
+		const active = this.#lanes.get(lane)?.active;
+		if (active === undefined || active.size === 0) return;
+		const now = this.#clock.now();
+		for (const entry of active) {
+			const isDrained = !entry.isHeld && lane.underWayOf(entry.target) === 0;
+			if (isDrained || now - entry.at >= FAST_SAMPLE_MS / 2) this.#update(lane, entry, now);
+			if (!isDrained) continue;
+			entry.limit.reset();
+			entry.isActive = false;
+			active.delete(entry);
+		}
+	}
+
+	#update(lane: SampledLane, entry: Entry, now: number): void {
+		const { limit, target, isHeld } = entry;
+		const { idleMs: totalIdleMs, ring } = lane;
+		const { pulse } = ring;
+		const idleMs = Math.min(Math.max(0, totalIdleMs - entry.idleMs), now - entry.at);
+		const busyMs = now - entry.at - idleMs;
+		const hasTurned = pulse !== entry.pulse;
+		const neededTurns = limit.needsTurns;
+		const isShared = lane.inFlight + lane.keyed > lane.underWayOf(target);
+		limit.update({ busyMs, idleMs, hasTurned, isHeld, isShared });
+		if (limit.cost !== undefined) this.#functions[target]!.cost = limit.cost;
+		entry.at = now;
+		entry.idleMs = totalIdleMs;
+		entry.isHeld = false;
+		entry.wasIdle = idleMs > busyMs;
+		// One nudge is outstanding at a time, so a blocked thread does not collect messages.
+		if (!limit.needsTurns || (neededTurns && !hasTurned)) return;
+		entry.pulse = pulse;
+		lane.nudge();
+	}
+
+	#activate(lane: SampledLane, target: number): Entry {
+		let entries = this.#lanes.get(lane);
+		if (entries === undefined) {
+			entries = { byTarget: [], active: new Set() };
+			this.#lanes.set(lane, entries);
+		}
+		let entry = entries.byTarget[target];
+		if (entry?.isActive === true) return entry;
+		const limit = entry?.limit ?? new ConcurrencyLimit(this.#functions[target]!.cost, lane.underWayOf(target));
+		const { idleMs, ring } = lane;
+		const at = this.#clock.now();
+		entry = { target, limit, isActive: true, isHeld: false, wasIdle: true, at, idleMs, pulse: ring.pulse };
+		entries.byTarget[target] = entry;
+		entries.active.add(entry);
+		return entry;
+	}
+
+	readonly #onTimer = (): void => {
+		const lanes = this.#due;
+		this.#due = new Set();
+		this.#timer = undefined;
+		for (const lane of lanes) lane.look();
+	};
+}
+
+/** A call with streams is paced by their readers, and durable runs have a concurrency limit of their own. */
+export const isExempt = (frame: Frame): boolean =>
+	findStreams(frame.bytes, frame.view, frame.start) !== undefined || findFence(frame) !== undefined;

@@ -1,0 +1,78 @@
+/** Reads the frames that a thread sends to its node, in order, from the ring and from the messages beside it. */
+import type { MessagePort } from "node:worker_threads";
+import { type Frame, nextTurn } from "@skein/kernel";
+import { FrameReceiver, type LaneMessage } from "../frame-receiver.js";
+import type { FrameSender } from "../frame-sender.js";
+import { openRing } from "../ring/ring-memory.js";
+import { RingReader } from "../ring/ring-reader.js";
+
+/** How many frames are read in one turn of the event loop, so that timers and sockets are served too. */
+const MAX_FRAMES_PER_TURN = 4_096;
+
+export interface ReplyReaderOptions {
+	readonly ring: SharedArrayBuffer;
+	readonly port: MessagePort;
+	/** The other direction of the lane. Each side tells the other one when it has made room. */
+	readonly sender: FrameSender;
+	readonly onFrame: (frame: Frame) => void;
+	/** Called when everything that the thread has sent so far was processed. */
+	readonly onTurn: () => void;
+}
+
+export class ReplyReader {
+	readonly #ring: RingReader;
+	readonly #frames: FrameReceiver;
+	readonly #options: ReplyReaderOptions;
+
+	constructor(options: ReplyReaderOptions) {
+		const { port } = options;
+		this.#options = options;
+		this.#ring = new RingReader(openRing(options.ring));
+		this.#frames = new FrameReceiver(this.#ring.memory, port);
+		// The thread sends messages until it has seen that this side is awake.
+		this.#ring.sleep();
+		port.on("message", (message: LaneMessage) => {
+			this.#frames.receive(message);
+			this.read();
+		});
+		port.unref();
+	}
+
+	get hasUnread(): boolean {
+		return this.#ring.seen !== this.#ring.tail();
+	}
+
+	readonly read = (): void => {
+		const { sender, onTurn } = this.#options;
+		if (sender.closed) return;
+		const ring = this.#ring;
+		ring.wake();
+		if (sender.blocked) sender.retry();
+		let taken = 0;
+		for (;;) {
+			let all = true;
+			for (const tail = ring.tail(); all && ring.seen !== tail; taken += 1) all = this.#readNext();
+			if (ring.free()) sender.nudge();
+			if (taken >= MAX_FRAMES_PER_TURN) {
+				nextTurn(this.read);
+				break;
+			}
+			// If a message is on its way, its arrival leads to the next read.
+			if (sender.closed || ring.sleep() || !all) break;
+		}
+		onTurn();
+	};
+
+	/** Returns false if the next frame is still being posted. */
+	#readNext(): boolean {
+		const ring = this.#ring;
+		const at = ring.at(ring.seen);
+		const next = ring.after(ring.seen);
+		const frame = at < 0 ? undefined : this.#frames.take(at);
+		if (at >= 0 && frame === undefined) return false;
+		ring.seen = next;
+		if (frame !== undefined) this.#options.onFrame(frame);
+		ring.done(next);
+		return true;
+	}
+}

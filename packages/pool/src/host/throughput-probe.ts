@@ -1,0 +1,65 @@
+/**
+ * Finds out by hill climbing whether a busy thread finishes more tasks of a function if it has more of them in flight. It
+ * does if they wait and something else keeps the thread busy, such as an actor or a timer.
+ */
+
+/** A round lasts at least this long, until at least this many tasks and a whole limit of them have finished. */
+const [ROUND_MS, ROUND_TASKS] = [100, 12];
+/** Twice the limit is kept if it multiplies the throughput by this. */
+const MIN_GAIN = 1.4;
+/** After a trial without a gain, the next one waits for some rounds, with exponential backoff between these bounds. */
+const [MIN_BACKOFF, MAX_BACKOFF] = [2, 32];
+/** Each of these rounds multiplies the floor by this. */
+const DECAY = 0.8;
+/** A round that takes this many times as long as the one before shows that the tasks have changed. */
+const MAX_SLOWDOWN = 3;
+/** A thread that idles for a larger share of a round needs no probe, because its idle time raises the limit. */
+const MAX_IDLE = 0.25;
+
+export interface ProbeSample {
+	readonly busyMs: number;
+	readonly idleMs: number;
+	readonly finished: number;
+	/** The limit during this time. */
+	readonly limit: number;
+}
+
+export class ThroughputProbe {
+	/** The limit should be at least this. */
+	floor = 0;
+	#round = { busyMs: 0, idleMs: 0, finished: 0 };
+	/** Tasks per millisecond before the limit was last doubled. */
+	#baseline = 0;
+	/** Rounds since then. */
+	#rounds = MIN_BACKOFF;
+	#backoff = MIN_BACKOFF;
+	#floorBeforeTrial = 0;
+	#lastRoundMs = 0;
+
+	/** Called only for times in which calls were held back. */
+	update({ busyMs, idleMs, finished, limit }: ProbeSample): void {
+		const round = this.#round;
+		round.busyMs += busyMs;
+		round.idleMs += idleMs;
+		round.finished += finished;
+		const elapsed = round.busyMs + round.idleMs;
+		if (finished > 0 && elapsed > MAX_SLOWDOWN * this.#lastRoundMs) {
+			this.floor = 0;
+			this.#floorBeforeTrial = 0;
+		}
+		if (finished === 0 || elapsed < ROUND_MS || round.finished < Math.max(ROUND_TASKS, limit)) return;
+		this.#round = { busyMs: 0, idleMs: 0, finished: 0 };
+		this.#lastRoundMs = elapsed;
+		this.#rounds += 1;
+		const throughput = round.finished / elapsed;
+		const isTrial = this.#rounds === 1;
+		const climbs = isTrial ? throughput >= MIN_GAIN * this.#baseline : this.#rounds > this.#backoff;
+		if (isTrial) this.#backoff = climbs ? MIN_BACKOFF : Math.min(2 * this.#backoff, MAX_BACKOFF);
+		if (climbs && round.idleMs <= MAX_IDLE * elapsed) {
+			this.#floorBeforeTrial = this.floor;
+			this.floor = 2 * limit;
+			this.#baseline = throughput;
+			this.#rounds = 0;
+		} else this.floor = isTrial ? this.#floorBeforeTrial : DECAY * this.floor;
+	}
+}
