@@ -127,7 +127,9 @@ describe("when the program ends, values are disposed of, the newest first", () =
 		using project = userProject({ "app.js": PROGRAM });
 		const { code, stdout, stderr } = await project.node(...command);
 		expect({ code, stderr }).toEqual({ code: exitCode, stderr: "" });
-		expect(stdout).toBe("main cache\nmain pool\nthread cache\nthread pool\n");
+		// The threads dispose of their values concurrently.
+		const linesOf = (where: string): string[] => stdout.split("\n").filter((line) => line.startsWith(where));
+		expect([...linesOf("main"), ...linesOf("thread")].join()).toBe("main cache,main pool,thread cache,thread pool");
 	});
 
 	it("also if that takes a node of `skein run` several seconds", async () => {
