@@ -92,6 +92,13 @@ it("a client that is not installed and a server that is away are named, without 
 		);
 });
 
+it("redis 4 is refused before it saves a state that it could not load", async () => {
+	// Its client has `disconnect` in place of `destroy`.
+	vi.doMock("redis", () => ({ createClient: () => ({ disconnect: () => undefined }) }));
+	onTestFinished(() => void vi.doUnmock("redis"));
+	await expect(openRedisStore("redis://127.0.0.1:1")).rejects.toThrow("needs version 5 or 6 of the package redis");
+});
+
 /** A proxy before a server. `silence` lets its open connections drop what they get, and resolves when one has. */
 async function proxyOf(uri: string): Promise<{ readonly uri: string; silence(): Promise<unknown> }> {
 	const url = new URL(uri);

@@ -1,5 +1,5 @@
 /** Keeps states in a Redis or Valkey server, with the client `redis`. Each state is a hash with its revision and its bytes. */
-import { type Clock, nextTurn, realClock, type StateStore } from "@skein/kernel";
+import { type Clock, nextTurn, realClock, SkeinError, type StateStore, withoutLogin } from "@skein/kernel";
 import { loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
 
 /** What is used of `redis`. */
@@ -42,6 +42,13 @@ local next = string.format('%.0f', math.max(tonumber(now) + 1, time[1] * 1000000
 redis.call('HSET', KEYS[1], 'revision', next, 'bytes', ARGV[2])
 return next`;
 
+const outdatedClient = (address: string): SkeinError =>
+	new SkeinError(
+		"SKEIN_CONFIG_INVALID",
+		`the actor store at ${withoutLogin(address)} needs version 5 or 6 of the package redis, but an older one is installed: \`npm install redis@6\``,
+		{ details: { key: "actors.store" } },
+	);
+
 /** The store connects again when the connection has ended or gone silent. */
 export async function openRedisStore(address: string, clock: Clock = realClock): Promise<StateStore> {
 	const { createClient } = await loadClient<Redis>("redis", address);
@@ -63,6 +70,8 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 	const connect = async (): Promise<Client> => {
 		const socket = { connectTimeout: CONNECT_TIMEOUT, reconnectStrategy: false };
 		const client = createClient({ url: address, disableOfflineQueue: true, socket });
+		// redis 4 would save states, and return them as strings that cannot be decoded.
+		if (typeof client.destroy !== "function") throw outdatedClient(address);
 		// Whoever waits for an answer gets the error.
 		client.on("error", () => undefined);
 		const connected = client.connect().catch((error: unknown) => {
