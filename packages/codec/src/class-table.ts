@@ -81,7 +81,8 @@ const checkedErrors = new WeakSet<object>();
 
 /** An error gets its class without the constructor, so reading a private member throws. This warns once for each class. */
 export function warnOfHiddenState(prototype: Error): void {
-	if (checkedErrors.has(prototype)) return;
+	// Inside a thrown value, an error with `write` and `read` is sent twice. The whole one replaces this one.
+	if (checkedErrors.has(prototype) || classTable.byPrototype.has(prototype)) return;
 	checkedErrors.add(prototype);
 	const of = prototype.constructor as AnyClass;
 	const hidden = findHiddenState(of);

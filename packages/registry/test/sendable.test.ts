@@ -179,6 +179,16 @@ describe("an error with a private member", () => {
 		sendable(HttpError, { write: () => 0, read: () => new HttpError() });
 		expect(sent(new HttpError()).status).toBe(404);
 	});
+	it("arrives whole and without a warning as the cause of a thrown error, if it has write and read", () => {
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const HttpError = declare();
+		sendable(HttpError, { id: "test/Cause", write: () => 0, read: () => new HttpError() });
+		registerErrorClass("test/Cause", HttpError);
+		const writer = new ByteWriter();
+		encodeError(writer, new Error("failed", { cause: new HttpError() }));
+		expect(decoded<Error>(writer.bytes.slice(0, writer.position)).cause).toHaveProperty("status", 404);
+		expect(warn).not.toHaveBeenCalled();
+	});
 	it("warns once when it gets its class without that member", () => {
 		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 		const [Registered, Asked] = [declare(), declare()];
