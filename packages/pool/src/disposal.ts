@@ -13,6 +13,8 @@ export interface DisposalEnd {
 	readonly holds: SharedArrayBuffer;
 	/** One 32-bit word. It counts the writes to files that are in flight in the thread. */
 	readonly writes: SharedArrayBuffer;
+	/** One 32-bit word. It is 1 from the first `exit` listener of the thread until it has called them. */
+	readonly listeners: SharedArrayBuffer;
 }
 
 /** A thread that has values, or a node that runs in this thread. */
@@ -45,7 +47,7 @@ export function removeHolder(holder: ValueHolder): void {
 	if (holders.size === 0) process.off("beforeExit", beforeExit).off("exit", atExit);
 }
 
-/** Whether a worker thread has values to dispose of, or writes to finish. */
+/** Whether a worker thread has values to dispose of, writes to finish, or `exit` listeners to call. */
 export const threadsNeedTime = (): boolean => [...holders].some(({ needsTime }) => needsTime === true);
 
 function beforeExit(): void {

@@ -1,5 +1,6 @@
 /** Tests what becomes of writes and errors in a worker thread that no task waits for. */
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, it, vi } from "vitest";
@@ -8,12 +9,14 @@ import { userProject } from "../../support/user-project.js";
 vi.setConfig({ testTimeout: 60_000 });
 
 const WRITES = `import { randomBytes } from "node:crypto";
-import { createWriteStream } from "node:fs";
+import { createWriteStream, write } from "node:fs";
 import { appendFile } from "node:fs/promises";
 import { PassThrough } from "node:stream";
+import { promisify } from "node:util";
 import { createGzip } from "node:zlib";
 import { createRuntime, distributed } from "skein";
-export const save = distributed((name) => {
+export const save = distributed(async (name) => {
+	if ((await promisify(write)(1, "")).bytesWritten !== 0) throw new Error("promisify has another result");
 	const idle = new PassThrough();
 	idle.pipe(createWriteStream(name + ".log"));
 	idle.write("open");
@@ -42,6 +45,68 @@ it.each(["left behind", "shut down", "recycled"])(
 		]);
 	},
 );
+
+const LAST_WORK = `import { createWriteStream } from "node:fs";
+import { appendFile } from "node:fs/promises";
+import { setImmediate } from "node:timers/promises";
+import { distributed, threadLocal } from "skein";
+import pino from ${JSON.stringify(createRequire(import.meta.url).resolve("pino"))};
+const viaThread = pino({ transport: { target: "pino/file", options: { destination: "transport.log" } } });
+const db = threadLocal(() => "db.log", (file) => appendFile(file, "closed\\n"));
+const batch = threadLocal(() => [], async (rows) => {
+	await appendFile(await db.get(), rows.join("") + "\\n");
+	await setImmediate();
+	createWriteStream("report.txt").end("x".repeat(2e7));
+});
+export const log = distributed(() => {
+	const buffered = pino(pino.destination({ dest: "buffered.log", sync: false }));
+	for (let line = 0; line < 5_000; line++) buffered.info({ line });
+	viaThread.info("done");
+});
+export const collect = distributed(async () => void (await batch.get()).push("row"));
+export const nothing = distributed(() => undefined);`;
+
+describe.each(["left behind", "recycled"])("a thread that is %s", (end) => {
+	const calling = (name: string) => ({
+		"jobs.js": LAST_WORK,
+		"app.js": `import { createRuntime } from "skein";
+import { ${name}, nothing } from "./jobs.js";
+const runtime = await createRuntime({ pool: { threads: 1, recycle: { tasks: ${end === "recycled" ? 1 : 9} } } });
+await runtime.spawnFn(${name});
+await runtime.spawnFn(nothing);`,
+	});
+
+	it("writes all lines that pino has buffered", async () => {
+		using project = userProject(calling("log"));
+		expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: "" });
+		expect(project.lines("buffered.log")).toHaveLength(5_000);
+		expect(project.lines("transport.log")).toEqual([expect.stringContaining('"done"')]);
+	});
+
+	it("lets the disposal of a threadLocal use another one, and finishes the writes that it starts", async () => {
+		using project = userProject(calling("collect"));
+		expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: "" });
+		expect([project.lines("db.log"), project.lines("report.txt")[0]!.length]).toEqual([["row", "closed"], 2e7]);
+	});
+});
+
+it("an ending thread prints the failure that nobody awaits, and calls no exit listener of the program", async () => {
+	using project = userProject({
+		"app.js": `import { setTimeout } from "node:timers/promises";
+import { distributed, spawnFn } from "skein";
+export const fail = distributed(() => { throw new Error("the mail was not sent"); });
+export const order = distributed(async () => {
+	process.once("exit", () => console.log("called"));
+	const sending = spawnFn(fail);
+	while (!sending.isFinished()) await setTimeout(5);
+});
+await spawnFn(order);`,
+	});
+	const { stdout, stderr } = await project.node("app.js");
+	expect(stdout).toBe("");
+	expect(stderr).toMatch(/SKEIN_NODE_SURROUNDINGS.* "exit" listener at .*app\.js:5:\d+ is not called/);
+	expect(stderr).toContain("the mail was not sent");
+});
 
 describe("an uncaught error of no task", () => {
 	const program = (body: string) => ({

@@ -1,4 +1,4 @@
-/** Asks a worker thread to dispose of its `threadLocal` values, and waits for that and for its writes to files. A thread without values is not asked. */
+/** Asks a worker thread to dispose of its `threadLocal` values, and waits for that, for its `exit` listeners and for its writes to files. A thread with nothing to do is not asked. */
 import { MessageChannel } from "node:worker_threads";
 import { realClock } from "@skein/kernel";
 import {
@@ -33,13 +33,18 @@ export class ThreadDisposal implements ValueHolder {
 	readonly #channel = new MessageChannel();
 	readonly #holds = new Int32Array(new SharedArrayBuffer(4));
 	readonly #writes = new Int32Array(new SharedArrayBuffer(4));
+	readonly #listeners = new Int32Array(new SharedArrayBuffer(4));
+	readonly #lane: { readonly inFlight: number };
 	/** False if the program exits by `process.exit()` or an error, which cuts off the writes of the main thread, too. */
 	#isEndingByItself = false;
 	#ended: Promise<void> | undefined;
 	#exitDeadline = 0;
+	#wasAskedAtExit = false;
 
-	constructor() {
-		this.end = { port: this.#channel.port2, holds: this.#holds.buffer, writes: this.#writes.buffer };
+	constructor(lane: { readonly inFlight: number }) {
+		this.#lane = lane;
+		const words = { holds: this.#holds.buffer, writes: this.#writes.buffer, listeners: this.#listeners.buffer };
+		this.end = { port: this.#channel.port2, ...words };
 		addHolder(this);
 	}
 
@@ -48,17 +53,25 @@ export class ThreadDisposal implements ValueHolder {
 	}
 
 	get needsTime(): boolean {
-		return this.hasValues || Atomics.load(this.#writes, 0) > 0;
+		return this.#hasLastWork || Atomics.load(this.#writes, 0) > 0;
 	}
 
-	dispose(): Promise<void> {
-		return this.#ask(false);
+	/** A thread that runs tasks may be blocked, and is not waited for only because of its listeners. */
+	get #hasLastWork(): boolean {
+		return this.hasValues || (Atomics.load(this.#listeners, 0) === 1 && this.#lane.inFlight === 0);
+	}
+
+	async dispose(): Promise<void> {
+		if (!this.hasValues) return;
+		const disposed = Promise.resolve(waitAsync(this.#holds, 0, 1).value);
+		this.#channel.port1.postMessage(false);
+		if (!(await within(TIMEOUT_MS, disposed))) warnOfDisposal(BLOCKED);
 	}
 
 	/** Like `dispose`, and the thread makes no value afterwards. Idempotent. */
 	finish(): Promise<void> {
-		this.#ended ??= Promise.all([this.#ask(true), within(TIMEOUT_MS, this.#written())]).then(([, isInTime]) => {
-			if (!isInTime) warnOfWrites();
+		this.#ended ??= within(TIMEOUT_MS, this.#finish()).then((isInTime) => {
+			if (!isInTime) this.#warnOfTimeout();
 		});
 		return this.#ended;
 	}
@@ -70,40 +83,51 @@ export class ThreadDisposal implements ValueHolder {
 	/** Worker threads still run while the main thread exits, even after `process.exit()` or an uncaught error. */
 	atExit(): void {
 		this.#exitDeadline = realClock.now() + TIMEOUT_MS;
-		if (this.hasValues) this.#channel.port1.postMessage(true);
+		this.#wasAskedAtExit = this.#hasLastWork;
+		if (this.#wasAskedAtExit) this.#channel.port1.postMessage(true);
 	}
 
 	awaitExit(): void {
 		const left = (): number => Math.max(0, this.#exitDeadline - realClock.now());
-		if (Atomics.wait(this.#holds, 0, 1, left()) === "timed-out") warnOfDisposal(BLOCKED);
-		if (!this.#isEndingByItself) return;
-		for (let count = Atomics.load(this.#writes, 0); count > 0; count = Atomics.load(this.#writes, 0)) {
-			if (Atomics.wait(this.#writes, 0, count, left()) !== "timed-out") continue;
-			warnOfWrites();
-			return;
-		}
+		const isZeroInTime = (word: Int32Array): boolean => {
+			for (let count = Atomics.load(word, 0); count > 0; count = Atomics.load(word, 0)) {
+				if (Atomics.wait(word, 0, count, left()) === "timed-out") return false;
+			}
+			return true;
+		};
+		const words = this.#wasAskedAtExit ? [this.#holds, this.#listeners] : [];
+		if (this.#isEndingByItself) words.push(this.#writes);
+		if (!words.every(isZeroInTime)) this.#warnOfTimeout();
 	}
 
 	/** Called when the thread has ended. */
 	close(): void {
 		removeHolder(this);
 		this.#channel.port1.close();
-		for (const word of [this.#holds, this.#writes]) {
+		for (const word of [this.#holds, this.#listeners, this.#writes]) {
 			Atomics.store(word, 0, 0);
 			Atomics.notify(word, 0);
 		}
 	}
 
-	async #written(): Promise<void> {
-		for (let count = Atomics.load(this.#writes, 0); count > 0; count = Atomics.load(this.#writes, 0)) {
-			await waitAsync(this.#writes, 0, count).value;
+	/** The writes come last, because disposal may start some. */
+	async #finish(): Promise<void> {
+		if (this.#hasLastWork) {
+			this.#channel.port1.postMessage(true);
+			await untilZero(this.#holds);
+			await untilZero(this.#listeners);
 		}
+		await untilZero(this.#writes);
 	}
 
-	async #ask(isFinal: boolean): Promise<void> {
-		if (!this.hasValues) return;
-		const disposed = Promise.resolve(waitAsync(this.#holds, 0, 1).value);
-		this.#channel.port1.postMessage(isFinal);
-		if (!(await within(TIMEOUT_MS, disposed))) warnOfDisposal(BLOCKED);
+	#warnOfTimeout(): void {
+		if (this.hasValues) warnOfDisposal(BLOCKED);
+		else warnOfWrites();
+	}
+}
+
+async function untilZero(word: Int32Array): Promise<void> {
+	for (let count = Atomics.load(word, 0); count > 0; count = Atomics.load(word, 0)) {
+		await waitAsync(word, 0, count).value;
 	}
 }

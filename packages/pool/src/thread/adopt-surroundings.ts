@@ -1,6 +1,7 @@
 /** Makes a worker thread look like the program's main thread to the code that it loads: its arguments and its terminal. */
 import { fileURLToPath } from "node:url";
 import type { LaneOpening, TerminalSize } from "../lane-messages.js";
+import { watchExitListeners } from "./exit-listeners.js";
 import { countWrites } from "./pending-writes.js";
 import { currentTaskStore } from "./running-task.js";
 import { watchStdin } from "./thread-only-state.js";
@@ -11,7 +12,10 @@ export function adoptSurroundings({ surroundings, logs, disposal }: LaneOpening)
 	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
 	denyMainModule();
 	watchStdin();
-	if (disposal !== undefined) countWrites(new Int32Array(disposal.writes));
+	if (disposal !== undefined) {
+		countWrites(new Int32Array(disposal.writes));
+		watchExitListeners(new Int32Array(disposal.listeners));
+	}
 	if (logs === "json") return;
 	if (surroundings?.stdout !== undefined) actAsTerminal("stdout", surroundings.stdout);
 	if (surroundings?.stderr !== undefined) actAsTerminal("stderr", surroundings.stderr);

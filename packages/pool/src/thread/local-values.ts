@@ -6,6 +6,8 @@
  * V3  disposal ends after DISPOSE_TIMEOUT_MS. A value that takes more than half of the remaining time does not delay the next.
  * V4  after an uncaught error of a value, `get` makes a new one, and so it does for the values that were made from it. This matters
  *     to actors, which stay in a thread that was replaced. The old values are disposed of later, because tasks may still use them.
+ * V5  while the thread ends, a `dispose` may still ask for a value, such as the connection to which it flushes. Each is made once
+ *     more at most, and disposed of afterwards.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { inspect } from "node:util";
@@ -20,6 +22,7 @@ import {
 	within,
 } from "../disposal.js";
 import { programTree, signalPrograms } from "../program-tree.js";
+import { callExitListeners } from "./exit-listeners.js";
 
 export interface LocalDefinition {
 	readonly create: () => unknown;
@@ -63,6 +66,8 @@ export class LocalValues implements ValueHolder {
 	#holds: Int32Array | undefined;
 	#disposing: Promise<void> | undefined;
 	#isEnding = false;
+	/** The definitions whose values were made while the thread was ending (V5). */
+	readonly #late = new Set<LocalDefinition>();
 
 	/** @param enter runs code on a simulated node */
 	constructor(enter: Enter = (body) => body()) {
@@ -78,7 +83,7 @@ export class LocalValues implements ValueHolder {
 		const user = owning.getStore()?.creation?.definition;
 		if (user !== undefined) known?.users.add(user);
 		if (known !== undefined) return known.promise;
-		if (this.#isEnding) {
+		if (this.#isEnding && !this.#admitLate(definition)) {
 			const message = `${nameOf(definition)} has no value, because its thread is ending`;
 			return Promise.reject(new SkeinError("SKEIN_RUNTIME_CLOSED", message));
 		}
@@ -125,7 +130,7 @@ export class LocalValues implements ValueHolder {
 		this.#holds = new Int32Array(holds);
 		// A preloaded module may have made a value already.
 		if (this.#values.size > 0) this.#hold(true);
-		port.on("message", (isFinal: boolean) => void (isFinal ? this.end() : this.dispose()));
+		port.on("message", (isFinal: boolean) => void (isFinal ? this.end().then(callExitListeners) : this.dispose()));
 	}
 
 	beforeExit(): void {
@@ -147,6 +152,12 @@ export class LocalValues implements ValueHolder {
 		}
 		this.#values.clear();
 		this.#hold(false);
+	}
+
+	#admitLate(definition: LocalDefinition): boolean {
+		if (this.#disposing === undefined || findOwningValues() !== this || this.#late.has(definition)) return false;
+		this.#late.add(definition);
+		return true;
 	}
 
 	#giveUp(definition: LocalDefinition): void {
@@ -184,16 +195,18 @@ export class LocalValues implements ValueHolder {
 	async #disposeAll(): Promise<void> {
 		const deadline = realClock.now() + DISPOSE_TIMEOUT_MS;
 		const programs = [...this.programs];
-		const unfinished = new Map<LocalDefinition, Promise<unknown>>();
-		for (const definition of [...this.#values.keys()].reverse()) {
-			const closed = this.close(definition)
-				.catch((error: unknown) => warnOfFailure(definition, error))
-				.finally(() => unfinished.delete(definition));
-			unfinished.set(definition, closed);
-			await within((deadline - realClock.now()) / 2, closed);
-		}
-		if (unfinished.size > 0) await within(deadline - realClock.now(), Promise.all(unfinished.values()));
-		for (const definition of unfinished.keys()) {
+		const unfinished = new Map<Promise<unknown>, LocalDefinition>();
+		do {
+			for (const definition of [...this.#values.keys()].reverse()) {
+				const closed: Promise<unknown> = this.close(definition)
+					.catch((error: unknown) => warnOfFailure(definition, error))
+					.finally(() => unfinished.delete(closed));
+				unfinished.set(closed, definition);
+				await within((deadline - realClock.now()) / 2, closed);
+			}
+			if (unfinished.size > 0) await within(deadline - realClock.now(), Promise.all(unfinished.keys()));
+		} while (this.#isEnding && this.#values.size > 0);
+		for (const definition of unfinished.values()) {
 			warnOfDisposal(`${nameOf(definition)} was not disposed of within ${DISPOSE_TIMEOUT_MS / 1_000} s`);
 		}
 		const running = [...this.programs].filter((pid) => this.#isEnding || programs.includes(pid));

@@ -2,7 +2,8 @@
  * Counts the writes to files that are in flight in a worker thread, so that the thread is not ended in the middle of them. A
  * function may return without awaiting a write, and on the main thread the event loop would finish it.
  *
- * W1  `writeFile`, `appendFile` and `copyFile` count until they have settled.
+ * W1  `writeFile`, `appendFile` and `copyFile` count until they have settled. So do `open` and `write` with a callback, which
+ *     the streams of loggers use.
  * W2  a write stream counts while it, or a stream that is piped into it, has something to do. One that is only open does not count.
  */
 import type { WriteStream } from "node:fs";
@@ -29,6 +30,7 @@ export function countWrites(pending: Int32Array): void {
 			return result.finally(() => setImmediate(count, -1));
 		});
 	}
+	for (const name of ["open", "write"]) wrap(fs, name, (call, args) => countCallback(count, call, args));
 	countStreams(fs.WriteStream.prototype, count);
 	process.getBuiltinModule("node:module").syncBuiltinESMExports();
 }
@@ -41,9 +43,9 @@ function wrap(owner: object, name: string, around: (call: Call, args: unknown[],
 	const wrapped: Method = function (...args) {
 		return around((given) => original.apply(this, given), args, this);
 	};
-	// `promisify` and libraries read the name and the length.
-	const { name: ownName, length } = Object.getOwnPropertyDescriptors(original) as PropertyDescriptorMap;
-	methods[name] = Object.defineProperties(wrapped, { name: ownName!, length: length! });
+	// `promisify` and libraries read the name, the length and symbols.
+	const { prototype: _, ...properties } = Object.getOwnPropertyDescriptors(original) as PropertyDescriptorMap;
+	methods[name] = Object.defineProperties(wrapped, properties);
 }
 
 function countCallback(count: Count, call: Call, args: unknown[]): unknown {

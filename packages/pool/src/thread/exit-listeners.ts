@@ -1,0 +1,69 @@
+/**
+ * Node.js emits neither `exit` nor `beforeExit` in a worker thread that is terminated, which is how every thread of a pool ends.
+ *
+ * X1  the `exit` listeners of Skein and of pino are called, because they only write out what this thread has buffered.
+ * X2  no other listener is called. A module adds its listener in every thread, and one that overwrites a report or removes a
+ *     directory would undo the program's work. A listener in the program's own code gets a warning.
+ */
+import { inspect } from "node:util";
+import { type CallSite, readCallSite, takeCallSite } from "@skein/registry";
+import { warnAtOnce } from "../disposal.js";
+
+const SKEIN = new URL("../..", import.meta.url).href;
+const PINO = /[\\/]node_modules[\\/](?:pino|on-exit-leak-free)[\\/]/;
+const INSTALLED = /^node:|[\\/]node_modules[\\/]/;
+
+type Listener = (code: number) => void;
+
+const listeners = new Set<Listener>();
+/** The word that tells the thread's host whether there may be listeners to call. A removal does not clear it, because pino replaces its listener. */
+let hasListeners: Int32Array | undefined;
+
+export function watchExitListeners(word: Int32Array): void {
+	hasListeners = word;
+	let hasWarned = false;
+	process.on("newListener", (event: string | symbol, listener: Listener) => {
+		const site = event === "exit" || event === "beforeExit" ? findAdder() : undefined;
+		if (site === undefined) return;
+		const place = site.told ?? `${site.file}:${site.line}:${site.column}`;
+		if (site.file.startsWith(SKEIN) || PINO.test(place)) {
+			if (event !== "exit" || hasListeners === undefined) return;
+			listeners.add(listener);
+			Atomics.store(word, 0, 1);
+		} else if (!hasWarned && !INSTALLED.test(place)) {
+			hasWarned = true;
+			warnAtOnce(
+				"SKEIN_NODE_SURROUNDINGS",
+				`the "${String(event)}" listener at ${place.replace(/\?skein=\w+/, "")} is not called when a worker thread ends. Do the thread's last work in the second function of a threadLocal, or add the listener only if isMainThread`,
+			);
+		}
+	});
+	process.on("removeListener", (event: string | symbol, listener: Listener) => {
+		if (event === "exit") listeners.delete(listener);
+	});
+}
+
+/** Called when the thread is about to end. */
+export function callExitListeners(): void {
+	const word = hasListeners;
+	if (word === undefined) return;
+	hasListeners = undefined;
+	for (const listener of [...listeners]) {
+		try {
+			listener(0);
+		} catch (error) {
+			warnAtOnce("SKEIN_TASK_UNAWAITED", "a worker thread ends without writing all of its output", inspect(error));
+		}
+	}
+	Atomics.store(word, 0, 0);
+	Atomics.notify(word, 0);
+}
+
+/** `once` calls `on`, so it is tried first. */
+function findAdder(): CallSite | undefined {
+	for (const add of [process.once, process.prependOnceListener, process.on, process.prependListener]) {
+		const site = readCallSite(takeCallSite(add));
+		if (site !== undefined) return site;
+	}
+	return undefined;
+}
