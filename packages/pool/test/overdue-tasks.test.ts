@@ -79,6 +79,7 @@ class Lane implements OverdueLane {
 	closed = false;
 	readonly ring = { pulse: 0, left: 0 };
 	isBlocked = false;
+	awaitsProgram = false;
 	nudges = 0;
 
 	nudge(): void {
@@ -92,7 +93,8 @@ class Lane implements OverdueLane {
 	}
 }
 
-function stage(task: BlockingTask) {
+/** Without a task, the thread answers no question. */
+function stage(task?: BlockingTask) {
 	const [lane, clock, ended] = [new Lane(), createVirtualClock(), [] as Lane[]];
 	const calls: PoolCall[] = [];
 	const owner = {
@@ -104,7 +106,7 @@ function stage(task: BlockingTask) {
 	const questions: number[] = [];
 	const tasks = new OverdueTasks<Lane>(owner, clock, async (threads) => {
 		questions.push(...threads);
-		return new Map([[7, task]]);
+		return new Map(task && [[7, task]]);
 	});
 	const pass = async (seconds: number): Promise<void> => {
 		for (let i = 0; i < seconds * 10; i += 1) {
@@ -112,8 +114,46 @@ function stage(task: BlockingTask) {
 			await turn();
 		}
 	};
-	return { lane, clock, ended, questions, tasks, pass };
+	return { lane, calls, clock, ended, questions, tasks, pass };
 }
+
+describe("a thread that native code holds for one of two tasks (O5)", () => {
+	function abortOne() {
+		const staged = stage();
+		const { lane, calls, tasks } = staged;
+		calls.push(...[1, 2].map((id) => ({ id, lane, phase: "started" }) as unknown as PoolCall));
+		tasks.asked(calls[0]!, 10_000);
+		return staged;
+	}
+
+	it("is ended with the grace period", async () => {
+		const { lane, ended, pass } = abortOne();
+		lane.isBlocked = true;
+		await pass(9);
+		expect(ended).toEqual([]);
+		await pass(2);
+		expect(ended).toContain(lane);
+	});
+
+	it("is ended later if it was blocked only for a part of that time", async () => {
+		const { lane, ended, pass } = abortOne();
+		await pass(9);
+		lane.nudge();
+		lane.isBlocked = true;
+		await pass(9);
+		expect(ended).toEqual([]);
+		await pass(5);
+		expect(ended).toContain(lane);
+	});
+
+	it("is spared if it waits for a program", async () => {
+		const { lane, ended, pass } = abortOne();
+		lane.isBlocked = true;
+		lane.awaitsProgram = true;
+		await pass(30);
+		expect(ended).toEqual([]);
+	});
+});
 
 describe("a function that goes on although its call was answered", () => {
 	it("costs a question now and then, and its thread if it blocks that for long", async () => {

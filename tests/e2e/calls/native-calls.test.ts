@@ -23,7 +23,7 @@ describe("while a task is in a system call", () => {
 		await pipe.release();
 	});
 
-	it("abort() settles its handle, and spares the others, if the thread cannot say which task blocks it", async () => {
+	it("abort() settles every handle of its thread even if the thread cannot say which task blocks it", async () => {
 		await using pipe = makePipe();
 		await using runtime = await createRuntime(ONE_THREAD);
 		const beside = runtime.spawnFn(reportAndHang);
@@ -32,10 +32,9 @@ describe("while a task is in a system call", () => {
 		await pipe.opened();
 		stuck.abort();
 		expect((await stuck.outcome()).status).toBe("cancelled");
-		expect(beside.status).toBe("running");
-		await pipe.release();
+		await expect(beside).rejects.toMatchObject({ code: "SKEIN_TASK_LOST", mayHaveRun: true });
 		expect(await runtime.spawnFn(whichThread)).toBeGreaterThan(0);
-		beside.abort();
+		await pipe.release();
 	});
 
 	it("shutdown() resolves", async () => {

@@ -8,6 +8,8 @@
  * O3  nothing here costs a call that ends in time.
  * O4  if another task blocks the thread, or native code does and nobody can say for which task, the call is answered
  *     without its thread.
+ * O5  in the second case the thread is ended, too, once native code has held it for a whole grace period, so that its other
+ *     calls settle. A thread that waits for a program is spared, because `execSync` often takes that long in a healthy task.
  */
 
 import {
@@ -28,6 +30,23 @@ const LONGEST_PAUSE = 2_000;
 /** A task whose call was answered before its function had ended may block its thread for this many milliseconds. */
 const LEFT_GRACE = 10_000;
 
+/** O5 applies after this many questions in a row without an answer. A loaded machine may let one time out. */
+const MIN_UNANSWERED = 2;
+
+/** A call that was asked to stop. */
+interface Stopping {
+	readonly grace: number;
+	/** When its grace period ends, by the pool's clock. */
+	readonly due: number;
+}
+
+/** What is known of a thread as long as its pulse stays the same. */
+interface Stall {
+	readonly pulse: number;
+	readonly since: number;
+	unanswered: number;
+}
+
 export interface OverdueLane extends PoolCallLane {
 	/** Undefined if the tasks run in this thread. */
 	readonly worker: { readonly threadId: number } | undefined;
@@ -38,6 +57,8 @@ export interface OverdueLane extends PoolCallLane {
 		/** How many tasks of the thread were answered although their functions go on. */
 		readonly left: number;
 	};
+	/** Whether the thread waits for a program, as in `execSync`. */
+	readonly awaitsProgram: boolean;
 	nudge(): void;
 	/** Reads what the thread has sent. */
 	look(): void;
@@ -57,8 +78,8 @@ export class OverdueTasks<L extends OverdueLane> {
 	readonly #owner: OverdueOwner<L>;
 	readonly #clock: Clock;
 	readonly #ask: AskThreads;
-	/** When the grace periods of the calls end that were asked to stop, by the pool's clock. */
-	readonly #due = new Map<PoolCall, number>();
+	readonly #stopping = new Map<PoolCall, Stopping>();
+	readonly #stalls = new WeakMap<L, Stall>();
 	/** Those whose threads were told to answer them. */
 	readonly #givenUp = new WeakSet<PoolCall>();
 	/** The pulse of each lane when it was nudged last. */
@@ -77,13 +98,15 @@ export class OverdueTasks<L extends OverdueLane> {
 	asked(call: PoolCall, grace: number): void {
 		if (grace === Number.POSITIVE_INFINITY) return;
 		const due = this.#clock.now() + grace;
-		this.#due.set(call, due);
+		this.#stopping.set(call, { grace, due });
+		// The abort that was just sent changes the pulse of a thread that is not blocked.
+		if (call.lane !== undefined) this.#stallOf(call.lane as L);
 		this.#arm(due);
 	}
 
 	/** Called when a call that was asked to stop is answered. */
 	answered(call: PoolCall): void {
-		this.#due.delete(call);
+		this.#stopping.delete(call);
 	}
 
 	/** Called when a thread has tasks that were given up. */
@@ -93,7 +116,7 @@ export class OverdueTasks<L extends OverdueLane> {
 
 	stop(): void {
 		this.#timer?.cancel();
-		this.#due.clear();
+		this.#stopping.clear();
 	}
 
 	#arm(at: number): void {
@@ -105,7 +128,7 @@ export class OverdueTasks<L extends OverdueLane> {
 
 	async #look(): Promise<void> {
 		const now = this.#clock.now();
-		const overdue = [...this.#due].filter(([, due]) => due <= now).map(([call]) => call);
+		const overdue = [...this.#stopping].filter(([, { due }]) => due <= now).map(([call]) => call);
 		const suspects = this.#owner
 			.lanes()
 			.filter((lane) => !lane.closed && (lane.ring.left > 0 || overdue.some((call) => call.lane === lane)));
@@ -119,7 +142,7 @@ export class OverdueTasks<L extends OverdueLane> {
 		if (blocked.length > 0) await this.#judge(blocked);
 		this.#timer = undefined;
 		this.#armedFor = Number.POSITIVE_INFINITY;
-		const later = [...this.#due.values()].filter((due) => due > now);
+		const later = [...this.#stopping.values()].map(({ due }) => due).filter((due) => due > now);
 		if (suspects.length > 0) later.push(this.#clock.now() + this.#pause);
 		if (later.length > 0) this.#arm(Math.min(...later));
 	}
@@ -139,7 +162,7 @@ export class OverdueTasks<L extends OverdueLane> {
 			lane.look();
 			const task = tasks.get(lane.worker!.threadId);
 			const begun = this.#owner.calls().filter((call) => call.lane === lane && lane.hasBegun(call));
-			const isOver = (call: PoolCall): boolean => (this.#due.get(call) ?? Number.POSITIVE_INFINITY) <= now;
+			const isOver = (call: PoolCall): boolean => (this.#stopping.get(call)?.due ?? Number.POSITIVE_INFINITY) <= now;
 			// A thread in native code cannot reply. A task that has not reached its first await is the one that runs, though.
 			const blocks = begun.find(({ id, phase }) => (task === undefined ? phase === "sent" : id === task.call));
 			// If the thread cannot say what blocks it, or if that is no call, it must be idle otherwise.
@@ -147,8 +170,28 @@ export class OverdueTasks<L extends OverdueLane> {
 				blocks === undefined
 					? (task?.left ?? 0) >= LEFT_GRACE || (begun.length > 0 && begun.every(isOver))
 					: isOver(blocks);
-			if (isEnough) this.#owner.end(lane, blocks);
-			else for (const call of begun.filter(isOver)) this.#owner.release(call);
+			const stall = this.#stallOf(lane);
+			stall.unanswered = task === undefined && blocks === undefined ? stall.unanswered + 1 : 0;
+			const overdue = begun.filter(isOver);
+			if (isEnough || this.#isHeldByNativeCode(lane, overdue)) this.#owner.end(lane, blocks);
+			else for (const call of overdue) this.#owner.release(call);
 		}
+	}
+
+	/** O5. */
+	#isHeldByNativeCode(lane: L, overdue: readonly PoolCall[]): boolean {
+		const { since, unanswered } = this.#stallOf(lane);
+		if (unanswered < MIN_UNANSWERED) return false;
+		const blockedMs = this.#clock.now() - since;
+		return overdue.some((call) => blockedMs >= this.#stopping.get(call)!.grace) && !lane.awaitsProgram;
+	}
+
+	#stallOf(lane: L): Stall {
+		const { pulse } = lane.ring;
+		const known = this.#stalls.get(lane);
+		if (known?.pulse === pulse) return known;
+		const stall = { pulse, since: this.#clock.now(), unanswered: 0 };
+		this.#stalls.set(lane, stall);
+		return stall;
 	}
 }
