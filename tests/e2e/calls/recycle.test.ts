@@ -1,6 +1,6 @@
 // `pool.recycle` replaces threads without losing a call, and `warmUp` prepares threads before their first one.
 import { readFileSync } from "node:fs";
-import { createRuntime, type Runtime, type SkeinConfig, spawnActor } from "skein";
+import { createRuntime, type Runtime, type SkeinConfig, spawnActor, stopActor } from "skein";
 import { describe, expect, it } from "vitest";
 import { makePipe } from "../../support/make-pipe.js";
 import { userProject } from "../../support/user-project.js";
@@ -76,6 +76,25 @@ describe("pool.recycle", () => {
 	it("does not deadlock when more tasks wait for each other than old threads may stay", async () => {
 		await using runtime = await recycling({ tasks: 1 });
 		expect(countsOf(await runtime.spawnFn(nestCalls, 4))).toEqual([1, 1, 3]);
+	});
+
+	it("ends a thread when its last actor has ended, and makes later actors in a new one", async () => {
+		await using runtime = await recycling({ tasks: 3 });
+		await runtime.run(async () => {
+			const tally = spawnActor(Tally);
+			const old = await tally.thread();
+			await expect.poll(() => runtime.spawnFn(whichThread)).not.toBe(old);
+			expect(await tally.thread()).toBe(old);
+			await stopActor(tally);
+			const threadOfNewActor = async (): Promise<number> => {
+				const later = spawnActor(Tally);
+				const thread = await later.thread();
+				await stopActor(later);
+				return thread;
+			};
+			await expect.poll(threadOfNewActor).not.toBe(old);
+			expect(runtime.metrics().threadsLost).toBe(0);
+		});
 	});
 
 	it("keeps actors and kept results", async () => {

@@ -71,6 +71,11 @@ export class KeyedCalls {
 		return this.#seats.some((seat) => seat?.lane === lane);
 	}
 
+	/** Whether calls wait for room in the thread. */
+	hasQueued(lane: Lane): boolean {
+		return this.#seats.some((seat) => seat?.lane === lane && seat.queue.size > 0);
+	}
+
 	/** Whether the call belongs to the thread. */
 	isIn(lane: Lane, { key }: PoolCall): boolean {
 		return key !== undefined && this.#seat(key).lane === lane;

@@ -65,7 +65,8 @@ export class LaneSupervisor {
 		const lanes = (): readonly Lane[] => queued.lanes;
 		this.warmUp = new WarmUp(lanes);
 		const leaving = {
-			keepsState: (lane: Lane) => queued.keyed.has(lane),
+			keepsState: (lane: Lane) => (options.recycle ? queued.keyed.hasQueued(lane) : queued.keyed.has(lane)),
+			onDrained: (lane: Lane) => queued.keyed.leave(lane),
 			awaitsCalls: (lane: Lane) => owner.awaitsCalls?.(lane) === true,
 			retire: (lane: Lane) => this.#retire(lane),
 		};

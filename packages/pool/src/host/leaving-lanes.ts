@@ -1,7 +1,8 @@
 /**
  * The lanes whose threads were replaced. They get no new calls, and each is ended when it has nothing left to do.
  *
- * V1  a thread stays as long as it has a call, or keeps the state of keys, such as actors.
+ * V1  a thread stays as long as it has a call, or keeps the state of keys. With `pool.recycle`, state counts only while a
+ *     call with a key is in flight. Actors have one such call as long as they live.
  * V2  it also stays while calls that its tasks have made are in flight, because they would be aborted with it.
  */
 import type { Clock } from "@skein/kernel";
@@ -19,6 +20,8 @@ export interface LeavingLane {
 export interface LeavingOwner<L> {
 	keepsState(lane: L): boolean;
 	awaitsCalls(lane: L): boolean;
+	/** Called when the thread must get no more calls with a key. */
+	onDrained(lane: L): void;
 	/** Ends the idle thread. */
 	retire(lane: L): void;
 }
@@ -44,6 +47,7 @@ export class LeavingLanes<L extends LeavingLane> {
 	check(lane: L): void {
 		if (!this.lanes.has(lane) || this.#drained.has(lane) || !this.isDrained(lane)) return;
 		this.#drained.add(lane);
+		this.#owner.onDrained(lane);
 		if (lane.hasMadeCalls) this.#poll(lane);
 		else this.#owner.retire(lane);
 	}
