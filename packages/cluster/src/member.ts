@@ -160,6 +160,10 @@ export class Member implements NodeView {
 		return this.#state.gpuFree;
 	}
 
+	get suspended(): number | undefined {
+		return this.#state.suspended;
+	}
+
 	get draining(): boolean {
 		return this.#state.draining;
 	}

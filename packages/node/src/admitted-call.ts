@@ -53,11 +53,14 @@ export interface CallOwner {
 	/** Called when the call is answered. */
 	finished(call: AdmittedCall): void;
 	abort(call: AdmittedCall): void;
+	/** Called when the task has begun and awaits something. */
+	suspended(): void;
 }
 
 /** Why a node stops a call. */
 interface Verdict {
-	readonly error: SkeinError;
+	/** Undefined if the caller has withdrawn the call. */
+	readonly error: SkeinError | undefined;
 	/** It is false after the threads were asked to stop the call, because it may then have run. */
 	unstarted: boolean;
 }
@@ -75,6 +78,8 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	/** It is true if the call should go on when its caller is gone. */
 	detached = false;
 	isKept = false;
+	/** True if the task has begun and awaits something. */
+	isSuspended = false;
 	children: Abortable | undefined = undefined;
 	behind: AdmittedCall | undefined = undefined;
 	/** The pool that runs the call in place of the node's threads. */
@@ -122,6 +127,12 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 		this.owner?.abort(this);
 	}
 
+	onSuspended(): void {
+		if (this.answered || this.isBusiness) return;
+		this.isSuspended = true;
+		this.owner?.suspended();
+	}
+
 	onStream(frame: Frame): void {
 		if (this.answered || this.#hasTimedOut) return;
 		setFrameCall(frame.view, frame.start, this.call);
@@ -153,6 +164,15 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 		if (!takeBack(this)) this.#verdict = undefined;
 	}
 
+	/** Answers the call as withdrawn, unless it has started, is being stopped, or belongs to this node or its gang. */
+	withdraw(pool: Pool): boolean {
+		if (this.#verdict !== undefined || this.aborted || this.host !== undefined || this.claim?.reservation) return false;
+		this.#verdict = { error: undefined, unstarted: true };
+		if (pool.takeBack(this)) return true;
+		this.#verdict = undefined;
+		return false;
+	}
+
 	onReply(frame: Frame): void {
 		stationWatch.pass?.("node");
 		// The node may have answered the call because it ends.
@@ -170,7 +190,8 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	#judge({ error, unstarted }: Verdict, frame: Frame): Frame {
 		const kind = frameKind(frame.view, frame.start);
 		if (kind !== FrameKind.cancelled && kind !== FrameKind.lost) return frame;
-		return failureFrame(unstarted ? FrameKind.refused : FrameKind.lost, error);
+		if (error !== undefined) return failureFrame(unstarted ? FrameKind.refused : FrameKind.lost, error);
+		return bareFrame(FrameKind.cancelled, this.call, CancelCause.withdrawn);
 	}
 }
 

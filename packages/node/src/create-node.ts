@@ -38,6 +38,7 @@ import { CallTally } from "./call-tally.js";
 import { AwaitedCalls, abortCalls, giveCallsBack, HostedCalls } from "./calls-apart.js";
 import { findVictims, Holdings } from "./holdings.js";
 import type { Node, NodeOptions } from "./node.js";
+import { draining, lacks, stateOf } from "./node-reports.js";
 
 export function createNode(options: NodeOptions): Node {
 	return new Inbox(options);
@@ -49,6 +50,7 @@ class Inbox implements Node {
 	readonly #tally: CallTally;
 	#description: NodeDescription;
 	#running = 0;
+	suspended = 0;
 	draining = false;
 	#drained: (() => void)[] = [];
 	readonly #awaited = new AwaitedCalls();
@@ -97,8 +99,8 @@ class Inbox implements Node {
 		}
 		const held = this.#hold(call.sink, call.claim);
 		if (typeof held !== "string") this.#admit(call, held, frame);
-		else if (!this.#holdings.mayEverTake(call.claim)) return this.#lacks(held, "SKEIN_UNSCHEDULABLE");
-		else if (!this.#makeRoom(call, frame)) return this.#lacks(held);
+		else if (!this.#holdings.mayEverTake(call.claim)) return lacks(this.#description, held, "SKEIN_UNSCHEDULABLE");
+		else if (!this.#makeRoom(call, frame)) return lacks(this.#description, held);
 		return undefined;
 	}
 
@@ -108,6 +110,14 @@ class Inbox implements Node {
 		if (!this.#awaited.has(call)) this.#poolOf(call).abort(call, grace);
 		else call.onReply(bareFrame(FrameKind.cancelled, call.call));
 		call.children?.abort();
+	}
+
+	withdraw(call: AdmittedCall): boolean {
+		return !this.#awaited.has(call) && call.withdraw(this.#options.pool);
+	}
+
+	frameOf(call: AdmittedCall): Frame | undefined {
+		return this.#poolOf(call).frameOf?.(call);
 	}
 
 	stream(call: AdmittedCall, frame: Frame): void {
@@ -132,7 +142,7 @@ class Inbox implements Node {
 		const refusal = this.#refusal(sink.reserved?.size);
 		if (refusal !== undefined) return refusal;
 		const held = this.#holdings.take(claim);
-		if (typeof held === "string") return this.#lacks(held);
+		if (typeof held === "string") return lacks(this.#description, held);
 		sink.reserved ??= new Map();
 		sink.reserved.set(id, held);
 		this.#options.onChange();
@@ -167,28 +177,16 @@ class Inbox implements Node {
 	}
 
 	state(): NodeState {
-		const { free, gpuFree, draining } = this;
-		const calls = this.groups();
-		return {
-			free,
-			running: this.running,
-			draining,
-			...(gpuFree === undefined ? {} : { gpuFree }),
-			...(calls.length === 0 ? {} : { calls }),
-		};
+		return stateOf(this);
 	}
 
 	drain(): Promise<void> {
 		const begins = !this.draining;
 		this.draining = true;
 		this.#options.onChange();
-		if (begins) giveCallsBack(this.#options.pool, this.#awaited, this.#drainingError());
+		if (begins) giveCallsBack(this.#options.pool, this.#awaited, draining(this.#description));
 		if (this.#running === this.#hosted.business) return Promise.resolve();
 		return new Promise((resolve) => this.#drained.push(resolve));
-	}
-
-	#drainingError(): SkeinError {
-		return new SkeinError("SKEIN_NODE_DRAINING", `node ${this.#description.name} is draining and accepts no new calls`);
 	}
 
 	readonly #graceOf = ({ claim }: AdmittedCall): number => claim?.stopGrace ?? this.#options.stopGrace;
@@ -202,13 +200,9 @@ class Inbox implements Node {
 	#refusal(reserved = 0, hosted = false): SkeinError | undefined {
 		const { name } = this.#description;
 		const { maxCalls } = this.#options;
-		if (this.draining && !hosted) return this.#drainingError();
+		if (this.draining && !hosted) return draining(this.#description);
 		if (this.#running + reserved < maxCalls) return undefined;
 		return new SkeinError("SKEIN_NODE_OVERLOADED", `node ${name} is at its limit of ${this.#running} calls`);
-	}
-
-	#lacks(what: string, code: "SKEIN_NODE_OVERLOADED" | "SKEIN_UNSCHEDULABLE" = "SKEIN_NODE_OVERLOADED"): SkeinError {
-		return new SkeinError(code, `node ${this.#description.name} lacks ${what}`);
 	}
 
 	/** Returns what the call holds from now on, or a text that says what is missing. */
@@ -293,6 +287,7 @@ class Inbox implements Node {
 	readonly #finished = (call: AdmittedCall): void => {
 		call.sink.admitted?.remove(call);
 		this.#running -= 1;
+		if (call.isSuspended) this.suspended -= 1;
 		if (call.host !== undefined) this.#hosted.remove(call);
 		this.#options.onLoad();
 		const { claim } = call;
@@ -303,7 +298,14 @@ class Inbox implements Node {
 		for (const resolve of this.#drained.splice(0)) resolve();
 	};
 
-	readonly #asOwner: CallOwner = { finished: this.#finished, abort: (call) => this.abort(call) };
+	readonly #asOwner: CallOwner = {
+		finished: this.#finished,
+		abort: (call) => this.abort(call),
+		suspended: () => {
+			this.suspended += 1;
+			this.#options.onLoad();
+		},
+	};
 
 	#giveBack(claim: CallClaim): void {
 		this.#holdings.give(claim);

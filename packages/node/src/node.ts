@@ -43,6 +43,13 @@ export interface Node {
 	 * ignores its signal loses its place after its grace period, and its thread if it blocks that.
 	 */
 	abort(call: AdmittedCall): void;
+	/**
+	 * Gives up a call that has not begun, so that its caller can send it elsewhere. It is answered as cancelled with the
+	 * cause `withdrawn`. Returns false if the call stays.
+	 */
+	withdraw(call: AdmittedCall): boolean;
+	/** A copy of the frame of a call that has not begun. Undefined if a thread has its bytes. */
+	frameOf(call: AdmittedCall): Frame | undefined;
 	/** Passes a frame of a stream to the task that runs the call. The frame is dropped if there is none. */
 	stream(call: AdmittedCall, frame: Frame): void;
 	/** Ends the thread that runs the call. It does nothing if the call was answered already. */
@@ -76,6 +83,8 @@ export interface Node {
 	readonly avoids: boolean;
 	/** The number of calls that were admitted and not answered. */
 	readonly running: number;
+	/** How many of them have begun and await something. */
+	readonly suspended: number;
 	/** Admits no more calls. Resolves when all admitted calls have ended. */
 	drain(): Promise<void>;
 }

@@ -121,7 +121,13 @@ describe("a call that is admitted", () => {
 			expect(node.state()).toMatchObject({ free: { cpu: 1, gpu: 1 }, running: 1, draining: false });
 			expect(changes()).toBe(1);
 			pool.answer(submittedCall(), kind);
-			expect(node.state()).toEqual({ free: { cpu: 4, gpu: 1 }, running: 0, draining: false, gpuFree: [1] });
+			expect(node.state()).toEqual({
+				free: { cpu: 4, gpu: 1 },
+				running: 0,
+				suspended: 0,
+				draining: false,
+				gpuFree: [1],
+			});
 			expect(changes()).toBe(2);
 		}
 	});
@@ -208,7 +214,7 @@ describe("a call that is not admitted", () => {
 		const { submit, pool, node } = setUp();
 		pool.failure = new Error("no room");
 		expect(() => submit(1, { gpu: 1 })).toThrow("no room");
-		expect(node.state()).toEqual({ free: { cpu: 4, gpu: 1 }, running: 0, draining: false, gpuFree: [1] });
+		expect(node.state()).toEqual({ free: { cpu: 4, gpu: 1 }, running: 0, suspended: 0, draining: false, gpuFree: [1] });
 		await node.drain();
 	});
 });

@@ -11,6 +11,8 @@ import {
 	frameKind,
 	type Link,
 	type LinkHandlers,
+	type Pool,
+	type PoolCall,
 	type SkeinError,
 } from "@skein/kernel";
 import type { AdmittedCall, Node } from "@skein/node";
@@ -27,12 +29,18 @@ function route() {
 	const told: ControlMessage[] = [];
 	let handlers!: LinkHandlers;
 	let reads = true;
+	const takeBack = (call: PoolCall): boolean => {
+		if (call.phase !== "started") call.onReply(bareFrame(FrameKind.cancelled, 0));
+		return call.phase !== "started";
+	};
 	const node = {
 		submit(call: AdmittedCall) {
 			admitted.push(call);
 			call.sink.admitted?.add(call);
 		},
 		abort: () => undefined,
+		abandon: () => [],
+		withdraw: (call: AdmittedCall) => call.withdraw({ takeBack } as Pool),
 		state: () => ({ free: {}, running: admitted.length, draining: false }),
 	} as unknown as Node;
 	const link = {
@@ -50,7 +58,7 @@ function route() {
 		streams: { holdReply: () => false, allSent: () => undefined },
 		links: { allSent: () => undefined },
 	} as unknown as RouterOptions["dispatcher"];
-	new LinkRouter(link, { name: "caller" } as Member, {
+	const router = new LinkRouter(link, { name: "caller" } as Member, {
 		node,
 		dispatcher,
 		functions: realmFunctions,
@@ -58,9 +66,11 @@ function route() {
 		maxStreams: 1,
 		onControl: () => undefined,
 		onBusy: () => undefined,
-	}).attach();
+	});
+	router.attach();
 	const receive = ({ bytes, start, end }: Frame): void => handlers.onFrames(bytes, start, end);
 	return {
+		router,
 		admitted,
 		answers,
 		told,
@@ -107,6 +117,34 @@ it("holds calls while its answers are not read, within the same window, and take
 	read();
 	expect(admitted.map((one) => one.call)).toEqual([0, 1, 3, 4, 5, 6, 7, 8, 9, 10]);
 	expect(admitted.filter((one) => one.detached).map((one) => one.call)).toEqual([3]);
+});
+
+it("gives up a held call that is withdrawn, and says of a call that has begun that it stays (W270, W271)", () => {
+	const { admitted, answers, call, abort, answer, stopReading, read } = route();
+	call(0);
+	call(1);
+	admitted[1]!.phase = "started";
+	stopReading();
+	answer(0);
+	call(2);
+	for (const number of [1, 2, 3]) abort(number, AbortMode.withdraw);
+	read();
+	expect(admitted.map((one) => one.call)).toEqual([0, 1]);
+	expect(answers.slice(1)).toEqual([
+		{ kind: FrameKind.started, call: 1 },
+		{ kind: FrameKind.cancelled, call: 2 },
+	]);
+});
+
+it("counts withdrawn calls among those that have not begun when the link ends, unless they came again (W272)", () => {
+	const { router, call, abort } = route();
+	for (const number of [0, 1]) {
+		call(number);
+		abort(number, AbortMode.withdraw);
+	}
+	call(1);
+	router.abandon();
+	expect(router.unbegun).toEqual([0]);
 });
 
 it.each([

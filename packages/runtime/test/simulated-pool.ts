@@ -42,6 +42,7 @@ interface Entry {
 	readonly call: PoolCall;
 	readonly task: SimulatedTask;
 	readonly args: unknown[];
+	readonly frame: Uint8Array;
 	readonly section: StreamSection | undefined;
 	streams?: TaskStreams;
 	isAborted: boolean;
@@ -87,7 +88,7 @@ export class SimulatedPool implements Pool {
 		const [number] = args as [number];
 		const gpus = readDevices(frameIn(frame));
 		const task = { number, attempt: frameAttempt(view, 0), gpus, run: () => this.#run(number) };
-		this.#queued.push({ call, task, args, section: findStreams(frame, view, 0), isAborted: false });
+		this.#queued.push({ call, task, args, frame, section: findStreams(frame, view, 0), isAborted: false });
 	}
 
 	/** Starts the next call. */
@@ -152,6 +153,16 @@ export class SimulatedPool implements Pool {
 			this.#answer(call, failureFrame(FrameKind.lost, error));
 			streams?.abort();
 		}
+	}
+
+	/** Lets the started tasks await something, so that they leave the thread free. */
+	suspend(): void {
+		for (const { call } of this.#running) call.onSuspended?.();
+	}
+
+	frameOf(call: PoolCall): Frame | undefined {
+		const queued = this.#queued.find((entry) => entry.call === call);
+		return queued && frameIn(copyBytes(queued.frame));
 	}
 
 	takeBack(call: PoolCall): boolean {

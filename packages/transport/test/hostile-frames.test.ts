@@ -35,7 +35,7 @@ const hostile: readonly (readonly [string, Buffer, RegExp])[] = [
 	["a length of 23", patched(0, 23), /declares 23 bytes, less than its header/],
 	["more sections than there is room", patched(20, 11), /declares 11 bytes of sections but has space for only 10/],
 	["kind 0", frame(0), /a frame has the unknown kind 0/],
-	["a kind of lanes between threads", frame(FrameKind.started), /a frame has the unknown kind 13/],
+	["a kind of lanes between threads", frame(FrameKind.define), /a frame has the unknown kind 14/],
 	["a kind that does not exist", frame(200), /a frame has the unknown kind 200/],
 	["a second hello", frame(FrameKind.hello, Buffer.from("SKN1")), /second handshake/],
 	["a late reject", frame(FrameKind.reject, Buffer.from("SKN1")), /second handshake/],

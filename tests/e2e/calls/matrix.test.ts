@@ -1,9 +1,13 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { JoinError } from "skein";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { clusterOf, type TestCluster, TRANSPORTS } from "../../support/cluster-of.js";
 import {
 	abortedSoFar,
 	add,
+	blockUntil,
 	echo,
 	fanOut,
 	find,
@@ -105,6 +109,24 @@ describe.each(TRANSPORTS)("over %s", (transport) => {
 	it("calls spread over both nodes", async () => {
 		const nodes = await Promise.all(Array.from({ length: 20 }, () => rt().spawnFn(sleep, 5)));
 		expect(new Set(nodes)).toEqual(new Set(["a", "b"]));
+	});
+
+	it("calls that wait behind a long one go to the idle node, also those of a task there", async ({
+		onTestFinished,
+	}) => {
+		const folder = mkdtempSync(join(tmpdir(), "skein-test-"));
+		const [begun, end] = [join(folder, "begun"), join(folder, "end")];
+		const long = rt().place().onNode("a").spawnFn(blockUntil, begun, end);
+		onTestFinished(async () => {
+			writeFileSync(end, "");
+			await long;
+			rmSync(folder, { recursive: true });
+		});
+		await expect.poll(() => existsSync(begun), { timeout: 60_000 }).toBe(true);
+		const places = await Promise.all(Array.from({ length: 40 }, () => rt().spawnFn(whereAmI)));
+		expect(new Set(places.map(({ node }) => node))).toEqual(new Set(["b"]));
+		expect(await rt().place().onNode("b").spawnFn(fanOut, 40)).toBe(820);
+		expect(long.isFinished()).toBe(false);
 	});
 
 	it("an error keeps class, message, code, fields, cause and both stacks", async () => {

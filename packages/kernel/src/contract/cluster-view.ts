@@ -36,6 +36,11 @@ export interface NodeState {
 	readonly free: ResourceAmounts;
 	/** Calls admitted and not finished. */
 	readonly running: number;
+	/**
+	 * How many of them have begun and await something, so that they may not be using a thread. Absent for nodes before
+	 * 0.4.0.
+	 */
+	readonly suspended?: number | undefined;
 	/** Whether the node is draining, and so accepts no new calls. */
 	readonly draining: boolean;
 	/**

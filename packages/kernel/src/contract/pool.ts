@@ -27,6 +27,8 @@ export interface PoolCall {
 	onStream(frame: Frame): void;
 	/** Called when the task has run for its `runTimeout`. The pool does not abort it, and `onReply` still follows. */
 	onRunTimeout?(): void;
+	/** Called once if the task has begun and awaits something. */
+	onSuspended?(): void;
 	/** ---- fields of the pool ---- */
 	id: number;
 	/** Calls with the same key run in the same thread. It is absent if any thread may run the call. */
@@ -137,6 +139,11 @@ export interface Pool {
 	 * started, it goes on and this returns false.
 	 */
 	takeBack(call: PoolCall): boolean;
+	/**
+	 * A copy of the frame of a call that has not started, with which the call can run elsewhere after `takeBack`.
+	 * Undefined if a thread has the bytes. Absent if the calls of this pool never move.
+	 */
+	frameOf?(call: PoolCall): Frame | undefined;
 	/**
 	 * If the call has not started, it never runs. If it has started, its task's signal fires. The call is answered with
 	 * a cancelled frame once it has stopped.

@@ -42,7 +42,7 @@ export const FrameKind = {
 	hello: 11,
 	/** Answer to a hello that cannot be accepted; the payload is an encoded reason. The link closes. */
 	reject: 12,
-	/** In lanes only: the thread has begun the call and did not finish it at once. */
+	/** In lanes: the thread has begun the call and did not finish it at once. On links: the call cannot be withdrawn. */
 	started: 13,
 	/** In lanes only: gives a function the index that later calls use for it; the payload is JSON. */
 	define: 14,
@@ -75,6 +75,8 @@ export const AbortMode = {
 	hurry: 3,
 	/** The result stays on the node that runs the call. That node offers it to the caller on the stream KEPT_STREAM. */
 	keep: 4,
+	/** On links only: the node gives the call up if it has not begun (`CancelCause.withdrawn`), and else answers STARTED. */
+	withdraw: 5,
 } as const;
 export type AbortMode = (typeof AbortMode)[keyof typeof AbortMode];
 
@@ -82,7 +84,7 @@ export type AbortMode = (typeof AbortMode)[keyof typeof AbortMode];
 export const KEPT = 1;
 
 /** Why a call was cancelled, in the `target` of CANCELLED. */
-export const CancelCause = { abort: 0, deadline: 1, runTimeout: 2 } as const;
+export const CancelCause = { abort: 0, deadline: 1, runTimeout: 2, withdrawn: 3 } as const;
 export type CancelCause = (typeof CancelCause)[keyof typeof CancelCause];
 
 /**

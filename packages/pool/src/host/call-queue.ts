@@ -28,6 +28,8 @@ export class CallQueue {
 	#starts: number[] = [];
 	#head = 0;
 	#last: Chunk | undefined;
+	/** Where `frameOf` has found its last call. It is asked for calls in their order. */
+	#found = 0;
 	readonly #lent: Frame = {
 		bytes: new Uint8Array(),
 		view: new DataView(new ArrayBuffer(0)),
@@ -74,6 +76,18 @@ export class CallQueue {
 		lent.start = this.#starts[this.#head]!;
 		lent.end = lent.start + home.view.getUint32(lent.start, true);
 		return lent;
+	}
+
+	/** A copy of the frame of a call that waits here. A large frame shares its memory with the copy. */
+	frameOf(call: PoolCall): Frame | undefined {
+		const after = this.#calls.indexOf(call, Math.max(this.#head, this.#found));
+		const at = after >= 0 ? after : this.#calls.indexOf(call, this.#head);
+		if (at < 0) return undefined;
+		this.#found = at;
+		const home = this.#homes[at]!;
+		if ("end" in home) return keepFrame(home);
+		const start = this.#starts[at]!;
+		return keepFrame({ ...home, start, end: start + home.view.getUint32(start, true), attachments: undefined });
 	}
 
 	shift(): void {

@@ -151,6 +151,11 @@ class ThreadPool implements PoolOfThreads {
 		return true;
 	}
 
+	frameOf(call: PoolCall): Frame | undefined {
+		if (call.phase === "queued") return this.#queued.frameOf(call);
+		return (call.lane as Lane | undefined)?.unstarted.frameOf(call);
+	}
+
 	abort(call: PoolCall, grace: number = Number.POSITIVE_INFINITY): void {
 		call.aborted = true;
 		if (this.takeBack(call)) return;

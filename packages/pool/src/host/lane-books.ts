@@ -68,6 +68,13 @@ export class LaneBooks {
 		if (this.#holding.size > 0 && call.hasHeld !== true) this.#holding.delete(call);
 	}
 
+	/** Called when the task has begun and awaits something. */
+	protected suspended(call: PoolCall): void {
+		this.begun(call);
+		call.phase = "started";
+		call.onSuspended?.();
+	}
+
 	protected gone(call: PoolCall): void {
 		call.lane = undefined;
 		if (call.phase === "sent") this.begun(call);

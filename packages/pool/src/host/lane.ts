@@ -74,7 +74,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	readonly #port: MessagePort;
 	readonly #sender: FrameSender;
 	readonly ring: RingWriter;
-	readonly #unstarted: UnstartedFrames;
+	readonly unstarted: UnstartedFrames;
 	readonly #replies: ReplyReader;
 	/** Processes what the thread has sent. */
 	readonly look: () => void;
@@ -105,7 +105,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 			const call = owner.find(id);
 			return call?.lane === this && call.key === undefined ? call : undefined;
 		};
-		this.#unstarted = new UnstartedFrames(this.ring, this.#sender, { findMovable, gone: (call) => this.gone(call) });
+		this.unstarted = new UnstartedFrames(this.ring, this.#sender, { findMovable, gone: (call) => this.gone(call) });
 		this.#replies = new ReplyReader({
 			ring: this.ends.toHost,
 			port: port1,
@@ -189,12 +189,12 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	yieldHalf(other: Lane, room: number, mayMove: (call: PoolCall, moved: number) => boolean): void {
 		if (this.movable === 0) return;
 		const count = Math.min(room, Math.ceil(this.movable / 2));
-		this.#unstarted.takeNewest(count, mayMove, (call, frame) => other.call(this.movedAway(call), frame, false));
+		this.unstarted.takeNewest(count, mayMove, (call, frame) => other.call(this.movedAway(call), frame, false));
 	}
 
 	/** Takes back all calls that the thread has not started and that another one can run. */
 	reclaim(take: TakeCall): void {
-		this.#unstarted.takeAll(take);
+		this.unstarted.takeAll(take);
 	}
 
 	findCall(id: number): PoolCall | undefined {
@@ -287,8 +287,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 			this.#owner.runTimeouts.set(call, frameRemaining(frame.view, frame.start), this.look);
 		else if (news !== TaskNews.begins) this.hears(call, news);
 		if (call?.phase !== "sent" || news !== TaskNews.begins) return;
-		this.begun(call);
-		call.phase = "started";
+		this.suspended(call);
 		this.memory.awaits(call.target);
 		this.#owner.adaptive?.onStarted(this, call);
 		this.progress += 1;

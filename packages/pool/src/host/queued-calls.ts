@@ -89,6 +89,10 @@ export class QueuedCalls {
 		this.#queueOf(call).forget();
 	}
 
+	frameOf(call: PoolCall): Frame | undefined {
+		return this.#queueOf(call).frameOf(call);
+	}
+
 	/** Sends the calls for which there is room now. */
 	pump(): void {
 		this.keyed.pump();

@@ -1,6 +1,7 @@
 /** Takes calls back out of a lane before its thread has started them, together with their frames, so that another thread can run them. */
-import { type Frame, FrameKind, frameCall, frameKind, frameLength, type PoolCall } from "@skein/kernel";
+import { type Frame, FrameKind, frameCall, frameKind, frameLength, keepFrame, type PoolCall } from "@skein/kernel";
 import type { FrameSender } from "../frame-sender.js";
+import { IN_RING, ringFlags } from "../ring/ring-memory.js";
 import type { RingWriter } from "../ring/ring-writer.js";
 
 /** Unless the frame waited for room, it is valid only until the next frame is written to the lane. */
@@ -53,6 +54,13 @@ export class UnstartedFrames {
 			this.#owner.gone(call);
 			take(call, frame);
 		}
+	}
+
+	/** A copy of the frame of a call that the thread has not started. Undefined unless the ring has all of it. */
+	frameOf({ phase, position, id }: PoolCall): Frame | undefined {
+		if (phase !== "sent" || position < 0 || this.#ring.hasBegun(position, id)) return undefined;
+		const frame = this.#frameAt(position);
+		return (ringFlags(frame.view, frame.start) & IN_RING.posted) === 0 ? keepFrame(frame) : undefined;
 	}
 
 	/** Undefined if the thread has started the call at this position, or if the frame is not a call. */

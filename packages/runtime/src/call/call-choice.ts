@@ -39,6 +39,8 @@ export interface ChoiceNotes {
 
 /** Whether a call on this node may have to be made again on another one. Its frame is then kept. */
 export function mayComeAgain({ plan, attempt, extras }: OutgoingCall, frame: Frame): boolean {
+	// This node may refuse a call that was moved here, which then returns.
+	if (extras.move !== undefined) return true;
 	if (plan.idempotent || plan.retries > attempt - extras.evictions) return true;
 	// A call that waits for a thread may have to leave. A large one stays, because keeping its frame would cost a copy.
 	return plan.amounts !== undefined && frame.attachments === undefined && frame.end - frame.start <= LARGE_FRAME;

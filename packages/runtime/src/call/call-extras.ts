@@ -4,6 +4,15 @@ import type { CallSpan, Explanation } from "@skein/kernel";
 import type { CallContext } from "@skein/pool/thread";
 import type { Gang } from "./gang.js";
 
+/** The move of a call from a busy node to an idle one. */
+export interface Move {
+	readonly from: string;
+	readonly to: string;
+	/** `asked`: its node has not answered yet. `declined`: the call stays there. `moved`: it was sent to `to`. */
+	readonly state: "asked" | "declined" | "moved";
+	readonly mayMoveAgain: boolean;
+}
+
 export class CallExtras<Call> {
 	/** How often a node has refused to admit the call. */
 	refusals = 0;
@@ -27,4 +36,6 @@ export class CallExtras<Call> {
 	booking: Booking | undefined = undefined;
 	/** The gang, for calls that are placed together. */
 	gang: Gang<Call> | undefined = undefined;
+	/** The last move of the current attempt. */
+	move: Move | undefined = undefined;
 }

@@ -9,6 +9,7 @@
  * D5  a link carries at most `window` calls without an answer. Further calls wait in order, at most `maxPending` in
  *     all.
  * D6  at its deadline, a call settles its handle on time, whatever the task, its thread or its node do.
+ * D7  a call that has not begun moves to a node that is idle (`Rebalancer`).
  */
 import {
 	AbortMode,
@@ -25,6 +26,7 @@ import {
 import type { ReplySink } from "@skein/node";
 import { keepResult } from "../kept/keep-result.js";
 import { LinkStreams } from "../stream/link-streams.js";
+import { answersWithdrawal, CallMover } from "./call-mover.js";
 import { CallPlacing } from "./call-placing.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import { DoubtfulCalls } from "./doubtful-calls.js";
@@ -35,6 +37,7 @@ import { LinkCalls } from "./link-calls.js";
 import type { CallFailure, OutgoingCall } from "./outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "./pending-calls.js";
 import { mayGoElsewhere } from "./placement-errors.js";
+import { Rebalancer } from "./rebalancer.js";
 
 export class Dispatcher implements ReplySink {
 	readonly pending: PendingCalls;
@@ -48,6 +51,8 @@ export class Dispatcher implements ReplySink {
 	readonly streams = new LinkStreams();
 	readonly gangs: GangCalls;
 	readonly doubts: DoubtfulCalls;
+	readonly mover: CallMover;
+	readonly #rebalancer: Rebalancer;
 	#closed: SkeinError | undefined;
 	/** The number of replies that were dropped because they belong to an earlier attempt. */
 	lateReplies = 0;
@@ -58,21 +63,14 @@ export class Dispatcher implements ReplySink {
 		this.#name = options.node.description.name;
 		this.#here = new HereCalls(options, this.#kept, this);
 		this.links = new LinkCalls(options, this.#kept, {
-			failed: (call, error) => this.#unplaced(call, error),
+			failed: (call, error) => this.mover.takesBack(call) || this.#unplaced(call, error),
 			gone: (call, frame) => this.#placing.room.rest(call, frame),
 			again: (call) => this.#placeAgain(call),
 		});
 		this.pending = new PendingCalls(options.clock, (call) => this.#expire(call));
 		this.doubts = new DoubtfulCalls(options, {
 			isPending: (call) => this.pending.get(call.call) === call,
-			again: (call) => {
-				if (call.state === "inDoubt") {
-					// The ended link may have begun with this call. The next one must not have the same name.
-					call.nextAttempt();
-					call.ownExtras().evictions += 1;
-				}
-				this.#placeAgain(call);
-			},
+			again: (call) => this.#placeAgain(call),
 			lost: (call, cause, mayHaveRun) => this.#lost(call, cause, mayHaveRun),
 		});
 		this.gangs = new GangCalls(options, this.#kept, {
@@ -90,6 +88,14 @@ export class Dispatcher implements ReplySink {
 			sendHere: (call, frame) => this.#sendHere(call, frame, false),
 			unplaced: (call, error) => this.#unplaced(call, error),
 		});
+		this.mover = new CallMover(options, this.#kept, {
+			links: this.links,
+			// The call was accepted before, so `maxPending` does not apply.
+			send: (call, frame, node) => this.#send(call, frame, node, false, Number.NEGATIVE_INFINITY),
+			place: (call, frame) => this.#placing.place(call, frame, this.#placing.failing.names()),
+			cancel: (call) => this.#cancel(call, false),
+		});
+		this.#rebalancer = new Rebalancer(options, { pending: this.pending, mover: this.mover, placing: this.#placing });
 	}
 
 	/** Takes a call that is in `pending`. Unless `frame` is large, it is valid only until this returns. */
@@ -155,6 +161,9 @@ export class Dispatcher implements ReplySink {
 		else if (kind >= FrameKind.items) {
 			call.ownExtras().hasSpoken = true;
 			call.onStream(frame);
+			return;
+		} else if (kind !== FrameKind.ok && answersWithdrawal(frame)) {
+			this.mover.onAnswer(call, kind);
 		} else {
 			// The callee has read the whole call, so none of it is still being written.
 			if (link !== undefined) this.#options.recycle(this.#kept.attachments(call.call));
@@ -164,6 +173,7 @@ export class Dispatcher implements ReplySink {
 			this.#options.log.answered(call, kind, frame);
 			call.settleReply(frame);
 		}
+		if (this.#rebalancer.wantsReplies) this.#rebalancer.wake();
 	}
 
 	/**
@@ -197,6 +207,8 @@ export class Dispatcher implements ReplySink {
 	onViewChange(node?: NodeView): void {
 		this.#placing.room.wake(node);
 		this.gangs.wake();
+		if (node === undefined) this.#rebalancer.onMembers();
+		else this.#rebalancer.wake();
 	}
 
 	explain(call: OutgoingCall): Explanation {
@@ -207,6 +219,7 @@ export class Dispatcher implements ReplySink {
 	close(error: SkeinError): void {
 		this.#closed = error;
 		this.doubts.close();
+		this.#rebalancer.close();
 		const calls = this.pending.values();
 		// The others stay in their windows, so that no queued call is sent in their place.
 		for (const call of calls) if (call.isQueued) this.links.leave(call);
@@ -219,11 +232,12 @@ export class Dispatcher implements ReplySink {
 		if (refusal !== undefined) this.#refused(call, refusal, frame);
 	}
 
-	#send(call: OutgoingCall, frame: Frame, node: string, preempts: boolean): void {
+	/** @param waiting how many calls count against `maxPending` besides those that wait for links */
+	#send(call: OutgoingCall, frame: Frame, node: string, preempts: boolean, waiting?: number): void {
 		const { failing } = this.#placing;
 		if (failing.any) failing.tries(node);
 		if (node === this.#name) this.#sendHere(call, frame, preempts);
-		else this.links.send(call, frame, node, this.#placing.room.size);
+		else this.links.send(call, frame, node, waiting ?? this.#placing.room.size);
 	}
 
 	/** `frame` is the frame of the call, if the caller has it. */
@@ -232,7 +246,8 @@ export class Dispatcher implements ReplySink {
 		this.links.leave(call);
 		const sent = frame ?? this.#kept.get(call.call);
 		this.#placing.failing.refused(from, call, error);
-		if (call.abortAsked) this.#fail(call, { kind: "cancelled", deadline: false });
+		if (this.mover.takesBack(call, frame)) return;
+		if (call.abortAsked) this.#cancel(call, false);
 		else if (!mayGoElsewhere(call, error) || sent === undefined) this.#unplaced(call, error);
 		else if (!this.#placing.room.rests(call, sent, error)) this.#placing.place(call, sent, [from]);
 	}

@@ -173,8 +173,15 @@ export class DoubtfulCalls {
 	}
 
 	#goOn(calls: OutgoingCall[]): void {
-		for (const call of calls.sort((one, other) => one.sequence - other.sequence))
-			if (this.#owner.isPending(call)) this.#owner.again(call);
+		for (const call of calls.sort((one, other) => one.sequence - other.sequence)) {
+			if (!this.#owner.isPending(call)) continue;
+			if (call.state === "inDoubt") {
+				// The ended link may have begun with this call. The next one must not have the same name.
+				call.nextAttempt();
+				call.ownExtras().evictions += 1;
+			}
+			this.#owner.again(call);
+		}
 	}
 }
 

@@ -15,7 +15,7 @@
  * ```
  *
  * `abortAsked` can be set in each state. An attempt begins with `enterHere` or `enterLink`, and `retreat` takes a call
- * back to `pending`.
+ * back to `pending`. So does the `CallMover`, for a call that goes to an idle node.
  *
  * C1  a call is settled exactly once.
  */
@@ -189,6 +189,7 @@ export abstract class OutgoingCall {
 		this.node = undefined;
 		this.entered = undefined;
 		this.here = undefined;
+		if (this.extras.move !== undefined) this.ownExtras().move = undefined;
 	}
 
 	/** Counts an attempt that was lost. */

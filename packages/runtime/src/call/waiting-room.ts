@@ -65,6 +65,11 @@ export class WaitingRoom {
 		return true;
 	}
 
+	/** Whether a call of higher priority waits, which may need the resources that this one asks for. */
+	outranks(call: OutgoingCall): boolean {
+		return call.plan.amounts !== undefined && this.#waiting.goBefore(call.priority + 1);
+	}
+
 	/** Adds a call that no node takes now, with the reasons. */
 	wait(call: OutgoingCall, frame: Frame, placement: Unplaced): void {
 		const { joinTimeout, missingSeeds, isMeeting, peers } = this.#options;

@@ -3,6 +3,7 @@ import type { Member } from "@skein/cluster";
 import {
 	AbortMode,
 	bareFrame,
+	CancelCause,
 	type ControlMessage,
 	eachFrame,
 	type Frame,
@@ -68,6 +69,8 @@ export class LinkRouter implements ReplySink {
 	#open = 0;
 	/** The calls of the peer that run here and have streams. */
 	readonly #streamed = new Set<number>();
+	/** The last calls that the peer has withdrawn. It may not have got the answers when the link ends. */
+	readonly #withdrawn = new Set<number>();
 
 	constructor(link: Link, peer: Member, options: RouterOptions) {
 		this.#link = link;
@@ -119,7 +122,7 @@ export class LinkRouter implements ReplySink {
 
 	/** Aborts the calls of the peer after its link has ended. */
 	abandon(): void {
-		this.unbegun = [...this.unbegun, ...this.#held.numbers(), ...this.#options.node.abandon(this)];
+		this.unbegun = [...this.unbegun, ...this.#held.numbers(), ...this.#withdrawn, ...this.#options.node.abandon(this)];
 		this.#held = new HeldCalls(this.#options.window);
 	}
 
@@ -181,6 +184,7 @@ export class LinkRouter implements ReplySink {
 		const { window } = this.#options;
 		this.read = (this.read + 1) >>> 0;
 		if (this.read === 1) this.#begin(frame);
+		if (this.#withdrawn.size > 0) this.#withdrawn.delete(frameCall(frame.view, frame.start));
 		if (this.#open >= window) this.#refuse(frame, `${window} calls are in flight`);
 		else if (!this.#isFull && this.#held.size === 0) {
 			this.#open += 1;
@@ -205,7 +209,8 @@ export class LinkRouter implements ReplySink {
 	#abort(frame: Frame): void {
 		const call = frameCall(frame.view, frame.start);
 		const mode = frameTarget(frame.view, frame.start);
-		// The mode is one of a later version.
+		if (mode === AbortMode.withdraw) this.#withdraw(call);
+		// Other modes are those of a later version.
 		if (mode > AbortMode.detach && mode !== AbortMode.keep) return;
 		const held = this.#held.find(call);
 		if (held === undefined) this.#stop(call, mode as AbortMode);
@@ -216,6 +221,20 @@ export class LinkRouter implements ReplySink {
 			this.#answerUnasked();
 			this.reply(bareFrame(FrameKind.cancelled, call));
 		}
+	}
+
+	/** Gives a call up if it has not begun. If it was already answered, that answer is the only one. */
+	#withdraw(call: number): void {
+		const admitted = this.admitted.find(call);
+		if (admitted === undefined && this.#held.remove(call) === undefined) return;
+		this.#answerUnasked();
+		if (admitted === undefined) this.reply(bareFrame(FrameKind.cancelled, call, CancelCause.withdrawn));
+		else if (!this.#options.node.withdraw(admitted)) {
+			this.#isFull = !sendFrame(this.#link, bareFrame(FrameKind.started, call));
+			return;
+		}
+		this.#withdrawn.add(call);
+		if (this.#withdrawn.size > this.#options.window) this.#withdrawn.delete(this.#withdrawn.values().next().value!);
 	}
 
 	/** Stops a call. If it was already answered, there is nothing to stop. */

@@ -75,7 +75,7 @@ describe.each([
 			expect(calls.map(({ settled }) => settled)).toEqual(calls.map(() => 1));
 		}));
 
-	it("a node starts calls in the order in which they were made, those made again aside (W1)", () =>
+	it("a node starts calls in the order in which they were made, those that were retried or moved aside (W1)", () =>
 		holds(({ cluster, calls }) => {
 			for (const { pool } of cluster.nodes) {
 				const numbers = pool.started.map(({ number }) => number).filter((number) => calls[number]!.retreats === 0);
@@ -89,6 +89,14 @@ describe.each([
 				expect(run.startsOf(number)).toBeLessThanOrEqual(entry.id === AGAIN ? 1 + RETRIES : 1);
 			}
 		}));
+
+	it("some calls move to an idle node in these runs", async () => {
+		let moved = 0;
+		await holds(({ cluster }) => {
+			moved += cluster.program.dispatcher.mover.moved;
+		});
+		expect(moved).toBeGreaterThan(10);
+	});
 
 	it("a call whose abort came before its start never starts, and is cancelled", () =>
 		holds((run) => {

@@ -16,7 +16,8 @@ export const PART_PREAMBLE = 16;
 export const PART_HEAD: number = HEADER_BYTES + PART_PREAMBLE;
 
 /** Whether frames of a known kind are data. The other kinds belong to the link itself. */
-export const isDataKind = (kind: number): boolean => kind <= FrameKind.lost || kind >= FrameKind.items;
+export const isDataKind = (kind: number): boolean =>
+	kind <= FrameKind.lost || kind >= FrameKind.items || kind === FrameKind.started;
 
 /** Returns SKEIN_LINK_FRAME if the frame with its header at `at` cannot be accepted, and otherwise undefined. */
 export function findHeaderProblem(view: DataView, at: number, limit: number): SkeinError | undefined {
@@ -31,7 +32,7 @@ export function findHeaderProblem(view: DataView, at: number, limit: number): Sk
 		});
 	}
 	const kind = frameKind(view, at);
-	if (kind === 0 || (kind > LAST_KIND && kind !== FrameKind.part && !isStreamKind(kind)))
+	if (kind === 0 || (kind > LAST_KIND && kind !== FrameKind.part && kind !== FrameKind.started && !isStreamKind(kind)))
 		return refuse(`a frame has the unknown kind ${kind}`, { kind });
 	if (kind === FrameKind.part && length < PART_HEAD) return refuse("a frame fragment has no preamble", { length });
 	const sections = frameSections(view, at);

@@ -109,6 +109,7 @@ export function fromState(state: NodeState): wire.NodeState {
 	return {
 		free: new Map(Object.entries(state.free)),
 		running: state.running,
+		suspended: state.suspended,
 		draining: state.draining,
 		gpuFree: [...(state.gpuFree ?? [])],
 		calls: (state.calls ?? []).map(fromGroup),
@@ -126,6 +127,7 @@ export function toState(state: wire.NodeState | undefined): NodeState {
 		free,
 		running: state.running,
 		draining: state.draining,
+		...(state.suspended === undefined ? {} : { suspended: state.suspended }),
 		...(state.gpuFree.length === 0 ? {} : { gpuFree: state.gpuFree }),
 		...(state.calls.length === 0 ? {} : { calls: state.calls.map(toGroup) }),
 	};

@@ -292,6 +292,8 @@ export interface NodeState {
   gpuFree: number[];
   /** The accepted calls, in groups of similar calls. */
   calls: CallGroup[];
+  /** How many of the running calls have begun and await something. A node that sets it answers withdrawals. */
+  suspended?: number | undefined;
 }
 
 export interface NodeState_FreeEntry {
@@ -2038,7 +2040,7 @@ export const GpuDevice: MessageFns<GpuDevice> = {
 };
 
 function createBaseNodeState(): NodeState {
-  return { free: new Map(), running: 0, draining: false, gpuFree: [], calls: [] };
+  return { free: new Map(), running: 0, draining: false, gpuFree: [], calls: [], suspended: undefined };
 }
 
 export const NodeState: MessageFns<NodeState> = {
@@ -2061,6 +2063,9 @@ export const NodeState: MessageFns<NodeState> = {
     }
     for (const v of message.calls) {
       CallGroup.encode(v!, writer.uint32(42).fork()).join();
+    }
+    if (message.suspended !== undefined) {
+      writer.uint32(48).uint32(message.suspended);
     }
     return writer;
   },
@@ -2129,6 +2134,14 @@ export const NodeState: MessageFns<NodeState> = {
             }
 
             message.calls.push(CallGroup.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.suspended = reader.uint32();
             continue;
           }
         }
