@@ -4,6 +4,7 @@
  */
 import { distributed, transfer } from "skein";
 import { burn } from "./local/burn.js";
+import { type Measured, measureShape, type Shape } from "./map/shapes.js";
 import type { Order } from "./samples.js";
 
 export const add = distributed((a: number, b: number): number => a + b);
@@ -54,6 +55,16 @@ export const activeTime = distributed((): number => performance.eventLoopUtiliza
 export const holdThread = distributed((milliseconds: number, bytes: Uint8Array): number => {
 	Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
 	return bytes.length;
+});
+
+export const twice = distributed((n: number): number => 2 * n);
+export const areaOf = distributed((shape: Shape): Measured => measureShape(shape));
+
+/** Keeps its core busy for exactly this time. */
+export const spinFor = distributed((milliseconds: number): number => {
+	const until = performance.now() + milliseconds;
+	while (performance.now() < until);
+	return milliseconds;
 });
 
 export const countOrders = distributed((orders: readonly Order[]): number => orders.length);

@@ -25,6 +25,16 @@ export function findCommit(name: string): string {
  * @throws Error if the commit cannot be built
  */
 export function buildCommit(hash: string): (subject: Subject) => Subject {
+	const folder = buildFolder(hash);
+	return (subject) => {
+		const file = join(folder, "benchmarks/dist", subject.ours.module);
+		if (!existsSync(file)) return { ...subject, missing: `${hash} has no such row` };
+		return { ...subject, against: [{ ...subject.ours, name: `Skein at ${hash}`, module: pathToFileURL(file).href }] };
+	};
+}
+
+/** Returns the folder in which the commit and its benchmarks are built. */
+export function buildFolder(hash: string): string {
 	const folder = join(tmpdir(), `skein-bench-${hash}`);
 	const done = join(folder, "built");
 	if (!existsSync(done)) {
@@ -36,11 +46,7 @@ export function buildCommit(hash: string): (subject: Subject) => Subject {
 			execFileSync("npm", args, { cwd: folder, stdio: [0, 2, 2] });
 		writeFileSync(done, "");
 	}
-	return (subject) => {
-		const file = join(folder, "benchmarks/dist", subject.ours.module);
-		if (!existsSync(file)) return { ...subject, missing: `${hash} has no such row` };
-		return { ...subject, against: [{ ...subject.ours, name: `Skein at ${hash}`, module: pathToFileURL(file).href }] };
-	};
+	return folder;
 }
 
 const git = (...args: string[]): Buffer =>

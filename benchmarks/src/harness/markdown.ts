@@ -42,7 +42,8 @@ function rowLines(row: Row): string[] {
 	});
 }
 
-const isNoisy = ({ noisy, ours, against }: Row): boolean => noisy > (ours.rounds.length * (1 + against.length)) / 3;
+export const isNoisy = ({ noisy, ours, against }: Row): boolean =>
+	noisy > (ours.rounds.length * (1 + against.length)) / 3;
 
 const p99 = (figure: { readonly p99?: number }): string =>
 	figure.p99 === undefined ? "" : `, p99 ${formatFigure(figure.p99, "µs")}`;

@@ -1,12 +1,10 @@
 /** Replaces the text between two markers of a document with a block. */
 
-const BEGIN = "<!-- bench:begin -->";
-const END = "<!-- bench:end -->";
-
 /** @throws if the document does not have the markers */
-export function pasteBlock(document: string, block: string): string {
-	const begin = document.indexOf(BEGIN);
-	const end = document.indexOf(END);
-	if (begin < 0 || end < begin) throw new Error(`the document needs ${BEGIN} and, after it, ${END}`);
-	return `${document.slice(0, begin + BEGIN.length)}\n\n${block}\n${document.slice(end)}`;
+export function pasteBlock(document: string, block: string, name = "bench"): string {
+	const [opening, closing] = [`<!-- ${name}:begin -->`, `<!-- ${name}:end -->`];
+	const begin = document.indexOf(opening);
+	const end = document.indexOf(closing);
+	if (begin < 0 || end < begin) throw new Error(`the document needs ${opening} and, after it, ${closing}`);
+	return `${document.slice(0, begin + opening.length)}\n\n${block}\n${document.slice(end)}`;
 }

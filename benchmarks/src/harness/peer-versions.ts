@@ -14,7 +14,7 @@ export function peerVersions(): Record<string, string> {
 	return Object.fromEntries(packages.map((name) => [name, versionOf(name)]));
 }
 
-function versionOf(name: string): string {
+export function versionOf(name: string): string {
 	const entry = new URL(import.meta.resolve(name));
 	for (let folder = new URL("./", entry); ; folder = new URL("../", folder)) {
 		try {

@@ -1,0 +1,56 @@
+/** Measures `spawnMap` in one run, and prints a table: `npm run bench:map`. The progress goes to stderr. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { parseArgs } from "node:util";
+import { describeMachine } from "../harness/machine.js";
+import { pasteBlock } from "../harness/paste-block.js";
+import { versionOf } from "../harness/peer-versions.js";
+import { allocation, type Cells, type MapOptions, peakMemory, smallItems, unevenItems } from "./rows.js";
+
+const PARTS = { small: smallItems, uneven: unevenItems, memory: peakMemory, allocation };
+
+const USAGE = `usage: npm run bench:map -- [options]
+  --only part   ${Object.keys(PARTS).join(", ")}; several allowed
+  --quick       one short round with few items: only shows that the rows work
+  --earlier dir a project in which 0.3.0 is installed; default: it is built once from the git history
+  --docs file   put the table between the map markers of a Markdown file`;
+
+const { values } = parseArgs({
+	options: {
+		only: { type: "string", multiple: true },
+		quick: { type: "boolean", default: false },
+		earlier: { type: "string" },
+		docs: { type: "string" },
+		help: { type: "boolean", default: false },
+	},
+});
+const { only = Object.keys(PARTS), quick, earlier, docs, help } = values;
+if (help || only.some((part) => !Object.hasOwn(PARTS, part))) {
+	console.error(USAGE);
+	process.exit(help ? 0 : 2);
+}
+
+const options: MapOptions = quick
+	? { quick, earlier, rounds: 1, length: 100, patience: 0 }
+	: { quick, earlier, rounds: 5, length: 750, patience: 5_000 };
+const lines: string[] = [];
+for (const part of only) {
+	const rows: Cells[] = await PARTS[part as keyof typeof PARTS](options);
+	lines.push(...rows.map((cells) => `| ${cells.join(" | ")} |`));
+	console.error(lines.slice(-rows.length).join("\n"));
+}
+
+const { cores, cpu, node } = describeMachine();
+const block = [
+	`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, Node ${node}; piscina ${versionOf("piscina")}, p-map ${versionOf("p-map")}.` +
+		(quick ? " **A quick run: its figures mean nothing.**" : ""),
+	"",
+	"| what | Skein | against | its figure | ratio (least–most) |",
+	"|---|---|---|---|---|",
+	...lines,
+	...(lines.some((line) => line.includes("†"))
+		? ["", "† Other processes were busy in more than a third of the rounds."]
+		: []),
+	"",
+].join("\n");
+console.log(block);
+if (docs !== undefined) writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), block, "map"));
