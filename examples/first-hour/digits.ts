@@ -1,4 +1,4 @@
-import { currentTask, distributed, spawnFn } from "skein";
+import { currentTask, distributed, spawnMap } from "skein";
 
 /** Adds up the digits of all numbers below `limit`, which keeps a core busy for a moment. */
 export const addDigits = distributed((limit: number): { sum: number; node: string } => {
@@ -7,5 +7,5 @@ export const addDigits = distributed((limit: number): { sum: number; node: strin
 	return { sum, node: currentTask().node };
 });
 
-const results = await Promise.all([100_000, 200_000, 300_000].map((limit) => spawnFn(addDigits, limit)));
+const results = await spawnMap(addDigits, [100_000, 200_000, 300_000]);
 for (const { sum, node } of results) console.log(`${sum} on ${node}`);

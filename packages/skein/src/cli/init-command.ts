@@ -7,12 +7,14 @@ import { print } from "./terminal.js";
 const USAGE = "usage: skein init [file]; default: skein-example.ts, in src if that directory exists";
 
 /** The example has no `await` outside a function, because CommonJS does not allow that. */
-const EXAMPLE = `import { currentTask, distributed, spawnFn } from "skein";
+const EXAMPLE = `import { currentTask, distributed, spawnMap } from "skein";
 
-/** Each call runs on a worker thread of this process or, with --nodes, on one of the nodes. */
-const countPrimes = distributed((from: number, to: number): { primes: number; node: string } => {
+const STEP = 50_000;
+
+/** Each item runs on a worker thread of this process or, with --nodes, on one of the nodes. */
+const countPrimes = distributed((from: number): { primes: number; node: string } => {
 	let primes = 0;
-	for (let n = Math.max(2, from); n < to; n += 1) {
+	for (let n = Math.max(2, from); n < from + STEP; n += 1) {
 		let divisor = 2;
 		while (divisor * divisor <= n && n % divisor !== 0) divisor += 1;
 		if (divisor * divisor > n) primes += 1;
@@ -21,12 +23,12 @@ const countPrimes = distributed((from: number, to: number): { primes: number; no
 });
 
 async function main(): Promise<void> {
-	const step = 50_000;
-	const calls = [0, 1, 2, 3, 4, 5, 6, 7].map((n) => spawnFn(countPrimes, n * step, (n + 1) * step));
-	const parts = await Promise.all(calls);
+	const starts = [0, 1, 2, 3, 4, 5, 6, 7].map((n) => n * STEP);
+	// For a long job, add { progress: true } as the third argument.
+	const parts = await spawnMap(countPrimes, starts);
 	const total = parts.reduce((sum, part) => sum + part.primes, 0);
 	const nodes = new Set(parts.map((part) => part.node));
-	console.log(total, "primes below", 8 * step, "counted on", [...nodes].sort().join(" and "));
+	console.log(total, "primes below", 8 * STEP, "counted on", [...nodes].sort().join(" and "));
 }
 
 void main();
