@@ -7,8 +7,9 @@ import { logFile } from "./load-log.js";
 import type { LoadedSource, SourceLoader } from "./loader/load-source.js";
 import type { HookOptions, LoaderHooks } from "./loader/loader-hooks.js";
 import type * as Names from "./names.js";
-import { isUserFile } from "./project/nearest-package.js";
+import { isTypeScript, isUserFile } from "./project/nearest-package.js";
 import { createSpecifierRules } from "./reach/resolve-import.js";
+import { MAY_READ_ARGUMENTS } from "./slice-query.js";
 
 export interface InstallOptions {
 	/** The URLs of the program's own entry files, in a thread that must not run them. */
@@ -23,6 +24,7 @@ export async function installHooks({ slicedEntries = [] }: InstallOptions = {}):
 		slicedEntries,
 		runtimeParents: [pathToFileURL(`${process.cwd()}/`).href, import.meta.url],
 	};
+	if (slicedEntries.length > 0 && process.argv.length > 2) guardScripts();
 	const { registerHooks } = nodeModule as { registerHooks?: RegisterHooks };
 	if (registerHooks === undefined) {
 		hookRequire({ inThread: slicedEntries.length > 0 });
@@ -51,6 +53,17 @@ interface ScriptLoader {
 const Script = nodeModule as unknown as ScriptLoader;
 
 const require = createRequire(import.meta.url);
+
+/** Makes a thread skip what CommonJS does because of the program's arguments. A hook that returned source for it would change its `require`. */
+function guardScripts(): void {
+	const prototype = nodeModule.prototype as ScriptModule;
+	const { _compile: compile } = prototype;
+	prototype._compile = function (source, file, format) {
+		const isExamined = isUserFile(file) && !isTypeScript(file) && MAY_READ_ARGUMENTS.test(source);
+		const guarded = isExamined ? (require("@skein/macros/names") as typeof Names).guardScript(source, file) : source;
+		return compile.call(this, guarded, file, format);
+	};
+}
 
 /**
  * Applies the macro to files that are loaded with `require`, and makes TypeScript work there, on a version of Node whose

@@ -5,3 +5,5 @@
 export { createSurroundingsCheck, type SurroundingsCheck } from "./diagnose/find-surroundings.js";
 export { createSourceLoader } from "./loader/load-source.js";
 export { createNameFinder, type NamedCall, type NameFinder, type UnnamedCall } from "./names/create-name-finder.js";
+export { ArgumentCheck, type ArgumentFindings } from "./reach/argument-check.js";
+export { guardScript } from "./transform-source.js";

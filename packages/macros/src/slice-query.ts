@@ -10,3 +10,17 @@ export const sliceAsked = (url: string): boolean => /[?&]skein=functions(?:[&#]|
  * own work.
  */
 export const EFFECT_QUERY = "?skein=effect";
+
+/** Most modules do not read the command line, and are not examined for it. */
+export const MAY_READ_ARGUMENTS = /\bargv\b|parseArgs|["'](?:commander|@commander-js|yargs|cac|meow|arg)["'/]/;
+
+/**
+ * The sources of a bundle are examined when it is built, and its files for threads get this statement.
+ * @param repeated the place of an action that threads would repeat if they had the program's arguments
+ */
+export const argumentsMark = (repeated = ""): string =>
+	`\n;globalThis.__skeinArguments = "skein-arguments:${repeated.replace(/["'`\\]/g, "/")}";`;
+
+/** Has an empty string for each mark without a place. */
+export const readArgumentsMarks = (code: string): string[] =>
+	Array.from(code.matchAll(/__skeinArguments\s*=\s*["'`]skein-arguments:([^"'`]*)/g), ([, place]) => place!);

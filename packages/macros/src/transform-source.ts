@@ -17,13 +17,12 @@ import {
 import { sourceNameOf } from "./find/find-sendables.js";
 import type { FunctionKind, LiftRegistration } from "./find/found-function.js";
 import { createIdIndex, type IdIndex } from "./id-index.js";
-import { isTypeScript } from "./project/nearest-package.js";
 import { DEFAULT_REGISTER_IMPORT, rootOffsets, type ScannedSource, scanSource } from "./scan-source.js";
-import { MAY_READ_ARGUMENTS } from "./slice/argument-actions.js";
 import { guardProgram } from "./slice/guard-program.js";
 import type { Change } from "./slice/left-out.js";
 import { leftOut } from "./slice/left-out.js";
 import { closureNeeds, rootTest, sliceModule } from "./slice/slice-module.js";
+import { MAY_READ_ARGUMENTS } from "./slice-query.js";
 import type { ParsedModule } from "./source/parse-module.js";
 
 export interface TransformInput {
@@ -37,7 +36,7 @@ export interface TransformInput {
 	readonly slice?: boolean | undefined;
 	/** True if the program's entry imports the file without using a name from it, and this is a thread. Default false. */
 	readonly isForEffect?: boolean | undefined;
-	/** True if the loader of a worker thread asks. Default false. */
+	/** True if only worker threads get the result. Default false. */
 	readonly isInThread?: boolean;
 	/** True for a bundler, which finds files itself and does not know Skein's queries. Default false. */
 	readonly isBundled?: boolean;
@@ -100,7 +99,25 @@ export function transformSource(input: TransformInput): TransformResult | undefi
 	index.record(file, []);
 	if (input.isInThread !== true || !MAY_READ_ARGUMENTS.test(input.code)) return undefined;
 	const imported = prepare(scanSource({ ...input, file, always: true })!, input, true);
-	return imported.emission.text.hasChanged() || imported.findLeftOut().length > 0 ? rewrite(imported) : undefined;
+	return imported.emission.text.hasChanged() ? rewrite(imported) : undefined;
+}
+
+/**
+ * Adds only the conditions with which threads skip the program's work. This is for CommonJS, which needs no other change.
+ * Lines keep their numbers.
+ */
+export function guardScript(code: string, file: string): string {
+	if (!MAY_READ_ARGUMENTS.test(code)) return code;
+	const scanned = scanSource({ code, file, packageName: "", always: true, leavesStrays: true })!;
+	const text = new MagicString(code);
+	const offsets = rootOffsets(scanned);
+	guardProgram(scanned.module, text, {
+		offsets,
+		needs: new Set(),
+		isForEffect: false,
+		isImported: offsets.length === 0,
+	});
+	return text.toString();
 }
 
 type ScannedInput = Omit<TransformInput, "code" | "file">;
@@ -152,11 +169,6 @@ function prepare(scanned: ScannedSource, input: ScannedInput, isImported = false
 			needs: closureNeeds(closures),
 			isForEffect: input.isForEffect === true,
 			isImported,
-			runsUnchanged:
-				input.isInThread === true &&
-				module.isScript &&
-				!isTypeScript(module.file) &&
-				functions.every(({ kind }) => kind === "call"),
 		});
 	} else {
 		sliceModule(module, text, {

@@ -1,14 +1,18 @@
 /** Tests what threads do with top-level code that depends on the program's arguments. */
+import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
 import { runInNewContext } from "node:vm";
 import { transformSource } from "@skein/macros";
+import { ArgumentCheck } from "@skein/macros/names";
 import { describe, expect, it } from "vitest";
 
 const ARGS = ["migrate", "--force"];
 
-function transform(statements: string, file = "/lib.mjs") {
-	const code = file.endsWith(".cjs") ? statements : `${statements}\nexport {};`;
-	const result = transformSource({ code, file, packageName: "my-app", isInThread: true });
+function transform(statements: string) {
+	const code = `${statements}\nexport {};`;
+	const result = transformSource({ code, file: "/lib.mjs", packageName: "my-app", isInThread: true });
 	const warnings = (result?.leftOut ?? []).map(({ span }) => code.slice(span.start, span.end));
 	return { code: (result?.code ?? code).replace("export {};", ""), warnings };
 }
@@ -59,24 +63,90 @@ describe("threads still run", () => {
 	});
 });
 
-describe("a warning names", () => {
+it("a warning names what threads skip although it changes something that is used", () => {
+	const statements = 'export const log = open(); if (process.argv.includes("-v")) log.setLevel("debug");';
+	expect(transform(statements).warnings).toEqual(['log.setLevel("debug");']);
+});
+
+/** `jobs.js` has a function, and imports `lib.js`. */
+function examine(files: Readonly<Record<string, string>>) {
+	const folder = realpathSync(mkdtempSync(join(tmpdir(), "skein-arguments-")));
+	const all = {
+		"package.json": '{ "name": "my-app", "type": "module" }',
+		"app.js": 'import "./jobs.js";',
+		"jobs.js": 'import { distributed } from "skein"; import "./lib.js"; export const f = distributed(() => 1);',
+		"flags.js": 'export const flags = parseArgs({}).values; export const name = "shop";',
+		"lib.js": "",
+		...files,
+	};
+	try {
+		for (const [name, text] of Object.entries(all)) writeFileSync(join(folder, name), text);
+		const { repeated, needsLoader } = new ArgumentCheck([join(folder, "app.js")]).inProgram([]);
+		return { repeated: repeated.map((place) => basename(place)), needsLoader };
+	} finally {
+		rmSync(folder, { recursive: true });
+	}
+}
+
+const FLAGS = 'import { flags, name } from "./flags.js";\n';
+const COMMANDER = 'import { program } from "commander";\n';
+
+describe("threads cannot skip", () => {
 	it.each([
-		["act(process.argv[2]);", "act(process.argv[2]);"],
-		['function main() { if (process.argv[2] === "migrate") act(1); } main();', "main();"],
-		["if (isWanted(process.argv)) act(1);", "act(1);"],
-		["const db = process.argv[2] ? await act(1) : null;", "await act(1)"],
-		['import yargs from "yargs"; const argv = yargs(process.argv.slice(2)).commandDir("commands").argv;', "commandDir"],
-	])("what threads may repeat: %s", (statements, named) => {
-		expect(transform(statements).warnings).toEqual([named]);
+		"\nact(process.argv[2]);",
+		'function main() { if (process.argv[2] === "migrate") act(1); }\nmain();',
+		'async function main() { if (process.argv[2] === "migrate") await act(1); }\nexport const ready = main();',
+		"\nif (isWanted(process.argv)) act(1);",
+		"\nconst db = process.argv[2] ? await act(1) : null;",
+		'import yargs from "yargs";\nconst argv = yargs(process.argv.slice(2)).commandDir("commands").argv;',
+		'let asked = false; for (const one of process.argv) asked ||= one === "migrate";\nif (asked) act(1);',
+		`${COMMANDER}program.parse(); if (program.opts().migrate) act(1);`,
+		`${COMMANDER}function run() { program.action(act).parse(); } run();`,
+		`${FLAGS}if (flags.migrate) act(1);`,
+		'import * as all from "./flags.js";\nall.flags.migrate && act(1);',
+	])("%s", (code) => {
+		expect(examine({ "lib.js": code }).repeated).toContainEqual(expect.stringMatching(/^lib\.js:2:/));
 	});
 
-	it("what threads skip although it changes something that is used", () => {
-		const statements = 'export const log = open(); if (process.argv.includes("-v")) log.setLevel("debug");';
-		expect(transform(statements).warnings).toEqual(['log.setLevel("debug");']);
+	it.each([
+		["a re-exported value", 'export * from "./flags.js";', 'import { flags } from "./other.js";\nif (flags.x) act();'],
+		["a default export", "export default parseArgs({});", 'import all from "./other.js";\nif (all.values.x) act();'],
+		["CommonJS", "module.exports = parseArgs({});", 'const all = require("./other.js");\nif (all.values.x) act();'],
+		[
+			"an imported function that acts",
+			`${FLAGS}export async function start() { if (flags.migrate) await act(); }`,
+			'import { start } from "./other.js";\nexport const ready = start();',
+		],
+		[
+			"the handlers of another module",
+			`${COMMANDER}program.action(act);`,
+			'import "./other.js"; import { program } from "commander";\nprogram.parse();',
+		],
+	])("an action by way of %s", (_, other, lib) => {
+		expect(examine({ "other.js": other, "lib.js": lib }).repeated).toEqual([expect.stringMatching(/^lib\.js:2:/)]);
+	});
+});
+
+describe("threads can have the arguments", () => {
+	it.each([
+		`${FLAGS}if (name) act(1);`,
+		`${FLAGS}if (isMainThread) { if (flags.migrate) act(1); }`,
+		`${FLAGS}const pool = new Pool(flags.url); pool.on("error", report); await pool.connect(); log.info(flags);`,
+		`${FLAGS}export const settings = flags.file ? JSON.parse(await readFile(flags.file)) : {};`,
+		`${FLAGS}export function migrate() { if (flags.force) act(1); }`,
+		`${COMMANDER}program.option("--dry-run"); program.parse(); export const options = program.opts();`,
+	])("%s", (code) => {
+		expect(examine({ "lib.js": code })).toEqual({ repeated: [], needsLoader: false });
 	});
 
-	it("each action in CommonJS, which runs unchanged, unless it checks for the main module", () => {
-		const statements = "if (process.argv[2]) act(1); if (require.main === module) act(process.argv[2]); exports.a = 1;";
-		expect(transform(statements, "/lib.cjs").warnings).toEqual(["act(1);"]);
+	it("if only the entry, or a module that no function needs, acts on them", () => {
+		const app = `import { distributed } from "skein"; import { done } from "./cli.js"; ${FLAGS}
+if (flags.migrate) act(done); export const g = distributed(() => flags.force);`;
+		const cli = `${FLAGS}if (flags.seed) act(1); export const done = true;`;
+		expect(examine({ "app.js": app, "cli.js": cli })).toEqual({ repeated: [], needsLoader: false });
+	});
+
+	it("with the loader, if they can skip the action", () => {
+		expect(examine({ "lib.js": "if (process.argv[2]) act(1);" })).toEqual({ repeated: [], needsLoader: true });
 	});
 });

@@ -17,7 +17,7 @@ describe("a thread", () => {
 		const args = new Promise<readonly string[]>((resolve) => {
 			tell = resolve;
 		});
-		await using pool = startPool(1, { programArgs: () => args });
+		await using pool = startPool(1, { programArgs: async () => ({ args: await args }) });
 		const { reply } = pool.call("args");
 		await new Promise(setImmediate);
 		tell(["--dry-run"]);

@@ -8,6 +8,8 @@ import type { TransformInput, TransformResult } from "../transform-source.js";
 export type Placing = Pick<TransformInput, "slice" | "isForEffect" | "moduleUrl"> & {
 	/** True if the imports of the file stay as they are, so that it needs codecs of its own. Default false. */
 	readonly isAlone?: boolean;
+	/** The entries of the program, if only threads get the result. */
+	readonly entries?: ReadonlySet<string> | undefined;
 };
 
 /** `file` is an absolute path. */

@@ -43,6 +43,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			return macro(code, file, {
 				slice: entries?.files.has(file),
 				isForEffect: entries?.effects.has(file),
+				entries: entries?.files,
 				isAlone: build.initialOptions.bundle !== true,
 				moduleUrl() {
 					withFunctions.add(file);

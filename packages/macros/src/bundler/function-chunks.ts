@@ -93,6 +93,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<Un
 			const code = texts.get(file) ?? decodeText(readFileSync(file));
 			const made = macro(code, file, {
 				isAlone,
+				entries,
 				slice: entries.has(file),
 				isForEffect: effects.has(file),
 				moduleUrl: () => urlOf(file, bundler),

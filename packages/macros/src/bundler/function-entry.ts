@@ -56,6 +56,7 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			return macro(code, file, {
 				slice: isApart && program.entries.has(file),
 				isForEffect: isApart && program.effects.has(file),
+				entries: isApart ? program.entries : undefined,
 				moduleUrl: () => moduleUrl,
 			});
 		},

@@ -17,6 +17,8 @@ import type { GeneratedTypes } from "../emit/emit-registrations.js";
 import { createIdIndex, type IdIndex } from "../id-index.js";
 import { isRuntimeBuild, isUserFile, nearestPackage, type PackageCache } from "../project/nearest-package.js";
 import { withCompiler } from "../project/with-compiler.js";
+import { ArgumentCheck } from "../reach/argument-check.js";
+import { argumentsMark } from "../slice-query.js";
 import { transformSource } from "../transform-source.js";
 import type { BundlerMacro, BundlerOptions } from "./bundler-macro.js";
 import { CodecModules } from "./codec-modules.js";
@@ -32,17 +34,20 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 	const packages: PackageCache = new Map();
 	let index: IdIndex = createIdIndex();
 	let project: ProjectTypes | undefined;
+	let check: ArgumentCheck | undefined;
 	const codecs = new CodecModules();
-	const macro: BundlerMacro = (code, file, { isAlone = false, ...placing }) => {
+	const macro: BundlerMacro = (code, file, { isAlone = false, entries, ...placing }) => {
 		const { name: packageName, folder: packageFolder } = nearestPackage(file, packages);
 		if (isRuntimeBuild(file, packageName)) return undefined;
 		const isEntry = placing.slice;
 		const generated = project?.generated;
 		const input = { code, file, packageName, packageFolder, index, types: generated, isBundled: true, isEntry };
 		const importOf = isAlone ? undefined : (codec: string) => codecs.importOf(codec);
-		const made = transformSource({ ...input, ...placing, importOf });
+		const made = transformSource({ ...input, ...placing, importOf, isInThread: entries !== undefined });
 		for (const one of made?.leftOut ?? []) console.warn(formatDiagnostic(leftOutWarning(file, one), code));
-		return made && { ...made, code: made.code + made.codecs };
+		if (made === undefined || entries === undefined) return made && { ...made, code: made.code + made.codecs };
+		check ??= new ArgumentCheck([...entries]);
+		return { ...made, code: made.code + made.codecs + argumentsMark(check.inModules([file]).repeated[0]) };
 	};
 	const parts = partsOf(framework)(macro, RUNTIME);
 	let reading: Promise<void> | undefined;
@@ -97,6 +102,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		enforce: "pre",
 		async buildStart() {
 			index = createIdIndex();
+			check = undefined;
 			reading = undefined;
 			await readTypes(this as Context);
 		},

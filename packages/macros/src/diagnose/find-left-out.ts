@@ -17,19 +17,13 @@ export function findLeftOut({ file, scanned }: Pick<ProjectFile, "file" | "scann
 	return leftOut(module, choice).map((one) => leftOutWarning(file, one));
 }
 
-export const leftOutWarning = (file: string, { name, span, runsCommands, isRepeated }: Change): Diagnostic => ({
+export const leftOutWarning = (file: string, { name, span, runsCommands }: Change): Diagnostic => ({
 	code: "SKEIN_MACRO_LEFT_OUT",
 	severity: "warning",
 	file,
 	span,
-	message:
-		isRepeated === true
-			? REPEATED
-			: `this statement runs only on the main thread, so functions that use "${name}" do not see its effect in worker threads; ${runsCommands === true ? PASS_OPTIONS : moveOrInitialize(name)}`,
+	message: `this statement runs only on the main thread, so functions that use "${name}" do not see its effect in worker threads; ${runsCommands === true ? PASS_OPTIONS : moveOrInitialize(name)}`,
 });
-
-const REPEATED =
-	"this may act on the program's arguments, and each worker thread that loads the module runs it again with them; move it to a statement of the entry, or put it inside `if (isMainThread)`";
 
 const PASS_OPTIONS = "pass the options to the function as an argument: spawnFn(fn, options)";
 

@@ -2,9 +2,8 @@
  * Finds the lines at which distributed functions read what only their own program has: its arguments, and the variables that its
  * entry sets. A node that the program has not started has neither.
  */
-import { fileURLToPath } from "node:url";
 import type { CallExpression } from "oxc-parser";
-import { CodeReader, type UsedCode } from "../reach/used-code.js";
+import { CodeReader, pathOf, type UsedCode } from "../reach/used-code.js";
 import { calledMember } from "../slice/calls.js";
 import { isOfProcess, keyOf, namesFrom, patternKeys, readsArguments } from "../slice/process-reads.js";
 import type { SliceUnit } from "../slice/slice-unit.js";
@@ -55,9 +54,6 @@ export function createSurroundingsCheck(entries: readonly string[]): Surrounding
 		},
 	};
 }
-
-const pathOf = (module: string): string =>
-	module.startsWith("file:") ? fileURLToPath(module.replace(/[?#].*$/, "")) : module;
 
 function warn({ module: { file, code } }: UsedCode, { start }: SyntaxNode, message: string): void {
 	const position = positionAt(code, start);

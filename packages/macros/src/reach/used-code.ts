@@ -1,5 +1,6 @@
 /** Finds the code that distributed functions use, in their own modules and in the program's modules that they import. */
 import { readFileSync, statSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { decodeText, isSkeinError } from "@skein/kernel";
 import type { ImportDeclaration } from "oxc-parser";
 import { isRuntimeBuild, isUserFile, nearestPackage, type PackageCache } from "../project/nearest-package.js";
@@ -19,10 +20,13 @@ export interface UsedCode {
 	readonly nodes: readonly SyntaxNode[];
 }
 
+export const pathOf = (module: string): string =>
+	module.startsWith("file:") ? fileURLToPath(module.replace(/[?#].*$/, "")) : module;
+
 /** Larger files are bundles, and take too long to parse. */
 const MAX_FILE_BYTES = 500_000;
 
-interface ReadModule {
+export interface ReadModule {
 	readonly scanned: ScannedSource;
 	readonly units: readonly SliceUnit[];
 }
@@ -137,7 +141,7 @@ function exportedUnits(units: readonly SliceUnit[], names: readonly string[] | u
 	});
 }
 
-function reexportSource({ statement }: SliceUnit): string | undefined {
+export function reexportSource({ statement }: SliceUnit): string | undefined {
 	if (statement.type !== "ExportAllDeclaration" && statement.type !== "ExportNamedDeclaration") return undefined;
 	return statement.source?.value;
 }

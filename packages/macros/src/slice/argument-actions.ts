@@ -3,40 +3,51 @@
  *
  * A1  an action that would not happen without arguments belongs to the program, and threads skip it.
  * A2  threads still run assignments, and calls that only fill a collection of the module. These parse the arguments.
- * A3  if the syntax does not tell whether an action depends on the arguments, threads run it, and a warning names it.
+ * A3  if the syntax does not tell whether an action depends on the arguments, threads cannot skip it. They then get no
+ *     arguments (`reach/argument-check.ts`).
  */
 import type { CallExpression, Expression } from "oxc-parser";
 import { field, forEachChild, isNode, type SyntaxNode, syntaxText, unwrapExpression } from "../source/syntax-node.js";
 import { calledMember, isOnce } from "./calls.js";
 import { DESCRIBES } from "./choose-units.js";
-import { readsArguments } from "./process-reads.js";
 import { isInert, type SliceUnit } from "./slice-unit.js";
-import { ArgumentValues } from "./without-arguments.js";
-
-export const MAY_READ_ARGUMENTS = /\bargv\b|parseArgs|["'](?:commander|@commander-js|yargs|cac|meow|arg)["'/]/;
+import { ArgumentValues, FILLS } from "./without-arguments.js";
 
 export interface ArgumentActions {
 	/** Statements, or expressions whose value is not used (A1). */
 	readonly skipped: SyntaxNode[];
 	/** A3 */
 	readonly repeated: SyntaxNode[];
+	readonly names: ArgumentNames;
 }
 
-/** @param run the units that threads run */
-export function findArgumentActions(
-	units: readonly SliceUnit[],
-	run: readonly SliceUnit[],
-	code: string,
-): ArgumentActions {
-	const finder = new Finder(units, code);
-	for (const { kind, node } of run) {
+export interface ArgumentNames {
+	/** The variables and functions that depend on the arguments. */
+	readonly dependent: ReadonlySet<string>;
+	/** The functions that do more than compute a value. */
+	readonly acting: ReadonlySet<string>;
+}
+
+export interface ModuleUnits {
+	readonly units: readonly SliceUnit[];
+	/** Those that threads run. */
+	readonly run: readonly SliceUnit[];
+	readonly code: string;
+	/** What is known of its imports. Default: nothing. */
+	readonly imported?: ArgumentNames;
+}
+
+export function findArgumentActions(module: ModuleUnits): ArgumentActions {
+	const finder = new Finder(module);
+	for (const { kind, node } of module.run) {
 		if (kind === "statement") finder.statement(node);
-		else if (node.type === "VariableDeclarator") finder.declaration(node);
+		else if (kind === "declaration" || kind === "default") finder.declaration(node);
 	}
 	return finder;
 }
 
 const isLater = ({ type }: SyntaxNode): boolean => /Function|^Class/.test(type);
+const isExpression = ({ type }: SyntaxNode): boolean => !/Statement$|Declaration$/.test(type);
 const part = (node: SyntaxNode, name: string): SyntaxNode => field(node, name) as SyntaxNode;
 
 /** A part of a statement that runs under a condition. `isTaken` is for a program without arguments, and undefined if unknown. */
@@ -47,10 +58,12 @@ class Finder implements ArgumentActions {
 	readonly repeated: SyntaxNode[] = [];
 	readonly #units: readonly SliceUnit[];
 	readonly #values: ArgumentValues;
+	readonly #imported: ArgumentNames;
 
-	constructor(units: readonly SliceUnit[], code: string) {
+	constructor({ units, code, imported = { dependent: new Set(), acting: new Set() } }: ModuleUnits) {
 		this.#units = units;
-		this.#values = new ArgumentValues(units, code, readsArguments(units));
+		this.#imported = imported;
+		this.#values = new ArgumentValues(units, code, imported.dependent);
 	}
 
 	statement(node: SyntaxNode): void {
@@ -61,7 +74,7 @@ class Finder implements ArgumentActions {
 			if (body === null) continue;
 			if (isTaken === false) this.#skip(body);
 			else if (isTaken === true) this.statement(body);
-			else if (this.#acts(body, false)) this.repeated.push(body);
+			else if (this.#acts(body, false, new Set(), isExpression(body))) this.repeated.push(body);
 		}
 		if (branches !== undefined) return;
 		if (node.type !== "ExpressionStatement") forEachChild(node, (child) => this.statement(child));
@@ -72,10 +85,31 @@ class Finder implements ArgumentActions {
 	declaration(node: SyntaxNode): void {
 		if (isLater(node)) return;
 		const branches = this.#branchesOf(node);
-		if (branches === undefined) forEachChild(node, (child) => this.declaration(child));
+		if (branches === undefined && this.#callsAction(node)) this.repeated.push(node);
+		else if (branches === undefined) forEachChild(node, (child) => this.declaration(child));
 		for (const [body, isTaken] of branches ?? []) {
 			if (body !== null && isTaken !== true && this.#acts(body, false)) this.repeated.push(body);
 		}
+	}
+
+	/** Example: `const ready = start()`, if that function of the program acts, and reads or gets the arguments. */
+	#callsAction(node: SyntaxNode): boolean {
+		if (node.type !== "CallExpression") return false;
+		const { callee } = node as CallExpression;
+		const called = calledMember(callee);
+		if (called !== undefined && called.root !== called.name) return false;
+		const place = { countsOutput: false, seen: new Set<SyntaxNode>(), isUnused: false };
+		return this.#values.dependsOn(node) && this.#callActs(node as CallExpression, place);
+	}
+
+	get names(): ArgumentNames {
+		const acts = (name: string): boolean => {
+			const value = this.#valueOf(name);
+			const body = value !== undefined && /Function/.test(value.type) ? field(value, "body") : undefined;
+			return isNode(body) && this.#acts(body, false);
+		};
+		const acting = this.#units.flatMap(({ names }) => [...names]).filter(acts);
+		return { dependent: this.#values.names, acting: new Set([...this.#imported.acting, ...acting]) };
 	}
 
 	/** Undefined unless the node chooses by the arguments. */
@@ -110,7 +144,7 @@ class Finder implements ArgumentActions {
 	}
 
 	#skip(node: SyntaxNode): void {
-		if (!this.#acts(node, true, new Set(), !/Statement$|Declaration$/.test(node.type))) return;
+		if (!this.#acts(node, true, new Set(), isExpression(node))) return;
 		if (node.type === "VariableDeclaration") this.repeated.push(node);
 		else if (node.type !== "BlockStatement" && node.type !== "IfStatement") this.skipped.push(node);
 		else {
@@ -151,11 +185,11 @@ class Finder implements ArgumentActions {
 		if (called === undefined) return isUnused;
 		const { root, name } = called;
 		if (root === "console" || (root === "process" && /^(?:exit|write)$/.test(name))) return countsOutput;
-		if (isOnce(called)) return true;
+		if (isOnce(called) || (root === name && this.#imported.acting.has(root))) return true;
 		if (root === "Object" || (value !== undefined && isInert(value) && FILLS.test(name))) return false;
-		// Without `countsOutput` the result is a warning, which a parser of its own should not get.
-		const parses = name.startsWith("parse") || DESCRIBES.test(name) || (!countsOutput && FILLS.test(name));
-		return isUnused && !parses;
+		// Without `countsOutput` threads lose the arguments, which must not happen because a module parses them or sets itself up.
+		const isHarmless = READS.test(name) || FILLS.test(name) || (root !== name && SETS_UP.test(name));
+		return isUnused && !name.startsWith("parse") && !DESCRIBES.test(name) && (countsOutput || !isHarmless);
 	}
 
 	#valueOf(name: string): SyntaxNode | undefined {
@@ -181,12 +215,15 @@ const CONDITIONS: Readonly<Record<string, string>> = {
 	ForOfStatement: "right",
 };
 
-const FILLS = /^(?:set|add|push|unshift|shift|pop|splice|delete|clear|sort)$/;
+/** Methods that set up an object of the thread, log or read. Calling them in each thread does no harm. */
+const SETS_UP =
+	/^(?:on|once|add(?:Event)?Listener|unref|connect|config(?:ure)?|extend|use|set[A-Z]\w*|action|command|log|trace|debug|info|warn|error)$/;
+const READS = /^(?:read(?:File|dir|Json)|stat|access)(?:Sync)?$/;
 
 /** Whether an `if` checks for the main thread or the main module, so that its author has thought of imports. */
 export const asksForMain = (node: SyntaxNode): boolean =>
 	node.type === "IfStatement" &&
-	/Identifier\("(?:isMainThread|meta|module|__filename)"/.test(syntaxText(part(node, "test")));
+	/Identifier\("(?:isMainThread|meta|module|__filename)"|skein\.thread/.test(syntaxText(part(node, "test")));
 
 const isDeclaration = (node: unknown): node is SyntaxNode => isNode(node) && node.type === "VariableDeclaration";
 

@@ -1,7 +1,8 @@
 /** Recognises the statements of commander, yargs and cac that run a program's commands. Threads have its arguments, and would run them too. */
 import type { CallExpression } from "oxc-parser";
-import { field, forEachChild, type SyntaxNode } from "../source/syntax-node.js";
-import { inside } from "./calls.js";
+import { field, forEachChild, type SyntaxNode, syntaxText } from "../source/syntax-node.js";
+import { asksForMain } from "./argument-actions.js";
+import { calls, inside } from "./calls.js";
 import { importSource, type SliceUnit } from "./slice-unit.js";
 
 const PARSER_SOURCES = /["'](?:commander|@commander-js\/extra-typings|yargs|cac)["'/]/;
@@ -101,6 +102,37 @@ export function findHandlers(
 		else if (isYargs && given.length === 1 && given[0]!.type !== "Literal") found.modules.push(given[0]!);
 	}
 	return found;
+}
+
+export interface Parsing {
+	readonly addsHandlers: boolean;
+	/** The statements and declarations that parse the command line with a parser of any module. */
+	readonly parses: SyntaxNode[];
+	/** The statements that call a function of the module which parses, and thereby calls handlers. */
+	readonly runsHandlers: SyntaxNode[];
+}
+
+/** @param run the units that threads run */
+export function findParsing(units: readonly SliceUnit[], run: readonly SliceUnit[]): Parsing {
+	const parsesArguments = (node: SyntaxNode): boolean => {
+		if (/Function|^Class/.test(node.type) || asksForMain(node)) return false;
+		const [first] = (node as Partial<CallExpression>).arguments ?? [];
+		let found = isCallOf(node, PARSES) && (first === undefined || syntaxText(first).includes('"argv"'));
+		forEachChild(node, (child) => {
+			found ||= parsesArguments(child);
+		});
+		return found;
+	};
+	const functions = [...(findCommandLine(units)?.parses ?? [])].flatMap(({ names }) => [...names]);
+	const nodes = run.map(({ node }) => node);
+	const statements = run.filter(({ kind, node }) => kind === "statement" && !asksForMain(node));
+	return {
+		addsHandlers: nodes.some((node) => descendants(node).some((one) => isCallOf(one, ADDS_HANDLER))),
+		parses: nodes.filter(parsesArguments),
+		runsHandlers: statements
+			.map(({ node }) => node)
+			.filter((node) => calls(node, ({ root }) => functions.includes(root))),
+	};
 }
 
 const parsesWithCommander = (units: readonly SliceUnit[]): boolean =>

@@ -1,19 +1,13 @@
 /** Keeps threads from repeating what the program's arguments ask for: actions at the top level, and the handlers of commands. */
 import type MagicString from "magic-string";
+import { MAY_READ_ARGUMENTS } from "../slice-query.js";
 import type { SyntaxNode } from "../source/syntax-node.js";
-import { findArgumentActions, MAY_READ_ARGUMENTS } from "./argument-actions.js";
+import { findArgumentActions } from "./argument-actions.js";
 import { findHandlers } from "./command-line.js";
 import type { SliceUnit } from "./slice-unit.js";
 
 /** This is set only in threads that run functions. */
 export const IN_THREAD = 'globalThis[Symbol.for("skein.thread")]';
-
-export interface ArgumentWork {
-	/** What threads leave out. */
-	readonly skipped: readonly SyntaxNode[];
-	/** What they may repeat. */
-	readonly repeated: readonly SyntaxNode[];
-}
 
 export interface GuardedUnits {
 	readonly units: readonly SliceUnit[];
@@ -22,11 +16,14 @@ export interface GuardedUnits {
 	readonly isRoot: (unit: SliceUnit) => boolean;
 }
 
-/** @param text undefined to change nothing */
-export function guardArguments(code: string, { units, run, isRoot }: GuardedUnits, text?: MagicString): ArgumentWork {
-	if (!MAY_READ_ARGUMENTS.test(code)) return { skipped: [], repeated: [] };
-	const actions = findArgumentActions(units, run, code);
-	const { handlers, modules, unknown } = findHandlers(units, run, isRoot);
+/**
+ * Returns what threads leave out.
+ * @param text undefined to change nothing
+ */
+export function guardArguments(code: string, { units, run, isRoot }: GuardedUnits, text?: MagicString): SyntaxNode[] {
+	if (!MAY_READ_ARGUMENTS.test(code)) return [];
+	const actions = findArgumentActions({ units, run, code });
+	const { handlers, modules } = findHandlers(units, run, isRoot);
 	const wrap = (nodes: readonly SyntaxNode[], before: string, after: string): void => {
 		for (const { start, end } of nodes) text?.appendRight(start, before).appendLeft(end, after);
 	};
@@ -38,5 +35,5 @@ export function guardArguments(code: string, { units, run, isRoot }: GuardedUnit
 	wrap(handlers, `${IN_THREAD} ? () => {} : (`, ")");
 	const withoutHandlers = "[given].flat().map((one) => ({ ...one, handler() {} }))";
 	wrap(modules, `((given) => ${IN_THREAD} && typeof given === "object" ? ${withoutHandlers} : given)(`, ")");
-	return { skipped: [...actions.skipped, ...handlers], repeated: [...actions.repeated, ...unknown] };
+	return [...actions.skipped, ...handlers];
 }

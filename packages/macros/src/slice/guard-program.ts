@@ -7,14 +7,14 @@
 import type MagicString from "magic-string";
 import { findSpawnCalls } from "../find/imported-names.js";
 import { isTypeScript } from "../project/nearest-package.js";
+import { MAY_READ_ARGUMENTS } from "../slice-query.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import { field, isNode, type SyntaxNode } from "../source/syntax-node.js";
-import { asksForMain, MAY_READ_ARGUMENTS } from "./argument-actions.js";
 import { type CallTest, calledBy, calls, isOnceOnly } from "./calls.js";
-import { chooseUnits, neededUnits } from "./choose-units.js";
+import { chooseUnits, neededUnits, type SliceChoice } from "./choose-units.js";
 import { findCommandLine } from "./command-line.js";
 import { guardArguments, IN_THREAD } from "./guard-arguments.js";
-import { argumentWarnings, type Change, repeatedAt } from "./left-out.js";
+import { argumentWarnings, type Change } from "./left-out.js";
 import { rootTest } from "./slice-module.js";
 import { definingNames, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
@@ -33,33 +33,22 @@ export interface GuardOptions {
 	readonly isForEffect: boolean;
 	/** True for a module without functions. Only what it does because of the arguments gets a condition. */
 	readonly isImported: boolean;
-	/** True if the module will run without these changes. Then there are warnings instead. */
-	readonly runsUnchanged: boolean;
 }
 
-/** Returns the statements that threads skip although functions need their effect, and those that they may repeat. */
+/** Returns the statements that threads skip although functions need their effect. */
 export function guardProgram(
 	module: ParsedModule,
 	text: MagicString,
-	{ offsets, needs, isForEffect, isImported, runsUnchanged }: GuardOptions,
+	{ offsets, needs, isForEffect, isImported }: GuardOptions,
 ): Change[] {
 	if (!isForEffect && !MAY_WORK.test(module.code) && !MAY_READ_ARGUMENTS.test(module.code)) return [];
 	const units = sliceUnits(module.program);
 	const isRoot = rootTest({ offsets, registering: definingNames(units) });
-	const spawning = findSpawnCalls(module.program).map(({ call }) => call.start);
 	const commandLine = findCommandLine(units);
-	const works = (unit: SliceUnit): boolean =>
-		commandLine?.parses.has(unit) === true ||
-		spawning.some((offset) => offset >= unit.start && offset < unit.end) ||
-		(isForEffect && isOnceOnly(unit.node));
-	const needed = chooseUnits(units, { isRoot, needs });
 	const parses = [...(commandLine?.parses ?? [])];
-	const parsing = parses.filter(({ kind }) => kind === "statement");
-	const work = isImported ? new Set(parsing) : programUnits({ units, needed, isRoot, works });
+	const work = findProgramWork(module, units, { isRoot, needs, isForEffect, isImported });
 	const guarded = { units, run: units.filter((unit) => !work.has(unit)), isRoot };
 	const found = guardArguments(module.code, guarded, text);
-	if (runsUnchanged)
-		return [...parsing.filter(({ node }) => !asksForMain(node)), ...found.skipped, ...found.repeated].map(repeatedAt);
 	for (const { node, kind } of work) {
 		if (kind === "statement") text.appendRight(node.start, `if (!${IN_THREAD}) `);
 		else guardValue(module, text, node);
@@ -73,6 +62,22 @@ export function guardProgram(
 			return name === undefined ? [] : [{ name, span: { start, end }, runsCommands: true }];
 		});
 	return [...unparsed, ...argumentWarnings(found, guarded, usedUnits)];
+}
+
+/** The statements and variables of a module that threads skip as a whole. */
+export function findProgramWork(
+	module: ParsedModule,
+	units: readonly SliceUnit[],
+	{ isRoot, needs, isForEffect, isImported }: SliceChoice & Pick<GuardOptions, "isForEffect" | "isImported">,
+): ReadonlySet<SliceUnit> {
+	const parses = findCommandLine(units)?.parses ?? new Set();
+	if (isImported) return new Set([...parses].filter(({ kind }) => kind === "statement"));
+	const spawning = findSpawnCalls(module.program).map(({ call }) => call.start);
+	const works = (unit: SliceUnit): boolean =>
+		parses.has(unit) ||
+		spawning.some((offset) => offset >= unit.start && offset < unit.end) ||
+		(isForEffect && isOnceOnly(unit.node));
+	return programUnits({ units, needed: chooseUnits(units, { isRoot, needs }), isRoot, works });
 }
 
 function guardValue(module: ParsedModule, text: MagicString, node: SyntaxNode): void {

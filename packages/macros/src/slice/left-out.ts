@@ -12,7 +12,7 @@ import { field, forEachChild, type SyntaxNode, unwrapExpression } from "../sourc
 import { calledMember } from "./calls.js";
 import { chooseUnits, type SliceChoice } from "./choose-units.js";
 import { findCommandLine } from "./command-line.js";
-import { type ArgumentWork, type GuardedUnits, guardArguments } from "./guard-arguments.js";
+import { type GuardedUnits, guardArguments } from "./guard-arguments.js";
 import { importSource, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
 export function leftOut({ program, code }: ParsedModule, choice: SliceChoice): Change[] {
@@ -32,23 +32,20 @@ export function leftOut({ program, code }: ParsedModule, choice: SliceChoice): C
 }
 
 /**
- * What threads may repeat, and what they skip although it changes something that functions use.
+ * What threads skip although it changes something that functions use.
  * @param needed the units that functions use
  */
 export function argumentWarnings(
-	{ skipped, repeated }: ArgumentWork,
+	skipped: readonly SyntaxNode[],
 	{ units, isRoot }: GuardedUnits,
 	needed: ReadonlySet<SliceUnit>,
 ): Change[] {
-	const changes = skipped.flatMap((node): Change[] => {
+	return skipped.flatMap((node): Change[] => {
 		const findChange = createChangeFinder(usedNames(units, needed, { isRoot }), units);
 		const change = findChange(isFunction(node) ? (field(node, "body") as SyntaxNode) : node);
 		return change === undefined ? [] : [{ ...change, runsCommands: true }];
 	});
-	return [...changes, ...repeated.map(repeatedAt)];
 }
-
-export const repeatedAt = ({ start, end }: Span): Change => ({ name: "", span: { start, end }, isRepeated: true });
 
 function usedNames(
 	units: readonly SliceUnit[],
@@ -79,8 +76,6 @@ export interface Change {
 	readonly name: string;
 	/** True for a statement of a command line with handlers. No thread runs it, in whichever module it is. */
 	readonly runsCommands?: boolean;
-	/** True for the opposite case: an action that may depend on the arguments, and that threads do run. It has no name. */
-	readonly isRepeated?: boolean;
 }
 
 /**

@@ -1,9 +1,10 @@
 /** Finds out by the syntax which values of a module depend on the program's arguments, and what they are if it has none. */
 import type { CallExpression, Expression } from "oxc-parser";
 import { forEachFreeReference } from "../scope/free-references.js";
-import { field, forEachChild, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
+import { field, forEachChild, isNode, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
 import { calledMember } from "./calls.js";
-import type { SliceUnit } from "./slice-unit.js";
+import { keyOf, readsArguments } from "./process-reads.js";
+import { isInert, type SliceUnit } from "./slice-unit.js";
 
 /** Undefined where this is used if the syntax does not tell the value. */
 type Known = { readonly value: unknown } | undefined;
@@ -14,19 +15,24 @@ const NO_OPTIONS = Object.freeze({});
 export class ArgumentValues {
 	readonly #units: readonly SliceUnit[];
 	readonly #reads: (node: SyntaxNode, parent?: SyntaxNode) => boolean;
-	/** The variables and functions that depend on the arguments. */
-	readonly #names = new Set<string>();
+	/** The variables and functions that depend on the arguments. `exports` also stands for a default export without a name. */
+	readonly names: Set<string>;
 	readonly #hasDefaults: boolean;
 
-	/** @param reads whether a node itself reads the command line */
-	constructor(units: readonly SliceUnit[], code: string, reads: (node: SyntaxNode, parent?: SyntaxNode) => boolean) {
+	/** @param imported the imports that depend on the arguments */
+	constructor(units: readonly SliceUnit[], code: string, imported: Iterable<string>) {
 		this.#units = units;
-		this.#reads = reads;
-		this.#hasDefaults = /\bdefaults?\s*[:(]|commander|["']cac["']/.test(code);
-		for (let before = -1; before !== this.#names.size; ) {
-			before = this.#names.size;
+		const reads = readsArguments(units);
+		const hasCommander = code.includes("commander");
+		this.#reads = (node, parent) => reads(node, parent) || readsParsed(node, hasCommander);
+		this.#hasDefaults = hasCommander || /\bdefaults?\s*[:(]|["']cac["']/.test(code);
+		this.names = new Set(imported);
+		for (let before = -1; before !== this.names.size; ) {
+			before = this.names.size;
 			for (const { kind, node, names } of units) {
-				if (kind === "declaration" && this.dependsOn(node)) for (const name of names) this.#names.add(name);
+				if (!/^(?:declaration|default|statement)$/.test(kind) || !this.dependsOn(node)) continue;
+				for (const name of kind === "default" ? ["exports"] : names) this.names.add(name);
+				if (!isInert(node) && !node.type.startsWith("Class")) for (const name of changedBy(node)) this.names.add(name);
 			}
 		}
 	}
@@ -39,7 +45,7 @@ export class ArgumentValues {
 		};
 		visit(root);
 		forEachFreeReference(root, ({ name }) => {
-			found ||= this.#names.has(name);
+			found ||= this.names.has(name);
 		});
 		return found;
 	}
@@ -98,6 +104,28 @@ export class ArgumentValues {
 		const [id, init] = [field(unit.node, "id") as SyntaxNode, field(unit.node, "init")];
 		return field(declaration, "kind") === "const" && init !== null ? bound(id, name, of(init)) : undefined;
 	}
+}
+
+/** Commander keeps what a statement has parsed. */
+const readsParsed = (node: SyntaxNode, hasCommander: boolean): boolean =>
+	node.type === "CallExpression"
+		? /^opts(?:WithGlobals)?$/.test(calledMember((node as CallExpression).callee)?.name ?? "")
+		: hasCommander && node.type === "MemberExpression" && keyOf(node) === "args";
+
+/** Methods that change a collection. */
+export const FILLS = /^(?:set|add|push|unshift|shift|pop|splice|delete|clear|sort)$/;
+
+/** The variables that the node assigns or fills, also in functions that it defines. */
+function changedBy(node: SyntaxNode, names: string[] = []): string[] {
+	const { callee, arguments: given } = node as CallExpression;
+	const called = node.type === "CallExpression" ? calledMember(callee) : undefined;
+	const filled =
+		called?.root === "Object" && called.name === "assign" ? given[0] : FILLS.test(called?.name ?? "") && callee;
+	const target = node.type === "AssignmentExpression" ? field(node, "left") : filled;
+	const name = isNode(target) ? rootOf(target) : undefined;
+	if (name !== undefined && !/^(?:process|globalThis|module)$/.test(name)) names.push(name);
+	forEachChild(node, (child) => void changedBy(child, names));
+	return names;
 }
 
 const rootOf = (node: SyntaxNode): string | undefined => calledMember(node as Expression)?.root;

@@ -35,9 +35,16 @@ export interface ThreadHostOptions {
 	readonly opening: Omit<LaneOpening, keyof LaneEnds>;
 	/** If given, tasks run in this thread and no other one is started. */
 	readonly openHere?: OpenHere | undefined;
-	/** Returns the threads' `process.argv.slice(2)`. It is called before they start, and they wait for it. Default: none. */
-	readonly programArgs?: (() => readonly string[] | Promise<readonly string[]>) | undefined;
+	/** It is called before the threads start, and they wait for it. Default: no arguments. */
+	readonly programArgs?: (() => ProgramArgs | Promise<ProgramArgs>) | undefined;
 	readonly resourceLimits?: { readonly maxOldGenerationSizeMb?: number; readonly maxYoungGenerationSizeMb?: number };
+}
+
+export interface ProgramArgs {
+	/** The threads' `process.argv.slice(2)`. */
+	readonly args: readonly string[];
+	/** True if all modules need the loader, which skips what the arguments ask of the program alone. */
+	readonly needsLoader?: boolean;
 }
 
 export interface HostedLane {
@@ -82,7 +89,7 @@ export function createThreadHost<L extends HostedLane>(
 	options: ThreadHostOptions,
 	owner: ThreadHostOwner<L>,
 ): ThreadHost {
-	const args = options.programArgs?.() ?? [];
+	const args = options.programArgs?.() ?? { args: [] };
 	if (!(args instanceof Promise)) return startThreads(options, owner, args);
 	// Until then the pool has no lanes, and queues its calls.
 	let host: ThreadHost | undefined;
@@ -108,8 +115,9 @@ export function createThreadHost<L extends HostedLane>(
 function startThreads<L extends HostedLane>(
 	options: ThreadHostOptions,
 	owner: ThreadHostOwner<L>,
-	args: readonly string[],
+	{ args, needsLoader }: ProgramArgs,
 ): ThreadHost {
+	const loader = needsLoader === true ? { loaderActive: true, built: undefined } : {};
 	const opened = new WeakSet<Worker>();
 	const openedIds = new Set<number>();
 	let failures = 0;
@@ -158,7 +166,7 @@ function startThreads<L extends HostedLane>(
 			else owner.onFailed(cause);
 		};
 		const surroundings = describeSurroundings();
-		const opening: LaneOpening = { ...options.opening, ...lane.ends, surroundings, disposal: disposal.end };
+		const opening: LaneOpening = { ...options.opening, ...loader, ...lane.ends, surroundings, disposal: disposal.end };
 		piscina.run(opening, { transferList: [opening.port, disposal.end.port] }).then(
 			(threadId: number) => {
 				failures = 0;

@@ -20,6 +20,7 @@ import { nameOffered, programFiles, sliced } from "../find-names.js";
 import { providedServices } from "../service/provided-services.js";
 import { CallHosts } from "./call-hosts.js";
 import type { Environment, TaskCalls } from "./environment.js";
+import { ThreadArguments } from "./thread-arguments.js";
 import { threadOptions } from "./thread-options.js";
 import { warnOfArguments } from "./warn-of-arguments.js";
 
@@ -86,7 +87,8 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		createNatsTransport({ ...config.nats, trust, observer }),
 		...transportKinds.all.map((kind) => createAddedTransport(kind, { trust, observer })),
 	]);
-	const threads = { ...threadOptions(config, program), ...time, callClock };
+	const threadArguments = new ThreadArguments(program);
+	const threads = { ...threadOptions(config, program, threadArguments), ...time, callClock };
 	const isUnknown = threads.openHere === undefined && threads.opening.extensions?.length === 0;
 	if (isUnknown && config.pool.threads > 0 && (config.context ?? []).length > 0) {
 		throw new SkeinError("SKEIN_CONFIG_INVALID", NO_FILE);
@@ -96,6 +98,7 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		classModules,
 		function(index) {
 			const { id, fullId = id, module = "" } = realmFunctions.list[index] ?? { id: `function ${index}` };
+			threadArguments.noteModule(module);
 			const classes = [...classModules].map((one) => sliced(one, program));
 			return { id: fullId, module: sliced(module, program), classModules: classes };
 		},

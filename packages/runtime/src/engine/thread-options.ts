@@ -4,11 +4,13 @@ import { hasFoundNames } from "@skein/registry";
 import { filesForThreads } from "../config/extensions.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import { getBarFlag } from "../map/progress-flag.js";
+import { ThreadArguments } from "./thread-arguments.js";
 
 /** @param program the URLs of the files whose statements no thread runs */
 export function threadOptions(
 	{ node, pool, functions, streams, logs, log, built, programArgs, program: entries }: ResolvedConfig,
 	program: ReadonlySet<string>,
+	check: ThreadArguments = new ThreadArguments(program),
 ): ThreadHostOptions {
 	return {
 		threads: pool.threads,
@@ -28,7 +30,11 @@ export function threadOptions(
 			...loader(built !== undefined),
 		},
 		// The command line of `skein node` is not that of a program.
-		programArgs: programArgs ?? (() => (entries === undefined ? process.argv.slice(2) : [])),
+		programArgs() {
+			const args = programArgs?.() ?? (entries === undefined ? process.argv.slice(2) : []);
+			if (pool.threads === 0 || isOwnThread()) return { args: [] };
+			return args instanceof Promise ? args.then((known) => check.allow(known)) : check.allow(args);
+		},
 		openHere: isOwnThread() ? openHere : undefined,
 		...(pool.resourceLimits === undefined ? {} : { resourceLimits: pool.resourceLimits }),
 	};

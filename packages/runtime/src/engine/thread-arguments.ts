@@ -1,0 +1,69 @@
+/**
+ * Decides whether threads get the program's arguments. In 0.3.0 they had none, so a module could act on the arguments at its top
+ * level without being repeated. If threads cannot skip such an action, they get none here either.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import type * as Names from "@skein/macros/names";
+import { readArgumentsMarks } from "@skein/macros/slice-query";
+import { classModules, realmFunctions } from "@skein/registry";
+import { filesForThreads } from "../config/extensions.js";
+
+const ADVICE = "Move the action to a statement of the entry, or put it inside `if (isMainThread)`";
+
+export class ThreadArguments {
+	readonly #program: ReadonlySet<string>;
+	readonly #examined = new Set<string>();
+	#hasArguments = false;
+	#check: Names.ArgumentCheck | undefined;
+
+	/** @param program the URLs of the files whose statements no thread runs */
+	constructor(program: ReadonlySet<string>) {
+		this.#program = program;
+	}
+
+	/** Called before the threads start. It reads the program's files only if there are arguments. */
+	allow(args: readonly string[]): { readonly args: readonly string[]; readonly needsLoader?: boolean } {
+		if (args.length === 0) return { args };
+		const modules = realmFunctions.list.flatMap(({ module, service }) => (service === undefined && module) || []);
+		for (const module of [...modules, ...classModules, ...filesForThreads()]) this.#examined.add(module);
+		let why: string;
+		try {
+			const { repeated, needsLoader } = this.#examine([...this.#examined], "inProgram");
+			this.#hasArguments = repeated.length === 0;
+			if (this.#hasArguments) return { args, needsLoader };
+			why = `${repeated.slice(0, 3).join(", ")} may act on them at the top level, and each thread would repeat that. ${ADVICE}`;
+		} catch (error) {
+			why = `its files could not be checked for actions that each thread would repeat (${String(error).split("\n")[0]})`;
+		}
+		warn(`worker threads do not get the program's arguments, so functions see the default of each flag: ${why}`);
+		return { args: [] };
+	}
+
+	/** Called before a thread loads a module. The program may have imported it by a computed name after the threads started. */
+	noteModule(module: string): void {
+		if (!this.#hasArguments || this.#examined.has(module)) return;
+		this.#examined.add(module);
+		const [place] = this.#examine([module], "inModules").repeated;
+		if (place !== undefined)
+			warn(`${place} may act on the program's arguments, and each thread repeats that. ${ADVICE}`);
+	}
+
+	#examine(modules: readonly string[], how: "inProgram" | "inModules"): Names.ArgumentFindings {
+		// A bundle was examined when it was built, and may run without the parser.
+		const marks = modules.map(findMarks);
+		if (marks.length > 0 && marks.every(({ length }) => length > 0))
+			return { repeated: [...new Set(marks.flat())].filter(Boolean), needsLoader: false };
+		const { ArgumentCheck } = createRequire(import.meta.url)("@skein/macros/names") as typeof Names;
+		this.#check ??= new ArgumentCheck([...this.#program]);
+		return this.#check[how](modules);
+	}
+}
+
+function findMarks(module: string): string[] {
+	const file = module.startsWith("file:") ? new URL(module) : module;
+	return existsSync(file) ? readArgumentsMarks(readFileSync(file, "utf8")) : [];
+}
+
+const warn = (message: string): void =>
+	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_NODE_SURROUNDINGS" });

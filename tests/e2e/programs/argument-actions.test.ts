@@ -1,0 +1,84 @@
+/** Tests that threads do not repeat what a program's arguments ask for, however the program is written and built. */
+import { symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { expect, it, vi } from "vitest";
+import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
+
+vi.setConfig({ testTimeout: 120_000 });
+
+const ARGS = ["migrate", "--dry-run"];
+const MIGRATE = 'if (process.argv[2] === "migrate") console.log("migrated");\n';
+const WITHHELD = /do not get the program's arguments.*: migrate\.js:2:\d+ may act on them/;
+
+const FILES = {
+	"app.js": 'import { spawnFn } from "skein";\nimport { tidy } from "./jobs.js";\nconsole.log(await spawnFn(tidy));',
+	"jobs.js": `import { distributed } from "skein";
+import { flags } from "./flags.js";
+import "./migrate.js";
+export const tidy = distributed(() => flags["dry-run"]);`,
+	"flags.js": `import { parseArgs } from "node:util";
+export const { values: flags, positionals } = parseArgs({ strict: false });`,
+	"migrate.js": `import { writeSync } from "node:fs"; import { positionals } from "./flags.js";
+if (positionals[0] === "migrate") writeSync(1, "migrated\\n");`,
+};
+
+it("CommonJS acts once, and its functions have the flags", async () => {
+	using project = userProject({
+		"app.cjs": 'require("skein").spawnFn(require("./jobs.cjs").tidy).then(console.log);',
+		"jobs.cjs": `const { distributed } = require("skein");
+require("./migrate.cjs");
+const isDry = process.argv.includes("--dry-run");
+if (isDry) console.log("dry run");
+exports.tidy = distributed(() => isDry && typeof require.cache);`,
+		"migrate.cjs": MIGRATE,
+	});
+	expect(await project.node("app.cjs", ...ARGS)).toMatchObject({ stdout: "migrated\ndry run\nobject\n", stderr: "" });
+});
+
+it("an action on flags from another module happens once, and functions have the flags after following the warning", async () => {
+	using project = userProject(FILES);
+	for (const run of [project.node("app.js", ...ARGS), project.skein("run", "app.js", "--nodes", "1", "--", ...ARGS)]) {
+		expect(await run).toMatchObject({ stdout: "migrated\nundefined\n", stderr: expect.stringMatching(WITHHELD) });
+	}
+	const guarded = FILES["migrate.js"].replace(
+		"if",
+		'import { isMainThread } from "node:worker_threads"; if (isMainThread) if',
+	);
+	writeFileSync(join(project.folder, "migrate.js"), guarded);
+	expect(await project.node("app.js", ...ARGS)).toMatchObject({ stdout: "migrated\ntrue\n", stderr: "" });
+});
+
+it("a module without functions acts once in a built program, whose functions have the flags", async () => {
+	using project = userProject({
+		"tsconfig.json": JSON.stringify({ compilerOptions: COMPILER_OPTIONS }),
+		"src/app.ts": FILES["app.js"],
+		"src/jobs.ts": FILES["jobs.js"],
+		"src/flags.ts": FILES["flags.js"],
+		"src/migrate.ts": `${MIGRATE}export {};`,
+	});
+	expect(await project.skein("build")).toMatchObject({ code: 0 });
+	expect(await project.node("dist/app.js", ...ARGS)).toMatchObject({ stdout: "migrated\ntrue\n", stderr: "" });
+});
+
+it.each([
+	["skip it", MIGRATE, { stdout: "migrated\ntrue\n", stderr: "" }],
+	[
+		"get no arguments",
+		FILES["migrate.js"],
+		{ stdout: "migrated\nundefined\n", stderr: expect.stringMatching(WITHHELD) },
+	],
+])("a minified bundle acts once, because its threads %s", async (_, migrate, expected) => {
+	using project = userProject({
+		...FILES,
+		"migrate.js": migrate,
+		"build.js": `import { build } from "esbuild";
+import { skein } from "skein/esbuild";
+const options = { bundle: true, minify: true, platform: "node", format: "esm" };
+await build({ ...options, entryPoints: ["app.js"], outdir: "out", plugins: [skein()] });`,
+	});
+	const esbuild = fileURLToPath(new URL("../../../node_modules/esbuild", import.meta.url));
+	symlinkSync(esbuild, join(project.folder, "node_modules/esbuild"));
+	expect(await project.node("build.js")).toMatchObject({ code: 0, stderr: "" });
+	expect(await project.node("out/app.js", ...ARGS)).toMatchObject(expected);
+});
