@@ -36,8 +36,8 @@ function claim(asked: ErrorClass, error: Error): boolean {
 	// Only an error that came with the marks of a SkeinError can be one.
 	if (isSkeinPrototype(prototype) && !isSkeinPrototype(known)) return false;
 	registerErrorClass(ids[at]!, asked);
-	warnOfHiddenState(prototype);
 	Object.setPrototypeOf(error, prototype);
+	warnOfHiddenState(error);
 	if (at === 0) unclaimed.delete(error);
 	return true;
 }

@@ -77,18 +77,45 @@ export function findHiddenState(of: AnyClass): string | undefined {
 	return undefined;
 }
 
-const checkedErrors = new WeakSet<object>();
+interface PrivateUses {
+	readonly getters: readonly string[];
+	readonly methods: readonly string[];
+}
 
-/** An error gets its class without the constructor, so reading a private member throws. This warns once for each class. */
-export function warnOfHiddenState(prototype: Error): void {
+const NO_USES: PrivateUses = { getters: [], methods: [] };
+const privateUses = new WeakMap<object, PrivateUses>();
+
+/** The getters and methods of an error class that use private members, and would throw without its constructor. */
+export function findPrivateUses(prototype: object | null): PrivateUses {
+	if (prototype === null) return NO_USES;
+	const known = privateUses.get(prototype);
+	if (known !== undefined) return known;
+	if (isBuiltInError({ prototype })) return NO_USES;
+	const inherited = findPrivateUses(Object.getPrototypeOf(prototype));
+	const [getters, methods] = [[...inherited.getters], [...inherited.methods]];
+	for (const [key, { get, value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+		const member: unknown = get ?? value;
+		if (key === "constructor" || typeof member !== "function") continue;
+		const source = Function.prototype.toString.call(member);
+		if (/\.#[\p{ID_Start}$_]/u.test(source) || COMPILED_PRIVATE.test(source)) (get ? getters : methods).push(key);
+	}
+	privateUses.set(prototype, { getters, methods });
+	return { getters, methods };
+}
+
+const warnedErrors = new WeakSet<object>();
+
+/** An error arrives with the values of such getters as own fields. This warns once for each class of what will still throw. */
+export function warnOfHiddenState(error: Error): void {
+	const prototype: Error = Object.getPrototypeOf(error);
+	const { getters, methods } = findPrivateUses(prototype);
+	const broken = [...getters, ...methods].find((key) => !Object.hasOwn(error, key));
 	// Inside a thrown value, an error with `write` and `read` is sent twice. The whole one replaces this one.
-	if (checkedErrors.has(prototype) || classTable.byPrototype.has(prototype)) return;
-	checkedErrors.add(prototype);
-	const of = prototype.constructor as AnyClass;
-	const hidden = findHiddenState(of);
-	if (hidden === undefined) return;
+	if (broken === undefined || warnedErrors.has(prototype) || classTable.byPrototype.has(prototype)) return;
+	warnedErrors.add(prototype);
+	const { name } = prototype.constructor;
 	process.emitWarning(
-		`an error of class ${of.name} arrived without ${hidden}, so code that uses it will throw; make it a public field, or say what to send: sendable(${of.name}, { write: (error) => …, read: (data) => … })`,
+		`an error of class ${name} arrived without its private members, so "${broken}" will throw; make them public fields, or say what to send: sendable(${name}, { write: (error) => …, read: (data) => … })`,
 		{ type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" },
 	);
 }

@@ -1,6 +1,7 @@
 /** Encodes one value of a message: the recursion over its containers, and the choice of an encoder for each kind. */
 
 import { types } from "node:util";
+import { arrayChecks, warnOfArrayFields } from "./array-fields.js";
 import { writeSharedMemory } from "./attached.js";
 import { isMatch, writeBigInt, writeDate, writeMap, writeMatch, writeRegExp, writeSet, writeUrl } from "./built-ins.js";
 import { classTable, type SendableClass } from "./class-table.js";
@@ -140,6 +141,7 @@ function encodeSendable(encoding: Encoding, value: object, known: SendableClass)
 function encodeArray(encoding: Encoding, array: readonly unknown[]): void {
 	const { length } = array;
 	if (!encoding.enter(array, length)) return;
+	if (arrayChecks.left > 0 && !encoding.lenient && !encoding.isTrial) warnOfArrayFields(array);
 	// The array of a regular expression's match begins with the text that it found.
 	if (typeof array[0] === "string" && isMatch(array)) writeMatch(encoding, array);
 	if (length <= SHORT_ARRAY_MAX) writeTag(encoding, SHORT_ARRAY + length);

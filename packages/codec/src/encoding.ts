@@ -7,6 +7,8 @@
  * C1  An object that is reached twice without a cycle is sent twice. Keeping identity would cost a map entry for every
  *     object. Up to WATCHED_DEPTH nothing is remembered. A cycle soon gets deeper than that, and deeper containers are
  *     compared with their ancestors. If one is found, the message is encoded again as a graph (graph.ts).
+ * C2  Each lap through a cycle writes its contents again, so a message of more than SMALL_BYTES also remembers the first
+ *     container at each new depth. Only if one of these comes twice are ancestors compared from there on.
  */
 import type { ByteWriter } from "./byte-writer.js";
 import type { CodecLimits } from "./limits.js";
@@ -17,6 +19,7 @@ const WATCHED_DEPTH = 32;
 const EARLY_DEPTH = 3;
 /** A lenient encoding follows each path through a value with cycles, and there can be billions. After so many containers it stops. */
 const MAX_VISITS_AFTER_CYCLE = 10_000;
+const SMALL_BYTES = 16 * 1024;
 const LARGE_BUFFER = 1024 * 1024;
 
 /** Numbers the containers of a graph. */
@@ -47,6 +50,10 @@ export class Encoding {
 	start: number;
 	/** The containers around the current one, from `unwatched` on. */
 	ancestors: object[] | undefined = undefined;
+	/** Up to this size, `enter` does not examine the message. */
+	private uncheckedBytes: number;
+	/** See C2. While this is set, `unwatched` is the next new depth. */
+	private deepest: object[] | undefined = undefined;
 	readonly isTrial: boolean;
 	/** True if it refuses errors and instances of `sendable` classes, whose decoding depends on the receiver. */
 	isPlainOnly = false;
@@ -70,6 +77,7 @@ export class Encoding {
 		this.encode = options.encode;
 		this.isTrial = options.isTrial === true;
 		this.start = writer.position;
+		this.uncheckedBytes = Math.min(SMALL_BYTES, options.limits.maxBytes);
 		this.unwatched = options.lenient ? 0 : Math.min(WATCHED_DEPTH, options.limits.maxDepth);
 	}
 
@@ -90,7 +98,7 @@ export class Encoding {
 		if (count > this.limits.maxCollection) {
 			return this.refuseSize(`a collection of ${count} members exceeds the limit of ${this.limits.maxCollection}`);
 		}
-		if (this.writer.position - this.start > this.limits.maxBytes) throw this.tooLarge();
+		if (this.writer.position - this.start > this.uncheckedBytes) this.noteSize();
 		if (this.depth >= this.unwatched && !this.watch(container)) return false;
 		this.depth += 1;
 		return true;
@@ -176,7 +184,16 @@ export class Encoding {
 		return false;
 	}
 
+	private noteSize(): void {
+		this.claim(0);
+		this.uncheckedBytes = this.limits.maxBytes;
+		const isWatching = this.depth >= this.unwatched;
+		this.watchFrom(Math.min(this.depth, this.unwatched));
+		if (!isWatching) this.deepest = [];
+	}
+
 	private watchFrom(depth: number): void {
+		this.deepest = undefined;
 		this.unwatched = depth;
 		// The next message gets a new encoding, so that `restart` need not undo this.
 		if (this.writer.encoder === this) this.writer.encoder = undefined;
@@ -188,6 +205,12 @@ export class Encoding {
 			return this.note(`[${this.tooDeep().reason}]`);
 		}
 		if (this.graph !== undefined) return this.graph.enter(this, container);
+		if (this.deepest !== undefined && this.depth < WATCHED_DEPTH && !this.deepest.includes(container)) {
+			this.deepest.push(container);
+			this.unwatched = this.depth + 1;
+			return true;
+		}
+		if (this.deepest !== undefined) this.watchFrom(this.depth);
 		const ancestors = this.ancestors ?? [];
 		this.ancestors = ancestors;
 		const above = this.depth - this.unwatched;

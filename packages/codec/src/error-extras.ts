@@ -8,6 +8,7 @@
  * X3  If the receiver cannot read an instance in them, it gets what 0.3.0 gets, so the error itself is not lost.
  */
 import { ByteWriter } from "./byte-writer.js";
+import { findPrivateUses } from "./class-table.js";
 import { Decoding } from "./decoding.js";
 import { Encoding } from "./encoding.js";
 import { readGraph, writeGraph } from "./graph.js";
@@ -54,6 +55,19 @@ export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
 			fields.push({ key, value: sendableField(encoding, error, key), enumerable: false });
 		} catch {
 			// Libraries hide sockets, functions and the like in such fields. These must not keep the error from being sent.
+		}
+	}
+	// Only a constructor can make private members, so the getters that use them are sent as fields.
+	for (const key of new Set(findPrivateUses(Object.getPrototypeOf(error)).getters)) {
+		if (Object.hasOwn(error, key) || /^(?:name|message|stack)$/.test(key)) continue;
+		try {
+			const value: unknown = Reflect.get(error, key);
+			// A promise cannot be sent, and nobody else would handle its rejection.
+			if (value instanceof Promise) value.catch(() => undefined);
+			charge(encoding, error, value);
+			fields.push({ key, value, enumerable: false });
+		} catch {
+			// The receiver warns of the getter.
 		}
 	}
 	return fields;

@@ -179,10 +179,11 @@ export function readError(decoding: Decoding, decode: (decoding: Decoding) => un
 	decoding.leave();
 	const ownName = flags & NAME_OWN ? (flags & NAME_ENUMERABLE ? "enumerable" : "hidden") : "inherited";
 	const error = reviveError(parts, ownName);
-	if (extras === undefined) return error;
-	for (const { key, value, enumerable } of readExtras(decoding, { text: extras, error }, decode)) {
+	const extraFields = extras === undefined ? [] : readExtras(decoding, { text: extras, error }, decode);
+	for (const { key, value, enumerable } of extraFields) {
 		if (!apart.has(key) && !breaksBrand(error, key, value)) define(error, key, value, enumerable);
 	}
+	warnOfHiddenState(error);
 	return error;
 }
 
@@ -218,7 +219,6 @@ const BRAND = Symbol.for("skein.error");
 function reviveError(parts: ErrorParts, ownName: "inherited" | "hidden" | "enumerable"): Error {
 	const { fields, hidden, message, name } = parts;
 	const prototype = prototypeFor(parts);
-	warnOfHiddenState(prototype);
 	const error = create(prototype, message, name);
 	define(error, "stack", parts.stack ?? `${name}: ${message}`);
 	if (ownName === "enumerable") define(error, "name", name, true);

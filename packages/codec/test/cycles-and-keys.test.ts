@@ -261,3 +261,25 @@ describe.each([
 		expect(error.owner.error).toBe(error);
 	});
 });
+
+it("a large value of small parts is not encoded again for each lap through its cycle", () => {
+	let laps = 0;
+	const order: Loose = {
+		get id() {
+			laps += 1;
+			return 7;
+		},
+		lines: Array.from({ length: 5_000 }, (_, at) => ({ name: `line ${at}` })),
+	};
+	order.self = order;
+	const copy = sent(order);
+	expect([copy.self === copy, copy.lines.length]).toEqual([true, 5_000]);
+	expect(laps).toBeLessThanOrEqual(6);
+});
+
+it("a large value without a cycle that has one object at two depths arrives with two", () => {
+	const shared = { a: { b: 1 } };
+	const copy = sent(["x".repeat(20_000), shared, [[[shared]]]]);
+	expect(copy[2][0][0][0]).toEqual(shared);
+	expect(copy[2][0][0][0]).not.toBe(copy[1]);
+});

@@ -189,14 +189,29 @@ describe("an error with a private member", () => {
 		expect(decoded<Error>(writer.bytes.slice(0, writer.position)).cause).toHaveProperty("status", 404);
 		expect(warn).not.toHaveBeenCalled();
 	});
-	it("warns once when it gets its class without that member", () => {
+	it("arrives with the values of its getters, whether its class is registered or asked for", () => {
 		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 		const [Registered, Asked] = [declare(), declare()];
 		registerErrorClass("test/Registered", Registered);
-		sent([new Registered(), new Registered(), new RangeError("x"), new DOMException("x")]);
-		expect(sent(new Asked()) instanceof Asked).toBe(true);
-		const message = expect.stringContaining("class HttpError arrived without the private member #status");
-		expect(warn.mock.calls.map(([text]) => text)).toEqual([message, message]);
+		const [registered, asked] = [sent(new Registered()), sent(new Asked())];
+		expect([registered instanceof Registered, asked instanceof Asked]).toEqual([true, true]);
+		expect([registered.status, asked.status, sent(asked).status, Object.keys(asked)]).toEqual([404, 404, 404, []]);
+		expect(warn).not.toHaveBeenCalled();
+	});
+	it("warns once of a method that needs the member", () => {
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		class LockError extends Error {
+			readonly #owner = "Ann";
+			isOwner(name: string): boolean {
+				return this.#owner === name;
+			}
+		}
+		registerErrorClass("test/LockError", LockError);
+		sent([new LockError(), new LockError(), new RangeError("x"), new DOMException("x")]);
+		const message = expect.stringContaining(
+			'class LockError arrived without its private members, so "isOwner" will throw',
+		);
+		expect(warn.mock.calls.map(([text]) => text)).toEqual([message]);
 	});
 });
 
