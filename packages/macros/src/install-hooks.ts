@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import nodeModule, { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { logFile } from "./load-log.js";
+import { logFile, logLink } from "./load-log.js";
 import type { LoadedSource, SourceLoader } from "./loader/load-source.js";
 import type { HookOptions, LoaderHooks } from "./loader/loader-hooks.js";
 import type * as Names from "./names.js";
@@ -96,6 +96,7 @@ function hookRequire(options: { readonly inThread: boolean }): void {
 		const find = (specifier: string): string => {
 			const file = resolve(specifier.startsWith("file:") ? fileURLToPath(specifier) : specifier, parent, ...more);
 			logFile(file);
+			logLink(request, from, file);
 			return file;
 		};
 		try {

@@ -3,7 +3,8 @@
  * watch, and `--profile` the source maps of the code that ran. Other programs have no log.
  */
 import { appendFileSync, statSync } from "node:fs";
-import { isAbsolute } from "node:path";
+import { extname, isAbsolute, join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 /** The environment variable with the path of the log. Each line of the log is a `LoadRecord` as JSON. */
 export const LOAD_LOG = "SKEIN_LOAD_LOG";
@@ -20,6 +21,18 @@ export const isLoggingLoads: boolean = log !== undefined;
 export function logFile(file: string): void {
 	if (isLoggingLoads && isAbsolute(file) && !/[\\/]node_modules[\\/]/.test(file))
 		append({ file, version: findFileVersion(file) });
+}
+
+/** Node.js reports only the target of a symbolic link, and that stays as it is when the link gets another one. */
+export function logLink(specifier: string, parentUrl: string | undefined, target: string): void {
+	if (!isLoggingLoads || parentUrl?.startsWith("file:") !== true || !/^(?:\.{0,2}\/|file:)/.test(specifier)) return;
+	const asked = fileURLToPath(new URL(specifier, parentUrl));
+	const extension = extname(target);
+	// An import may leave out the extension or `index`, or say `.js` for `.ts`.
+	const paths = [asked, asked + extension, asked.replace(/\.\w+$/, extension), join(asked, `index${extension}`)];
+	const version = findFileVersion(target);
+	const link = paths.find((path) => findFileVersion(path) === version);
+	if (link !== undefined && !paths.includes(target)) logFile(link);
 }
 
 /** @param source what Node gets in place of the file */

@@ -1,6 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -50,6 +50,23 @@ function saveByRename({ folder }: UserProject, name: string, text: string): void
 }
 
 describe("skein run --watch", () => {
+	it("restarts the program when an imported link gets another target", async () => {
+		using project = userProject({
+			"app.ts": 'import { stage } from "./current.js"; console.log(stage);',
+			"dev.ts": 'export const stage = "dev";',
+			"prod.ts": 'export const stage = "prod";',
+		});
+		symlinkSync("dev.ts", join(project.folder, "current.ts"));
+		const run = start(project, "--watch");
+		await run.next(/^dev$/m);
+		symlinkSync("prod.ts", join(project.folder, "next"));
+		renameSync(join(project.folder, "next"), join(project.folder, "current.ts"));
+		await run.next(/current\.ts changed; restarting/);
+		await run.next(/^prod$/m);
+		run.child.kill("SIGTERM");
+		await run.ended;
+	});
+
 	it("restarts the program and its node after edits and failures, and leaves nothing behind", async () => {
 		using project = userProject({
 			"app.ts": `

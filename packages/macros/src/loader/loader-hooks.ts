@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { decodeText, SkeinError, withoutStack } from "@skein/kernel";
-import { isLoggingLoads, logFile } from "../load-log.js";
+import { isLoggingLoads, logFile, logLink } from "../load-log.js";
 import { createSpecifierRules, sliceOfEntry } from "../reach/resolve-import.js";
 import { DEFAULT_REGISTER_IMPORT } from "../scan-source.js";
 import { EFFECT_QUERY } from "../slice-query.js";
@@ -51,7 +51,8 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 	let entry: string | undefined;
 	/** The URLs that the entry imports without using a name from them. */
 	const forEffect = new Set<string>();
-	const finish = (resolved: Resolved, { parentURL }: ResolveContext): Resolved => {
+	const finish = (resolved: Resolved, specifier: string, { parentURL }: ResolveContext): Resolved => {
+		if (isLoggingLoads && resolved.url.startsWith("file:")) logLink(specifier, parentURL, fileURLToPath(resolved.url));
 		if (parentURL === undefined && slicedEntries.length === 0) entry = resolved.url;
 		return { ...resolved, url: sliceOfEntry(resolved.url, sliced) };
 	};
@@ -70,10 +71,11 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 	return {
 		resolve(specifier, context, next) {
 			if (specifier === DEFAULT_REGISTER_IMPORT) return resolveRuntime(context, next, runtimeParents);
-			if (!specifier.endsWith(EFFECT_QUERY)) return then(find(specifier, context, next), (one) => finish(one, context));
+			if (!specifier.endsWith(EFFECT_QUERY))
+				return then(find(specifier, context, next), (one) => finish(one, specifier, context));
 			return then(find(specifier.slice(0, -EFFECT_QUERY.length), context, next), (one) => {
 				forEffect.add(one.url);
-				return finish(one, context);
+				return finish(one, specifier, context);
 			});
 		},
 		load(url, context, next) {
