@@ -56,6 +56,8 @@ export interface LaneOpening {
 	readonly isOwnThread?: boolean;
 	readonly surroundings?: ThreadSurroundings;
 	readonly barFlag?: BarFlag;
+	/** Absent if the node also runs the calls of others. */
+	readonly program?: ProgramEnd | undefined;
 	/** For a worker thread. */
 	readonly disposal?: DisposalEnd;
 	/** For the main thread: the values of `threadLocal` that the tasks of this lane get. */
@@ -76,6 +78,14 @@ export interface BarFlag {
 	readonly word: Int32Array;
 	/** A descriptor, in the nodes of `skein run`. */
 	readonly file: number | undefined;
+}
+
+/** How tasks reach the input and the exit code of their program. */
+export interface ProgramEnd {
+	/** Gets true for the next chunk of the input, and false to take that back. The answer is the chunk, or null at the end. */
+	readonly input: MessagePort;
+	/** One 32-bit word for all threads of the program, or the descriptor of a file to which a node appends a line of JSON. */
+	readonly exitCode: SharedArrayBuffer | number;
 }
 
 export interface TerminalSize {

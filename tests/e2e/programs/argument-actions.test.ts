@@ -3,6 +3,7 @@ import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it, vi } from "vitest";
+import { CLI } from "../../support/start-node.js";
 import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -38,8 +39,8 @@ exports.tidy = distributed(() => isDry && typeof require.cache);`,
 
 it("an action on flags from another module happens once, and functions have the flags after following the warning", async () => {
 	using project = userProject(FILES);
-	for (const run of [project.node("app.js", ...ARGS), project.skein("run", "app.js", "--nodes", "1", "--", ...ARGS)]) {
-		expect(await run).toMatchObject({ stdout: "migrated\nundefined\n", stderr: expect.stringMatching(WITHHELD) });
+	for (const command of [["app.js"], [CLI, "run", "app.js", "--nodes", "1", "--"]]) {
+		expect(await project.node(...command, ...ARGS)).toMatchObject({ stdout: "migrated\nundefined\n", stderr: expect.stringMatching(WITHHELD) });
 	}
 	const guarded = FILES["migrate.js"].replace(
 		"if",

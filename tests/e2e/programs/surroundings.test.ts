@@ -110,23 +110,75 @@ for await (const entry of place().withLogs().spawnFn(print).logs) console.log(JS
 	expect(stdout).toBe('\x1b[2K\x1b[33m7\x1b[39m\r\n"7\\n"\r\n');
 });
 
-it("a node has the umask of its program, and warnings name what a function does not share with it", async () => {
+it("a node has the umask of its program, and warns that it stays in its directory", async () => {
 	using project = userProject({
-		"app.js": `import { text } from "node:stream/consumers";
-import { distributed, spawnFn } from "skein";
+		"app.js": `import { distributed, spawnFn } from "skein";
 process.umask(0o077);
 process.chdir("node_modules");
-export const lint = distributed(async () => {
-	await text(process.stdin);
-	process.exitCode = 1;
-	return process.umask().toString(8);
-});
-console.log(await spawnFn(lint));
+export const look = distributed(() => process.umask().toString(8));
+console.log(await spawnFn(look));
 `,
 	});
 	const { stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1");
 	expect(stdout).toBe("77\n");
-	expect(stderr).toMatch(/changed its working directory.*process\.stdin is empty.*process\.exitCode was set to 1/s);
+	expect(stderr).toMatch(/changed its working directory/);
+});
+
+describe("a task that reads the input and sets the exit code", () => {
+	const LINT = `import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
+import { isMainThread } from "node:worker_threads";
+import { distributed, spawnFn } from "skein";
+export const lint = distributed(async () => {
+	process.exitCode = 3;
+	return (await text(process.stdin)).length;
+});
+// What the top level sets in a thread does not concern the program.
+export const atTop = isMainThread || (process.exitCode = 9);
+export const ask = distributed(async () => {
+	const lines = createInterface({ input: process.stdin });
+	const [line] = await once(lines, "line");
+	await new Promise(setImmediate);
+	lines.close();
+	return atTop && line;
+});
+console.log(await spawnFn(process.env.ASK ? ask : lint));
+if (process.env.OWN) process.exitCode = 0;
+if (process.env.EXIT) process.exit();
+`;
+	/** The shell gives the program a pipe as its input. */
+	async function run(script: string, env: Record<string, string> = {}) {
+		using project = userProject({ "app.js": LINT });
+		const all = { SKEIN_POOL_THREADS: "1", NODE: process.execPath, CLI, ...env };
+		return await runCommand("bash", ["-c", script], { cwd: project.folder, env: all });
+	}
+
+	it.each([
+		["on a thread", '"$NODE" app.js'],
+		["on a node of `skein run`", '"$NODE" "$CLI" run app.js --nodes 1'],
+	])("does so for its program %s", async (_, command) => {
+		expect(await run(`head -c 300000 /dev/zero | ${command}`)).toMatchObject({
+			code: 3,
+			stdout: "300000\n",
+			stderr: "",
+		});
+	});
+
+	it("does not overrule the code that the program sets", async () => {
+		expect(await run('echo hi | "$NODE" app.js', { OWN: "1" })).toMatchObject({ code: 0, stdout: "3\n" });
+	});
+
+	it("lets the program end when it stops reading an input that stays open", async () => {
+		const script = 'mkfifo in; exec 3<>in; echo yes >&3; "$NODE" app.js <in';
+		expect(await run(script, { ASK: "1" })).toMatchObject({ code: 0, stdout: "yes\n", stderr: "" });
+	});
+
+	it("gets warnings instead in a program that others can call", async () => {
+		const script = 'echo hi | SKEIN_TRANSPORT="unix://$PWD/app.sock" "$NODE" app.js';
+		const stderr = expect.stringMatching(/process\.stdin is empty.*process\.exitCode was set to 3/s);
+		expect(await run(script, { EXIT: "1" })).toMatchObject({ code: 0, stdout: "0\n", stderr });
+	});
 });
 
 function withLibraries(files: Readonly<Record<string, string>>): UserProject {

@@ -17,9 +17,10 @@ import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
 import { realClock, wait } from "@skein/kernel";
 import type { Piscina } from "piscina";
-import { type LaneEnds, type LaneOpening, LEAVES, type OpenHere } from "../lane-messages.js";
+import { type LaneEnds, type LaneOpening, LEAVES, type OpenHere, type ProgramEnd } from "../lane-messages.js";
 import type { RequireGuard } from "../require-guard.js";
 import { LocalValues } from "../thread/local-values.js";
+import { serveInput } from "./serve-input.js";
 import { ThreadDisposal } from "./thread-disposal.js";
 import { describeSurroundings, withWorkerOptions } from "./worker-options.js";
 
@@ -37,6 +38,8 @@ export interface ThreadHostOptions {
 	readonly openHere?: OpenHere | undefined;
 	/** It is called before the threads start, and they wait for it. Default: no arguments. */
 	readonly programArgs?: (() => ProgramArgs | Promise<ProgramArgs>) | undefined;
+	/** If given, tasks can read the input of the process, and their exit code goes here. */
+	readonly exitCode?: ProgramEnd["exitCode"] | undefined;
 	readonly resourceLimits?: { readonly maxOldGenerationSizeMb?: number; readonly maxYoungGenerationSizeMb?: number };
 }
 
@@ -166,8 +169,18 @@ function startThreads<L extends HostedLane>(
 			else owner.onFailed(cause);
 		};
 		const surroundings = describeSurroundings();
-		const opening: LaneOpening = { ...options.opening, ...loader, ...lane.ends, surroundings, disposal: disposal.end };
-		piscina.run(opening, { transferList: [opening.port, disposal.end.port] }).then(
+		const { exitCode } = options;
+		const program = exitCode === undefined ? undefined : { exitCode, input: serveInput() };
+		const opening: LaneOpening = {
+			program,
+			...options.opening,
+			...loader,
+			...lane.ends,
+			surroundings,
+			disposal: disposal.end,
+		};
+		const transferList = [opening.port, disposal.end.port, ...(program === undefined ? [] : [program.input])];
+		piscina.run(opening, { transferList }).then(
 			(threadId: number) => {
 				failures = 0;
 				watch(threadId, lane, ended);

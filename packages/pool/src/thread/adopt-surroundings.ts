@@ -3,15 +3,15 @@ import { fileURLToPath } from "node:url";
 import type { LaneOpening, TerminalSize } from "../lane-messages.js";
 import { watchExitListeners } from "./exit-listeners.js";
 import { countWrites } from "./pending-writes.js";
+import { connectProgram } from "./program-state.js";
 import { currentTaskStore } from "./running-task.js";
-import { watchStdin } from "./thread-only-state.js";
 
-export function adoptSurroundings({ surroundings, logs, disposal }: LaneOpening): void {
+export function adoptSurroundings({ surroundings, logs, disposal, program }: LaneOpening): void {
 	// Checks for the main module compare this with their own file, and some resolve it first. So it is a file that
 	// exists, and whose name no file of a program has. Piscina's is called `worker.js`.
 	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
 	denyMainModule();
-	watchStdin();
+	connectProgram(program, () => currentTaskStore.getStore() !== undefined);
 	if (disposal !== undefined) {
 		countWrites(new Int32Array(disposal.writes));
 		watchExitListeners(new Int32Array(disposal.listeners));

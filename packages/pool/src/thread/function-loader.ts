@@ -74,7 +74,10 @@ export class FunctionLoader {
 			const modules = isLoaded ? classModules : [source.module, ...classModules];
 			// A module that is imported before the loader is active would stay untransformed.
 			for (const one of modules) await this.#prepareFor(one);
+			const { exitCode } = process;
 			for (module of modules) await watchImport(this.#import(module));
+			// The program has run the top level of these modules itself, so only the code that a task sets counts.
+			if (this.#opening.program !== undefined && process.exitCode !== exitCode) process.exitCode = exitCode ?? 0;
 			// The macro does not transform installed packages, so their functions are named here.
 			if (findFunctionById(source.id) === undefined) {
 				await prepareNames();

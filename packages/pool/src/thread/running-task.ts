@@ -26,10 +26,10 @@ import type { Output } from "../stream/task-logs.js";
 import { TaskTelling } from "../stream/task-logs.js";
 import { hasContext, inContext } from "./call-context.js";
 import type { LocalValues } from "./local-values.js";
+import { reportExitCode } from "./program-state.js";
 import type { RunTimer } from "./run-timer.js";
 import type { TaskPrograms } from "./task-programs.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
-import { warnOfExitCode } from "./thread-only-state.js";
 
 /** What `currentTask()` returns. */
 export interface CurrentTask {
@@ -294,7 +294,7 @@ export class RunningTask implements CurrentTask {
 
 	/** Called when the task has ended, before its call is answered. */
 	end(): void {
-		if (process.exitCode) warnOfExitCode(this.function);
+		if (process.exitCode !== undefined) reportExitCode(this.function);
 		this.isOver = true;
 		this.ended?.();
 		this.#telling?.end();

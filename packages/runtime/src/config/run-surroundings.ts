@@ -3,7 +3,8 @@
  * do not inherit what it sets itself, for example with `dotenv.config()`.
  *
  * The processes share an open file that has no name, so secrets never stay on disk. Each line is a JSON record, and the last one
- * counts. The program appends one after its first turn, and one when each of its runtimes starts.
+ * counts. The program appends one after its first turn, and one when each of its runtimes starts. The threads of the nodes
+ * append records of another kind, with the exit code that a task has set.
  */
 import { appendFileSync, fstatSync, openSync, readSync, unlinkSync } from "node:fs";
 
@@ -68,11 +69,19 @@ export function publishSurroundings(startsRuntime: boolean): void {
 	if (JSON.stringify(record) !== published) published = append(file, record);
 }
 
-export function readSurroundings(file: number): Surroundings {
+export const readSurroundings = (file: number): Surroundings => readLast(file, "args") as Surroundings;
+
+/** The last one that a task on a node has set. */
+export const readExitCode = (file: number): number | undefined =>
+	(readLast(file, "exitCode") as { exitCode: number } | undefined)?.exitCode;
+
+function readLast(file: number, firstKey: string): unknown {
 	const bytes = Buffer.alloc(fstatSync(file).size);
 	const text = bytes.toString("utf8", 0, readSync(file, bytes, 0, bytes.length, 0));
 	// What follows the last line break is still being written.
-	return JSON.parse(text.split("\n").at(-2)!) as Surroundings;
+	const lines = text.split("\n").slice(0, -1);
+	const line = lines.findLast((one) => one.startsWith(`{"${firstKey}":`));
+	return line === undefined ? undefined : JSON.parse(line);
 }
 
 function append(file: number, record: Surroundings): string {

@@ -20,6 +20,7 @@ import { nameOffered, programFiles, sliced } from "../find-names.js";
 import { providedServices } from "../service/provided-services.js";
 import { CallHosts } from "./call-hosts.js";
 import type { Environment, TaskCalls } from "./environment.js";
+import { exitCodeTarget } from "./task-exit-code.js";
 import { ThreadArguments } from "./thread-arguments.js";
 import { threadOptions } from "./thread-options.js";
 import { warnOfArguments } from "./warn-of-arguments.js";
@@ -88,7 +89,12 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		...transportKinds.all.map((kind) => createAddedTransport(kind, { trust, observer })),
 	]);
 	const threadArguments = new ThreadArguments(program);
-	const threads = { ...threadOptions(config, program, threadArguments), ...time, callClock };
+	const threads = {
+		...threadOptions(config, program, threadArguments),
+		...time,
+		callClock,
+		exitCode: exitCodeTarget(config),
+	};
 	const isUnknown = threads.openHere === undefined && threads.opening.extensions?.length === 0;
 	if (isUnknown && config.pool.threads > 0 && (config.context ?? []).length > 0) {
 		throw new SkeinError("SKEIN_CONFIG_INVALID", NO_FILE);

@@ -141,7 +141,8 @@ function startNode(options: LocalClusterOptions, node: LocalNode): ChildProcess 
 	const order = surroundings === undefined ? {} : surroundingsOrder("readSurroundings", surroundings, 4);
 	// The addresses `control` and `health` of the configuration are for the program, because only one process can use a port.
 	return fork(CLI, args, {
-		stdio: ["ignore", "inherit", "inherit", "ipc", surroundings ?? "ignore"],
+		// The tasks of a node that works for one program may read its input.
+		stdio: [surroundings === undefined ? "ignore" : "inherit", "inherit", "inherit", "ipc", surroundings ?? "ignore"],
 		execArgv: [...(options.nodeFlags ?? process.execArgv)],
 		env: {
 			...Object.fromEntries(environment),

@@ -1,0 +1,33 @@
+/** Passes the input of the process to a worker thread, one chunk for each request. Without a request nothing is read. */
+import { MessageChannel, type MessagePort } from "node:worker_threads";
+
+/** Returns the thread's port. See `ProgramEnd` for its messages. */
+export function serveInput(): MessagePort {
+	const { port1: port, port2 } = new MessageChannel();
+	let isReading = false;
+	const stop = (): void => {
+		if (!isReading) return;
+		isReading = false;
+		const { stdin } = process;
+		stdin.off("data", onData).off("end", onEnd).off("error", answer);
+		// An input that flows keeps the process alive, and loses what nobody takes.
+		if (stdin.listenerCount("data") === 0) stdin.pause();
+	};
+	const answer = (message: Uint8Array | Error | null): void => {
+		stop();
+		port.postMessage(message);
+	};
+	// A small buffer is a view of a pool, which would be copied whole.
+	const onData = (chunk: Buffer | string): void => answer(new Uint8Array(Buffer.from(chunk)));
+	const onEnd = (): void => answer(null);
+	port.on("close", stop).on("message", (wantsChunk: boolean) => {
+		if (!wantsChunk) stop();
+		else if (!process.stdin.readable) onEnd();
+		else if (!isReading) {
+			isReading = true;
+			process.stdin.on("data", onData).on("end", onEnd).on("error", answer).resume();
+		}
+	});
+	port.unref();
+	return port2;
+}

@@ -1,0 +1,69 @@
+/**
+ * Connects `process.exitCode` and `process.stdin` of a worker thread to its program. A node that also runs the calls of others
+ * has no such program, and warns once in each thread.
+ */
+import { appendFileSync } from "node:fs";
+import { Readable } from "node:stream";
+import { isMainThread, type MessagePort } from "node:worker_threads";
+import { warnAtOnce } from "../disposal.js";
+import type { ProgramEnd } from "../lane-messages.js";
+
+const CODE = "SKEIN_NODE_SURROUNDINGS";
+
+let program: ProgramEnd | undefined;
+let reported = 0;
+
+/** Called before a task is answered if `process.exitCode` is set, because the program may end right afterwards. Node.js allows no setter for this property. */
+export function reportExitCode(id: string): void {
+	const exitCode = Number(process.exitCode);
+	if (isMainThread || exitCode === reported) return;
+	reported = exitCode;
+	const target = program?.exitCode;
+	if (typeof target === "number") appendFileSync(target, `${JSON.stringify({ exitCode })}\n`);
+	else if (target !== undefined) Atomics.store(new Int32Array(target), 0, exitCode);
+	else if (exitCode !== 0) {
+		const what = `process.exitCode was set to ${exitCode} in the worker thread of ${id}`;
+		warnAtOnce(CODE, `${what}, which has no effect on a node of a cluster. Return the code, or throw an error`);
+	}
+}
+
+/** @param isInTask whether the running code belongs to a task */
+export function connectProgram(end: ProgramEnd | undefined, isInTask: () => boolean): void {
+	program = end;
+	let stdin: Readable | undefined;
+	Object.defineProperty(process, "stdin", { get: () => (stdin ??= openInput(end?.input, isInTask)) });
+}
+
+function openInput(port: MessagePort | undefined, isInTask: () => boolean): Readable {
+	let isWaiting = false;
+	let hasBegun = false;
+	const stream = new Readable({
+		// What is read ahead would be missing in the program and in other threads.
+		highWaterMark: 0,
+		read() {
+			// The top level of a module runs in the program, too, and the input is meant for that run.
+			hasBegun ||= isInTask();
+			if (port !== undefined && hasBegun) {
+				isWaiting = true;
+				port.postMessage(true);
+				return;
+			}
+			const where = port === undefined ? "on a node of a cluster" : "outside of a task";
+			const advice = "Read it in the program, and pass the data to the function";
+			warnAtOnce(CODE, `process.stdin is empty in a worker thread ${where}. ${advice}`);
+			stream.push(null);
+		},
+	});
+	port?.on("message", (message: Uint8Array | Error | null) => {
+		isWaiting = false;
+		if (message instanceof Error) stream.destroy(message);
+		else stream.push(message);
+	});
+	const stop = (): void => port?.postMessage(false);
+	return stream
+		.on("pause", stop)
+		.on("close", stop)
+		.on("resume", () => {
+			if (isWaiting && !stream.isPaused()) port?.postMessage(true);
+		});
+}
