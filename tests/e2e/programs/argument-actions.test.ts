@@ -40,7 +40,10 @@ exports.tidy = distributed(() => isDry && typeof require.cache);`,
 it("an action on flags from another module happens once, and functions have the flags after following the warning", async () => {
 	using project = userProject(FILES);
 	for (const command of [["app.js"], [CLI, "run", "app.js", "--nodes", "1", "--"]]) {
-		expect(await project.node(...command, ...ARGS)).toMatchObject({ stdout: "migrated\nundefined\n", stderr: expect.stringMatching(WITHHELD) });
+		expect(await project.node(...command, ...ARGS)).toMatchObject({
+			stdout: "migrated\nundefined\n",
+			stderr: expect.stringMatching(WITHHELD),
+		});
 	}
 	const guarded = FILES["migrate.js"].replace(
 		"if",
