@@ -34,7 +34,7 @@ export class ThreadArguments {
 			if (this.#hasArguments) return { args, needsLoader };
 			why = `${repeated.slice(0, 3).join(", ")} may act on them at the top level, and each thread would repeat that. ${ADVICE}`;
 		} catch (error) {
-			why = `its files could not be checked for actions that each thread would repeat (${String(error).split("\n")[0]})`;
+			why = `its files ${notChecked(error)}`;
 		}
 		warn(`worker threads do not get the program's arguments, so functions see the default of each flag: ${why}`);
 		return { args: [] };
@@ -42,16 +42,20 @@ export class ThreadArguments {
 
 	/** Called before a thread loads a module. The program may have imported it by a computed name after the threads started. */
 	noteModule(module: string): void {
-		if (!this.#hasArguments || this.#examined.has(module)) return;
+		if (!this.#hasArguments || !isOwn(module) || this.#examined.has(module)) return;
 		this.#examined.add(module);
-		const [place] = this.#examine([module], "inModules").repeated;
-		if (place !== undefined)
-			warn(`${place} may act on the program's arguments, and each thread repeats that. ${ADVICE}`);
+		try {
+			const [place] = this.#examine([module], "inModules").repeated;
+			if (place !== undefined)
+				warn(`${place} may act on the program's arguments, and each thread repeats that. ${ADVICE}`);
+		} catch (error) {
+			warn(`${module} ${notChecked(error)}`);
+		}
 	}
 
 	#examine(modules: readonly string[], how: "inProgram" | "inModules"): Names.ArgumentFindings {
 		// A bundle was examined when it was built, and may run without the parser.
-		const marks = modules.map(findMarks);
+		const marks = modules.filter(isOwn).map(findMarks);
 		if (marks.length > 0 && marks.every(({ length }) => length > 0))
 			return { repeated: [...new Set(marks.flat())].filter(Boolean), needsLoader: false };
 		const { ArgumentCheck } = createRequire(import.meta.url)("@skein/macros/names") as typeof Names;
@@ -60,10 +64,16 @@ export class ThreadArguments {
 	}
 }
 
+/** Installed packages are not examined. */
+const isOwn = (module: string): boolean => module !== "" && !/[\\/]node_modules[\\/]/.test(module);
+
 function findMarks(module: string): string[] {
 	const file = module.startsWith("file:") ? new URL(module) : module;
 	return existsSync(file) ? readArgumentsMarks(readFileSync(file, "utf8")) : [];
 }
+
+const notChecked = (error: unknown): string =>
+	`could not be checked for actions on the arguments that each thread would repeat (${String(error).split("\n")[0]})`;
 
 const warn = (message: string): void =>
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_NODE_SURROUNDINGS" });
