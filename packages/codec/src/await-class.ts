@@ -23,6 +23,9 @@ export function awaitClass(error: Error, ids: readonly string[]): void {
 	Reflect.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, configurable: true, writable: true });
 }
 
+/** The ids with which an error arrived, if its class is not known here. Whoever forwards or stores the error sends these again. */
+export const findUnclaimedIds = (error: Error): readonly string[] | undefined => unclaimed.get(error);
+
 function hasInstance(this: ErrorClass, value: unknown): boolean {
 	return isInstance.call(this, value) || (unclaimed.has(value as object) && claim(this, value as Error));
 }

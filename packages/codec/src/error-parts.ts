@@ -11,7 +11,7 @@
  */
 
 import { errorCodes } from "@skein/kernel";
-import { awaitClass } from "./await-class.js";
+import { awaitClass, findUnclaimedIds } from "./await-class.js";
 import { warnOfHiddenState } from "./class-table.js";
 import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
@@ -111,7 +111,7 @@ function writeErrorHead(
 	{ flags, extras }: { readonly flags: number; readonly extras: readonly ExtraField[] },
 ): void {
 	const { writer } = encoding;
-	const ids = errorClassIds(error);
+	const ids = findUnclaimedIds(error) ?? errorClassIds(error);
 	const stack = textOf(error, "stack");
 	const name = Object.getOwnPropertyDescriptor(error, "name");
 	let all = flags | (stack === "" ? 0 : HAS_STACK);

@@ -133,6 +133,10 @@ describe("an error that is thrown", () => {
 		class Unregistered extends Error {}
 		expect(thrownError(new Unregistered("x")).name).toBe("Unregistered");
 	});
+	it("keeps its class when a node that does not know the class forwards it", () => {
+		class Declined extends RangeError {}
+		expect(thrown(thrown(new Declined("x")))).toBeInstanceOf(Declined);
+	});
 	it("gets a class that nobody has registered when the program asks for it, and the next ones have it at once", () => {
 		const [deep, other] = [declareDeep(), declareDeep()];
 		const error = thrownError(new deep.LeafError("x"));
