@@ -5,6 +5,8 @@ import { type ErrorClass, findErrorClass, isSkeinPrototype, nameInId, registerEr
 /** For errors whose nearest class is not known here: the ids of their classes, the nearest first. */
 const unclaimed = new WeakMap<object, readonly string[]>();
 const isInstance = Function.prototype[Symbol.hasInstance];
+/** The classes that were registered because of their names. */
+const claimed = new Map<string, ErrorClass>();
 let isAsked = false;
 
 /**
@@ -27,7 +29,19 @@ export function awaitClass(error: Error, ids: readonly string[]): void {
 export const findUnclaimedIds = (error: Error): readonly string[] | undefined => unclaimed.get(error);
 
 function hasInstance(this: ErrorClass, value: unknown): boolean {
-	return isInstance.call(this, value) || (unclaimed.has(value as object) && claim(this, value as Error));
+	if (isInstance.call(this, value) || (unclaimed.has(value as object) && claim(this, value as Error))) return true;
+	const other = claimed.get(this.name);
+	if (other !== undefined && isInstance.call(other, value)) warnOfName(this.name);
+	return false;
+}
+
+/** Nothing but its name tells which class an error had, so the first one that was asked may be the wrong one. */
+function warnOfName(name: string): void {
+	claimed.delete(name);
+	process.emitWarning(
+		`two error classes are named ${name}, and errors of both arrive as the one that was tested first with instanceof; give each an id after its declaration: registerErrorClass("my-app/users/${name}", ${name})`,
+		{ type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" },
+	);
 }
 
 function claim(asked: ErrorClass, error: Error): boolean {
@@ -39,6 +53,7 @@ function claim(asked: ErrorClass, error: Error): boolean {
 	// Only an error that came with the marks of a SkeinError can be one.
 	if (isSkeinPrototype(prototype) && !isSkeinPrototype(known)) return false;
 	registerErrorClass(ids[at]!, asked);
+	claimed.set(asked.name, asked);
 	Object.setPrototypeOf(error, prototype);
 	warnOfHiddenState(error);
 	if (at === 0) unclaimed.delete(error);

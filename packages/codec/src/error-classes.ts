@@ -83,10 +83,14 @@ export function errorClassIds(error: object): string[] {
 	const ids: string[] = [];
 	const known = [...table()];
 	for (let at: object | null = Object.getPrototypeOf(error); at !== null; at = Object.getPrototypeOf(at)) {
-		const id = known.find(([, errorClass]) => errorClass.prototype === at)?.[0] ?? builtInWith(at)?.name;
+		// The macro registers a class first, under an id that another class of its name has, too. A later id is more exact.
+		const [id = builtInWith(at)?.name, ...earlier] = known
+			.filter(([, errorClass]) => errorClass.prototype === at)
+			.map(([one]) => one)
+			.reverse();
 		if (id === Error.name) break;
 		const name: unknown = Object.hasOwn(at, "constructor") ? at.constructor?.name : undefined;
-		if (id !== undefined) ids.push(id);
+		if (id !== undefined) ids.push(id, ...earlier);
 		else if (typeof name === "string" && name !== "" && isErrorPrototype(at)) ids.push(`/${name}`);
 	}
 	if (isSkeinError(error) && !ids.includes(SKEIN_ERROR)) ids.push(SKEIN_ERROR);

@@ -10,7 +10,7 @@ import {
 } from "@skein/codec";
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 
 const writer = new ByteWriter();
 
@@ -358,4 +358,28 @@ describe("registering an error class", () => {
 		const table = (globalThis as unknown as Record<symbol, Map<string, unknown>>)[Symbol.for("skein.error-classes")]!;
 		expect(table.get("shop/PaymentError")).toBe(PaymentError);
 	});
+});
+
+it("a warning says once that an error may have got the wrong one of two classes of its name", () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const declare = () => class Twin extends Error {};
+	const [OfUsers, OfFiles] = [declare(), declare()];
+	const error = thrown(new OfFiles());
+	expect([error instanceof OfUsers, error instanceof OfFiles, error instanceof OfFiles]).toEqual([true, false, false]);
+	expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining("two error classes are named Twin")]);
+});
+
+it("ids of their own tell two classes apart, although the macro has given both the same one", () => {
+	const declare = (id: string) => {
+		class Missing extends Error {}
+		registerErrorClass("shop/Missing", Missing);
+		registerErrorClass(id, Missing);
+		return Missing;
+	};
+	const OfFiles = declare("shop/files/Missing");
+	writer.reset();
+	encodeError(writer, new OfFiles());
+	// Only the receiver has loaded the other class.
+	declare("shop/users/Missing");
+	expect(Object.getPrototypeOf(decodeError(writer.bytes, 0, writer.position))).toBe(OfFiles.prototype);
 });
