@@ -158,7 +158,7 @@ describe("chunks", () => {
 		expect(await callsOf(() => runtime.spawnMap(double, range(300), { chunk: 1 }))).toBe(300);
 	});
 
-	it("runs each item once, whichever of them end their chunks", async () => {
+	it("runs each item once, whichever of them end their chunks (W281, W282)", async () => {
 		const runs = counters(20_000);
 		const mixed = runtime.spawnMap((n) => {
 			Atomics.add(runs, n, 1);
@@ -386,6 +386,13 @@ describe("closures", () => {
 		const threads = results.flatMap(({ newIn }) => newIn ?? []);
 		expect(threads).toEqual([...new Set(threads)]);
 		expect(runs[0]).toBe(2_000);
+	});
+
+	it("waits for a captured result that is kept, and reads it beside other variables", async () => {
+		const table = range(5_000);
+		const kept = runtime.spawnFn(echo, range(50_000)).keep() as unknown as number[];
+		const sums = await runtime.spawnMap((n) => table[n]! + kept[n]!, range(1_000));
+		expect(sums).toEqual(doubled(1_000));
 	});
 
 	it("refuses a captured value that cannot be sent, before anything runs", () => {

@@ -1,5 +1,5 @@
 /** Encodes the variables that the closure of a map has captured, once, when the map starts. */
-import { ByteWriter, encodeValue, findValueKind, objectsIn, ValueNotReady } from "@skein/codec";
+import { ByteWriter, encodeValue, findValueKind, kindsWritten, objectsIn, ValueNotReady } from "@skein/codec";
 import { CAPTURE_KEY_BYTES, NO_BYTES } from "@skein/kernel";
 
 /** Up to this size the encoded values travel with each chunk, which saves each thread a round trip. */
@@ -22,23 +22,40 @@ export const asArguments = (args: readonly unknown[]): CapturedVariables => ({
 
 /** @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
 export function encodeCaptured(captured: readonly unknown[]): CapturedVariables {
+	if (captured.every(isSmall)) return asArguments(captured);
+	// Searching for references takes longer than encoding, and most closures have none.
+	const whole = tryEncode(captured, []);
+	if (whole !== undefined) return whole;
 	const gaps = [...captured.keys()].filter((at) => hasReference(captured[at]));
-	if (captured.every((value, at) => gaps.includes(at) || isSmall(value))) return asArguments(captured);
+	const others = captured.map((value, at) => (gaps.includes(at) ? undefined : value));
+	if (others.every(isSmall)) return asArguments(captured);
+	const part = tryEncode(others, gaps);
+	if (part !== undefined) return { ...part, args: gaps.map((at) => captured[at]) };
+	for (const [at, value] of others.entries()) {
+		try {
+			encodeValue(new ByteWriter(), value, `captured variable ${at + 1}`);
+		} catch (error) {
+			if (ValueNotReady.in(error) === undefined) throw error;
+		}
+	}
+	return asArguments(captured);
+}
+
+/** Undefined if the values cannot be encoded now, or have references. */
+function tryEncode(values: readonly unknown[], gaps: readonly number[]): CapturedVariables | undefined {
 	const writer = new ByteWriter(MAX_INLINE_BYTES);
-	const values = captured.map((value, at) => (gaps.includes(at) ? undefined : value));
+	const before = kindsWritten;
 	try {
 		encodeValue(writer, [values, gaps], "the captured variables");
-	} catch (error) {
-		if (ValueNotReady.in(error) !== undefined) return asArguments(captured);
-		// This gives the error a path that begins at the variable.
-		for (const [at, value] of values.entries()) encodeValue(new ByteWriter(), value, `captured variable ${at + 1}`);
-		throw error;
+	} catch {
+		// `encodeCaptured` finds out which variable is the cause, and whether it is an error.
+		return undefined;
 	}
+	if (kindsWritten !== before) return undefined;
 	const encoded = writer.bytes.subarray(0, writer.position);
 	// Nobody can guess the key, and so use the values of another caller.
 	const key = crypto.getRandomValues(new Uint8Array(CAPTURE_KEY_BYTES));
-	const part = encoded.length > MAX_INLINE_BYTES ? key : Buffer.concat([key, encoded]);
-	return { args: gaps.map((at) => captured[at]), part, encoded };
+	return { args: [], part: encoded.length > MAX_INLINE_BYTES ? key : Buffer.concat([key, encoded]), encoded };
 }
 
 /** Whether the value cannot change, and is shorter than what would stand for it. */

@@ -146,8 +146,10 @@ export class ChunksInFlight {
 		chunk.report = news;
 		chunk.range = this.#keepFirst({ from: from + done, items: items.slice(done), attempts }, 1);
 		this.items -= items.length - 1;
-		if (news === ChunkNews.waits) this.waiting += 1;
-		else this.#pacer.ran(done + 1, number);
+		if (news === ChunkNews.waits) {
+			this.waiting += 1;
+			this.#pacer.usedThread(number);
+		} else this.#pacer.ran(done + 1, number);
 		if (news !== ChunkNews.ran) this.#pacer.cut(done + 1);
 		if (done === 0) return;
 		this.#pacer.receivedBytes(bytes.length / done);

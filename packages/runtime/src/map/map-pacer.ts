@@ -15,6 +15,7 @@ const CHUNKS_BEFORE_GROWTH = 32;
 const WORK_PER_THREAD_MS = 8;
 const MIN_CALLS_PER_THREAD = 2;
 const MAX_CALLS_PER_THREAD = 64;
+const QUEUED_SHARE_OF_TIMEOUT = 0.1;
 /** The default limit for items that are waiting for something. */
 const MAX_WAITING_ITEMS = 1_024;
 /** The limits for items that were pulled and whose results were not read. They grow with what the reader has read. */
@@ -31,12 +32,16 @@ export class MapPacer {
 	threads = 1;
 	/** False if each item needs a call of its own. */
 	allowsChunks = true;
+	/** The `timeout` of an item, or 0. */
+	timeout = 0;
 	readonly budget: number;
 	readonly #concurrency: number | undefined;
 	readonly #fixedSize: number | undefined;
 	#size: number;
 	#chunksBeforeGrowth = 0;
 	#callMs: number | undefined;
+	/** How long calls take from their start to their result, including what they wait for. */
+	#latencyMs: number | undefined;
 	#itemBytes = 0;
 	#resultBytes = 0;
 
@@ -61,7 +66,9 @@ export class MapPacer {
 	room(inFlight: { readonly calls: number; readonly waiting: number; readonly items: number }): number {
 		const { calls, waiting, items } = inFlight;
 		const perThread = Math.min(Math.ceil(WORK_PER_THREAD_MS / (this.#callMs ?? Infinity)), MAX_CALLS_PER_THREAD);
-		if (calls - waiting >= Math.max(this.#minCalls, perThread * this.threads)) return 0;
+		// The time in a queue counts against a timeout, so an item does not queue behind one that may use up much of it.
+		const mayQueue = this.timeout === 0 || (this.#latencyMs ?? Infinity) < this.timeout * QUEUED_SHARE_OF_TIMEOUT;
+		if (calls - waiting >= (mayQueue ? Math.max(this.#minCalls, perThread * this.threads) : this.threads)) return 0;
 		if (this.#concurrency === undefined && waiting >= Math.max(MAX_WAITING_ITEMS, this.#minCalls)) return 0;
 		// The bytes of items that are waiting count only against the default limit, because they may wait for each other.
 		const held = this.#concurrency === undefined ? items : items - waiting;
@@ -71,9 +78,9 @@ export class MapPacer {
 
 	/** How many items may have been pulled whose results were not read. */
 	ahead(reader: ReaderState, read: number): number {
+		if (this.#concurrency !== undefined && this.#concurrency !== Infinity) return 2 * this.#concurrency;
 		const byCount = Math.min(Math.max(AHEAD[reader], read), AHEAD.max);
 		const byBytes = Math.floor(MAX_BYTES / (this.#itemBytes + this.#resultBytes));
-		if (this.#concurrency !== undefined && this.#concurrency !== Infinity) return 2 * this.#concurrency;
 		return Math.max(Math.min(byCount, byBytes), 2 * this.#minCalls);
 	}
 
@@ -82,7 +89,8 @@ export class MapPacer {
 		const mayGrow = --this.#chunksBeforeGrowth < 0;
 		// Larger chunks are better than many calls.
 		const isGrowing = mayGrow && this.allowsChunks && this.#fixedSize === undefined;
-		this.tookTime(isGrowing ? Math.max(milliseconds, TARGET_MS) : milliseconds);
+		this.usedThread(isGrowing ? Math.max(milliseconds, TARGET_MS) : milliseconds);
+		this.tookTime(milliseconds);
 		const limit = mayGrow ? Math.max(this.#size, GROWTH * items) : this.#size;
 		const target = this.#fixedSize === undefined ? TARGET_MS : this.budget;
 		const fitting = Math.floor((target * items) / milliseconds);
@@ -95,8 +103,13 @@ export class MapPacer {
 		this.#chunksBeforeGrowth = CHUNKS_BEFORE_GROWTH;
 	}
 
-	tookTime(milliseconds: number): void {
+	/** Called with the time until a call ended, or began to wait for something. */
+	usedThread(milliseconds: number): void {
 		this.#callMs = mean(this.#callMs, milliseconds);
+	}
+
+	tookTime(milliseconds: number): void {
+		this.#latencyMs = mean(this.#latencyMs, milliseconds);
 	}
 
 	sentBytes(perItem: number): void {

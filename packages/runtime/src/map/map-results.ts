@@ -10,7 +10,7 @@
  * none yet        pulls no more until there is a reader
  * ```
  */
-import { JoinError } from "@skein/kernel";
+import { exploreWatch, JoinError } from "@skein/kernel";
 import { unawaitedFailures } from "../call/unawaited-failures.js";
 import { invalidMap } from "./check-map.js";
 import type { MapHost } from "./chunk-sender.js";
@@ -131,7 +131,7 @@ export class MapResults implements RunOwner {
 		if (this.#failed !== undefined && this.#failed.from < items.from) return;
 		this.#failed = items;
 		if (this.#reader !== undefined) this.#failAt(items);
-		else this.#noteUnawaited(items.failure.error);
+		else this.#noteUnawaited(items.failure.error, `item ${items.from} of `);
 	}
 
 	pumped(): void {
@@ -153,7 +153,8 @@ export class MapResults implements RunOwner {
 
 	#end(inputFailure: { readonly error: unknown } | undefined): void {
 		this.failure ??= inputFailure;
-		if (inputFailure !== undefined && this.#reader === undefined) this.#noteUnawaited(inputFailure.error);
+		if (inputFailure !== undefined && this.#reader === undefined)
+			this.#noteUnawaited(inputFailure.error, "the input of ");
 		this.#finish(this.failure === undefined && this.#failed === undefined ? "done" : "failed");
 	}
 
@@ -163,11 +164,23 @@ export class MapResults implements RunOwner {
 		this.run.pump();
 	}
 
-	#noteUnawaited(value: unknown): void {
+	#noteUnawaited(value: unknown, part: string): void {
 		if (this.#unawaited !== undefined) return;
-		const failed = { awaited: false, detached: false, value, entry: { id: `spawnMap(${this.#id})` } };
+		const { id } = this.tracker.record;
+		const entry = { id: `${part}spawnMap(${this.#id})` };
+		const failed = {
+			id,
+			entry,
+			plan: { background: false },
+			promise: Promise.resolve(),
+			status: "threw",
+			value,
+			awaited: false,
+			detached: false,
+		};
 		this.#unawaited = failed;
 		unawaitedFailures.note(failed);
+		exploreWatch.spawned?.(failed);
 	}
 
 	#finish(state: "done" | "failed" | "aborted"): void {

@@ -122,6 +122,7 @@ export class MapRun {
 			this.#alive?.close();
 			this.pacer.threads = Math.max(1, threads);
 			this.pacer.allowsChunks = this.#chunks.sender.allowsChunks;
+			this.pacer.timeout = this.#host.planWith(this.#host.overrides).timeout;
 			for (let range = this.#next(); range !== undefined; range = this.#next()) this.#chunks.send(range);
 		}
 		this.#owner.pumped();

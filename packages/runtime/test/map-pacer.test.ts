@@ -1,0 +1,72 @@
+import { expect, it } from "vitest";
+import { MapPacer } from "../src/map/map-pacer.js";
+import type { MapOptions } from "../src/map/map-types.js";
+
+const pacerOf = (options: MapOptions = {}): MapPacer => Object.assign(new MapPacer(options), { threads: 2 });
+
+/** The sizes of this many chunks in a row. */
+const sizesOf = (pacer: MapPacer, itemMs: number, chunks: number): number[] =>
+	Array.from({ length: chunks }, () => {
+		const size = pacer.chunkSize();
+		pacer.ran(size, size * itemMs);
+		return size;
+	});
+
+/** How many calls of one item it allows in flight. */
+function windowOf(pacer: MapPacer, areWaiting = false): number {
+	let calls = 0;
+	while (pacer.room({ calls, waiting: areWaiting ? calls : 0, items: calls }) > 0) calls += 1;
+	return calls;
+}
+
+it("grows chunks fourfold up to a millisecond, and shrinks them at once when items get slow", () => {
+	const pacer = pacerOf();
+	expect(sizesOf(pacer, 1 / 128, 6)).toEqual([1, 4, 16, 64, 128, 128]);
+	expect(sizesOf(pacer, 5, 2)).toEqual([128, 1]);
+});
+
+it("shrinks chunks near the end", () => {
+	const pacer = pacerOf();
+	sizesOf(pacer, 1 / 128, 6);
+	expect([10_000, 400, 100, 10].map((left) => pacer.chunkSize(left))).toEqual([128, 100, 25, 16]);
+});
+
+it("does not try larger chunks for a while after items could not share one", () => {
+	const pacer = pacerOf();
+	pacer.cut(1);
+	expect(sizesOf(pacer, 0.001, 40).indexOf(4)).toBe(33);
+});
+
+it("keeps the size that the user chose", () => {
+	expect(sizesOf(pacerOf({ chunk: 50 }), 1, 3)).toEqual([50, 50, 50]);
+});
+
+it("has two long calls in flight for each thread, and more short ones", () => {
+	const pacer = pacerOf({ chunk: 1 });
+	expect(windowOf(pacer)).toBe(4);
+	sizesOf(pacer, 0.01, 1);
+	expect(windowOf(pacer)).toBe(128);
+});
+
+it("queues no item behind one that may use up its timeout", () => {
+	const pacer = Object.assign(pacerOf(), { timeout: 150, allowsChunks: false });
+	sizesOf(pacer, 100, 1);
+	expect(windowOf(pacer)).toBe(2);
+	sizesOf(pacer, 10, 20);
+	expect(windowOf(pacer)).toBe(4);
+});
+
+it("limits items that wait by the concurrency, and by default also by their size", () => {
+	expect(windowOf(pacerOf({ concurrency: 5_000 }), true)).toBe(5_000);
+	const pacer = pacerOf();
+	expect(windowOf(pacer, true)).toBe(1_024);
+	pacer.sentBytes(2 ** 20);
+	expect(windowOf(pacer, true)).toBe(65);
+});
+
+it("runs less far ahead of its reader if the results are large", () => {
+	const pacer = pacerOf();
+	expect([0, 500, 10 ** 6].map((read) => pacer.ahead("ofBusyReader", read))).toEqual([64, 500, 32_768]);
+	pacer.receivedBytes(2 ** 22);
+	expect(pacer.ahead("ofWaitingReader", 10 ** 6)).toBe(16);
+});
