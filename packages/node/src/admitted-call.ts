@@ -179,20 +179,20 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 		if (this.answered) return;
 		this.answered = true;
 		if (!this.#hasTimedOut) {
-			const told = this.#verdict === undefined ? frame : this.#judge(this.#verdict, frame);
+			const told = this.#verdict === undefined ? frame : judge(this.#verdict, frame);
 			setFrameCall(told.view, told.start, this.call);
 			this.sink.reply(told);
 		}
 		this.owner?.finished(this);
 	}
+}
 
-	/** Reports the node's decision only for a call that was cut short. A call that ended normally keeps its own outcome. */
-	#judge({ error, unstarted }: Verdict, frame: Frame): Frame {
-		const kind = frameKind(frame.view, frame.start);
-		if (kind !== FrameKind.cancelled && kind !== FrameKind.lost) return frame;
-		if (error !== undefined) return failureFrame(unstarted ? FrameKind.refused : FrameKind.lost, error);
-		return bareFrame(FrameKind.cancelled, this.call, CancelCause.withdrawn);
-	}
+/** Reports the node's decision only for a call that was cut short. A call that ended normally keeps its own outcome. */
+function judge({ error, unstarted }: Verdict, frame: Frame): Frame {
+	const kind = frameKind(frame.view, frame.start);
+	if (kind !== FrameKind.cancelled && kind !== FrameKind.lost) return frame;
+	if (error === undefined) return bareFrame(FrameKind.cancelled, 0, CancelCause.withdrawn);
+	return failureFrame(unstarted ? FrameKind.refused : FrameKind.lost, error);
 }
 
 const PAGE_BITS = 10;

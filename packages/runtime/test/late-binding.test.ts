@@ -159,6 +159,32 @@ describe("a node that becomes idle", () => {
 	});
 });
 
+it.each<[string, (number: number) => number]>([
+	["every second one is slow", (number) => (number % 2 === 0 ? 20 : 1)],
+	["the first one takes a third of the time", (number) => (number === 0 ? 2_000 : 4)],
+	["a few are very slow", (number) => (number % 100 === 2 ? 300 : 3)],
+])("1,000 calls on two nodes end within a twentieth of the shortest possible time if %s", async (_, costOf) => {
+	await queueOnA(0);
+	const calls = range(0, 1_000).map((number) => cluster.spawn(ONCE, number));
+	const start = cluster.clock.now();
+	const busyUntil = new Map<SimulatedNode, number>();
+	while (cluster.program.dispatcher.pending.size > 0) {
+		// A frame takes a millisecond.
+		for (const link of cluster.links) for (const end of [link, link.other]) end.deliver(10_000);
+		for (const one of cluster.nodes) {
+			if ((busyUntil.get(one) ?? 0) > cluster.clock.now()) continue;
+			const before = one.pool.started.length;
+			one.pool.end(0);
+			one.pool.start();
+			const task = one.pool.started[before];
+			if (task !== undefined) busyUntil.set(one, cluster.clock.now() + costOf(task.number));
+		}
+		cluster.clock.advance(1);
+	}
+	const shortest = calls.reduce((sum, _call, number) => sum + costOf(number), 0) / 2;
+	expect((cluster.clock.now() - start) / shortest).toBeLessThan(1.05);
+});
+
 describe("a call that is being withdrawn", () => {
 	it("stays if it begins first, and is not asked for again (W271)", async () => {
 		const call = await withdrawing();

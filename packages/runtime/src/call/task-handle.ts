@@ -148,7 +148,7 @@ class TaskHandle<T> extends Promise<T> implements JoinHandle<T> {
 	outcome(): Promise<Outcome<T>> {
 		return this.then(
 			(value): Outcome<T> => ({ status: "ok", value }),
-			() => this.#outcome(),
+			() => failureOf(this.#call),
 		);
 	}
 
@@ -193,14 +193,13 @@ class TaskHandle<T> extends Promise<T> implements JoinHandle<T> {
 		if (this.#call.kept === undefined) await this.outcome();
 		else await this.#call.ended();
 	}
+}
 
-	/** How the call ended if it has no result. */
-	#outcome(): Outcome<T> {
-		const { status, value } = this.#call;
-		if (status === "cancelled") return { status };
-		if (status === "lost") return { status, mayHaveRun: (value as JoinError).mayHaveRun };
-		return { status: "threw", error: value };
-	}
+/** How the call ended if it has no result. */
+function failureOf({ status, value }: SpawnedCall): Outcome<never> {
+	if (status === "cancelled") return { status };
+	if (status === "lost") return { status, mayHaveRun: (value as JoinError).mayHaveRun };
+	return { status: "threw", error: value };
 }
 
 /** The `then` of a handle whose result was kept. It fetches the result only for those who want it. */
