@@ -230,6 +230,13 @@ describe("a call that is being withdrawn", () => {
 		expect([await call.handle, startsOf(1)]).toEqual([1, ["b"]]);
 	});
 
+	it("waits after a call of higher priority that has begun to wait for resources meanwhile (M4)", async () => {
+		const call = await withdrawing({ resources: { slots: 1 } });
+		const urgent = cluster.spawn(ONCE, 2, { priority: 1, resources: { slots: 10 } });
+		deliver();
+		expect([urgent.state, call.state, numbersOn("b")]).toEqual(["pending", "pending", []]);
+	});
+
 	it("returns if the idle node has been cordoned meanwhile", async () => {
 		const call = await withdrawing();
 		setCordoned("b", true);

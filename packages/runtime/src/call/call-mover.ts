@@ -4,17 +4,10 @@
  * M1  a call is sent to its new node only after its old one has given it up, so it runs at most once.
  * M2  a move is not an attempt, a refusal or a retry, and the deadline of the call stays.
  * M3  a move does not fail a call: if the new node does not take it, it returns to the old one.
+ * M4  a moved call takes no resources while a call of higher priority waits for a node.
  */
-import {
-	AbortMode,
-	CancelCause,
-	type Frame,
-	FrameKind,
-	findStreams,
-	frameKind,
-	frameTarget,
-	type PlacementRequest,
-} from "@skein/kernel";
+import { AbortMode, CancelCause, type Frame, FrameKind, findStreams, frameKind, frameTarget } from "@skein/kernel";
+import type { CallPlacing } from "./call-placing.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { KeptFrames } from "./kept-frames.js";
 import type { LinkCalls } from "./link-calls.js";
@@ -26,10 +19,9 @@ const REFUSAL_BACKOFF = 10_000;
 
 export interface CallMoverOwner {
 	readonly links: Pick<LinkCalls, "tell" | "leave">;
+	readonly placing: Pick<CallPlacing, "place" | "failing" | "room">;
 	/** Sends the call to the node with this name. */
 	send(call: OutgoingCall, frame: Frame, node: string): void;
-	/** Lets the scheduler choose a node, as for a new call. */
-	place(call: OutgoingCall, frame: Frame): void;
 	/** Ends a call that was aborted while it moved. */
 	cancel(call: OutgoingCall): void;
 }
@@ -65,11 +57,14 @@ export class CallMover {
 	}
 
 	/** Whether the node may get the call now. */
-	accepts({ plan, entry }: OutgoingCall, node: string): boolean {
+	accepts(call: OutgoingCall, node: string): boolean {
+		const { plan, entry } = call;
+		// A node on which calls fail fast is always idle.
+		if (this.#owner.placing.failing.names().includes(node)) return false;
 		if (this.#refused.has(`${entry.index} ${node}`)) return false;
 		const link = this.#options.peer(node)?.connection.link;
 		if (plan.runTimeout !== 0 && link !== undefined && link.peer.enforcesRunTimeout !== true) return false;
-		return this.#fits(plan.request, node);
+		return this.#fits(call, node);
 	}
 
 	/** Moves the call at once if this node has it, and otherwise asks its node to give it up. */
@@ -142,18 +137,20 @@ export class CallMover {
 	}
 
 	#sendBack(call: OutgoingCall, node: string): void {
-		if (this.#fits(call.plan.request, node)) this.#send(call, node);
-		else this.#owner.place(call, this.#kept.get(call.call)!);
+		const { placing } = this.#owner;
+		if (this.#fits(call, node)) this.#send(call, node);
+		else placing.place(call, this.#kept.get(call.call)!, placing.failing.names());
 	}
 
 	#send(call: OutgoingCall, node: string): void {
 		this.#owner.send(call, this.#kept.get(call.call)!, node);
 	}
 
-	#fits(request: PlacementRequest, node: string): boolean {
+	#fits(call: OutgoingCall, node: string): boolean {
+		if (this.#owner.placing.room.outranks(call)) return false;
 		const { scheduler, view } = this.#options;
 		try {
-			return scheduler.place({ ...request, node }, view(false)).ok;
+			return scheduler.place({ ...call.plan.request, node }, view(false)).ok;
 		} catch {
 			// A score of the program has thrown. That fails a call only when the call needs a node.
 			return false;

@@ -92,10 +92,10 @@ export class Dispatcher implements ReplySink {
 			links: this.links,
 			// The call was accepted before, so `maxPending` does not apply.
 			send: (call, frame, node) => this.#send(call, frame, node, false, Number.NEGATIVE_INFINITY),
-			place: (call, frame) => this.#placing.place(call, frame, this.#placing.failing.names()),
+			placing: this.#placing,
 			cancel: (call) => this.#cancel(call, false),
 		});
-		this.#rebalancer = new Rebalancer(options, { pending: this.pending, mover: this.mover, placing: this.#placing });
+		this.#rebalancer = new Rebalancer(options, { pending: this.pending, mover: this.mover });
 	}
 
 	/** Takes a call that is in `pending`. Unless `frame` is large, it is valid only until this returns. */

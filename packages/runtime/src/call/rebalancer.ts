@@ -9,7 +9,6 @@
  */
 import type { PlacementRequest, Timer } from "@skein/kernel";
 import type { CallMover } from "./call-mover.js";
-import type { CallPlacing } from "./call-placing.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import type { PendingCalls } from "./pending-calls.js";
@@ -28,7 +27,6 @@ const MAX_CHECKS = 4_096;
 export interface RebalancerOwner {
 	readonly pending: Pick<PendingCalls, "size" | "values">;
 	readonly mover: CallMover;
-	readonly placing: Pick<CallPlacing, "failing" | "room">;
 }
 
 export class Rebalancer {
@@ -124,9 +122,7 @@ export class Rebalancer {
 	}
 
 	#rules(): MoveRules<OutgoingCall> {
-		const { mover, placing } = this.#owner;
-		// They are idle because they fail fast.
-		const excluded = new Set(placing.failing.names());
+		const { mover } = this.#owner;
 		const known = new Map<PlacementRequest, Map<string, boolean>>();
 		let checks = 0;
 		return {
@@ -135,7 +131,7 @@ export class Rebalancer {
 				const verdicts = known.get(call.plan.request) ?? new Map<string, boolean>();
 				if (!verdicts.has(node) && checks < MAX_CHECKS) {
 					checks += 1;
-					verdicts.set(node, !excluded.has(node) && !placing.room.outranks(call) && mover.accepts(call, node));
+					verdicts.set(node, mover.accepts(call, node));
 					known.set(call.plan.request, verdicts);
 				}
 				return verdicts.get(node) === true;
