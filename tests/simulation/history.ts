@@ -7,6 +7,8 @@ export interface MadeCall {
 	status?: string;
 	/** How often it was settled. */
 	settled: number;
+	/** True if it ended on another node than the one that got it first. It may then begin after later calls. */
+	hasMoved?: boolean;
 }
 
 export interface Begin {
@@ -54,7 +56,7 @@ export class History {
 	#overtakers(): string[] {
 		const last = new Map<string, number>();
 		return this.begins.flatMap(({ call, thread, isCalm }) => {
-			if (!isCalm) return [];
+			if (!isCalm || this.calls[call]!.hasMoved === true) return [];
 			const before = last.get(thread) ?? -1;
 			last.set(thread, call);
 			return call > before ? [] : [`call ${call} began after call ${before} on ${thread}`];

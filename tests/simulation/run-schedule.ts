@@ -81,11 +81,13 @@ export async function runSchedule(seed: number): Promise<ScheduleResult> {
 	const repeats = seed % 4 === 0 ? 0.1 : 0;
 	await using cluster = createTestCluster({ nodes: names.length, seed, loss: pick(2) * 3, repeats, split });
 	const follow = async (handle: JoinHandle<unknown>, isIdempotent: boolean): Promise<void> => {
-		const made = { isIdempotent, settled: 0, status: "" };
+		const made = { isIdempotent, settled: 0, status: "", hasMoved: false };
+		const firstNode = handle.node;
 		const number = history.calls.push(made) - 1;
 		const { status } = await handle.outcome();
 		made.settled += 1;
 		made.status = status;
+		made.hasMoved = firstNode !== undefined && handle.node !== firstNode;
 		events.push(`${number} ${status}`);
 	};
 	const call = (): void => {
