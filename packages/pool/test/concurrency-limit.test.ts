@@ -87,7 +87,7 @@ describe("tasks that compute", () => {
 describe("tasks that wait", () => {
 	it("all start within milliseconds, in the first burst and in later ones", () => {
 		const limit = fresh();
-		for (let burst = 0; burst < 2; burst += 1) expect(run(limit, WAITS).took).toBeLessThan(200 + 50 + 20);
+		for (let burst = 0; burst < 2; burst += 1) expect(run(limit, WAITS).took).toBeLessThan(200 + 50 + 25);
 	});
 
 	it("all start although earlier ones computed", () => {

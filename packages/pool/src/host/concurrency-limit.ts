@@ -22,6 +22,8 @@ const MIN_WINDOW_MS = 4;
 const WINDOW_DECAY = 0.03;
 /** More idle time in one sample means that the pool's own thread was late, which says nothing about the tasks. */
 const MAX_CREDIT_MS = 5;
+/** The same if the thread has run out of tasks, so that only a pool that is often late gets a larger window. */
+const MAX_EMPTY_CREDIT_MS = 2;
 /** Tasks that cost less bind little work to a thread, so their window grows CHEAP_GAIN times as fast. */
 const CHEAP_MS = 0.5;
 const CHEAP_GAIN = 4;
@@ -35,10 +37,10 @@ const ASSUMED_COST_MS = 0.5;
 const [BUSY_STALL_MS, BUSY_STALL_TURNS] = [250, 8];
 /** By how much consecutive stalls multiply the limit. The last factor repeats. */
 const STALL_FACTORS = [2, 2, 4, 8];
-/** C5 applies after this much idle time without a finished task. */
+/** C5 applies if the tasks of a burst were in flight for this long on average. */
 const LONG_WAIT_MS = 40;
-/** Such a burst relies on the old cost once the thread has idled for this long, because its tasks wait again. */
-const RESTART_MS = 5;
+/** The next burst stays small until a task finishes, or the thread has idled for this share of that time, or for the maximum. */
+const [RESTART_SHARE, MAX_RESTART_MS] = [0.1, 20];
 
 /** What a thread has done since the last sample. */
 export interface LoadSample {
@@ -64,15 +66,16 @@ export class ConcurrencyLimit {
 	#epoch = 0;
 	/** The stalls since a task last finished. */
 	#stalls = 0;
-	#hasWaitedLong = false;
-	/** True while the old cost is in doubt (C5). */
-	#isRestarting = false;
+	/** Since the last reset: how long all tasks together were in flight, and how many have finished. */
+	#burst = { taskMs: 0, finished: 0 };
+	/** How much longer the thread must idle before the limit may grow (C5). */
+	#restartMs = 0;
 	/** Since the last sample. */
 	#finished = 0;
 	/** Since a task last finished or the limit last multiplied. */
 	#quiet = { idleMs: 0, busyMs: 0, turns: 0 };
-	/** Since a task last finished. */
-	#silence = { idleMs: 0, busyMs: 0 };
+	/** The busy time since a task last finished. */
+	#unchargedMs = 0;
 	/** The two sums of the moving average. */
 	#average = { busyMs: 0, tasks: 0 };
 
@@ -114,27 +117,30 @@ export class ConcurrencyLimit {
 		const { busyMs, idleMs, isHeld } = sample;
 		const finished = Math.max(0, this.#finished);
 		this.#finished -= finished;
-		this.#silence.busyMs += busyMs;
-		this.#silence.idleMs += idleMs;
-		if (this.#silence.idleMs >= LONG_WAIT_MS) this.#hasWaitedLong = true;
-		if (finished > 0 || this.#silence.idleMs >= RESTART_MS) this.#isRestarting = false;
-		if (isHeld && !this.#isRestarting) {
-			const credit = Math.min(idleMs, MAX_CREDIT_MS);
-			if (this.cost !== undefined && this.cost < CHEAP_MS) this.#window += CHEAP_GAIN * credit;
-			// A thread without tasks has waited for the pool, and not for them.
-			else if (this.#running > 0) this.#window += credit;
-			this.#probe.update({ busyMs, idleMs, finished, limit: this.value - this.#parked });
-		}
+		this.#unchargedMs += busyMs;
+		this.#burst.taskMs += this.#running * (busyMs + idleMs) + finished * idleMs;
+		this.#burst.finished += finished;
+		this.#restartMs = finished > 0 ? 0 : Math.max(0, this.#restartMs - Math.min(idleMs, MAX_CREDIT_MS));
 		if (finished > 0) this.#onProgress(finished, sample);
 		else this.#onQuiet(sample);
+		if (isHeld && this.#restartMs === 0) {
+			const credit = Math.min(idleMs, MAX_CREDIT_MS);
+			if (this.cost !== undefined && this.cost < CHEAP_MS) this.#window += CHEAP_GAIN * credit;
+			else this.#window += this.#running > 0 ? credit : Math.min(credit, MAX_EMPTY_CREDIT_MS);
+			this.#probe.update({ busyMs, idleMs, finished, limit: this.value - this.#parked });
+		}
 		this.#compute();
 	}
 
 	/** Called when the thread has no task of the function, and no call waits for it. */
 	reset(): void {
-		this.#window = this.#hasWaitedLong ? 0 : MIN_WINDOW_MS;
-		this.#isRestarting = this.#hasWaitedLong;
-		this.#hasWaitedLong = false;
+		const { taskMs, finished } = this.#burst;
+		if (finished > 0) {
+			const waitMs = taskMs / finished;
+			this.#restartMs = waitMs < LONG_WAIT_MS ? 0 : Math.min(RESTART_SHARE * waitMs, MAX_RESTART_MS);
+		}
+		this.#window = this.#restartMs > 0 ? 0 : MIN_WINDOW_MS;
+		this.#burst = { taskMs: 0, finished: 0 };
 		this.#finished = 0;
 		if (this.cost !== undefined) this.#average = { busyMs: this.cost, tasks: 1 };
 		this.#endSilence();
@@ -142,7 +148,7 @@ export class ConcurrencyLimit {
 	}
 
 	#onProgress(finished: number, { isHeld, isShared }: LoadSample): void {
-		const { busyMs } = this.#silence;
+		const busyMs = this.#unchargedMs;
 		this.#window = Math.max(MIN_WINDOW_MS, this.#window - WINDOW_DECAY * busyMs);
 		this.#endSilence();
 		// A task that merely waited beside other work would be charged for all of it.
@@ -161,7 +167,7 @@ export class ConcurrencyLimit {
 		quiet.idleMs += idleMs;
 		if (!isHeld || this.#running < this.value) return;
 		const timeout = Math.min(10 * (this.cost ?? ASSUMED_COST_MS), MAX_STALL_MS) / 2 ** Math.max(0, this.#stalls - 1);
-		const idles = !this.#isRestarting && quiet.idleMs >= Math.max(MIN_STALL_MS, timeout);
+		const idles = this.#restartMs === 0 && quiet.idleMs >= Math.max(MIN_STALL_MS, timeout);
 		const turns = quiet.busyMs >= BUSY_STALL_MS && quiet.turns >= (this.#stalls === 0 ? BUSY_STALL_TURNS : 1);
 		if (!idles && !turns) return;
 		this.#parked = this.#running;
@@ -173,7 +179,7 @@ export class ConcurrencyLimit {
 	#endSilence(): void {
 		this.#stalls = 0;
 		this.#quiet = { idleMs: 0, busyMs: 0, turns: 0 };
-		this.#silence = { idleMs: 0, busyMs: 0 };
+		this.#unchargedMs = 0;
 	}
 
 	#compute(): void {
