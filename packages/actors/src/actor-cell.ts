@@ -56,7 +56,11 @@ export class ActorTurn implements Heir {
 	}
 
 	run(method: ActorMethod, args: unknown[]): unknown {
-		const body = (): unknown => method.apply(this.cell.instance, args);
+		const body = (): unknown => {
+			const result = method.apply(this.cell.instance, args);
+			// Several parts wait for the result, and a query builder runs its query at each call of `then`.
+			return isThenable(result) ? Promise.resolve(result) : result;
+		};
 		this.task.runTimer?.start();
 		return this.limit === 0 ? body() : runWithin(this.task, this.limit, body);
 	}

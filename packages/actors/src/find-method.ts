@@ -61,7 +61,7 @@ function heldToTypes(method: ActorMethod, id: string, codec: FunctionCodec): Act
 	};
 	return function (this: unknown, ...args: unknown[]) {
 		const result = method.apply(this, args);
-		if (isThenable(result)) return result.then(hold);
+		if (isThenable(result)) return Promise.resolve(result).then(hold);
 		return isGenerator(result) ? valuesHeld(result, codec) : hold(result);
 	};
 }

@@ -136,6 +136,8 @@ export class Tasks {
 			else if (this.#readsInside)
 				result = task.enter(() => invoke(task, fn, fn.codec.decodeArguments(findPayload(frame), typed)));
 			else result = currentTaskStore.run(task, invoke, task, fn, fn.codec.decodeArguments(findPayload(frame), typed));
+			// The `then` of a query builder starts the work, so it belongs to the task. It may also throw.
+			if (isThenable(result) && !(result instanceof Promise)) result = promiseWithin(task, result);
 		} catch (error) {
 			task.end();
 			this.#replies.threw(call, error, this.#elapsed(before));
@@ -143,7 +145,7 @@ export class Tasks {
 			return;
 		}
 		const microseconds = this.#elapsed(before);
-		if (isThenable(result)) {
+		if (result instanceof Promise) {
 			this.#await(task, task.fence ? endOf(task, fn, result) : result, codec, microseconds);
 			if (this.#isLimited(fn)) this.#tellWaits(task);
 		} else if ((typeof result === "object" || typeof result === "string") && this.kept.take(call, result)) {
@@ -301,6 +303,9 @@ export class Tasks {
 		return !task.aborted;
 	}
 }
+
+const promiseWithin = (task: RunningTask, result: PromiseLike<unknown>): Promise<unknown> =>
+	task.enter(() => Promise.resolve(result));
 
 const isThenable = (value: unknown): value is PromiseLike<unknown> =>
 	typeof value === "object" && value !== null && typeof (value as { then?: unknown }).then === "function";
