@@ -99,10 +99,17 @@ it("redis 4 is refused before it saves a state that it could not load", async ()
 	await expect(openRedisStore("redis://127.0.0.1:1")).rejects.toThrow("needs version 5 or 6 of the package redis");
 });
 
-/** A proxy before a server. `silence` lets its open connections drop what they get, and resolves when one has. */
-async function proxyOf(uri: string): Promise<{ readonly uri: string; silence(): Promise<unknown> }> {
+interface ServerProxy {
+	readonly uri: string;
+	/** Lets the open connections drop what they get, and resolves when one has. */
+	silence(): Promise<unknown>;
+	/** Sends new connections to another server. */
+	redirect(uri: string): void;
+}
+
+async function proxyOf(uri: string): Promise<ServerProxy> {
 	const url = new URL(uri);
-	const port = Number(url.port);
+	let port = Number(url.port);
 	const pairs: [Socket, Socket][] = [];
 	const server = createServer((near) => {
 		const far = connect(port, "127.0.0.1");
@@ -116,7 +123,13 @@ async function proxyOf(uri: string): Promise<{ readonly uri: string; silence(): 
 		server.close();
 	});
 	url.port = String((server.address() as AddressInfo).port);
-	return { uri: url.href, silence: () => Promise.race(pairs.map(([near]) => once(near.unpipe().resume(), "data"))) };
+	return {
+		uri: url.href,
+		silence: () => Promise.race(pairs.map(([near]) => once(near.unpipe().resume(), "data"))),
+		redirect(other) {
+			port = Number(new URL(other).port);
+		},
+	};
 }
 
 it.for(["Redis", "PostgreSQL"])("%s: a connection that has gone silent is replaced", async (kind, context) => {
@@ -135,5 +148,23 @@ it.for(["Redis", "PostgreSQL"])("%s: a connection that has gone silent is replac
 	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
 	expect(await failure).toMatch(/no response within 20 s|read timeout/);
 	expect(await textIn(store, "silent")).toEqual(["one", revision]);
+	await store.close();
+});
+
+it("Redis: after a failover that leaves the connection open, states are saved on the new primary", async (context) => {
+	if (redis.missing) context.skip(redis.missing);
+	const former = await startRedis();
+	onTestFinished(() => former.stop());
+	const proxy = await proxyOf(former.uri);
+	const store = await openRedisStore(proxy.uri);
+	const { createClient } = await import("redis" as string);
+	const admin = await createClient({ url: former.uri }).connect();
+	await admin.sendCommand(["REPLICAOF", "127.0.0.1", new URL(redis.uri).port]);
+	await admin.close();
+	await expect(store.save("too early", Buffer.from("one"), 0)).rejects.toThrow("READONLY");
+	proxy.redirect(redis.uri);
+	const names = ["failover 1", "failover 2", "failover 3"];
+	const revisions = await Promise.all(names.map((name) => store.save(name, Buffer.from(name), 0)));
+	for (const [at, name] of names.entries()) expect(await textIn(store, name)).toEqual([name, revisions[at]]);
 	await store.close();
 });

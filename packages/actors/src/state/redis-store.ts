@@ -49,7 +49,14 @@ const outdatedClient = (address: string): SkeinError =>
 		{ details: { key: "actors.store" } },
 	);
 
-/** The store connects again when the connection has ended or gone silent. */
+/**
+ * After a failover the former primary keeps its connections open and refuses their commands, while the address leads to the new
+ * one. A refused command has changed nothing. Before Redis 7, the code comes after the position in the script.
+ */
+const isFromReplica = (error: unknown): boolean =>
+	error instanceof Error && /\b(?:READONLY|MASTERDOWN) /.test(error.message);
+
+/** The store connects again when the connection has ended or gone silent, or its server has become a replica. */
 export async function openRedisStore(address: string, clock: Clock = realClock): Promise<StateStore> {
 	const { createClient } = await loadClient<Redis>("redis", address);
 	const inTime = (client: Client, response: Promise<unknown>): Promise<unknown> =>
@@ -83,23 +90,34 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 	};
 	let opened = connect();
 	await opened;
-	const send = async (...words: readonly (string | Uint8Array)[]): Promise<unknown> => {
+	const send = async (words: readonly (string | Uint8Array)[], isRetry = false): Promise<unknown> => {
 		const before = opened;
 		const isReady = await before.then(
 			(client) => client.isReady,
 			() => false,
 		);
 		if (!isReady && opened === before) opened = connect();
-		const client = await opened;
-		return inTime(client, client.sendCommand(words, AS_BYTES));
+		const used = opened;
+		const client = await used;
+		try {
+			return await inTime(client, client.sendCommand(words, AS_BYTES));
+		} catch (error) {
+			if (isRetry || !isFromReplica(error)) throw error;
+			if (opened === used) {
+				opened = connect();
+				// The other commands in flight still get their answers, or their errors.
+				client.close().catch(() => undefined);
+			}
+			return send(words, true);
+		}
 	};
 	const change = async (name: string, ...values: readonly (string | Uint8Array)[]): Promise<number | undefined> => {
-		const revision = await send("EVAL", CHANGE, "1", keyOf(name), ...values);
+		const revision = await send(["EVAL", CHANGE, "1", keyOf(name), ...values]);
 		return revision === null ? undefined : Number(String(revision));
 	};
 	return {
 		async load(name) {
-			const [revision, bytes] = (await send("HMGET", keyOf(name), "revision", "bytes")) as (Buffer | null)[];
+			const [revision, bytes] = (await send(["HMGET", keyOf(name), "revision", "bytes"])) as (Buffer | null)[];
 			return revision && bytes ? { bytes, revision: Number(String(revision)) } : undefined;
 		},
 		save: (name, { buffer, byteOffset, length }, revision) =>
