@@ -18,7 +18,7 @@ import { deadlockOf } from "./actor-call.js";
 import { BesideTasks, MessageQueue } from "./cell-messages.js";
 import { identityOf } from "./identity/identity.js";
 import type { IdleWatch } from "./identity/idle-watch.js";
-import { classLimits, describeLate, isThenable, runWithin } from "./message-limits.js";
+import { classLimits, describeLate, isThenable, runWithin, toPromise } from "./message-limits.js";
 
 /** How many messages may wait for one actor. */
 const MAILBOX = 10_000;
@@ -56,11 +56,7 @@ export class ActorTurn implements Heir {
 	}
 
 	run(method: ActorMethod, args: unknown[]): unknown {
-		const body = (): unknown => {
-			const result = method.apply(this.cell.instance, args);
-			// Several parts wait for the result, and a query builder runs its query at each call of `then`.
-			return isThenable(result) ? Promise.resolve(result) : result;
-		};
+		const body = (): unknown => toPromise(method.apply(this.cell.instance, args));
 		this.task.runTimer?.start();
 		return this.limit === 0 ? body() : runWithin(this.task, this.limit, body);
 	}

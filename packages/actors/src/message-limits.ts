@@ -186,3 +186,6 @@ export function describeLate(
 
 export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
 	typeof value === "object" && value !== null && typeof (value as { then?: unknown }).then === "function";
+
+/** Several parts wait for a method's result, and a query builder runs its query at each call of `then`. Other values stay as they are. */
+export const toPromise = (result: unknown): unknown => (isThenable(result) ? Promise.resolve(result) : result);
