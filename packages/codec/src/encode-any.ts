@@ -210,7 +210,12 @@ function encodeFieldValues(encoding: Encoding, object: Record<string, unknown>, 
 
 /** Plain objects, arrays and built-ins of another realm (`node:vm`) have prototypes that the table above cannot contain. */
 function encodeForeign(encoding: Encoding, value: object, prototype: object): void {
-	const { name } = prototype.constructor;
+	// Parsers of query strings, such as that of fastify, inherit from an empty object, which V8 makes faster than from none.
+	if (Object.getPrototypeOf(prototype) === null && Reflect.ownKeys(prototype).length === 0) {
+		encodeFields(encoding, value as Record<string, unknown>, true);
+		return;
+	}
+	const name = prototype.constructor?.name;
 	const own = foreignPrototype(value, name);
 	if (name === "Object" && Object.getPrototypeOf(prototype) === null) {
 		encodeFields(encoding, value as Record<string, unknown>, false);

@@ -82,6 +82,9 @@ function sendableField(encoding: Encoding, error: Error, key: string): unknown {
 	if (key === "issues" && Object.hasOwn(error, "_zod")) return fields[key];
 	const field = Object.getOwnPropertyDescriptor(error, key)!;
 	if (!("value" in field)) throw new Error("a getter, which may have effects");
+	// These are what `using` has caught. Like a `cause`, they get notes for what cannot be sent, instead of being left out.
+	const isCaught = error.name === "SuppressedError" && (key === "error" || key === "suppressed");
+	if (isCaught && encoding.lenient && encoding.repairsLosses) return field.value;
 	if (typeof field.value !== "number" && typeof field.value !== "boolean") charge(encoding, error, field.value);
 	return field.value;
 }

@@ -283,3 +283,20 @@ it("a large value without a cycle that has one object at two depths arrives with
 	expect(copy[2][0][0][0]).toEqual(shared);
 	expect(copy[2][0][0][0]).not.toBe(copy[1]);
 });
+
+it("a thrown SuppressedError keeps both of its errors, also if they are large or have a function", () => {
+	const failure = (message: string) => Object.assign(new Error(message), { retry() {}, body: "x".repeat(100_000) });
+	const suppress = (error: Error, suppressed: Error): Error =>
+		hide(hide(Object.assign(new Error(), { name: "SuppressedError" }), "error", error), "suppressed", suppressed);
+	const { error, suppressed } = thrown(suppress(failure("close"), suppress(failure("flush"), failure("query"))));
+	expect([error, suppressed.error, suppressed.suppressed]).toMatchObject(
+		["close", "flush", "query"].map((message) => ({ message, retry: "[function retry]" })),
+	);
+});
+
+it("an object that inherits from an empty one without a prototype arrives without a prototype", () => {
+	const arrived = sent(Object.assign(Object.create(Object.create(null)), { page: "2" }));
+	expect([Object.getPrototypeOf(arrived), { ...arrived }]).toEqual([null, { page: "2" }]);
+	const withDefaults = Object.create(Object.assign(Object.create(null), { page: "1" }));
+	expect(() => sent(withDefaults)).toThrow("an object with a custom prototype");
+});
