@@ -21,10 +21,13 @@ const logger = axios.create();
 let limit = 3;
 const rows = [1, 2];
 const show = (what) => console.log(what);
+function Failure() {}
+class Declined extends Error {}
+class Unused extends Error {}
 STATEMENT
 export const other = distributed(() => 1);
 export const f = distributed(async () => {
-	chargeCard(discount, orders, process.env.HOME);
+	chargeCard(Failure, Declined, discount, orders, process.env.HOME);
 	show([fs, fse, moment, dayjs, proj4("a", "b", [1, 2]), format(".2"), settings, sharp, cache, logger, limit, rows]);
 	return [await axios.get("http://localhost"), appendFileSync, spawnFn(other)];
 });
@@ -52,6 +55,10 @@ describe("a statement that threads leave out", () => {
 		["limit++;", "limit"],
 		["Object.assign(settings, { a: 1 });", "settings"],
 		["logger.on('error', show);", "logger"],
+		["util.inherits(Failure, Error);", "Failure"],
+		["Failure.prototype = Object.create(Error.prototype);", "Failure"],
+		["Object.setPrototypeOf(Failure.prototype, Error.prototype);", "Failure"],
+		["Declined.prototype.code = 'E_DECLINED';", "Declined"],
 	])("is reported if it changes what a function uses: %s", (statement, name) => {
 		expect(changed(statement)).toEqual([`${name}: ${statement}`]);
 	});
@@ -84,6 +91,7 @@ describe("a statement that threads leave out", () => {
 		"spawnFn(other).detach(); await spawnFn(f);",
 		"const app = express(); app.use(cors()); app.post('/', () => cache.set('a', 1)); app.listen(80);",
 		"function main(cache) { cache.set('a', 1); } main(new Map());",
+		"Unused.prototype.code = 'E_UNUSED'; show(Object.keys(Failure.prototype));",
 		"function unused() { cache.set('a', 1); }",
 		"show(rows); rows.map((row) => row + 1);",
 		"class Shop { add() { cache.set('a', 1); } } new Shop();",

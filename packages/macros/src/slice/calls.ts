@@ -57,6 +57,24 @@ export function calledMember(callee: Expression): CalledMember | undefined {
 	return { root, name: inner.property.type === "Identifier" && !inner.computed ? inner.property.name : "" };
 }
 
+/** The `A` of `A.prototype.code = 1`, `A.prototype = …`, `Object.assign(A.prototype, …)` and `inherits(A, Error)`. */
+export function prototypeOwner(node: SyntaxNode): string | undefined {
+	if (node.type === "AssignmentExpression") return beforePrototype(field(node, "left") as Expression);
+	if (node.type !== "CallExpression") return undefined;
+	const { callee, arguments: given } = node as CallExpression;
+	const [called, first] = [calledMember(callee), given[0] as Expression | undefined];
+	if (called === undefined || first === undefined) return undefined;
+	if (called.name === "inherits") return calledMember(first)?.root;
+	return called.root === "Object" && /^(?:assign|define|set)/.test(called.name) ? beforePrototype(first) : undefined;
+}
+
+function beforePrototype(expression: Expression): string | undefined {
+	const member = unwrapExpression(expression);
+	if (member.type !== "MemberExpression") return undefined;
+	const { root, name } = calledMember(member) ?? {};
+	return name === "prototype" ? root : beforePrototype(member.object as Expression);
+}
+
 const ONCE =
 	/^(?:fetch|set(?:Timeout|Interval|Immediate)|(?:append|write)File(?:Sync)?|createWriteStream|post|put|patch|schedule|(?:send|publish)(?![a-z]).*)$/;
 

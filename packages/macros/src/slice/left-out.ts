@@ -9,7 +9,7 @@ import { forEachFreeReference } from "../scope/free-references.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import type { Span } from "../source/position.js";
 import { field, forEachChild, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
-import { calledMember } from "./calls.js";
+import { calledMember, prototypeOwner } from "./calls.js";
 import { chooseUnits, type SliceChoice } from "./choose-units.js";
 import { findCommandLine } from "./command-line.js";
 import { type GuardedUnits, guardArguments } from "./guard-arguments.js";
@@ -66,7 +66,9 @@ function usedNames(
 			(isBuiltin(source) || /^skein(?:\/|$)/.test(source) ? fixed : libraries).add(name);
 		}
 	}
-	return { state, libraries, fixed, mentioned: new Set([...kept].flatMap(({ needs }) => [...needs])) };
+	const mentioned = new Set([...kept].flatMap(({ needs }) => [...needs]));
+	const declared = new Set([...kept].flatMap(({ kind, names }) => (kind === "import" ? [] : [...names])));
+	return { state, libraries, fixed, mentioned, declared };
 }
 
 const isFunctionUnit = ({ node }: SliceUnit): boolean => /Function/.test(node.type);
@@ -105,7 +107,7 @@ function createChangeFinder(all: UsedNames, units: readonly SliceUnit[]): Change
 	};
 	const findInside = (called: SyntaxNode, used: UsedNames): Change | undefined => {
 		const body = field(called, "body") as SyntaxNode;
-		const visible = { ...used, state: visibleNames(called, used.state) };
+		const visible = { ...used, state: visibleNames(called, used.state), declared: visibleNames(called, used.declared) };
 		const name = body.type === "BlockStatement" ? undefined : changedByCall(body as Expression, visible);
 		return name === undefined ? find(body, visible, body) : { name, span: { start: body.start, end: body.end } };
 	};
@@ -150,6 +152,8 @@ export interface UsedNames {
 	readonly fixed: ReadonlySet<string>;
 	/** What the functions themselves mention, also if it has no state. */
 	readonly mentioned: ReadonlySet<string>;
+	/** The declarations that threads run. Functions and error classes are among them, whose prototypes are their only state. */
+	readonly declared: ReadonlySet<string>;
 }
 
 /** These change their object, also if the program waits for them. */
@@ -174,8 +178,11 @@ const CHANGES_NOTHING = new RegExp(
  * C2  a call whose result nobody uses was made for its effect. It changes the object whose method it is, unless the
  *     method's name says that it does something else: it prints, sends or writes, for example.
  * C3  a call that is awaited is the program's work, unless the method's name says that it changes its object.
+ * C4  `inherits`, and what assigns to a prototype, change the constructor.
  */
 function changedName(node: SyntaxNode, used: UsedNames): string | undefined {
+	const owner = prototypeOwner(node);
+	if (owner !== undefined && used.declared.has(owner) && used.mentioned.has(owner)) return owner;
 	if (node.type === "AssignmentExpression") return changedTarget(field(node, "left") as SyntaxNode, used);
 	if (node.type === "UpdateExpression" || (node.type === "UnaryExpression" && field(node, "operator") === "delete")) {
 		return changedTarget(field(node, "argument") as SyntaxNode, used);
