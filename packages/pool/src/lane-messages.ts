@@ -71,6 +71,8 @@ export interface ThreadSurroundings {
 	readonly stderr: TerminalSize | undefined;
 	/** Under `node --eval`, `process.argv[1]` is not a file but the first argument, if there is one. */
 	readonly firstArgument?: readonly string[];
+	/** The names in the program's environment. A thread reads `--env-file` again, and would get back those that the program has deleted. */
+	readonly variables?: readonly string[];
 }
 
 /** Where a thread reads whether progress bars are on the terminal. */

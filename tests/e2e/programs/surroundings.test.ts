@@ -14,7 +14,7 @@ vi.setConfig({ testTimeout: 60_000 });
 
 const FILES = {
 	".env": "FROM_FILE=loaded\nTZ=Asia/Tokyo\n",
-	"flag.env": "FROM_FLAG=loaded\n",
+	"flag.env": "FROM_FLAG=loaded\nDELETED=loaded\n",
 	"preload.cjs": "globalThis.isPreloaded = true;",
 	// The file is called as piscina's own, which a thread is started with.
 	"worker.js": `import { realpathSync } from "node:fs";
@@ -27,6 +27,7 @@ import { scriptIsMain } from "./script.cjs";
 process.loadEnvFile();
 process.env.COMPUTED = await Promise.resolve("later");
 delete process.env.SKEIN_POOL_THREADS;
+delete process.env.DELETED;
 
 const { values, positionals } = parseArgs({ options: { "dry-run": { type: "boolean" } }, allowPositionals: true });
 const isMain = [
@@ -37,7 +38,7 @@ const isMain = [
 const recurse = (depth) => (depth === 0 ? 0 : 1 + recurse(depth - 1));
 const look = () => ({
 	args: [values["dry-run"], ...positionals],
-	env: ["FROM_FILE", "FROM_FLAG", "COMPUTED"].map((name) => process.env[name]),
+	env: ["FROM_FILE", "FROM_FLAG", "COMPUTED", "DELETED"].map((name) => process.env[name]),
 	hour: new Date(0).getHours(),
 	flags: [typeof gc, globalThis.isPreloaded, recurse(55_000)],
 });
@@ -55,7 +56,7 @@ const FLAGS = ["--expose-gc", "--stack-size=7000", "--env-file", "flag.env", "-r
 const ARGS = ["--dry-run", "two words"];
 const SEEN = {
 	args: [true, "two words"],
-	env: ["loaded", "loaded", "later"],
+	env: ["loaded", "loaded", "later", null],
 	hour: 9,
 	flags: ["function", true, 55_000],
 };
@@ -179,6 +180,25 @@ if (process.env.EXIT) process.exit();
 		const stderr = expect.stringMatching(/process\.stdin is empty.*process\.exitCode was set to 3/s);
 		expect(await run(script, { EXIT: "1" })).toMatchObject({ code: 0, stdout: "0\n", stderr });
 	});
+});
+
+it("a thread's output has a descriptor, and goes on after a pipeline has ended or destroyed it", async () => {
+	using project = userProject({
+		"app.js": `import { execFileSync } from "node:child_process";
+import { pipeline } from "node:stream/promises";
+import { distributed, spawnFn } from "skein";
+export const print = distributed(async (word) => {
+	await pipeline([word, "\\n"], process.stdout);
+	await pipeline(async function* () { throw new Error("broken"); }, process.stdout).catch(() => {});
+	console.log("after", word);
+	execFileSync("echo", ["child"], { stdio: ["ignore", process.stdout, process.stderr] });
+});
+for (const word of ["one", "two"]) await spawnFn(print, word);
+`,
+	});
+	const env = { SKEIN_POOL_THREADS: "1" };
+	const { stdout } = await runCommand(process.execPath, ["app.js"], { cwd: project.folder, env });
+	expect(stdout).toBe("one\nafter one\nchild\ntwo\nafter two\nchild\n");
 });
 
 function withLibraries(files: Readonly<Record<string, string>>): UserProject {

@@ -51,6 +51,7 @@ export function describeSurroundings(): ThreadSurroundings {
 	return {
 		stdout: sizeOf(process.stdout),
 		stderr: sizeOf(process.stderr),
+		...(process.execArgv.some((flag) => flag.startsWith("--env-file")) ? { variables: Object.keys(process.env) } : {}),
 		...(isEval ? { firstArgument: process.argv.slice(1, 2) } : {}),
 	};
 }

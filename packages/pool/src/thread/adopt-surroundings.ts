@@ -16,9 +16,14 @@ export function adoptSurroundings({ surroundings, logs, disposal, program }: Lan
 		countWrites(new Int32Array(disposal.writes));
 		watchExitListeners(new Int32Array(disposal.listeners));
 	}
+	if (surroundings?.variables !== undefined) keepVariables(new Set(surroundings.variables));
 	if (logs === "json") return;
 	if (surroundings?.stdout !== undefined) actAsTerminal("stdout", surroundings.stdout);
 	if (surroundings?.stderr !== undefined) actAsTerminal("stderr", surroundings.stderr);
+}
+
+function keepVariables(names: ReadonlySet<string>): void {
+	for (const name of Object.keys(process.env)) if (!names.has(name)) delete process.env[name];
 }
 
 /** `if (!module.parent)` is a check for the main module, too, and a CommonJS module that is loaded by `import()` has no parent. */

@@ -17,6 +17,17 @@ const OUTPUTS = [
 	["stderr", 2],
 ] as const;
 
+/** `pipeline(source, process.stdout)` ends or destroys the stream. Like that of a main thread, it can be written to afterwards. */
+const STAYS_OPEN = {
+	_final: (done: () => void): void => done(),
+	_destroy(this: { _undestroy(): void }, error: Error | null, done: (error: Error | null) => void): void {
+		done(error);
+		this._undestroy();
+		// A stream that has emitted `close` would never finish again, and the next pipeline would wait for ever.
+		process.nextTick(() => this._undestroy());
+	},
+};
+
 /**
  * Makes a worker thread write its output itself, at once.
  *
@@ -35,7 +46,7 @@ export function printAtOnce(prefix: (output: "stdout" | "stderr") => string): vo
 			}
 			done();
 		};
-		(process[output] as unknown as { _writev: WriteMany })._writev = write;
+		Object.assign(process[output], { _writev: write, fd: descriptor }, STAYS_OPEN);
 	}
 }
 
