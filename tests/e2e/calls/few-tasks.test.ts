@@ -99,15 +99,15 @@ describe("a thread starts only as many tasks as keep it busy", () => {
 		const gate = new Int32Array(new SharedArrayBuffer(4));
 		const quick = (): PromiseLike<void> => runtime.spawnFn(readThenCompute, undefined);
 		await runtime.warmUp(readThenCompute);
-		await Promise.all(Array.from({ length: 20 }, quick));
-		const before = Array.from({ length: 10 }, quick);
+		await Promise.all(Array.from({ length: 100 }, quick));
+		const before = Array.from({ length: 150 }, quick);
 		const blocker = runtime.spawnFn(readThenCompute, gate);
-		const calls = [...before, ...Array.from({ length: 190 }, quick)];
+		const calls = [...before, ...Array.from({ length: 250 }, quick)];
 		let done = 0;
 		for (const call of calls) void call.then(() => (done += 1));
 		try {
-			// Without a limit, the blocked thread has started half of them. On a loaded machine, the limit is above 4.
-			await expect.poll(() => done, { timeout: 20_000 }).toBeGreaterThanOrEqual(170);
+			// Without a limit, the blocked thread has started far more. On a loaded machine, the limit is above 4.
+			await expect.poll(() => done, { timeout: 30_000 }).toBeGreaterThanOrEqual(350);
 		} finally {
 			Atomics.store(gate, 0, 1);
 			Atomics.notify(gate, 0);
