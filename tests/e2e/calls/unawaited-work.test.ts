@@ -51,7 +51,6 @@ import { appendFile } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
 import { distributed, threadLocal } from "skein";
 import pino from ${JSON.stringify(createRequire(import.meta.url).resolve("pino"))};
-const viaThread = pino({ transport: { target: "pino/file", options: { destination: "transport.log" } } });
 const db = threadLocal(() => "db.log", (file) => appendFile(file, "closed\\n"));
 const batch = threadLocal(() => [], async (rows) => {
 	await appendFile(await db.get(), rows.join("") + "\\n");
@@ -61,7 +60,7 @@ const batch = threadLocal(() => [], async (rows) => {
 export const log = distributed(() => {
 	const buffered = pino(pino.destination({ dest: "buffered.log", sync: false }));
 	for (let line = 0; line < 5_000; line++) buffered.info({ line });
-	viaThread.info("done");
+	pino({ transport: { target: "pino/file", options: { destination: "transport.log" } } }).info("done");
 });
 export const collect = distributed(async () => void (await batch.get()).push("row"));
 export const nothing = distributed(() => undefined);`;
