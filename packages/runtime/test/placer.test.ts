@@ -10,7 +10,13 @@ function setUp(): { root: Placer; asked: PlanOverrides[]; ask(placer: Placer): P
 		asked.push(overrides);
 		return undefined as never;
 	};
-	const root = createPlacer({ value: ask, stream: ask, group: () => [], at: () => undefined as never });
+	const root = createPlacer({
+		value: ask,
+		stream: ask,
+		map: () => undefined as never,
+		group: () => [],
+		at: () => undefined as never,
+	});
 	return {
 		root,
 		asked,
@@ -81,7 +87,10 @@ describe("a placer", () => {
 			resources: ["license"],
 		}) as Cluster<ClusterSchema>;
 		const nothing = (): never => undefined as never;
-		const root = createPlacer({ value: nothing, stream: nothing, group: () => [], at: nothing }, cluster);
+		const root = createPlacer(
+			{ value: nothing, stream: nothing, map: () => undefined as never, group: () => [], at: nothing },
+			cluster,
+		);
 		const code = expect.objectContaining({ code: "SKEIN_SCHEDULER_INVALID" });
 		const words: [() => Placer, string][] = [
 			[() => root.inZone("eu-3"), 'nodeSelector.zone: "eu-3" is not in the cluster\'s schema; did you mean "eu-1"?'],

@@ -138,7 +138,7 @@ describe("inputs", () => {
 		[[], { timeout: 5 }, 'unknown option "timeout"'],
 	])("refuses the input %o with the options %o", (input, options, message) => {
 		const invalid = expect.objectContaining({ code: "SKEIN_MAP_INVALID", message: expect.stringContaining(message) });
-		expect(() => runtime.spawnMap(double, input as never, options as never)).toThrow(invalid);
+		expect(() => runtime.spawnMap(double, input as number[], options as never)).toThrow(invalid);
 	});
 });
 
