@@ -35,6 +35,17 @@ describe("the rate of a map", () => {
 		expect(owner.maps.list()).toMatchObject([{ state: "aborted", done: 2_200, rate: 55, elapsed: 40_000 }]);
 	});
 
+	it("soon leaves out the time before the first result", () => {
+		const owner = program();
+		const map = trackMap(owner, QUIET);
+		owner.clock.advance(3_000);
+		for (let chunk = 0; chunk < 6; chunk += 1) {
+			owner.clock.advance(100);
+			map.count(10, 0);
+		}
+		expect(owner.maps.list()).toMatchObject([{ rate: 100, remaining: 9_400 }]);
+	});
+
 	it("is steady if items take longer than its window", () => {
 		const owner = program();
 		const map = trackMap(owner, QUIET);
@@ -108,6 +119,7 @@ describe("the text", () => {
 		[{ ...running, state: "failed", failed: 1 }, "resize: failed after 4,500 of 10,000 items in 18s, 1 failed, 250/s"],
 		[{ ...counted, state: "aborted", elapsed: 7_260_000 }, "resize: aborted after 4,500 items in 2h01m, 250/s"],
 		[{ ...endless, state: "done", total: 0, done: 0, elapsed: 0, rate: 0 }, "resize: 0 items in 0ms"],
+		[{ ...counted, function: "shop/main~dd4cfa2f" }, "spawnMap in main: 4,500 items, 250/s"],
 		[{ ...counted, function: "a\x1b[2J\nb" }, "a\\u001b[2J\\u000ab: 4,500 items, 250/s"],
 	])("of a line: %#", (map, line) => expect(formatLine(map)).toBe(line));
 

@@ -33,6 +33,8 @@ export interface RecordOptions extends Pick<MapProgress, "id" | "function"> {
 /** The rate is measured over at least this time and this many items, so that slow items do not make it jump. */
 const RATE_WINDOW_MS = 5_000;
 const RATE_WINDOW_ITEMS = 20;
+/** The first window is short, so that the start of the threads soon stops counting. */
+const FIRST_WINDOW_MS = 500;
 
 interface Sample {
 	readonly at: number;
@@ -68,9 +70,10 @@ export class ProgressRecord {
 	count(items: number, failed: number): void {
 		this.done += items;
 		this.failed += failed;
+		if (this.#newer.done === 0) this.#newer = { at: this.#clock.now(), done: this.done };
 		if (this.done - this.#newer.done < RATE_WINDOW_ITEMS) return;
 		const at = this.#clock.now();
-		if (at - this.#newer.at < RATE_WINDOW_MS) return;
+		if (at - this.#newer.at < (this.#older === this.#start ? FIRST_WINDOW_MS : RATE_WINDOW_MS)) return;
 		this.#older = this.#newer;
 		this.#newer = { at, done: this.done };
 	}

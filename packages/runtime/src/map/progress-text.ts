@@ -2,7 +2,7 @@
 import type { MapProgress } from "./progress-record.js";
 
 const MIN_BAR = 10;
-const MAX_BAR = 30;
+const MAX_BAR = 20;
 const MAX_NAME = 24;
 
 /** @example "resize: 450 of 1,000 items (45%), 3 failed, 25/s, 22s left" */
@@ -46,9 +46,13 @@ export function formatBar(map: MapProgress, width: number): string {
 /** Control characters, and those that break a line or reverse its direction. */
 const UNSAFE = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 
-/** The last part of an id such as `my-app/resize`. */
-const nameOf = ({ function: id }: MapProgress): string =>
-	id.slice(id.lastIndexOf("/") + 1).replace(UNSAFE, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
+/** The last part of an id such as `my-app/resize`. A closure, such as `my-app/main~dd4cfa2f`, is named by where it is written. */
+function nameOf({ function: id }: MapProgress): string {
+	const last = id.slice(id.lastIndexOf("/") + 1);
+	const outer = /^(.*)~[\da-f]{8}$/.exec(last)?.[1];
+	const name = outer === undefined ? last : outer === "module" ? "spawnMap" : `spawnMap in ${outer}`;
+	return name.replace(UNSAFE, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
 
 const shorten = (text: string, width: number): string =>
 	text.length > width ? `${text.slice(0, Math.max(0, width - 1))}…` : text;
