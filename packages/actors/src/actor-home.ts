@@ -23,7 +23,7 @@ const NEWS_TIME = 5_000;
 const REMEMBERED = 1_000;
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-/** The listener that `skein run --profile` adds is not the program's. */
+/** The listeners that `skein run --profile` and progress bars add are not the program's. */
 const isHandled = (signal: NodeJS.Signals): boolean =>
 	process.listeners(signal).some((listener) => !(Symbol.for("skein.exitsOnly") in listener));
 

@@ -26,6 +26,7 @@ import type { Caller } from "../src/caller.js";
 import { resolveConfig } from "../src/config/resolve-config.js";
 import { createEngine, type Engine } from "../src/engine/create-engine.js";
 import type { Environment } from "../src/engine/environment.js";
+import { MapList } from "../src/map/progress-list.js";
 import { createStreamHandle, type StreamHandle } from "../src/stream/stream-handle.js";
 import { findArgumentStreams, StreamedCall } from "../src/stream/streamed-call.js";
 import { SimulatedLink } from "./simulated-link.js";
@@ -184,6 +185,7 @@ export class SimulatedCluster {
 			clock: this.clock,
 			functions: realmFunctions,
 			streams: window,
+			maps: new MapList(this.clock),
 			start: () => undefined,
 			send: (call, frame) => dispatcher.sendBeside(call, frame),
 			abort: (call) => dispatcher.stop(call, AbortMode.abort),

@@ -49,6 +49,8 @@ function onInterrupt(): void {
 		process.kill(process.pid, "SIGINT");
 	}
 }
+// A program that handles a signal itself is kept alive for its actors. This listener must not count as such.
+Object.assign(onInterrupt, { [Symbol.for("skein.exitsOnly")]: true });
 
 class BarScreen {
 	readonly maps = new Set<ProgressRecord>();

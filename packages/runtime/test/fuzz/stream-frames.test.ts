@@ -32,6 +32,7 @@ import { describe, expect, it } from "vitest";
 import { compilePlan } from "../../src/call/call-plan.js";
 import { createHandle } from "../../src/call/task-handle.js";
 import type { Caller } from "../../src/caller.js";
+import { MapList } from "../../src/map/progress-list.js";
 import { StreamedCall } from "../../src/stream/streamed-call.js";
 import { registeredAs } from "../registered-as.js";
 
@@ -178,6 +179,7 @@ function callerEnd(reads: boolean): End {
 		clock: realClock,
 		functions: realmFunctions,
 		streams: WINDOW,
+		maps: new MapList(realClock),
 		start: nothing,
 		abort: nothing,
 		kill: nothing,
