@@ -37,7 +37,7 @@ it("finds the mistakes of the shop and of its order, and nothing when they are m
 	expect(found.stdout + found.stderr).toContain("AssertionError: expected 2 to be 1");
 	expect(found.stdout + found.stderr).toMatch(/SKEIN_TEST_SEED=\S+ npx vitest -t "nobody pays twice"/);
 	expect(found.code).toBe(1);
-	const [mended] = /(?<=^`)if .*;(?=` mends it)/m.exec(page)!;
+	const [mended] = /(?<=^`)if .*;(?=` fixes it)/m.exec(page)!;
 	writeFileSync(join(project.folder, "shop.ts"), shop.replace("bank.push(order);", mended));
 	writeFileSync(join(project.folder, "order.ts"), order.replace("bank.charge({})", "bank.charge({ key: order.id })"));
 	// All of them take minutes.
