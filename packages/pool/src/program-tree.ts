@@ -67,17 +67,12 @@ export class LanePrograms {
 	 * @param thread the number that the system has given the thread, or 0
 	 */
 	end(thread: number, isUnderWay: (call: number) => boolean): boolean {
-		const awaited = this.awaitedBy(thread);
+		const awaited = thread === 0 ? [] : startedBy(process.pid, thread).filter((program) => !this.#running.has(program));
 		const own = [...this.#running]
 			.filter(([, call]) => call < OF_THREAD && isUnderWay(call))
 			.map(([program]) => program);
 		signalPrograms(programTree([...awaited, ...own]), "SIGKILL");
 		return awaited.length + own.length > 0;
-	}
-
-	/** The programs for which the thread waits, as in `execSync`. Those are the ones that it has not reported. */
-	awaitedBy(thread: number): number[] {
-		return thread === 0 ? [] : startedBy(process.pid, thread).filter((program) => !this.#running.has(program));
 	}
 
 	/** Called when the thread has ended. Asks the programs of its `threadLocal` values to end, too. */

@@ -79,7 +79,6 @@ class Lane implements OverdueLane {
 	closed = false;
 	readonly ring = { pulse: 0, left: 0 };
 	isBlocked = false;
-	awaitsProgram = false;
 	nudges = 0;
 
 	nudge(): void {
@@ -94,7 +93,7 @@ class Lane implements OverdueLane {
 }
 
 /** Without a task, the thread answers no question. */
-function stage(task?: BlockingTask) {
+function stage(task?: BlockingTask, replaceBlocked = false) {
 	const [lane, clock, ended] = [new Lane(), createVirtualClock(), [] as Lane[]];
 	const calls: PoolCall[] = [];
 	const owner = {
@@ -102,6 +101,7 @@ function stage(task?: BlockingTask) {
 		calls: () => calls,
 		end: (one: Lane) => ended.push(one),
 		release: () => undefined,
+		replaceBlocked,
 	};
 	const questions: number[] = [];
 	const tasks = new OverdueTasks<Lane>(owner, clock, async (threads) => {
@@ -118,8 +118,8 @@ function stage(task?: BlockingTask) {
 }
 
 describe("a thread that native code holds for one of two tasks (O5)", () => {
-	function abortOne() {
-		const staged = stage();
+	function abortOne(replaceBlocked = true) {
+		const staged = stage(undefined, replaceBlocked);
 		const { lane, calls, tasks } = staged;
 		calls.push(...[1, 2].map((id) => ({ id, lane, phase: "started" }) as unknown as PoolCall));
 		tasks.asked(calls[0]!, 10_000);
@@ -146,10 +146,9 @@ describe("a thread that native code holds for one of two tasks (O5)", () => {
 		expect(ended).toContain(lane);
 	});
 
-	it("is spared if it waits for a program", async () => {
-		const { lane, ended, pass } = abortOne();
+	it("is spared without replaceBlocked", async () => {
+		const { lane, ended, pass } = abortOne(false);
 		lane.isBlocked = true;
-		lane.awaitsProgram = true;
 		await pass(30);
 		expect(ended).toEqual([]);
 	});

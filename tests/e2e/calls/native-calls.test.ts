@@ -23,9 +23,24 @@ describe("while a task is in a system call", () => {
 		await pipe.release();
 	});
 
-	it("abort() settles every handle of its thread even if the thread cannot say which task blocks it", async () => {
+	it("abort() settles its handle, and spares the others, if the thread cannot say which task blocks it", async () => {
 		await using pipe = makePipe();
 		await using runtime = await createRuntime(ONE_THREAD);
+		const beside = runtime.spawnFn(reportAndHang);
+		await beside.progress.next();
+		const stuck = runtime.spawnFn(readPipeLater, pipe.path);
+		await pipe.opened();
+		stuck.abort();
+		expect((await stuck.outcome()).status).toBe("cancelled");
+		expect(beside.status).toBe("running");
+		await pipe.release();
+		expect(await runtime.spawnFn(whichThread)).toBeGreaterThan(0);
+		beside.abort();
+	});
+
+	it("abort() settles every handle of such a thread with pool.replaceBlocked", async () => {
+		await using pipe = makePipe();
+		await using runtime = await createRuntime({ pool: { threads: 1, replaceBlocked: true } });
 		const beside = runtime.spawnFn(reportAndHang);
 		await beside.progress.next();
 		const stuck = runtime.spawnFn(readPipeLater, pipe.path);

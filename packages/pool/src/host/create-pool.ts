@@ -57,6 +57,8 @@ export interface PoolOptions extends SupervisorOptions {
 	readonly random: Random;
 	/** Whether load and memory decide how many tasks a thread starts, where no number is set (`AdaptiveLimits`, `MemoryLimits`). */
 	readonly adaptsLimits?: boolean;
+	/** The setting `pool.replaceBlocked`. */
+	readonly replaceBlocked?: boolean | undefined;
 }
 
 export interface PoolOfThreads extends Pool {
@@ -125,6 +127,7 @@ class ThreadPool implements PoolOfThreads {
 			calls: () => calls.table.values(),
 			end: (lane: Lane, call: PoolCall | undefined) =>
 				this.#lanes.terminate(lane, call, "blocked it past the grace period"),
+			replaceBlocked: options.replaceBlocked,
 		};
 		this.#overdue = new OverdueTasks(overdue, clock, askThreads);
 	}

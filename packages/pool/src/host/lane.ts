@@ -210,10 +210,6 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		return this.#replies.hasUnread || this.#sender.blocked || this.ring.left > 0;
 	}
 
-	get awaitsProgram(): boolean {
-		return this.#programs.awaitedBy(Atomics.load(this.ring.memory.words, WORD.own)).length > 0;
-	}
-
 	/** Kills the programs of its tasks that are under way. Returns false if there are none. */
 	endPrograms(isOver = false): boolean {
 		const isUnderWay = (call: number): boolean => this.#owner.find(call)?.lane === this;

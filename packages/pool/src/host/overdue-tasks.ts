@@ -8,8 +8,8 @@
  * O3  nothing here costs a call that ends in time.
  * O4  if another task blocks the thread, or native code does and nobody can say for which task, the call is answered
  *     without its thread.
- * O5  in the second case the thread is ended, too, once native code has held it for a whole grace period, so that its other
- *     calls settle. A thread that waits for a program is spared, because `execSync` often takes that long in a healthy task.
+ * O5  with `replaceBlocked`, the thread is ended in the second case, too, once native code has held it for a whole grace
+ *     period, so that its other calls settle. That is not the default, because the native call may belong to a healthy task.
  */
 
 import {
@@ -57,8 +57,6 @@ export interface OverdueLane extends PoolCallLane {
 		/** How many tasks of the thread were answered although their functions go on. */
 		readonly left: number;
 	};
-	/** Whether the thread waits for a program, as in `execSync`. */
-	readonly awaitsProgram: boolean;
 	nudge(): void;
 	/** Reads what the thread has sent. */
 	look(): void;
@@ -72,6 +70,8 @@ export interface OverdueOwner<L extends OverdueLane> {
 	end(lane: L, call: PoolCall | undefined): void;
 	/** Answers a call that its thread still has (O4). */
 	release(call: PoolCall): void;
+	/** Whether O5 applies. */
+	readonly replaceBlocked?: boolean | undefined;
 }
 
 export class OverdueTasks<L extends OverdueLane> {
@@ -181,9 +181,9 @@ export class OverdueTasks<L extends OverdueLane> {
 	/** O5. */
 	#isHeldByNativeCode(lane: L, overdue: readonly PoolCall[]): boolean {
 		const { since, unanswered } = this.#stallOf(lane);
-		if (unanswered < MIN_UNANSWERED) return false;
+		if (this.#owner.replaceBlocked !== true || unanswered < MIN_UNANSWERED) return false;
 		const blockedMs = this.#clock.now() - since;
-		return overdue.some((call) => blockedMs >= this.#stopping.get(call)!.grace) && !lane.awaitsProgram;
+		return overdue.some((call) => blockedMs >= this.#stopping.get(call)!.grace);
 	}
 
 	#stallOf(lane: L): Stall {

@@ -251,6 +251,11 @@ export const ownTable = {
 			/** A thread is replaced when a task ends and its heap and buffers exceed this size, such as `"1Gi"`. Default: no limit. */
 			memory: bytes({ least: 1 }),
 		},
+		/**
+		 * Replaces a thread that native code holds for the whole grace period of an aborted task, even if the native call may
+		 * belong to another task. Default: the thread's other calls wait for the native call.
+		 */
+		replaceBlocked: yesNo(),
 		/** The heap limits of each thread. If the process was started with `--max-old-space-size`, that value applies instead, with a warning. */
 		resourceLimits: {
 			/** The size of the old generation in MiB. Default: chosen by Node.js. */

@@ -58,6 +58,7 @@ export interface ResolvedConfig extends ServiceSettings, TrustSettings {
 		readonly tasks?: number;
 		readonly threads: number;
 		readonly recycle?: { readonly tasks?: number; readonly memory?: number };
+		readonly replaceBlocked?: boolean;
 		readonly resourceLimits?: { readonly maxOldGenerationSizeMb?: number; readonly maxYoungGenerationSizeMb?: number };
 	};
 	readonly limits: LinkLimits;

@@ -122,7 +122,8 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		createPool(owner) {
 			const adaptsLimits = threads.tasks === undefined && threads.openHere === undefined;
 			const recycle = threads.openHere === undefined ? config.pool.recycle : undefined;
-			pool = createPool({ ...threads, adaptsLimits, recycle }, withFunctions(owner));
+			const { replaceBlocked } = config.pool;
+			pool = createPool({ ...threads, adaptsLimits, recycle, replaceBlocked }, withFunctions(owner));
 			return pool;
 		},
 		createHosts: (owner, runtime, complete) =>
