@@ -89,10 +89,12 @@ export type PrepareArguments = (args: readonly unknown[], call: WaitingCall<neve
  * with such a result. Elsewhere this is an error.
  */
 export class ValueNotReady extends Error {
+	/** Names the value in error messages. */
 	readonly what: string;
 	/** Resolves when the value can be sent, or prepares it for one call. */
 	readonly ready: Promise<unknown> | PrepareArguments;
 
+	/** Creates the error. `advice` ends its message, for places that cannot wait for `ready`. */
 	constructor(what: string, ready: Promise<unknown> | PrepareArguments, advice = "await a call to it first") {
 		super(
 			typeof ready === "function"

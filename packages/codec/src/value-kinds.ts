@@ -15,16 +15,25 @@ import { Refusal } from "./refusal.js";
 import { GRAPH, VALUE_KIND } from "./tags.js";
 import { readText, writeText } from "./text.js";
 
+/** A custom serialization for a kind of value, for `defineValueKind`. */
 export interface ValueKind<T = unknown> {
 	/** Unique, and the same in every program: `"skein.actor"`. */
 	readonly tag: string;
-	/** Called only for class instances and functions, which could not be sent otherwise. */
+	/**
+	 * Returns whether a value belongs to this kind. It is called only for class instances and functions, which could not
+	 * be sent otherwise.
+	 */
 	is(value: unknown): boolean;
 	/**
 	 * Returns what is sent in place of the value. Undefined: its parts are. For the value itself, `copies` is then that of
 	 * its own kind.
 	 */
-	replace?(value: T): { readonly by: unknown } | undefined;
+	replace?(value: T):
+		| {
+				/** The value that is sent instead. */
+				readonly by: unknown;
+		  }
+		| undefined;
 	/** Writes the parts from which `read` rebuilds the value. The parts may be any values that can be sent. */
 	write(value: T, out: PartWriter): void;
 	/**
@@ -36,12 +45,15 @@ export interface ValueKind<T = unknown> {
 	read(input: PartReader): unknown;
 }
 
+/** Collects the parts of a value in `ValueKind.write`. */
 export interface PartWriter {
+	/** Appends a part, which may be any sendable value. */
 	add(part: unknown): void;
 }
 
+/** Provides the parts of a value in `ValueKind.read`. */
 export interface PartReader {
-	/** The parts in order, and undefined after the last one. */
+	/** Returns the next part, or undefined after the last one. */
 	next(): unknown;
 }
 

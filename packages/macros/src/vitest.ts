@@ -31,8 +31,10 @@ export interface VitestOptions {
 const setupFile = (url: URL): string => fileURLToPath(url);
 
 /**
- * @example
- * export default defineConfig({ plugins: [skein()] });
+ * The Vitest plugin. It registers distributed functions, and by default runs calls in the test's own thread, so that
+ * mocks, spies and coverage work inside tasks.
+ *
+ * @example export default defineConfig({ plugins: [skein()] });
  */
 export function skein({ threads = false }: VitestOptions = {}): SkeinPlugin {
 	const setupFiles = [setupFile(new URL("./vitest-setup.js", import.meta.url))];

@@ -41,10 +41,17 @@ export interface ReplySink {
 }
 
 export interface CallerAccess {
-	/** @throws SKEIN_ACCESS_DENIED if the caller may not call the function, or the class of actors, that has this id */
+	/**
+	 * Checks that the caller may call the function or actor class with this id.
+	 * @throws SKEIN_ACCESS_DENIED
+	 */
 	checkCall(id: string): void;
-	/** @throws SKEIN_ACCESS_DENIED if the caller may not use this part of the service, or may not write there */
+	/**
+	 * Checks that the caller may use, or write to, this part of a service.
+	 * @throws SKEIN_ACCESS_DENIED
+	 */
 	checkPart(service: string, part: string, purpose?: "write"): void;
+	/** Returns whether the caller may use this part of a service. */
 	mayUsePart(service: string, part: string): boolean;
 }
 

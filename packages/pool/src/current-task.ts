@@ -3,7 +3,9 @@ import { SkeinError } from "@skein/kernel";
 import { type CurrentTask, currentTaskStore, type RunningTask } from "./thread/running-task.js";
 
 /**
- * The task that called this function, directly or through awaits.
+ * Returns the context of the running task: its id, node, abort signal and progress reporting. It works anywhere in a
+ * spawned function, also after an `await`.
+ *
  * @throws SKEIN_TASK_NONE outside a distributed function that was spawned
  */
 export function currentTask(): CurrentTask {

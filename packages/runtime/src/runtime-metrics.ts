@@ -1,15 +1,19 @@
 /** The numbers that a runtime counts. */
 import type { Durations, FunctionFigures } from "./call/call-figures.js";
 
+/** A snapshot of a runtime's counters and gauges. `Runtime.metrics()` returns it. */
 export interface RuntimeMetrics {
 	/** Calls of this runtime that have no outcome yet. */
 	readonly pending: number;
-	/** Those of them that no node has taken: they wait for room, or for a node. */
+	/** The pending calls that no node has accepted yet. */
 	readonly waiting: number;
 	/** Calls of any node that run here. */
 	readonly running: number;
+	/** Calls that this node's threads have completed. */
 	readonly completed: number;
+	/** The number of this node's worker threads. */
 	readonly threads: number;
+	/** Worker threads that were lost. */
 	readonly threadsLost: number;
 	/** Messages posted to threads. One message has the calls of a whole turn. */
 	readonly messages: number;
@@ -17,22 +21,27 @@ export interface RuntimeMetrics {
 	readonly lines: 0;
 	/** Replies that were dropped because they belong to an earlier attempt. */
 	readonly lateReplies: number;
-	/** Other nodes and programs to which a link stands. */
+	/** The number of other nodes and programs that are connected. */
 	readonly links: number;
-	/** Bytes that links to other processes have carried, with the links' own messages. */
-	readonly traffic: { readonly sent: number; readonly received: number };
-	/** Lost calls that were made again. */
+	/** Bytes transferred over links to other processes, including protocol messages. */
+	readonly traffic: { 
+	/** Bytes written. */
+	readonly sent: number; 
+	/** Bytes read. */
+	readonly received: number };
+	/** Lost calls that were retried. */
 	readonly retried: number;
-	/** Messages without an answer (`tell`) that their actor did not get, because it had ended. */
+	/** Messages from `tell` that were dropped because their actor had ended. */
 	readonly deadLetters: number;
 	/** Calls that wait here for a thread. */
 	readonly queued: number;
-	/** Calls of this runtime and of its node's tasks that are over, by function: the busiest first. */
+	/** Statistics of the calls of this runtime and of its node's tasks, by function, the busiest first. */
 	readonly functions: readonly FunctionFigures[];
-	/** When the certificate of this node ends, in milliseconds since 1970. Absent if it has none. */
+	/** When this node's certificate expires, in milliseconds since 1970. Absent if it has none. */
 	readonly certificateEnds?: number;
-	/** How long those waited until a node had them, and how long it did. */
+	/** A histogram of how long finished calls waited for a node. */
 	readonly waited: Durations;
+	/** A histogram of how long finished calls were on their nodes. */
 	readonly ran: Durations;
 	/** The folders that this thread has mounted. */
 	readonly mounts: readonly MountMetrics[];

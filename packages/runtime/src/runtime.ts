@@ -68,11 +68,16 @@ export function setDefaultRuntime(create: () => Runtime): void {
 /** What a runtime uses of this machine before its engine exists. */
 const MACHINE = { clock: callClock, random: realRandom, functions: realmFunctions };
 
+/**
+ * One instance of Skein: a node with its worker threads and its links to the cluster, and the calls that it makes.
+ * `spawnFn` and the other top-level functions use `Runtime.current()`. Use `createRuntime` for another one.
+ *
+ * An idle runtime does not keep the process alive.
+ */
 export class Runtime implements AsyncDisposable {
 	/**
-	 * Returns the runtime that was entered with `run`, or the default one, which reads the configuration and starts at
-	 * its first use. Inside a task it makes calls through the task's node, as `spawnFn` does, and knows nothing else
-	 * about that node.
+	 * Returns the runtime that was entered with `run`, or else the default one, which reads the configuration and starts
+	 * at its first use. Inside a task, it returns a runtime that can only make calls, through the task's node.
 	 */
 	static current(): Runtime {
 		const inner = everEntered ? entered.getStore() : undefined;
@@ -211,8 +216,8 @@ export class Runtime implements AsyncDisposable {
 	}
 
 	/**
-	 * What happens to other nodes from now on, until this runtime is shut down. Reading does not keep the process
-	 * alive.
+	 * Yields changes in the cluster's membership from now on, until this runtime is shut down. Reading does not keep the
+	 * process alive.
 	 *
 	 * @example for await (const { kind, node } of runtime.events()) if (kind === "lost") console.warn(`${node} is
 	 * gone`);
@@ -240,17 +245,18 @@ export class Runtime implements AsyncDisposable {
 		return this.#asking(({ desk }) => desk.explain(id));
 	}
 
-	/**
-	 * The configured addresses that have no link now, with the reason. They are dialled again and again, with growing
-	 * pauses.
-	 */
-	missing(): readonly { readonly uri: string; readonly error: unknown }[] {
+	/** The seed addresses that are not connected, each with the reason. They are redialled with backoff. */
+	missing(): readonly { 
+	/** The configured address. */
+	readonly uri: string; 
+	/** Why the last attempt failed. */
+	readonly error: unknown }[] {
 		return this.#engine?.membership.missing() ?? [];
 	}
 
 	/**
-	 * What this node knows of its cluster: what has become of each other node and of each configured address, and why this node
-	 * is not in, if it is not. Nodes that were lost or have left are in the list for an hour.
+	 * Returns the state of each other node and each seed address, and why this node has not joined, if it has not. Nodes
+	 * that were lost or have left stay in the list for an hour.
 	 *
 	 * @example const lost = runtime.cluster().nodes.filter(({ state }) => state === "lost");
 	 */
@@ -274,8 +280,10 @@ export class Runtime implements AsyncDisposable {
 	}
 
 	/**
-	 * Calls of this runtime and of its node's tasks: how many have no outcome, the oldest of them, and those that ended last.
-	 * @param filter which of them; a number is `{ most }`
+	 * Lists the calls of this runtime and of its node's tasks: totals, the oldest calls in flight, and those that ended
+	 * last.
+	 *
+	 * @param filter selects the calls; a number is short for `{ most }`
 	 */
 	tasks(filter: number | TaskFilter = {}): TaskList {
 		return listTasks(this.#listed(), typeof filter === "number" ? { most: filter } : filter);
@@ -313,20 +321,22 @@ export class Runtime implements AsyncDisposable {
 		this.#deadLetters += 1;
 	}
 
+	/** Returns a snapshot of this runtime's counters and gauges. */
 	metrics(): RuntimeMetrics {
 		return readMetrics(this.#engine, this.#deadLetters);
 	}
 
 	/**
-	 * Takes no new calls, lets the running ones finish for `grace` (default: no time), and then ends them. When a quarter of
-	 * that time is left, the signals of the tasks fire. Handles without an outcome are cancelled. What no call
-	 * keeps busy ends properly in any case. Idempotent.
+	 * Shuts the runtime down. It accepts no new calls, lets running ones finish for `grace` (default: 0), and then
+	 * cancels them. The tasks' signals fire when a quarter of the grace period is left. Idle actors and services are
+	 * cleaned up in any case. Idempotent.
 	 */
 	shutdown(options: { grace?: Duration } = {}): Promise<void> {
 		this.#closing ??= keepAliveUntil(this.#shutdown(parseDuration(options.grace ?? 0, "grace")));
 		return this.#closing;
 	}
 
+	/** Calls `shutdown()` at the end of an `await using` block. */
 	[Symbol.asyncDispose](): Promise<void> {
 		return this.shutdown();
 	}

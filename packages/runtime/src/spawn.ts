@@ -16,13 +16,20 @@ import type { StreamHandle } from "./stream/stream-handle.js";
 if (findOrders() !== undefined) setImmediate(publishSurroundings, false);
 
 /**
- * Runs a distributed function where the scheduler places it: on a thread of this node, or on another node.
- * The handle settles with the function's value or its own error, or with a `JoinError`.
+ * Runs a distributed function on a worker thread of this node or of another, as the scheduler decides, and returns its
+ * `JoinHandle`. Arguments are copied at the spawn. By default the call runs at most once and has no timeout; use
+ * `place()` for options.
  *
- * @example
- * const handle = spawnFn(fib, 30);
- * const value = await handle;
  * @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT, before anything is sent
+ * @example
+ * ```ts
+ * import { distributed, spawnFn } from "skein";
+ *
+ * export const square = distributed((n: number) => n * n);
+ *
+ * const squares = await Promise.all([1, 2, 3].map((n) => spawnFn(square, n)));
+ * console.log(squares.join()); // prints 1,4,9
+ * ```
  */
 export function spawnFn<A extends unknown[], R>(
 	fn: Spawnable<A, R> & GivesValue<R>,
@@ -40,12 +47,25 @@ export function spawnBlocking<A extends unknown[], R>(
 }
 
 /**
- * Runs a distributed function that returns a stream, such as an async generator, and reads the values that it yields.
- * The function may be ahead of its reader by a limited window (`limits.streamItems`, `limits.streamBytes`), and then
- * waits. Leaving the loop stops it.
+ * Runs a distributed function that returns a stream, such as an async generator, and returns an async iterator over its
+ * values. Leaving the loop stops the task.
  *
- * @example for await (const row of spawnStream(scan, path)) console.log(row);
+ * Backpressure applies when the function is `limits.streamItems` values (default: 1,024) or `limits.streamBytes` (1
+ * MiB) ahead of its reader.
+ *
  * @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT, before anything is sent
+ * @example
+ * ```ts
+ * import { distributed, spawnStream } from "skein";
+ *
+ * export const countTo = distributed(async function* (last: number) {
+ *   for (let n = 1; n <= last; n += 1) yield n;
+ * });
+ *
+ * let total = 0;
+ * for await (const n of spawnStream(countTo, 4)) total += n;
+ * console.log(total); // prints 10
+ * ```
  */
 export function spawnStream<A extends unknown[], T, R>(
 	fn: Streamable<A, T, R>,
@@ -62,9 +82,19 @@ export function spawnStream<A extends unknown[], T, R>(
  * `await` gives the results as an array, `for await` one by one, and `outcomes()` together with the errors. Timeouts,
  * retries and resources apply to each item. A lost item of an `idempotent` function is retried twice, unless `retries` is set.
  *
- * @example const sizes = await spawnMap(resize, paths);
- * @example for await (const size of spawnMap((path) => resize(path, quality), walk("photos"), { ordered: false })) total += size;
  * @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_MAP_INVALID, and SKEIN_CODEC_UNSENDABLE for a captured variable, before anything is sent
+ * @example
+ * ```ts
+ * import { distributed, spawnMap } from "skein";
+ *
+ * export const square = distributed((n: number) => n * n);
+ *
+ * console.log((await spawnMap(square, [1, 2, 3])).join()); // prints 1,4,9
+ *
+ * let total = 0;
+ * for await (const result of spawnMap(square, [1, 2, 3], { ordered: false })) total += result;
+ * console.log(total); // prints 14
+ * ```
  */
 export function spawnMap<T, R>(
 	fn: Mappable<T, R>,
@@ -75,11 +105,17 @@ export function spawnMap<T, R>(
 }
 
 /**
- * Says where a call may run. With a cluster (`defineCluster`), the options are checked against the cluster's schema,
- * and what no node can have does not compile.
+ * Returns a builder for the options of a call: where it may run, its resources, timeouts and retries. With a cluster
+ * from `defineCluster`, a request that no node can meet is a compile error.
  *
- * @example place().withNodeSelector({ disk: "ssd" }).spawnFn(fn, 1); place(cluster).inZone("eu-1").onGpuNodes({ count:
- * 2, model: "H200" }).spawnFn(fn, 1);
+ * @example
+ * ```ts
+ * import { distributed, place } from "skein";
+ *
+ * export const square = distributed((n: number) => n * n);
+ *
+ * console.log(await place().withResources({ memory: "64Mi" }).withTimeout("5m").spawnFn(square, 3)); // prints 9
+ * ```
  */
 export function place<S extends ClusterSchema = ClusterSchema>(cluster?: Cluster<S>): Placer<S> {
 	return currentSpawner().place(cluster);

@@ -34,12 +34,14 @@ const processTable = {
 
 /** Written out, because the compiler would leave out the comments of keys that it has to find. */
 interface Tables {
+	/** Persistence of actors. */
 	readonly actors: typeof actorTable;
 	/**
 	 * Durable calls and workflows, which survive the exit of their caller or node. All programs and nodes that share them
 	 * need the same settings. By default, processes started in the same directory share them.
 	 */
 	readonly durable: typeof durableTable;
+	/** Which programs `spawnProcess` may start on this node. */
 	readonly processes: typeof processTable;
 	/** This node's storage for shared objects, including copies of other nodes' objects. */
 	readonly objects: typeof objectTable;
@@ -67,7 +69,9 @@ export interface CapabilityConfig extends Written<Tables> {}
 
 /** What the capabilities get. */
 export interface CapabilitySettings extends Partial<Omit<Values<Tables>, "actors" | "durable">> {
+	/** The resolved settings under `actors`. Absent if none was given. */
 	readonly actors?: ActorSettings;
+	/** The resolved settings under `durable`. */
 	readonly durable?: DurableSettings;
 }
 

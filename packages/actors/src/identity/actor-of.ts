@@ -17,9 +17,9 @@ const NOT_SOUGHT = new SkeinError("SKEIN_UNSCHEDULABLE", "the actor has not been
 export type IdentityClass = ActorClass & (new (key: string) => object);
 
 /**
- * Returns a reference to the keyed (virtual) actor of a class. The cluster has one instance for each key. The first
- * call activates it and passes the key to its constructor. It is deactivated after its `idleTimeout`, and a later call
- * activates it again.
+ * Returns a reference to a keyed actor, also called an actor by identity or a virtual actor. The cluster has one instance
+ * for each class and key. The first call activates it and passes the key to its constructor. It is deactivated after its
+ * `idleTimeout`, and a later call activates it again.
  *
  * @param key any string of up to 1,024 characters
  * @throws SKEIN_FUNCTION_UNREGISTERED for a class that is not declared as an actor, SKEIN_ACTOR_KEY

@@ -3,16 +3,27 @@ import { getFloat16, setFloat16 } from "@petamoriken/float16";
 import { SkeinError } from "@skein/kernel";
 
 export const elements = {
+	/** 16-bit floats, held as raw bits. */
 	f16: Uint16Array,
+	/** 32-bit floats. */
 	f32: Float32Array,
+	/** 64-bit floats. */
 	f64: Float64Array,
+	/** Signed 8-bit integers. */
 	i8: Int8Array,
+	/** Unsigned 8-bit integers. */
 	u8: Uint8Array,
+	/** Signed 16-bit integers. */
 	i16: Int16Array,
+	/** Unsigned 16-bit integers. */
 	u16: Uint16Array,
+	/** Signed 32-bit integers. */
 	i32: Int32Array,
+	/** Unsigned 32-bit integers. */
 	u32: Uint32Array,
+	/** Signed 64-bit integers, as bigints. */
 	i64: BigInt64Array,
+	/** Unsigned 64-bit integers, as bigints. */
 	u64: BigUint64Array,
 } as const;
 

@@ -31,7 +31,7 @@ import type { RunTimer } from "./run-timer.js";
 import type { TaskPrograms } from "./task-programs.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
 
-/** What `currentTask()` returns. */
+/** The context of a running task. `currentTask()` returns it. */
 export interface CurrentTask {
 	/** The id of the task. The handle of the call has the same one. */
 	readonly id: string;
@@ -52,8 +52,9 @@ export interface CurrentTask {
 	/** Indexes of the GPUs that the task holds; empty when it asked for none. */
 	readonly gpus: readonly number[];
 	/**
-	 * Tells the caller how far the task is. The report may be any value of at most 4 KiB, and is read from the handle's
-	 * `progress`. This never waits. If nobody takes the reports, the oldest ones are dropped.
+	 * Reports progress to the caller, who reads it from `handle.progress`. The report may be any sendable value of at
+	 * most 4 KiB. This never waits, and reports that nobody reads may be dropped.
+	 *
 	 * @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT
 	 */
 	report(progress: unknown): void;

@@ -3,14 +3,19 @@ import { SkeinError } from "@skein/kernel";
 import { findOwningValues, type LocalDefinition, type LocalValues, threadValues } from "./local-values.js";
 import { currentTaskStore } from "./running-task.js";
 
+/** A resource of which each thread has its own instance. `threadLocal` declares one. */
 export interface ThreadLocal<T> extends AsyncDisposable {
 	/**
-	 * Returns the value of this thread, and makes it at the first call. If that fails, all who wait get the error, and the next
-	 * call tries again.
+	 * Returns this thread's value, and creates it at the first call. If that fails, all waiting calls reject, and the
+	 * next call retries.
+	 *
 	 * @throws SKEIN_RUNTIME_CLOSED if the thread is ending
 	 */
 	get(): Promise<T>;
-	/** Disposes of the value of this thread now, if there is one. The next `get()` makes another. Rejects with the error of `dispose`. */
+	/**
+	 * Disposes of this thread's value, if there is one. The next `get()` creates another. Rejects with the error of
+	 * `dispose`.
+	 */
 	close(): Promise<void>;
 }
 

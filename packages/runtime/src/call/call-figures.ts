@@ -3,12 +3,13 @@ import type { RegisteredFunction } from "@skein/registry";
 import { CallHistory, type CallTimes } from "./call-history.js";
 import type { EndedAs } from "./ended-call.js";
 
-/** Calls of one function, by how they ended. */
+/** The call statistics of one function. `ok`, `threw`, `cancelled` and `lost` count its calls by outcome. */
 export interface FunctionFigures extends Readonly<Record<EndedAs, number>> {
+	/** The id of the function. */
 	readonly function: string;
-	/** The number of calls without an outcome. */
+	/** The number of calls in flight. */
 	readonly open: number;
-	/** How long a node had the calls. Only the busiest functions have it. */
+	/** A histogram of how long the calls were on their nodes. Only the busiest functions have one. */
 	readonly ran?: Durations;
 }
 
@@ -88,13 +89,15 @@ export class CallFigures {
 
 const sum = ({ open, ok, threw, cancelled, lost }: FunctionFigures): number => open + ok + threw + cancelled + lost;
 
-/** The durations that were counted, in seconds. */
+/** A histogram of durations, in seconds. */
 export interface Durations {
-	/** The upper ends of the classes. Durations above the last one are only part of `count`. */
+	/** The upper bound of each bucket. Durations above the last one appear only in `count` and `sum`. */
 	readonly upTo: readonly number[];
-	/** The number of durations in each class. */
+	/** The number of durations in each bucket. */
 	readonly counts: readonly number[];
+	/** The total number of durations. */
 	readonly count: number;
+	/** The sum of all durations, in seconds. */
 	readonly sum: number;
 }
 

@@ -7,12 +7,17 @@ import type { EndedAs } from "./ended-call.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { RelayCall, taskIdOf } from "./relay-call.js";
 
+/** A call in flight, as `Runtime.tasks()` lists it. */
 export interface TaskView {
+	/** The id of the task. */
 	readonly id: string;
+	/** The id of its function. */
 	readonly function: string;
+	/** `pending` while it waits for a node, and `running` once a node has it. */
 	readonly status: "pending" | "running";
-	/** Absent while the call waits for a node. */
+	/** The name of its node. Absent while it is pending. */
 	readonly node?: string;
+	/** The number of the attempt, starting at 0. */
 	readonly attempt: number;
 	/** The milliseconds since the call was spawned. */
 	readonly age: number;
@@ -20,14 +25,15 @@ export interface TaskView {
 	readonly waited: number;
 	/** The bytes of the arguments, and of what the runtime sends with them. */
 	readonly sent: number;
-	/** What the task reported last: a number as it is, anything else as text of at most 200 characters. */
+	/** The task's latest report: a number as it is, anything else as a string of at most 200 characters. */
 	readonly progress?: number | string;
 }
 
 /** A call that has ended. */
 export interface EndedTask extends Omit<TaskView, "status"> {
+	/** The outcome of the call. */
 	readonly status: EndedAs;
-	/** The milliseconds for which the node had the call, including the way there and back. */
+	/** The milliseconds for which the node had the call, including the round trip. */
 	readonly ran: number;
 	/** The bytes of the result. */
 	readonly received: number;
@@ -35,13 +41,15 @@ export interface EndedTask extends Omit<TaskView, "status"> {
 	readonly error?: string;
 }
 
+/** A snapshot of a runtime's calls. `Runtime.tasks()` returns it. */
 export interface TaskList {
+	/** The number of calls that a node has. */
 	readonly running: number;
 	/** The number of calls that wait for a node. */
 	readonly pending: number;
 	/** How many of the runtime's own calls have had an outcome since it started. */
 	readonly finished: number;
-	/** The oldest calls, in order. */
+	/** The calls in flight, oldest first. */
 	readonly tasks: readonly TaskView[];
 	/**
 	 * The calls that ended last, newest first. There are some hundreds at most. If very many calls end, the list has
@@ -50,13 +58,15 @@ export interface TaskList {
 	readonly ended: readonly EndedTask[];
 }
 
-/** Selects tasks. The filter does not change the numbers of running and waiting tasks. */
+/** Selects the tasks that `Runtime.tasks()` lists. It does not affect the totals. */
 export interface TaskFilter {
-	/** A part of the id of the function. */
+	/** A substring of the function's id. */
 	readonly function?: string;
+	/** The name of the node. */
 	readonly node?: string;
+	/** The status of a call in flight, or the outcome of one that has ended. */
 	readonly status?: TaskView["status"] | EndedAs;
-	/** The highest number of tasks without an outcome, and of tasks with one. Default 100. */
+	/** The maximum length of each of the two lists. Default: 100. */
 	readonly most?: number;
 }
 
@@ -151,13 +161,17 @@ export const isRunning = ({ isUnplaced, node }: OutgoingCall): boolean => !isUnp
 const statusOf = (call: OutgoingCall): TaskView["status"] => (isRunning(call) ? "running" : "pending");
 const nodeOf = (call: OutgoingCall): string | undefined => (isRunning(call) ? call.node : undefined);
 
+/** Why a task runs on its node, or why it is pending. `Runtime.explainTask()` returns it. */
 export interface TaskExplanation extends Explanation {
 	/** The id of the task. */
 	readonly task: string;
+	/** The id of its function. */
 	readonly function: string;
+	/** `pending` while it waits for a node, and `running` once a node has it. */
 	readonly status: "pending" | "running";
-	/** Absent while the task waits for a node. */
+	/** The name of its node. Absent while it is pending. */
 	readonly node?: string;
+	/** The number of the attempt, starting at 0. */
 	readonly attempt: number;
 }
 

@@ -33,6 +33,7 @@ import { decodeFailure } from "./pending-calls.js";
 import { TellingInboxes } from "./telling-inboxes.js";
 import { unawaitedFailures } from "./unawaited-failures.js";
 
+/** The status of a call: `pending` until a node has it, then `running`, and finally its `Outcome`. */
 export type TaskStatus = "pending" | "running" | "ok" | "threw" | "cancelled" | "lost";
 
 export class SpawnedCall extends OutgoingCall {

@@ -12,34 +12,74 @@ import { SpawnedCall, type TaskStatus } from "./spawned-call.js";
 
 export type { TaskStatus } from "./spawned-call.js";
 
+/** How a call ended. `handle.outcome()` resolves with it instead of rejecting. */
 export type Outcome<T> =
-	| { readonly status: "ok"; readonly value: T }
-	| { readonly status: "threw"; readonly error: unknown }
-	| { readonly status: "cancelled" }
-	| { readonly status: "lost"; readonly mayHaveRun: boolean };
+	| { 
+	/** The function returned. */
+	readonly status: "ok"; 
+	/** Its result. */
+	readonly value: T }
+	| { 
+	/** The function threw, or the call could not be placed or sent. */
+	readonly status: "threw"; 
+	/** The function's own error, or a `SkeinError`. */
+	readonly error: unknown }
+	| { 
+	/** The call was aborted, it passed its deadline, or the runtime was shut down. */
+	readonly status: "cancelled" }
+	| { 
+	/** The task's thread or node ended. */
+	readonly status: "lost"; 
+	/** False only if the task certainly never started. */
+	readonly mayHaveRun: boolean };
 
-/** Aborts a task. It does not keep the task's result in memory. */
+/** Aborts a task without retaining its result in memory. `handle.abortHandle()` returns it. */
 export interface AbortHandle {
+	/** The id of the task. */
 	readonly id: string;
+	/** Asks the task to stop, like `JoinHandle.abort`. */
 	abort(reason?: unknown): void;
+	/** Whether the task has ended. */
 	isFinished(): boolean;
 }
 
+/**
+ * The handle of a spawned call. Await it for the result, or use it to abort, inspect and follow the task. Dropping a
+ * handle does not stop the task.
+ *
+ * It settles exactly once. It rejects with the function's own error, with a `SkeinError` if the call could not be
+ * placed, or with a `JoinError`: SKEIN_TASK_CANCELLED after an abort, SKEIN_TASK_DEADLINE after a timeout, and
+ * SKEIN_TASK_LOST if the thread or node ended.
+ *
+ * @example
+ * ```ts
+ * import { currentTask, distributed, spawnFn } from "skein";
+ * import { sleep } from "skein/sync";
+ *
+ * export const slow = distributed(() => sleep("1h", { signal: currentTask().signal }));
+ *
+ * const handle = spawnFn(slow);
+ * handle.abort();
+ * console.log((await handle.outcome()).status); // prints cancelled
+ * ```
+ */
 export interface JoinHandle<T> extends PromiseLike<T>, AsyncDisposable {
+	/** The id of the task, which `currentTask().id` has, too. */
 	readonly id: string;
-	/** Known once the task is placed. */
+	/** The name of the task's node. Undefined until the task is placed. */
 	readonly node: string | undefined;
 	/**
 	 * `pending` until a node has the task. Then `running`, even if it still waits for a thread there. At the end, how
 	 * the task ended.
 	 */
 	readonly status: TaskStatus;
+	/** Handles a rejection, as with a promise. */
 	readonly catch: Promise<T>["catch"];
+	/** Runs a callback when the handle settles, as with a promise. */
 	finally(onFinally?: (() => void) | null): Promise<T>;
 	/**
-	 * The reports of the task (`currentTask().report(…)`), in order. They end when the task ends, whatever its outcome.
-	 * They can be read once. If nobody reads them, some hundred are kept, and of those that are still at the task, the
-	 * last ones.
+	 * The task's reports (`currentTask().report(…)`), in order. They can be read once, and end with the task. If nobody
+	 * reads them, the first 256 and the last 64 are retained.
 	 */
 	readonly progress: AsyncIterableIterator<unknown>;
 	/**
@@ -49,18 +89,20 @@ export interface JoinHandle<T> extends PromiseLike<T>, AsyncDisposable {
 	 * @throws SKEIN_TASK_LOGS if the task was spawned without `place().withLogs()`
 	 */
 	readonly logs: AsyncIterableIterator<LogEntry>;
-	/** Never rejects. */
+	/** Resolves with how the call ended. It never rejects. */
 	outcome(): Promise<Outcome<T>>;
 	/**
 	 * Asks the task to stop: its signal fires. A task that has not started never runs. Idempotent. It does nothing
 	 * after the task has ended.
 	 */
 	abort(reason?: unknown): void;
+	/** Returns a handle that can only abort the task. */
 	abortHandle(): AbortHandle;
+	/** Whether the call has an outcome. */
 	isFinished(): boolean;
 	/**
-	 * Ends the thread that runs the task, on whatever node, for a loop that ignores its signal. Other tasks in that
-	 * thread are lost.
+	 * Terminates the thread that runs the task, on any node. Use it for a loop that ignores its signal. Other tasks in
+	 * that thread are lost.
 	 */
 	kill(): void;
 	/**

@@ -137,6 +137,7 @@ export const ownTable = {
 		default: false,
 		flag: ["insecure", "allow unauthenticated addresses that other machines can reach"],
 	}),
+	/** How this node finds other nodes. */
 	discovery: {
 		/** Seed addresses: nodes that this node stays connected to. The address of a NATS server stands for all nodes on it. */
 		static: refined(
@@ -202,6 +203,7 @@ export const ownTable = {
 	 * Arguments can contain secrets, so the default is false.
 	 */
 	showArguments: yesNo(),
+	/** How this node appears to the scheduler, and which calls it admits. */
 	node: {
 		/** The node's name. Default: host name, process id and random characters. */
 		name: notEmpty(text({ flag: ["name", "name of the node; default: host name, process id and random characters"] })),
@@ -229,6 +231,7 @@ export const ownTable = {
 		 */
 		stopGrace: duration({ default: "10s" }),
 	},
+	/** The worker threads of this node. */
 	pool: {
 		/**
 		 * The number of worker threads, which run functions and actors. With 0, this node only makes calls. Default: the same
@@ -269,6 +272,7 @@ export const ownTable = {
 	 * the resources of `node`, but the GPUs are divided among them. Default 0.
 	 */
 	localNodes: whole({ default: 0 }),
+	/** Limits and timeouts of links, streams and pending calls. */
 	limits: {
 		/** The maximum frame size, in bytes or as a string such as `"64Mi"`. Default 2 GiB. */
 		maxFrame: bytes({ default: defaultLinkLimits.maxFrame, least: 64 * 1024, most: LARGEST }),

@@ -4,7 +4,13 @@ import type { clusterTable, logTable, ownTable } from "./own-settings.js";
 
 type WrittenSplit = NonNullable<Written<typeof clusterTable>["split"]>;
 
+/**
+ * The configuration of a runtime: transport, discovery, worker threads, limits and capabilities. Every key is optional.
+ * By default, a runtime runs calls on its own worker threads and does not listen. docs/SETTINGS.md lists all settings
+ * with their environment variables.
+ */
 export interface SkeinConfig extends Written<typeof ownTable>, CapabilityConfig {
+	/** The name of the cluster, and its split-brain resolution. */
 	readonly cluster?: Written<typeof clusterTable> & {
 		readonly split?: { readonly strategy: NonNullable<WrittenSplit["strategy"]> };
 	};
@@ -17,5 +23,8 @@ export interface SkeinConfig extends Written<typeof ownTable>, CapabilityConfig 
 	readonly logs?: "text" | "json" | Written<typeof logTable>;
 }
 
-/** Gives a configuration its type, and returns it unchanged. */
+/**
+ * Returns a configuration unchanged, so that an editor can check and complete it.
+ * @example export default defineConfig({ transport: "tcp://127.0.0.1:7420", pool: { threads: 4 } });
+ */
 export const defineConfig = (config: SkeinConfig): SkeinConfig => config;

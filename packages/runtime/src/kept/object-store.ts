@@ -50,10 +50,9 @@ export async function openObjectStore(): Promise<ObjectStore> {
 }
 
 /**
- * The type of shared values, which stay in the memory of nodes.
- * A value in the memory of a node: one that was shared, or the result of a call that was kept. It can be passed as an
- * argument where the function declares the value itself, also before it is ready. Each node fetches it once, and the
- * function gets the value.
+ * A reference to a value in the memory of a node, from `share()` or `handle.keep()`. Pass it as an argument where the
+ * function declares a `T`, even before it is ready. Each node fetches the value once, and the function gets the value
+ * itself.
  */
 export interface Shared<T> extends ValueOfKind<"skein.object">, StandIn<T>, AsyncDisposable {
 	/** The memory that the value takes on each node, in bytes. 0 until the value is ready. */
@@ -64,9 +63,9 @@ export interface Shared<T> extends ValueOfKind<"skein.object">, StandIn<T>, Asyn
 	 */
 	value(): Promise<T>;
 	/**
-	 * Frees its memory on all nodes. That happens by itself when nothing refers to this any more. Functions that are using the value keep it until they have finished. Whoever reads
-	 * it later gets SKEIN_OBJECT_GONE. If the value is the result of a call that has not ended, the call is aborted.
-	 * Idempotent.
+	 * Frees the value on all nodes, which also happens when this reference is garbage collected. Running functions keep
+	 * the value until they finish, and later reads fail with SKEIN_OBJECT_GONE. If the value is the result of an
+	 * unfinished call, that call is aborted. Idempotent.
 	 */
 	free(): Promise<void>;
 }

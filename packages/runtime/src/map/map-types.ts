@@ -9,6 +9,7 @@ export type MapInput<T> = (Iterable<T> | AsyncIterable<T>) & object;
 /** A function that `spawnMap` can call with items of type `T`. Shared values among them arrive as their contents. */
 export type Mappable<T, R> = ((item: NoInfer<Arrived<T>>) => R) & GivesValue<R>;
 
+/** The options of `spawnMap`: concurrency, chunk size, order and progress. */
 export interface MapOptions {
 	/**
 	 * The most items that are in flight at once. Default: enough to keep all threads busy, and up to 1,024 items that are
@@ -30,10 +31,38 @@ export interface MapOptions {
 }
 
 /** How one item of a map has ended. `index` is its position in the input, from 0. */
-export type MapOutcome<T, R> = { readonly index: number; readonly item: T } & (
-	| { readonly status: "ok"; readonly value: R; readonly error?: undefined }
-	| { readonly status: "threw" | "cancelled"; readonly value?: undefined; readonly error: unknown }
-	| { readonly status: "lost"; readonly value?: undefined; readonly error: unknown; readonly mayHaveRun: boolean }
+export type MapOutcome<T, R> = {
+	/** The position of the item in the input, from 0. */
+	readonly index: number;
+	/** The item itself. */
+	readonly item: T;
+} & (
+	| {
+			/** The function returned. */
+			readonly status: "ok";
+			/** Its result. */
+			readonly value: R;
+			/** Absent. */
+			readonly error?: undefined;
+	  }
+	| {
+			/** The function threw, or the item was aborted or passed its deadline. */
+			readonly status: "threw" | "cancelled";
+			/** Absent. */
+			readonly value?: undefined;
+			/** The function's own error, or a `SkeinError`. */
+			readonly error: unknown;
+	  }
+	| {
+			/** The item's thread or node ended. */
+			readonly status: "lost";
+			/** Absent. */
+			readonly value?: undefined;
+			/** A `JoinError` with the code SKEIN_TASK_LOST. */
+			readonly error: unknown;
+			/** False only if the item certainly never started. */
+			readonly mayHaveRun: boolean;
+	  }
 );
 
 /**
@@ -46,7 +75,9 @@ export type MapOutcome<T, R> = { readonly index: number; readonly item: T } & (
 export interface MapHandle<T, R> extends PromiseLike<R[]>, AsyncIterable<R>, AbortHandle, AsyncDisposable {
 	/** `ok` when every item has an outcome, even if `outcomes()` has delivered errors. */
 	readonly status: Extract<TaskStatus, "running" | "ok" | "threw" | "cancelled">;
+	/** Reads the results as an array and handles a rejection, as with a promise. */
 	readonly catch: Promise<R[]>["catch"];
+	/** Reads the results as an array and runs a callback when the map settles, as with a promise. */
 	finally(onFinally?: (() => void) | null): Promise<R[]>;
 	/**
 	 * The outcome of each item. The map goes on after errors. The loop throws only if items are left without an outcome:

@@ -58,8 +58,8 @@ export function addScore(score: NodeScore): void {
 export const addedScores = (): readonly NodeScore[] => [...table.values()];
 
 /**
- * For calls that last as long as somebody holds something.
- * Returns a placer with the same options whose calls do not keep the process alive. They end when the process ends.
+ * Returns a placer with the same options whose calls do not keep the process alive, like an unreferenced timer. They
+ * end with the process.
  */
 export const inBackground = (placer: Placer): Placer => withOptions(placer, { background: true });
 

@@ -103,8 +103,10 @@ const saidOf = new WeakMap<object, PlanOverrides>();
 export const wordsOf = (placer: Placer): PlacerWords => saidOf.get(placer)!;
 
 /**
- * Options of one call, besides those of its function and the configuration. Anything that is not in the cluster's
- * schema does not compile, and the method throws SKEIN_SCHEDULER_INVALID.
+ * An immutable builder for the options of a call. `place()` returns one, and each `with…` method returns a new one. Its
+ * options override those of the function and the configuration.
+ *
+ * With a cluster schema, anything that the schema lacks is a compile error, and throws SKEIN_SCHEDULER_INVALID.
  */
 export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVerbs {
 	/**
@@ -120,8 +122,7 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 	 */
 	withAffinity(affinity: AffinityOf<S>): Placer<S>;
 	/**
-	 * Tolerations, or text such as `"dedicated=ml:NoSchedule"`. They are added to those of the function and the
-	 * configuration.
+	 * Adds tolerations, or strings such as `"dedicated=ml:NoSchedule"`, to those of the function and the configuration.
 	 */
 	withTolerations(tolerations: readonly (TolerationOf<S> | TolerationTextOf<S>)[]): Placer<S>;
 	/** The resources that the call holds on its node while it runs. */
@@ -130,6 +131,10 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 	onGpuNodes(gpu?: GpuRequestOf<S>): Placer<S>;
 	/** The same as `withNodeSelector({ zone })`. */
 	inZone(zone: ZoneOf<S>): Placer<S>;
+	/**
+	 * Limits the time from the spawn to the result, including time in queues. Then the call fails with
+	 * SKEIN_TASK_DEADLINE and the task is aborted.
+	 */
 	withTimeout(timeout: Duration): Placer<S>;
 	/**
 	 * Limits the time from the start of the task to its result. Time in a queue does not count. When it has passed, the call
@@ -138,12 +143,16 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 	withRunTimeout(timeout: Duration): Placer<S>;
 	/** The signal aborts the call: before it is sent, while it waits, or while it runs. */
 	withSignal(signal: AbortSignal): Placer<S>;
-	/** Needs an idempotent function. */
+	/** How often the call is retried after its node or thread was lost. Needs an idempotent function. */
 	withRetries(retries: number): Placer<S>;
 	/** A whole number. Among the calls that wait for a node here, those with a higher number are placed first. Default 0. */
 	withPriority(priority: number): Placer<S>;
-	/** The running call may be stopped for a call of higher priority. It is then made again. Needs an idempotent function. */
+	/** Lets a call of higher priority preempt this one, which is then retried. Needs an idempotent function. */
 	preemptible(): Placer<S>;
+	/**
+	 * How to rank the nodes that fit: the emptiest (`spread`), the fullest (`pack`), the most evenly used (`balanced`,
+	 * the default), or the one with the call's data (`locality`).
+	 */
 	spread(strategy: Strategy): Placer<S>;
 	/** Labels of the call itself. The selectors of other calls see them. */
 	withLabels(labels: Labels): Placer<S>;
@@ -173,10 +182,12 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 	 * placed yet, or one inside a task. Await such a handle first.
 	 */
 	near(handle: Pick<JoinHandle<unknown>, "node">): Placer<S>;
+	/** Like the function `spawnFn`, with this placer's options. */
 	spawnFn<A extends unknown[], R>(
 		fn: Spawnable<A, R> & GivesValue<R>,
 		...args: NoInfer<ArgumentsOf<A>>
 	): JoinHandle<Arrived<Awaited<R>>>;
+	/** Like the function `spawnStream`, with this placer's options. */
 	spawnStream<A extends unknown[], T, R>(
 		fn: Streamable<A, T, R>,
 		...args: NoInfer<ArgumentsOf<A>>
@@ -184,9 +195,9 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 	/** Like the function `spawnMap`. The options of this placer apply to each item, and its signal aborts the map. */
 	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Arrived<Awaited<R>>>;
 	/**
-	 * Spawns several calls that start either together or not at all, each with the options of this placer. No node runs
-	 * one of them before there is room for all. They wait together, and if one is aborted before they start, the others
-	 * end, too. Default strategy `"PACK"`.
+	 * Gang scheduling: spawns several calls with this placer's options, which start only when there is capacity for all.
+	 * If one is aborted before they start, the others end, too. The default strategy is `"PACK"`.
+	 *
 	 * @example place().onGpuNodes(1).spawnGroup([[train, 0], [train, 1]], "STRICT_SPREAD")
 	 */
 	spawnGroup<const M extends readonly GroupMember[]>(members: M & MembersOf<M>, strategy?: GroupStrategy): HandlesOf<M>;

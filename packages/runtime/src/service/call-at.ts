@@ -6,10 +6,11 @@ import { type AddressedSpawns, findSpawns } from "../place/placer.js";
 import { currentSpawner } from "../spawn.js";
 
 /**
- * The calls go to that node, whatever its taints and its load, and fail if the node is not there. With a key they run
- * on one thread of the node, in their order. If that thread ends, all of them are lost, and none is ever made again.
+ * Returns spawn functions that are pinned to one node, regardless of its taints and load. The calls fail if the node is
+ * absent. With a key, they run in order on one thread; if that thread ends, all are lost and none is retried. Reuse the
+ * result for further calls.
+ *
  * With `pool.recycle`, the thread of a key may be replaced whenever no call with that key is in flight.
- * Keep the result of `callAt` for the next call, because by then it knows the address.
  *
  * @param options with `background`, the process may end while the call runs, so that a held object does not keep a
  * program alive

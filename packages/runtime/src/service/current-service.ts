@@ -16,7 +16,7 @@ interface Served {
 export const findServed = (): Served | undefined => findCurrentTask()?.owner as Served | undefined;
 
 /**
- * Inside a function of a service that runs on the main loop, this returns the service as it was started on the node.
+ * Returns the service whose function is running. For services on the main thread.
  * @throws SKEIN_TASK_NONE elsewhere
  */
 export function currentService<S extends ServiceOf<never>>(): S {
@@ -26,18 +26,16 @@ export function currentService<S extends ServiceOf<never>>(): S {
 }
 
 /**
- * The resources that a call to a service holds on its node.
- * Inside a function of a service: `cpu` in cores, `memory` in bytes, and everything else that the caller asked for.
- * Empty elsewhere.
+ * Returns the resources that the current call to a service holds: `cpu` in cores, `memory` in bytes, and custom ones.
+ * Empty outside a service.
  */
 export const currentAmounts = (): ResourceAmounts => findCurrentTask()?.amounts ?? {};
 
 const ANYBODY: CallerAccess = { checkCall() {}, checkPart() {}, mayUsePart: () => true };
 
 /**
- * Who asks a service for something, as far as the rules of the node go.
- * Inside a function of a service that runs on the main loop. A service that runs a function for its caller, by the
- * function's id, must ask this first, because the call that the service makes is the node's own.
+ * Returns the access rights of the caller of a service on the main thread. A service that runs a function on its
+ * caller's behalf must check them first, because its own calls have the node's rights.
  *
  * @example currentCaller().checkCall(job.work);
  */

@@ -6,7 +6,7 @@ import type { CapabilitySettings } from "@skein/settings";
 export interface ServiceOf<R> {
 	/** The name, which must be unique on a node. */
 	readonly name: string;
-	/** The ids of the functions that this service answers. */
+	/** The ids of the functions that this service handles. */
 	readonly functions: readonly string[];
 	/**
 	 * `"main"` is the node's own event loop, which must not be blocked. `"thread"` is a thread for this service, which
@@ -57,12 +57,13 @@ export interface LogSettings {
 export interface ServiceSettings extends CapabilitySettings {
 	/** How the node's threads write what tasks log. */
 	readonly logs?: "text" | "json" | undefined;
+	/** The level, file and rotation of the node's log. */
 	readonly log?: LogSettings | undefined;
 	/** Whether the node may have links to other machines. */
 	readonly leavesMachine?: boolean;
 }
 
-/** A service that is loaded and started on a node with the first call to it, and costs nothing before. */
+/** A service for `defineService`. A node loads and starts it at its first call, and it costs nothing before. */
 export interface LazyService extends Pick<ServiceOf<never>, "name" | "functions" | "module" | "hasParts"> {
 	/** Whether a node with these settings has the service. Default: every node has it. */
 	readonly isOffered?: (settings: ServiceSettings) => boolean;
@@ -75,6 +76,7 @@ export interface LazyService extends Pick<ServiceOf<never>, "name" | "functions"
 	readonly startsLater?: (settings: ServiceSettings, start: () => void) => () => void;
 	/** Whether lists of tasks leave out the calls of the service. Default false. */
 	readonly isUnlisted?: boolean;
+	/** Imports and creates the service. It gets the node's settings. */
 	readonly load: (settings: ServiceSettings) => Promise<ServiceOf<never>>;
 }
 

@@ -14,10 +14,13 @@ import type { StreamedCall } from "./streamed-call.js";
  * `finally` blocks.
  */
 export interface StreamHandle<T, R = unknown> extends AsyncIterableIterator<T, R, undefined>, AsyncDisposable {
+	/** The id of the task. */
 	readonly id: string;
-	/** Known once the task is placed. */
+	/** The name of the task's node. Undefined until the task is placed. */
 	readonly node: string | undefined;
+	/** The status of the task, as with a `JoinHandle`. */
 	readonly status: TaskStatus;
+	/** Returns this handle, which is its own iterator. */
 	[Symbol.asyncIterator](): StreamHandle<T, R>;
 	/** Aborts the task and waits until it has stopped. Values that were not read are lost. */
 	return(value?: R): Promise<IteratorResult<T, R>>;
@@ -34,11 +37,13 @@ export interface StreamHandle<T, R = unknown> extends AsyncIterableIterator<T, R
 	 * still be read, and then comes a `JoinError`.
 	 */
 	abort(reason?: unknown): void;
+	/** Returns a handle that can only abort the task. */
 	abortHandle(): AbortHandle;
 	/** Whether the task has ended. There may still be values to read. */
 	isFinished(): boolean;
 	/** Ends the thread that runs the task, for a loop that ignores its signal. Other tasks in that thread are lost. */
 	kill(): void;
+	/** Says why the task runs on its node, or why it waits. */
 	explain(): Explanation;
 	/** Like `return`. */
 	[Symbol.asyncDispose](): Promise<void>;

@@ -22,6 +22,8 @@ export interface World {
 	/**
 	 * Creates a fake external service, such as a bank or a database, and returns its client for your program. Responses
 	 * may be delayed.
+	 *
+	 * @typeParam S the methods of the service
 	 */
 	service<S extends ServiceMethods>(name: string, methods: S): ServiceClient<S>;
 	/**

@@ -14,7 +14,12 @@ type Branches = Readonly<Record<string, Work<unknown>>>;
 type Given<W> = W extends Work<infer T> ? Exclude<Awaited<T>, typeof noMatch> : never;
 /** The branch of `select` that won, and its result. */
 export type Selected<B extends Branches> = {
-	[K in keyof B]: { readonly branch: K; readonly value: Given<B[K]> };
+	[K in keyof B]: {
+		/** The name of the branch that won. */
+		readonly branch: K;
+		/** Its result. */
+		readonly value: Given<B[K]>;
+	};
 }[keyof B];
 
 /** The options of `select`. */
