@@ -39,6 +39,7 @@ export const testProjects = [
 	under("bundlers"),
 	under("chaos"),
 	under("compiler"),
+	under("docs"),
 	under("hosts"),
 	under("peers"),
 	under("simulation"),

@@ -1,0 +1,101 @@
+// @ts-check
+/**
+ * The table of contents of the docs site, from which its menus and `llms.txt` are made. Every page of `docs/` must be here.
+ *
+ * @typedef {[file: string, title: string, summary: string]} Page
+ * @typedef {{ title: string, pages: Page[], groups?: Part[] }} Part
+ */
+
+/** @type {Part[]} */
+export const navigation = [
+	{
+		title: "Getting started",
+		pages: [
+			["README.md", "Overview", "what Skein is, how to install it, and a first program"],
+			["docs/FIRST-HOUR.md", "First hour", "a function, three processes, an actor, a workflow and the dashboard"],
+			["docs/CHOOSING.md", "Which part do I need?", "each capability, compared with piscina, BullMQ, Temporal and Ray"],
+		],
+	},
+	{
+		title: "Guides",
+		pages: [
+			["docs/FUNCTIONS.md", "Parallel functions", "declaring and calling functions, streams and builds"],
+			["docs/MAP.md", "Maps over many items", "running a function for each item, with backpressure and progress"],
+			["docs/ACTORS.md", "Actors", "stateful objects, supervision, persisted state and reminders"],
+			["docs/DURABLE.md", "Workflows", "durable calls, steps, signals and schedules"],
+			["docs/TESTING.md", "Testing", "test runners, simulated clusters and fault exploration"],
+			["docs/DEBUGGING.md", "Debugging", "watch mode, breakpoints and CPU profiles"],
+		],
+		groups: [
+			{
+				title: "Operations",
+				pages: [
+					["docs/CONFIGURATION.md", "Configuration", "files, environment variables and addresses"],
+					["docs/DEPLOYMENT.md", "Deployment", "systemd, containers and Kubernetes"],
+					["docs/CONTROL.md", "Commands and dashboard", "inspecting and controlling a running cluster"],
+					["docs/ALERTS.md", "Alerts", "rules for Prometheus"],
+					["docs/NATS.md", "NATS", "connecting nodes through a NATS server"],
+					["docs/UPGRADING.md", "Upgrading", "the steps from one release to the next"],
+				],
+			},
+			{
+				title: "Further capabilities",
+				pages: [
+					["docs/OBJECTS.md", "Shared objects", "values that each node fetches once"],
+					["docs/TOKIO.md", "Tasks, timers and locks", "tokio's primitives in TypeScript"],
+					["docs/GATEWAY.md", "Gateway", "calls over HTTP, gRPC and MCP"],
+					["docs/FILES.md", "Files", "reading, writing and mounting remote files"],
+					["docs/PROCESSES.md", "Processes", "running programs on nodes"],
+					["docs/CHANNELS.md", "Channels", "typed messages in shared memory and over sockets"],
+					["docs/ARITHMETIC.md", "Arithmetic and GPUs", "computing on the messages of channels"],
+					["docs/MESH.md", "Mesh", "map-reduce without a coordinator"],
+					["docs/CAPABILITIES.md", "Extending Skein", "custom services, stores, sources and transports"],
+				],
+			},
+		],
+	},
+	{
+		title: "Concepts and guarantees",
+		pages: [
+			["docs/SEMANTICS.md", "What a call promises", "delivery, outcomes, aborts and deadlines"],
+			["docs/VALUES.md", "Values", "what functions can take and return"],
+			["docs/RUNNING.md", "Which code runs where", "entry files, worker threads and nodes"],
+			["docs/IMPORTS.md", "Imports", "how modules are resolved"],
+			["docs/PLACEMENT.md", "Placement", "how the scheduler chooses a node"],
+			["docs/CLUSTER.md", "Cluster", "discovery, failure detection and network partitions"],
+			["docs/CONTRACTS.md", "Contracts", "types between nodes, and compatible changes"],
+			["docs/SECURITY.md", "Security", "authentication, encryption and access rules"],
+			["docs/COMPATIBILITY.md", "Compatibility", "which releases and stored formats work together"],
+			["docs/PATCHES.md", "Patches to Node.js", "what Skein changes in Node.js, and which internals it uses"],
+		],
+	},
+	{
+		title: "Reference",
+		pages: [
+			["api/index.html", "API", "every export of every entry"],
+			["docs/SETTINGS.md", "Settings", "every setting with its default"],
+			["docs/LIMITS.md", "Limits", "sizes, counts and timeouts"],
+			["docs/ERRORS.md", "Errors", "every error code, and what to do about it"],
+			["docs/DIAGNOSTICS.md", "Diagnostics", "what the build reports"],
+			["docs/BENCHMARKS.md", "Benchmarks", "measurements and their method"],
+			["docs/PROTOCOL.md", "Wire protocol", "what nodes send each other"],
+			["docs/RING.md", "Ring buffer layout", "the shared memory of channels, for other languages"],
+		],
+		groups: [
+			{
+				title: "The project",
+				pages: [
+					["ARCHITECTURE.md", "Architecture", "the path of a call through the code"],
+					["CONTRIBUTING.md", "Contributing", "how to build, test and change Skein"],
+					["SECURITY.md", "Security policy", "how to report a vulnerability"],
+				],
+			},
+		],
+	},
+];
+
+/** Returns the pages of a part, including those of its groups. @param {Part} part @returns {Page[]} */
+export const pagesOf = ({ pages, groups = [] }) => [...pages, ...groups.flatMap(pagesOf)];
+
+/** Returns the path that a file of the repository has in the site. The README is the start page. @param {string} file */
+export const pathInSite = (file) => (file === "README.md" ? "index.md" : file);
