@@ -18,6 +18,10 @@ const EXEMPT = [
 	"skein.SkeinConfig.cluster.__type.split",
 	"skein.SkeinConfig.cluster.__type.split.__type.strategy",
 	"skein/testing.TestClusterOptions.split.__type.strategy",
+	// Only bundlers use the members of a plugin. The compiler copies their type without its comments.
+	...["esbuild", "rolldown", "rollup", "vite"].map((bundler) => `skein/${bundler}.skein.__type.__type.name`),
+	...["rspack", "webpack"].map((bundler) => `skein/${bundler}.skein.__type.__type.apply`),
+	"skein/esbuild.skein.__type.__type.setup",
 ];
 
 /**

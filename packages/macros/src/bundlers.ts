@@ -11,20 +11,9 @@ import { macroPlugin } from "./bundler/macro-plugin.js";
 export type { BundlerOptions } from "./bundler/bundler-macro.js";
 
 type Maker<Plugin> = (options?: BundlerOptions) => Plugin;
-type RollupPlugin = {
-	/** The name under which the bundler reports the plugin. */
-	name: string;
-};
-type EsbuildPlugin = {
-	/** The name under which esbuild reports the plugin. */
-	name: string;
-	/** Called by esbuild. */
-	setup(build: object): void | Promise<void>;
-};
-type WebpackPlugin = {
-	/** Called by the bundler. */
-	apply(compiler: object): void;
-};
+type RollupPlugin = { name: string };
+type EsbuildPlugin = { name: string; setup(build: object): void | Promise<void> };
+type WebpackPlugin = { apply(compiler: object): void };
 
 export interface Bundlers {
 	readonly vite: Maker<RollupPlugin>;
