@@ -26,15 +26,9 @@ export interface ActorOptions extends LimitOptions {
 export type ActorDecorator = <C extends ActorClass>(of: C, context?: ClassDecoratorContext) => void;
 
 /**
- * Returns a decorator that declares a class as an actor: `@actor()` or `@actor({ timeout: "2s" })`. An actor is an
- * instance that lives in one thread of one node and handles one message at a time. Start one with `spawnActor` or
- * `actorOf`.
- *
- * @example
- * @actor()
- * export class Room {
- *   async say(user: string, text: string): Promise<number> { … }
- * }
+ * Returns a decorator that declares a class as an actor: write `@actor()` or `@actor({ timeout: "2s" })` above the
+ * class. An actor is an instance that lives in one thread of one node and handles one message at a time. Start one with
+ * `spawnActor` or `actorOf`.
  */
 export function actor(options?: ActorOptions): ActorDecorator;
 /**

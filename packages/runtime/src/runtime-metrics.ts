@@ -24,11 +24,12 @@ export interface RuntimeMetrics {
 	/** The number of other nodes and programs that are connected. */
 	readonly links: number;
 	/** Bytes transferred over links to other processes, including protocol messages. */
-	readonly traffic: { 
-	/** Bytes written. */
-	readonly sent: number; 
-	/** Bytes read. */
-	readonly received: number };
+	readonly traffic: {
+		/** Bytes written. */
+		readonly sent: number;
+		/** Bytes read. */
+		readonly received: number;
+	};
 	/** Lost calls that were retried. */
 	readonly retried: number;
 	/** Messages from `tell` that were dropped because their actor had ended. */

@@ -246,11 +246,12 @@ export class Runtime implements AsyncDisposable {
 	}
 
 	/** The seed addresses that are not connected, each with the reason. They are redialled with backoff. */
-	missing(): readonly { 
-	/** The configured address. */
-	readonly uri: string; 
-	/** Why the last attempt failed. */
-	readonly error: unknown }[] {
+	missing(): readonly {
+		/** The configured address. */
+		readonly uri: string;
+		/** Why the last attempt failed. */
+		readonly error: unknown;
+	}[] {
 		return this.#engine?.membership.missing() ?? [];
 	}
 

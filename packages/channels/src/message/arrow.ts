@@ -12,7 +12,7 @@ import type { MessageType, Values } from "./message-type.js";
 
 /** An Apache Arrow record batch in the slot of a channel. */
 export interface ArrowData<B> {
-	/** The batch as it lies in the slot. Its columns are not copied, so it is valid until `release`. */
+	/** The batch, as a view of the slot's memory. Valid until `release`. */
 	readonly batch: B;
 	/** The same batch in Arrow's IPC format. */
 	readonly bytes: Uint8Array;

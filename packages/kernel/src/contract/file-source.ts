@@ -115,8 +115,8 @@ export interface FileDraft {
 	/** Uploads one part. Several parts may be in flight at once. */
 	write(part: DraftPart, patience: Patience): Promise<void>;
 	/**
-	 * Adds the last part, which may be empty, and puts the whole file in its place in one step. Fails with ESTALE if
-	 * somebody else has written there since `begin`.
+	 * Adds the last part, which may be empty, and commits the file atomically. Fails with ESTALE if another writer has
+	 * changed the file since `begin`.
 	 */
 	store(last: DraftPart, patience: Patience): Promise<FileState>;
 	/** Frees what was written. It may be called more than once. */

@@ -22,8 +22,8 @@ export interface PlacementRequest extends NodeSelection {
 	/** How to rank the nodes that fit. Default: `"balanced"`. */
 	readonly strategy?: Strategy;
 	/**
-	 * A service that answers the call. Only nodes that have the service are considered, with or without worker threads.
-	 * If absent, worker threads run the call.
+	 * The service that handles the call. Only nodes that have it are considered, with or without worker threads. If
+	 * absent, worker threads run the call.
 	 */
 	readonly service?: string;
 	/** The name of the only node that may be chosen. If absent, any node may. */

@@ -8,7 +8,7 @@ import { encodeSection, findSection, SectionTag } from "./section.js";
 export interface CallAddress {
 	/** The name of the node. */
 	readonly node: string;
-	/** A whole number from 0 to 2^32 - 2. If absent, any thread or a service of the node may answer. */
+	/** An integer from 0 to 2^32 - 2. If absent, any thread or a service of the node may handle the call. */
 	readonly key?: number | undefined;
 }
 

@@ -14,24 +14,28 @@ export type { TaskStatus } from "./spawned-call.js";
 
 /** How a call ended. `handle.outcome()` resolves with it instead of rejecting. */
 export type Outcome<T> =
-	| { 
-	/** The function returned. */
-	readonly status: "ok"; 
-	/** Its result. */
-	readonly value: T }
-	| { 
-	/** The function threw, or the call could not be placed or sent. */
-	readonly status: "threw"; 
-	/** The function's own error, or a `SkeinError`. */
-	readonly error: unknown }
-	| { 
-	/** The call was aborted, it passed its deadline, or the runtime was shut down. */
-	readonly status: "cancelled" }
-	| { 
-	/** The task's thread or node ended. */
-	readonly status: "lost"; 
-	/** False only if the task certainly never started. */
-	readonly mayHaveRun: boolean };
+	| {
+			/** The function returned. */
+			readonly status: "ok";
+			/** Its result. */
+			readonly value: T;
+	  }
+	| {
+			/** The function threw, or the call could not be placed or sent. */
+			readonly status: "threw";
+			/** The function's own error, or a `SkeinError`. */
+			readonly error: unknown;
+	  }
+	| {
+			/** The call was aborted, it passed its deadline, or the runtime was shut down. */
+			readonly status: "cancelled";
+	  }
+	| {
+			/** The task's thread or node ended. */
+			readonly status: "lost";
+			/** False only if the task certainly never started. */
+			readonly mayHaveRun: boolean;
+	  };
 
 /** Aborts a task without retaining its result in memory. `handle.abortHandle()` returns it. */
 export interface AbortHandle {
@@ -83,9 +87,10 @@ export interface JoinHandle<T> extends PromiseLike<T>, AsyncDisposable {
 	 */
 	readonly progress: AsyncIterableIterator<unknown>;
 	/**
-	 * What the task writes with `console` and to `process.stdout` and `stderr`, in order. The entries end when the task
-	 * ends, whatever its outcome. They can be read once. Writing never waits for a reader: if nobody reads the entries,
-	 * some hundred are kept, the first and the last ones, and `dropped` says how many are missing between them.
+	 * What the task writes with `console` and to `process.stdout` and `stderr`, in order. The entries can be read once,
+	 * and end with the task. Writing never waits for a reader: if nobody reads, a few hundred of the first and last
+	 * entries are retained, and `dropped` counts the gap.
+	 *
 	 * @throws SKEIN_TASK_LOGS if the task was spawned without `place().withLogs()`
 	 */
 	readonly logs: AsyncIterableIterator<LogEntry>;
@@ -106,16 +111,16 @@ export interface JoinHandle<T> extends PromiseLike<T>, AsyncDisposable {
 	 */
 	kill(): void;
 	/**
-	 * Lets the task go on after whoever spawned it has ended: when the task that made it is aborted, or when this
-	 * process or its link ends. Then nobody gets its result. A deadline still applies, and is measured here.
-	 * Idempotent. It does nothing after the task has ended.
+	 * Lets the task outlive its caller: it continues when its parent task is aborted, or when this process or its link
+	 * ends. Its result is then discarded. A deadline applies as long as this process runs. Idempotent.
 	 */
 	detach(): void;
 	/**
-	 * Leaves the result where it is made. The returned value can be an argument of other calls at once: they start when it
-	 * is ready, and prefer the node that has it. Only `value()` fetches it. If the call fails, its error is that of all
-	 * calls that need the result. Awaiting the handle itself fetches the result, too. If the node of the result is lost,
-	 * an `idempotent` function computes it again.
+	 * Leaves the result on the node that computes it, and returns a reference immediately. Calls that get the reference
+	 * as an argument start when the result is ready, and prefer its node. If this call fails, they fail with its error.
+	 *
+	 * `value()`, or awaiting this handle, fetches the result. If its node is lost, an `idempotent` function computes it
+	 * again.
 	 *
 	 * @example const clean = spawnFn(load, "jan.csv").keep(); const rows = await spawnFn(count, clean);
 	 */

@@ -26,16 +26,16 @@ export interface ServiceOf<R> {
 	readonly hasParts?: boolean;
 	/** URL of the module that registers the functions. */
 	readonly module: string;
-	/** Called once, on the main loop, before the first call is answered. */
+	/** Called once, on the main thread, before the first call is handled. */
 	start(runtime: R): void | Promise<void>;
 	/**
-	 * Called when the node drains. Resolves when nobody needs the service any longer. It runs while the node's own
-	 * calls finish, and the service still answers during that time.
+	 * Called when the node drains. Resolves when the service is no longer needed. The service still handles calls
+	 * meanwhile.
 	 */
 	drain(): Promise<void>;
 	/**
-	 * Called after `drain` if the node has no time for its calls. Resolves when what the service has there, and what no call
-	 * keeps busy, has ended properly. The node waits 5 s for that.
+	 * Called after `drain` if the node stops without a grace period. Resolves when the service has released its idle
+	 * resources. The node waits 5 s for that.
 	 */
 	cleanUp?(): Promise<void>;
 	/** Called once, when the node stops. Calls that were still running have been aborted. */

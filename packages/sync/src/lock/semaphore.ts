@@ -18,8 +18,8 @@ export interface LockOptions {
 /** Held permits. Disposing this gives them back: `using permit = await semaphore.acquire()`. */
 export class SemaphorePermit implements Disposable {
 	/**
-	 * For permits of the whole cluster: fires when they are no longer held, because the node that counted them has gone.
-	 * Others may hold them then.
+	 * For cluster-wide permits, fires when they are no longer held because the node that counted them is gone or
+	 * unreachable. Others may then hold them.
 	 */
 	readonly lost: AbortSignal | undefined;
 	readonly #semaphore: Semaphore;
@@ -142,7 +142,7 @@ export class Semaphore {
 		this.#serve();
 	}
 
-	/** Removes free permits for good, and returns how many were removed. */
+	/** Permanently removes up to `count` free permits, and returns how many were removed. */
 	forgetPermits(count: number): number {
 		this.#checkLocal("forgetPermits");
 		const forgotten = Math.min(checked(count), this.#available);

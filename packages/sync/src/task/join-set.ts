@@ -98,7 +98,7 @@ export class JoinSet<T> implements AsyncDisposable, AsyncIterable<T> {
 			task.abort(new SkeinError("SKEIN_TASK_CANCELLED", "all tasks of the set were aborted"));
 	}
 
-	/** Empties the set and lets the tasks go on. */
+	/** Empties the set without aborting its tasks. */
 	detachAll(): void {
 		this.#running.clear();
 		this.#finished.clear();
