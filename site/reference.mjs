@@ -14,6 +14,9 @@ const SELF_DESCRIBING = "errorCodes";
 const EXEMPT = [
 	// They come from a `Record`, and the docstring of the interface describes them.
 	...["ok", "threw", "cancelled", "lost"].map((outcome) => `skein.FunctionFigures.${outcome}`),
+	// The docstring of the method describes them.
+	"skein.Runtime.missing.__type.uri",
+	"skein.Runtime.missing.__type.error",
 	// A second declaration only makes `strategy` required. Editors show the docstring of the first.
 	"skein.SkeinConfig.cluster.__type.split",
 	"skein.SkeinConfig.cluster.__type.split.__type.strategy",

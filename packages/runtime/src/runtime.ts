@@ -245,13 +245,8 @@ export class Runtime implements AsyncDisposable {
 		return this.#asking(({ desk }) => desk.explain(id));
 	}
 
-	/** The seed addresses that are not connected, each with the reason. They are redialled with backoff. */
-	missing(): readonly {
-		/** The configured address. */
-		readonly uri: string;
-		/** Why the last attempt failed. */
-		readonly error: unknown;
-	}[] {
+	/** The seed addresses (`uri`) that are not connected, each with its last `error`. They are redialled with backoff. */
+	missing(): readonly { readonly uri: string; readonly error: unknown }[] {
 		return this.#engine?.membership.missing() ?? [];
 	}
 
