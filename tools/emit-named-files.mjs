@@ -27,6 +27,8 @@ const FORMS = [
 ];
 /** A CommonJS file of another package that needs no other file is copied without changes. */
 const SCRIPT = /\brequire\.resolve\("([^"]+)"\)/g;
+/** The packed product has no such packages, so a call that loads one in another form would fail only for users. */
+const UNKNOWN_FORM = /(?:\)|\brequire\w*|\.resolve)\(\s*"(@skein\/[^"]+)"/;
 const PATH_OF_URL = 'import { fileURLToPath as pathOfUrl } from "node:url";\n';
 
 /** @returns {import("rolldown").Plugin} */
@@ -58,6 +60,8 @@ export function emitNamedFiles() {
 				const reference = this.emitFile({ type: "asset", ...script });
 				text = text.replace(whole, `pathOfUrl(import.meta.ROLLUP_FILE_URL_${reference})`);
 			}
+			const [, left] = UNKNOWN_FORM.exec(text) ?? [];
+			if (left !== undefined) return this.error(`${id} must load ${left} with require("${left}")`);
 			if (text === code) return null;
 			return { code: text.includes("pathOfUrl(") ? PATH_OF_URL + text : text, map: null };
 		},

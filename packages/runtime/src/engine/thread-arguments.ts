@@ -9,6 +9,8 @@ import { readArgumentsMarks } from "@skein/macros/slice-query";
 import { classModules, realmFunctions } from "@skein/registry";
 import { filesForThreads } from "../config/extensions.js";
 
+const require = createRequire(import.meta.url);
+
 const ADVICE = "Move the action to a statement of the entry, or put it inside `if (isMainThread)`";
 
 export class ThreadArguments {
@@ -58,7 +60,7 @@ export class ThreadArguments {
 		const marks = modules.filter(isOwn).map(findMarks);
 		if (marks.length > 0 && marks.every(({ length }) => length > 0))
 			return { repeated: [...new Set(marks.flat())].filter(Boolean), needsLoader: false };
-		const { ArgumentCheck } = createRequire(import.meta.url)("@skein/macros/names") as typeof Names;
+		const { ArgumentCheck } = require("@skein/macros/names") as typeof Names;
 		this.#check ??= new ArgumentCheck([...this.#program]);
 		return this.#check[how](modules);
 	}
