@@ -103,6 +103,11 @@ describe("threads cannot skip", () => {
 		`${COMMANDER}program.parse(); if (program.opts().migrate) act(1);`,
 		`${COMMANDER}function run() { program.action(act).parse(); } run();`,
 		`${FLAGS}if (flags.migrate) act(1);`,
+		`${FLAGS}flags.files.forEach((file) => unlinkSync(file));`,
+		`${FLAGS}flags.files.forEach(remove);`,
+		`${FLAGS}migrate(flags).catch(console.error);`,
+		`${FLAGS}db.connect().then(() => db.query(flags.sql));`,
+		`${FLAGS}const isOther = process.argv[1] !== import.meta.filename; if (isOther) act(flags);`,
 		'import * as all from "./flags.js";\nall.flags.migrate && act(1);',
 	])("%s", (code) => {
 		expect(examine({ "lib.js": code }).repeated).toContainEqual(expect.stringMatching(/^lib\.js:2:/));
@@ -133,6 +138,14 @@ describe("threads can have the arguments", () => {
 		`${FLAGS}if (isMainThread) { if (flags.migrate) act(1); }`,
 		`${FLAGS}const pool = new Pool(flags.url); pool.on("error", report); await pool.connect(); log.info(flags);`,
 		`${FLAGS}export const settings = flags.file ? JSON.parse(await readFile(flags.file)) : {};`,
+		`${FLAGS}if (!existsSync(flags.out)) fs.mkdirSync(flags.out); await mkdir(flags.logs, { recursive: true });`,
+		`${FLAGS}assert(flags.out); assert.ok(flags.n > 0); debug("%o", flags); if (flags.verbose) createDebug.enable("*");`,
+		`${FLAGS}const db = open(flags.file); db.pragma("journal_mode = WAL"); process.loadEnvFile(flags.env);`,
+		`${FLAGS}const { error } = schema.safeParse(flags); error?.issues.forEach((one) => console.error(one.message));`,
+		`${FLAGS}["out"].forEach((key) => { if (!flags[key]) throw new Error(key); });`,
+		"export const all = {}; process.argv.slice(2).forEach((one) => { all[one] = true; });",
+		`${FLAGS}const isMain = process.argv[1] === import.meta.filename; if (isMain) act(flags);`,
+		`${COMMANDER}program.parse(); if (!program.opts().out) program.help();`,
 		`${FLAGS}export function migrate() { if (flags.force) act(1); }`,
 		`${COMMANDER}program.option("--dry-run"); program.parse(); export const options = program.opts();`,
 	])("%s", (code) => {

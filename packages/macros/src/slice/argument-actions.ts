@@ -10,6 +10,8 @@ import type { CallExpression, Expression } from "oxc-parser";
 import { field, forEachChild, isNode, type SyntaxNode, syntaxText, unwrapExpression } from "../source/syntax-node.js";
 import { calledMember, isOnce } from "./calls.js";
 import { DESCRIBES } from "./choose-units.js";
+import { isHarmless } from "./harmless-calls.js";
+import { keyOf } from "./process-reads.js";
 import { isInert, type SliceUnit } from "./slice-unit.js";
 import { ArgumentValues, FILLS } from "./without-arguments.js";
 
@@ -68,7 +70,7 @@ class Finder implements ArgumentActions {
 
 	statement(node: SyntaxNode): void {
 		if (isLater(node) || !this.#values.dependsOn(node)) return;
-		if (asksForMain(node)) return;
+		if (asksForMain(node) || this.#isForMain(node)) return;
 		const branches = this.#branchesOf(node.type === "ExpressionStatement" ? part(node, "expression") : node);
 		for (const [body, isTaken] of branches ?? []) {
 			if (body === null) continue;
@@ -90,6 +92,14 @@ class Finder implements ArgumentActions {
 		for (const [body, isTaken] of branches ?? []) {
 			if (body !== null && isTaken !== true && this.#acts(body, false)) this.repeated.push(body);
 		}
+	}
+
+	/** Example: `if (isMain) main()` after `const isMain = process.argv[1] === import.meta.filename`. */
+	#isForMain(node: SyntaxNode): boolean {
+		if (node.type !== "IfStatement" || field(node, "alternate") !== null) return false;
+		const test = part(node, "test");
+		const value = test.type === "Identifier" ? this.#valueOf(field(test, "name") as string) : undefined;
+		return value !== undefined && /^===?$/.test(String(field(value, "operator"))) && mentionsMain(value);
 	}
 
 	/** Example: `const ready = start()`, if that function of the program acts, and reads or gets the arguments. */
@@ -174,7 +184,11 @@ class Finder implements ArgumentActions {
 		return found;
 	}
 
-	#callActs({ callee }: CallExpression, { countsOutput, seen, isUnused }: CallPlace): boolean {
+	#callActs({ callee, arguments: given }: Call, place: CallPlace): boolean {
+		const { countsOutput, seen, isUnused } = place;
+		if (!countsOutput && isUnused && callee.type === "MemberExpression" && keyOf(callee) === "forEach") {
+			return given.some((one) => this.#callActs({ callee: one as Expression, arguments: [] }, place));
+		}
 		const called = calledMember(callee);
 		const value = called === undefined ? unwrapExpression(callee) : this.#valueOf(called.root);
 		if (value !== undefined && /Function/.test(value.type) && called?.root === called?.name) {
@@ -188,8 +202,7 @@ class Finder implements ArgumentActions {
 		if (isOnce(called) || (root === name && this.#imported.acting.has(root))) return true;
 		if (root === "Object" || (value !== undefined && isInert(value) && FILLS.test(name))) return false;
 		// Without `countsOutput` threads lose the arguments, which must not happen because a module parses them or sets itself up.
-		const isHarmless = READS.test(name) || FILLS.test(name) || (root !== name && SETS_UP.test(name));
-		return isUnused && !name.startsWith("parse") && !DESCRIBES.test(name) && (countsOutput || !isHarmless);
+		return isUnused && !name.startsWith("parse") && !DESCRIBES.test(name) && (countsOutput || !isHarmless(called));
 	}
 
 	#valueOf(name: string): SyntaxNode | undefined {
@@ -198,6 +211,8 @@ class Finder implements ArgumentActions {
 		return field(node, "init") === null ? undefined : unwrapExpression(field(node, "init") as Expression);
 	}
 }
+
+type Call = Pick<CallExpression, "callee" | "arguments">;
 
 interface CallPlace {
 	readonly countsOutput: boolean;
@@ -215,15 +230,12 @@ const CONDITIONS: Readonly<Record<string, string>> = {
 	ForOfStatement: "right",
 };
 
-/** Methods that set up an object of the thread, log or read. Calling them in each thread does no harm. */
-const SETS_UP =
-	/^(?:on|once|add(?:Event)?Listener|unref|connect|config(?:ure)?|extend|use|set[A-Z]\w*|action|command|log|trace|debug|info|warn|error)$/;
-const READS = /^(?:read(?:File|dir|Json)|stat|access)(?:Sync)?$/;
-
 /** Whether an `if` checks for the main thread or the main module, so that its author has thought of imports. */
 export const asksForMain = (node: SyntaxNode): boolean =>
-	node.type === "IfStatement" &&
-	/Identifier\("(?:isMainThread|meta|module|__filename)"|skein\.thread/.test(syntaxText(part(node, "test")));
+	node.type === "IfStatement" && mentionsMain(part(node, "test"));
+
+const mentionsMain = (node: SyntaxNode): boolean =>
+	/Identifier\("(?:isMainThread|meta|module|__filename)"|skein\.thread/.test(syntaxText(node));
 
 const isDeclaration = (node: unknown): node is SyntaxNode => isNode(node) && node.type === "VariableDeclaration";
 
