@@ -84,7 +84,10 @@ export interface BarFlag {
 
 /** How tasks reach the input and the exit code of their program. */
 export interface ProgramEnd {
-	/** Gets true for the next chunk of the input, and false to take that back. The answer is the chunk, or null at the end. */
+	/**
+	 * Gets true for the next chunk of the input, and false to take that back. The answer is the chunk, or null at the end.
+	 * `{ isRaw }` sets the mode of a terminal.
+	 */
 	readonly input: MessagePort;
 	/** One 32-bit word for all threads of the program, or the descriptor of a file to which a node appends a line of JSON. */
 	readonly exitCode: SharedArrayBuffer | number;

@@ -175,6 +175,27 @@ if (process.env.EXIT) process.exit();
 		expect(await run(script, { ASK: "1" })).toMatchObject({ code: 0, stdout: "yes\n", stderr: "" });
 	});
 
+	it("sees whether the input is a terminal, and has its descriptor", async () => {
+		using project = userProject({
+			"app.js": `import { execFileSync } from "node:child_process";
+import { distributed, spawnFn } from "skein";
+export const look = distributed(() => ({ isTTY: process.stdin.isTTY, fd: process.stdin.fd }));
+export const hide = distributed(async () => {
+	process.stdin.setRawMode(true);
+	const modes = () => execFileSync("stty", ["-a"], { stdio: [process.stdin, "pipe", "pipe"], encoding: "utf8" });
+	while (!modes().includes("-icanon")) await new Promise(setImmediate);
+	return process.stdin.isRaw;
+});
+const seen = await spawnFn(look);
+console.log(JSON.stringify({ ...seen, isRaw: seen.isTTY && (await spawnFn(hide)) }));
+`,
+		});
+		const options = { cwd: project.folder, env: { SKEIN_POOL_THREADS: "1", NODE: process.execPath } };
+		const command = 'echo hi | "$NODE" app.js; "$NODE" app.js';
+		const { stdout } = await runCommand("script", ["--quiet", "--return", "--command", command, "/dev/null"], options);
+		expect(stdout.match(/\{.*\}/g)).toEqual(['{"fd":0}', '{"isTTY":true,"fd":0,"isRaw":true}']);
+	});
+
 	it("gets warnings instead in a program that others can call", async () => {
 		const script = 'echo hi | SKEIN_TRANSPORT="unix://$PWD/app.sock" "$NODE" app.js';
 		const stderr = expect.stringMatching(/process\.stdin is empty.*process\.exitCode was set to 3/s);

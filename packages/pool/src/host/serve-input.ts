@@ -20,8 +20,18 @@ export function serveInput(): MessagePort {
 	// A small buffer is a view of a pool, which would be copied whole.
 	const onData = (chunk: Buffer | string): void => answer(new Uint8Array(Buffer.from(chunk)));
 	const onEnd = (): void => answer(null);
-	port.on("close", stop).on("message", (wantsChunk: boolean) => {
-		if (!wantsChunk) stop();
+	let isRaw = false;
+	const setRawMode = (wanted: boolean): void => {
+		if (isRaw !== wanted) process.stdin.setRawMode(wanted);
+		isRaw = wanted;
+	};
+	port.on("close", () => {
+		stop();
+		setRawMode(false);
+	});
+	port.on("message", (request: boolean | { readonly isRaw: boolean }) => {
+		if (typeof request === "object") setRawMode(request.isRaw);
+		else if (!request) stop();
 		else if (!process.stdin.readable) onEnd();
 		else if (!isReading) {
 			isReading = true;

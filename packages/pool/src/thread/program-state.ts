@@ -34,6 +34,20 @@ export function connectProgram(end: ProgramEnd | undefined, isInTask: () => bool
 	Object.defineProperty(process, "stdin", { get: () => (stdin ??= openInput(end?.input, isInTask)) });
 }
 
+/** Code asks `isTTY` to find out whether anything is piped in, and would otherwise wait for the keyboard. */
+function terminalMembers(port: MessagePort): object | undefined {
+	if (!process.getBuiltinModule("node:tty").isatty(0)) return undefined;
+	return {
+		isTTY: true,
+		isRaw: false,
+		setRawMode(this: { isRaw: boolean }, isRaw: boolean) {
+			this.isRaw = Boolean(isRaw);
+			port.postMessage({ isRaw: this.isRaw });
+			return this;
+		},
+	};
+}
+
 function openInput(port: MessagePort | undefined, isInTask: () => boolean): Readable {
 	let isWaiting = false;
 	let hasBegun = false;
@@ -59,6 +73,7 @@ function openInput(port: MessagePort | undefined, isInTask: () => boolean): Read
 		if (message instanceof Error) stream.destroy(message);
 		else stream.push(message);
 	});
+	if (port !== undefined) Object.assign(stream, { fd: 0 }, terminalMembers(port));
 	const stop = (): void => port?.postMessage(false);
 	return stream
 		.on("pause", stop)
