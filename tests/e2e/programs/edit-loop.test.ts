@@ -67,6 +67,23 @@ describe("skein run --watch", () => {
 		await run.ended;
 	});
 
+	it("does not take a file that a failed program has written for an edit", async () => {
+		using project = userProject({
+			"app.ts": `
+				import { writeFileSync } from "node:fs";
+				writeFileSync("report.json", String(process.pid));
+				process.exitCode = 1;`,
+		});
+		const run = start(project, "--watch");
+		await run.next(/waiting for changes/);
+		// A poll names the first change that it finds, and looks into directories last.
+		mkdirSync(join(project.folder, "lib"));
+		writeFileSync(join(project.folder, "lib/new.ts"), "");
+		expect(await run.next(/(\S+) changed; restarting/)).toBe("lib/new.ts");
+		run.child.kill("SIGTERM");
+		await run.ended;
+	});
+
 	it("restarts the program and its node after edits and failures, and leaves nothing behind", async () => {
 		using project = userProject({
 			"app.ts": `

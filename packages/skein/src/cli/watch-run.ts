@@ -46,8 +46,7 @@ async function runUntilEdit({ paths, roots, run, isStopping }: WatchOptions): Pr
 	const listed = new Snapshot(() =>
 		paths.flatMap((path) => (statSync(path, { throwIfNoEntry: false })?.isDirectory() ? filesBelow(path) : [path])),
 	);
-	const sources = new Snapshot(() => roots.flatMap(filesBelow).filter((file) => SOURCE.test(file)));
-	let hasFailed = false;
+	let sources: Snapshot | undefined;
 	const ended = run(log, restart.signal)
 		.catch((error: unknown) => {
 			if (!(error instanceof UsageError || isSkeinError(error))) throw error;
@@ -55,19 +54,16 @@ async function runUntilEdit({ paths, roots, run, isStopping }: WatchOptions): Pr
 			return 2;
 		})
 		.then((code) => {
-			hasFailed = code !== 0;
-			if (!restart.signal.aborted && !isStopping())
-				printError(`skein: the program exited with code ${code}; waiting for changes`);
+			if (restart.signal.aborted || isStopping()) return code;
+			// It is taken only now, or a program that writes a report and fails would restart without end.
+			if (code !== 0) sources = new Snapshot(() => roots.flatMap(filesBelow).filter((file) => SOURCE.test(file)));
+			printError(`skein: the program exited with code ${code}; waiting for changes`);
 			return code;
 		});
 	const loaded = new Map<string, string | undefined>();
 	const findEdit = (): string | undefined => {
 		for (const one of log.read()) if ("version" in one && !loaded.has(one.file)) loaded.set(one.file, one.version);
-		const edits = [
-			findChange(loaded, loaded.keys()),
-			listed.findChange(),
-			hasFailed ? sources.findChange() : undefined,
-		];
+		const edits = [findChange(loaded, loaded.keys()), listed.findChange(), sources?.findChange()];
 		return edits.find((file) => file !== undefined);
 	};
 	try {
