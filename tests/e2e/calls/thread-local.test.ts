@@ -138,6 +138,24 @@ describe("when the program ends, values are disposed of, the newest first", () =
 		expect({ stdout, stderr }).toEqual({ stdout: expect.stringContaining("thread cache"), stderr: "" });
 	});
 
+	it("also if a node of `skein run` still runs a call", async () => {
+		using project = userProject({
+			"app.js": `
+				import { currentTask, distributed, spawnFn, threadLocal } from "skein";
+				const rows = threadLocal(() => "rows", (name) => console.log("flushed", name));
+				export const endless = distributed(async () => {
+					await rows.get();
+					currentTask().report("started");
+					await new Promise(() => setInterval(() => undefined, 1000));
+				});
+				await spawnFn(endless).progress.next();
+				process.exit(0);`,
+		});
+		const { stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1");
+		expect(stdout).toBe("flushed rows\n");
+		expect(stderr).not.toContain("killing a node");
+	});
+
 	it("also after one that fails and one that never finishes, which warnings name", async () => {
 		using project = userProject({ "app.js": PROGRAM });
 		const { code, stdout, stderr } = await project.node("app.js", "faults");

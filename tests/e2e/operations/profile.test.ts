@@ -48,11 +48,15 @@ describe("skein run --profile", () => {
 		using project = userProject({
 			"jobs.ts": JOBS,
 			"app.ts": `
+				import { existsSync, rmSync } from "node:fs";
 				import { place } from "skein";
 				import { burn } from "./jobs.ts";
 				await Promise.all(["node-1", "node-2"].map((name) => place().onNode(name).spawnFn(burn, { rounds: 40 })));
-				console.log("done");
-				setInterval(() => undefined, 1000);`,
+				// This call still computes at Ctrl+C.
+				rmSync("hot");
+				place().onNode("node-2").spawnFn(burn, { rounds: Infinity });
+				while (!existsSync("hot")) await new Promise((resolve) => setTimeout(resolve, 20));
+				console.log("done");`,
 		});
 		const args = [CLI, "run", "app.ts", "--nodes", "2", "--profile", "--profile-out", "app.cpuprofile"];
 		const { stdout, stderr, code } = await runCommand(process.execPath, args, {

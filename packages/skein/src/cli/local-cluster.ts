@@ -15,6 +15,7 @@ import { PER_PROCESS } from "./adopt-program.js";
 import { faultFolder, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
 import { printError } from "./terminal.js";
+import { LOCAL_GRACE_MS } from "./told-to-stop.js";
 
 const CLI = fileURLToPath(new URL("../../bin/skein.js", import.meta.url));
 
@@ -216,16 +217,15 @@ async function keepNode(name: string, launch: (address?: string) => ChildProcess
 const causeOf = (code: number | null, signal: NodeJS.Signals | null): string =>
 	signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
 
-const KILL_AFTER_MS = 3_000;
-/** For a node whose threads have values to dispose of. It covers their own timeout, after which they warn. */
-const KILL_DISPOSING_AFTER_MS = 8_000;
+/** For a node whose threads have values to dispose of, or profiles to write. It covers their own timeout, after which they warn. */
+const KILL_DISPOSING_AFTER_MS = LOCAL_GRACE_MS + 8_000;
 
 /** Asks the process to end, and kills it if it does not. */
 async function end(child: ChildProcess): Promise<void> {
 	if (child.exitCode !== null || child.signalCode !== null) return;
 	const exited = once(child, "exit");
 	child.kill("SIGTERM");
-	let insist = realClock.schedule(KILL_AFTER_MS, () => child.kill("SIGKILL"));
+	let insist = realClock.schedule(LOCAL_GRACE_MS, () => child.kill("SIGKILL"));
 	child.on("message", ({ needsTime }: { needsTime?: boolean }) => {
 		if (needsTime !== true || child.exitCode !== null || child.signalCode !== null) return;
 		insist.cancel();

@@ -15,7 +15,7 @@ import { findStopGrace } from "./cluster-file.js";
 import { offerEntries, warnOfSurroundings } from "./offer-entries.js";
 import { configFlags, type FlagValues, listOf, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { print, printError } from "./terminal.js";
-import { toldToStop } from "./told-to-stop.js";
+import { LOCAL_GRACE_MS, toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
 	...configFlags("entry", "transport", "name", "seed", "label", "taint", "threads", "insecure"),
@@ -87,16 +87,17 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	process.send?.({ ready: runtime.address });
 	alive.hold();
 	const told = await stop;
-	// `skein run` then waits longer before it kills the node.
-	if (programArgs !== undefined && process.connected && threadsNeedTime())
-		process.send?.({ needsTime: true }, () => undefined);
+	// `skein run` then waits longer before it kills the node. Running calls must not use up that time.
+	const needsTime =
+		programArgs !== undefined && process.connected && (threadsNeedTime() || process.execArgv.includes("--cpu-prof"));
+	if (needsTime) process.send?.({ needsTime }, () => undefined);
 	const heard = manager.stopping();
 	const why = told === "disconnect" ? "its parent process exited" : `it received ${told}`;
 	sayInLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
 	alive.close();
 	const chaosGrace = typeof flags.faults === "string" ? findStopGrace(flags.faults, name) : undefined;
 	// If the process that started this one has ended, nobody waits for the running calls.
-	await runtime.shutdown({ grace: told === "disconnect" ? 0 : (chaosGrace ?? grace) });
+	await runtime.shutdown({ grace: told === "disconnect" ? 0 : (chaosGrace ?? (needsTime ? LOCAL_GRACE_MS : grace)) });
 	await heard;
 	return chaosGrace === undefined ? 0 : START_AGAIN;
 }

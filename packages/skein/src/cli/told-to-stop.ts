@@ -2,6 +2,9 @@
 import { readFileSync } from "node:fs";
 import { realClock, wait } from "@skein/kernel";
 
+/** How long the running calls of a local node have when the command that has started it stops it. */
+export const LOCAL_GRACE_MS = 3_000;
+
 /** Resolves when the process is told to stop: by a signal, or by the end of the process that started it. */
 export const toldToStop = (): Promise<string> =>
 	new Promise((stop) => {
