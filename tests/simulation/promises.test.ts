@@ -1,4 +1,4 @@
-// Each row of the tables of promises in the docs is a program that is explored here, or names the test that shows it on real
+// Each promise in the docs is a program that is explored here, or names the test that shows it on real
 // threads and processes. Without settings, the runs are always the same ones. `npm run explore` makes others, and more.
 import { existsSync, readFileSync } from "node:fs";
 import { explore } from "skein/testing";
@@ -16,11 +16,11 @@ const NIGHT = 12 * 3_600_000;
 
 const fileOf = (path: string): URL => new URL(`../../${path}`, import.meta.url);
 
-/** `promises` finds the parts of the page in which each row is a promise. */
+/** `promises` finds the parts of the page in which each row or list item is a promise. */
 const PAGES = [
 	{
 		page: "SEMANTICS",
-		promises: /^\| promise \|.*\n(?:\|.*\n)+/gm,
+		promises: /^- \*\*.*/gm,
 		proofs: { ...CALL_PROOFS, ...DATA_PROOFS },
 	},
 	{ page: "ACTORS", promises: /^## What it promises\n.*?\n## /gms, proofs: ACTOR_PROOFS },
@@ -28,8 +28,9 @@ const PAGES = [
 ];
 const PROGRAMS = PAGES.flatMap(({ proofs }) => Object.values(proofs)).filter((proof) => typeof proof === "function");
 
+/** Returns the names of promises: the first cells of table rows, and the bold beginnings of list items. */
 const rowsOf = (text: string): string[] =>
-	[...text.matchAll(/^\| (?:\*\*)?([^|]+?)(?:\*\*)? \|/gm)].map(([, row]) => row!).filter((row) => row !== "promise");
+	[...text.matchAll(/^\| (?:\*\*)?([^|]+?)(?:\*\*)? \||^- \*\*(.+?)\.\*\*/gm)].map(([, row, item]) => (row ?? item)!);
 
 async function search(program: Program): Promise<void> {
 	const end = performance.now() + (1_000 * SECONDS) / PROGRAMS.length;

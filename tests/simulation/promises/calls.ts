@@ -91,7 +91,7 @@ export const CALL_PROOFS: Proofs = {
 			expect(end).toBeInstanceOf(Declined);
 		for (const call of CALLS) expect(staysOf(call).length).toBeLessThanOrEqual(1 + world.faults().length);
 	},
-	async "A cut network"(world) {
+	async "A network partition"(world) {
 		world.cluster.partition(["node-1"]);
 		const ends = Promise.all(CALLS.map((call) => endOf(spawnFn(workOnce, call, 10))));
 		await pause(25_000 * Math.random());
@@ -99,7 +99,7 @@ export const CALL_PROOFS: Proofs = {
 		for (const [at, end] of (await ends).entries()) expectEnd(world, end, CALLS[at]);
 		expectAtMostOnce();
 	},
-	async "A node that stops"(world) {
+	async "Graceful shutdown"(world) {
 		const ends = Promise.all(CALLS.map((call) => endOf(spawnFn(workAlone, call, 200))));
 		await pause(300 * Math.random());
 		void world.cluster.runtimeOf("node-1")?.shutdown({ grace: "10s" });
@@ -116,15 +116,15 @@ export const CALL_PROOFS: Proofs = {
 		const order = stays.map(({ call }) => call);
 		expect(order).toEqual(ascending(order));
 	},
-	"A NATS server that is away": real("a NATS server", "tests/e2e/cluster/nats-outage.test.ts"),
+	"A NATS outage": real("a NATS server", "tests/e2e/cluster/nats-outage.test.ts"),
 
 	async Errors() {
 		const error = await endOf(spawnFn(decline, 1));
 		expect(error).toBeInstanceOf(Declined);
 		expect(error).toMatchObject({ message: "no money", amount: 7, cause: expect.any(RangeError) });
 	},
-	"A failure that nobody awaits": real("the output of a process", "tests/e2e/programs/manners.test.ts"),
-	"An error that nobody catches": real("threads", "packages/pool/test/outlive-errors.test.ts"),
+	"An unawaited failure": real("the output of a process", "tests/e2e/programs/manners.test.ts"),
+	"An uncaught error": real("threads", "packages/pool/test/outlive-errors.test.ts"),
 	"A module that fails to load": real("threads", "packages/pool/test/failed-imports.test.ts"),
 
 	async Abort(world) {
@@ -139,7 +139,7 @@ export const CALL_PROOFS: Proofs = {
 		expect([await endOf(early), staysOf(0)]).toEqual(["SKEIN_TASK_CANCELLED", []]);
 	},
 	"Native code": real("a thread in a system call", "tests/e2e/calls/native-calls.test.ts"),
-	async "Calls of calls"(world) {
+	async "Nested calls"(world) {
 		const first = spawnFn(passOn, 1);
 		await pause(300 * Math.random() ** 2);
 		first.abort();
@@ -168,8 +168,8 @@ export const CALL_PROOFS: Proofs = {
 		if (!wasEnded(world, "node-2")) expect(stays.filter(({ isAborted }) => isAborted)).toEqual([]);
 	},
 	"A thread that ends": real("threads", "packages/pool/test/overdue-tasks.test.ts"),
-	"Programs that a task has started": real("processes", "tests/e2e/calls/started-programs.test.ts"),
-	async "Few tasks at a time"(world) {
+	"Child processes": real("processes", "tests/e2e/calls/started-programs.test.ts"),
+	async "Concurrency in a thread"(world) {
 		const ends = await Promise.all(CALLS.map((call) => endOf(spawnFn(workAlone, call, 20))));
 		for (const [at, end] of ends.entries()) expectEnd(world, end, CALLS[at]);
 		expectOneAtATime();
@@ -191,8 +191,8 @@ export const CALL_PROOFS: Proofs = {
 		await untilStopped(world);
 		if (isCalm(world)) expect(stays.filter(({ call, ended }) => ended! < spawned + 100 * call)).toEqual([]);
 	},
-	"Time from the task's start": real("exact times, and a blocked thread", "tests/e2e/calls/run-timeout.test.ts"),
-	async "Inherited time"(world) {
+	"Run timeout": real("exact times, and a blocked thread", "tests/e2e/calls/run-timeout.test.ts"),
+	async "Inherited deadline"(world) {
 		const spawned = performance.now();
 		await place().withTimeout("1s").spawnFn(spawnAndReturn).outcome();
 		await pause(2_000);
@@ -200,7 +200,7 @@ export const CALL_PROOFS: Proofs = {
 		await untilStopped(world);
 	},
 
-	async "A link that ends"(world) {
+	async Reconnection(world) {
 		await spawnFn(workAgain, 1, 10);
 		world.cluster.restart("node-2");
 		for (const node of ["node-1", "node-2", "node-3"])
@@ -220,11 +220,11 @@ export const CALL_PROOFS: Proofs = {
 		held.abort();
 	},
 	"A busy node": real("a main loop that is blocked", "tests/e2e/cluster/busy-node.test.ts"),
-	"A program that starts": real("a program that starts", "tests/e2e/cluster/start-beside-frozen.test.ts"),
-	"Equal names": real("nodes with other names", "tests/e2e/cluster/same-names.test.ts"),
+	Startup: real("a program that starts", "tests/e2e/cluster/start-beside-frozen.test.ts"),
+	"Duplicate names": real("nodes with other names", "tests/e2e/cluster/same-names.test.ts"),
 
 	"The end of a program": real("a process", "tests/e2e/programs/command.test.ts"),
 	"Top-level statements": real("threads", "tests/e2e/programs/which-code-runs.test.ts"),
-	"Nothing stays behind": real("processes", "tests/e2e/install/started-by-npm.test.ts"),
+	"No orphans": real("processes", "tests/e2e/install/started-by-npm.test.ts"),
 	Printing: real("the output of a process", "tests/e2e/programs/lost-output.test.ts"),
 };

@@ -80,7 +80,7 @@ export const DATA_PROOFS: Proofs = {
 		value.sizes.clear();
 		expect(await handle).toEqual(make());
 	},
-	async Refusals() {
+	async "Unsendable values"() {
 		expect(() => spawnFn(echoValue, { options: { onDone: () => undefined } })).toThrow(/\.options\.onDone/);
 		await spawnFn(workAgain, 1, 10);
 		expect(staysOf(0)).toEqual([]);
@@ -98,7 +98,7 @@ export const DATA_PROOFS: Proofs = {
 		await untilStopped(world);
 		expectAtMostOnce();
 	},
-	async "Back-pressure"(world) {
+	async Backpressure(world) {
 		yielded = 0;
 		const stream = spawnStream(countUp, 5_000, 0);
 		const isRead = expectEnd(world, await endOf(stream.next()), { done: false, value: 1 });
@@ -137,7 +137,7 @@ export const DATA_PROOFS: Proofs = {
 		await untilStopped(world);
 		expectOneAtATime();
 	},
-	async "No room now"(world) {
+	async "Pending calls"(world) {
 		const there = wholeNode().onNode("node-1");
 		const first = there.spawnFn(workOnce, 0, 500);
 		await untilBegun(0, first);
@@ -148,7 +148,7 @@ export const DATA_PROOFS: Proofs = {
 		expectAtMostOnce();
 		if (isCalm(world)) expect([end, stays.map(({ call }) => call)]).toEqual(["SKEIN_PENDING_TIMEOUT", [0, 3, 2, 1]]);
 	},
-	async "No room ever"() {
+	async "Unschedulable calls"() {
 		await spawnFn(workAgain, 1, 10);
 		const end = await endOf(place().withResources({ cpu: 5 }).spawnFn(workOnce, 0, 0));
 		expect([end, staysOf(0)]).toEqual(["SKEIN_UNSCHEDULABLE", []]);
@@ -173,5 +173,5 @@ export const DATA_PROOFS: Proofs = {
 		expect(await Promise.all(low)).toEqual(numbers(3));
 	},
 	Overload: real("other limits", "tests/e2e/calls/overload.test.ts"),
-	"A task that starves its calls": real("the warnings of a process", "tests/e2e/cluster/starved-calls.test.ts"),
+	Starvation: real("the warnings of a process", "tests/e2e/cluster/starved-calls.test.ts"),
 };
