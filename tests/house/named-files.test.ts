@@ -35,6 +35,12 @@ it.each(["ARCHITECTURE.md", "CONTRIBUTING.md", "tests/README.md"])("%s names onl
 	expect(names.filter(isGone)).toEqual([]);
 });
 
+it("the READMEs of packages name only files that exist", () => {
+	const names = paths.filter((path) => /^\/packages\/[\w-]+\/README\.md$/.test(path)).flatMap(namesIn);
+	expect(names.length).toBeGreaterThan(20);
+	expect(names.filter(isGone)).toEqual([]);
+});
+
 it("the pages for users name only files of this repository that exist", () => {
 	const pages = paths.filter((path) => /^\/(?:README|docs\/[\w-]+)\.md$/.test(path));
 	const named = pages.flatMap((page) => namesIn(page).map((name) => ({ page, name })));
