@@ -56,6 +56,12 @@ it("queues no item behind one that may use up its timeout", () => {
 	expect(windowOf(pacer)).toBe(4);
 });
 
+it("queues at most one item with a timeout for each thread, however short the earlier ones were", () => {
+	const pacer = Object.assign(pacerOf(), { timeout: 150, allowsChunks: false });
+	sizesOf(pacer, 0.01, 100);
+	expect(windowOf(pacer)).toBe(4);
+});
+
 it("limits items that wait by the concurrency, and by default also by their size", () => {
 	expect(windowOf(pacerOf({ concurrency: 5_000 }), true)).toBe(5_000);
 	const pacer = pacerOf();

@@ -67,8 +67,11 @@ export class MapPacer {
 		const { calls, waiting, items } = inFlight;
 		const perThread = Math.min(Math.ceil(WORK_PER_THREAD_MS / (this.#callMs ?? Infinity)), MAX_CALLS_PER_THREAD);
 		// The time in a queue counts against a timeout, so an item does not queue behind one that may use up much of it.
-		const mayQueue = this.timeout === 0 || (this.#latencyMs ?? Infinity) < this.timeout * QUEUED_SHARE_OF_TIMEOUT;
-		if (calls - waiting >= (mayQueue ? Math.max(this.#minCalls, perThread * this.threads) : this.threads)) return 0;
+		// Nor does it queue behind several short ones, because the next items may be much slower than those measured.
+		const mayQueue = (this.#latencyMs ?? Infinity) < this.timeout * QUEUED_SHARE_OF_TIMEOUT;
+		const withTimeout = mayQueue ? this.#minCalls : this.threads;
+		const maxCalls = this.timeout === 0 ? Math.max(this.#minCalls, perThread * this.threads) : withTimeout;
+		if (calls - waiting >= maxCalls) return 0;
 		if (this.#concurrency === undefined && waiting >= Math.max(MAX_WAITING_ITEMS, this.#minCalls)) return 0;
 		// The bytes of items that are waiting count only against the default limit, because they may wait for each other.
 		const held = this.#concurrency === undefined ? items : items - waiting;
