@@ -106,6 +106,28 @@ describe("inputs", () => {
 		expect(results).toEqual(doubled(50));
 	});
 
+	it.each([false, true])("gives the event loop a turn between slow items of its input (async: %s)", async (isAsync) => {
+		const turnsOfItems = new Set<number>();
+		let turn = 0;
+		let ticker = setImmediate(function tick() {
+			turn += 1;
+			ticker = setImmediate(tick);
+		});
+		function* slow(): Generator<number> {
+			for (let n = 0; n < 40; n += 1) {
+				turnsOfItems.add(turn);
+				Atomics.wait(counters(1), 0, 0, 4);
+				yield n;
+			}
+		}
+		const slowAsync = async function* (): AsyncGenerator<number> {
+			yield* slow();
+		};
+		const map = runtime.spawnMap(double, isAsync ? slowAsync() : slow());
+		expect(await map.finally(() => clearImmediate(ticker))).toEqual(doubled(40));
+		expect(turnsOfItems.size).toBe(40);
+	});
+
 	it.each([false, true])("delivers the items before the error of its input (async: %s)", async (isAsync) => {
 		function* broken(): Generator<number> {
 			yield* range(300);
@@ -245,6 +267,27 @@ describe("reading", () => {
 		expect(state.pulled).toBeLessThan(5_000);
 		expect(state.isClosed).toBe(true);
 		expect(map.status).toBe("cancelled");
+	});
+
+	it("destroys an idle stream when the loop is left or an item fails", async () => {
+		const [left, failing] = [1, 700].map((n) => {
+			const stream = new Readable({ objectMode: true, read: () => undefined });
+			stream.push(n);
+			return stream;
+		});
+		for await (const _ of runtime.spawnMap(double, left!)) break;
+		await expect(runtime.spawnMap(failAt700, failing!)).rejects.toThrow(OddError);
+		expect([left!.destroyed, failing!.destroyed]).toEqual([true, true]);
+	});
+
+	it("cancels an idle web stream when the loop is left, and unlocks one that has ended", async () => {
+		const cancel = vi.fn();
+		const idle = new ReadableStream<number>({ start: (controller) => controller.enqueue(1), cancel });
+		for await (const _ of runtime.spawnMap(double, idle)) break;
+		expect(cancel).toHaveBeenCalledOnce();
+		const whole = Readable.toWeb(Readable.from(range(3)));
+		expect(await runtime.spawnMap(double, whole)).toEqual(doubled(3));
+		expect([idle.locked, whole.locked]).toEqual([false, false]);
 	});
 
 	it("pulls a bounded number of items past one that does not end", async () => {

@@ -1,8 +1,10 @@
 /** Pulls the items of a map from its input, no more than were asked for. */
-import { afterMicrotasks, type Clock } from "@skein/kernel";
+import { afterMicrotasks, type Clock, nextTurn } from "@skein/kernel";
+import { openAsyncInput } from "./async-input.js";
 
-/** An iterator is pulled for at most this long at a time, so that a slow one does not keep its items from the threads. */
+/** After this time the event loop gets a turn, so that a slow iterator does not hold up chunks, replies and heartbeats. */
 const PULL_BUDGET_MS = 2;
+/** Past this many items the clock is read only once for as many, because that costs more than a fast iterator. */
 const ITEMS_PER_CLOCK_READ = 16;
 
 export abstract class MapSource {
@@ -23,11 +25,40 @@ export abstract class MapSource {
 	abstract close(): Promise<void>;
 }
 
-/** @param onItems called when an async iterable has more to take, or has ended */
+/** @param onItems called when an iterator has more to take, or has ended */
 export function openSource(input: object, clock: Clock, onItems: () => void): MapSource {
 	if (Array.isArray(input)) return new ArraySource(input);
-	if (Symbol.asyncIterator in input) return new AsyncSource(input as AsyncIterable<unknown>, onItems);
-	return new IteratorSource(input as Iterable<unknown>, clock);
+	const budget = new PullBudget(clock, onItems);
+	if (Symbol.asyncIterator in input) return new AsyncSource(input as AsyncIterable<unknown>, budget, onItems);
+	return new IteratorSource(input as Iterable<unknown>, budget);
+}
+
+class PullBudget {
+	/** True from the moment when the budget is found to be used up until the next turn of the event loop. */
+	isPaused = false;
+	readonly #clock: Clock;
+	readonly #onResume: () => void;
+	#until = 0;
+
+	constructor(clock: Clock, onResume: () => void) {
+		this.#clock = clock;
+		this.#onResume = onResume;
+	}
+
+	start(): void {
+		this.#until = this.#clock.now() + PULL_BUDGET_MS;
+	}
+
+	/** Called after each item, with the number of items that were pulled for the next chunk. */
+	count(items: number): void {
+		if (items > ITEMS_PER_CLOCK_READ && items % ITEMS_PER_CLOCK_READ !== 0) return;
+		if (this.#clock.now() <= this.#until) return;
+		this.isPaused = true;
+		nextTurn(() => {
+			this.isPaused = false;
+			this.#onResume();
+		});
+	}
 }
 
 class ArraySource extends MapSource {
@@ -56,26 +87,27 @@ class ArraySource extends MapSource {
 
 class IteratorSource extends MapSource {
 	readonly #iterator: Iterator<unknown>;
-	readonly #clock: Clock;
+	readonly #budget: PullBudget;
 
-	constructor(input: Iterable<unknown>, clock: Clock) {
+	constructor(input: Iterable<unknown>, budget: PullBudget) {
 		const { size, length } = input as { readonly size?: number; readonly length?: number };
 		super(input instanceof Set || input instanceof Map ? size : ArrayBuffer.isView(input) ? length : undefined);
 		this.#iterator = input[Symbol.iterator]();
-		this.#clock = clock;
+		this.#budget = budget;
 	}
 
 	take(count: number): unknown[] {
 		const items: unknown[] = [];
-		const until = this.#clock.now() + PULL_BUDGET_MS;
+		const budget = this.#budget;
+		budget.start();
 		try {
-			while (items.length < count) {
+			while (items.length < count && !budget.isPaused) {
 				const step = this.#iterator.next();
 				if (step.done) {
 					this.isEnded = true;
 					break;
 				}
-				if (items.push(step.value) % ITEMS_PER_CLOCK_READ === 0 && this.#clock.now() > until) break;
+				budget.count(items.push(step.value));
 			}
 		} catch (error) {
 			this.isEnded = true;
@@ -93,15 +125,18 @@ class IteratorSource extends MapSource {
 
 class AsyncSource extends MapSource {
 	readonly #iterator: AsyncIterator<unknown>;
+	readonly #budget: PullBudget;
 	readonly #onItems: () => void;
 	readonly #pulled: unknown[] = [];
 	#wanted = 0;
 	#isPulling = false;
 	#isDone = false;
+	#isClosed = false;
 
-	constructor(input: AsyncIterable<unknown>, onItems: () => void) {
+	constructor(input: AsyncIterable<unknown>, budget: PullBudget, onItems: () => void) {
 		super(undefined);
-		this.#iterator = input[Symbol.asyncIterator]();
+		this.#iterator = openAsyncInput(input);
+		this.#budget = budget;
 		this.#onItems = onItems;
 	}
 
@@ -116,6 +151,7 @@ class AsyncSource extends MapSource {
 	async close(): Promise<void> {
 		this.#wanted = 0;
 		if (this.#isDone) return;
+		this.#isClosed = true;
 		const closed = this.#iterator.return?.();
 		// A generator handles `return` only after the pending `next`, which may never end.
 		if (this.#isPulling) await Promise.race([closed, new Promise<void>(afterMicrotasks)]);
@@ -124,16 +160,22 @@ class AsyncSource extends MapSource {
 
 	async #pull(): Promise<void> {
 		this.#isPulling = true;
+		this.#budget.start();
 		try {
-			while (this.#pulled.length < this.#wanted && !this.#isDone) {
+			while (this.#pulled.length < this.#wanted && !this.#budget.isPaused) {
 				const step = await this.#iterator.next();
-				if (step.done) this.#isDone = true;
+				if (step.done) {
+					this.#isDone = true;
+					break;
+				}
 				// By then the input has given all that it has without waiting.
-				else if (this.#pulled.push(step.value) === 1) afterMicrotasks(this.#onItems);
+				if (this.#pulled.push(step.value) === 1) afterMicrotasks(this.#onItems);
+				this.#budget.count(this.#pulled.length);
 			}
 		} catch (error) {
 			this.#isDone = true;
-			this.failure = { error };
+			// Closing a stream rejects its pending `next`.
+			if (!this.#isClosed) this.failure = { error };
 		}
 		this.#isPulling = false;
 		if (this.#isDone) this.#onItems();
