@@ -87,6 +87,27 @@ describe("inputs", () => {
 		expect(await handle).toEqual([0, 2, 4]);
 	});
 
+	it.each([
+		[false, undefined],
+		[true, undefined],
+		[false, 100],
+		[true, 100],
+	])("copies a row or buffer that its input fills again (async: %s, chunk: %s)", async (isAsync, chunk) => {
+		const row = { n: 0 };
+		const buffer = Buffer.alloc(8);
+		async function* later<T>(items: Iterable<T>): AsyncGenerator<T> {
+			yield* items;
+		}
+		const echoAll = async (fill: (n: number) => unknown): Promise<unknown[]> => {
+			const items = (function* () {
+				for (const n of range(500)) yield fill(n);
+			})();
+			return await runtime.spawnMap(echo, isAsync ? later(items) : items, chunk === undefined ? {} : { chunk });
+		};
+		expect(await echoAll((n) => Object.assign(row, { n }))).toEqual(range(500).map((n) => ({ n })));
+		expect(await echoAll((n) => buffer.fill(n).subarray(0, 4))).toEqual(range(500).map((n) => Buffer.alloc(4, n)));
+	});
+
 	it("sends an item of an async input without waiting for the next one", async () => {
 		let answered = (): void => undefined;
 		async function* dialogue(): AsyncGenerator<number> {

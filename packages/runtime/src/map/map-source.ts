@@ -1,6 +1,7 @@
 /** Pulls the items of a map from its input, no more than were asked for. */
 import { afterMicrotasks, type Clock, nextTurn } from "@skein/kernel";
 import { openAsyncInput } from "./async-input.js";
+import { ReusedItems } from "./reused-items.js";
 
 /** After this time the event loop gets a turn, so that a slow iterator does not hold up chunks, replies and heartbeats. */
 const PULL_BUDGET_MS = 2;
@@ -87,6 +88,7 @@ class ArraySource extends MapSource {
 
 class IteratorSource extends MapSource {
 	readonly #iterator: Iterator<unknown>;
+	readonly #reused = new ReusedItems();
 	readonly #budget: PullBudget;
 
 	constructor(input: Iterable<unknown>, budget: PullBudget) {
@@ -107,7 +109,8 @@ class IteratorSource extends MapSource {
 					this.isEnded = true;
 					break;
 				}
-				budget.count(items.push(step.value));
+				budget.count(items.push(this.#reused.keep(step.value)));
+				if (this.#reused.isProbing) break;
 			}
 		} catch (error) {
 			this.isEnded = true;
@@ -127,6 +130,7 @@ class AsyncSource extends MapSource {
 	readonly #iterator: AsyncIterator<unknown>;
 	readonly #budget: PullBudget;
 	readonly #onItems: () => void;
+	readonly #reused = new ReusedItems();
 	readonly #pulled: unknown[] = [];
 	#wanted = 0;
 	#isPulling = false;
@@ -169,8 +173,9 @@ class AsyncSource extends MapSource {
 					break;
 				}
 				// By then the input has given all that it has without waiting.
-				if (this.#pulled.push(step.value) === 1) afterMicrotasks(this.#onItems);
+				if (this.#pulled.push(this.#reused.keep(step.value)) === 1) afterMicrotasks(this.#onItems);
 				this.#budget.count(this.#pulled.length);
+				if (this.#reused.isProbing) break;
 			}
 		} catch (error) {
 			this.#isDone = true;
