@@ -108,6 +108,15 @@ describe("inputs", () => {
 		expect(await echoAll((n) => buffer.fill(n).subarray(0, 4))).toEqual(range(500).map((n) => Buffer.alloc(4, n)));
 	});
 
+	it("throws the error of a stream that fails before its first item is pulled", async () => {
+		const stream = new Readable({ read: () => undefined });
+		const map = runtime.spawnMap(echo, stream);
+		const error = new Error("no such file");
+		// Without a listener this throws, which ends a program.
+		stream.destroy(error).emit("error", error);
+		await expect(map).rejects.toBe(error);
+	});
+
 	it("sends an item of an async input without waiting for the next one", async () => {
 		let answered = (): void => undefined;
 		async function* dialogue(): AsyncGenerator<number> {
