@@ -31,6 +31,17 @@ it("shrinks chunks near the end", () => {
 	expect([10_000, 400, 100, 10].map((left) => pacer.chunkSize(left))).toEqual([128, 100, 25, 16]);
 });
 
+it("starts the last items a few at a time if items wait, because they may compute afterwards", () => {
+	const pacer = pacerOf();
+	pacer.usedThread(0.01);
+	const unstarted = (left: number): number => {
+		let count = 0;
+		while (pacer.room({ calls: 500 + count, waiting: 500, items: 500 + count }, left) > 0) count += 1;
+		return count;
+	};
+	expect([10_000, 320, 20].map(unstarted)).toEqual([128, 20, 4]);
+});
+
 it("does not try larger chunks for a while after items could not share one", () => {
 	const pacer = pacerOf();
 	pacer.cut(1);

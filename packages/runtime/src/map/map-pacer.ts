@@ -15,6 +15,11 @@ const CHUNKS_BEFORE_GROWTH = 32;
 const WORK_PER_THREAD_MS = 8;
 const MIN_CALLS_PER_THREAD = 2;
 const MAX_CALLS_PER_THREAD = 64;
+/**
+ * Items that wait may compute afterwards, and cannot move once they have started. So at most this share of the remaining
+ * ones is sent at a time, and the threads get to the work of earlier items before they start the last ones.
+ */
+const SHARE_OF_REMAINING = 1 / 16;
 const QUEUED_SHARE_OF_TIMEOUT = 0.1;
 /** The default limit for items that are waiting for something. */
 const MAX_WAITING_ITEMS = 1_024;
@@ -26,6 +31,12 @@ const MAX_BYTES = 64 * 1024 * 1024;
 const WEIGHT = 0.25;
 
 export type ReaderState = "ofBusyReader" | "ofNoReader" | "ofWaitingReader";
+
+interface InFlight {
+	readonly calls: number;
+	readonly waiting: number;
+	readonly items: number;
+}
 
 export class MapPacer {
 	/** The number of threads in the cluster, as far as it is known. */
@@ -62,15 +73,19 @@ export class MapPacer {
 		return Math.ceil(Math.min(this.#size, nearEnd, concurrency / this.#minCalls));
 	}
 
-	/** How many further items may be in flight. */
-	room(inFlight: { readonly calls: number; readonly waiting: number; readonly items: number }): number {
+	/**
+	 * How many further items may be in flight.
+	 * @param left how many items have not been sent, if that is known
+	 */
+	room(inFlight: InFlight, left = Number.POSITIVE_INFINITY): number {
 		const { calls, waiting, items } = inFlight;
 		const perThread = Math.min(Math.ceil(WORK_PER_THREAD_MS / (this.#callMs ?? Infinity)), MAX_CALLS_PER_THREAD);
 		// The time in a queue counts against a timeout, so an item does not queue behind one that may use up much of it.
 		// Nor does it queue behind several short ones, because the next items may be much slower than those measured.
 		const mayQueue = (this.#latencyMs ?? Infinity) < this.timeout * QUEUED_SHARE_OF_TIMEOUT;
 		const withTimeout = mayQueue ? this.#minCalls : this.threads;
-		const maxCalls = this.timeout === 0 ? Math.max(this.#minCalls, perThread * this.threads) : withTimeout;
+		const queued = Math.min(perThread * this.threads, waiting > 0 ? SHARE_OF_REMAINING * left : Infinity);
+		const maxCalls = this.timeout === 0 ? Math.max(this.#minCalls, queued) : withTimeout;
 		if (calls - waiting >= maxCalls) return 0;
 		if (this.#concurrency === undefined && waiting >= Math.max(MAX_WAITING_ITEMS, this.#minCalls)) return 0;
 		// The bytes of items that are waiting count only against the default limit, because they may wait for each other.

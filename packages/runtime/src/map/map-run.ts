@@ -131,10 +131,11 @@ export class MapRun {
 	/** The items of the next chunk. Undefined if there are none, or if there is no room for them. */
 	#next(): ItemRange | undefined {
 		const { source, pacer } = this;
-		const room = pacer.room(this.#chunks);
+		const handedBack = this.#queue.at(-1)?.items.length ?? 0;
+		const left = source.total === undefined ? undefined : source.total - this.pulled + handedBack;
+		const room = pacer.room(this.#chunks, left);
 		if (room <= 0) return undefined;
 		const queued = this.#queue.pop();
-		const left = source.total === undefined ? undefined : source.total - this.pulled + (queued?.items.length ?? 0);
 		const size = Math.min(pacer.chunkSize(left), room);
 		// Lost items are retried one by one, so that an item that ends its thread does not use up the retries of others.
 		if (queued !== undefined) return this.#takeFirst(queued, queued.attempts > 0 ? 1 : size);
