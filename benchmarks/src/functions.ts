@@ -2,6 +2,7 @@
  * The distributed functions that Skein's contestants call. `skein build` compiles them with contracts and generated
  * codecs, as it does with a user's program.
  */
+import { readFile } from "node:fs/promises";
 import { distributed, transfer } from "skein";
 import { burn } from "./local/burn.js";
 import { type Measured, measureShape, type Shape } from "./map/shapes.js";
@@ -61,10 +62,16 @@ export const twice = distributed((n: number): number => 2 * n);
 export const areaOf = distributed((shape: Shape): Measured => measureShape(shape));
 
 /** Keeps its core busy for exactly this time. */
-export const spinFor = distributed((milliseconds: number): number => {
+function spin(milliseconds: number): number {
 	const until = performance.now() + milliseconds;
 	while (performance.now() < until);
 	return milliseconds;
+}
+
+export const spinFor = distributed((milliseconds: number): number => spin(milliseconds));
+export const readAndSpinFor = distributed(async (milliseconds: number): Promise<number> => {
+	await readFile(new URL(import.meta.url));
+	return spin(milliseconds);
 });
 
 export const countOrders = distributed((orders: readonly Order[]): number => orders.length);

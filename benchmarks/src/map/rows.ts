@@ -72,13 +72,14 @@ async function bestPiscina(count: number, quick: boolean): Promise<Entrant> {
 
 export async function unevenItems(options: MapOptions): Promise<Cells[]> {
 	const cells: Cells[] = [];
-	for (const nodes of [0, 2]) {
+	for (const setting of [false, true].flatMap((reads) => [0, 2].map((nodes) => ({ reads, nodes })))) {
+		const where = setting.nodes === 0 ? "two threads" : "two nodes over unix";
 		for (const order of ["shuffled", "rising"] as const) {
 			const { length } = unevenCosts(order);
-			const row = await run({ name: "spawnMap", module: "map/uneven.js", options: { nodes, order } }, [], options);
+			const row = await run({ name: "spawnMap", module: "map/uneven.js", options: { ...setting, order } }, [], options);
 			const times = row.ours.rounds.map((perSecond) => (length / perSecond) * 1_000);
 			cells.push([
-				`${whole(length)} items of uneven cost, ${order}, two ${nodes === 0 ? "threads" : "nodes over unix"}`,
+				`${whole(length)} items of uneven cost${setting.reads ? " that first read a file" : ""}, ${order}, ${where}`,
 				`${whole(median(times).median)} ms`,
 				"the shortest possible time",
 				`${whole(SHORTEST_MS)} ms`,

@@ -1,14 +1,14 @@
 /**
- * Maps items of very uneven cost, once in each round. Options: `order`, and `nodes`, the number of node processes with one
- * thread each. With 0, the program itself has two threads.
+ * Maps items of very uneven cost, once in each round. Options: `order`; `reads`, whether each item first reads a file; and
+ * `nodes`, the number of node processes with one thread each. With 0, the program itself has two threads.
  */
 import { createRuntime } from "skein";
-import { spinFor } from "../functions.js";
+import { readAndSpinFor, spinFor } from "../functions.js";
 import type { ContestantOptions, Runner } from "../harness/contestant.js";
 import { startNode } from "../remote/node-process.js";
 import { unevenCosts } from "./uneven-costs.js";
 
-export async function open({ nodes, order }: ContestantOptions): Promise<Runner> {
+export async function open({ nodes, order, reads }: ContestantOptions): Promise<Runner> {
 	const children = await Promise.all(Array.from({ length: Number(nodes) }, () => startNode()));
 	const runtime = await createRuntime({
 		pool: { threads: children.length === 0 ? 2 : 0 },
@@ -18,7 +18,7 @@ export async function open({ nodes, order }: ContestantOptions): Promise<Runner>
 	return {
 		kind: "runs",
 		async run() {
-			const results = await runtime.spawnMap(spinFor, costs);
+			const results = await (reads ? runtime.spawnMap(readAndSpinFor, costs) : runtime.spawnMap(spinFor, costs));
 			if (costs.some((cost, index) => results[index] !== cost)) throw new Error("a wrong result");
 			return costs.length;
 		},
