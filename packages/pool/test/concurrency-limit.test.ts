@@ -82,6 +82,25 @@ describe("tasks that compute", () => {
 		const { inFlight } = run(fresh(), { calls: 6_500, wait: 0, compute });
 		expect(Math.max(...inFlight.slice(-500))).toBeLessThanOrEqual(6);
 	});
+
+	it("become few at once, although the short ones had earned a large window (C6)", () => {
+		const limit = fresh();
+		const finish = (tasks: number, busyMs: number, idleMs: number): void => {
+			for (let i = 0; i < tasks; i += 1) limit.finish(limit.start());
+			limit.update({ busyMs, idleMs, hasTurned: true, isHeld: true, isShared: false });
+		};
+		for (let i = 0; i < 50; i += 1) finish(10, 1, 1);
+		expect(limit.value).toBeGreaterThan(1_000);
+		for (let i = 0; i < 30; i += 1) finish(1, 5, 0);
+		expect(limit.value).toBeLessThanOrEqual(6);
+	});
+
+	it("do not keep the limit of earlier tasks that waited in a busy thread, even if it is never reached (C4)", () => {
+		const limit = fresh();
+		run(limit, { ...WAITS, wait: 20, isBusy: true });
+		run(limit, { calls: 40, wait: 1, compute: 50 });
+		expect(run(limit, { calls: 40, wait: 1, compute: 50 }).peak).toBeLessThanOrEqual(4);
+	});
 });
 
 describe("tasks that wait", () => {
@@ -105,6 +124,8 @@ describe("tasks that wait", () => {
 	it("become many beside other work that keeps the thread busy (C4)", () => {
 		// Two at a time would take 25 s.
 		expect(run(fresh(), { ...WAITS, wait: 20, isBusy: true }).took).toBeLessThan(1_500);
+		// A limit that only doubles would take over 4 s.
+		expect(run(fresh(), { ...WAITS, isBusy: true }).took).toBeLessThan(3_200);
 	});
 });
 

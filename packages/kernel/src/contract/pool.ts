@@ -14,6 +14,8 @@ export interface PoolCall {
 	readonly target: number;
 	/** Calls that the task of this call has made. They are aborted together with it. Set by whoever relays them. */
 	children?: Abortable | undefined;
+	/** True if one of them is a call of a distributed function, and not of an actor or a service. */
+	hasSpawned?: boolean;
 	/**
 	 * Called exactly once, even if the thread dies or the pool closes. The frame is one of ok, threw, cancelled,
 	 * refused and lost. Unless it is large, it is valid only until this function returns. Its `call` field has a number

@@ -4,8 +4,18 @@
  *
  * A1  a function is limited from when one of its tasks first awaits something, unless it has a number in `tasks`.
  * A2  while a limit holds a call back, its thread is sampled every few milliseconds. Otherwise there is no timer.
+ * A3  a function whose tasks spawn others is not limited. Their children would queue behind the calls that are held back.
  */
-import { type Clock, type Frame, findFence, findStreams, type PoolCall, type Timer } from "@skein/kernel";
+import {
+	type Clock,
+	type Frame,
+	findFence,
+	findSection,
+	findStreams,
+	type PoolCall,
+	SectionTag,
+	type Timer,
+} from "@skein/kernel";
 import { ConcurrencyLimit } from "./concurrency-limit.js";
 
 /** The milliseconds between two samples while the limit may grow quickly, and otherwise (A2). */
@@ -48,6 +58,8 @@ export class AdaptiveLimits {
 	readonly #lanes = new WeakMap<SampledLane, LaneEntries>();
 	/** By the index of each limited function: its latest cost in any thread, with which other threads begin. */
 	readonly #functions: ({ cost: number | undefined } | undefined)[] = [];
+	/** The indexes of the functions for A3. */
+	readonly #spawning = new Set<number>();
 	/** The lanes that the timer samples. */
 	#due = new Set<SampledLane>();
 	#timer: Timer | undefined;
@@ -73,13 +85,15 @@ export class AdaptiveLimits {
 
 	/** Called when the task of a call first awaits something. */
 	onStarted(lane: SampledLane, call: PoolCall): void {
-		if (call.key !== undefined || Number.isFinite(call.tasks)) return;
+		if (call.hasSpawned === true) this.#exempt(call.target);
+		if (call.key !== undefined || Number.isFinite(call.tasks) || this.#spawning.has(call.target)) return;
 		this.#functions[call.target] ??= { cost: undefined };
 		call.epoch = this.#activate(lane, call.target).limit.start();
 	}
 
 	/** Called when a thread has answered a call that has an `epoch`. */
-	onFinished(lane: SampledLane, { target, epoch }: PoolCall): void {
+	onFinished(lane: SampledLane, { target, epoch, hasSpawned }: PoolCall): void {
+		if (hasSpawned === true) this.#exempt(target);
 		this.#lanes.get(lane)!.byTarget[target]!.limit.finish(epoch!);
 	}
 
@@ -98,6 +112,11 @@ export class AdaptiveLimits {
 		}
 	}
 
+	#exempt(target: number): void {
+		this.#spawning.add(target);
+		this.#functions[target] = undefined;
+	}
+
 	#update(lane: SampledLane, entry: Entry, now: number): void {
 		const { limit, target, isHeld } = entry;
 		const { idleMs: totalIdleMs, ring } = lane;
@@ -108,7 +127,8 @@ export class AdaptiveLimits {
 		const neededTurns = limit.needsTurns;
 		const isShared = lane.inFlight + lane.keyed > lane.underWayOf(target);
 		limit.update({ busyMs, idleMs, hasTurned, isHeld, isShared });
-		if (limit.cost !== undefined) this.#functions[target]!.cost = limit.cost;
+		const shared = this.#functions[target];
+		if (shared !== undefined && limit.cost !== undefined) shared.cost = limit.cost;
 		entry.at = now;
 		entry.idleMs = totalIdleMs;
 		entry.isHeld = false;
@@ -144,6 +164,9 @@ export class AdaptiveLimits {
 	};
 }
 
-/** A call with streams is paced by their readers, and durable runs have a concurrency limit of their own. */
-export const isExempt = (frame: Frame): boolean =>
-	findStreams(frame.bytes, frame.view, frame.start) !== undefined || findFence(frame) !== undefined;
+/** Readers pace a call with streams, the members of a gang start together, and durable runs have a limit of their own. */
+export function isExempt(frame: Frame): boolean {
+	const { bytes, view, start } = frame;
+	const isGangMember = findSection(bytes, view, start, SectionTag.reservation) !== undefined;
+	return isGangMember || findStreams(bytes, view, start) !== undefined || findFence(frame) !== undefined;
+}

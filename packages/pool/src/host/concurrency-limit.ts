@@ -8,9 +8,10 @@
  * C2  If the limit is reached and no task finishes although the event loop idles or turns, the tasks are parked: they no
  *     longer count, and the limit multiplies until one finishes. So tasks that wait for each other never deadlock.
  * C3  A thread that is blocked gets no higher limit.
- * C4  Other work in the thread makes tasks look expensive. So a busy thread tries twice the limit now and then, and
+ * C4  Other work in the thread makes tasks look expensive. So a busy thread tries a higher limit now and then, and
  *     keeps it if throughput follows (`ThroughputProbe`).
  * C5  After tasks that waited long, the next burst starts small again, because it may compute instead.
+ * C6  The window also starts small again if the tasks of one burst become much more expensive.
  */
 import { ThroughputProbe } from "./throughput-probe.js";
 
@@ -29,6 +30,8 @@ const CHEAP_MS = 0.5;
 const CHEAP_GAIN = 4;
 /** The cost is a moving average over about this much busy time. */
 const COST_SPAN_MS = 50;
+/** C6 applies if the cost has grown by this factor, and is no longer cheap. */
+const COST_JUMP = 6;
 /** Tasks are parked after the thread has idled for ten times their cost, within these bounds (C2). */
 const [MIN_STALL_MS, MAX_STALL_MS] = [1, 500];
 /** The cost that is assumed for this until a task has finished. */
@@ -59,6 +62,8 @@ export class ConcurrencyLimit {
 	/** In milliseconds. Undefined until a task has finished. */
 	cost: number | undefined;
 	#window = 0;
+	/** Since the window last started small. */
+	#lowestCost = Number.POSITIVE_INFINITY;
 	readonly #probe = new ThroughputProbe();
 	#running = 0;
 	#parked = 0;
@@ -127,8 +132,9 @@ export class ConcurrencyLimit {
 			const credit = Math.min(idleMs, MAX_CREDIT_MS);
 			if (this.cost !== undefined && this.cost < CHEAP_MS) this.#window += CHEAP_GAIN * credit;
 			else this.#window += this.#running > 0 ? credit : Math.min(credit, MAX_EMPTY_CREDIT_MS);
-			this.#probe.update({ busyMs, idleMs, finished, limit: this.value - this.#parked });
 		}
+		if (this.#restartMs === 0)
+			this.#probe.update({ busyMs, idleMs, finished, isHeld, limit: this.value - this.#parked });
 		this.#compute();
 	}
 
@@ -140,6 +146,7 @@ export class ConcurrencyLimit {
 			this.#restartMs = waitMs < LONG_WAIT_MS ? 0 : Math.min(RESTART_SHARE * waitMs, MAX_RESTART_MS);
 		}
 		this.#window = this.#restartMs > 0 ? 0 : MIN_WINDOW_MS;
+		this.#lowestCost = Number.POSITIVE_INFINITY;
 		this.#burst = { taskMs: 0, finished: 0 };
 		this.#finished = 0;
 		if (this.cost !== undefined) this.#average = { busyMs: this.cost, tasks: 1 };
@@ -158,6 +165,9 @@ export class ConcurrencyLimit {
 		average.busyMs = kept * average.busyMs + busyMs;
 		average.tasks = kept * average.tasks + finished;
 		this.cost = Math.max(0.001, average.busyMs / average.tasks);
+		const hasJumped = this.cost > Math.max(CHEAP_MS, COST_JUMP * this.#lowestCost);
+		if (hasJumped) this.#window = MIN_WINDOW_MS;
+		if (hasJumped || this.cost < this.#lowestCost) this.#lowestCost = this.cost;
 	}
 
 	#onQuiet({ busyMs, idleMs, hasTurned, isHeld }: LoadSample): void {

@@ -5,8 +5,12 @@
 
 /** A round lasts at least this long, until at least this many tasks and a whole limit of them have finished. */
 const [ROUND_MS, ROUND_TASKS] = [100, 12];
-/** Twice the limit is kept if it multiplies the throughput by this. */
+/** By how much consecutive trials multiply the limit. The last factor repeats. */
+const FACTORS = [2, 4, 8];
+/** A higher limit is kept if it multiplies the throughput by this. */
 const MIN_GAIN = 1.4;
+/** The next factor is used only if the throughput has grown by this share of the last one. */
+const PROPORTIONAL = 0.75;
 /** After a trial without a gain, the next one waits for some rounds, with exponential backoff between these bounds. */
 const [MIN_BACKOFF, MAX_BACKOFF] = [2, 32];
 /** Each of these rounds multiplies the floor by this. */
@@ -20,6 +24,8 @@ export interface ProbeSample {
 	readonly busyMs: number;
 	readonly idleMs: number;
 	readonly finished: number;
+	/** Whether a call had to wait for the limit. If none does, the floor only falls. */
+	readonly isHeld: boolean;
 	/** The limit during this time. */
 	readonly limit: number;
 }
@@ -27,37 +33,41 @@ export interface ProbeSample {
 export class ThroughputProbe {
 	/** The limit should be at least this. */
 	floor = 0;
-	#round = { busyMs: 0, idleMs: 0, finished: 0 };
-	/** Tasks per millisecond before the limit was last doubled. */
+	#round = { busyMs: 0, idleMs: 0, finished: 0, isHeld: false };
+	/** Tasks per millisecond before the limit was last raised. */
 	#baseline = 0;
 	/** Rounds since then. */
 	#rounds = MIN_BACKOFF;
 	#backoff = MIN_BACKOFF;
 	#floorBeforeTrial = 0;
+	/** The index of the last trial's factor. */
+	#step = 0;
 	#lastRoundMs = 0;
 
-	/** Called only for times in which calls were held back. */
-	update({ busyMs, idleMs, finished, limit }: ProbeSample): void {
+	update({ busyMs, idleMs, finished, isHeld, limit }: ProbeSample): void {
 		const round = this.#round;
 		round.busyMs += busyMs;
 		round.idleMs += idleMs;
 		round.finished += finished;
+		round.isHeld ||= isHeld;
 		const elapsed = round.busyMs + round.idleMs;
 		if (finished > 0 && elapsed > MAX_SLOWDOWN * this.#lastRoundMs) {
 			this.floor = 0;
 			this.#floorBeforeTrial = 0;
 		}
 		if (finished === 0 || elapsed < ROUND_MS || round.finished < Math.max(ROUND_TASKS, limit)) return;
-		this.#round = { busyMs: 0, idleMs: 0, finished: 0 };
+		this.#round = { busyMs: 0, idleMs: 0, finished: 0, isHeld: false };
 		this.#lastRoundMs = elapsed;
 		this.#rounds += 1;
 		const throughput = round.finished / elapsed;
 		const isTrial = this.#rounds === 1;
 		const climbs = isTrial ? throughput >= MIN_GAIN * this.#baseline : this.#rounds > this.#backoff;
 		if (isTrial) this.#backoff = climbs ? MIN_BACKOFF : Math.min(2 * this.#backoff, MAX_BACKOFF);
-		if (climbs && round.idleMs <= MAX_IDLE * elapsed) {
+		if (climbs && round.isHeld && round.idleMs <= MAX_IDLE * elapsed) {
 			this.#floorBeforeTrial = this.floor;
-			this.floor = 2 * limit;
+			const hasFollowed = isTrial && throughput >= PROPORTIONAL * FACTORS[this.#step]! * this.#baseline;
+			this.#step = hasFollowed ? Math.min(this.#step + 1, FACTORS.length - 1) : 0;
+			this.floor = FACTORS[this.#step]! * limit;
 			this.#baseline = throughput;
 			this.#rounds = 0;
 		} else this.floor = isTrial ? this.#floorBeforeTrial : DECAY * this.floor;

@@ -147,6 +147,7 @@ export class Upcalls {
 			call.sequence = frameSequence(view, start);
 			if (parent !== undefined) {
 				this.#adopt(parent, call);
+				if (to === undefined && call.entry.service === undefined) parent.hasSpawned = true;
 				call.maker = findHolder(parent as AdmittedCall, dispatcher, this.#options.functions);
 				if (call.maker !== undefined) this.#options.starved.watch(call);
 			}

@@ -1,0 +1,88 @@
+// Tests which calls the adaptive limit holds back. The thread is a model whose tasks all wait, and no time passes.
+import {
+	bareFrame,
+	encodeClaim,
+	FailingRunners,
+	type Frame,
+	FrameKind,
+	frameIn,
+	HEADER_BYTES,
+	type PoolCall,
+	writeHeader,
+} from "@skein/kernel";
+import { createVirtualClock } from "@skein/testkit";
+import { expect, it } from "vitest";
+import type { Lane } from "../src/host/lane.js";
+import { BACKLOG } from "../src/host/pick-lane.js";
+import { QueuedCalls } from "../src/host/queued-calls.js";
+import { WorkEstimate } from "../src/work-estimate.js";
+
+const plainFrame = (): Frame => bareFrame(FrameKind.call, 0);
+
+function gangFrame(): Frame {
+	const claim = encodeClaim({ reservation: 0 })!;
+	const frame = frameIn(new Uint8Array(HEADER_BYTES + claim.length));
+	writeHeader(frame.view, 0, { kind: FrameKind.call, sections: claim.length }, claim.length);
+	frame.bytes.set(claim, HEADER_BYTES);
+	return frame;
+}
+
+/** A thread that has started two tasks, which is its limit. */
+function fullThread() {
+	const clock = createVirtualClock();
+	const queued = new QueuedCalls({
+		threads: 1,
+		adaptsLimits: true,
+		clock,
+		failing: new FailingRunners(clock),
+		estimate: new WorkEstimate(BACKLOG),
+		refuse: () => false,
+	});
+	const sent: PoolCall[] = [];
+	const lane = {
+		backlog: 0,
+		inFlight: 0,
+		underWay: 0,
+		idleMs: 0,
+		ring: { pulse: 0 },
+		underWayOf: () => sent.length,
+		fits: () => true,
+		call: (call: PoolCall) => sent.push(call),
+	} as unknown as Lane;
+	queued.lanes = [lane];
+	const submit = (count: number, frame = plainFrame): void => {
+		for (let i = 0; i < count; i += 1) queued.submit({ target: 0 } as PoolCall, frame());
+	};
+	submit(2);
+	queued.memory.awaits(0);
+	queued.memory.hear(lane, { target: 0, limit: 1_000, holdsMuch: false });
+	for (const call of sent) queued.adaptive!.onStarted(lane, call);
+	return { queued, lane, sent, submit };
+}
+
+it("sends the calls that were held back before a test skips time, and holds back later ones again", () => {
+	const { queued, sent, submit } = fullThread();
+	submit(8);
+	queued.pump();
+	expect(sent).toHaveLength(2);
+	queued.flush();
+	submit(1);
+	expect(sent).toHaveLength(10);
+});
+
+it("does not hold back the members of a gang", () => {
+	const { sent, submit } = fullThread();
+	submit(8, gangFrame);
+	expect(sent).toHaveLength(10);
+});
+
+it("does not limit a function once one of its tasks has spawned another (A3)", () => {
+	const { queued, lane, sent, submit } = fullThread();
+	submit(8);
+	sent[0]!.hasSpawned = true;
+	queued.adaptive!.onFinished(lane, sent[0]!);
+	queued.pump();
+	queued.adaptive!.onStarted(lane, sent[2]!);
+	submit(1);
+	expect(sent).toHaveLength(11);
+});
