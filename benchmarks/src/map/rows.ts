@@ -12,7 +12,7 @@ import type { Row } from "../harness/report.js";
 import type { RoundsOptions } from "../harness/run-rounds.js";
 import { runSubject } from "../harness/run-subject.js";
 import type { Entrant } from "../harness/subject.js";
-import { SHORTEST_MS, unevenCosts } from "./uneven-costs.js";
+import { measureReads, SHORTEST_MS, unevenCosts } from "./uneven-costs.js";
 
 export type Cells = readonly [what: string, ours: string, against: string, theirs: string, ratio: string];
 
@@ -73,6 +73,7 @@ async function bestPiscina(count: number, quick: boolean): Promise<Entrant> {
 export async function unevenItems(options: MapOptions): Promise<Cells[]> {
 	const cells: Cells[] = [];
 	for (const setting of [false, true].flatMap((reads) => [0, 2].map((nodes) => ({ reads, nodes })))) {
+		const shortest = SHORTEST_MS + (setting.reads ? (await measureReads()) / 2 : 0);
 		const where = setting.nodes === 0 ? "two threads" : "two nodes over unix";
 		for (const order of ["shuffled", "rising"] as const) {
 			const { length } = unevenCosts(order);
@@ -82,8 +83,8 @@ export async function unevenItems(options: MapOptions): Promise<Cells[]> {
 				`${whole(length)} items of uneven cost${setting.reads ? " that first read a file" : ""}, ${order}, ${where}`,
 				`${whole(median(times).median)} ms`,
 				"the shortest possible time",
-				`${whole(SHORTEST_MS)} ms`,
-				bold(median(times.map((time) => time / SHORTEST_MS))) + noise(row),
+				`${whole(shortest)} ms`,
+				bold(median(times.map((time) => time / shortest))) + noise(row),
 			]);
 		}
 	}
