@@ -28,6 +28,15 @@ export const navigation = [
 		],
 		groups: [
 			{
+				title: "How to",
+				pages: [
+					["docs/PROCESS-A-FOLDER.md", "Process a folder", "a batch job that reports failures and can be repeated"],
+					["docs/DEBUG-A-TASK.md", "Debug a task", "what to do when a task throws, waits, hangs or is lost"],
+					["docs/TEST-A-WORKFLOW.md", "Test a workflow", "simulated time, signals and crashes"],
+					["docs/ROLLING-UPDATE.md", "Roll out an update", "checking a change, and replacing nodes one at a time"],
+				],
+			},
+			{
 				title: "Operations",
 				pages: [
 					["docs/CONFIGURATION.md", "Configuration", "files, environment variables and addresses"],

@@ -1,0 +1,41 @@
+// Runs the examples of the task guides. Those of docs/TEST-A-WORKFLOW.md are in tests/simulation/guide.
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { expect, it, vi } from "vitest";
+import { userProject } from "../support/user-project.js";
+
+vi.setConfig({ testTimeout: 240_000 });
+
+function examplesOf(page: string): string[] {
+	const text = readFileSync(new URL(`../../docs/${page}.md`, import.meta.url), "utf8");
+	return [...text.matchAll(/```ts\n(.*?)```/gs)].map(([, code]) => code!);
+}
+
+it("processes a folder, reports the file that fails, and skips what is done", async () => {
+	using project = userProject({
+		"compress.ts": examplesOf("PROCESS-A-FOLDER")[0]!,
+		"logs/may/new.log": "new",
+		"logs/done.log": "done",
+		"logs/done.log.gz": "",
+	});
+	mkdirSync(join(project.folder, "logs/bad.log"));
+	const { code, stdout, stderr } = await project.skein("run", "compress.ts");
+	expect(stderr).toContain("logs/bad.log: Error: EISDIR");
+	expect({ code, stdout }).toEqual({ code: 1, stdout: "compressed 1 of 2 files\n" });
+	expect(gunzipSync(readFileSync(join(project.folder, "logs/may/new.log.gz"))).toString()).toBe("new");
+});
+
+it("shows the log of a task that throws", async () => {
+	using project = userProject({ "total.ts": examplesOf("DEBUG-A-TASK")[0]! });
+	expect(await project.skein("run", "total.ts")).toMatchObject({ code: 0, stdout: "parsing {}\nthrew\n", stderr: "" });
+});
+
+it("accepts the optional parameter of the rolling update", async () => {
+	const [deployed = "", updated = ""] = examplesOf("ROLLING-UPDATE");
+	const compilerOptions = { strict: true, module: "nodenext", outDir: "dist", skipLibCheck: true };
+	using project = userProject({ "jobs.ts": deployed, "tsconfig.json": JSON.stringify({ compilerOptions }) });
+	expect(await project.skein("check", "--accept")).toMatchObject({ code: 0 });
+	writeFileSync(join(project.folder, "jobs.ts"), updated);
+	expect(await project.skein("check")).toMatchObject({ code: 0 });
+});
