@@ -13,7 +13,7 @@ async function traceRuns(): Promise<string> {
 	const runs: string[] = [];
 	for (const program of [
 		ACTOR_PROOFS.Order,
-		ACTOR_PROOFS["How often"],
+		ACTOR_PROOFS["At least once"],
 		DURABLE_PROOFS["Runs: placed like any call"],
 	] as Program[]) {
 		const traced: Program = async (world) => {

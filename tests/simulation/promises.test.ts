@@ -16,21 +16,23 @@ const NIGHT = 12 * 3_600_000;
 
 const fileOf = (path: string): URL => new URL(`../../${path}`, import.meta.url);
 
-/** `promises` finds the parts of the page in which each row or list item is a promise. */
+/** `promises` finds the parts of the page in which each row, list item or paragraph is a promise. */
 const PAGES = [
 	{
 		page: "SEMANTICS",
 		promises: /^- \*\*.*/gm,
 		proofs: { ...CALL_PROOFS, ...DATA_PROOFS },
 	},
-	{ page: "ACTORS", promises: /^## What it promises\n.*?\n## /gms, proofs: ACTOR_PROOFS },
-	{ page: "DURABLE", promises: /^## What it promises\n.*?\n## /gms, proofs: DURABLE_PROOFS },
+	{ page: "ACTORS", promises: /^## Guarantees\n.*?\n## /gms, proofs: ACTOR_PROOFS },
+	{ page: "DURABLE", promises: /^## Guarantees\n.*?\n## /gms, proofs: DURABLE_PROOFS },
 ];
 const PROGRAMS = PAGES.flatMap(({ proofs }) => Object.values(proofs)).filter((proof) => typeof proof === "function");
 
-/** Returns the names of promises: the first cells of table rows, and the bold beginnings of list items. */
+/** Returns the names of promises: the first cells of table rows, and the bold beginnings of list items and paragraphs. */
 const rowsOf = (text: string): string[] =>
-	[...text.matchAll(/^\| (?:\*\*)?([^|]+?)(?:\*\*)? \||^- \*\*(.+?)\.\*\*/gm)].map(([, row, item]) => (row ?? item)!);
+	[...text.matchAll(/^\| (?:\*\*)?([^|]+?)(?:\*\*)? \||^(?:- )?\*\*(.+?)\.\*\*/gm)].map(
+		([, row, item]) => (row ?? item)!,
+	);
 
 async function search(program: Program): Promise<void> {
 	const end = performance.now() + (1_000 * SECONDS) / PROGRAMS.length;

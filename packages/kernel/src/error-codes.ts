@@ -31,7 +31,7 @@ export const errorCodes = {
 	),
 	SKEIN_CHANNEL_RELEASED: final("a channel slot was released twice"),
 	SKEIN_CHANNEL_TYPE: final("the channel already exists with a different message type or layout"),
-	SKEIN_CLUSTER_SPLIT: again("an actor by identity was called on the losing side of a network partition"),
+	SKEIN_CLUSTER_SPLIT: again("a keyed actor was called on the losing side of a network partition"),
 	SKEIN_CODEC_UNSENDABLE: final("a value contains something that cannot be serialized"),
 	SKEIN_CODEC_LIMIT: final("a value exceeds the depth or size limit"),
 	SKEIN_CODEC_MALFORMED: final("the bytes are not a valid encoded value"),

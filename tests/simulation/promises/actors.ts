@@ -173,7 +173,7 @@ export const ACTOR_PROOFS: Proofs = {
 		const clerk = spawnActor(Clerk);
 		expectAnswer(world, await endOf(clerk.askItself(clerk)), "SKEIN_ACTOR_DEADLOCK");
 	},
-	async Time(world) {
+	async Timeout(world) {
 		const clerk = place().withTimeout("1s").spawnActor(TimedClerk);
 		// The class names a time, so it counts while the actor starts, and the actor outlives calls that were too late.
 		await insist(async () => {
@@ -187,8 +187,8 @@ export const ACTOR_PROOFS: Proofs = {
 		if (isLate) expect(Math.floor((performance.now() - sent) / 100)).toBe(10);
 		await untilStopped(world);
 	},
-	"Time of the method alone": real("exact times, and a blocked thread", "tests/e2e/calls/run-timeout.test.ts"),
-	async "A method that does not stop"(world) {
+	"Run timeout": real("exact times, and a blocked thread", "tests/e2e/calls/run-timeout.test.ts"),
+	async "Stuck methods"(world) {
 		const ledger = actorOf(Ledger, "main");
 		await insist(() => ledger.add(1));
 		await ledger.hang().outcome();
@@ -213,7 +213,7 @@ export const ACTOR_PROOFS: Proofs = {
 		world.cluster.restart(stays.at(-1)!.node);
 		expect(await insist(() => clerk.count())).toBe(0);
 	},
-	async End(world) {
+	async Stopping(world) {
 		const clerk = spawnActor(Clerk);
 		await insist(() => clerk.count());
 		const drain = Math.random() < 0.5;
@@ -227,7 +227,7 @@ export const ACTOR_PROOFS: Proofs = {
 		await pause(1_000);
 		expect(await endOf(clerk.count())).toBe("SKEIN_ACTOR_GONE");
 	},
-	async "After the end"(world) {
+	async "Dead actors"(world) {
 		const clerk = spawnActor(Clerk);
 		await insist(() => clerk.handle(1, 5));
 		// This reference does not hear of the end.
@@ -241,8 +241,8 @@ export const ACTOR_PROOFS: Proofs = {
 		await pause(1);
 		expect([await endOf(world.program.run(() => copy.handle(2, 0))), staysOf(2)]).toEqual(["SKEIN_ACTOR_GONE", []]);
 	},
-	"End of a program": real("a process", "tests/e2e/actors/actor-program-end.test.ts"),
-	"`runtime.shutdown()`": real("threads", "tests/e2e/actors/actor-state-fields.test.ts"),
+	"Program exit": real("a process", "tests/e2e/actors/actor-program-end.test.ts"),
+	Shutdown: real("threads", "tests/e2e/actors/actor-state-fields.test.ts"),
 	async "Several runtimes"(world) {
 		const clerk = spawnActor(Clerk);
 		await insist(() => clerk.count());
@@ -251,7 +251,7 @@ export const ACTOR_PROOFS: Proofs = {
 		if (isCalm(world)) expect(world.program.tasks().tasks.map(({ id }) => id)).toContain(handle.id);
 		expectAnswer(world, await endOf(handle), 1);
 	},
-	async Life(world) {
+	async "Home node"(world) {
 		await place().onNode("node-1").spawnFn(lodge).outcome();
 		await pause(1_000);
 		if (isCalm(world)) expect(stays).toEqual([{ call: 0, node: "node-2", began: expect.any(Number) }]);
@@ -261,20 +261,20 @@ export const ACTOR_PROOFS: Proofs = {
 	},
 
 	// The check `order` of `explore` looks for one order that explains all answers.
-	async "One at a time"(world) {
+	async "Single activation"(world) {
 		const answers = await Promise.all([10, 20, 30].map((first) => endOf(spawnFn(addSome, first))));
 		const last = await insist(() => actorOf(Ledger, "main").add(0));
 		for (const answer of answers.flat().filter(Array.isArray)) expect(last.slice(0, answer.length)).toEqual(answer);
 		if (isCalm(world)) expect(last).toHaveLength(10);
 	},
-	async "Its node or thread has ended"(world) {
+	async Failover(world) {
 		const ledger = actorOf(Ledger, "main");
 		await insist(() => ledger.ring());
 		const saved = await insist(() => ledger.add(1));
 		world.cluster.restart(stays.at(-1)!.node);
 		expect((await insist(() => ledger.add(2))).slice(0, saved.length)).toEqual(saved);
 	},
-	async "How often"(world) {
+	async "At least once"(world) {
 		const planned = performance.now();
 		await insist(() => actorOf(Ledger, "main").plan());
 		await until("the reminder is called", () => stays.some(({ ended }) => ended !== undefined));
@@ -282,7 +282,7 @@ export const ACTOR_PROOFS: Proofs = {
 		await pause(2_000);
 		if (isCalm(world)) expect(stays).toHaveLength(1);
 	},
-	async "Who gets a value"(world) {
+	async Delivery(world) {
 		const subscription = topic<number>("prices").subscribe();
 		await subscription.ready;
 		const read: number[] = [];

@@ -100,14 +100,14 @@ export const DURABLE_PROOFS: Proofs = {
 		expect(await Promise.all(runs.map((run) => run.result()))).toEqual(numbers(5));
 		expectOneAtATime();
 	},
-	async Errors(world) {
+	async Retries(world) {
 		const run = await durable({ retries: 2 }).spawnFn(failAlways);
 		expect(await endOf(run.result())).toMatchObject({ message: "it is broken" });
 		expect(await run.status()).toBe("failed");
 		if (isCalm(world)) expect(stays.map(({ call }) => call)).toEqual([1, 2, 2, 2]);
 		else expect(staysOf(2).length).toBeGreaterThan(0);
 	},
-	async "Time limits"(world) {
+	async Timeouts(world) {
 		const [quick, slow] = await Promise.all(
 			[100, FOR_EVER].map(async (time) => endOf((await durable({ retries: 0 }).spawnFn(workInTime, time)).result())),
 		);
@@ -115,8 +115,8 @@ export const DURABLE_PROOFS: Proofs = {
 		// A node that stands still uses up the time.
 		if (isCalm(world) || quick !== "SKEIN_TASK_DEADLINE") expect(quick).toBe(1);
 	},
-	Poison: real("threads", "tests/e2e/workflows/durable.test.ts"),
-	async Attempts() {
+	"Poison runs": real("threads", "tests/e2e/workflows/durable.test.ts"),
+	async Fencing() {
 		tokens = [];
 		await (await durable({ retries: 1 }).spawnFn(noteToken)).result();
 		const byAttempt = tokens.toSorted((one, other) => one.attempt - other.attempt).map(({ token }) => token);

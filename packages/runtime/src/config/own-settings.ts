@@ -52,8 +52,8 @@ export const clusterTable = {
 	/** Nodes of clusters with different names do not connect, even if they have the same secret. Default "skein". */
 	name: notEmpty(text()),
 	/**
-	 * Split-brain resolution: which side of a network partition keeps running what must be unique, such as actors by
-	 * identity. The other side stops its own until the partition heals. All nodes and programs need the same rules. Default:
+	 * Split-brain resolution: which side of a network partition keeps running what must be unique, such as keyed
+	 * actors. The other side stops its own until the partition heals. All nodes and programs need the same rules. Default:
 	 * `keep-majority`, except that in a two-node cluster both nodes keep running.
 	 */
 	split: {
