@@ -75,7 +75,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const METHODS = ["echo", "guests", "lie", "read", "say", "shares", "wrong"].map((name) => `my-app/Room#${name}`);
 
-it("a built program holds arguments, results and streams of methods against their types (AB-026)", async () => {
+it("a built program holds arguments, results and streams of methods against their types", async () => {
 	const built = await skein("build");
 	expect([built.stderr, built.code]).toEqual(["", 0]);
 	const { functions } = JSON.parse(readFileSync(join(folder, "dist/skein.manifest.json"), "utf8"));

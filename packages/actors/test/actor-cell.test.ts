@@ -40,7 +40,7 @@ function message(log: string[], name: string): { run: () => Promise<string>; end
 }
 
 describe("a mailbox", () => {
-	it("runs one message at a time, in the order in which they came (AB-035)", async () => {
+	it("runs one message at a time, in the order in which they came", async () => {
 		const log: string[] = [];
 		const { send } = createActor();
 		const [a, b] = [message(log, "a"), message(log, "b")];
@@ -66,7 +66,7 @@ describe("a mailbox", () => {
 		expect(send(() => 1)).toBe(1);
 	});
 
-	it("refuses the message behind the last one that it has room for (AB-028)", async () => {
+	it("refuses the message behind the last one that it has room for", async () => {
 		const { send, stop } = createActor();
 		const first = message([], "first");
 		void send(first.run);
@@ -90,17 +90,17 @@ describe("a mailbox", () => {
 });
 
 describe("the end of an actor", () => {
-	it("comes behind the running message, then its clean-up, and refuses what waits (AB-049, AB-017)", async () => {
+	it("comes behind the running message, then its clean-up, and refuses what waits", async () => {
 		const log: string[] = [];
 		const { ends, send, stop } = createActor({ [Symbol.asyncDispose]: async () => void log.push("cleaned up") });
 		const first = message(log, "first");
 		const [running, waiting] = [send(first.run), send(() => log.push("never"))];
 		const stopped = stop(false);
-		expect(() => send(() => 1)).toThrow(/the actor Room has ended/); // AB-013
+		expect(() => send(() => 1)).toThrow(/the actor Room has ended/);
 		first.end();
 		await expect(waiting).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 		await stopped;
-		await stop(false); // AB-055
+		await stop(false);
 		expect([await running, log, ends]).toEqual([
 			"first",
 			["first begins", "first ends", "cleaned up"],
@@ -149,14 +149,14 @@ describe("the end of an actor", () => {
 		]);
 	});
 
-	it("has the error of a clean-up that fails (AB-058)", async () => {
+	it("has the error of a clean-up that fails", async () => {
 		const error = new Error("no");
 		const { ends, stop } = createActor({ [Symbol.dispose]: () => Promise.reject(error) });
 		await stop(false);
 		expect(ends).toEqual([{ reason: "crashed", error }]);
 	});
 
-	it("does not wait when it is killed, and runs no clean-up (AB-052, AB-053)", async () => {
+	it("does not wait when it is killed, and runs no clean-up", async () => {
 		const log: string[] = [];
 		const { cell, ends, send } = createActor({ [Symbol.dispose]: () => log.push("cleaned up") });
 		const failures: unknown[] = [];

@@ -41,7 +41,7 @@ it("waits longer than one timer of Node can", () => {
 	expect(ticks).toEqual([60 * DAY]);
 });
 
-it("does not fire when it was cancelled, or when the actor has ended (AB-149)", () => {
+it("does not fire when it was cancelled, or when the actor has ended", () => {
 	const { cell, clock, start, ticks } = createActor();
 	start(1_000).cancel();
 	start(2_000, true);

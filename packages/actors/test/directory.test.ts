@@ -70,7 +70,7 @@ class Cluster {
 }
 
 describe("a directory", () => {
-	it("makes one actor for 100 that ask at once (I1, AB-112)", async () => {
+	it("makes one actor for 100 that ask at once (I1)", async () => {
 		const cluster = new Cluster();
 		for (const name of ["a", "b", "c"]) cluster.join(name);
 		const spots = await Promise.all(Array.from({ length: 100 }, () => cluster.find("room")));
@@ -78,7 +78,7 @@ describe("a directory", () => {
 		expect(cluster.made).toBe(1);
 	});
 
-	it("forgets an activation that failed (I3, AB-127)", async () => {
+	it("forgets an activation that failed (I3)", async () => {
 		const directory = new Directory({
 			self: "a",
 			members: () => ["a"],
@@ -123,7 +123,7 @@ describe("a directory", () => {
 		},
 	);
 
-	it("ends the second one of two that it hears of (I4, AB-116)", async () => {
+	it("ends the second one of two that it hears of (I4)", async () => {
 		const cluster = new Cluster();
 		cluster.join("a");
 		const { host } = await cluster.find("x");

@@ -40,7 +40,7 @@ describe("a saved state", () => {
 			expect(() => readRecord(identity, Buffer.from(none))).toThrow(/data that is not a saved state/);
 	});
 
-	it("has a name of its own for each key (AB-115)", () => {
+	it("has a name of its own for each key", () => {
 		const keys = ["a", "A", "a ", "", "a/b", "a\\b", "..", "\ud800", "\ud801", "\ufffd", "é", "e\u0301"];
 		expect(new Set(keys.map((key) => nameOf({ entry: "x", key }))).size).toBe(keys.length);
 		for (const key of keys) expect(nameOf({ entry: "x", key })).toMatch(/^[0-9a-f]{64}$/);

@@ -86,10 +86,10 @@ describe("children", () => {
 
 describe("when one fails", () => {
 	it.each([
-		["oneForOne", "AB-071", "xb +b"],
-		["oneForAll", "AB-072", "xb -c -a +a +b +c"],
-		["restForOne", "AB-073", "xb -c +b +c"],
-	] as const)("%s restarts whom it names (%s)", async (strategy, _, expected) => {
+		["oneForOne", "xb +b"],
+		["oneForAll", "xb -c -a +a +b +c"],
+		["restForOne", "xb -c +b +c"],
+	] as const)("%s restarts whom it names", async (strategy, expected) => {
 		const { b, settle, start } = createTeam({ strategy });
 		await start();
 		await settle();
@@ -97,7 +97,7 @@ describe("when one fails", () => {
 		expect(await settle()).toBe(expected);
 	});
 
-	it("all begin anew when another one does not start again; restForOne leaves those before it alone (AB-082)", async () => {
+	it("all begin anew when another one does not start again; restForOne leaves those before it alone", async () => {
 		const outcomes = ["oneForAll", "restForOne"].map(async (strategy) => {
 			const { a, b, settle, start } = createTeam({ strategy: strategy as "oneForAll" });
 			await start();
@@ -109,7 +109,7 @@ describe("when one fails", () => {
 		expect(await Promise.all(outcomes)).toEqual(["xa -c -b +a !b -a +a +b +c", "xa -c -b +a !b +b +c"]);
 	});
 
-	it("a temporary sibling ends and does not come back, and the supervisor goes on (AB-077)", async () => {
+	it("a temporary sibling ends and does not come back, and the supervisor goes on", async () => {
 		const { a, settle, start } = createTeam({ strategy: "oneForAll" }, ["permanent", "temporary"]);
 		await start();
 		await settle();
@@ -129,7 +129,7 @@ describe("when one fails", () => {
 	});
 });
 
-it("a permanent child always comes back, a transient one after a failure, a temporary one never (AB-074, AB-075, AB-076)", async () => {
+it("a permanent child always comes back, a transient one after a failure, a temporary one never", async () => {
 	const { a, b, c, settle, start } = createTeam({}, ["permanent", "transient", "temporary"]);
 	await start();
 	await settle();
@@ -140,7 +140,7 @@ it("a permanent child always comes back, a transient one after a failure, a temp
 });
 
 describe("the limit", () => {
-	it("is exact, and each supervisor has its own (AB-080)", async () => {
+	it("is exact, and each supervisor has its own", async () => {
 		const [one, other] = [
 			createTeam({ rule: { limit: 3, within: "5s" } }),
 			createTeam({ rule: { limit: 3, within: "5s" } }),
@@ -158,7 +158,7 @@ describe("the limit", () => {
 		expect(await other.settle()).toBe("xa +a");
 	});
 
-	it("counts those of a window that slides (AB-079)", async () => {
+	it("counts those of a window that slides", async () => {
 		const { a, clock, ends, settle, start } = createTeam({ rule: { limit: 1, within: "1s" } });
 		await start();
 		for (let failures = 0; failures < 5; failures += 1) {
@@ -169,7 +169,7 @@ describe("the limit", () => {
 		expect([await settle(), ends]).toEqual(["xa +a", []]);
 	});
 
-	it("counts starts that fail, and a supervisor can be stopped between them (AB-083)", async () => {
+	it("counts starts that fail, and a supervisor can be stopped between them", async () => {
 		const { a, ends, log, settle, start, team } = createTeam({ rule: { limit: 5, within: "5s" } });
 		await start();
 		await settle();
@@ -190,7 +190,7 @@ describe("the limit", () => {
 	});
 });
 
-it("a supervisor that fails is restarted by its own with all its children, and limits multiply (AB-086)", async () => {
+it("a supervisor that fails is restarted by its own with all its children, and limits multiply", async () => {
 	const inner = createTeam({ rule: { limit: 2, within: "5s" } });
 	const { clock } = inner;
 	const outer = createTeam({ rule: { limit: 2, within: "5s" }, children: [inner.team], clock });
@@ -222,7 +222,7 @@ it("a supervisor describes itself and those below it, with the children that run
 	expect(outer.team.describe()[1]).toMatchObject({ children: 2, running: 0 });
 });
 
-it("supervisors may be nested deeply (AB-061)", async () => {
+it("supervisors may be nested deeply", async () => {
 	const { clock, settle, team } = createTeam();
 	let outer = team;
 	const rule = { limit: 1, within: "5s" } as const;

@@ -12,7 +12,7 @@ const codeOf = (act: () => unknown): string => {
 };
 
 describe("mpsc", () => {
-	it("makes senders wait when it is full, and serves them in order (TB-142)", async () => {
+	it("makes senders wait when it is full, and serves them in order", async () => {
 		const [sender, receiver] = mpsc<number>(2);
 		const sent: number[] = [];
 		for (let i = 0; i < 5; i += 1) void sender.send(i).then(() => sent.push(i));
@@ -32,11 +32,11 @@ describe("mpsc", () => {
 		expect(rest).toEqual([1, 2, 3, 4]);
 	});
 
-	it("refuses a capacity of 0 (TB-140)", () => {
+	it("refuses a capacity of 0", () => {
 		expect(() => mpsc(0)).toThrow("0 is not a valid capacity");
 	});
 
-	it("gives the value back when nobody receives it (TB-143), also to who waited for a place", async () => {
+	it("gives the value back when nobody receives it, also to who waited for a place", async () => {
 		const [sender, receiver] = mpsc<string>(1);
 		await sender.send("kept");
 		const waiting = sender.send("late");
@@ -47,10 +47,10 @@ describe("mpsc", () => {
 		await sender.closed();
 	});
 
-	it("delivers what permits bring after a close, then ends (TB-145, TB-146)", async () => {
+	it("delivers what permits bring after a close, then ends", async () => {
 		const [sender, receiver] = mpsc<number>(2);
 		const [used, unused] = [await sender.reserve(), await sender.reserve()];
-		expect(sender.capacity()).toBe(0); // TB-152
+		expect(sender.capacity()).toBe(0);
 		receiver.close();
 		const values = [receiver.receive(), receiver.receive()];
 		let isOver = false;
@@ -64,7 +64,7 @@ describe("mpsc", () => {
 		expect(() => used.send(2)).toThrow("already used or released");
 	});
 
-	it("loses no place when a wait for one is given up (TB-148)", async () => {
+	it("loses no place when a wait for one is given up", async () => {
 		const [sender, receiver] = mpsc<number>(1);
 		await sender.send(1);
 		const controller = new AbortController();
@@ -76,7 +76,7 @@ describe("mpsc", () => {
 		expect(await receiver.receive()).toBe(3);
 	});
 
-	it("takes what is there, up to a limit (TB-149), and waits a stated time (TB-151)", async () => {
+	it("takes what is there, up to a limit, and waits a stated time", async () => {
 		const [sender, receiver] = mpsc<number>(3);
 		for (const value of [1, 2, 3]) sender.trySend(value);
 		await expect(sender.sendTimeout(4, 1)).rejects.toMatchObject({ code: "SKEIN_SYNC_TIMEOUT" });
@@ -90,7 +90,7 @@ describe("mpsc", () => {
 		expect([await receiver.receiveMany(2), codeOf(() => receiver.tryReceive())]).toEqual([[], "SKEIN_SYNC_CLOSED"]);
 	});
 
-	it("keeps the order of each sender and loses nothing, whatever the capacity (TB-004)", async () => {
+	it("keeps the order of each sender and loses nothing, whatever the capacity", async () => {
 		await fc.assert(
 			fc.asyncProperty(
 				fc.integer({ min: 1, max: 5 }),
@@ -115,7 +115,7 @@ describe("mpsc", () => {
 	});
 });
 
-it("an mpsc channel counts exactly through filling, reading and its end (TB-154), and a disposed receiver keeps nothing (TB-155)", () => {
+it("an mpsc channel counts exactly through filling, reading and its end, and a disposed receiver keeps nothing", () => {
 	const [sender, receiver] = mpsc<number>(Number.POSITIVE_INFINITY);
 	for (let i = 0; i < 5_000; i += 1) sender.trySend(i);
 	for (let i = 0; i < 4_000; i += 1) expect(receiver.tryReceive()).toBe(i);
@@ -125,16 +125,16 @@ it("an mpsc channel counts exactly through filling, reading and its end (TB-154)
 });
 
 describe("oneshot", () => {
-	it("brings one value, before or after the wait for it (TB-130, TB-131), and no second (TB-136)", async () => {
+	it("brings one value, before or after the wait for it, and no second", async () => {
 		const [sender, receiver] = oneshot<number>();
-		expect([receiver.isTerminated(), receiver.isEmpty()]).toEqual([false, true]); // TB-137
+		expect([receiver.isTerminated(), receiver.isEmpty()]).toEqual([false, true]);
 		const waiting = receiver.receive();
 		sender.send(1);
 		expect([await waiting, receiver.isTerminated(), receiver.isEmpty()]).toEqual([1, true, true]);
 		await expect(receiver.receive()).rejects.toThrow("already received");
 	});
 
-	it("says when the other side has gone (TB-133, TB-134)", async () => {
+	it("says when the other side has gone", async () => {
 		const [sender, receiver] = oneshot<number>();
 		const closed = sender.closed();
 		receiver.close();
@@ -152,7 +152,7 @@ describe("oneshot", () => {
 });
 
 describe("broadcast", () => {
-	it("gives every receiver what was sent since it came (TB-161), and counts what a slow one missed (TB-164, TB-167, TB-169)", async () => {
+	it("gives every receiver what was sent since it came, and counts what a slow one missed", async () => {
 		const [sender, slow] = broadcast<number>(2);
 		sender.send(10);
 		const quick = sender.subscribe();
@@ -167,10 +167,10 @@ describe("broadcast", () => {
 			60,
 			"SKEIN_SYNC_EMPTY",
 		]);
-		expect(sender.len()).toBe(2); // the quick receiver has not read these yet (TB-175)
+		expect(sender.len()).toBe(2); // the quick receiver has not read these yet
 	});
 
-	it("loses nothing for who is slow within its capacity (TB-163), and works with one place (TB-170), awaited or not (TB-172)", async () => {
+	it("loses nothing for who is slow within its capacity, and works with one place, awaited or not", async () => {
 		const [two, slow] = broadcast<number>(2);
 		two.send(1);
 		two.send(2);
@@ -183,7 +183,7 @@ describe("broadcast", () => {
 		expect([codeOf(() => reader.tryReceive()), await reader.receive()]).toEqual(["SKEIN_SYNC_LAGGED", 3]);
 	});
 
-	it("ends after the last value when all senders are closed (TB-173); nobody to send to is an error (TB-160)", async () => {
+	it("ends after the last value when all senders are closed; nobody to send to is an error", async () => {
 		const [sender, receiver] = broadcast<number>(4);
 		const other = sender.clone();
 		sender.send(1);
@@ -194,7 +194,7 @@ describe("broadcast", () => {
 		for await (const value of receiver) seen.push(value);
 		expect(seen).toEqual([1, 2]);
 		const [alone, gone] = broadcast<number>(1);
-		const closed = alone.closed(); // TB-176
+		const closed = alone.closed();
 		gone.close();
 		await closed;
 		expect(codeOf(() => alone.send(1))).toBe("SKEIN_SYNC_CLOSED");
@@ -204,7 +204,7 @@ describe("broadcast", () => {
 });
 
 describe("watch", () => {
-	it("keeps the latest value only (TB-181), and knows what was seen (TB-182)", async () => {
+	it("keeps the latest value only, and knows what was seen", async () => {
 		const [sender, receiver] = watch("one");
 		expect(receiver.hasChanged()).toBe(false);
 		sender.send("two");
@@ -222,7 +222,7 @@ describe("watch", () => {
 		expect(await ready).toBe("five");
 	});
 
-	it("shows the last value after the sender has gone, then an error (TB-184, TB-185)", async () => {
+	it("shows the last value after the sender has gone, then an error", async () => {
 		const [sender, receiver] = watch(1);
 		sender.send(2);
 		sender.close();
@@ -231,7 +231,7 @@ describe("watch", () => {
 		expect([receiver.borrow(), codeOf(() => receiver.hasChanged())]).toEqual([2, "SKEIN_SYNC_CLOSED"]);
 	});
 
-	it("publishes nothing when a change throws (TB-188); sending to nobody is an error until somebody comes (TB-187)", () => {
+	it("publishes nothing when a change throws; sending to nobody is an error until somebody comes", () => {
 		const [sender, receiver] = watch(1);
 		expect(() =>
 			sender.sendModify(() => {

@@ -11,7 +11,7 @@ const noted =
 	};
 
 describe("Semaphore", () => {
-	it("counts exactly, and serves in order (TB-200), a large wish before later small ones", async () => {
+	it("counts exactly, and serves in order, a large wish before later small ones", async () => {
 		const semaphore = new Semaphore(3);
 		const first = await semaphore.acquireMany(2);
 		const order: string[] = [];
@@ -37,7 +37,7 @@ describe("Semaphore", () => {
 		expect((await small).numPermits()).toBe(1);
 	});
 
-	it("forgets, merges and splits permits (TB-202, TB-203), and has a maximum (TB-205)", async () => {
+	it("forgets, merges and splits permits, and has a maximum", async () => {
 		const semaphore = new Semaphore(5);
 		const two = await semaphore.acquireMany(2);
 		two.merge(await semaphore.acquire());
@@ -64,7 +64,7 @@ describe("Semaphore", () => {
 });
 
 describe("Mutex and RwLock", () => {
-	it("let one change at a time (TB-206), and are free after a waiter gave up", async () => {
+	it("let one change at a time, and are free after a waiter gave up", async () => {
 		const mutex = new Mutex(0);
 		await Promise.all(
 			Array.from({ length: 20 }, async () => {
@@ -122,7 +122,7 @@ it("Notify stores one notice, and wakes one or all", async () => {
 	expect(woken).toBe(3);
 });
 
-it.each([0, 1, 2, 100])("a Barrier of %i has exactly one leader in each round (TB-208)", async (size) => {
+it.each([0, 1, 2, 100])("a Barrier of %i has exactly one leader in each round", async (size) => {
 	const barrier = new Barrier(size);
 	for (let round = 0; round < 10; round += 1) {
 		const results = await Promise.all(Array.from({ length: Math.max(1, size) }, () => barrier.wait()));
@@ -130,7 +130,7 @@ it.each([0, 1, 2, 100])("a Barrier of %i has exactly one leader in each round (T
 	}
 });
 
-it("a OnceCell is made once, by the next one when the first fails (TB-209)", async () => {
+it("a OnceCell is made once, by the next one when the first fails", async () => {
 	const cell = new OnceCell<number>();
 	let made = 0;
 	const make = async (): Promise<number> => {

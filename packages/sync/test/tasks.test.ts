@@ -8,7 +8,7 @@ const forever = (signal: AbortSignal): Promise<never> =>
 const code = (error: unknown): string => (error as SkeinError).code;
 
 describe("a task", () => {
-	it("runs although nobody awaits it (TB-001), and gives its value (TB-002)", async () => {
+	it("runs although nobody awaits it, and gives its value", async () => {
 		let ran = 0;
 		new LocalTask(() => {
 			ran += 1;
@@ -17,7 +17,7 @@ describe("a task", () => {
 		expect(ran).toBe(1);
 	});
 
-	it("never runs when it is aborted in the turn of its making (TB-031)", async () => {
+	it("never runs when it is aborted in the turn of its making", async () => {
 		let ran = false;
 		const task = new LocalTask(() => {
 			ran = true;
@@ -27,7 +27,7 @@ describe("a task", () => {
 		expect(ran).toBe(false);
 	});
 
-	it("has released what it held before its end is known (TB-032), and is not finished earlier (TB-038)", async () => {
+	it("has released what it held before its end is known, and is not finished earlier", async () => {
 		let isHeld = true;
 		const task = new LocalTask(async (signal) => {
 			try {
@@ -39,13 +39,13 @@ describe("a task", () => {
 		});
 		await yieldNow();
 		task.abort();
-		task.abort(); // TB-035
+		task.abort();
 		expect(task.isFinished()).toBe(false);
 		await expect(task).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
 		expect([isHeld, task.isFinished()]).toEqual([false, true]);
 	});
 
-	it("keeps its value when it is aborted after its end (TB-034), and its own error when it throws one (TB-020)", async () => {
+	it("keeps its value when it is aborted after its end, and its own error when it throws one", async () => {
 		const task = new LocalTask(() => "done");
 		await task;
 		task.abort();
@@ -59,13 +59,13 @@ describe("a task", () => {
 		await expect(failing).rejects.toThrow(new RangeError("of its own"));
 	});
 
-	it("starts others from inside, each once (TB-005), and has an id of its own (TB-017)", async () => {
+	it("starts others from inside, each once, and has an id of its own", async () => {
 		const inner = await new LocalTask(() => Array.from({ length: 500 }, (_, i) => new LocalTask(() => i)));
 		expect(await Promise.all(inner)).toEqual(Array.from({ length: 500 }, (_, i) => i));
 		expect(new Set(inner.map((task) => task.id)).size).toBe(500);
 	});
 
-	it("can lose a race and be awaited again (TB-008), and stops when it is disposed (TB-040, TB-037)", async () => {
+	it("can lose a race and be awaited again, and stops when it is disposed", async () => {
 		let isStopped = false;
 		const task = new LocalTask(async (signal) => {
 			await yieldNow();
@@ -79,7 +79,7 @@ describe("a task", () => {
 		expect(isStopped).toBe(true);
 	});
 
-	it("says by its error whether it was cancelled or failed, never both (TB-022)", async () => {
+	it("says by its error whether it was cancelled or failed, never both", async () => {
 		const task = new LocalTask(forever);
 		task.abort();
 		const error = (await task.settled()) as PromiseRejectedResult;
@@ -103,27 +103,27 @@ describe("a task", () => {
 });
 
 describe("JoinSet", () => {
-	it("gives every result once, in the order of their ends, then none (TB-071), and can be used again", async () => {
+	it("gives every result once, in the order of their ends, then none, and can be used again", async () => {
 		const set = new JoinSet<number>();
 		for (const turns of [3, 1, 2])
 			set.spawn(async () => {
 				for (let turn = 0; turn < turns; turn += 1) await yieldNow();
 				return turns;
 			});
-		expect(set.len()).toBe(3); // TB-070
+		expect(set.len()).toBe(3);
 		expect([await set.joinNext(), await set.joinNext(), await set.joinNext(), await set.joinNext()]).toEqual([
 			1,
 			2,
 			3,
 			undefined,
 		]);
-		const made = [9, 8, 7].map((value) => set.spawn(() => value).id); // TB-083
+		const made = [9, 8, 7].map((value) => set.spawn(() => value).id);
 		const joined = [await set.joinNextWithId(), await set.joinNextWithId()].map((next) => next?.[0]);
-		expect(joined).toEqual(made.slice(0, 2)); // TB-082
-		expect(await set.joinAll()).toEqual([7]); // TB-077
+		expect(joined).toEqual(made.slice(0, 2));
+		expect(await set.joinAll()).toEqual([7]);
 	});
 
-	it("cancels the tasks that are aborted, and no others (TB-076); abortAll keeps results (TB-079)", async () => {
+	it("cancels the tasks that are aborted, and no others; abortAll keeps results", async () => {
 		const set = new JoinSet<number>();
 		const tasks = Array.from({ length: 16 }, (_, i) =>
 			set.spawn(async (signal) => (i % 2 === 0 ? i : forever(signal))),
@@ -146,7 +146,7 @@ describe("JoinSet", () => {
 		expect(set.len()).toBe(0);
 	});
 
-	it("aborts and awaits all when it is disposed (TB-074); detached tasks go on (TB-073)", async () => {
+	it("aborts and awaits all when it is disposed; detached tasks go on", async () => {
 		const ends: string[] = [];
 		const set = new JoinSet<void>();
 		const work = async (signal: AbortSignal): Promise<void> => {
@@ -180,7 +180,7 @@ describe("JoinSet", () => {
 });
 
 describe("JoinMap", () => {
-	it("gives keys with results (TB-092), replaces a task of the same key (TB-091), and knows its keys (TB-095)", async () => {
+	it("gives keys with results, replaces a task of the same key, and knows its keys", async () => {
 		const map = new JoinMap<string, number>();
 		map.spawn("a", () => 1);
 		await yieldNow();
@@ -200,7 +200,7 @@ describe("JoinMap", () => {
 		]);
 	});
 
-	it("aborts the keys that match, and no others (TB-094)", async () => {
+	it("aborts the keys that match, and no others", async () => {
 		const map = new JoinMap<number, number>();
 		for (let key = 0; key < 6; key += 1) map.spawn(key, async (signal) => (key < 3 ? key : forever(signal)));
 		await yieldNow();
@@ -213,7 +213,7 @@ describe("JoinMap", () => {
 });
 
 describe("TaskTracker", () => {
-	it("waits until it is closed and empty; closing twice changes nothing (TB-121, TB-122, TB-125)", async () => {
+	it("waits until it is closed and empty; closing twice changes nothing", async () => {
 		const tracker = new TaskTracker();
 		const tokens = Array.from({ length: 5 }, () => tracker.token());
 		let isOver = false;
@@ -232,7 +232,7 @@ describe("TaskTracker", () => {
 		expect([tracker.reopen(), tracker.reopen()]).toEqual([true, false]);
 	});
 
-	it("does not end a wait when it becomes empty while it is open (TB-124)", async () => {
+	it("does not end a wait when it becomes empty while it is open", async () => {
 		const tracker = new TaskTracker();
 		let isOver = false;
 		const over = tracker.wait().then(() => {
@@ -297,7 +297,7 @@ describe("taskScope", () => {
 });
 
 describe("join and tryJoin", () => {
-	it("give results in the order of the arguments; none at once (TB-257)", async () => {
+	it("give results in the order of the arguments; none at once", async () => {
 		const late = async (): Promise<string> => {
 			await yieldNow();
 			return "late";

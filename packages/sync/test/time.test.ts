@@ -9,13 +9,13 @@ beforeEach(() => pause());
 afterEach(() => resume());
 
 describe("time that stands still", () => {
-	it("jumps to the next timer as soon as nothing else is to do (TB-241)", async () => {
+	it("jumps to the next timer as soon as nothing else is to do", async () => {
 		const start = now();
 		await Promise.all([sleep("1h"), sleep("100d")]);
-		expect(now() - start).toBe(100 * 86_400_000); // TB-223, too: more than 2^31 milliseconds
+		expect(now() - start).toBe(100 * 86_400_000); // More than 2^31 milliseconds
 	});
 
-	it("runs timers of one step in their order, each at its own instant (TB-242)", async () => {
+	it("runs timers of one step in their order, each at its own instant", async () => {
 		const start = now();
 		const seen: number[] = [];
 		for (const wait of [30, 10, 20, 10]) void sleep(wait).then(() => seen.push(now() - start));
@@ -45,7 +45,7 @@ describe("sleep", () => {
 		await sleepUntil(start); // this time has passed already
 	});
 
-	it("is never early (TB-227), with one timer of the process for all, also for far away instants (TB-223)", () => {
+	it("is never early, with one timer of the process for all, also for far away instants", () => {
 		const clock = createVirtualClock();
 		const source = new TimeSource(clock);
 		const seen: number[] = [];
@@ -64,12 +64,12 @@ describe("sleep", () => {
 });
 
 describe("timeout", () => {
-	it("gives the value of work that is ready when its time ends (TB-220)", async () => {
+	it("gives the value of work that is ready when its time ends", async () => {
 		expect(await timeout(0, () => "ready")).toBe("ready");
 		expect(await timeout(10, () => sleep(10).then(() => "just"))).toBe("just");
 	});
 
-	it("aborts work that is late, and says so (TB-221)", async () => {
+	it("aborts work that is late, and says so", async () => {
 		let signal: AbortSignal | undefined;
 		const late = timeout("2s", (given) => {
 			signal = given;
@@ -82,7 +82,7 @@ describe("timeout", () => {
 		expect(signal?.aborted).toBe(true);
 	});
 
-	it("is heard beside a task that never rests (TB-224)", async () => {
+	it("is heard beside a task that never rests", async () => {
 		let isOver = false;
 		const busy = async (): Promise<void> => {
 			while (!isOver) await yieldNow();
@@ -107,22 +107,22 @@ describe("interval", () => {
 		return [...before, ...(await ticks(every, 4, start))];
 	};
 
-	it("ticks at once, then at its pace (TB-231), and refuses a period of 0 (TB-230)", async () => {
+	it("ticks at once, then at its pace, and refuses a period of 0", async () => {
 		expect(await ticks(interval(300), 3, now())).toEqual([0, 300, 600]);
 		expect(() => interval(0)).toThrow("needs a period of more than 0");
 	});
 
-	it("brings missed ticks at once (TB-232), moves (TB-233), or leaves them out", async () => {
+	it("brings missed ticks at once, moves, or leaves them out", async () => {
 		expect(await stalled("burst")).toEqual([0, 300, 600, 900, 1_200, 1_500]);
 		expect(await stalled("delay")).toEqual([0, 300, 600, 1_250, 1_550, 1_850]);
 		expect(await stalled("skip")).toEqual([0, 300, 600, 1_200, 1_500, 1_800]);
 	});
 
 	it.each([
-		["reset (TB-235)", (every: Interval) => every.reset(), [700, 1_000]],
-		["resetImmediately (TB-236)", (every: Interval) => every.resetImmediately(), [400, 700]],
-		["resetAfter (TB-237)", (every: Interval) => every.resetAfter(20), [420, 720]],
-		["resetAt (TB-238)", (every: Interval) => every.resetAt(now() + 40), [440, 740]],
+		["reset", (every: Interval) => every.reset(), [700, 1_000]],
+		["resetImmediately", (every: Interval) => every.resetImmediately(), [400, 700]],
+		["resetAfter", (every: Interval) => every.resetAfter(20), [420, 720]],
+		["resetAt", (every: Interval) => every.resetAt(now() + 40), [440, 740]],
 	])("%s sets the pace anew", async (_, change, expected) => {
 		const start = now();
 		const every = interval(300);

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { CancellationToken, LocalTask, mpsc, noMatch, oneshot, select, yieldNow } from "./words.js";
 
 describe("CancellationToken", () => {
-	it("wakes all who wait (TB-100), once (TB-101)", async () => {
+	it("wakes all who wait, once", async () => {
 		const token = new CancellationToken();
 		const waits = Promise.all([token.cancelled(), token.cancelled()]);
 		token.cancel("first");
@@ -13,7 +13,7 @@ describe("CancellationToken", () => {
 		expect([token.isCancelled(), token.signal.reason]).toEqual([true, "first"]);
 	});
 
-	it("cancels its subtree only (TB-103, TB-106), also below a token that nobody holds (TB-104)", () => {
+	it("cancels its subtree only, also below a token that nobody holds", () => {
 		const root = new CancellationToken();
 		const inner = root.childToken();
 		const below = inner.childToken().childToken();
@@ -21,10 +21,10 @@ describe("CancellationToken", () => {
 		inner.cancel();
 		expect([root, inner, below, beside].map((token) => token.isCancelled())).toEqual([false, true, true, false]);
 		root.cancel();
-		expect([beside.isCancelled(), root.childToken().isCancelled()]).toEqual([true, true]); // TB-107
+		expect([beside.isCancelled(), root.childToken().isCancelled()]).toEqual([true, true]);
 	});
 
-	it("is one thing for all who hold it (TB-110), and a wait outlives the word for it (TB-112)", async () => {
+	it("is one thing for all who hold it, and a wait outlives the word for it", async () => {
 		const token = new CancellationToken();
 		expect([new Set([token, token]).size, new Set([token, token.childToken()]).size]).toEqual([1, 2]);
 		const cancelled = token.childToken().cancelled();
@@ -32,7 +32,7 @@ describe("CancellationToken", () => {
 		await cancelled;
 	});
 
-	it("runs work until it is cancelled (TB-109)", async () => {
+	it("runs work until it is cancelled", async () => {
 		const token = new CancellationToken();
 		expect(await token.runUntilCancelled(async () => 42)).toBe(42);
 		let signal: AbortSignal | undefined;
@@ -54,7 +54,7 @@ describe("CancellationToken", () => {
 });
 
 describe("select", () => {
-	it("runs one body, and the losers have cleaned up before it (TB-250)", async () => {
+	it("runs one body, and the losers have cleaned up before it", async () => {
 		let isReleased = false;
 		const won = await select({
 			quick: () => 1,
@@ -69,7 +69,7 @@ describe("select", () => {
 		expect([won, isReleased]).toEqual([{ branch: "quick", value: 1 }, true]);
 	});
 
-	it("lets every ready branch win, and the first in the text when it is biased (TB-251)", async () => {
+	it("lets every ready branch win, and the first in the text when it is biased", async () => {
 		const branches = { a: () => 1, b: () => 2, c: () => 3 };
 		const winners = new Set<string>();
 		for (let run = 0; run < 200; run += 1) winners.add((await select(branches)).branch);
@@ -77,7 +77,7 @@ describe("select", () => {
 		for (let run = 0; run < 20; run += 1) expect((await select(branches, { biased: true })).branch).toBe("a");
 	});
 
-	it("waits for the others when a branch does not match (TB-253), with 64 branches, too (TB-254)", async () => {
+	it("waits for the others when a branch does not match, with 64 branches, too", async () => {
 		const branches = Object.fromEntries(
 			Array.from({ length: 64 }, (_, i) => [`b${i}`, async () => (i === 63 ? yieldNow().then(() => "last") : noMatch)]),
 		);
@@ -107,7 +107,7 @@ describe("select", () => {
 		}
 	});
 
-	it("leaves a task alone that a branch only looks at (TB-256)", async () => {
+	it("leaves a task alone that a branch only looks at", async () => {
 		const [sender, receiver] = oneshot<number>();
 		const task = new LocalTask(() => receiver.receive());
 		expect((await select({ task: async () => await task, now: () => "now" })).value).toBe("now");

@@ -45,7 +45,7 @@ afterEach(() => cluster[Symbol.asyncDispose]());
 const run = <T>(body: () => T): T => cluster.program.run(body);
 const spawn = (): ActorRef<Desk> => run(() => spawnActor(Desk));
 
-it("AB-013: a call to an actor that has ended fails at once", async () => {
+it("a call to an actor that has ended fails at once", async () => {
 	const desk = spawn();
 	await stopActor(desk);
 	const other = spawn();
@@ -56,14 +56,14 @@ it("AB-013: a call to an actor that has ended fails at once", async () => {
 	await next;
 });
 
-it("AB-014, AB-064, AB-169: a call that takes too long names its actor, and is not made a second time", async () => {
+it("a call that takes too long names its actor, and is not made a second time", async () => {
 	const desk = spawn();
 	await expect(desk.late()).rejects.toThrow(/Desk#late\) did not finish within the 30000 ms/);
 	await cluster.advance("1m");
 	expect(await desk.seen()).toEqual(["late"]);
 });
 
-it("AB-025: an unknown message is refused, and the actor goes on", async () => {
+it("an unknown message is refused, and the actor goes on", async () => {
 	const desk = spawn();
 	await expect((desk as unknown as Record<string, () => Promise<void>>).missing!()).rejects.toMatchObject({
 		code: "SKEIN_ACTOR_METHOD",
@@ -71,7 +71,7 @@ it("AB-025: an unknown message is refused, and the actor goes on", async () => {
 	expect(await desk.note(1)).toBe(1);
 });
 
-it("AB-037: rich values keep their type", async () => {
+it("rich values keep their type", async () => {
 	const desk = spawn();
 	const values = [
 		new Map([[1, new Set(["a"])]]),
@@ -86,7 +86,7 @@ it("AB-037: rich values keep their type", async () => {
 	expect(await desk.seen()).toEqual(values);
 });
 
-it("AB-038: a value that cannot be sent fails its call, as an argument and as an answer", async () => {
+it("a value that cannot be sent fails its call, as an argument and as an answer", async () => {
 	const desk = spawn();
 	const unsendable = { code: "SKEIN_CODEC_UNSENDABLE" };
 	await expect(desk.note(() => undefined)).rejects.toMatchObject(unsendable);
@@ -94,14 +94,14 @@ it("AB-038: a value that cannot be sent fails its call, as an argument and as an
 	expect(await desk.note(1)).toBe(1);
 });
 
-it("AB-065: a message that fails is lost, and those behind it are answered by the same instance", async () => {
+it("a message that fails is lost, and those behind it are answered by the same instance", async () => {
 	const desk = spawn();
 	const [first, failing, next] = [desk.note(1), desk.note("fail"), desk.note(2)];
 	await expect(failing).rejects.toThrow(new RangeError("no such note"));
 	expect([await first, await next]).toEqual([1, 2]);
 });
 
-it("AB-097, AB-099, AB-108: each watcher gets one notice, whoever watches twice gets two, and the last answer comes before", async () => {
+it("each watcher gets one notice, whoever watches twice gets two, and the last answer comes before", async () => {
 	const desk = spawn();
 	const log: string[] = [];
 	const watched = [1, 2].map(() =>
@@ -116,7 +116,7 @@ it("AB-097, AB-099, AB-108: each watcher gets one notice, whoever watches twice 
 	expect([log, await other]).toEqual([["answer", "stopped", "stopped"], "stopped"]);
 });
 
-it("AB-104, AB-163: when its node is lost the actor lives on elsewhere, under the same reference, and nobody is told of an end", async () => {
+it("when its node is lost the actor lives on elsewhere, under the same reference, and nobody is told of an end", async () => {
 	const [desk, other] = [spawn(), spawn()];
 	await desk.note("old");
 	const node = await desk.where();
@@ -131,14 +131,14 @@ it("AB-104, AB-163: when its node is lost the actor lives on elsewhere, under th
 	await stopActor(other);
 });
 
-it("AB-164: a reference to an actor that has ended can be sent, and calls of it say so", async () => {
+it("a reference to an actor that has ended can be sent, and calls of it say so", async () => {
 	const [desk, other] = [spawn(), spawn()];
 	await stopActor(desk);
 	await expect(other.ask(desk)).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 	expect(await other.note(1)).toBe(1);
 });
 
-it("AB-071: children of a supervisor go on elsewhere when their node is lost", async () => {
+it("children of a supervisor go on elsewhere when their node is lost", async () => {
 	const children = { a: [Desk], b: [Desk], c: [Desk] } as const;
 	const team = run(() => supervise({ restart: { limit: 10, within: "1h" }, children }));
 	const desks = Object.values(team.children);
@@ -150,7 +150,7 @@ it("AB-071: children of a supervisor go on elsewhere when their node is lost", a
 	await stopActor(team);
 });
 
-it("AB-101, AB-103: who stops watching hears nothing, and stopping twice is fine", async () => {
+it("who stops watching hears nothing, and stopping twice is fine", async () => {
 	const desk = spawn();
 	await desk.seen();
 	const watch = run(() => watchActor(desk));

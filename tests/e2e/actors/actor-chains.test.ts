@@ -76,7 +76,7 @@ const deadlock = (calls: number) => ({
 	),
 });
 
-it("a call that comes back to an actor which waits for its answer fails at once (AB-043, AB-047)", () =>
+it("a call that comes back to an actor which waits for its answer fails at once", () =>
 	inCluster(async (a, b, c) => {
 		await expect(a.call([a])).rejects.toMatchObject(deadlock(1));
 		await expect(a.call([b, a])).rejects.toMatchObject(deadlock(2));
@@ -93,7 +93,7 @@ it("a method that may interleave answers meanwhile, and a message that nobody wa
 		expect(await a.heard()).toEqual(["b"]);
 	}));
 
-it("chains that cross end by the time limit of the calls (AB-044)", () =>
+it("chains that cross end by the time limit of the calls", () =>
 	inCluster(async (a, b) => {
 		const crossing = await Promise.allSettled([a.cross(b), b.cross(a)]);
 		for (const { status } of crossing) expect(status).toBe("rejected");

@@ -35,7 +35,7 @@ function restartAll(cluster: TestCluster): void {
 	for (const node of NODES) cluster.restart(node);
 }
 
-it("a method is called when its reminder is due, whatever has restarted meanwhile (AB-157)", async () => {
+it("a method is called when its reminder is due, whatever has restarted meanwhile", async () => {
 	renewed = [];
 	await using cluster = createTestCluster({ nodes: 3, seed: 5 });
 	await cluster.program.run(async () => {
@@ -55,7 +55,7 @@ it("a method is called when its reminder is due, whatever has restarted meanwhil
 	expect(await cluster.program.run(() => actorOf(Subscription, "ann").list())).toEqual([]);
 });
 
-it("a reminder that was cancelled does not come (AB-158)", async () => {
+it("a reminder that was cancelled does not come", async () => {
 	renewed = [];
 	await using cluster = createTestCluster({ nodes: 2, seed: 6 });
 	await cluster.program.run(async () => {

@@ -30,7 +30,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 	const spawn = () => runtime.place();
 
 	it.each(["failLater", "rejectLater"] as const)(
-		"begins anew under the same reference after an error that nobody caught (%s), and its neighbour notices nothing (AB-088, AB-163)",
+		"begins anew under the same reference after an error that nobody caught (%s), and its neighbour notices nothing",
 		async (fail) => {
 			const [actor, neighbour] = [spawn().spawnActor(Phoenix, "ann"), spawn().spawnActor(Phoenix, "bob")];
 			await Promise.all([actor.add(1), neighbour.add(1)]);
@@ -50,7 +50,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		killActor(actor);
 	});
 
-	it("begins anew when its thread ends, as do its neighbours (AB-016, AB-100)", async () => {
+	it("begins anew when its thread ends, as do its neighbours", async () => {
 		const [actor, neighbour] = [spawn().spawnActor(Phoenix), spawn().spawnActor(Phoenix)];
 		const mortal = spawn().spawnActor(Mortal);
 		const ends = [actor, neighbour, mortal].map(endOf);
@@ -63,7 +63,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		expect(await Promise.all(ends.slice(0, 2))).toEqual([{ reason: "stopped" }, { reason: "stopped" }]);
 	});
 
-	it("ends with its error when it crashes more often than it may: exactly so often did it begin (AB-080, AB-097)", async () => {
+	it("ends with its error when it crashes more often than it may: exactly so often did it begin", async () => {
 		const log = spawn().spawnActor(Mortal);
 		await log.add(0);
 		const actor = spawn().spawnActor(AlwaysFailing, log as never);
@@ -73,7 +73,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		await stopActor(log);
 	});
 
-	it("takes the calls that waited when it begins anew (AB-095)", async () => {
+	it("takes the calls that waited when it begins anew", async () => {
 		const actor = spawn().spawnActor(Phoenix);
 		await actor.prepareToBurn();
 		const running = actor.burn();
@@ -83,7 +83,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		await stopActor(actor);
 	});
 
-	it("tells its watchers whether it failed, and why (AB-106)", async () => {
+	it("tells its watchers whether it failed, and why", async () => {
 		const [failing, stopped] = [spawn().spawnActor(Mortal, "ann"), spawn().spawnActor(Mortal)];
 		const ends = [failing, stopped].map(endOf);
 		await failing.failLater();
@@ -105,7 +105,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		await stopActor(actor);
 	});
 
-	it("is abandoned when it is killed, and its caller is told at once (AB-052, AB-098)", async () => {
+	it("is abandoned when it is killed, and its caller is told at once", async () => {
 		const [actor, neighbour] = [spawn().spawnActor(Phoenix), spawn().spawnActor(Phoenix)];
 		await neighbour.add(1);
 		const running = actor.endless();

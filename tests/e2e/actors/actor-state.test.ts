@@ -21,7 +21,7 @@ afterAll(async () => {
 
 const cartIn = (runtime: Runtime, key: string): ActorRef<Cart> => runtime.run(() => actorOf(Cart, key));
 
-it("a write that lost a race fails, its actor ends, and the next call finds what was written (AB-136)", async () => {
+it("a write that lost a race fails, its actor ends, and the next call finds what was written", async () => {
 	const [cart, neighbour] = [cartIn(one, "ann"), cartIn(one, "bob")];
 	await Promise.all([cart.add("pear"), neighbour.add("pear")]);
 	expect(await cartIn(other, "ann").add("of the other")).toBe(2);
@@ -31,7 +31,7 @@ it("a write that lost a race fails, its actor ends, and the next call finds what
 	expect(await neighbour.add("plum")).toBe(2);
 });
 
-it("a write that fails otherwise leaves the new value in memory and the old one in the store (AB-137)", async () => {
+it("a write that fails otherwise leaves the new value in memory and the old one in the store", async () => {
 	const before = await readdir(folder);
 	const cart = cartIn(one, "cut");
 	await cart.add("pear");

@@ -26,7 +26,7 @@ describe("a supervisor", () => {
 		["oneForOne", [2, 2, 2]],
 		["oneForAll", [1, 2, 1]],
 		["restForOne", [2, 2, 1]],
-	] as const)("restarts by %s, and the references stay valid (AB-071, AB-073)", async (strategy, counts) => {
+	] as const)("restarts by %s, and the references stay valid", async (strategy, counts) => {
 		const children = { a: [Mortal, "a"], b: [Mortal, "b"], c: [Mortal, "c"] } as const;
 		const team = start({ strategy, restart, children });
 		const { a, b, c } = team.children;
@@ -39,7 +39,7 @@ describe("a supervisor", () => {
 		await expect(a.add(1)).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 	});
 
-	it("ends with its children when one fails too often (AB-080)", async () => {
+	it("ends with its children when one fails too often", async () => {
 		const team = start({ restart: { limit: 1, within: "1m" }, children: { a: [Mortal, "a"], b: [Mortal, "b"] } });
 		const { a, b } = team.children;
 		const ends = [team, a, b].map(endOf);
@@ -49,7 +49,7 @@ describe("a supervisor", () => {
 			expect(end).toMatchObject({ reason: "crashed", error: new RangeError("a burns") });
 	});
 
-	it("does not restart a child that somebody stops or kills, and restarts the others (AB-085)", async () => {
+	it("does not restart a child that somebody stops or kills, and restarts the others", async () => {
 		const team = start({ strategy: "oneForAll", restart, children: { a: [Mortal], b: [Mortal], c: [Mortal] } });
 		const { a, b, c } = team.children;
 		await countIn(a, b, c);
@@ -62,7 +62,7 @@ describe("a supervisor", () => {
 		await stopActor(team);
 	});
 
-	it("restarts all when their thread ends, and a supervisor under it, too (AB-086)", async () => {
+	it("restarts all when their thread ends, and a supervisor under it, too", async () => {
 		const team = start({
 			restart,
 			children: { a: [Mortal], inner: { restart, children: { b: [Mortal], c: [Phoenix] } } },
@@ -82,7 +82,7 @@ describe("a supervisor", () => {
 		await expect(team.children.a.add(1)).rejects.toThrow();
 	});
 
-	it("refuses what is no description before any child starts (AB-011)", () => {
+	it("refuses what is no description before any child starts", () => {
 		const wrong: [object, RegExp][] = [
 			[{ strategy: "all", children: {} }, /strategy must be one of oneForOne, oneForAll, restForOne, not all/],
 			[{ restart: { limit: 1, within: 0 }, children: {} }, /restart\.limit must be a whole number/],

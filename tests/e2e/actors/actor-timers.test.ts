@@ -53,7 +53,7 @@ async function ticksOf(clock: ActorRef<Clock>, count: number): Promise<readonly 
 	}
 }
 
-it("a period is counted from the end of the tick before, and a tick that fails is not the last one (AB-151, AB-152)", async () => {
+it("a period is counted from the end of the tick before, and a tick that fails is not the last one", async () => {
 	const print = vi.spyOn(console, "log").mockImplementation(() => undefined);
 	const [slow, failing] = [spawn(), spawn()];
 	await Promise.all([slow.every(5, 2), failing.every(5, 0)]);
@@ -76,7 +76,7 @@ it("a timer may call others when the time of the call that started it is over", 
 	expect(await ticksOf(clock, 1)).toEqual([1]);
 });
 
-it("timers end with their instance (AB-149)", async () => {
+it("timers end with their instance", async () => {
 	const clock = spawn();
 	await clock.every(5, 1);
 	await ticksOf(clock, 1);
@@ -88,7 +88,7 @@ it("timers end with their instance (AB-149)", async () => {
 	expect(await clock.ticks()).toEqual([]);
 });
 
-it("an actor knows itself, may stop itself, and does not wait for that (AB-160)", async () => {
+it("an actor knows itself, may stop itself, and does not wait for that", async () => {
 	const clock = spawn();
 	const self = await clock.self();
 	await cluster.program.run(() => self.once(1));

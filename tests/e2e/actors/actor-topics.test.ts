@@ -33,7 +33,7 @@ class Watcher {
 
 const KEYS = ["ann", "bob", "cid", "dan", "eve", "fay"];
 
-it("each subscription gets each value once, wherever it is (AB-122)", async () => {
+it("each subscription gets each value once, wherever it is", async () => {
 	await using cluster = createTestCluster({ nodes: 3, seed: 4 });
 	await cluster.program.run(async () => {
 		await Promise.all(KEYS.map((key) => actorOf(Watcher, key).watch()));
@@ -61,7 +61,7 @@ it("each subscription gets each value once, wherever it is (AB-122)", async () =
 	});
 });
 
-it("who does not read loses the oldest values, learns how many, and gets the next ones (AB-124)", async () => {
+it("who does not read loses the oldest values, learns how many, and gets the next ones", async () => {
 	const runtime = await createRuntime({ pool: { threads: 1 } });
 	await runtime.run(async () => {
 		const slow = prices.subscribe();

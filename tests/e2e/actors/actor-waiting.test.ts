@@ -20,14 +20,14 @@ describe("on a simulated cluster", () => {
 	const run = <T>(body: () => T): T => cluster.program.run(body);
 	const spawn = (): ActorRef<Clerk> => run(() => spawnActor(Clerk));
 
-	it("AB-046: a constructor may call who waits for the actor; who then waits for that call gets an error by the time limit", async () => {
+	it("a constructor may call who waits for the actor; who then waits for that call gets an error by the time limit", async () => {
 		const host = spawn();
 		expect(await host.invite(false)).toBe("good evening");
 		await expect(host.invite(true)).rejects.toThrow(/did not finish within/);
 		expect(await host.work()).toBe(3);
 	});
 
-	it("AB-056: a supervisor kills a child that does not stop in time, and lets the others stop", async () => {
+	it("a supervisor kills a child that does not stop in time, and lets the others stop", async () => {
 		const team = run(() =>
 			supervise({ children: { busy: { actor: [Clerk], shutdown: "1s" }, calm: { actor: [Clerk], shutdown: "1s" } } }),
 		);
@@ -42,7 +42,7 @@ describe("on a simulated cluster", () => {
 		other.abort();
 	});
 
-	it("AB-170: nothing is kept of calls whose callers gave up", async () => {
+	it("nothing is kept of calls whose callers gave up", async () => {
 		const clerk = spawn();
 		await clerk.work();
 		const before = cluster.program.metrics().pending;
@@ -57,7 +57,7 @@ describe("on a simulated cluster", () => {
 	});
 });
 
-it("AB-029, AB-032: an actor with a full mailbox gets the answers to its calls, and notices of death", async () => {
+it("an actor with a full mailbox gets the answers to its calls, and notices of death", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 1 } });
 	const [clerk, other] = [runtime.place().spawnActor(Clerk), runtime.place().spawnActor(Clerk)];
 	// A reference is sent only after its actor has started.
@@ -72,7 +72,7 @@ it("AB-029, AB-032: an actor with a full mailbox gets the answers to its calls, 
 	await Promise.all(waiting);
 });
 
-it("AB-059, AB-179: a node that stops lets its actors answer what waits, but not for ever, and they go on elsewhere", async () => {
+it("a node that stops lets its actors answer what waits, but not for ever, and they go on elsewhere", async () => {
 	const open = (name: string, ...seeds: string[]) =>
 		createRuntime({
 			node: { name },
@@ -102,7 +102,7 @@ it("AB-059, AB-179: a node that stops lets its actors answer what waits, but not
 	for (const call of [endless, next]) await expect(call).rejects.toThrow();
 }, 120_000);
 
-it("AB-062: a program with an actor stays until a signal tells it to stop", async () => {
+it("a program with an actor stays until a signal tells it to stop", async () => {
 	const program = startProcess(
 		process.execPath,
 		[fileURLToPath(new URL("../fixtures/actor-waits.mjs", import.meta.url))],

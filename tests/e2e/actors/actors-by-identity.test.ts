@@ -96,7 +96,7 @@ async function inCluster(
 }
 
 describe("an actor by identity", () => {
-	it("begins with the first call, once for 100 that come together (AB-125, AB-112)", () =>
+	it("begins with the first call, once for 100 that come together", () =>
 		inCluster(4, async () => {
 			const carts = Array.from({ length: 100 }, () => actorOf(Cart, "ann"));
 			expect(log).toEqual([]);
@@ -106,7 +106,7 @@ describe("an actor by identity", () => {
 			expect(await carts[0]!.key()).toEqual(["ann", "ann"]);
 		}));
 
-	it("is another one for each text (AB-115)", () =>
+	it("is another one for each text", () =>
 		inCluster(2, async () => {
 			const keys = ["a.b@x", "a-b@x", "A.b@x", "a.b@x ", "", "a/../b", "a\n", "\ud800", "\ud801"];
 			for (const key of keys) await actorOf(Cart, key).add(key);
@@ -134,7 +134,7 @@ describe("an actor by identity", () => {
 			expect(times("ann begins")).toBe(1);
 		}));
 
-	it("whose constructor throws gives that error, and the next call tries anew (AB-004, AB-127)", () =>
+	it("whose constructor throws gives that error, and the next call tries anew", () =>
 		inCluster(3, async () => {
 			const cart = actorOf(Cart, "bad");
 			await expect(cart.read()).rejects.toThrow("no cart today");
@@ -142,7 +142,7 @@ describe("an actor by identity", () => {
 			expect(times("bad begins")).toBe(2);
 		}));
 
-	it("ends when nobody calls, and loses no call that comes while it ends (AB-133, AB-155)", () =>
+	it("ends when nobody calls, and loses no call that comes while it ends", () =>
 		inCluster(3, async (cluster) => {
 			const cart = actorOf(Cart, "ann");
 			await cart.add("pear");
@@ -163,7 +163,7 @@ describe("an actor by identity", () => {
 			expect(log.length).toBeGreaterThan(10);
 		}));
 
-	it("that stops itself in its constructor refuses the call, once (AB-128)", () =>
+	it("that stops itself in its constructor refuses the call, once", () =>
 		inCluster(2, async () => {
 			await expect(actorOf(Cart, "shy").read()).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 			expect(log).toEqual(["shy begins"]);
@@ -195,7 +195,7 @@ describe("an actor by identity", () => {
 	it.each([
 		["two nodes", 2, undefined, ["node-1"]],
 		["more nodes that all go on", 4, { strategy: "keep-all" }, ["node-1", "node-2"]],
-	] as const)("is one again after a network of %s that was cut (AB-116)", (_, nodes, split, away) =>
+	] as const)("is one again after a network of %s that was cut", (_, nodes, split, away) =>
 		inCluster(
 			nodes,
 			async (cluster) => {
@@ -219,7 +219,7 @@ describe("an actor by identity", () => {
 		),
 	);
 
-	it("is not kept by its own timers, which end with it (AB-154)", () =>
+	it("is not kept by its own timers, which end with it", () =>
 		inCluster(2, async (cluster) => {
 			await actorOf(Cart, "ann").watch();
 			await cluster.advance("2m");
@@ -230,7 +230,7 @@ describe("an actor by identity", () => {
 			expect(ticks).toBe(before);
 		}));
 
-	it("does not end while somebody reads a stream of it, and ends later (AB-130)", () =>
+	it("does not end while somebody reads a stream of it, and ends later", () =>
 		inCluster(2, async (cluster) => {
 			const cart = actorOf(Cart, "ann");
 			for (const item of ["pear", "plum"]) await cart.add(item);
@@ -242,7 +242,7 @@ describe("an actor by identity", () => {
 			expect(log).toEqual(["ann begins", "ann ends"]);
 		}));
 
-	it("has what it saved when it begins again, and nothing else (AB-131)", () =>
+	it("has what it saved when it begins again, and nothing else", () =>
 		inCluster(3, async (cluster) => {
 			const cart = actorOf(Cart, "ann");
 			await cart.add("saved");
@@ -253,7 +253,7 @@ describe("an actor by identity", () => {
 			expect(await cart.read()).toEqual(["saved"]);
 		}));
 
-	it("begins elsewhere when its node is gone (AB-134)", () =>
+	it("begins elsewhere when its node is gone", () =>
 		inCluster(4, async (cluster) => {
 			const keys = Array.from({ length: 20 }, (_, at) => `cart ${at}`);
 			for (const key of keys) {
@@ -283,7 +283,7 @@ describe("an actor by identity", () => {
 			expect(log).toHaveLength(40);
 		}));
 
-	it("can be stopped and watched, which makes none (AB-113)", () =>
+	it("can be stopped and watched, which makes none", () =>
 		inCluster(2, async () => {
 			const cart = actorOf(Cart, "ann");
 			await stopActor(cart);

@@ -53,7 +53,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		tell(counter).add(1);
 	});
 
-	it("is an argument and a result, of functions and of actors (AB-161)", async () => {
+	it("is an argument and a result, of functions and of actors", async () => {
 		const counter = spawn().spawnActor(Counter, 1);
 		const group = spawn().spawnActor(Group);
 		await group.join(await runtime.spawnFn(addTo, counter, 2));
@@ -72,7 +72,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		expect(seen).toEqual([0, 1, 2, 3, 2, 1]);
 	});
 
-	it("whose constructor throws gives that error to every call (AB-001)", async () => {
+	it("whose constructor throws gives that error to every call", async () => {
 		const bad = spawn().spawnActor(Counter, -1);
 		for (const call of [bad.add(1), bad.where()]) await expect(call).rejects.toThrow("a counter begins at 0 or more");
 	});

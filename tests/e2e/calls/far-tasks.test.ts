@@ -1,4 +1,4 @@
-// What tokio has no answer to, because its tasks are in one process: DB-01 to DB-08 of the known behaviours. The others are in
+// Failures that tokio does not have, because its tasks are in one process. More of them are in
 // wrong-clocks.test.ts and in the tests whose names begin with "sync".
 import { currentTask, distributed, place } from "skein";
 import { createTestCluster, type TestCluster } from "skein/testing";
@@ -29,7 +29,7 @@ const leaveTwo = distributed(async (): Promise<void> => {
 
 const on = (cluster: TestCluster, node: string) => cluster.program.place().onNode(node);
 
-it("a task whose node died is lost after the time of detection, and never hangs (DB-01)", async () => {
+it("a task whose node died is lost after the time of detection, and never hangs", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
 	const handle = on(cluster, "node-1").spawnFn(runsOn);
 	await cluster.advance("1s");
@@ -38,7 +38,7 @@ it("a task whose node died is lost after the time of detection, and never hangs 
 	expect(await handle.outcome()).toMatchObject({ status: "lost", mayHaveRun: true });
 });
 
-it("an abort that does not arrive ends as cancelled or lost, once, and never with a value (DB-02)", async () => {
+it("an abort that does not arrive ends as cancelled or lost, once, and never with a value", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
 	const handle = on(cluster, "node-1").withRetries(0).spawnFn(slow);
 	await cluster.advance("1s");
@@ -52,7 +52,7 @@ it("an abort that does not arrive ends as cancelled or lost, once, and never wit
 	expect(await handle.outcome()).toEqual(outcome);
 });
 
-it("the death of a caller ends its tasks, but not those that it let go (DB-03)", async () => {
+it("the death of a caller ends its tasks, but not those that it let go", async () => {
 	await using cluster = createTestCluster({ nodes: 3 });
 	// The nodes have to know each other.
 	await cluster.advance("5s");
@@ -67,7 +67,7 @@ it("the death of a caller ends its tasks, but not those that it let go (DB-03)",
 	expect(await handle.outcome()).toMatchObject({ status: "lost" });
 });
 
-it("a result of an attempt that was given up does not count (DB-08)", async () => {
+it("a result of an attempt that was given up does not count", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
 	log.length = 0;
 	const handle = cluster.program.spawnFn(slow);

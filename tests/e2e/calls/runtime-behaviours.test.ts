@@ -5,13 +5,13 @@ import { blockFor, blockInside, neverEnd, sleepFor } from "../fixtures/blocking-
 
 const start = (threads: number): Promise<Runtime> => createRuntime({ pool: { threads } });
 
-it("blocking work can start more of it (TB-061), and can wait for timers (TB-062)", async () => {
+it("blocking work can start more of it, and can wait for timers", async () => {
 	await using runtime = await start(2);
 	expect(await runtime.spawnBlocking(blockInside)).toBe(6);
 	expect(await runtime.spawnBlocking(sleepFor, 5)).toBe(5);
 });
 
-it("a shutdown waits neither for timers (TB-052) nor for a thread that is blocked (TB-050), and every handle settles (TB-011)", async () => {
+it("a shutdown waits neither for timers nor for a thread that is blocked, and every handle settles", async () => {
 	const runtime = await start(2);
 	const sleeps = runtime.spawnFn(sleepFor, 3_600_000);
 	await sleeps.progress.next();
@@ -29,7 +29,7 @@ it("a shutdown waits neither for timers (TB-052) nor for a thread that is blocke
 	}
 	for (const handle of [sleeps, blocked]) expect(await handle.outcome()).toEqual({ status: "cancelled" });
 	for (const handle of during) expect(["ok", "cancelled"]).toContain((await handle.outcome()).status);
-	// Who spawns afterwards is told why (TB-010), by a code of its own (TB-023).
+	// Who spawns afterwards is told why, by a code of its own.
 	await expect(runtime.spawnFn(blockFor, 0)).rejects.toMatchObject({
 		code: "SKEIN_TASK_CANCELLED",
 		cause: { code: "SKEIN_RUNTIME_CLOSED" },

@@ -96,7 +96,7 @@ it("locks that are held stay held when a node joins", async () => {
 	});
 });
 
-it("permits are counted for everybody, and those of a dead holder come back (DB-07)", async () => {
+it("permits are counted for everybody, and those of a dead holder come back", async () => {
 	await runtime.run(async () => {
 		const licences = new Semaphore(3, { name: "licences" });
 		const held = runtime.place().onNode("c").spawnFn(holdSome, "licences", 3, 2);

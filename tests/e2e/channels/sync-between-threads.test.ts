@@ -50,7 +50,7 @@ describe.each(["on threads of the program", "on another node"])("ends of channel
 		await node?.stop();
 	});
 
-	it("a sender keeps the order of its values, and closes when its function ends (DB-06)", async () => {
+	it("a sender keeps the order of its values, and closes when its function ends", async () => {
 		const [sender, receiver] = mpsc<Numbered>(8);
 		const producers = [1, 2, 3].map((by) => runtime.spawnFn(produce, sender.clone(), by, 300));
 		sender.close();
@@ -179,7 +179,7 @@ describe.each(["on threads of the program", "on another node"])("ends of channel
 		await expect(mirrored.changed()).rejects.toMatchObject(closed);
 	});
 
-	it("a token is cancelled everywhere, from either side (DB-04)", async () => {
+	it("a token is cancelled everywhere, from either side", async () => {
 		const token = new CancellationToken();
 		const waiting = [1, 2, 3].map(() => runtime.spawnFn(waitForToken, token));
 		await Promise.all(waiting.map((handle) => handle.progress.next()));

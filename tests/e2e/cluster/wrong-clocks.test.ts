@@ -56,7 +56,7 @@ const codeOf = (handle: JoinHandle<unknown>): PromiseLike<string> =>
 	);
 
 describe.each(WRONG)("a node whose wall clock is five hours %s", (clock) => {
-	it("runs a call that has a minute, and counts the minute as its caller does (W75, DB-05)", async () => {
+	it("runs a call that has a minute, and counts the minute as its caller does (W75)", async () => {
 		const [there] = await on(clock, MINUTE).spawnFn(momentsAlong, []);
 		expect(there!.node).toBe(clock);
 		expect(Math.abs(there!.date - Date.now())).toBeGreaterThan(4 * HOUR);

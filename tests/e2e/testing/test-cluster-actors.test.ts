@@ -52,7 +52,7 @@ it("actors keep their state, answer in order, and end with their node", async ()
 	});
 });
 
-it("a message without an answer that its actor does not get is counted (AB-022)", async () => {
+it("a message without an answer that its actor does not get is counted", async () => {
 	await using cluster = createTestCluster({ nodes: 1, seed: 2 });
 	const { program } = cluster;
 	await program.run(async () => {
