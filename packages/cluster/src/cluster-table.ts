@@ -48,8 +48,8 @@ export interface ClusterTable {
 }
 
 /** The milliseconds for which a node that is gone is remembered. */
-const MEMORY = 3_600_000;
-const MOST_GONE = 1_000;
+const RETENTION_MS = 3_600_000;
+const MAX_GONE_NODES = 1_000;
 
 interface Gone {
 	readonly name: string;
@@ -92,7 +92,7 @@ export class TableOfCluster {
 		if (!isClusterNode(member)) return;
 		this.#gone.delete(name);
 		this.#gone.set(name, { name, address, state, at: this.#sources.clock.now() });
-		if (this.#gone.size > MOST_GONE) this.#gone.delete(this.#gone.keys().next().value!);
+		if (this.#gone.size > MAX_GONE_NODES) this.#gone.delete(this.#gone.keys().next().value!);
 	}
 
 	read(): ClusterTable {
@@ -101,7 +101,7 @@ export class TableOfCluster {
 		const living = members.all().filter(isClusterNode);
 		const instances = new Set([own, ...living.map(({ instance }) => instance)]);
 		const unmet = roster.living().filter(({ instance }) => !instances.has(instance));
-		for (const { name, at } of this.#gone.values()) if (now - at > MEMORY) this.#gone.delete(name);
+		for (const { name, at } of this.#gone.values()) if (now - at > RETENTION_MS) this.#gone.delete(name);
 		const configured = addresses();
 		const apart = this.#findApart(configured);
 		return {

@@ -11,10 +11,10 @@ import type { Member } from "./member.js";
 import { Seed } from "./seed.js";
 
 /** The milliseconds that a new node has to dial this one before this one dials it. */
-const DIAL_TIME = 1_000;
-const MOST_CONTACTS = 10_000;
-/** The highest number of unreachable nodes of which the program is told. */
-const MOST_TOLD = 1_000;
+const DIAL_DELAY_MS = 1_000;
+const MAX_CONTACTS = 10_000;
+/** The maximum number of unreachable nodes of which the program is told. */
+const MAX_REPORTED_UNREACHABLE = 1_000;
 
 export interface ContactsOptions {
 	readonly isLinked: (member: MemberNews) => boolean;
@@ -65,11 +65,11 @@ export class Contacts {
 			if (isAtOnce) known.hurry();
 			return;
 		}
-		if (known === undefined && this.#contacts.size >= MOST_CONTACTS) return;
+		if (known === undefined && this.#contacts.size >= MAX_CONTACTS) return;
 		known?.close();
 		const { dial, onLink, isLinked, onSilent, onRefused, clock, random } = this.#options;
-		const pause = isAtOnce ? 0 : DIAL_TIME * (1 + random.next());
-		const contact = new Contact(member, pause, {
+		const delay = isAtOnce ? 0 : DIAL_DELAY_MS * (1 + random.next());
+		const contact = new Contact(member, delay, {
 			dial,
 			onLink,
 			isLinked,
@@ -124,7 +124,7 @@ export class Contacts {
 	}
 
 	warn(member: MemberNews, error: unknown): void {
-		if (this.#unreachable.has(member.address) || this.#unreachable.size >= MOST_TOLD) return;
+		if (this.#unreachable.has(member.address) || this.#unreachable.size >= MAX_REPORTED_UNREACHABLE) return;
 		this.#unreachable.add(member.address);
 		this.#options.onUnreachable?.(member, error);
 	}
@@ -140,13 +140,13 @@ export class Contacts {
 }
 
 /**
- * The highest number of milliseconds between two attempts, and the highest number of failures in a row. Together they
+ * The maximum number of milliseconds between two attempts, and the maximum number of failures in a row. Together they
  * last half a day.
  */
-const LONGEST_PAUSE = 600_000;
-const ATTEMPTS = 100;
+const MAX_BACKOFF_MS = 600_000;
+const MAX_ATTEMPTS = 100;
 /** After this many attempts, which take about ten seconds, the program is told that the node cannot be reached. */
-const ATTEMPTS_UNTIL_TOLD = 8;
+const ATTEMPTS_BEFORE_REPORT = 8;
 
 interface ContactOptions {
 	readonly dial: (uri: string) => Promise<Link>;
@@ -161,7 +161,7 @@ interface ContactOptions {
 }
 
 /**
- * Dials a node of which other nodes have told. While the node cannot be reached, the pauses grow. If a link to it was
+ * Dials a node of which other nodes have told. While the node cannot be reached, the backoff grows. If a link to it was
  * lost, it is dialled again. This ends when the node closes its link on purpose, when it has another link, or when
  * another node answers at its address.
  */
@@ -172,12 +172,12 @@ class Contact {
 	#seed: Seed | undefined;
 	#hasStood = false;
 
-	/** @param pause the milliseconds before the first attempt */
-	constructor(member: MemberNews, pause: number, options: ContactOptions) {
+	/** @param delay the milliseconds before the first attempt */
+	constructor(member: MemberNews, delay: number, options: ContactOptions) {
 		this.member = member;
 		this.#options = options;
-		if (pause === 0) this.#begin();
-		else this.#timer = options.clock.schedule(pause, () => this.#begin());
+		if (delay === 0) this.#begin();
+		else this.#timer = options.clock.schedule(delay, () => this.#begin());
 	}
 
 	/** Settles after the latest attempt, if there was one. */
@@ -214,8 +214,8 @@ class Contact {
 		}
 		this.#seed = new Seed({
 			uri: this.member.address,
-			attempts: ATTEMPTS,
-			longestPause: LONGEST_PAUSE,
+			attempts: MAX_ATTEMPTS,
+			maxBackoff: MAX_BACKOFF_MS,
 			dial: (uri) => this.#dial(uri),
 			onLink: (link) => {
 				this.#hasStood = true;
@@ -252,7 +252,7 @@ class Contact {
 
 	#tried(): void {
 		const { failures = 0, lastError } = this.#seed ?? {};
-		if (failures === ATTEMPTS_UNTIL_TOLD && !this.#hasStood) this.#options.onUnreachable(this.member, lastError);
+		if (failures === ATTEMPTS_BEFORE_REPORT && !this.#hasStood) this.#options.onUnreachable(this.member, lastError);
 	}
 
 	#end(): void {

@@ -1,6 +1,6 @@
 /**
  * Keeps track of the members of the cluster: this node, and the nodes to which it has a link or that others know. It dials the seeds,
- * searches the networks, and hears of further nodes from those that it knows.
+ * searches the networks, and learns of further nodes from those that it knows.
  *
  * M1  a node is in the view as long as there is a link to it. If there are more nodes than links, or if it only fell silent, it is also
  *     in the view as long as others say that it is alive.
@@ -32,7 +32,7 @@ class GossipMembership implements Membership {
 	readonly #addresses: ConfiguredAddresses;
 	/** The members to which there is a link. */
 	readonly #peers = new Set<Member>();
-	/** It is undefined if it must be made again. */
+	/** It is undefined if it must be recomputed. */
 	#view: ClusterView | undefined;
 	#left = false;
 

@@ -1,6 +1,6 @@
 /**
- * Compares now and then what two nodes know of all nodes. A node that has missed news gets it in this way, though nobody
- * tells that news again.
+ * Compares now and then what two nodes know of all nodes. A node that has missed an update gets it in this way, though nobody
+ * sends that update again.
  *
  * X1  A node asks one of its peers about twice a minute, however many nodes there are, and sends only a number.
  * X2  If that peer knows something else, each of the two tells the other all that it knows.
@@ -10,8 +10,8 @@
 import { type Clock, hashText, type Link, type MemberNews, type Random, type Timer } from "@skein/kernel";
 import type { Member } from "./member.js";
 
-/** The milliseconds between two questions, on average. */
-const PAUSE = 30_000;
+/** The milliseconds between two exchanges, on average. */
+const EXCHANGE_INTERVAL_MS = 30_000;
 
 interface ExchangeOptions {
 	readonly clock: Clock;
@@ -36,13 +36,13 @@ export class Exchange {
 	/** This is called when there are other nodes to tell of. */
 	start(): void {
 		const { clock, random } = this.#options;
-		this.#timer ??= clock.schedule(PAUSE * (0.5 + random.next()), () => {
+		this.#timer ??= clock.schedule(EXCHANGE_INTERVAL_MS * (0.5 + random.next()), () => {
 			this.#timer = undefined;
 			this.#ask();
 		});
 	}
 
-	/** This is called with the number of a peer, after the news that came with it. A question comes without news. */
+	/** This is called with the number of a peer, after the updates that came with it. A request comes without updates. */
 	hear(link: Link, digest: number, isQuestion: boolean): void {
 		const own = this.#digest();
 		const both = `${own} ${digest}`;

@@ -1,8 +1,8 @@
 /**
  * Makes nodes known to each other. Each node tells its peers which nodes it knows, and what has changed about them. So
- * one address is enough to find all nodes. The roster decides what is news, and which nodes live.
+ * one address is enough to find all nodes. The roster decides what is new, and which nodes live.
  *
- * G1  A node with a new link is first told about all other nodes. Later news is collected and sent in rounds. What a node
+ * G1  A node with a new link is first told about all other nodes. Later updates are collected and sent in rounds. What a node
  *     has missed all the same it gets by an `Exchange`.
  * G4  A program that nobody can dial tells no node about others. It may call nodes of two clusters, and these must stay
  *     separate.
@@ -15,9 +15,9 @@ import { isSilence, LostLinks } from "./lost-links.js";
 import type { Member } from "./member.js";
 import { Roster } from "./roster.js";
 
-/** The milliseconds for which news is collected before it is sent. */
-const NEWS_PAUSE = 200;
-/** The highest number of bytes that one character of a member's texts needs in a message. */
+/** The milliseconds for which updates are collected before they are sent. */
+const GOSSIP_INTERVAL_MS = 200;
+/** The maximum number of bytes that one character of a member's strings needs in a message. */
 const BYTES_OF_CHARACTER = 4;
 
 export interface GossipOptions {
@@ -41,7 +41,7 @@ export interface GossipOptions {
 	readonly onTold: (news: MemberNews, isAtOnce: boolean) => void;
 	/** Whether the address, which the peer has sent, can lead to the same node from here. */
 	readonly mayDial: (news: MemberNews, peer: Member) => boolean;
-	/** This is called after each round of news. */
+	/** This is called after each round of gossip. */
 	readonly onRound: () => void;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -54,7 +54,7 @@ export class Gossip {
 	readonly #lostLinks = new LostLinks();
 	/** The peers that this node has dialled, and that have not yet told which nodes they know. */
 	readonly #expected = new Map<Member, { readonly come: Promise<void>; readonly resolve: () => void }>();
-	/** The news for the next round, by instance. */
+	/** The updates for the next round, by instance. */
 	#fresh = new Map<string, { readonly news: MemberNews; readonly by: Member | undefined }>();
 	/** The member whose message is being read. */
 	#speaker: Member | undefined;
@@ -221,10 +221,10 @@ export class Gossip {
 	}
 
 	#soon(): void {
-		// With only two nodes, nobody needs news. A new node is told about all others anyway.
+		// With only two nodes, nobody needs gossip. A new node is told about all others anyway.
 		if (this.#isClosed || this.roster.size + this.#options.peers().length < 3) this.#fresh.clear();
 		else {
-			this.#round ??= this.#options.clock.schedule(NEWS_PAUSE, () => this.#spread());
+			this.#round ??= this.#options.clock.schedule(GOSSIP_INTERVAL_MS, () => this.#spread());
 			this.#exchange.start();
 		}
 	}
@@ -298,8 +298,8 @@ export class Gossip {
 }
 
 /**
- * Sends the news in one message, or in several if the peer does not accept such a long frame. A greeting is also sent
- * if there is no news.
+ * Sends the updates in one message, or in several if the peer does not accept such a long frame. The first one of a link is also sent
+ * if there are no updates.
  */
 function tell(link: Link, news: readonly MemberNews[], isGreeting: boolean, digest?: number): void {
 	const room = link.peer.maxFrame / BYTES_OF_CHARACTER / 2;

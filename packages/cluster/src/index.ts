@@ -1,6 +1,12 @@
-export { askBeat, type Beat, type BeatOpening, type BeatQuestion, startBeat } from "./beat/beats.js";
 export type { ClusterTable, KnownAddress, KnownNode, KnownState } from "./cluster-table.js";
 export { createMembership } from "./create-membership.js";
+export {
+	type Heartbeat,
+	type HeartbeatOptions,
+	type HeartbeatProbe,
+	probeHeartbeat,
+	startHeartbeat,
+} from "./heartbeat/heartbeats.js";
 export { isSilence } from "./lost-links.js";
 export { type Booking, type Fits, Member } from "./member.js";
 export type { ClusterEvent, Membership, MembershipOptions } from "./membership-contract.js";

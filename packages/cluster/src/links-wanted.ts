@@ -12,9 +12,9 @@ import type { Member } from "./member.js";
 import type { Roster } from "./roster.js";
 
 /** Up to this number of other nodes, each node keeps links to all of them. */
-const FEW = 32;
+const MAX_FULL_MESH_PEERS = 32;
 /** The milliseconds between two checks. A link that was not used since the last check is closed. */
-const LOOK = 30_000;
+const IDLE_CHECK_INTERVAL_MS = 30_000;
 
 export interface LinksWantedOptions {
 	readonly instance: string;
@@ -42,7 +42,7 @@ export class LinksWanted {
 
 	/** Whether there are so many nodes that this node does not keep links to all of them. */
 	get areMany(): boolean {
-		return this.#options.roster.size > FEW;
+		return this.#options.roster.size > MAX_FULL_MESH_PEERS;
 	}
 
 	wants({ instance, node }: MemberNews): boolean {
@@ -65,7 +65,7 @@ export class LinksWanted {
 			const isMissing = news.instance !== instance && !linked.has(news.instance);
 			if (isMissing && this.wants(news) && !contacts.has(news)) contacts.meet(news, true);
 		}
-		if (areMany) this.#timer ??= this.#options.clock.schedule(LOOK, () => this.#look());
+		if (areMany) this.#timer ??= this.#options.clock.schedule(IDLE_CHECK_INTERVAL_MS, () => this.#look());
 	}
 
 	dialled(link: Link, peer: Member): void {
@@ -96,20 +96,20 @@ export class LinksWanted {
 			if (isUnused && one.peer.dialsLate && !this.#near().has(one.peer.instance))
 				this.#options.onUnused(link, one.peer);
 		}
-		this.#timer = this.#options.clock.schedule(LOOK, () => this.#look());
+		this.#timer = this.#options.clock.schedule(IDLE_CHECK_INTERVAL_MS, () => this.#look());
 	}
 }
 
 const RING = 2 ** 32;
 /** A node is chosen by about as many others, so it has about ten links, like each of ten nodes that all have links. */
 const CHOSEN = 5;
-/** The most positions to look at. Several of them may belong to the same node. */
-const MOST_POSITIONS = 64;
+/** The maximum number of positions to check. Several of them may belong to the same node. */
+const MAX_POSITIONS = 64;
 
 /**
  * Chooses the nodes to which a node of a large cluster keeps a link, whatever calls it makes. All nodes have a position
  * on a ring. A node keeps a link to the next one, so that no node is left out, and to a few others anywhere, so that
- * news reaches all nodes in few steps. The number of links does not depend on the number of nodes, and a new node
+ * an update reaches all nodes in few steps. The number of links does not depend on the number of nodes, and a new node
  * changes the links of only a few.
  * @param others the instances of all other nodes that live
  */
@@ -119,7 +119,7 @@ function chooseNeighbours(own: string, others: readonly string[]): Set<string> {
 		.sort((a, b) => a.position - b.position);
 	const chosen = new Set<string>();
 	if (ring.length === 0) return chosen;
-	for (let at = 0; at < MOST_POSITIONS && chosen.size < CHOSEN; at += 1) {
+	for (let at = 0; at < MAX_POSITIONS && chosen.size < CHOSEN; at += 1) {
 		const from = at === 0 ? (mixedHash(own) + 1) % RING : mixedHash(`${own} ${at}`);
 		chosen.add((ring[firstFrom(ring, from)] ?? ring[0]!).instance);
 	}

@@ -4,8 +4,8 @@
  */
 import { isSkeinError } from "@skein/kernel";
 
-/** The highest number of milliseconds between the first and the last link that are lost together. */
-const AT_ONCE = 10_000;
+/** The maximum number of milliseconds between the first and the last link that are lost together. */
+const LOSS_WINDOW_MS = 10_000;
 
 export class LostLinks {
 	#times: number[] = [];
@@ -16,7 +16,7 @@ export class LostLinks {
 	 * @returns true if most links are lost. After that, the counting starts again
 	 */
 	areMost(now: number, left: number): boolean {
-		this.#times = this.#times.filter((time) => now - time <= AT_ONCE);
+		this.#times = this.#times.filter((time) => now - time <= LOSS_WINDOW_MS);
 		this.#times.push(now);
 		if (this.#times.length <= left) return false;
 		this.#times = [];
@@ -27,7 +27,7 @@ export class LostLinks {
 const SILENCE = "SKEIN_LINK_TIMEOUT";
 
 /**
- * Says whether a link ended because one of its two sides heard nothing from the other. A node whose process has ended
+ * Says whether a link ended because one of its two sides received nothing from the other. A node whose process has ended
  * is reported with another error. An error that the peer has sent has the code of the peer's own error in its details.
  */
 export const isSilence = (error: Error): boolean =>

@@ -1,7 +1,7 @@
 /**
  * Finds the nodes that this one knows by name and by instance.
  *
- * M3  no two nodes have the same name here. If several living nodes give themselves the same name, the later ones get a number behind it
+ * M3  no two nodes have the same name here. If several living nodes give themselves the same name, the later ones get a numeric suffix
  *     until the name is free.
  */
 
@@ -127,8 +127,8 @@ export class ToldMembers {
 	}
 }
 
-/** The highest number of lists that are remembered. */
-const MOST = 100;
+/** The maximum number of lists that are remembered. */
+const MAX_LISTS = 100;
 
 /**
  * Finds lists of functions by a short text. Most nodes of a cluster offer the same functions, so they need not send
@@ -146,7 +146,7 @@ export class FunctionLists {
 		if (isSame(functions, this.#lists.get(this.#last))) return this.#last;
 		const text = JSON.stringify(functions.map(({ id, contract, serves, aliases }) => [id, contract, serves, aliases]));
 		const digest = createHash("sha256").update(text).digest("hex").slice(0, 32);
-		if (!this.#lists.has(digest) && this.#lists.size >= MOST) this.#lists.delete(this.#lists.keys().next().value!);
+		if (!this.#lists.has(digest) && this.#lists.size >= MAX_LISTS) this.#lists.delete(this.#lists.keys().next().value!);
 		this.#lists.set(digest, functions);
 		this.#last = digest;
 		return digest;

@@ -82,7 +82,7 @@ export class Member implements NodeView {
 	offersVersion = 0;
 	/** It is true if there is no link to it and other nodes suspect it. */
 	silent = false;
-	/** The port at which its beat thread answers. It is undefined if it is not known. */
+	/** The port at which its heartbeat thread answers. It is undefined if it is not known. */
 	beatPort: number | undefined;
 	readonly connection = new Connection();
 	/** The functions that calls from here can use. The result is undefined if its functions are not known. */
@@ -131,7 +131,7 @@ export class Member implements NodeView {
 		this.silent = false;
 		this.#describe(node);
 		this.#hearState(state);
-		this.#offerAnew(functions);
+		this.#replaceOffers(functions);
 	}
 
 	/**
@@ -142,7 +142,7 @@ export class Member implements NodeView {
 	imagine(node: NodeDescription, functions: readonly OfferedFunction[] | undefined): void {
 		this.#describe(node);
 		this.loseTouch();
-		if (functions !== undefined) this.#offerAnew(functions);
+		if (functions !== undefined) this.#replaceOffers(functions);
 		else this.functions = undefined;
 	}
 
@@ -268,7 +268,7 @@ export class Member implements NodeView {
 		this.#others = Math.max(0, state.running - this.#own);
 	}
 
-	#offerAnew(functions: readonly OfferedFunction[]): void {
+	#replaceOffers(functions: readonly OfferedFunction[]): void {
 		this.#offers.clear();
 		this.#offered = 0;
 		this.functions = new Set();

@@ -40,7 +40,7 @@ export interface MembershipOptions
 	readonly onLinkClosed: (link: Link, peer: Member, lastLink: boolean) => void;
 	/** This is called after changes. `node` is the node that changed. Without it, nodes may have come or gone. */
 	readonly onChange: (node?: NodeView) => void;
-	/** @param member absent if the event is about an address behind which no node was met */
+	/** @param member absent if the event is about an address at which no node was met */
 	readonly onEvent?: (event: ClusterEvent, member?: Member) => void;
 	readonly clock: Clock;
 	readonly random: Random;

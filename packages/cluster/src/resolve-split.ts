@@ -188,10 +188,10 @@ export interface LeaseClaim {
 }
 
 /**
- * Gives the lease to one side of a cut network. The sides share a record, which names the nodes that go on.
+ * Gives the lease to one side of a network partition. The sides share a record, which names the nodes that go on.
  *
  * E1  Of several sides that ask within the life of a record, only one gets it.
- * E2  A record that names nodes of both sides was written for an earlier cut, and is replaced.
+ * E2  A record that names nodes of both sides was written for an earlier partition, and is replaced.
  * @returns whether this side has the lease
  */
 export async function takeLease(store: LeaseStore, { own, here, lost }: LeaseClaim): Promise<boolean> {

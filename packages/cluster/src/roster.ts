@@ -6,26 +6,26 @@
  *
  * R1  Only a node itself raises its incarnation number. So it has the last word on whether it lives.
  * R2  A suspected node that does not contradict in time is dead. The more nodes suspect it, the shorter this time is.
- * R3  All nodes come to the same result, in whatever order the news arrives.
+ * R3  All nodes come to the same result, in whatever order the updates arrive.
  * R4  A node that was late itself, or that others suspect, takes longer to find others dead.
  */
 import type { MemberNews, MemberStatus } from "@skein/kernel";
 import { Suspicion, suspicionTimeout } from "./suspicion.js";
 
 /** The milliseconds that count as the time of one probe. */
-const INTERVAL = 500;
+const PROBE_INTERVAL_MS = 500;
 /** The shortest suspicion, as a number of probes. The longest one is a multiple of the shortest. */
 const SUSPICION = 4;
-const LONGEST = 6;
+const SUSPICION_MAX_MULTIPLIER = 6;
 /** The number of other nodes that must confirm a suspicion to make it as short as possible. */
-const WANTED = 2;
+const CONFIRMATIONS = 2;
 /**
  * The milliseconds for which a lost node is remembered, because nodes that do not know of its end may still tell of it.
  */
-const MEMORY = 600_000;
-/** The highest number of known nodes. Further ones are ignored. */
-const MOST_KNOWN = 10_000;
-const HIGHEST_INCARNATION = 2 ** 32 - 1;
+const RETENTION_MS = 600_000;
+/** The maximum number of known nodes. Further ones are ignored. */
+const MAX_KNOWN_NODES = 10_000;
+const MAX_INCARNATION = 2 ** 32 - 1;
 
 const RANK: Readonly<Record<MemberStatus, number>> = { alive: 0, suspect: 1, dead: 2, left: 3 };
 
@@ -71,13 +71,13 @@ export class Roster {
 		return living;
 	}
 
-	/** The latest news of a node that lives. */
+	/** The latest update about a node that lives. */
 	find(instance: string): MemberNews | undefined {
 		const known = this.#known.get(instance);
 		return known?.goneAt === undefined ? known?.news : undefined;
 	}
 
-	/** The latest news of a node, whether it lives or not. */
+	/** The latest update about a node, whether it lives or not. */
 	last(instance: string): MemberNews | undefined {
 		return this.#known.get(instance)?.news;
 	}
@@ -93,7 +93,7 @@ export class Roster {
 		if (news !== undefined) this.learn({ ...news, status: "suspect", from: this.#instance }, now);
 	}
 
-	/** Takes news from another node. If this node knows better, it returns what the sender must be told. */
+	/** Applies an update from another node. If this node knows better, it returns what the sender must be told. */
 	learn(told: MemberNews, now: number): MemberNews | undefined {
 		if (told.instance === this.#instance) {
 			this.#contradict(told, now);
@@ -125,18 +125,19 @@ export class Roster {
 	advance(now: number): void {
 		const late = now - this.nextAt;
 		// While this node stood still, it could not hear anybody contradict. It may hear it now.
-		if (late > INTERVAL) {
+		if (late > PROBE_INTERVAL_MS) {
 			this.#health.doubt(now);
-			for (const suspicion of this.#suspicions.values()) suspicion.excuse(late + SUSPICION * INTERVAL);
+			for (const suspicion of this.#suspicions.values()) suspicion.excuse(late + SUSPICION * PROBE_INTERVAL_MS);
 		}
 		for (const [instance, { endsAt }] of this.#suspicions) {
 			if (endsAt <= now) this.learn({ ...this.#known.get(instance)!.news, status: "dead" }, now);
 		}
-		for (const [instance, { goneAt = now }] of this.#known) if (goneAt + MEMORY <= now) this.#known.delete(instance);
+		for (const [instance, { goneAt = now }] of this.#known)
+			if (goneAt + RETENTION_MS <= now) this.#known.delete(instance);
 	}
 
 	#take(told: MemberNews, before: Known | undefined, now: number): void {
-		if (before === undefined && this.#known.size >= MOST_KNOWN) return;
+		if (before === undefined && this.#known.size >= MAX_KNOWN_NODES) return;
 		const { instance, name, address, status = "alive", incarnation = 0, from } = told;
 		const isGone = status === "dead" || status === "left";
 		const facts = told.node ?? before?.news.node;
@@ -160,9 +161,13 @@ export class Roster {
 
 	#suspicion(from: string, now: number): Suspicion {
 		const nodes = this.#living + 1;
-		const interval = INTERVAL * this.#health.factor(now);
+		const interval = PROBE_INTERVAL_MS * this.#health.factor(now);
 		const shortest = suspicionTimeout({ multiplier: SUSPICION, nodes, interval });
-		return new Suspicion(now, from, { shortest, longest: LONGEST * shortest, wanted: nodes < SUSPICION ? 0 : WANTED });
+		return new Suspicion(now, from, {
+			shortest,
+			longest: SUSPICION_MAX_MULTIPLIER * shortest,
+			wanted: nodes < SUSPICION ? 0 : CONFIRMATIONS,
+		});
 	}
 
 	#contradict({ status = "alive", incarnation = 0 }: MemberNews, now: number): void {
@@ -173,7 +178,7 @@ export class Roster {
 	}
 
 	#raise(said: Omit<MemberNews, "status" | "incarnation">, above: number): void {
-		this.self = { ...said, status: "alive", incarnation: Math.min(HIGHEST_INCARNATION, above + 1) };
+		this.self = { ...said, status: "alive", incarnation: Math.min(MAX_INCARNATION, above + 1) };
 		this.#onNews(this.self);
 	}
 }
@@ -190,9 +195,9 @@ function isNewer(told: MemberNews, known: MemberNews): boolean {
 }
 
 /** The milliseconds for which such an event counts. */
-const REMEMBERED = 30_000;
+const HEALTH_WINDOW_MS = 30_000;
 /** Suspicions never last longer than this many times their usual length. */
-const MOST = 3;
+const MAX_HEALTH_MULTIPLIER = 3;
 
 /**
  * Estimates how well this node itself hears the others. If it was late, or if others had to ask whether it lives, then
@@ -203,15 +208,15 @@ class LocalHealth {
 
 	/** This is called when this node was late, or when another node has suspected it. */
 	doubt(now: number): void {
-		this.#doubts = [...this.#current(now), now].slice(-MOST);
+		this.#doubts = [...this.#current(now), now].slice(-MAX_HEALTH_MULTIPLIER);
 	}
 
 	/** By how much suspicions last longer now. 1 if nothing is wrong with this node. */
 	factor(now: number): number {
-		return Math.min(MOST, 1 + this.#current(now).length);
+		return Math.min(MAX_HEALTH_MULTIPLIER, 1 + this.#current(now).length);
 	}
 
 	#current(now: number): number[] {
-		return this.#doubts.filter((time) => now - time < REMEMBERED);
+		return this.#doubts.filter((time) => now - time < HEALTH_WINDOW_MS);
 	}
 }

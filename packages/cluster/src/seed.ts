@@ -1,11 +1,11 @@
 /**
- * Keeps a link to one address. It dials, and dials again when the link has ended. The pauses grow with each failure.
+ * Keeps a link to one address. It dials, and dials again when the link has ended. The backoff grows with each failure.
  */
 import { type Clock, type Link, type Random, reconnectPause, type Timer } from "@skein/kernel";
 import { type Fate, fateOfError } from "./cluster-table.js";
 
-/** The highest number of milliseconds between two attempts, if the options do not have another one. */
-const LONGEST_PAUSE = 5_000;
+/** The maximum number of milliseconds between two attempts, if the options do not have another one. */
+const MAX_BACKOFF_MS = 5_000;
 
 interface SeedOptions {
 	readonly uri: string;
@@ -14,8 +14,8 @@ interface SeedOptions {
 	readonly onAttempt: () => void;
 	/** The number of failures in a row after which it gives up. By default it never does. */
 	readonly attempts?: number;
-	/** The highest number of milliseconds between two attempts. Default 5,000. */
-	readonly longestPause?: number;
+	/** The maximum number of milliseconds between two attempts. Default 5,000. */
+	readonly maxBackoff?: number;
 	readonly onGivenUp?: () => void;
 	/**
 	 * This is called when two attempts in a row were refused for the same reason, once until there is a link. A node that
@@ -52,7 +52,7 @@ export class Seed {
 		return this.#options.uri;
 	}
 
-	/** What is known of the node behind the address. */
+	/** What is known of the node at the address. */
 	get fate(): Fate {
 		if (this.connected) return { state: "met" };
 		if (this.isResting) return { state: "known" };
@@ -123,10 +123,10 @@ export class Seed {
 
 	#again(): void {
 		if (this.#closed) return;
-		const { clock, random, longestPause = LONGEST_PAUSE, mayRest } = this.#options;
+		const { clock, random, maxBackoff = MAX_BACKOFF_MS, mayRest } = this.#options;
 		this.isResting = mayRest?.() === true;
-		const pause = this.isResting ? LONGEST_PAUSE : reconnectPause(this.failures, longestPause, random);
-		this.#timer = clock.schedule(pause, () => {
+		const backoff = this.isResting ? MAX_BACKOFF_MS : reconnectPause(this.failures, maxBackoff, random);
+		this.#timer = clock.schedule(backoff, () => {
 			if (this.isResting) this.#again();
 			else this.attempt = this.#attempt();
 		});
@@ -134,11 +134,11 @@ export class Seed {
 }
 
 /** The milliseconds between two attempts if the network cannot be asked. */
-const PAUSE = 1_000;
+const RETRY_DELAY_MS = 1_000;
 /** A node that was found on a network counts for this many milliseconds. If it is still there, it is found again within this time. */
-const MEMORY = 40_000;
+const RETENTION_MS = 40_000;
 /** The number of failed dials after which a node is forgotten. They take about ten seconds. */
-const ATTEMPTS = 6;
+const MAX_ATTEMPTS = 6;
 
 export interface NetworkOptions {
 	readonly uri: string;
@@ -190,7 +190,7 @@ export class Network {
 		if (!this.#hasAnswered) return this.lastError === undefined ? { state: "known" } : fateOfError(this.lastError);
 		const fates = [...this.#found.values()].map(({ fate }) => fate);
 		const { fate, at } = this.#forgotten ?? { at: Number.NEGATIVE_INFINITY };
-		if (fate !== undefined && this.#options.clock.now() - at < MEMORY) fates.push(fate);
+		if (fate !== undefined && this.#options.clock.now() - at < RETENTION_MS) fates.push(fate);
 		const find = (wanted: Fate["state"]): Fate | undefined => fates.find(({ state }) => state === wanted);
 		const linked = fates.find(({ state, isSelf }) => state === "met" && isSelf !== true);
 		return linked ?? find("refused") ?? find("met") ?? find("silent") ?? fates[0] ?? { state: "met", isSelf: true };
@@ -213,7 +213,7 @@ export class Network {
 			this.lastError = error;
 			if (this.#closed) return;
 			const { clock, random, onAttempt } = this.#options;
-			this.#timer = clock.schedule(PAUSE * (0.5 + random.next() / 2), () => void this.#ask());
+			this.#timer = clock.schedule(RETRY_DELAY_MS * (0.5 + random.next() / 2), () => void this.#ask());
 			onAttempt();
 		}
 		await Promise.all([...this.#found.values()].map((seed) => seed.attempt));
@@ -224,7 +224,7 @@ export class Network {
 		const seed = new Seed({
 			...this.#options,
 			uri: address,
-			attempts: ATTEMPTS,
+			attempts: MAX_ATTEMPTS,
 			onGivenUp: () => {
 				this.#forgotten = { fate: seed.fate, at: this.#options.clock.now() };
 				this.#found.delete(address);

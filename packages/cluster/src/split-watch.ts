@@ -1,5 +1,5 @@
 /**
- * Decides whether this node is on the side of a cut network that continues. Each node decides for itself, by the same
+ * Decides whether this node is on the side of a network partition that continues. Each node decides for itself, by the same
  * rules and at nearly the same time.
  *
  * P1  One side ends everything that must be unique before the other side may begin it. All nodes decide one pause after
@@ -50,7 +50,7 @@ export interface SplitWatchOptions {
 const DECIDED = "decided";
 const FOLLOWS = "follows";
 /**
- * The number of pauses for which a node counts as new. By then, the nodes that were there before have noticed a cut and
+ * The number of pauses for which a node counts as new. By then, the nodes that were there before have noticed a partition and
  * decided.
  */
 const YOUTH = 4;
@@ -81,13 +81,13 @@ export class SplitWatch {
 	readonly #begin: number;
 	/** The other nodes, by instance. */
 	readonly #known = new Map<string, Known>();
-	/** How many of them do not answer. It is counted, because a look at all nodes for each news would take too long. */
+	/** How many of them do not answer. It is counted, because scanning all nodes for each update would take too long. */
 	#lost = 0;
 	/** The time at which the other side has ended everything that must be unique. */
 	#safeAt = 0;
 	#hasDecided = false;
 	#timer: Timer | undefined;
-	/** Counts how often the node has considered its standing. An answer to an earlier question is then out of date. */
+	/** Counts how often the node has considered its standing. An answer to an earlier request is then out of date. */
 	#round = 0;
 
 	constructor(options: SplitWatchOptions) {
@@ -109,7 +109,7 @@ export class SplitWatch {
 		if (kind === "left" || (kind === "lost" && this.#isBack(node, now))) this.#forget(instance);
 		else if (kind === "lost" || (silent && !wasSilent)) {
 			this.#note(instance, { since: now, lostAt: now, ...known, node, isSilent: kind !== "lost" });
-			// This news was expected, and must not delay the decision.
+			// This event was expected, and must not delay the decision.
 			if (wasSilent && this.#timer !== undefined) return;
 		} else if (!silent && wasSilent) this.#note(instance, { node, since: known.since });
 		else if (kind === "joined") {
@@ -117,7 +117,7 @@ export class SplitWatch {
 			this.#note(instance, { node, since: known?.since ?? now });
 		}
 		if (this.#follows(instance, now)) this.#become("cut-off", FOLLOWS);
-		// Other news must not delay the decision.
+		// Other events must not delay the decision.
 		const isNews = silent !== wasSilent || (kind !== "changed" && kind !== "suspected");
 		const mayReturn = this.standing === "cut-off" && this.#mayReturn();
 		if (isNews || mayReturn !== (this.standing === "cut-off" && this.#timer !== undefined)) this.#consider();
@@ -141,7 +141,7 @@ export class SplitWatch {
 
 	/**
 	 * This is called when a node with this name has started again. The earlier one is then not on the other side of a
-	 * cut.
+	 * partition.
 	 */
 	#replace(name: string): void {
 		if (this.#lost === 0) return;
@@ -150,7 +150,7 @@ export class SplitWatch {
 		}
 	}
 
-	/** Returns true if the lost node has started again at its address, and this node met it there before it heard of the loss. */
+	/** Returns true if the lost node has started again at its address, and this node met it there before it learned of the loss. */
 	#isBack(lost: SeenNode, now: number): boolean {
 		const after = Math.max(this.#known.get(lost.instance ?? "")?.since ?? 0, now - 2 * this.#options.pause);
 		for (const { node, since, lostAt } of this.#known.values()) {

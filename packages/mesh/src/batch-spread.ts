@@ -14,11 +14,11 @@ import type { MeshNode, WaitingBatch } from "./mesh-node.js";
 import { vote } from "./vote.js";
 
 /** Milliseconds between two results that are sent back before everything is done. */
-const PAUSE = 100;
+const REPORT_INTERVAL_MS = 100;
 /** For this many milliseconds, a neighbour that has failed gets nothing. */
-const AVOID = 1_000;
+const FAILURE_BACKOFF_MS = 1_000;
 /** A piece that has ended its thread this many times is not tried again. */
-const MOST_LOST = 3;
+const MAX_LOSSES = 3;
 
 export interface Work extends PromiseLike<unknown> {
 	abort(): void;
@@ -91,9 +91,9 @@ export class BatchSpread implements WaitingBatch {
 				if (this.#failure !== undefined) throw this.#failure.error;
 				const part = this.#results.merged;
 				const isWhole = part?.numbers.length === this.#left;
-				const pause = part === undefined || this.#isRoot ? undefined : last + PAUSE - clock.now();
-				if (part === undefined || !(isWhole || (pause !== undefined && pause <= 0))) {
-					await this.#nextChange(pause);
+				const delay = part === undefined || this.#isRoot ? undefined : last + REPORT_INTERVAL_MS - clock.now();
+				if (part === undefined || !(isWhole || (delay !== undefined && delay <= 0))) {
+					await this.#nextChange(delay);
 					continue;
 				}
 				this.#results.clear();
@@ -145,10 +145,10 @@ export class BatchSpread implements WaitingBatch {
 	}
 
 	/** Resolves when something has changed, or after the given milliseconds. */
-	async #nextChange(pause: number | undefined): Promise<void> {
+	async #nextChange(delay: number | undefined): Promise<void> {
 		if (!this.#hasChanged) {
 			await new Promise<void>((resolve) => {
-				const timer = pause === undefined ? undefined : this.#host.clock.schedule(pause, resolve);
+				const timer = delay === undefined ? undefined : this.#host.clock.schedule(delay, resolve);
 				this.#tell = () => {
 					timer?.cancel();
 					resolve();
@@ -176,7 +176,7 @@ export class BatchSpread implements WaitingBatch {
 			const lost = (this.#lost.get(piece.number) ?? 0) + 1;
 			this.#lost.set(piece.number, lost);
 			this.#count(-1);
-			if (isSkeinError(error, "SKEIN_TASK_LOST") && lost < MOST_LOST) this.#wait([piece]);
+			if (isSkeinError(error, "SKEIN_TASK_LOST") && lost < MAX_LOSSES) this.#wait([piece]);
 			else this.#fail(error, `piece ${piece.number}`);
 		}
 		this.#host.node.leave();
@@ -231,7 +231,7 @@ export class BatchSpread implements WaitingBatch {
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_MESH_FAILED")) this.#failure ??= { error };
 			else if (isSkeinError(error) && !error.retryable) this.#refusals.set(neighbour, error);
-			this.#avoided.set(neighbour, this.#host.clock.now() + AVOID);
+			this.#avoided.set(neighbour, this.#host.clock.now() + FAILURE_BACKOFF_MS);
 		}
 		this.#stops.delete(stop);
 		this.#wait(missing.values());

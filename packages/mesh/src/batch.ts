@@ -31,7 +31,7 @@ export interface Part {
 }
 
 /** A merge that is lost so many times in a row probably ends its thread each time. Nodes that die cause fewer losses. */
-const MOST_LOST = 10;
+const MAX_LOSSES = 10;
 
 interface ResultsHost {
 	merge(one: unknown, other: unknown): Promise<unknown>;
@@ -80,7 +80,7 @@ export class Results {
 				this.#parts.push({ numbers: many, result, votes });
 			} catch (error) {
 				this.#lost += 1;
-				if (isSkeinError(error, "SKEIN_TASK_LOST") && this.#lost < MOST_LOST) this.#parts.push(one, other);
+				if (isSkeinError(error, "SKEIN_TASK_LOST") && this.#lost < MAX_LOSSES) this.#parts.push(one, other);
 				else this.#host.fail(error);
 			}
 			this.#isMerging = false;

@@ -17,7 +17,7 @@ export interface DiffuseOptions {
 }
 
 /** A node asks itself and its neighbours, and some of these may have gone. */
-const MOST_REPLICAS = 5;
+const MAX_REPLICAS = 5;
 
 /**
  * Runs a map-reduce job without a coordinator, and resolves with the merged result. Pieces spread from busy nodes to
@@ -32,8 +32,8 @@ export async function diffuse<I, P, R>(job: Job<I, P, R>, input: I, options: Dif
 	if (!Number.isInteger(energy) || energy < 0) {
 		throw new SkeinError("SKEIN_MESH_INVALID", `energy must be a whole number of 0 or more, not ${String(energy)}`);
 	}
-	if (!Number.isInteger(replicas) || replicas < 1 || replicas > MOST_REPLICAS) {
-		const message = `replicas must be a whole number from 1 to ${MOST_REPLICAS}, not ${String(replicas)}`;
+	if (!Number.isInteger(replicas) || replicas < 1 || replicas > MAX_REPLICAS) {
+		const message = `replicas must be a whole number from 1 to ${MAX_REPLICAS}, not ${String(replicas)}`;
 		throw new SkeinError("SKEIN_MESH_INVALID", message);
 	}
 	const functions = {

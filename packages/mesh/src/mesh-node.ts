@@ -1,5 +1,5 @@
 /**
- * The state of one node that all of its jobs share: how much work it has, how much room its own threads have, and which
+ * The state of one node that all of its jobs share: how much work it has, how much capacity its own threads have, and which
  * batches have pieces that wait.
  */
 import type { Clock } from "@skein/kernel";
@@ -9,7 +9,7 @@ export interface WaitingBatch {
 	/** How many pieces this neighbour may get. */
 	fitFor(neighbour: string): number;
 	give(neighbour: string, pieces: number): void;
-	/** This is called when there is room on a thread. */
+	/** This is called when a thread has a free slot. */
 	wake(): void;
 }
 
@@ -27,7 +27,7 @@ export interface MeshView {
 }
 
 /** How many neighbours are remembered. A node has at most five at the same time. */
-const MOST_GIVEN = 50;
+const MAX_REMEMBERED_NEIGHBOURS = 50;
 
 export class MeshNode {
 	readonly #room: number;
@@ -41,7 +41,7 @@ export class MeshNode {
 	readonly #onWait: () => void;
 
 	/**
-	 * @param room how many pieces may be under way on its threads; with 0 it only gives work away
+	 * @param room how many pieces may be in flight on its threads; with 0 it only gives work away
 	 * @param onWait called when pieces wait, and none did before
 	 */
 	constructor(room: number, onWait = (): void => undefined) {
@@ -74,7 +74,7 @@ export class MeshNode {
 
 	noteGiven(neighbour: string, pieces: number): void {
 		this.#given.set(neighbour, (this.#given.get(neighbour) ?? 0) + pieces);
-		if (this.#given.size > MOST_GIVEN) this.#given.delete(this.#given.keys().next().value!);
+		if (this.#given.size > MAX_REMEMBERED_NEIGHBOURS) this.#given.delete(this.#given.keys().next().value!);
 	}
 
 	get view(): MeshView {
@@ -102,7 +102,7 @@ export class MeshNode {
 		else if (this.#waiting.add(batch).size === 1) this.#onWait();
 	}
 
-	/** Takes room for one piece. Returns false if there is none. */
+	/** Takes a slot for one piece. Returns false if there is none. */
 	enter(): boolean {
 		if (!this.hasRoom) return false;
 		this.#running += 1;
@@ -116,9 +116,9 @@ export class MeshNode {
 	}
 }
 
-/** Milliseconds between two questions to a neighbour, while work moves, and when none has moved for some time. */
-const PAUSE = 100;
-const LONG_PAUSE = 400;
+/** Milliseconds between two polls of a neighbour, while work moves, and when none has moved for some time. */
+const MIN_POLL_INTERVAL_MS = 100;
+const MAX_POLL_INTERVAL_MS = 400;
 
 interface Around {
 	/** The names of the neighbours. */
@@ -138,7 +138,7 @@ export class WorkFlow {
 	readonly #around: Around;
 	readonly #asked = new Set<string>();
 	#isOn = false;
-	#pause = PAUSE;
+	#interval = MIN_POLL_INTERVAL_MS;
 
 	constructor(clock: Clock, around: Around) {
 		this.#clock = clock;
@@ -149,20 +149,20 @@ export class WorkFlow {
 	start(node: MeshNode): void {
 		if (this.#isOn) return;
 		this.#isOn = true;
-		this.#pause = PAUSE;
+		this.#interval = MIN_POLL_INTERVAL_MS;
 		const look = (): void => {
 			this.#isOn = node.waiting.size > 0;
 			if (!this.#isOn) return;
 			this.#look(node);
-			this.#clock.schedule(this.#pause, look);
-			this.#pause = Math.min(2 * this.#pause, LONG_PAUSE);
+			this.#clock.schedule(this.#interval, look);
+			this.#interval = Math.min(2 * this.#interval, MAX_POLL_INTERVAL_MS);
 		};
 		// Pieces that arrive together are all there then.
 		this.#clock.schedule(0, look);
 	}
 
 	#look(node: MeshNode): void {
-		// They wait for something else than room: for help, or for nodes that can vote.
+		// They wait for something other than a slot: for help, or for nodes that can vote.
 		if (node.hasRoom || !node.hasThreads) for (const batch of [...node.waiting]) batch.wake();
 		if (!node.hasEnergy) return;
 		const neighbours = this.#around.neighbours();
@@ -175,7 +175,7 @@ export class WorkFlow {
 				const share = (node.level - level) / (neighbours.length + 1);
 				// One that has nothing to do gets at least one piece. A node without threads gives everything away at last.
 				const most = level === 0 || !node.hasThreads ? Math.ceil(share) : Math.floor(share);
-				if (give(node, name, most)) this.#pause = PAUSE;
+				if (give(node, name, most)) this.#interval = MIN_POLL_INTERVAL_MS;
 			});
 		}
 	}

@@ -17,7 +17,7 @@ import { MeshNode, type MeshView, WorkFlow } from "./mesh-node.js";
 import { Neighbours, takesWork } from "./neighbours.js";
 import { KnownData, PieceData, packBatch, type SentBatch, unpackBatch } from "./sent-batch.js";
 
-/** How many pieces may be under way for each thread, so that the next one is ready when one ends. */
+/** How many pieces may be in flight for each thread, so that the next one is ready when one ends. */
 const PIECES_PER_THREAD = 2;
 /** For this many milliseconds after its first job, a node with too few neighbours for a vote waits for more. */
 const SETTLING = 2_000;
@@ -144,7 +144,7 @@ async function giveTo(node: string, job: JobFunctions, batch: Batch): Promise<As
 	return callAt({ node }).spawnStream(spreadBatch, job, await packBatch(batch, ask));
 }
 
-/** Does not wait for room as pieces do: if it did, two nodes could wait for each other's votes for ever. */
+/** Does not wait for a slot as pieces do: if it did, two nodes could wait for each other's votes for ever. */
 const voteHere = distributed(
 	{ id: "skein/mesh/vote", ...origin },
 	async (job: JobFunctions, data: unknown): Promise<unknown> => {

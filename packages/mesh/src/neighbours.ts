@@ -5,16 +5,16 @@
  */
 import type { Clock, NodeView, Random } from "@skein/kernel";
 
-const MOST = 5;
+const MAX_NEIGHBOURS = 5;
 /** How many stay. */
 const NEAR = 3;
 /** How many others are known. */
 const KNOWN = 30;
 /** Milliseconds between two choices. The first ones follow each other sooner, because other nodes may be about to join. */
-const REVIEW = 10_000;
-const FIRST_REVIEW = 1_000;
-/** Milliseconds between two looks at the whole cluster, while too few others are known. */
-const LOOK = 500;
+const REVIEW_INTERVAL_MS = 10_000;
+const FIRST_REVIEW_MS = 1_000;
+/** Milliseconds between two scans of the whole cluster, while too few others are known. */
+const SCAN_INTERVAL_MS = 500;
 
 export class Neighbours {
 	readonly #random: Random;
@@ -25,7 +25,7 @@ export class Neighbours {
 	/** The shortest time in milliseconds that each neighbour has needed for an answer. */
 	readonly #times = new Map<string, number>();
 	#reviewAt: number;
-	#pause = FIRST_REVIEW;
+	#interval = FIRST_REVIEW_MS;
 	#lookAt = 0;
 
 	/** @param nodes returns all nodes of the cluster, beginning with this one */
@@ -33,14 +33,14 @@ export class Neighbours {
 		this.#random = random;
 		this.#clock = clock;
 		this.#nodes = nodes;
-		this.#reviewAt = clock.now() + FIRST_REVIEW;
+		this.#reviewAt = clock.now() + FIRST_REVIEW_MS;
 	}
 
 	get names(): readonly string[] {
 		const now = this.#clock.now();
-		const isFull = this.#chosen.length + this.#known.length === MOST + KNOWN;
+		const isFull = this.#chosen.length + this.#known.length === MAX_NEIGHBOURS + KNOWN;
 		if (now >= (isFull ? this.#reviewAt : this.#lookAt)) this.#look(now);
-		while (this.#chosen.length < MOST && this.#known.length > 0) this.#chosen.push(this.#known.pop()!);
+		while (this.#chosen.length < MAX_NEIGHBOURS && this.#known.length > 0) this.#chosen.push(this.#known.pop()!);
 		return this.#chosen;
 	}
 
@@ -57,13 +57,13 @@ export class Neighbours {
 
 	#look(now: number): void {
 		const isDue = now >= this.#reviewAt;
-		this.#lookAt = now + LOOK;
+		this.#lookAt = now + SCAN_INTERVAL_MS;
 		const [, ...others] = this.#nodes();
 		const strangers = new Set(others.filter(takesWork).map(({ name }) => name));
 		this.#chosen = this.#chosen.filter((name) => strangers.has(name));
 		if (isDue) {
-			this.#pause = Math.min(2 * this.#pause, REVIEW);
-			this.#reviewAt = now + this.#pause;
+			this.#interval = Math.min(2 * this.#interval, REVIEW_INTERVAL_MS);
+			this.#reviewAt = now + this.#interval;
 			this.#chosen = this.#chosen.sort((a, b) => this.#timeOf(a) - this.#timeOf(b)).slice(0, NEAR);
 		}
 		for (const name of this.#times.keys()) if (!this.#chosen.includes(name)) this.#times.delete(name);
@@ -71,7 +71,7 @@ export class Neighbours {
 		// At a review all are drawn again, so that each node has its chance.
 		this.#known = isDue ? [] : this.#known.filter((name) => strangers.delete(name));
 		const rest = [...strangers];
-		while (this.#known.length < KNOWN + MOST - this.#chosen.length && rest.length > 0) {
+		while (this.#known.length < KNOWN + MAX_NEIGHBOURS - this.#chosen.length && rest.length > 0) {
 			const drawn = Math.floor(this.#random.next() * rest.length);
 			this.#known.push(rest[drawn]!);
 			rest[drawn] = rest.at(-1)!;

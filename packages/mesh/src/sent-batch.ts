@@ -68,7 +68,7 @@ export function unpackBatch({ pieces, values = new Map(), ...batch }: SentBatch,
 /** A value of at least this many bytes gets a name. */
 const LARGE = 4 * 1024;
 /** In an object or array with more members than this, they are not looked at one by one. */
-const MOST_MEMBERS = 16;
+const MAX_MEMBERS = 16;
 
 interface LargeValue {
 	/** The member of the object or array. It is undefined if the piece itself is the value. */
@@ -127,7 +127,7 @@ function findLarge(value: unknown): readonly LargeValue[] {
 function hasFewMembers(value: unknown): value is object {
 	if (typeof value !== "object" || value === null) return false;
 	const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
-	return isPlain && Object.keys(value).length <= MOST_MEMBERS;
+	return isPlain && Object.keys(value).length <= MAX_MEMBERS;
 }
 
 /** The result is undefined if the value is small, or refers to something that only the codec of a call may pass on. */
@@ -146,10 +146,10 @@ function withMembers(value: object, members: ReadonlyMap<string | undefined, unk
 	return Array.isArray(value) ? entries.map(([, member]) => member) : Object.fromEntries(entries);
 }
 
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_CACHE_BYTES = 64 * 1024 * 1024;
 /** A value stays for this many milliseconds, and as long again for each step that its pieces could still go. */
-const STAY = 30_000;
-const MOST_STEPS = 9;
+const RETENTION_MS = 30_000;
+const MAX_STEPS = 9;
 
 interface Kept {
 	readonly bytes: Uint8Array;
@@ -169,7 +169,7 @@ export class KnownData {
 	#size = 0;
 	#timer: Timer | undefined;
 
-	constructor(clock: Clock, most = MOST_BYTES) {
+	constructor(clock: Clock, most = MAX_CACHE_BYTES) {
 		this.#clock = clock;
 		this.#most = most;
 	}
@@ -184,11 +184,11 @@ export class KnownData {
 		if (this.find(name) !== undefined || bytes.length > this.#most) return;
 		// What arrives may be a part of a larger message, which would stay in memory with it.
 		const own = bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
-		const stay = STAY * (1 + Math.min(energy, MOST_STEPS));
+		const stay = RETENTION_MS * (1 + Math.min(energy, MAX_STEPS));
 		this.#values.set(name, { bytes: own, stay, until: this.#clock.now() + stay });
 		this.#size += bytes.length;
 		if (this.#size > this.#most) this.#makeRoom();
-		this.#timer ??= this.#clock.schedule(STAY, () => this.#dropOld());
+		this.#timer ??= this.#clock.schedule(RETENTION_MS, () => this.#dropOld());
 	}
 
 	has(name: string): boolean {
@@ -208,7 +208,7 @@ export class KnownData {
 		this.#size = 0;
 	}
 
-	/** Drops the values whose time ends first. A part of the room stays free, so that this is seldom needed. */
+	/** Drops the values whose time ends first. A part of the capacity stays free, so that this is seldom needed. */
 	#makeRoom(): void {
 		const byEnd = [...this.#values].sort(([, one], [, other]) => one.until - other.until);
 		for (const [name] of byEnd) {
@@ -220,7 +220,7 @@ export class KnownData {
 	#dropOld(): void {
 		const now = this.#clock.now();
 		for (const [name, { until }] of this.#values) if (until <= now) this.#drop(name);
-		this.#timer = this.#values.size === 0 ? undefined : this.#clock.schedule(STAY, () => this.#dropOld());
+		this.#timer = this.#values.size === 0 ? undefined : this.#clock.schedule(RETENTION_MS, () => this.#dropOld());
 	}
 
 	#drop(name: string): void {

@@ -1,4 +1,4 @@
-/** The job of `skein cluster inject word-count`, and how it reads the texts of a folder in pieces of similar length. */
+/** The job of `skein cluster inject word-count`, and how it reads the texts of a directory in pieces of similar length. */
 
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { addCounts, countWords } from "./word-service.js";
 /** The length of a piece in characters. A longer file is split at the end of a line. */
 const LENGTH = 64 * 1024;
 
-/** @param onOther called with each file that is no text, such as an image */
+/** @param onOther called with each file that is not text, such as an image */
 export async function* readTexts(path: string, onOther: (file: string) => void): AsyncGenerator<string[]> {
 	let piece: string[] = [];
 	let length = 0;
@@ -46,7 +46,7 @@ async function* filesIn(path: string): AsyncGenerator<string> {
 	}
 }
 
-/** The job of `skein cluster inject word-count`. It counts how often each word occurs in the files of a folder. */
+/** The job of `skein cluster inject word-count`. It counts how often each word occurs in the files of a directory. */
 export const wordCount = defineJob({
 	split: (path: string) =>
 		readTexts(path, (file) => console.error(`skein: ${file} is not a text file, so its words are not counted`)),

@@ -6,7 +6,7 @@
  */
 
 /** How many bytes are kept for a later reader. */
-const KEPT = 1024 * 1024;
+const MAX_BUFFERED_BYTES = 1024 * 1024;
 
 /**
  * The stdout or stderr of a program, as chunks in order. It can be read once: a second loop continues where the first
@@ -44,7 +44,7 @@ export class KeptOutput implements ProcessOutput {
 		}
 		this.#pieces.push(piece);
 		this.#size += piece.length;
-		if (this.#size <= KEPT) return;
+		if (this.#size <= MAX_BUFFERED_BYTES) return;
 		if (!this.#isRead) this.#drop();
 		else
 			await new Promise<void>((resolve) => {
@@ -71,7 +71,7 @@ export class KeptOutput implements ProcessOutput {
 			return new Promise((resolve, reject) => this.#readers.push({ resolve, reject }));
 		}
 		this.#size -= piece.length;
-		if (this.#size <= KEPT) this.#goOn();
+		if (this.#size <= MAX_BUFFERED_BYTES) this.#goOn();
 		return Promise.resolve({ done: false, value: piece });
 	}
 
@@ -88,7 +88,7 @@ export class KeptOutput implements ProcessOutput {
 	}
 
 	#drop(): void {
-		while (this.#size > KEPT) {
+		while (this.#size > MAX_BUFFERED_BYTES) {
 			const { length } = this.#pieces.shift()!;
 			this.#size -= length;
 			this.dropped += length;

@@ -91,7 +91,7 @@ export interface ProgramStart {
 	readonly limits: ProcessLimits;
 }
 
-/** The bytes that the program wrote, after the system's number for the stream. */
+/** The bytes that the program wrote, after the stream's file descriptor. */
 export type ProgramOutput = readonly [stream: 1 | 2, bytes: Uint8Array];
 
 /** First the start is reported, and then output. */

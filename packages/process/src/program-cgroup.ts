@@ -1,5 +1,5 @@
 /**
- * A control group for one program and everything that it starts. With it, the system itself limits their cores and
+ * A control group for one program and everything that it starts. With it, the kernel itself limits their cores and
  * memory.
  */
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
@@ -15,9 +15,9 @@ export interface Amounts {
 type Limits = readonly (readonly [file: string, value: string, isOptional?: boolean])[];
 
 /** For each period of this many microseconds, a program gets its share of the cores. */
-const PERIOD = 100_000;
-/** In microseconds. The system accepts no smaller share. */
-const LEAST = 1_000;
+const PERIOD_US = 100_000;
+/** In microseconds. The kernel accepts no smaller share. */
+const MIN_QUOTA_US = 1_000;
 
 export class ProgramCgroup {
 	/** The directories of the group: one, or one for each controller. */
@@ -70,7 +70,7 @@ export class ProgramCgroup {
 		for (const path of this.paths) removeEmpty(path);
 	}
 
-	/** Whether the system has killed one of its processes because it ran out of memory. */
+	/** Whether the kernel has killed one of its processes because it ran out of memory. */
 	get ranOutOfMemory(): boolean {
 		if (this.#memory === undefined) return false;
 		const { version, path } = this.#memory;
@@ -101,10 +101,10 @@ function limit({ version, path: parent }: Hierarchy, path: string, controller: k
 
 function limitsOf(version: 1 | 2, controller: keyof Amounts, amount: number): Limits {
 	if (controller === "cpu") {
-		const quota = Math.max(LEAST, Math.round(amount * PERIOD));
-		if (version === 2) return [["cpu.max", `${quota} ${PERIOD}`]];
+		const quota = Math.max(MIN_QUOTA_US, Math.round(amount * PERIOD_US));
+		if (version === 2) return [["cpu.max", `${quota} ${PERIOD_US}`]];
 		return [
-			["cpu.cfs_period_us", String(PERIOD)],
+			["cpu.cfs_period_us", String(PERIOD_US)],
 			["cpu.cfs_quota_us", String(quota)],
 		];
 	}

@@ -1,6 +1,6 @@
 /**
  * Keeps a program within the cores and the memory that it asked for. If the node may create a control group, that is
- * used. Otherwise its memory is limited by the system for each process, or by a check that ends the program.
+ * used. Otherwise its memory is limited by the kernel for each process, or by a check that ends the program.
  */
 import { execFile } from "node:child_process";
 import { realClock, type Timer } from "@skein/kernel";
@@ -72,7 +72,7 @@ export class ProgramLimits {
 }
 
 /** Milliseconds between two checks. */
-const PAUSE = 500;
+const POLL_INTERVAL_MS = 500;
 const UNITS: Readonly<Record<string, number>> = { "": 2 ** 10, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30, t: 2 ** 40 };
 
 /**
@@ -87,7 +87,7 @@ export function watchMemory(group: number, bytes: number, onExceeded: () => void
 		execFile("ps", ["-A", "-o", "pgid,rss"], (error, stdout) => {
 			if (isOver) return;
 			if (error === null && usedBy(group, stdout) > bytes) onExceeded();
-			else next = realClock.schedule(PAUSE, look);
+			else next = realClock.schedule(POLL_INTERVAL_MS, look);
 		});
 	};
 	look();

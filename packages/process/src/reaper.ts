@@ -1,6 +1,6 @@
 /**
  * Ends programs whose node can no longer do it, even after `kill -9`. A shell in a separate session waits at the other
- * end of a pipe, which the system closes when the node ends. It also finds processes that have left the group of their
+ * end of a pipe, which the kernel closes when the node ends. It also finds processes that have left the group of their
  * program, by a variable that every process inherits. That needs `/proc`, which exists on Linux.
  *
  * Each node has one such shell, which is started with its first program.
@@ -14,7 +14,7 @@ export const MARK = "SKEIN_PROCESS";
 
 /**
  * `sweep` searches until it finds no more processes, because some may start others while it kills them. `drop` removes
- * a control group, which the system allows only when it is empty.
+ * a control group, which the kernel allows only when it is empty.
  */
 const SCRIPT = `
 trap '' HUP INT TERM

@@ -15,9 +15,9 @@ import type { ProgramLimits } from "./program-limits.js";
 import type { Reaper } from "./reaper.js";
 
 /** In milliseconds (R2). */
-const GRACE = 1_000;
+const GRACE_PERIOD_MS = 1_000;
 /** In milliseconds, about 24 days. A longer timer would fire at once. */
-const LONGEST_TIMER = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 interface ProgramNote {
 	/** The name by which the reaper finds its processes. */
@@ -87,7 +87,7 @@ export class RunningProgram {
 		if (this.#isOver || this.#isEnding) return;
 		this.#isEnding = true;
 		this.#send("SIGTERM");
-		this.#after(GRACE, () => this.#send("SIGKILL"));
+		this.#after(GRACE_PERIOD_MS, () => this.#send("SIGKILL"));
 	}
 
 	#timeIsUp(): void {
@@ -109,9 +109,9 @@ export class RunningProgram {
 	}
 
 	#after(milliseconds: number, then: () => void): void {
-		const rest = milliseconds - LONGEST_TIMER;
+		const rest = milliseconds - MAX_TIMER_MS;
 		const next = rest > 0 ? () => this.#after(rest, then) : then;
-		this.#timers.push(callClock.schedule(Math.min(milliseconds, LONGEST_TIMER), next));
+		this.#timers.push(callClock.schedule(Math.min(milliseconds, MAX_TIMER_MS), next));
 	}
 
 	#send(signal: NodeJS.Signals): void {

@@ -40,7 +40,7 @@ export function deviceAt(node: NodeView, position: number): GpuDevice {
 
 /**
  * The free share of the device at a position, from 0 to 1. If a node does not tell it, we assume that the first devices
- * are given out first. The node's own books correct this guess.
+ * are given out first. The node's resource ledger corrects this guess.
  */
 export function freeShare(node: NodeView, position: number): number {
 	const told = node.gpuFree;
@@ -70,7 +70,7 @@ export function countSuiting(node: NodeView, need: GpuNeed, now: boolean): numbe
 /**
  * Chooses the devices of a node that a call gets.
  *
- * V1  a share goes to a device that is already shared and has room, if there is one, and to the fullest of those.
+ * V1  a share goes to a device that is already shared and has capacity, if there is one, and to the fullest of those.
  * V2  a share never goes to a device that was given out whole, and a whole device never to a call while any part of it
  *     is held.
  * V3  several whole devices come from one island if one has enough of them, and are next to each other if possible.

@@ -21,7 +21,7 @@ export { type LabelSelector, matchesLabels, parseSelector } from "./label/parse-
 export { validateRequirement } from "./label/requirement.js";
 export type { ClusterState } from "./live/live-state.js";
 export { createClusterState } from "./live/live-state.js";
-export { FEWEST_INDEXED } from "./live/state-indexes.js";
+export { MIN_INDEXED_NODES } from "./live/state-indexes.js";
 export { type BatchOptions, type BatchScheduler, createScheduler } from "./placement/create-scheduler.js";
 export type { SchedulerOptions } from "./placement/scheduler-options.js";
 export type { Need } from "./resources.js";
@@ -45,4 +45,4 @@ export {
 	type QueueOptions,
 } from "./tenant/call-queue.js";
 export { quotasOf, type TenantOptions } from "./tenant/fair-share.js";
-export { PriorityLanes } from "./tenant/priority-lanes.js";
+export { PriorityQueue } from "./tenant/priority-queue.js";

@@ -12,7 +12,7 @@ const warn = (message: string): void =>
 type Anchor = (path: string) => string;
 
 const OF_HOME = /^~(?=$|[/\\])/;
-/** The check that follows shows a path of the home folder as it was written. */
+/** The check that follows shows a path of the home directory as it was written. */
 const anchored = (path: string, anchor: Anchor): string => (path === "" || OF_HOME.test(path) ? path : anchor(path));
 
 /** For addresses of which some are a file: `file:revoked.txt`. */
@@ -27,7 +27,7 @@ export function checkPath(written: string, source: string, key: string): string 
 	throw invalid(source, key, `written without "~", which only a shell replaces: "${whole}"`, written);
 }
 
-/** Also warns if it is a folder that Skein cannot make when it needs it. @throws SKEIN_CONFIG_INVALID */
+/** Also warns if it is a directory that Skein cannot create when it needs it. @throws SKEIN_CONFIG_INVALID */
 export function checkOwnFolder(written: string, source: string, key: string): string {
 	const folder = resolve(checkPath(written, source, key).replace(/^file:/, ""));
 	let place = folder;

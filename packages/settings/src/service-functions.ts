@@ -1,12 +1,12 @@
 /**
  * This is the one list of the functions that each service of Skein answers, by the name of the service. A node offers
- * them to others before it has loaded the service, so the list cannot stand beside their code.
+ * them to others before it has loaded the service, so the list cannot live with their code.
  */
 
 const under = (folder: string, ...lines: readonly string[]): readonly string[] =>
 	lines.flatMap((line) => line.split(" ")).map((name) => `${folder}/${name}`);
 
-/** Ids that begin with `$skein/` are questions that nodes ask each other for people who look at them. */
+/** Ids that begin with `$skein/` are the diagnostic queries that nodes send each other. */
 export const serviceFunctions = {
 	actors: [
 		...under(

@@ -7,7 +7,7 @@ import type { ClusterPermits, HeldPermits } from "@skein/sync";
 import { holdPermits, ownerOfLock, releasePermits } from "./lock-service.js";
 
 /** After so many milliseconds another node is asked, because the one that counted has gone. */
-const PAUSE = 100;
+const RETRY_DELAY_MS = 100;
 
 export async function acquirePermits(wanted: ClusterPermits): Promise<HeldPermits> {
 	const alive = new KeepAlive();
@@ -21,7 +21,7 @@ export async function acquirePermits(wanted: ClusterPermits): Promise<HeldPermit
 			const got = await askFor(wanted, node);
 			if (typeof got === "object") return got;
 			node = got;
-			if (node === undefined) await wait(realClock, PAUSE);
+			if (node === undefined) await wait(realClock, RETRY_DELAY_MS);
 		}
 	} finally {
 		alive.close();

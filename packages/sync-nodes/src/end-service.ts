@@ -61,14 +61,14 @@ function findPipe(id: string): Pipe {
 export type Side = "giver" | "taker";
 
 /** How many values wait on the main loop for a taker in another thread. */
-const ROOM = 64;
+const BUFFER_CAPACITY = 64;
 
 /**
  * Brings values from one thread to another, through the main loop of the node where their channel was made. If the
  * channel itself is on that loop, the pipe ends in it.
  *
  * P1  values arrive in order. If the giver dies, an error comes after those that have arrived.
- * P2  the taker says how many values it has room for, in total, and the giver sends no more.
+ * P2  the taker says how many values it has capacity for, in total, and the giver sends no more.
  * P3  when the taker wants no more, the giver is told. What it has accepted by then still arrives.
  * P4  the end of the function that has one of the ends closes that end: what it has sent arrives, what it has not read
  *     is dropped.
@@ -87,7 +87,7 @@ class Pipe {
 	#isDropped = false;
 
 	constructor() {
-		const { sink, receiver } = openQueue(ROOM);
+		const { sink, receiver } = openQueue(BUFFER_CAPACITY);
 		this.#sink = sink;
 		this.#source = receiverSource(receiver);
 	}
@@ -102,7 +102,7 @@ class Pipe {
 
 	/**
 	 * The taker is in another thread.
-	 * @param allowed how many values it has room for, in total; it ends when no more are wanted
+	 * @param allowed how many values it has capacity for, in total; it ends when no more are wanted
 	 */
 	take(allowed: AsyncIterable<number>, tell: () => void): AsyncGenerator<Batch, void, undefined> {
 		this.#enter("taker");
@@ -155,7 +155,7 @@ class Pipe {
 
 	#pour(batches: AsyncIterable<Batch>): Promise<void> {
 		return pour(this.#untilDropped(batches), this.#sink, (allowed) => {
-			// A taker in another thread says itself how much room it has.
+			// A taker in another thread says itself how much capacity it has.
 			if (this.#ends.has("taker")) this.#permit({ allowed });
 		});
 	}

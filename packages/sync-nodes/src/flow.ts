@@ -1,6 +1,6 @@
 /**
  * Values flow from a source in one thread to a sink in another. They travel in batches, and only as many as the sink
- * has room for. Each end of a channel is a source or a sink.
+ * has capacity for. Each end of a channel is a source or a sink.
  */
 import { isSkeinError, nextTurn, SkeinError } from "@skein/kernel";
 import { giveEnd, mpsc, type Queue, type Receiver } from "@skein/sync/ends";
@@ -15,7 +15,7 @@ export interface Source {
 export interface Sink {
 	/** How many values the other side may send before the first one has found its place here. */
 	readonly window: number;
-	/** Returns a promise if there is no room for further values. */
+	/** Returns a promise if there is no capacity for further values. */
 	push(value: unknown): void | Promise<void>;
 	/** Resolves when nobody here wants more values. Those that were sent before are still pushed. */
 	readonly closed: Promise<void>;
@@ -25,19 +25,19 @@ export interface Sink {
 	drop(): void;
 }
 
-/** The longest window. A channel without bound is held back only by the streams of the runtime. */
-const LONGEST = 2 ** 30;
+/** The maximum window. A channel without bound is held back only by the streams of the runtime. */
+const MAX_WINDOW = 2 ** 30;
 /**
- * Of a channel with room for so many values, further ones are on the way while its reader works on those that have
+ * Of a channel with capacity for so many values, further ones are in flight while its reader works on those that have
  * arrived. Otherwise the other side would wait for a message after each full queue.
  */
 const LARGE = 256;
-const ON_THE_WAY = 4;
+const IN_FLIGHT_FACTOR = 4;
 
 /** @param queue of a sender that was given away */
 export function queueSink(queue: Queue<unknown>): Sink {
 	return {
-		window: Math.min(queue.capacity < LARGE ? queue.capacity : ON_THE_WAY * queue.capacity, LONGEST),
+		window: Math.min(queue.capacity < LARGE ? queue.capacity : IN_FLIGHT_FACTOR * queue.capacity, MAX_WINDOW),
 		push(value) {
 			if (queue.isClosed || (queue.free > 0 && queue.senders.size === 0)) queue.push(value);
 			else return pushLater(queue, value);
@@ -56,7 +56,7 @@ export function queueSink(queue: Queue<unknown>): Sink {
 async function pushLater(queue: Queue<unknown>, value: unknown): Promise<void> {
 	try {
 		await queue.senders.wait(undefined);
-		// The values behind this one then find room without a wait for each.
+		// The values after this one then find capacity without a wait for each.
 		const isHalfFull = queue.values.size > queue.capacity / 2;
 		if (isHalfFull && queue.capacity >= LARGE && queue.senders.size === 0) await queue.whenHalfFree.wait(undefined);
 		queue.reserved -= 1;
@@ -113,8 +113,8 @@ function isSmall(value: unknown, depth: number): boolean {
 	return members.length <= MANY_MEMBERS && members.every((member) => isSmall(member, depth - 1));
 }
 
-/** The longest batch. */
-const MOST = 2_048;
+/** The maximum number of values in a batch. */
+const MAX_BATCH = 2_048;
 
 /** What a giver is told. Each message replaces the one before. */
 export interface Permission {
@@ -124,7 +124,7 @@ export interface Permission {
 	readonly isClosed: boolean;
 }
 
-/** Lets only as many values leave as the other side has room for. */
+/** Lets only as many values leave as the other side has capacity for. */
 export class Gate {
 	#allowed = 0;
 	isClosed = false;
@@ -144,7 +144,7 @@ export class Gate {
 					this.#open = resolve;
 				});
 			}
-			const values = await source.take(this.isClosed ? MOST : Math.min(MOST, this.#allowed - sent));
+			const values = await source.take(this.isClosed ? MAX_BATCH : Math.min(MAX_BATCH, this.#allowed - sent));
 			if (values.length === 0) return;
 			yield* inMessages(values);
 			sent += values.length;
@@ -154,7 +154,7 @@ export class Gate {
 
 /**
  * Puts what arrives from another thread into its place here.
- * @param allow is told how many values there is room for, in total, whenever half of the window was used
+ * @param allow is told how many values there is capacity for, in total, whenever half of the window was used
  */
 export async function pour(batches: AsyncIterable<Batch>, sink: Sink, allow: (total: number) => void): Promise<void> {
 	const { window } = sink;

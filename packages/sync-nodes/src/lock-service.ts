@@ -6,7 +6,7 @@
  * N2  before a node begins to count, it has asked every other node whether that one does. So a node that counts goes on
  *     when others come, until nobody holds or wants a permit.
  * N3  of two nodes that begin at the same time, the one with the lower instance counts.
- * N4  with `cluster.split`, a part of a cut network that does not go on ends all that is held there before the other part
+ * N4  with `cluster.split`, a side of a network partition that does not go on ends all that is held there before the other side
  *     begins to count.
  */
 import { CUT_OFF, hashText, isClusterNode, type NodeView, SkeinError, untilAborted, wait } from "@skein/kernel";
@@ -46,7 +46,7 @@ interface Wanted {
 }
 
 /**
- * After a cut, both sides notice within a ping (2 s) of each other that the other one does not answer. After so many
+ * After a partition, both sides notice within a ping (2 s) of each other that the other one does not answer. After so many
  * milliseconds the holder knows, too.
  */
 const TIME_TO_NOTICE = 3_000;
@@ -130,7 +130,7 @@ export class LockService implements NodeService {
 		for await (const _ of this.#runtime!.events()) if (this.#cut.isCutOff) this.#endAll();
 	}
 
-	/** The part of the cluster that goes on will count anew, with all permits free. */
+	/** The part of the cluster that goes on will restart the count, with all permits free. */
 	#endAll(): void {
 		this.#counted.clear();
 		for (const end of this.#holds.values()) end.abort();

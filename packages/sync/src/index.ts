@@ -3,8 +3,8 @@ export { type BroadcastReceiver, type BroadcastSender, broadcast } from "./chann
 export { mpsc, type Receiver, type Sender, type SendPermit } from "./channel/mpsc.js";
 export { type OneshotReceiver, type OneshotSender, oneshot } from "./channel/oneshot.js";
 export { type WatchReceiver, type WatchSender, watch } from "./channel/watch.js";
+export { Barrier, type BarrierResult, Notify, OnceCell } from "./lock/coordination.js";
 export { Mutex, type MutexGuard, type ReadGuard, RwLock, type WriteGuard } from "./lock/locks.js";
-export { Barrier, type BarrierResult, Notify, OnceCell } from "./lock/meeting-points.js";
 export {
 	type ClusterPermits,
 	type HeldPermits,

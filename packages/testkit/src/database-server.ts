@@ -1,4 +1,4 @@
-/** Real database servers for tests: PostgreSQL and Redis. Each has a free port of this machine, and a folder that is removed with it. */
+/** Real database servers for tests: PostgreSQL and Redis. Each has a free port of this machine, and a directory that is removed with it. */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";

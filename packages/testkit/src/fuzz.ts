@@ -124,7 +124,7 @@ export interface CorpusEntry {
 }
 
 /**
- * Reads a folder of inputs that are tried first. Each file has hexadecimal bytes, with `#` comments that say what is
+ * Reads a directory of inputs that are tried first. Each file has hexadecimal bytes, with `#` comments that say what is
  * special about them.
  */
 export function readCorpus(folder: string): readonly CorpusEntry[] {

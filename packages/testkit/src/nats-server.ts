@@ -1,4 +1,4 @@
-/** A real NATS server for tests. It uses a free port of this machine and has JetStream, whose folder is removed with it. */
+/** A real NATS server for tests. It uses a free port of this machine and has JetStream, whose directory is removed with it. */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -19,7 +19,7 @@ export interface NatsServer {
 	restart(): Promise<void>;
 	/** Stops the process without telling anybody, or lets it go on. */
 	freeze(on: boolean): void;
-	/** Ends the server for good and removes its folder. Idempotent. */
+	/** Ends the server for good and removes its directory. Idempotent. */
 	stop(): Promise<void>;
 }
 
@@ -112,7 +112,7 @@ const STEP_TIMEOUT = 120_000;
 
 /**
  * Finds the program `nats-server`: the one that is installed, and one of version 2.11 or later. Debian 12 has 2.9. There,
- * the package of Debian unstable is unpacked into a folder, and the machine itself stays as it is.
+ * the package of Debian unstable is unpacked into a directory, and the machine itself stays as it is.
  * Undefined if it is not installed.
  */
 export const findNatsServer = (): string | undefined =>

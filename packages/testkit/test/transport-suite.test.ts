@@ -25,7 +25,7 @@ describe("the transport suite", () => {
 			const found = transportCases.filter((candidate) => candidate.name.includes(part));
 			expect(found, part).not.toEqual([]);
 			const make = (onWrite: () => void) => harness(plant(onWrite));
-			const results = await Promise.allSettled(found.map(({ run }) => run({ make, capabilities, patience: 300 })));
+			const results = await Promise.allSettled(found.map(({ run }) => run({ make, capabilities, stepTimeout: 300 })));
 			expect(
 				results.map((result) => result.status),
 				part,

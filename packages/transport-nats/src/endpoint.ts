@@ -1,5 +1,5 @@
 /**
- * Everything that a node does on one NATS server: its streams to other nodes, the doors at which it accepts streams,
+ * Everything that a node does on one NATS server: its streams to other nodes, the listeners at which it accepts streams,
  * and the search for other nodes. It passes each message to the stream that it belongs to. The session owns the
  * connection.
  *
@@ -11,23 +11,23 @@ import type { Msg } from "@nats-io/transport-node";
 import { type Clock, type Random, SkeinError } from "@skein/kernel";
 import type { ByteStream, NatsAddress } from "@skein/transport";
 import { createAwayError } from "./connect-server.js";
-import { createGreeting, createMessage, greets, MessageType, type NatsMessage, readMessage } from "./nats-message.js";
+import { createMessage, createOpening, isOpening, MessageType, type NatsMessage, readMessage } from "./nats-message.js";
 import type { NatsOptions } from "./nats-options.js";
 import { NatsStream } from "./nats-stream.js";
-import { ask, beatQuestion, CONNECTIONS, connectionQuestion, type Question, saysNobody } from "./peer-questions.js";
+import { ask, CONNECTIONS, connectionProbe, heartbeatProbe, isNoResponders, type Probe } from "./peer-probes.js";
 import { Search } from "./search.js";
 import { ServerSession } from "./server-session.js";
-import { startBeat } from "./start-beat.js";
+import { startHeartbeat } from "./start-heartbeat.js";
 
 /** The milliseconds in which the node that uses a name must answer a claim. */
-const CLAIM_TIME = 1_000;
+const CLAIM_TIMEOUT_MS = 1_000;
 
 export interface EndpointOptions extends NatsOptions {
 	readonly address: NatsAddress;
 	readonly shown: string;
 	readonly clock: Clock;
 	readonly random: Random;
-	/** Called when there is no stream, door or search any more. */
+	/** Called when there is no stream, listener or search any more. */
 	/** Whether other nodes can only ask over the server if this one is busy. */
 	readonly isElsewhere: boolean;
 	onIdle(): void;
@@ -36,14 +36,14 @@ export interface EndpointOptions extends NatsOptions {
 
 interface Opening {
 	readonly stream: NatsStream;
-	readonly door: string;
+	readonly listener: string;
 	resolve(stream: ByteStream): void;
 	reject(error: Error): void;
 }
 
-/** A question to the server's other users whether a name is in use. */
+/** Asks the server's other clients whether a name is in use. */
 interface Claim {
-	readonly door: string;
+	readonly listener: string;
 	resolve(isHeld: boolean | undefined): void;
 	reject(error: Error): void;
 }
@@ -58,7 +58,8 @@ export class Endpoint {
 	readonly #searches = new Set<Search>();
 	readonly #opened: Promise<void>;
 	#users = 0;
-	#endBeat: (() => void) | undefined;
+	/** Stops the heartbeat thread. */
+	#heartbeat: (() => void) | undefined;
 	/** Whether this node may ask the server about connections. */
 	#mayAsk = true;
 
@@ -94,7 +95,7 @@ export class Endpoint {
 			if (this.#users > 0) return;
 			this.#options.onIdle();
 			this.#session.close();
-			this.#endBeat?.();
+			this.#heartbeat?.();
 		};
 		this.#options.onHold(true);
 		try {
@@ -124,31 +125,31 @@ export class Endpoint {
 						stream.destroy();
 						reject(error);
 					};
-					const door = this.#subject("door", name);
-					this.#openings.set(token, { stream, door, resolve, reject: fail });
+					const listener = this.#subject("door", name);
+					this.#openings.set(token, { stream, listener, resolve, reject: fail });
 					signal.addEventListener(
 						"abort",
 						() => this.#openings.has(token) && fail(new Error("the connection attempt timed out")),
 					);
-					const open = createGreeting(MessageType.open, this.#session.connectionId);
-					this.#session.publish(door, open, this.#subject("link", this.#id, token));
+					const open = createOpening(MessageType.open, this.#session.connectionId);
+					this.#session.publish(listener, open, this.#subject("link", this.#id, token));
 				}),
 		);
 	}
 
 	/**
-	 * Opens a door, and returns a function that closes it. Rejects with SKEIN_TRANSPORT_IN_USE if another node uses the
+	 * Opens a listener, and returns a function that closes it. Rejects with SKEIN_TRANSPORT_IN_USE if another node uses the
 	 * name.
 	 */
-	openDoor(name: string, onStream: (stream: ByteStream) => void): Promise<() => void> {
+	openListener(name: string, onStream: (stream: ByteStream) => void): Promise<() => void> {
 		return this.enter(async (release) => {
-			const door = this.#subject("door", name);
-			if (await this.#isHeld(door)) {
+			const listener = this.#subject("door", name);
+			if (await this.#isHeld(listener)) {
 				const { shown } = this.#options;
 				const message = `a node named "${name}" is already listening at ${shown}`;
 				throw new SkeinError("SKEIN_TRANSPORT_IN_USE", message, { details: { uri: shown, name } });
 			}
-			const close = this.#session.subscribe(door, (message) => this.#onKnock(message, onStream));
+			const close = this.#session.subscribe(listener, (message) => this.#onInbound(message, onStream));
 			try {
 				await this.#session.flush();
 			} catch (error) {
@@ -180,7 +181,7 @@ export class Endpoint {
 
 	#createStream(token: string, release: () => void): NatsStream {
 		const { clock, onHold, isElsewhere } = this.#options;
-		if (isElsewhere) this.#endBeat ??= startBeat({ ...this.#options, subject: this.#subject("beat", this.#id) });
+		if (isElsewhere) this.#heartbeat ??= startHeartbeat({ ...this.#options, subject: this.#subject("beat", this.#id) });
 		const here = this.#subject("link", this.#id, token);
 		const onGone = () => {
 			this.#streams.delete(token);
@@ -190,9 +191,9 @@ export class Endpoint {
 			wire: this.#session,
 			here,
 			clock,
-			isConnected: async (connection) => (this.#mayAsk ? this.#ask(connectionQuestion(connection)) : undefined),
+			isConnected: async (connection) => (this.#mayAsk ? this.#ask(connectionProbe(connection)) : undefined),
 			// In the subject of a stream, the endpoint of the peer is the last part but one.
-			askThread: (there) => this.#ask(beatQuestion(this.#subject("beat", there.split(".").at(-2) ?? ""))),
+			askThread: (there) => this.#ask(heartbeatProbe(this.#subject("beat", there.split(".").at(-2) ?? ""))),
 			onHold,
 			onGone,
 		});
@@ -200,7 +201,7 @@ export class Endpoint {
 		return stream;
 	}
 
-	async #ask<T>(question: Question<T> | undefined): Promise<T | undefined> {
+	async #ask<T>(question: Probe<T> | undefined): Promise<T | undefined> {
 		const subject = this.#subject("link", this.#id, createToken());
 		return question && ask({ session: this.#session, clock: this.#options.clock, subject }, question);
 	}
@@ -210,36 +211,36 @@ export class Endpoint {
 	 * subjects, and then the server never reports that nobody listens. So this also asks for a name that nobody can
 	 * have. If the server does not report it for that one either, silence says nothing, and the name counts as free.
 	 */
-	async #isHeld(door: string): Promise<boolean> {
+	async #isHeld(listener: string): Promise<boolean> {
 		const nobodys = this.#subject("door", createToken());
-		const [isHeld, isNobodysHeld] = await Promise.all([this.#claim(door), this.#claim(nobodys)]);
+		const [isHeld, isNobodysHeld] = await Promise.all([this.#claim(listener), this.#claim(nobodys)]);
 		return isHeld ?? isNobodysHeld === false;
 	}
 
-	/** Whether a node uses the door. Undefined if there is no answer at all. */
-	async #claim(door: string): Promise<boolean | undefined> {
+	/** Whether a node listens on the subject. Undefined if there is no answer at all. */
+	async #claim(listener: string): Promise<boolean | undefined> {
 		const token = createToken();
 		const answer = new Promise<boolean | undefined>((resolve, reject) =>
-			this.#claims.set(token, { door, resolve, reject }),
+			this.#claims.set(token, { listener, resolve, reject }),
 		);
-		const timer = this.#options.clock.schedule(CLAIM_TIME, () => this.#claims.get(token)?.resolve(undefined));
-		this.#session.publish(door, createMessage({ type: MessageType.claim }), this.#subject("link", this.#id, token));
+		const timer = this.#options.clock.schedule(CLAIM_TIMEOUT_MS, () => this.#claims.get(token)?.resolve(undefined));
+		this.#session.publish(listener, createMessage({ type: MessageType.claim }), this.#subject("link", this.#id, token));
 		return answer.finally(() => {
 			timer.cancel();
 			this.#claims.delete(token);
 		});
 	}
 
-	#onKnock(knock: Msg, onStream: (stream: ByteStream) => void): void {
+	#onInbound(knock: Msg, onStream: (stream: ByteStream) => void): void {
 		const message = readMessage(knock.data);
 		const reply = knock.reply ?? "";
 		if (message === undefined || !reply.startsWith(this.#subject("link", ""))) return;
 		if (message.type === MessageType.claim) this.#session.publish(reply, createMessage({ type: MessageType.held }), "");
-		if (!greets(message, MessageType.open)) return;
+		if (!isOpening(message, MessageType.open)) return;
 		void this.enter(async (release) => {
 			const token = createToken();
 			const stream = this.#createStream(token, release);
-			const accept = createGreeting(MessageType.accept, this.#session.connectionId);
+			const accept = createOpening(MessageType.accept, this.#session.connectionId);
 			this.#session.publish(reply, accept, this.#subject("link", this.#id, token));
 			stream.open(reply, message);
 			onStream(stream);
@@ -250,7 +251,7 @@ export class Endpoint {
 	#onMessage(arrived: Msg): void {
 		const { data, subject } = arrived;
 		const token = subject.slice(subject.lastIndexOf(".") + 1);
-		if (saysNobody(arrived)) this.#onNobody(token);
+		if (isNoResponders(arrived)) this.#onNobody(token);
 		const message = readMessage(data);
 		if (message !== undefined) this.#sort(token, message, arrived.reply ?? "");
 	}
@@ -265,7 +266,7 @@ export class Endpoint {
 	}
 
 	#onAnswer(token: string, opening: Opening, { message, reply }: { message: NatsMessage; reply: string }): void {
-		if (!greets(message, MessageType.accept)) return;
+		if (!isOpening(message, MessageType.accept)) return;
 		this.#openings.delete(token);
 		opening.stream.open(reply, message);
 		opening.resolve(opening.stream);
@@ -303,7 +304,7 @@ export class Endpoint {
 	#onDenied(subject: string, error: SkeinError): void {
 		if (subject === CONNECTIONS) this.#mayAsk = false;
 		const waiting = [...this.#openings.values(), ...this.#claims.values()];
-		for (const { door, reject } of waiting) if (door === subject) reject(error);
+		for (const { listener, reject } of waiting) if (listener === subject) reject(error);
 		for (const stream of [...this.#streams.values()]) if (stream.there === subject) stream.fail(error.message);
 	}
 

@@ -19,7 +19,7 @@ const VERSION = 1;
 const HIGH = 2 ** 32;
 
 export const MessageType = {
-	/** Sent to a door. The reply subject is that of the dialling side's stream. */
+	/** Sent to a listener. The reply subject is that of the dialling side's stream. */
 	open: 1,
 	/** The answer to OPEN. The reply subject is that of the listening side's stream. */
 	accept: 2,
@@ -30,7 +30,7 @@ export const MessageType = {
 	resume: 5,
 	/** The stream no longer exists. */
 	reset: 6,
-	/** Asks whether a node listens at the door. */
+	/** Asks whether a node listens on the subject. */
 	claim: 7,
 	/** The answer to CLAIM if a node listens there. */
 	held: 8,
@@ -120,10 +120,10 @@ function writeCount(message: Buffer, at: number, value: number): void {
 export const WINDOW = 1024 * 1024;
 
 /** The longest message, even if the server allows longer ones. Four of them fill a window. */
-export const LONGEST_MESSAGE = WINDOW / 4 - 4096;
+export const MAX_MESSAGE_BYTES = WINDOW / 4 - 4096;
 
 /** The smallest window that a peer may have. A smaller one would not have room for one message. */
-export const LEAST_WINDOW = WINDOW / 4;
+export const MIN_WINDOW_BYTES = WINDOW / 4;
 
 /** What each message costs in addition to its bytes. */
 const MESSAGE_COST = 256;
@@ -131,9 +131,9 @@ const MESSAGE_COST = 256;
 export const costOf = (message: Uint8Array): number => message.length + MESSAGE_COST;
 
 /** OPEN or ACCEPT, which tells the peer the window of this side, and its connection to the server. */
-export const createGreeting = (type: MessageType, connection: string): Buffer =>
+export const createOpening = (type: MessageType, connection: string): Buffer =>
 	createTextMessage({ type, window: WINDOW }, connection);
 
 /** Whether it is such a message, with a window that can be used. */
-export const greets = (message: NatsMessage, type: MessageType): boolean =>
-	message.type === type && message.window >= LEAST_WINDOW;
+export const isOpening = (message: NatsMessage, type: MessageType): boolean =>
+	message.type === type && message.window >= MIN_WINDOW_BYTES;

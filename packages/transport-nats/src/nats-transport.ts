@@ -33,7 +33,7 @@ import { hostOf } from "./nats-options.js";
 
 const EXAMPLE = "nats://127.0.0.1:4222";
 /** The milliseconds in which a server must be connected. */
-const CONNECT_TIME = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 
 export interface NatsTransportOptions extends TransportOptions, NatsOptions {
 	/**
@@ -114,7 +114,7 @@ function createEndpoints(options: NatsOptions, clock: Clock): Endpoints {
 			const login = logins.get(shown) ?? address;
 			const endpoint: Endpoint = new Endpoint(
 				{ ...options, address: login, shown, clock, random: realRandom, isElsewhere: !isHere(address), onIdle, onHold },
-				CONNECT_TIME,
+				CONNECT_TIMEOUT_MS,
 			);
 			endpoints.set(shown, endpoint);
 			return endpoint;
@@ -138,7 +138,7 @@ async function listen(
 	await trust?.ready();
 	const accept = (stream: ByteStream): void =>
 		trust === undefined ? onStream(stream) : encryptAccepted(trust, stream, onStream);
-	const close = await endpoint.openDoor(name, accept);
+	const close = await endpoint.openListener(name, accept);
 	if (trust === undefined && !insecure && !endpoint.isGuarded && !isHere(address)) {
 		close();
 		throw createInsecureError(formatServer(address));

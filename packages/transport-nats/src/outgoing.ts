@@ -23,7 +23,7 @@ export class Outgoing {
 	#messages: Buffer[] = [];
 	#published = 0;
 	/** The cost of the messages that are published and not confirmed. */
-	#underWay = 0;
+	#bytesInFlight = 0;
 	#waitingBytes = 0;
 	#confirmed = 0;
 	/** The highest number that was ever published. */
@@ -71,8 +71,8 @@ export class Outgoing {
 	pump(): void {
 		for (let message = this.#messages[this.#published]; message !== undefined; ) {
 			const cost = costOf(message);
-			if (this.#underWay + cost > this.window || !this.#options.publish(message)) return;
-			this.#underWay += cost;
+			if (this.#bytesInFlight + cost > this.window || !this.#options.publish(message)) return;
+			this.#bytesInFlight += cost;
 			this.#waitingBytes -= message.length;
 			this.#published += 1;
 			this.#highest = Math.max(this.#highest, this.#confirmed + this.#published);
@@ -88,7 +88,7 @@ export class Outgoing {
 		if (count <= 0) return true;
 		for (let index = 0; index < count; index += 1) {
 			const message = this.#messages[index]!;
-			if (index < this.#published) this.#underWay -= costOf(message);
+			if (index < this.#published) this.#bytesInFlight -= costOf(message);
 			else this.#waitingBytes -= message.length;
 		}
 		this.#messages.splice(0, count);
@@ -106,12 +106,12 @@ export class Outgoing {
 		if (!this.confirm(sequence)) return false;
 		for (let index = 0; index < this.#published; index += 1) this.#waitingBytes += this.#messages[index]!.length;
 		this.#published = 0;
-		this.#underWay = 0;
+		this.#bytesInFlight = 0;
 		return true;
 	}
 
 	clear(): void {
 		this.#messages = [];
-		this.#published = this.#underWay = this.#waitingBytes = 0;
+		this.#published = this.#bytesInFlight = this.#waitingBytes = 0;
 	}
 }

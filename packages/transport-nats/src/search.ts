@@ -3,7 +3,7 @@
  * lost connection, and from time to time.
  *
  * F1 A node that asks gets an answer from each node that listens, and dials it.
- * F2 If two nodes only hear each other's announcements, the one with the smaller name dials. A node that does not
+ * F2 If two nodes only receive each other's announcements, the one with the smaller name dials. A node that does not
  *    listen always dials.
  */
 
@@ -13,12 +13,12 @@ import { createTextMessage, MessageType, readMessage, textIn } from "./nats-mess
 import type { ServerSession } from "./server-session.js";
 
 /**
- * The average number of milliseconds between two regular announcements. Each pause is up to half as much longer or
+ * The average number of milliseconds between two regular announcements. Each interval is up to half as much longer or
  * shorter.
  */
 const INTERVAL = 10_000;
 /** The milliseconds in which other nodes answer if they are not busy. */
-const ANSWER_TIME = 100;
+const RESPONSE_WINDOW_MS = 100;
 const NAME = /^[\w-]{1,128}$/;
 
 export interface SearchOptions {
@@ -57,7 +57,7 @@ export class Search {
 
 	/** Resolves when the other nodes have had time to answer. */
 	answers(): Promise<void> {
-		return wait(this.#options.clock, ANSWER_TIME);
+		return wait(this.#options.clock, RESPONSE_WINDOW_MS);
 	}
 
 	close(): void {

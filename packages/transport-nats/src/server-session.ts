@@ -1,5 +1,5 @@
 /**
- * A connection to a NATS server that is opened again when it is lost. Subscriptions are then made again, and the owner
+ * A connection to a NATS server that is opened again when it is lost. Subscriptions are then restored, and the owner
  * is told when the connection is lost and when it is back. Messages that cannot be published are not kept here, because
  * the streams keep them.
  *
@@ -11,13 +11,13 @@ import type { Msg, NatsConnection, Subscription } from "@nats-io/transport-node"
 import { type Clock, isSkeinError, type Random, reconnectPause, SkeinError, type Timer } from "@skein/kernel";
 import type { NatsAddress } from "@skein/transport";
 import { connectServer, createAwayError, createDeniedError, createServerError, hasLogin } from "./connect-server.js";
-import { LONGEST_MESSAGE } from "./nats-message.js";
+import { MAX_MESSAGE_BYTES } from "./nats-message.js";
 import type { NatsOptions } from "./nats-options.js";
 import type { Wire } from "./nats-stream.js";
 
 /** In milliseconds. */
 const PING_INTERVAL = 3_000;
-const LONGEST_PAUSE = 1_000;
+const MAX_BACKOFF_MS = 1_000;
 
 export interface SessionOptions extends NatsOptions {
 	readonly address: NatsAddress;
@@ -33,7 +33,7 @@ export interface SessionOptions extends NatsOptions {
 
 type OnMessage = (message: Msg) => void;
 
-/** A subscription that is made again on each new connection. */
+/** A subscription that is restored on each new connection. */
 interface Interest {
 	readonly subject: string;
 	readonly onMessage: OnMessage;
@@ -60,7 +60,7 @@ export class ServerSession implements Wire {
 	}
 
 	get longestMessage(): number {
-		return Math.min(LONGEST_MESSAGE, this.#connection?.info?.max_payload ?? LONGEST_MESSAGE);
+		return Math.min(MAX_MESSAGE_BYTES, this.#connection?.info?.max_payload ?? MAX_MESSAGE_BYTES);
 	}
 
 	get connectionId(): string {
@@ -194,8 +194,8 @@ export class ServerSession implements Wire {
 	#reconnectLater(): void {
 		if (this.#isClosed) return;
 		const { clock, random } = this.#options;
-		const pause = reconnectPause(this.#failures, LONGEST_PAUSE, random);
-		this.#timer = clock.schedule(pause, () => void this.#reconnect());
+		const backoff = reconnectPause(this.#failures, MAX_BACKOFF_MS, random);
+		this.#timer = clock.schedule(backoff, () => void this.#reconnect());
 	}
 
 	async #reconnect(): Promise<void> {

@@ -82,10 +82,10 @@ describe("a stream", () => {
 		for (let written = 0; written < 400; written += 1) pair.near.stream.write([chunk]);
 		pair.pass(Number.POSITIVE_INFINITY);
 		await settle();
-		const underWay = pair.sent.reduce((sum, { bytes }) => sum + bytes, 0);
-		expect(underWay).toBeGreaterThan(900_000);
-		expect(underWay).toBeLessThanOrEqual(1024 * 1024);
-		expect(pair.near.stream.pending).toBeGreaterThanOrEqual(4_000_000 - underWay);
+		const bytesInFlight = pair.sent.reduce((sum, { bytes }) => sum + bytes, 0);
+		expect(bytesInFlight).toBeGreaterThan(900_000);
+		expect(bytesInFlight).toBeLessThanOrEqual(1024 * 1024);
+		expect(pair.near.stream.pending).toBeGreaterThanOrEqual(4_000_000 - bytesInFlight);
 		expect(pair.far.data).toEqual([]);
 		pair.far.stream.resume();
 		for (let turn = 0; turn < 40; turn += 1) {

@@ -16,7 +16,7 @@ import {
 } from "@skein/kernel";
 import type { ByteStream } from "./byte-stream.js";
 import { BROKE, createHandshake, HUNG_UP } from "./handshake/handshake.js";
-import { Reception } from "./handshake/reception.js";
+import { HandshakeQueue } from "./handshake/handshake-queue.js";
 import { createStreamLink } from "./link/stream-link.js";
 import type { TransportObserver } from "./transport-options.js";
 
@@ -62,14 +62,14 @@ async function dial(dialler: Dialler, uri: string): Promise<Link> {
 	const alive = new KeepAlive();
 	if (dialler.setup.inBackground !== true) alive.hold();
 	try {
-		return await connectAndGreet(dialler, uri);
+		return await connectAndShakeHands(dialler, uri);
 	} finally {
 		alive.close();
 	}
 }
 
 /** One time limit covers both steps. */
-async function connectAndGreet(dialler: Dialler, uri: string): Promise<Link> {
+async function connectAndShakeHands(dialler: Dialler, uri: string): Promise<Link> {
 	const clock = dialler.clock ?? realClock;
 	const timeout = dialler.setup.limits.handshakeTimeout;
 	const begin = clock.now();
@@ -104,20 +104,20 @@ function connectWithin(dialler: Dialler, uri: string, timeout: number): Promise<
 }
 
 async function listen(acceptor: Acceptor, uri: string, options: ListenOptions): Promise<Listener> {
-	const reception = new Reception(acceptor.clock ?? realClock, acceptor.setup.limits);
-	const onStream = (stream: ByteStream) => accept(acceptor, stream, reception);
-	const listener = await acceptor.listen(uri, onStream, { ...options, isFull: () => reception.isFull });
+	const handshakes = new HandshakeQueue(acceptor.clock ?? realClock, acceptor.setup.limits);
+	const onStream = (stream: ByteStream) => accept(acceptor, stream, handshakes);
+	const listener = await acceptor.listen(uri, onStream, { ...options, isFull: () => handshakes.isFull });
 	return {
 		address: listener.address,
 		async close() {
 			const closed = listener.close();
-			reception.cancelAll(`${listener.address} no longer accepts links`);
+			handshakes.cancelAll(`${listener.address} no longer accepts links`);
 			await closed;
 		},
 	};
 }
 
-function accept(acceptor: Acceptor, stream: ByteStream, reception: Reception): void {
+function accept(acceptor: Acceptor, stream: ByteStream, handshakes: HandshakeQueue): void {
 	stream.hold(false);
 	const handshake = createHandshake({
 		stream,
@@ -126,15 +126,15 @@ function accept(acceptor: Acceptor, stream: ByteStream, reception: Reception): v
 		timeout: acceptor.setup.limits.handshakeTimeout,
 		clock: acceptor.clock ?? realClock,
 		onDone(peer, rest) {
-			reception.remove(handshake);
+			handshakes.remove(handshake);
 			hand(createLink(acceptor, { stream, peer, rest }), acceptor);
 		},
 		onFailed(error) {
-			reception.remove(handshake);
+			handshakes.remove(handshake);
 			acceptor.observer?.onRefused?.(error);
 		},
 	});
-	reception.add(handshake);
+	handshakes.add(handshake);
 }
 
 /** If the owner throws, it has not taken the link. */
@@ -146,13 +146,13 @@ function hand(link: Link, acceptor: Acceptor): void {
 	}
 }
 
-interface Greeted {
+interface CompletedHandshake {
 	readonly stream: ByteStream;
 	readonly peer: Hello;
 	readonly rest: Uint8Array;
 }
 
-function createLink({ setup, clock = realClock, observer }: Dialler, { stream, peer, rest }: Greeted): Link {
+function createLink({ setup, clock = realClock, observer }: Dialler, { stream, peer, rest }: CompletedHandshake): Link {
 	const onWrite = observer?.onWrite?.bind(observer);
 	const onRead = observer?.onRead?.bind(observer);
 	const { limits, askPeer } = setup;

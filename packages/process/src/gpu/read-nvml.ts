@@ -144,7 +144,7 @@ const DRIVER = "/proc/driver";
  * tell it.
  */
 export function minorAt(bus: string, driver = DRIVER): number | undefined {
-	// The folder has fewer digits for the domain, and small letters.
+	// The directory name has fewer digits for the domain, and lower-case letters.
 	const place = bus.toLowerCase().slice(-"0000:1b:00.0".length);
 	const minor = /^Device Minor:\s*(\d+)/m.exec(textOf(join(driver, "nvidia/gpus", place, "information")))?.[1];
 	return minor === undefined ? undefined : Number(minor);

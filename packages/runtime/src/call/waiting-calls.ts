@@ -9,7 +9,7 @@
  * W4  a call that joins the queue is placed in the same turn, after those that go before it.
  */
 import type { Clock, NodeView, PlacementRequest } from "@skein/kernel";
-import { type CallQueue, createCallQueue, PriorityLanes, type QueuedCall, type TenantOptions } from "@skein/scheduler";
+import { type CallQueue, createCallQueue, PriorityQueue, type QueuedCall, type TenantOptions } from "@skein/scheduler";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { overloaded } from "./placement-errors.js";
 
@@ -36,7 +36,7 @@ interface Waiting {
 export class WaitingCalls {
 	readonly #options: WaitingOptions;
 	readonly #calls = new Map<OutgoingCall, Waiting>();
-	readonly #lanes = new PriorityLanes<Waiting>();
+	readonly #lanes = new PriorityQueue<Waiting>();
 	/** The call that is being placed. It keeps its place in its lane until it is known whether it must wait again. */
 	#woken: Waiting | undefined;
 	/** The nodes that have changed since calls were last placed. Undefined if anything may have changed. */

@@ -7,7 +7,7 @@
  * of this machine. On a NATS server elsewhere, nodes do not know each other's hosts, so a thread of `transport-nats` is
  * asked over the server. Nodes in one process share their main loop, so nobody can be asked.
  */
-import { askBeat, type Beat, startBeat } from "@skein/cluster";
+import { type Heartbeat, probeHeartbeat, startHeartbeat } from "@skein/cluster";
 import type { Clock, Hello, Link, PeerAnswer } from "@skein/kernel";
 import { isLoopback, parseAddress } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
@@ -28,7 +28,7 @@ export interface BeatsOptions {
 export class Beats {
 	readonly #options: BeatsOptions;
 	readonly #host: string | undefined;
-	#beat: Beat | undefined;
+	#beat: Heartbeat | undefined;
 	#port = 0;
 
 	constructor(options: BeatsOptions) {
@@ -39,7 +39,7 @@ export class Beats {
 	onLink(link: Link): void {
 		if (this.#host === undefined) return;
 		if (this.#port > 0) link.control({ kind: "beat", port: this.#port });
-		this.#beat ??= startBeat({ host: this.#host, instance: this.#options.instance }, (port) => {
+		this.#beat ??= startHeartbeat({ host: this.#host, instance: this.#options.instance }, (port) => {
 			this.#port = port;
 			this.#options.announce(port);
 		});
@@ -49,7 +49,7 @@ export class Beats {
 		const port = this.#options.portOf(peer);
 		if (port === undefined) return undefined;
 		const host = (peer.address === "" ? undefined : hostAt(peer.address)) ?? LOOPBACK;
-		const answer = await askBeat({ host, port, instance: peer.instance, clock: this.#options.clock });
+		const answer = await probeHeartbeat({ host, port, instance: peer.instance, clock: this.#options.clock });
 		return answer === "gone" && !this.#isBeside(peer) ? undefined : answer;
 	}
 

@@ -5,7 +5,7 @@
 import type { ClusterEvent, Membership } from "@skein/cluster";
 import { countThreads, hashText, type NodeView } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
-import { createScheduler, FEWEST_INDEXED } from "@skein/scheduler";
+import { createScheduler, MIN_INDEXED_NODES } from "@skein/scheduler";
 import { CallLog } from "../call/call-log.js";
 import type { CallPlan } from "../call/call-plan.js";
 import { Dispatcher } from "../call/dispatcher.js";
@@ -90,7 +90,7 @@ export function createCallerPart(
 			if (looks) isAvoided = true;
 			if (isAvoided) return withCalls.view;
 			const { view } = membership();
-			return view.nodes.length < FEWEST_INDEXED ? view : indexed.view;
+			return view.nodes.length < MIN_INDEXED_NODES ? view : indexed.view;
 		},
 		peer: (name) => membership().find(name),
 		peers: () => membership().members(),

@@ -6,7 +6,7 @@ import type { CallGroup, NodeView } from "@skein/kernel";
 import { countCalls } from "../topology/topology.js";
 
 /** At least this many changes are remembered, and more if there are more nodes. It must be a power of two. */
-const REMEMBERED = 1024;
+const MIN_LOG_LENGTH = 1024;
 
 /** The difference between two lists of calls: the groups that disappeared and the groups that are new. */
 interface CallsChange {
@@ -29,14 +29,14 @@ export class ChangeLog {
 	version = 0;
 	/** The number of changes up to the last one that was not steady. */
 	unsteady = 0;
-	#positions = new Int32Array(REMEMBERED);
-	#steady = new Uint8Array(REMEMBERED);
+	#positions = new Int32Array(MIN_LOG_LENGTH);
+	#steady = new Uint8Array(MIN_LOG_LENGTH);
 	/** The group of calls that disappeared with a change, and the new one. A change nearly always has at most one of each. */
 	#gone: (CallGroup | undefined)[] = [];
 	#come: (CallGroup | undefined)[] = [];
 	/** For changes with more groups. */
 	readonly #many = new Map<number, CallsChange>();
-	#latest = new Float64Array(REMEMBERED);
+	#latest = new Float64Array(MIN_LOG_LENGTH);
 	/** The number of the oldest change that is remembered. */
 	#since = 0;
 

@@ -78,11 +78,11 @@ export class SelectionColumn implements ChangeReader {
  * serves all plans that need the same resources in the same way.
  */
 export class ScoreColumn implements ChangeReader {
-	/** For each node, but valid only if it has room. NaN if a score threw an error. */
+	/** For each node, but valid only if it has capacity. NaN if a score threw an error. */
 	readonly scores: Float64Array;
-	/** For each node, 1 if it has room. */
+	/** For each node, 1 if it has capacity. */
 	readonly room: Uint8Array;
-	/** For each node, the version in which its score last rose, or in which it last gained or lost room. */
+	/** For each node, the version in which its score last rose, or in which it last gained or lost capacity. */
 	readonly rose: Float64Array;
 	readonly #plan: Plan;
 	readonly #state: LiveState;

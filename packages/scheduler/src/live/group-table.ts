@@ -2,7 +2,7 @@
 import { type HeapOrder, SlotHeap } from "./slot-heap.js";
 
 /** Up to this many groups are searched one by one, because building a text to find a group costs as much. */
-const FEW = 12;
+const MAX_LINEAR_GROUPS = 12;
 
 export class GroupTable {
 	/** The groups that have nodes. */
@@ -11,7 +11,7 @@ export class GroupTable {
 
 	/** The arrays are copied. */
 	find(raws: readonly number[], marks: readonly number[]): NodeGroup {
-		if (this.groups.length <= FEW) {
+		if (this.groups.length <= MAX_LINEAR_GROUPS) {
 			for (let index = 0; index < this.groups.length; index += 1) {
 				const group = this.groups[index]!;
 				if (sameNumbers(group.raws, raws) && sameNumbers(group.marks, marks)) return group;

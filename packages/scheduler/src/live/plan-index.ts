@@ -96,7 +96,7 @@ export class PlanIndex implements ChangeReader {
 		if (!steady) {
 			// When all of a node was read again, its later changes were included.
 			if (this.#hasSeen(position, at)) return;
-			this.#lookAnew(position);
+			this.#refresh(position);
 			this.#whole ??= new Float64Array(this.#lacks.length);
 			this.#whole[position] = this.#version;
 			return;
@@ -120,10 +120,10 @@ export class PlanIndex implements ChangeReader {
 		const { selection } = this.#columns;
 		if (selection.limits === 0 && this.#kinds.every(({ terms }) => terms.length === 1)) {
 			for (const { covers, terms } of this.#kinds) terms[0]!.fill(nodes, covers && selection.selected);
-		} else for (let position = 0; position < nodes.length; position += 1) this.#lookAnew(position);
+		} else for (let position = 0; position < nodes.length; position += 1) this.#refresh(position);
 	}
 
-	#lookAnew(position: number): void {
+	#refresh(position: number): void {
 		const node: NodeView | undefined = this.#state.nodes[position];
 		const { selection } = this.#columns;
 		const offered = node !== undefined && selection.offers(position, this.#function);

@@ -1,5 +1,5 @@
 /**
- * The nodes that suit a kind of call and have room, in groups that have their best node first. It follows the nodes'
+ * The nodes that suit a kind of call and have capacity, in groups that have their best node first. It follows the nodes'
  * changes. All plans that judge nodes alike share one ranking, so a cluster with many functions does not sort its nodes
  * for each of them.
  *
@@ -76,7 +76,7 @@ export class Ranking implements HeapOrder, ChangeReader {
 		this.#moved = new Uint8Array(size);
 		this.#whole = new Float64Array(size);
 		this.#groups = new Array<NodeGroup | undefined>(size).fill(undefined);
-		for (let position = 0; position < state.nodes.length; position += 1) this.#lookAnew(position);
+		for (let position = 0; position < state.nodes.length; position += 1) this.#refresh(position);
 	}
 
 	/** Whether a ranking built from these sources would be the same. */
@@ -108,7 +108,7 @@ export class Ranking implements HeapOrder, ChangeReader {
 	read(position: number, at: number, steady: boolean, last: boolean): void {
 		if (!steady) {
 			// When all of a node was read again, its later changes were included.
-			if (at >= this.#whole[position]!) this.#lookAnew(position);
+			if (at >= this.#whole[position]!) this.#refresh(position);
 			return;
 		}
 		// Only after its last change is a node the same as the one that is in the state now.
@@ -131,7 +131,7 @@ export class Ranking implements HeapOrder, ChangeReader {
 		}
 	}
 
-	#lookAnew(position: number): void {
+	#refresh(position: number): void {
 		const { selection } = this.#sources;
 		const group = this.#groups[position];
 		if (group !== undefined) this.#leave(group, position);

@@ -17,10 +17,10 @@ export interface HeapOrder {
 }
 
 /**
- * The most nodes that a heap can tell apart. A rank of 32 bits times this number, plus the node's position, is still an
+ * The maximum number of nodes that a heap can tell apart. A rank of 32 bits times this number, plus the node's position, is still an
  * exact number.
  */
-export const MOST_NODES = 2 ** 21;
+export const MAX_NODES = 2 ** 21;
 
 export class SlotHeap {
 	size = 0;
@@ -44,7 +44,7 @@ export class SlotHeap {
 		const at = this.size;
 		if (2 * at === this.#entries.length) this.#grow();
 		this.#entries[2 * at] = order.scores[position]!;
-		this.#entries[2 * at + 1] = order.ranks[position]! * MOST_NODES + position;
+		this.#entries[2 * at + 1] = order.ranks[position]! * MAX_NODES + position;
 		this.size += 1;
 		this.#rise(at, order);
 	}
@@ -141,4 +141,4 @@ export class SlotHeap {
 }
 
 /** The node's position, taken from the second number of an entry. That number is negative if the rank is. */
-const positionIn = (tie: number): number => tie - Math.floor(tie / MOST_NODES) * MOST_NODES;
+const positionIn = (tie: number): number => tie - Math.floor(tie / MAX_NODES) * MAX_NODES;

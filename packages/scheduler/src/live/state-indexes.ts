@@ -4,14 +4,14 @@ import { ScoreColumn, SelectionColumn } from "./columns.js";
 import type { LiveState } from "./live-state.js";
 import { PlanIndex } from "./plan-index.js";
 import { Ranking, type RankingSources } from "./ranking.js";
-import { MOST_NODES } from "./slot-heap.js";
+import { MAX_NODES } from "./slot-heap.js";
 import { DomainColumn } from "./term-index.js";
 
 /** With fewer nodes than this, looking at each node is as fast. */
-export const FEWEST_INDEXED = 24;
+export const MIN_INDEXED_NODES = 24;
 
 /** With more nodes than this, and the room kept for new ones, the numbers in a heap could not tell the nodes apart. */
-const LARGE_CLUSTER = MOST_NODES / 2;
+const LARGE_CLUSTER = MAX_NODES / 2;
 
 /** The indexes of one scheduler, by state and plan. */
 export class IndexTable {
@@ -27,7 +27,7 @@ export class IndexTable {
 	 * with few nodes, or for a plan that is used for the first time.
 	 */
 	use<T>(plan: Plan, state: LiveState, search: (index: PlanIndex) => T): { readonly found: T } | undefined {
-		if (state.nodes.length < FEWEST_INDEXED || state.nodes.length > LARGE_CLUSTER || this.#busy) return undefined;
+		if (state.nodes.length < MIN_INDEXED_NODES || state.nodes.length > LARGE_CLUSTER || this.#busy) return undefined;
 		this.#busy = true;
 		try {
 			const index = this.#find(plan, state);

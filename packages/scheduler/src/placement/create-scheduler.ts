@@ -1,12 +1,12 @@
 /**
  * The scheduler gets a request and a view and returns a node, or the reasons why no node fits. It does nothing else: it
- * keeps no books, and the chosen node decides whether it admits the call.
+ * keeps no resource ledger, and the chosen node decides whether it admits the call.
  *
  * P1 The same request, view and seed give the same answer. The order of the nodes decides at most between equal scores.
  * P2 It changes nothing that it is given.
  * P3 A call is refused only if no node passes every filter and rule.
- * P4 With `waitForPreferred: false`, no wish makes a call wait for a thread while it could run elsewhere. Among nodes without
- *    a free thread, wishes do not count.
+ * P4 With `waitForPreferred: false`, no preference makes a call wait for a thread while it could run elsewhere. Among nodes without
+ *    a free thread, preferences do not count.
  * P5 What an answer does not need at once (reasons, explanations) is worked out when it is read.
  */
 import type { ClusterView, NodeView, Placement, PlacementRequest, Scheduler } from "@skein/kernel";
@@ -57,7 +57,7 @@ export function createScheduler(options: SchedulerOptions = {}): BatchScheduler 
 		let choice = chooser.choose(plan, nodes, state);
 		if (choice === undefined) return refuse(plan, view, nodes);
 		if (!waitForPreferred && nodes.length > 1 && wouldWait(plan, nodes[choice.position]!, state ?? nodes)) {
-			plan = plan.withoutWishes();
+			plan = plan.withoutPreferences();
 			choice = chooser.choose(plan, nodes, state)!;
 		}
 		state?.chose(choice.position);
@@ -85,7 +85,7 @@ export function createScheduler(options: SchedulerOptions = {}): BatchScheduler 
 				continue;
 			}
 			if (!waitForPreferred && wouldWait(plan, state.nodes[choice.position]!, state)) {
-				plan = plan.withoutWishes();
+				plan = plan.withoutPreferences();
 				choice = chooser.choose(plan, state.nodes, state)!;
 			}
 			const node = state.nodes[choice.position]!;
@@ -109,10 +109,10 @@ export function createScheduler(options: SchedulerOptions = {}): BatchScheduler 
 	};
 }
 
-/** Whether a wish may have brought the call to a node on which it must wait for a thread. */
+/** Whether a preference may have brought the call to a node on which it must wait for a thread. */
 function wouldWait(plan: Plan, { threads, running }: NodeView, nodes: LiveState | readonly NodeView[]): boolean {
 	if (running < threads || threads === 0) return false;
-	return plan.wishes || (nodes instanceof LiveState ? nodes.areSomeAvoided : nodes.some(isAvoided));
+	return plan.hasPreferences || (nodes instanceof LiveState ? nodes.areSomeAvoided : nodes.some(isAvoided));
 }
 
 /** Positions in the list. Requests of higher priority come first, and the others keep their order. */

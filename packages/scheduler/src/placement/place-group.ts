@@ -47,7 +47,7 @@ function refuseAll(
 	const why = gaveUp ? ` (after ${MAX_TRIES} tries)` : "";
 	const summary = (): string =>
 		`member ${culprit + 1} of the gang cannot be placed${rule}${why}: ${refusal.explain().summary}`;
-	// This member would fit on some node if it were alone, but not under the strategy or beside the others. So it waits
+	// This member would fit on some node if it were alone, but not under the strategy or together with the others. So it waits
 	// like them.
 	const alone = Object.keys(refusal.explain().scores).length > 0;
 	return plans.map((plan, index) => (index === culprit && !alone ? refusal : holdBack(plan, view, { code, summary })));
@@ -175,9 +175,9 @@ class GroupSearch {
 	readonly #members = new Map<number, number>();
 	readonly #placements: Placement[];
 	#tries = 0;
-	/** The member with the highest position in the order for which there was no room. */
+	/** The member with the highest position in the order for which there was no capacity. */
 	furthest = 0;
-	/** The view in which that member found no room. */
+	/** The view in which that member found no capacity. */
 	stuckOn: ClusterView;
 
 	/** @param order positions in `plans` */

@@ -1,5 +1,5 @@
 /**
- * Chooses the calls that must stop so that a call of higher priority has room, in the way Kubernetes does.
+ * Chooses the calls that must stop so that a call of higher priority has capacity, in the way Kubernetes does.
  *
  * On each node it first removes all calls of lower priority that may be stopped. If the call then fits, it puts back as
  * many of them as possible, the more important ones first. It prefers the node whose most important victim is the least
@@ -66,7 +66,7 @@ function offerOf(plan: Plan, priority: number, nodes: readonly NodeView[], posit
 	};
 }
 
-/** Stopping more calls never frees less room, so the smallest sufficient number can be found by halving. */
+/** Stopping more calls never frees less capacity, so the smallest sufficient number can be found by halving. */
 function fewest(most: number, isEnough: (count: number) => boolean): number {
 	let [low, high] = [0, most];
 	while (low < high) {
@@ -79,7 +79,7 @@ function fewest(most: number, isEnough: (count: number) => boolean): number {
 
 function fits(plan: Plan, nodes: readonly NodeView[], position: number, node: NodeView): boolean {
 	if (!plan.accepts(node)) return false;
-	// Rules about other calls need all nodes, so they are checked only after the node itself has room.
+	// Rules about other calls need all nodes, so they are checked only after the node itself has capacity.
 	const seen = nodes.map((one, index) => (index === position ? node : one));
 	const tally = tallyFor(plan, seen);
 	return tally === undefined || passesRules(tally.topology, tally.tallies, tally.read(node));

@@ -44,7 +44,7 @@ export interface Plan {
 	/** The call as the selectors of other calls see it while it runs. */
 	readonly group: CallGroup;
 	/**
-	 * The same value for all plans that judge a node by itself alike: whether it has room, and its score without
+	 * The same value for all plans that judge a node by itself alike: whether it has capacity, and its score without
 	 * comparison.
 	 */
 	readonly alike: string | object;
@@ -52,10 +52,10 @@ export interface Plan {
 	readonly selection: string | object;
 	/** Whether a user has added filters or scores. */
 	readonly custom: boolean;
-	/** The same call without its wishes, for when they would make it wait. */
-	readonly withoutWishes: () => Plan;
-	/** Whether the request itself has wishes. Nodes may have some, too: taints with `PreferNoSchedule`. */
-	readonly wishes: boolean;
+	/** The same call without its preferences, for when they would make it wait. */
+	readonly withoutPreferences: () => Plan;
+	/** Whether the request itself has preferences. Nodes may have some, too: taints with `PreferNoSchedule`. */
+	readonly hasPreferences: boolean;
 	/** Decides between nodes with the same score. It is the same for all plans that judge nodes alike. */
 	readonly tie: number;
 }
@@ -89,7 +89,7 @@ export interface PlanSettings {
 	 * The scores that make a call prefer some nodes whatever runs there, each with the weight 0. Those that a user has
 	 * added are among them.
 	 */
-	readonly noWishes: Readonly<Record<string, 0>>;
+	readonly noPreferences: Readonly<Record<string, 0>>;
 	/** Replaces the weights of the scores. */
 	readonly weights: Readonly<Record<string, number>>;
 }
@@ -126,12 +126,13 @@ export function planRequest(request: PlacementRequest, settings: PlanSettings): 
 		weight: rated.reduce((sum, rating) => sum + rating.weight, evenlyWeight + likedWeight),
 		group: groupOf(prepared),
 		custom: settings.custom,
-		withoutWishes: () => {
-			plain ??= planRequest(request, { ...settings, weights: { ...settings.weights, ...settings.noWishes } });
+		withoutPreferences: () => {
+			plain ??= planRequest(request, { ...settings, weights: { ...settings.weights, ...settings.noPreferences } });
 			return plain;
 		},
-		wishes:
-			likedWeight > 0 || rated.some(({ name }) => name !== softTaints.name && Object.hasOwn(settings.noWishes, name)),
+		hasPreferences:
+			likedWeight > 0 ||
+			rated.some(({ name }) => name !== softTaints.name && Object.hasOwn(settings.noPreferences, name)),
 		...keysOf(prepared, settings),
 	};
 }

@@ -34,7 +34,7 @@ export interface SchedulerOptions {
 	readonly weights?: Readonly<Record<string, number>>;
 }
 
-const WISHES = { softTaints: 0, preferredAffinity: 0, copies: 0, callAffinity: 0 } as const;
+const PREFERENCES = { softTaints: 0, preferredAffinity: 0, copies: 0, callAffinity: 0 } as const;
 
 /** @throws SKEIN_SCHEDULER_INVALID */
 export function readSettings(options: SchedulerOptions): PlanSettings {
@@ -53,8 +53,11 @@ export function readSettings(options: SchedulerOptions): PlanSettings {
 	];
 	if (problem !== undefined) throw invalidInput(problem, ...others);
 	const custom = (options.filters ?? []).length + (options.scores ?? []).length > 0;
-	const noWishes = { ...WISHES, ...Object.fromEntries((options.scores ?? []).map(({ name }) => [name, 0 as const])) };
-	return { seed, toleration: { comparisonOperators }, filters, scores, custom, noWishes, weights };
+	const noPreferences = {
+		...PREFERENCES,
+		...Object.fromEntries((options.scores ?? []).map(({ name }) => [name, 0 as const])),
+	};
+	return { seed, toleration: { comparisonOperators }, filters, scores, custom, noPreferences, weights };
 }
 
 function pluginProblems(field: string, added: readonly (NodeFilter | NodeScore)[] = []): Problem[] {

@@ -10,7 +10,7 @@ import { type PlacementRequest, type ResourceAmounts, SkeinError } from "@skein/
 import { invalidInput } from "../problem.js";
 import { amountOf, formatAmount, type Need, parseResources, ROUNDING } from "../resources.js";
 import { FairShare, readTenants, type Tenant, type TenantOptions } from "./fair-share.js";
-import { PriorityLanes } from "./priority-lanes.js";
+import { PriorityQueue } from "./priority-queue.js";
 
 export interface QueueOptions {
 	/** Options by tenant. A tenant that is not listed has weight 1 and no quota. */
@@ -57,11 +57,11 @@ export interface CallQueue<C extends QueuedCall> {
 	done(call: C): void;
 	/** Removes a waiting call. Returns false if it was not waiting. */
 	remove(call: C): boolean;
-	/** Why a waiting call cannot run even if a node has room: `"tenant a is at its quota: gpu 2 of 2"`. */
+	/** Why a waiting call cannot run even if a node has capacity: `"tenant a is at its quota: gpu 2 of 2"`. */
 	reasonFor(call: C): string | undefined;
 }
 
-const MOST_WAITING = 1_000_000;
+const MAX_PENDING_CALLS = 1_000_000;
 const PLAIN: Tenant = { weight: 1, quota: [] };
 
 /**
@@ -79,12 +79,12 @@ class TenantQueues<C extends QueuedCall> implements CallQueue<C> {
 	readonly #capacity: ResourceAmounts | undefined;
 	readonly #limit: number;
 	readonly #share = new FairShare();
-	readonly #waiting = new Map<string, PriorityLanes<C>>();
+	readonly #waiting = new Map<string, PriorityQueue<C>>();
 	readonly #held = new Map<string, Record<string, number>>();
 	readonly #needs = new WeakMap<PlacementRequest, readonly Need[]>();
 	size = 0;
 
-	constructor({ tenants = {}, capacity, limit = MOST_WAITING }: QueueOptions) {
+	constructor({ tenants = {}, capacity, limit = MAX_PENDING_CALLS }: QueueOptions) {
 		if (!(limit >= 1)) throw invalidInput({ field: "limit", value: limit, why: "is not a number of 1 or more" });
 		this.#tenants = readTenants(tenants);
 		this.#capacity = capacity;
@@ -102,7 +102,7 @@ class TenantQueues<C extends QueuedCall> implements CallQueue<C> {
 			);
 		}
 		const tenant = tenantOf(call);
-		const calls = this.#waiting.get(tenant) ?? new PriorityLanes<C>();
+		const calls = this.#waiting.get(tenant) ?? new PriorityQueue<C>();
 		this.#waiting.set(tenant, calls);
 		calls.add(call, priorityOf(call));
 		this.size += 1;

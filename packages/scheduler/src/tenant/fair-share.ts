@@ -64,7 +64,7 @@ export class FairShare {
 export interface TenantOptions {
 	/** The tenant's share of turns. With weight 2 it gets twice as many as with weight 1. More than 0. Default 1. */
 	readonly weight?: number;
-	/** The most resources that the tenant's calls may hold together. Default: no limit. */
+	/** The maximum resources that the tenant's calls may hold together. Default: no limit. */
 	readonly quota?: ResourceRequest;
 }
 

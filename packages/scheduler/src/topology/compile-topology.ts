@@ -25,7 +25,7 @@ import {
 export function compileTopology(request: PlacementRequest): Topology | undefined {
 	const { topologySpread = [], callAffinity = {}, callAntiAffinity = {} } = request;
 	const rules = topologySpread.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === "DoNotSchedule");
-	const wishes = topologySpread.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === "ScheduleAnyway");
+	const softSpreads = topologySpread.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === "ScheduleAnyway");
 	const terms: TopologyTerm[] = [];
 	const matcher = ({ selector }: Pick<CallAffinityTerm, "selector">): CallMatcher =>
 		compileCallSelector(selector, request.function);
@@ -40,16 +40,16 @@ export function compileTopology(request: PlacementRequest): Topology | undefined
 			weight: sign * term.weight,
 		}));
 	const coveredByRules = coveredBy(request, rules);
-	const coveredByWishes = coveredBy(request, wishes);
+	const coveredByPreferences = coveredBy(request, softSpreads);
 	const spread = rules.map((rule) => ({
 		term: addTerm(rule.topologyKey, matcher(rule), coveredByRules),
 		maxSkew: rule.maxSkew,
 		self: matcher(rule)(request) ? (1 as const) : (0 as const),
 		minDomains: rule.minDomains ?? 1,
 	}));
-	const evenly = wishes.map((wish) => ({
-		term: addTerm(wish.topologyKey, matcher(wish), coveredByWishes),
-		maxSkew: wish.maxSkew,
+	const evenly = softSpreads.map((soft) => ({
+		term: addTerm(soft.topologyKey, matcher(soft), coveredByPreferences),
+		maxSkew: soft.maxSkew,
 	}));
 	const nearRule =
 		near.length === 0

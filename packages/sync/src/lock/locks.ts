@@ -71,7 +71,7 @@ export class Mutex<T = undefined> {
 }
 
 /** One process can never have this many readers. */
-const ALL = 2 ** 29;
+const MAX_READERS = 2 ** 29;
 
 /** A held read lock. Disposing of it releases the lock. */
 export interface ReadGuard<T> extends Disposable {
@@ -96,7 +96,7 @@ export interface WriteGuard<T> extends Disposable {
  * not starve.
  */
 export class RwLock<T = undefined> {
-	readonly #semaphore = new Semaphore(ALL);
+	readonly #semaphore = new Semaphore(MAX_READERS);
 	#value: T;
 
 	/** Creates a lock that protects `value`. */
@@ -119,7 +119,7 @@ export class RwLock<T = undefined> {
 
 	/** Waits for exclusive write access. */
 	async write(waiting?: Waiting): Promise<WriteGuard<T>> {
-		return this.#writing(await this.#semaphore.acquireMany(ALL, waiting));
+		return this.#writing(await this.#semaphore.acquireMany(MAX_READERS, waiting));
 	}
 
 	/**
@@ -127,7 +127,9 @@ export class RwLock<T = undefined> {
 	 * @throws SKEIN_SYNC_FULL if somebody reads or writes
 	 */
 	tryWrite(): WriteGuard<T> {
-		return this.#writing(orHeld(() => this.#semaphore.tryAcquireMany(ALL), "a reader or writer holds the lock"));
+		return this.#writing(
+			orHeld(() => this.#semaphore.tryAcquireMany(MAX_READERS), "a reader or writer holds the lock"),
+		);
 	}
 
 	#reading(permit: SemaphorePermit): ReadGuard<T> {
@@ -137,7 +139,7 @@ export class RwLock<T = undefined> {
 	#writing(permit: SemaphorePermit): WriteGuard<T> {
 		const read = (): T => this.#value;
 		const write = (value: T): void => {
-			if (permit.numPermits() === ALL) this.#value = value;
+			if (permit.numPermits() === MAX_READERS) this.#value = value;
 		};
 		return {
 			get value() {

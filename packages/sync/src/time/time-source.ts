@@ -19,7 +19,7 @@ import {
 import { TimerHeap } from "./timer-heap.js";
 
 /** `setTimeout` fires at once for more than 2^31 milliseconds, so a longer wait is split into several. */
-const LONGEST = 2 ** 30;
+const MAX_TIMER_MS = 2 ** 30;
 const IDLE_TURNS = 3;
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -123,7 +123,7 @@ export class TimeSource {
 		this.#wakesAt = at;
 		if (at === Number.POSITIVE_INFINITY) return;
 		// The machine's timers count whole milliseconds and may fire slightly early. Then `#wake` sets the timer again.
-		const wait = Math.min(Math.max(0, Math.ceil(at - this.now())), LONGEST);
+		const wait = Math.min(Math.max(0, Math.ceil(at - this.now())), MAX_TIMER_MS);
 		this.#wakeUp = this.#clock.schedule(wait, () => this.#wake());
 	}
 

@@ -108,7 +108,7 @@ async function runUntil<T>(
 export type MissedTickBehavior = "burst" | "delay" | "skip";
 
 /** A tick that is late by less than this many milliseconds counts as on time. */
-const TOLERANCE = 5;
+const TICK_TOLERANCE_MS = 5;
 
 /** Ticks with a constant period. */
 export class Interval implements AsyncIterable<number> {
@@ -174,7 +174,7 @@ export class Interval implements AsyncIterable<number> {
 	#fire(): void {
 		const due = this.#next;
 		const late = now() - due;
-		if (late <= TOLERANCE || this.#missed === "burst") this.#next = due + this.#period;
+		if (late <= TICK_TOLERANCE_MS || this.#missed === "burst") this.#next = due + this.#period;
 		else if (this.#missed === "delay") this.#next = now() + this.#period;
 		else this.#next = due + (Math.floor(late / this.#period) + 1) * this.#period;
 		this.#waiting.serve(due);

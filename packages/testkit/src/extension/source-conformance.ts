@@ -12,7 +12,7 @@ export const patient: Patience = { signal: new AbortController().signal, heard: 
 
 /** A file source that `sourceConformance` tests. */
 export interface SourceUnderTest {
-	/** The source for one path below the folder. `""` is the folder itself. */
+	/** The source for one path below the directory. `""` is the directory itself. */
 	open(path: string): FileSource;
 	/** True if the source keeps the version that was opened. Other sources cannot return it after the file has changed. */
 	readonly keepsVersion?: boolean;
@@ -26,7 +26,7 @@ export interface SourceUnderTest {
 export interface SourceSuiteOptions {
 	/** Serves a local directory through the source. */
 	start(folder: string): Promise<SourceUnderTest>;
-	/** Whether the source has folders. Default true. */
+	/** Whether the source has directories. Default true. */
 	readonly hasFolders?: boolean;
 	/** Whether the source has `writing`. Default false. */
 	readonly isWritable?: boolean;
@@ -36,7 +36,7 @@ type Case = (tested: SourceUnderTest, folder: string) => Promise<void>;
 
 const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
-/** The code is where errors of the system have it, or in the details of an error of Skein. */
+/** The code is where system errors have it, or in the details of an error of Skein. */
 const failsWith = (errno: string, work: Promise<unknown>, what = ""): Promise<void> =>
 	assert.rejects(work, (error: { code?: string; details?: { errno?: string } }) => {
 		assert.equal(error.details?.errno ?? error.code, errno, `${what}: ${error}`);
@@ -191,7 +191,7 @@ const writingCases: Readonly<Record<string, Case>> = {
 	},
 };
 
-/** Makes a folder with files. Beside it there are secrets that the source must not return. */
+/** Creates a directory with files. Next to it there are secrets that the source must not return. */
 async function makeFolder(): Promise<string> {
 	const outer = await mkdtemp(join(tmpdir(), "skein-source-"));
 	const folder = join(outer, "offered");

@@ -28,7 +28,7 @@ export const closingCases: readonly TransportCase[] = [
 			attachBoth(pair, stage);
 			await stage.within("close", pair[side].close());
 			assert.deepEqual(await bothEnds(pair, stage), [{}, {}]);
-			await stage.within("the listener's close", pair.door.listener.close());
+			await stage.within("the listener's close", pair.server.listener.close());
 		}
 	}),
 	createCase("a link that was never attached ends when the peer closes", async (stage) => {

@@ -1,4 +1,4 @@
-/** Cases about listening, dialling and the greeting on a new link. */
+/** Cases about listening, dialling and the handshake on a new link. */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { type ErrorCode, type Hello, isSkeinError } from "@skein/kernel";
@@ -16,17 +16,17 @@ const rejectsWith = (code: ErrorCode, promise: Promise<unknown>): Promise<void> 
 
 export const addressCases: readonly TransportCase[] = [
 	createCase("one listener takes many links and mixes none of them up", async (stage) => {
-		const door = await stage.open("hub");
+		const server = await stage.open("hub");
 		const names = Array.from({ length: LINKS }, (_, index) => `spoke ${index}`);
-		const dials = names.map((name) => stage.dial(door.listener.address, createSampleSetup(name)));
+		const dials = names.map((name) => stage.dial(server.listener.address, createSampleSetup(name)));
 		const spokes = await Promise.all(dials);
 		const atSpokes = spokes.map((link) => {
 			const recorder = stage.recorder();
 			link.attach(recorder);
 			return recorder;
 		});
-		assert.deepEqual(door.links.map((link) => link.peer.node.name).sort(), [...names].sort());
-		for (const link of door.links) {
+		assert.deepEqual(server.links.map((link) => link.peer.node.name).sort(), [...names].sort());
+		for (const link of server.links) {
 			const frame = createSampleFrame(names.indexOf(link.peer.node.name), 100);
 			link.send(frame, 0, frame.length);
 		}
@@ -50,10 +50,10 @@ export const addressCases: readonly TransportCase[] = [
 		);
 	}),
 	createCase("a node may dial again when its link has ended, as often as it likes (W55)", async (stage) => {
-		const door = await stage.open("far");
+		const server = await stage.open("far");
 		for (const reason of [undefined, new Error("tired"), undefined]) {
-			const arrival = door.next();
-			const dial = stage.dial(door.listener.address, createSampleSetup("near"));
+			const arrival = server.next();
+			const dial = stage.dial(server.listener.address, createSampleSetup("near"));
 			const [near, far] = await Promise.all([dial, arrival]);
 			const atFar = stage.recorder();
 			far.attach(atFar);
@@ -65,20 +65,20 @@ export const addressCases: readonly TransportCase[] = [
 		}
 	}),
 	createCase("an address that is listened on cannot be listened on again", async (stage) => {
-		const door = await stage.open("first");
-		const again = stage.transport.listen(door.listener.address, createSampleSetup("second"), () => {});
+		const server = await stage.open("first");
+		const again = stage.transport.listen(server.listener.address, createSampleSetup("second"), () => {});
 		await rejectsWith("SKEIN_TRANSPORT_IN_USE", stage.within("the second listen", again));
-		const arrival = door.next();
-		await stage.dial(door.listener.address, createSampleSetup("near"));
+		const arrival = server.next();
+		await stage.dial(server.listener.address, createSampleSetup("near"));
 		assert.equal((await arrival).peer.node.name, "near", "the first listener is gone");
 	}),
 	createCase("a closed listener takes no more links, frees its address and leaves its links alone", async (stage) => {
-		const { near, far, door } = await stage.pair();
-		await stage.within("close", door.listener.close());
-		await stage.within("a second close", door.listener.close());
-		const late = stage.transport.dial(door.listener.address, createSampleSetup("late"));
+		const { near, far, server } = await stage.pair();
+		await stage.within("close", server.listener.close());
+		await stage.within("a second close", server.listener.close());
+		const late = stage.transport.dial(server.listener.address, createSampleSetup("late"));
 		await rejectsWith("SKEIN_TRANSPORT_UNREACHABLE", stage.within("the late dial", late));
-		await stage.open("next", {}, door.listener.address);
+		await stage.open("next", {}, server.listener.address);
 		const atFar = stage.recorder();
 		far.attach(atFar);
 		const frame = createSampleFrame(1);
@@ -103,18 +103,18 @@ const FUNCTIONS = 10_000;
 
 /** A dial whose hello has one mistake must fail, and the listener must go on as before. */
 async function expectRefusal(stage: Stage, hello: Partial<Hello>, words: RegExp): Promise<void> {
-	const door = await stage.open("far");
-	const dial = stage.transport.dial(door.listener.address, createSampleSetup("near", { hello }));
+	const server = await stage.open("far");
+	const dial = stage.transport.dial(server.listener.address, createSampleSetup("near", { hello }));
 	await assert.rejects(stage.within("the dial", dial), (error) => {
 		assert.ok(isSkeinError(error, "SKEIN_LINK_HANDSHAKE"), `rejected with ${error}`);
 		assert.match(error.message, words);
 		return true;
 	});
-	const arrival = door.next();
-	await stage.dial(door.listener.address, createSampleSetup("right"));
+	const arrival = server.next();
+	await stage.dial(server.listener.address, createSampleSetup("right"));
 	await arrival;
 	assert.deepEqual(
-		door.links.map((link) => link.peer.node.name),
+		server.links.map((link) => link.peer.node.name),
 		["right"],
 	);
 }
@@ -129,7 +129,7 @@ function expectHello(actual: Hello, expected: Hello): void {
 }
 
 /** Cases about what nodes learn of each other before they are linked, and who is refused. */
-export const greetingCases: readonly TransportCase[] = [
+export const handshakeCases: readonly TransportCase[] = [
 	createCase("each side learns the other's hello, with 10,000 functions (W25)", async (stage) => {
 		const functions = Array.from({ length: FUNCTIONS }, (_, index) => ({
 			id: `my-app/Module.function${index}`,
@@ -153,14 +153,14 @@ export const greetingCases: readonly TransportCase[] = [
 		assert.equal(far.peer.node.name, "far");
 	}),
 	createCase("the hello is asked for once per link", async (stage) => {
-		const door = await stage.open("far");
+		const server = await stage.open("far");
 		const setup = createSampleSetup("near");
 		let asked = 0;
 		const counting = () => {
 			asked += 1;
 			return setup.hello();
 		};
-		await stage.dial(door.listener.address, { ...setup, hello: counting });
+		await stage.dial(server.listener.address, { ...setup, hello: counting });
 		assert.equal(asked, 1);
 	}),
 ];

@@ -1,4 +1,4 @@
-/** What the cases send: frames in which any damaged byte can be found, and greetings. */
+/** What the cases send: frames in which any damaged byte can be found, and HELLO messages. */
 import {
 	FrameKind,
 	frameCall,

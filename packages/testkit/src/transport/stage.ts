@@ -11,7 +11,7 @@ import {
 import { createSampleSetup, readFrames, type SampleSetup, type SeenFrame } from "./samples.js";
 import type { TransportCapabilities, TransportCase, TransportHarness, TransportSuiteOptions } from "./suite-options.js";
 
-export interface Door {
+export interface Server {
 	readonly listener: Listener;
 	readonly links: readonly Link[];
 	/** The next link that the listener gets. */
@@ -23,17 +23,17 @@ export interface Pair {
 	readonly near: Link;
 	/** The link of the node that listened. */
 	readonly far: Link;
-	readonly door: Door;
+	readonly server: Server;
 }
 
 export interface Stage {
 	readonly harness: TransportHarness;
 	readonly transport: Transport;
-	readonly patience: number;
+	readonly stepTimeout: number;
 	/** The number of writes to streams so far. */
 	writes(): number;
 	/** Listens as a node with this name. */
-	open(name: string, setup?: SampleSetup, uri?: string): Promise<Door>;
+	open(name: string, setup?: SampleSetup, uri?: string): Promise<Server>;
 	dial(uri: string, setup: LinkSetup): Promise<Link>;
 	/** Two linked nodes, `near` and `far`. */
 	pair(near?: SampleSetup, far?: SampleSetup): Promise<Pair>;
@@ -62,10 +62,10 @@ export function createCase(text: CaseText | string, act: (stage: Stage) => Promi
 			});
 			const resources = { harness, cleanups, writes: () => writes };
 			try {
-				await act(createStage(options.patience ?? STEP_TIMEOUT, resources));
+				await act(createStage(options.stepTimeout ?? STEP_TIMEOUT, resources));
 			} finally {
 				const swept = Promise.all(cleanups.map((clean) => clean()));
-				await within(options.patience ?? STEP_TIMEOUT, "closing", swept).catch(() => {});
+				await within(options.stepTimeout ?? STEP_TIMEOUT, "closing", swept).catch(() => {});
 			}
 		},
 	};
@@ -77,7 +77,7 @@ interface Resources {
 	writes(): number;
 }
 
-function createStage(patience: number, { harness, cleanups, writes }: Resources): Stage {
+function createStage(stepTimeout: number, { harness, cleanups, writes }: Resources): Stage {
 	const { transport } = harness;
 	const keep = (link: Link): Link => {
 		cleanups.push(() => link.close());
@@ -87,10 +87,10 @@ function createStage(patience: number, { harness, cleanups, writes }: Resources)
 		harness,
 		writes,
 		transport,
-		patience,
-		recorder: () => createRecorder(patience),
-		within: (what, promise) => within(patience, what, promise),
-		dial: async (uri, setup) => keep(await within(patience, `dial ${uri}`, transport.dial(uri, setup))),
+		stepTimeout,
+		recorder: () => createRecorder(stepTimeout),
+		within: (what, promise) => within(stepTimeout, what, promise),
+		dial: async (uri, setup) => keep(await within(stepTimeout, `dial ${uri}`, transport.dial(uri, setup))),
 		async open(name, setup, uri = harness.address()) {
 			const links: Link[] = [];
 			const waiting: ((link: Link) => void)[] = [];
@@ -99,16 +99,16 @@ function createStage(patience: number, { harness, cleanups, writes }: Resources)
 				waiting.shift()?.(link);
 			};
 			const opened = transport.listen(uri, createSampleSetup(name, setup), onLink);
-			const listener = await within(patience, `listen ${uri}`, opened);
+			const listener = await within(stepTimeout, `listen ${uri}`, opened);
 			cleanups.push(() => listener.close());
-			const next = () => within(patience, "a link", new Promise<Link>((resolve) => waiting.push(resolve)));
+			const next = () => within(stepTimeout, "a link", new Promise<Link>((resolve) => waiting.push(resolve)));
 			return { listener, links, next };
 		},
 		async pair(near, far) {
-			const door = await stage.open("far", far);
-			const arrival = door.next();
-			const link = await stage.dial(door.listener.address, createSampleSetup("near", near));
-			return { near: link, far: await arrival, door };
+			const server = await stage.open("far", far);
+			const arrival = server.next();
+			const link = await stage.dial(server.listener.address, createSampleSetup("near", near));
+			return { near: link, far: await arrival, server };
 		},
 	};
 	return stage;
@@ -129,7 +129,7 @@ export interface Recorder extends LinkHandlers {
 	until(what: string, condition: () => boolean): Promise<void>;
 }
 
-function createRecorder(patience: number): Recorder {
+function createRecorder(stepTimeout: number): Recorder {
 	const events: SeenEvent[] = [];
 	const frames: SeenFrame[] = [];
 	const controls: ControlMessage[] = [];
@@ -166,7 +166,7 @@ function createRecorder(patience: number): Recorder {
 				look = () => condition() && resolve();
 				look();
 			});
-			return within(patience, what, promise).catch((error: Error) => {
+			return within(stepTimeout, what, promise).catch((error: Error) => {
 				const seen = `${frames.length} frames, ${controls.length} control messages, all sent ${timesAllSent} times`;
 				throw new Error(`${error.message}; seen: ${seen}`);
 			});
@@ -175,9 +175,9 @@ function createRecorder(patience: number): Recorder {
 }
 
 /** Turns an endless wait into an error that says what was waited for. */
-export function within<T>(patience: number, what: string, promise: Promise<T>): Promise<T> {
+export function within<T>(stepTimeout: number, what: string, promise: Promise<T>): Promise<T> {
 	return new Promise((resolve, reject) => {
-		const timer = realClock.schedule(patience, () => reject(new Error(`${what}: not within ${patience} ms`)));
+		const timer = realClock.schedule(stepTimeout, () => reject(new Error(`${what}: not within ${stepTimeout} ms`)));
 		promise.then(resolve, reject).finally(() => timer.cancel());
 	});
 }

@@ -19,7 +19,7 @@ export interface TransportSuiteOptions {
 	make(onWrite: () => void): TransportHarness;
 	readonly capabilities: TransportCapabilities;
 	/** If something has not happened after this many milliseconds, the suite assumes that it will not. Default 10,000. */
-	readonly patience?: number;
+	readonly stepTimeout?: number;
 	/**
 	 * Why the transport cannot be tested here, such as `missing nats-server: …`. Every case is then skipped with this
 	 * reason.
@@ -27,7 +27,7 @@ export interface TransportSuiteOptions {
 	readonly missing?: string | undefined;
 }
 
-/** One behaviour. It rejects if the transport does not have it, within a few times the `patience`. */
+/** One behaviour. It rejects if the transport does not have it, within a few times the `stepTimeout`. */
 export interface TransportCase {
 	readonly name: string;
 	readonly needs?: keyof TransportCapabilities;

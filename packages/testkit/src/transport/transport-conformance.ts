@@ -2,12 +2,12 @@
 
 import { closingCases } from "./closing-cases.js";
 import { pressureCases, sizeCases } from "./load-cases.js";
-import { addressCases, greetingCases } from "./opening-cases.js";
+import { addressCases, handshakeCases } from "./opening-cases.js";
 import { orderCases } from "./order-cases.js";
 import type { TransportCase, TransportSuiteOptions } from "./suite-options.js";
 
 export const transportCases: readonly TransportCase[] = [
-	...greetingCases,
+	...handshakeCases,
 	...addressCases,
 	...orderCases,
 	...sizeCases,

@@ -47,7 +47,7 @@ export interface StreamPair {
 }
 
 export function createStreamPair(options: StreamPairOptions): StreamPair {
-	let underWay: { readonly to: Side; readonly message: Buffer }[] = [];
+	let bytesInFlight: { readonly to: Side; readonly message: Buffer }[] = [];
 	let isUp = true;
 	const wireTo = (to: Side) => ({
 		get isUp() {
@@ -58,10 +58,10 @@ export function createStreamPair(options: StreamPairOptions): StreamPair {
 		publish(_subject: string, message: Uint8Array) {
 			const copy = Buffer.from(message);
 			pair.sent.push({ type: nameOf(copy[0]!), bytes: copy.length });
-			underWay.push({ to, message: copy });
+			bytesInFlight.push({ to, message: copy });
 		},
 	});
-	const deliver = ({ to, message }: (typeof underWay)[number]) => {
+	const deliver = ({ to, message }: (typeof bytesInFlight)[number]) => {
 		const read = readMessage(message);
 		if (read !== undefined) pair[to].stream.receive(read);
 	};
@@ -71,19 +71,19 @@ export function createStreamPair(options: StreamPairOptions): StreamPair {
 		sent: [],
 		trouble: options.trouble,
 		pass(count) {
-			for (let passed = 0; passed < count && underWay.length > 0; passed += 1) {
-				const next = underWay.shift()!;
+			for (let passed = 0; passed < count && bytesInFlight.length > 0; passed += 1) {
+				const next = bytesInFlight.shift()!;
 				const { trouble } = pair;
 				if (trouble === undefined || trouble.random.integer(trouble.every) > 0) deliver(next);
 				else spoil(next, trouble.random);
 			}
 		},
-		dropNext: () => void underWay.shift(),
+		dropNext: () => void bytesInFlight.shift(),
 		inject: (to, { type, text = "", ...fields }) =>
 			deliver({ to, message: createTextMessage({ type: MessageType[type], ...fields }, text) }),
 		disconnect() {
 			isUp = false;
-			underWay = [];
+			bytesInFlight = [];
 			for (const { stream } of [pair.near, pair.far]) stream.disconnected();
 		},
 		reconnect() {
@@ -92,10 +92,10 @@ export function createStreamPair(options: StreamPairOptions): StreamPair {
 		},
 	};
 	/** Loses, repeats, delays or shortens the message, or ends the whole connection. */
-	function spoil(message: (typeof underWay)[number], random: SeededRandom): void {
+	function spoil(message: (typeof bytesInFlight)[number], random: SeededRandom): void {
 		const fate = random.integer(5);
 		if (fate === 1) for (let times = 0; times < 2; times += 1) deliver(message);
-		if (fate === 2) underWay.splice(random.integer(underWay.length + 1), 0, message);
+		if (fate === 2) bytesInFlight.splice(random.integer(bytesInFlight.length + 1), 0, message);
 		if (fate === 3) deliver({ ...message, message: message.message.subarray(0, random.integer(24)) });
 		if (fate === 4) {
 			pair.disconnect();

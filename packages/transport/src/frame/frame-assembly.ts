@@ -2,7 +2,7 @@
  * Collects one frame that arrives in pieces.
  *
  * A1 The memory in use depends on the bytes that arrived and never on the declared length: a peer that declares 64 MiB
- *    and sends 40 bytes costs at most FIRST_ROOM. So the first bytes of a frame are copied, and the others may be read
+ *    and sends 40 bytes costs at most FIRST_CAPACITY_BYTES. So the first bytes of a frame are copied, and the others may be read
  *    directly to their place. Only the head of a part is collected here.
  * A2 A bad header is refused as soon as it is complete, before memory for the frame is allocated.
  */
@@ -10,18 +10,18 @@ import { FrameKind, frameKind, frameLength, HEADER_BYTES } from "@skein/kernel";
 import { findHeaderProblem, PART_HEAD } from "./frame-checks.js";
 
 /** This much memory is given to a frame before more of its bytes have arrived. */
-const FIRST_ROOM = 64 * 1024;
+const FIRST_CAPACITY_BYTES = 64 * 1024;
 /**
  * After that, a frame that is not sent in parts gets all of its memory at once if it is no longer than this, so it is
  * not copied again.
  */
-const SECOND_ROOM = 2 * 1024 * 1024;
+const SECOND_CAPACITY_BYTES = 2 * 1024 * 1024;
 const GROWTH = 4;
 /**
- * If less room than this is left, nothing is read directly into it, because the bytes after the frame could not be read
+ * If less space than this is left, nothing is read directly into it, because the bytes after the frame could not be read
  * at the same time.
  */
-export const LEAST_ROOM: number = 32 * 1024;
+export const MIN_FREE_BYTES: number = 32 * 1024;
 
 export interface FrameAssembly {
 	/** The complete frame. It is valid until `clear`. */
@@ -68,7 +68,7 @@ class Assembly implements FrameAssembly {
 	}
 
 	findRoom(): Uint8Array | undefined {
-		return this.bytes.length - this.size < LEAST_ROOM ? undefined : this.bytes.subarray(this.size);
+		return this.bytes.length - this.size < MIN_FREE_BYTES ? undefined : this.bytes.subarray(this.size);
 	}
 
 	take(chunk: Uint8Array, from: number): number {
@@ -107,7 +107,7 @@ class Assembly implements FrameAssembly {
 	/** The full memory has exactly the length of the frame, so a complete frame need not be cut. */
 	private makeRoom(needed: number): void {
 		if (needed <= this.bytes.length) return;
-		const least = needed <= FIRST_ROOM ? FIRST_ROOM : SECOND_ROOM;
+		const least = needed <= FIRST_CAPACITY_BYTES ? FIRST_CAPACITY_BYTES : SECOND_CAPACITY_BYTES;
 		const room = Math.min(this.length, Math.max(least, needed, this.bytes.length * GROWTH));
 		const larger = Buffer.allocUnsafe(room);
 		larger.set(this.bytes.subarray(0, this.size));

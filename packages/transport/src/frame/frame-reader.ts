@@ -18,7 +18,7 @@ import {
 	nextFrameNumber,
 	setFrameNumber,
 } from "@skein/kernel";
-import { createFrameAssembly, type FrameAssembly, isInPlace, LEAST_ROOM } from "./frame-assembly.js";
+import { createFrameAssembly, type FrameAssembly, isInPlace, MIN_FREE_BYTES } from "./frame-assembly.js";
 import { findHeaderProblem, findNumberProblem, isDataKind, PART_HEAD } from "./frame-checks.js";
 
 export interface FrameSink {
@@ -81,7 +81,7 @@ class Reader implements FrameReader {
 	findRoom(): Uint8Array | undefined {
 		if (this.stopped) return undefined;
 		if (this.part === undefined) return this.tail.findRoom();
-		return this.part.length - this.filled < LEAST_ROOM ? undefined : this.part.subarray(this.filled);
+		return this.part.length - this.filled < MIN_FREE_BYTES ? undefined : this.part.subarray(this.filled);
 	}
 
 	/**

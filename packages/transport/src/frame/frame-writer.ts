@@ -28,12 +28,12 @@ import {
 } from "@skein/kernel";
 import type { ByteStream } from "../byte-stream.js";
 
-/** The first buffer has room for a handshake, because many a stranger never says more. */
-const FIRST_ROOM = 4 * 1024;
+/** The first buffer has room for a handshake, because many unknown peers never send more. */
+const FIRST_CAPACITY_BYTES = 4 * 1024;
 /** The buffer of a link that is in use. */
-const NEXT_ROOM = 64 * 1024;
-/** Room for two full flushes, so that one can be on its way while the next is collected. */
-const MAX_ROOM = 512 * 1024;
+const NEXT_CAPACITY_BYTES = 64 * 1024;
+/** Room for two full flushes, so that one can be in flight while the next is collected. */
+const MAX_CAPACITY_BYTES = 512 * 1024;
 const COPY_LIMIT = 16 * 1024;
 const FLUSH_AT = 256 * 1024;
 /**
@@ -82,7 +82,7 @@ class Writer implements FrameWriter {
 	private readonly options: FrameWriterOptions;
 	private readonly stream: ByteStream;
 	private readonly highWaterMark: number;
-	private room: Uint8Array = Buffer.allocUnsafeSlow(FIRST_ROOM);
+	private room: Uint8Array = Buffer.allocUnsafeSlow(FIRST_CAPACITY_BYTES);
 	private roomView: DataView = viewOf(this.room);
 	/** The memory of the last frames. It is kept because it is usually one buffer that is used again. */
 	private source: Frame = frameIn(new Uint8Array());
@@ -222,7 +222,9 @@ class Writer implements FrameWriter {
 	/** A link that fills its buffer gets a larger one. Most links never do. */
 	private renewRoom(): void {
 		this.seal();
-		this.room = Buffer.allocUnsafeSlow(Math.min(Math.max(2 * this.room.length, NEXT_ROOM), MAX_ROOM));
+		this.room = Buffer.allocUnsafeSlow(
+			Math.min(Math.max(2 * this.room.length, NEXT_CAPACITY_BYTES), MAX_CAPACITY_BYTES),
+		);
 		this.roomView = viewOf(this.room);
 		this.cut = this.used = 0;
 	}

@@ -22,7 +22,7 @@ import type { ByteStream } from "../byte-stream.js";
 import { createFrameAssembly, type FrameAssembly } from "../frame/frame-assembly.js";
 import { encodeFrame } from "../frame/frame-writer.js";
 import { decodeHello, decodeReject, encodeHello, encodeReject, readProtocol } from "../message/hello-message.js";
-import { createGreeting, type Greeting, HELLO_LIMIT, MAGIC, PROTOCOL_VERSION } from "./greeting.js";
+import { createPreambleCheck, HELLO_LIMIT, MAGIC, PROTOCOL_VERSION, type PreambleCheck } from "./preamble.js";
 
 /** Begins the reason that a peer gave. */
 export const REFUSED_BY_PEER = "the peer refused the link: ";
@@ -62,7 +62,7 @@ export function createHandshake(options: HandshakeOptions): Handshake {
 
 class Exchange implements Handshake {
 	private readonly options: HandshakeOptions;
-	private readonly greeting: Greeting = createGreeting();
+	private readonly preamble: PreambleCheck = createPreambleCheck();
 	private readonly frame: FrameAssembly = createFrameAssembly(HELLO_LIMIT);
 	private readonly timer: Timer;
 	private own: Hello | undefined;
@@ -106,7 +106,7 @@ class Exchange implements Handshake {
 
 	/** Returns the position in `bytes` after the peer's frame. */
 	private take(bytes: Uint8Array): number {
-		this.greeting.check(bytes);
+		this.preamble.check(bytes);
 		return this.frame.take(bytes, 0);
 	}
 
@@ -194,7 +194,7 @@ function open(frame: Uint8Array): { kind: number; payload: Uint8Array } {
 }
 
 /**
- * Runs code that may throw because of what a stranger sent. Such errors need no stack, which would only say that bytes
+ * Runs code that may throw because of what an unauthenticated peer sent. Such errors need no stack, which would only say that bytes
  * arrived.
  */
 function withoutStack<T>(step: () => T): T {

@@ -3,7 +3,7 @@
  *
  * K1 A ping is sent after each `pingInterval` of silence, and `onSilent` is called once after `idleTimeout`. The second
  *    and the third ping are sent after a quarter of the interval. A peer that has answered neither of two pings counts
- *    as busy until it is heard again, whatever anybody else says about it.
+ *    as busy until it responds again, whatever anybody else says about it.
  * K2 If the timer fires late by more than `pingInterval`, this process was stopped or blocked. The silence then says
  *    nothing about the peer, and the waiting starts again.
  * K3 Silence does not count while the link is suspended, which means that this side does not read.
@@ -19,7 +19,7 @@ export interface KeepAliveOptions {
 	/** It never rejects. The result is absent if nobody can answer this for the peer. */
 	readonly askPeer?: () => Promise<PeerAnswer>;
 	onPing(): void;
-	/** The result is true if the peer's main loop is too busy to read its links. False once the peer is heard again. */
+	/** The result is true if the peer's main loop is too busy to read its links. False once the peer responds again. */
 	onBusy(busy: boolean): void;
 	/** This is called when the peer's process has ended. */
 	onGone(): void;
@@ -30,7 +30,7 @@ export interface KeepAliveOptions {
 }
 
 export interface KeepAlive {
-	/** The number of pings since the peer was last heard. */
+	/** The number of pings since the last bytes from the peer. */
 	readonly unanswered: number;
 	/** This is called when bytes have arrived. */
 	heard(): void;
@@ -40,7 +40,7 @@ export interface KeepAlive {
 }
 
 /** After this many unanswered pings, a peer is given nothing new. */
-const ENOUGH = 2;
+const MAX_MISSED_PINGS = 2;
 
 export function createKeepAlive(options: KeepAliveOptions): KeepAlive {
 	return new Watch(options);
@@ -103,7 +103,7 @@ class Watch implements KeepAlive {
 			return;
 		}
 		if (silence >= pingInterval) {
-			if (this.unanswered >= ENOUGH) this.setBusy(true);
+			if (this.unanswered >= MAX_MISSED_PINGS) this.setBusy(true);
 			if (this.unanswered > 0) this.ask();
 			onPing();
 			this.unanswered += 1;
@@ -114,7 +114,7 @@ class Watch implements KeepAlive {
 	private untilPing(silence: number): number {
 		const { pingInterval } = this.options.limits;
 		if (this.unanswered === 0) return pingInterval - silence;
-		return this.unanswered <= ENOUGH ? pingInterval / 4 : pingInterval;
+		return this.unanswered <= MAX_MISSED_PINGS ? pingInterval / 4 : pingInterval;
 	}
 
 	private ask(): void {

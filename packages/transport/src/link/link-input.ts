@@ -6,8 +6,8 @@ import { copyBytes, HEADER_BYTES, type LinkHandlers, SkeinError } from "@skein/k
 import { findHeaderProblem, isDataKind } from "../frame/frame-checks.js";
 
 const LANES = 3;
-/** The most bytes of one part. Senders use half of it. */
-const MOST_OF_PART = 1024 * 1024;
+/** The maximum size of one part. Senders use half of it. */
+const MAX_PART_BYTES = 1024 * 1024;
 const GROWTH = 16;
 
 interface Assembly {
@@ -52,7 +52,8 @@ export class BulkReceiver {
 		if (!isNext || size === 0 || size > length - before) {
 			throw malformed("a frame fragment is out of sequence");
 		}
-		if (size > MOST_OF_PART) throw malformed(`a frame fragment of ${size} bytes is above the limit of ${MOST_OF_PART}`);
+		if (size > MAX_PART_BYTES)
+			throw malformed(`a frame fragment of ${size} bytes is above the limit of ${MAX_PART_BYTES}`);
 		const assembly = known ?? { bytes: new Uint8Array(), length, size: 0 };
 		if (before + size > assembly.bytes.length) assembly.bytes = grown(assembly, before + size);
 		this.#assemblies[lane] = assembly;
@@ -100,7 +101,7 @@ function checked({ bytes, length }: Assembly, limit: number): Uint8Array {
 const malformed = (what: string): SkeinError => new SkeinError("SKEIN_LINK_FRAME", what);
 
 /** In bytes. */
-const LEAST_PROGRESS = 64 * 1024;
+const MIN_PROGRESS_BYTES = 64 * 1024;
 
 interface FrameProgress {
 	/** The number of bytes that the stream has received. */
@@ -114,7 +115,7 @@ interface FrameProgress {
  * otherwise leave a frame incomplete for ever. It checks only when it is called, and needs no timer and nothing per
  * frame.
  *
- * F1  within `timeout`, a frame that has begun must be complete or have grown by LEAST_PROGRESS.
+ * F1  within `timeout`, a frame that has begun must be complete or have grown by MIN_PROGRESS_BYTES.
  * F2  time in which nothing arrived does not count, because silence has a limit of its own.
  */
 export class FrameWatch {
@@ -139,7 +140,7 @@ export class FrameWatch {
 		this.#looked = now;
 		this.#received = received;
 		const begin = received - incomplete;
-		if (incomplete === 0 || begin !== this.#begin || incomplete - this.#progress >= LEAST_PROGRESS) {
+		if (incomplete === 0 || begin !== this.#begin || incomplete - this.#progress >= MIN_PROGRESS_BYTES) {
 			this.#begin = begin;
 			this.#progress = incomplete;
 			this.#since = now;

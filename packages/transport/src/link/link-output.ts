@@ -129,7 +129,7 @@ export class LinkOutput {
 const PART_FROM: number = 2 * 1024 * 1024;
 const PART = 512 * 1024;
 const WINDOW = 512 * 1024;
-/** The most bytes of a stream that parts may fill. */
+/** The maximum number of bytes of a stream that parts may fill. */
 const BULK_SHARE: number = WINDOW + PART + PART_HEAD;
 
 /** Frames that must keep their order. The first one may have been sent in part. */

@@ -61,7 +61,7 @@ export function createStreamLink(options: StreamLinkOptions, rest: Uint8Array): 
 }
 
 /** How many milliseconds a peer has to end its side. It can read what was written even later. */
-const FAREWELL = 1_000;
+const LINGER_MS = 1_000;
 
 /** The list of running calls is the part of a node's state that can grow, and the part that other nodes can do without. */
 const withoutCalls = ({ calls: _, ...state }: NodeState): NodeState => state;
@@ -260,11 +260,11 @@ class StreamLink implements Link {
 		this.stream.resume();
 		this.stream.end();
 		const { idleTimeout } = this.limits;
-		const patience = Math.min(idleTimeout, FAREWELL);
-		this.closeTimer = this.clock.schedule(patience, () => {
+		const linger = Math.min(idleTimeout, LINGER_MS);
+		this.closeTimer = this.clock.schedule(linger, () => {
 			// A peer that did not answer before will not take these bytes either.
 			if (this.stream.pending === 0 || this.keepAlive.unanswered > 0) this.onCloseTimeout();
-			else this.closeTimer = this.clock.schedule(idleTimeout - patience, () => this.onCloseTimeout());
+			else this.closeTimer = this.clock.schedule(idleTimeout - linger, () => this.onCloseTimeout());
 		});
 	}
 

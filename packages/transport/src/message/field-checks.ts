@@ -30,7 +30,7 @@ function checked(value: string, field: string, problem: string | undefined): str
 }
 
 export interface FieldRule {
-	/** The most entries of the field in its message. */
+	/** The maximum number of entries of the field in its message. */
 	readonly max: number;
 	/** The rules for the message in each entry. It is absent for a scalar. */
 	readonly fields?: FieldRules;
@@ -38,8 +38,8 @@ export interface FieldRule {
 	readonly packed?: true;
 }
 
-/** The most bytes of one packed number. */
-const LONGEST_NUMBER = 10;
+/** The maximum size of one packed number. */
+const MAX_VARINT_BYTES = 10;
 
 /** Rules by field number. */
 export type FieldRules = Readonly<Record<number, FieldRule>>;
@@ -59,7 +59,7 @@ export function countFields(bytes: Uint8Array, rules: FieldRules): void {
 	countUntil(new BinaryReader(bytes), bytes.length, rules);
 }
 
-/** One reader serves all levels, because a greeting has a small message for each function. */
+/** One reader serves all levels, because a HELLO has a small message for each function. */
 function countUntil(reader: BinaryReader, end: number, rules: FieldRules): void {
 	const counts = new Map<number, number>();
 	while (reader.pos < end) {
@@ -74,7 +74,7 @@ function countUntil(reader: BinaryReader, end: number, rules: FieldRules): void 
 			if (length > end - reader.pos) throw new RangeError(`field ${field} is longer than its message`);
 			countUntil(reader, reader.pos + length, rule.fields);
 		} else if (type === WireType.LengthDelimited && rule.packed) {
-			const most = LONGEST_NUMBER * rule.max;
+			const most = MAX_VARINT_BYTES * rule.max;
 			if (reader.bytes().length > most) throw new RangeError(`field ${field} has more than ${rule.max} numbers`);
 		} else reader.skip(type, field);
 	}

@@ -3,7 +3,7 @@
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { type Hello, SkeinError } from "@skein/kernel";
 import * as wire from "../generated/skein/v1/link.js";
-import { MAGIC } from "../handshake/greeting.js";
+import { MAGIC } from "../handshake/preamble.js";
 import { checkName, countFields, type FieldRules } from "./field-checks.js";
 import {
 	fromFunctions,
@@ -33,7 +33,7 @@ const HELLO_RULES: FieldRules = {
 };
 
 /** With a smaller limit a link could not carry its own messages. */
-const LEAST_MAX_FRAME = 4_096;
+const MIN_FRAME_LIMIT = 4_096;
 
 export function encodeHello(hello: Hello): Uint8Array {
 	return wire.Hello.encode({
@@ -71,8 +71,8 @@ export function decodeHello(payload: Uint8Array): Hello {
 		const bytes = payload.subarray(MAGIC.length);
 		countFields(bytes, HELLO_RULES);
 		const message = wire.Hello.decode(bytes);
-		if (message.maxFrame < LEAST_MAX_FRAME) {
-			throw new RangeError(`maxFrame is ${message.maxFrame}, less than ${LEAST_MAX_FRAME}`);
+		if (message.maxFrame < MIN_FRAME_LIMIT) {
+			throw new RangeError(`maxFrame is ${message.maxFrame}, less than ${MIN_FRAME_LIMIT}`);
 		}
 		return {
 			protocol: message.protocol,

@@ -8,7 +8,7 @@ export type OnRead = Exclude<NetConnectOpts["onread"], undefined>;
 
 /**
  * `make` opens a socket that reads with the given options. For an `accepted` socket that does not read yet, it is
- * called only once the stream has handlers, because most connections of a large number of strangers never get any.
+ * called only once the stream has handlers, because most connections of a large number of unknown peers never get any.
  */
 export function createSocketStream(make: (onread: OnRead) => Socket, accepted?: Socket): SocketStream {
 	let stream: SocketStream | undefined;
@@ -111,7 +111,7 @@ export class SocketStream implements ByteStream {
 			for (const chunk of chunks) socket.write(chunk);
 			socket.uncork();
 		}
-		// Nearly always the system has taken everything by now, and no callback is needed.
+		// Nearly always the operating system has taken everything by now, and no callback is needed.
 		if (socket.writableLength === 0 || this.tellsAllSent) return;
 		this.tellsAllSent = true;
 		socket.write(NOTHING, this.onWritten);

@@ -106,7 +106,7 @@ export interface ServerTarget {
 
 /**
  * Makes a server listen, and turns its connections into byte streams. It never keeps the process alive. It rejects with
- * the system's error, which the transport explains.
+ * the operating system's error, which the transport explains.
  */
 export function listenServer({ listen, sockets, onStream, isFull, trust }: ServerTarget): Promise<Server> {
 	return new Promise((resolve, reject) => {

@@ -25,7 +25,7 @@ import { Refusals, turnAway } from "./refusals.js";
 import { Distrust, type OnTrusted, PROTOCOL, type Trust, type TrustChange } from "./trust.js";
 
 /** The milliseconds between two checks of the files, while there are links or listeners. */
-const LOOK_INTERVAL = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 /** What is wrong with a certificate. Messages put "its certificate" or "your certificate" before this text. */
 const FAULTS: Readonly<Record<string, string>> = {
@@ -159,7 +159,7 @@ export class CertificateTrust implements Trust {
 	#watch(): void {
 		if (this.#isWatched) return;
 		this.#isWatched = true;
-		this.#clock.schedule(LOOK_INTERVAL, () => {
+		this.#clock.schedule(POLL_INTERVAL_MS, () => {
 			this.#isWatched = false;
 			if (this.#servers.size + this.#links.size === 0) return;
 			void this.#look().finally(() => this.#watch());

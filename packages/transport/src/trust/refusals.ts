@@ -3,8 +3,8 @@
 import type { TLSSocket } from "node:tls";
 import { type ErrorCode, FrameKind, SkeinError } from "@skein/kernel";
 import { encodeFrame } from "../frame/frame-writer.js";
-import { MAGIC, PROTOCOL_VERSION } from "../handshake/greeting.js";
 import { REFUSED_BY_PEER } from "../handshake/handshake.js";
+import { MAGIC, PROTOCOL_VERSION } from "../handshake/preamble.js";
 import { encodeReject } from "../message/hello-message.js";
 import type { TransportObserver } from "../transport-options.js";
 
@@ -62,13 +62,13 @@ export function sayDistrust(observer: TransportObserver | undefined): TransportO
 }
 
 /** The milliseconds that the peer has to read it. */
-const FAREWELL = 1_000;
+const LINGER_MS = 1_000;
 
 /** Tells an untrusted peer the reason, in the same form as a refused handshake. */
 export function turnAway(socket: TLSSocket, told: string): void {
 	socket.on("error", () => undefined);
-	socket.setTimeout(FAREWELL, () => socket.destroy());
-	// What the peer has sent must be read and dropped. Otherwise the system would close the connection without sending
+	socket.setTimeout(LINGER_MS, () => socket.destroy());
+	// What the peer has sent must be read and dropped. Otherwise the kernel would close the connection without sending
 	// the reason.
 	socket.resume();
 	socket.end(encodeFrame(FrameKind.reject, MAGIC, encodeReject(told, PROTOCOL_VERSION)));

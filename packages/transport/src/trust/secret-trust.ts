@@ -44,7 +44,7 @@ interface Key {
 }
 
 /** The number of peers of which it is known what they accept. */
-const MOST_REMEMBERED = 10_000;
+const MAX_REMEMBERED_PEERS = 10_000;
 
 const WRONG_KEY = "ERR_SSL_BINDER_DOES_NOT_VERIFY";
 /** Why a node that dialled was refused, in the log of the listener. */
@@ -130,7 +130,7 @@ export class SecretTrust implements Trust {
 	}
 
 	#remember(uri: string, at: number): void {
-		if (this.#accepted.size >= MOST_REMEMBERED) this.#accepted.clear();
+		if (this.#accepted.size >= MAX_REMEMBERED_PEERS) this.#accepted.clear();
 		this.#accepted.set(uri, at);
 	}
 

@@ -26,7 +26,7 @@ export interface Trust {
 	 */
 	identify(socket: TLSSocket, host: string | undefined): string;
 	/**
-	 * Explains why a dialled socket was not encrypted. The result is undefined if the error of the system is clear
+	 * Explains why a dialled socket was not encrypted. The result is undefined if the system error is clear
 	 * enough.
 	 */
 	explain(error: NodeJS.ErrnoException): string | undefined;
@@ -77,7 +77,7 @@ export const PROTOCOL = {
 	maxVersion: "TLSv1.3",
 	/** With the default of Node 20, a new link costs ten times as much. */
 	ecdhCurve: "X25519:P-256",
-	/** The highest number of milliseconds for the TLS handshake. */
+	/** The maximum number of milliseconds for the TLS handshake. */
 	handshakeTimeout: 5_000,
 } as const;
 

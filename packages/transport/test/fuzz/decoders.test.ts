@@ -4,7 +4,7 @@ import { createMutator, createSeededRandom, readCorpus, readFuzzRounds, type See
 import { describe, expect, it } from "vitest";
 import { findHeaderProblem } from "../../dist/frame/frame-checks.js";
 import { createFrameReader } from "../../dist/frame/frame-reader.js";
-import { MAGIC } from "../../dist/handshake/greeting.js";
+import { MAGIC } from "../../dist/handshake/preamble.js";
 import { BulkReceiver } from "../../dist/link/link-input.js";
 import { decodeControl } from "../../dist/message/control-message.js";
 import { decodeHello, decodeReject, readProtocol } from "../../dist/message/hello-message.js";

@@ -13,11 +13,11 @@ interface Entry<C> {
 }
 
 /** The lines by their request. */
-type Lane<C> = Map<unknown, Line<Entry<C>>>;
+type Level<C> = Map<unknown, Line<Entry<C>>>;
 
-export class PriorityLanes<C extends { readonly request: unknown }> {
+export class PriorityQueue<C extends { readonly request: unknown }> {
 	readonly #entries = new Map<C, Place<Entry<C>>>();
-	readonly #lanes = new Map<number, Lane<C>>();
+	readonly #levels = new Map<number, Level<C>>();
 	/** The priorities in use, the highest first. */
 	#priorities: readonly number[] = [];
 	#added = 0;
@@ -32,9 +32,9 @@ export class PriorityLanes<C extends { readonly request: unknown }> {
 	}
 
 	add(call: C, priority: number): void {
-		const lane = this.#lanes.get(priority) ?? this.#open(priority);
-		const line = lane.get(call.request) ?? new Line<Entry<C>>();
-		lane.set(call.request, line);
+		const level = this.#levels.get(priority) ?? this.#open(priority);
+		const line = level.get(call.request) ?? new Line<Entry<C>>();
+		level.set(call.request, line);
 		this.#entries.set(call, line.push({ call, at: this.#added }));
 		this.#added += 1;
 	}
@@ -43,18 +43,18 @@ export class PriorityLanes<C extends { readonly request: unknown }> {
 		const entry = this.#entries.get(call);
 		if (entry === undefined) return false;
 		this.#entries.delete(call);
-		const lane = this.#lanes.get(priority)!;
-		const line = lane.get(call.request)!;
+		const level = this.#levels.get(priority)!;
+		const line = level.get(call.request)!;
 		line.remove(entry);
-		if (line.size === 0) lane.delete(call.request);
-		if (lane.size === 0) this.#close(priority);
+		if (line.size === 0) level.delete(call.request);
+		if (level.size === 0) this.#close(priority);
 		return true;
 	}
 
 	/** The first call of each line. */
 	*firsts(): Generator<C> {
 		for (const priority of this.#priorities) {
-			const firsts = [...this.#lanes.get(priority)!.values()].map((line) => line.first!);
+			const firsts = [...this.#levels.get(priority)!.values()].map((line) => line.first!);
 			// The oldest call can usually run, so the others are sorted only if it cannot.
 			yield firsts.reduce((a, b) => (b.at < a.at ? b : a)).call;
 			if (firsts.length === 1) continue;
@@ -62,15 +62,15 @@ export class PriorityLanes<C extends { readonly request: unknown }> {
 		}
 	}
 
-	#open(priority: number): Lane<C> {
-		const lane: Lane<C> = new Map();
-		this.#lanes.set(priority, lane);
-		this.#priorities = [...this.#lanes.keys()].sort((a, b) => b - a);
-		return lane;
+	#open(priority: number): Level<C> {
+		const level: Level<C> = new Map();
+		this.#levels.set(priority, level);
+		this.#priorities = [...this.#levels.keys()].sort((a, b) => b - a);
+		return level;
 	}
 
 	#close(priority: number): void {
-		this.#lanes.delete(priority);
+		this.#levels.delete(priority);
 		this.#priorities = this.#priorities.filter((one) => one !== priority);
 	}
 }

@@ -16,34 +16,34 @@ export const MAGIC: Uint8Array = Uint8Array.of(0x53, 0x4b, 0x4e, 0x31);
  */
 export const HELLO_LIMIT = 8 * 1024 * 1024;
 
-const GREETING_BYTES = HEADER_BYTES + MAGIC.length;
+const PREAMBLE_BYTES = HEADER_BYTES + MAGIC.length;
 /** The offset of the byte after the kind. */
 const KIND_END = 5;
 
-export interface Greeting {
+export interface PreambleCheck {
 	/** This must be called with each chunk until the frame is complete. @throws SKEIN_LINK_HANDSHAKE */
 	check(chunk: Uint8Array): void;
 }
 
-export function createGreeting(): Greeting {
-	const seen = Buffer.alloc(GREETING_BYTES);
+export function createPreambleCheck(): PreambleCheck {
+	const seen = Buffer.alloc(PREAMBLE_BYTES);
 	let size = 0;
 	return {
 		check(chunk) {
-			if (size === GREETING_BYTES) return;
-			const taken = chunk.subarray(0, GREETING_BYTES - size);
+			if (size === PREAMBLE_BYTES) return;
+			const taken = chunk.subarray(0, PREAMBLE_BYTES - size);
 			seen.set(taken, size);
 			size += taken.length;
-			if (!mayBeGreeting(seen, size)) throw createStrangerError(seen.subarray(0, size));
+			if (!mayBePreamble(seen, size)) throw createStrangerError(seen.subarray(0, size));
 		},
 	};
 }
 
-function mayBeGreeting(bytes: Buffer, size: number): boolean {
+function mayBePreamble(bytes: Buffer, size: number): boolean {
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 	if (size >= 4) {
 		const length = frameLength(view, 0);
-		if (length < GREETING_BYTES || length > HELLO_LIMIT) return false;
+		if (length < PREAMBLE_BYTES || length > HELLO_LIMIT) return false;
 	}
 	if (size >= KIND_END) {
 		const kind = frameKind(view, 0);

@@ -1,4 +1,4 @@
-/** The questions about a silent peer, and how they are asked over a NATS server. */
+/** The probes of a silent peer, and how they are sent over a NATS server. */
 import type { Msg } from "@nats-io/transport-node";
 import type { Clock } from "@skein/kernel";
 import type { ServerSession } from "./server-session.js";
@@ -8,7 +8,7 @@ export const CONNECTIONS = "$SYS.REQ.ACCOUNT.PING.CONNZ";
 /** The id of the server, and the number that it gave to the connection. */
 const CONNECTION = /^(\w{1,100}) (\d{1,15})$/;
 
-interface Answer {
+interface ConnectionsResponse {
 	readonly server?: { readonly id?: string };
 	readonly data?: { readonly connections?: readonly unknown[] };
 }
@@ -21,7 +21,7 @@ interface Answer {
  * @param connection as the peer's own session described it
  * @returns undefined if it is not described like that
  */
-export function connectionQuestion(connection: string): Question<boolean> | undefined {
+export function connectionProbe(connection: string): Probe<boolean> | undefined {
 	const [, server, number] = CONNECTION.exec(connection) ?? [];
 	if (server === undefined) return undefined;
 	return {
@@ -35,35 +35,34 @@ export function connectionQuestion(connection: string): Question<boolean> | unde
 }
 
 /** Whether the main loop of a peer is busy. A thread of the peer answers this. */
-export const beatQuestion = (to: string): Question<"busy" | "turns"> => ({
+export const heartbeatProbe = (to: string): Probe<"busy" | "turns"> => ({
 	to,
 	read: (text) => (text === "busy" || text === "turns" ? text : undefined),
 });
 
-/** If nobody can answer the question, the server sends an empty message. */
-function parse(text: string): Answer {
+/** If nobody can answer the probe, the server sends an empty message. */
+function parse(text: string): ConnectionsResponse {
 	try {
-		return JSON.parse(text) as Answer;
+		return JSON.parse(text) as ConnectionsResponse;
 	} catch {
 		return {};
 	}
 }
 
-/** In milliseconds. */
-const ANSWER_TIME = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;
 const NO_RESPONDERS = 503;
 
-/** Whether the server says with this message that nobody listens on the subject of a question. */
-export const saysNobody = ({ data, headers }: Msg): boolean => data.length === 0 && headers?.code === NO_RESPONDERS;
+/** Whether the server says with this message that nobody listens on the subject of a probe. */
+export const isNoResponders = ({ data, headers }: Msg): boolean => data.length === 0 && headers?.code === NO_RESPONDERS;
 
 export interface Asker {
 	readonly session: ServerSession;
 	readonly clock: Clock;
-	/** The subject for the answers, which only this question uses. */
+	/** The subject for the answers, which only this probe uses. */
 	readonly subject: string;
 }
 
-export interface Question<T> {
+export interface Probe<T> {
 	/** The subject on which somebody may answer. */
 	readonly to: string;
 	readonly text?: string;
@@ -72,23 +71,20 @@ export interface Question<T> {
 }
 
 /**
- * Asks a question over a NATS server, and waits a moment for the answer.
+ * Sends a probe over a NATS server, and waits a moment for the answer.
  * Undefined if nobody answers in time. Never rejects.
  */
-export function ask<T>(
-	{ session, clock, subject }: Asker,
-	{ to, text = "", read }: Question<T>,
-): Promise<T | undefined> {
+export function ask<T>({ session, clock, subject }: Asker, { to, text = "", read }: Probe<T>): Promise<T | undefined> {
 	return new Promise((resolve) => {
 		const end = (answer: T | undefined): void => {
 			timer.cancel();
 			unsubscribe();
 			resolve(answer);
 		};
-		const timer = clock.schedule(ANSWER_TIME, () => end(undefined));
+		const timer = clock.schedule(PROBE_TIMEOUT_MS, () => end(undefined));
 		const unsubscribe = session.subscribe(subject, (message) => {
 			const answer = read(Buffer.from(message.data).toString("utf8"));
-			if (answer !== undefined || saysNobody(message)) end(answer);
+			if (answer !== undefined || isNoResponders(message)) end(answer);
 		});
 		session.publish(to, Buffer.from(text), subject);
 	});

@@ -1,5 +1,5 @@
 import { createServer, type Server } from "node:net";
-import { askBeat, startBeat } from "@skein/cluster";
+import { probeHeartbeat, startHeartbeat } from "@skein/cluster";
 import { type PeerAnswer, realClock } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { afterEach, describe, expect, it } from "vitest";
@@ -12,7 +12,7 @@ afterEach(() => {
 
 const beating = (instance: string): Promise<number> =>
 	new Promise((resolve) => {
-		const beat = startBeat({ host: HOST, instance }, resolve);
+		const beat = startHeartbeat({ host: HOST, instance }, resolve);
 		ends.push(() => beat.close());
 	});
 
@@ -29,7 +29,7 @@ function saying(words: string): Promise<number> {
 }
 
 const ask = (port: number, instance = "i"): Promise<PeerAnswer> =>
-	askBeat({ host: HOST, port, instance, clock: realClock });
+	probeHeartbeat({ host: HOST, port, instance, clock: realClock });
 
 describe("the beat thread of a node", () => {
 	it("says that it turns while its main loop does, to many who ask at once", async () => {
@@ -62,7 +62,7 @@ describe("whoever is asked and is no such thread", () => {
 		]) {
 			const port = await saying(words);
 			const clock = createVirtualClock();
-			const answer = askBeat({ host: HOST, port, instance: "i", clock });
+			const answer = probeHeartbeat({ host: HOST, port, instance: "i", clock });
 			clock.advance(1_000);
 			expect(await answer).toBe(undefined);
 		}

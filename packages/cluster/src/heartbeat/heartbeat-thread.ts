@@ -8,15 +8,15 @@
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { parentPort, workerData } from "node:worker_threads";
 import { realClock } from "@skein/kernel";
-import { formatBeat } from "./beat-line.js";
-import type { BeatOpening } from "./beats.js";
+import { formatHeartbeat } from "./heartbeat-line.js";
+import type { HeartbeatOptions } from "./heartbeats.js";
 
 /** The milliseconds within which a main loop answers if it is not busy. */
-const LOOP_TIME = 250;
-/** The highest number of connections at one time. Further ones are closed. */
-const MOST = 256;
+const LOOP_TIMEOUT_MS = 250;
+/** The maximum number of connections at one time. Further ones are closed. */
+const MAX_CONNECTIONS = 256;
 
-const { host, instance } = workerData as BeatOpening;
+const { host, instance } = workerData as HeartbeatOptions;
 const main = parentPort!;
 /** The connections that wait for an answer of the main loop. */
 const waiting = new Set<(loop: "busy" | "turns") => void>();
@@ -26,11 +26,11 @@ main.on("message", () => {
 });
 
 const server = createServer((socket: Socket) => {
-	const late = realClock.schedule(LOOP_TIME, () => answer("busy"));
+	const late = realClock.schedule(LOOP_TIMEOUT_MS, () => answer("busy"));
 	const answer = (loop: "busy" | "turns"): void => {
 		waiting.delete(answer);
 		late.cancel();
-		socket.write(formatBeat(instance, loop));
+		socket.write(formatHeartbeat(instance, loop));
 		socket.destroySoon();
 	};
 	socket.on("error", () => socket.destroy());
@@ -38,5 +38,5 @@ const server = createServer((socket: Socket) => {
 	waiting.add(answer);
 	if (waiting.size === 1) main.postMessage(undefined);
 });
-server.maxConnections = MOST;
+server.maxConnections = MAX_CONNECTIONS;
 server.listen({ host, port: 0 }, () => main.postMessage((server.address() as AddressInfo).port));

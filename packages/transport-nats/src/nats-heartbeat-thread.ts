@@ -1,20 +1,20 @@
 /**
  * A separate thread with its own connection to the NATS server. It tells others that its node lives, and whether the
  * main loop of the node turns. It can do so while long synchronous work blocks the main loop. Nodes that reach each
- * other without a server ask a similar thread, `packages/cluster/src/beat`.
+ * other without a server ask a similar thread, `packages/cluster/src/heartbeat`.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { realClock, realRandom } from "@skein/kernel";
 import { ServerSession } from "./server-session.js";
-import type { BeatOpening } from "./start-beat.js";
+import type { HeartbeatOptions } from "./start-heartbeat.js";
 
 /** The milliseconds within which a main loop answers if it is not busy. */
-const LOOP_TIME = 250;
-const CONNECT_TIME = 5_000;
+const LOOP_TIMEOUT_MS = 250;
+const CONNECT_TIMEOUT_MS = 5_000;
 
-const { subject, ...options } = workerData as BeatOpening;
+const { subject, ...options } = workerData as HeartbeatOptions;
 const main = parentPort!;
-/** The questions that wait for an answer of the main loop. */
+/** The probes that wait for an answer of the main loop. */
 const waiting = new Set<(loop: "busy" | "turns") => void>();
 
 main.on("message", () => {
@@ -26,7 +26,7 @@ const events = { onUp: nothing, onDown: nothing, onDenied: nothing };
 const session = new ServerSession({ ...options, ...events, clock: realClock, random: realRandom });
 session.subscribe(subject, ({ reply }) => {
 	if (reply === undefined) return;
-	const late = realClock.schedule(LOOP_TIME, () => answer("busy"));
+	const late = realClock.schedule(LOOP_TIMEOUT_MS, () => answer("busy"));
 	const answer = (loop: "busy" | "turns"): void => {
 		waiting.delete(answer);
 		late.cancel();
@@ -35,4 +35,4 @@ session.subscribe(subject, ({ reply }) => {
 	waiting.add(answer);
 	if (waiting.size === 1) main.postMessage(undefined);
 });
-await session.open(CONNECT_TIME);
+await session.open(CONNECT_TIMEOUT_MS);

@@ -1,31 +1,31 @@
-/** A node starts the thread that sends its beats here, and other nodes ask that thread whether the node lives. */
+/** A node starts the thread that sends its heartbeats here, and other nodes ask that thread whether the node lives. */
 
 import { createConnection } from "node:net";
 import { Worker } from "node:worker_threads";
 import type { Clock, PeerAnswer } from "@skein/kernel";
-import { LONGEST_BEAT, readBeat } from "./beat-line.js";
+import { MAX_HEARTBEAT_BYTES, readHeartbeat } from "./heartbeat-line.js";
 
-export interface BeatOpening {
+export interface HeartbeatOptions {
 	/** The host on which the thread listens, at a free port. */
 	readonly host: string;
 	/** The random id that the node has since it started. */
 	readonly instance: string;
 }
 
-export interface Beat {
+export interface Heartbeat {
 	close(): void;
 }
 
 /**
- * Starts the thread that tells others that this node lives, and answers its questions about the main loop.
+ * Starts the thread that tells others that this node lives, and answers its probes of the main loop.
  * The thread never keeps the process alive. If it cannot start, `onListening` is never called, and the node works
  * without it.
  * @param onListening gets the port
  */
-export function startBeat(opening: BeatOpening, onListening: (port: number) => void): Beat {
+export function startHeartbeat(heartbeat: HeartbeatOptions, onListening: (port: number) => void): Heartbeat {
 	// The thread needs neither the loaders nor the flags of the program.
-	const options = { workerData: opening, execArgv: [], env: {}, name: "skein-beat" };
-	const worker = new Worker(new URL("./beat-thread.js", import.meta.url), options);
+	const options = { workerData: heartbeat, execArgv: [], env: {}, name: "skein-beat" };
+	const worker = new Worker(new URL("./heartbeat-thread.js", import.meta.url), options);
 	worker.on("message", (port: number | undefined) => {
 		if (port === undefined) worker.postMessage(undefined);
 		else onListening(port);
@@ -36,9 +36,9 @@ export function startBeat(opening: BeatOpening, onListening: (port: number) => v
 }
 
 /** The milliseconds that an answer may take. The thread waits a quarter of that for its main loop. */
-const ANSWER_TIME = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;
 
-export interface BeatQuestion {
+export interface HeartbeatProbe {
 	readonly host: string;
 	readonly port: number;
 	readonly instance: string;
@@ -46,26 +46,26 @@ export interface BeatQuestion {
 }
 
 /**
- * Asks the beat thread of a node that is silent.
+ * Asks the heartbeat thread of a node that is silent.
  * The answer is `gone` if nobody listens on the port. It never rejects.
  */
-export function askBeat({ host, port, instance, clock }: BeatQuestion): Promise<PeerAnswer> {
+export function probeHeartbeat({ host, port, instance, clock }: HeartbeatProbe): Promise<PeerAnswer> {
 	return new Promise((resolve) => {
-		let heard = "";
+		let received = "";
 		let isRefused = false;
 		const socket = createConnection({ host, port });
-		const timer = clock.schedule(ANSWER_TIME, () => socket.destroy());
+		const timer = clock.schedule(PROBE_TIMEOUT_MS, () => socket.destroy());
 		socket.setEncoding("latin1").unref();
 		socket.on("data", (text: string) => {
-			heard += text;
-			if (heard.length > LONGEST_BEAT) socket.destroy();
+			received += text;
+			if (received.length > MAX_HEARTBEAT_BYTES) socket.destroy();
 		});
 		socket.on("error", (error: NodeJS.ErrnoException) => {
 			isRefused = error.code === "ECONNREFUSED";
 		});
 		socket.on("close", () => {
 			timer.cancel();
-			resolve(isRefused ? "gone" : readBeat(heard, instance));
+			resolve(isRefused ? "gone" : readHeartbeat(received, instance));
 		});
 	});
 }

@@ -1,31 +1,31 @@
 /**
- * The handshakes that peers of a listener want. They begin one after the other with a pause between them. So a large
- * number of strangers takes only a share of a node's time, and other work runs in between.
+ * Rate-limits the inbound handshakes of a listener. They begin one after the other, at an interval. So a large
+ * number of unknown peers takes only a share of a node's time, and other work runs in between.
  *
  * R1  each handshake begins at most once, and never after it is over. Among the waiting ones, the last to arrive begins
- *     first: its peer is the least likely to have left, and it does not wait behind strangers that stay.
+ *     first: its peer is the least likely to have left, and it does not wait behind unknown peers that stay.
  * R2  no more handshakes begin in a second than the rate allows.
- * R3  no more than the limit are under way, and the oldest is dropped for a new one. No more than the limit wait, and
+ * R3  no more than the limit are in progress, and the oldest is dropped for a new one. No more than the limit wait, and
  *     further peers are turned away.
- * R4  nobody waits longer than LONGEST_WAIT behind peers that arrived later. It is then refused, and a node soon tries
+ * R4  nobody waits longer than MAX_WAIT_MS behind peers that arrived later. It is then refused, and a node soon tries
  *     again.
  */
 import type { Clock, LinkLimits, Timer } from "@skein/kernel";
 import type { Handshake } from "./handshake.js";
 
 /** In milliseconds (R4). Within this time, half a thousand nodes that arrive together get their handshakes. */
-const LONGEST_WAIT = 1_000;
+const MAX_WAIT_MS = 1_000;
 
 interface Waiting {
 	readonly handshake: Handshake;
 	readonly since: number;
 }
 
-export class Reception {
+export class HandshakeQueue {
 	readonly #clock: Clock;
 	readonly #limit: number;
 	/** The milliseconds between two handshakes. */
-	readonly #pause: number;
+	readonly #interval: number;
 	readonly #begun = new Set<Handshake>();
 	/** The waiting handshakes in the order of their arrival. */
 	readonly #waiting: Waiting[] = [];
@@ -36,7 +36,7 @@ export class Reception {
 	constructor(clock: Clock, { maxHandshakes, handshakesPerSecond }: LinkLimits) {
 		this.#clock = clock;
 		this.#limit = maxHandshakes;
-		this.#pause = 1_000 / handshakesPerSecond;
+		this.#interval = 1_000 / handshakesPerSecond;
 	}
 
 	get isFull(): boolean {
@@ -80,7 +80,7 @@ export class Reception {
 	#beginNext(): void {
 		const next = this.#waiting.pop()?.handshake;
 		if (next === undefined) return;
-		this.#due = this.#clock.now() + this.#pause;
+		this.#due = this.#clock.now() + this.#interval;
 		this.#makeRoom();
 		this.#begun.add(next);
 		next.start();
@@ -89,13 +89,13 @@ export class Reception {
 	#dropPassedOver(): void {
 		const now = this.#clock.now();
 		for (let oldest = this.#waiting[0]; oldest !== undefined; oldest = this.#waiting[0]) {
-			if (now - oldest.since < LONGEST_WAIT) return;
-			oldest.handshake.drop(`the handshake waited ${LONGEST_WAIT} ms while others were served first`);
+			if (now - oldest.since < MAX_WAIT_MS) return;
+			oldest.handshake.drop(`the handshake waited ${MAX_WAIT_MS} ms while others were served first`);
 		}
 	}
 
 	/**
-	 * A real node finishes its handshake in milliseconds. So of many handshakes under way, the oldest is the least
+	 * A real node finishes its handshake in milliseconds. So of many handshakes in progress, the oldest is the least
 	 * likely to belong to one.
 	 */
 	#makeRoom(): void {
