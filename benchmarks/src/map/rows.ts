@@ -12,7 +12,7 @@ import type { Row } from "../harness/report.js";
 import type { RoundsOptions } from "../harness/run-rounds.js";
 import { runSubject } from "../harness/run-subject.js";
 import type { Entrant } from "../harness/subject.js";
-import { measureReads, SHORTEST_MS, unevenCosts } from "./uneven-costs.js";
+import { SHORTEST_MS, unevenCosts } from "./uneven-costs.js";
 
 export type Cells = readonly [what: string, ours: string, against: string, theirs: string, ratio: string];
 
@@ -73,19 +73,25 @@ async function bestPiscina(count: number, quick: boolean): Promise<Entrant> {
 export async function unevenItems(options: MapOptions): Promise<Cells[]> {
 	const cells: Cells[] = [];
 	for (const setting of [false, true].flatMap((reads) => [0, 2].map((nodes) => ({ reads, nodes })))) {
-		const shortest = SHORTEST_MS + (setting.reads ? (await measureReads()) / 2 : 0);
 		const where = setting.nodes === 0 ? "two threads" : "two nodes over unix";
 		for (const order of ["shuffled", "rising"] as const) {
 			const { length } = unevenCosts(order);
-			const row = await run({ name: "spawnMap", module: "map/uneven.js", options: { ...setting, order } }, [], options);
-			const times = row.ours.rounds.map((perSecond) => (length / perSecond) * 1_000);
+			const ours = { name: "spawnMap", module: "map/uneven.js", options: { ...setting, order } };
+			const bare = { name: "two bare workers with a shared counter", module: "map/bare-uneven.js", options: { order } };
+			const row = await run(ours, setting.reads ? [bare] : [], options);
+			const milliseconds = (perSecond: number): number => (length / perSecond) * 1_000;
+			const times = row.ours.rounds.map(milliseconds);
 			cells.push([
 				`${whole(length)} items of uneven cost${setting.reads ? " that first read a file" : ""}, ${order}, ${where}`,
 				`${whole(median(times).median)} ms`,
-				"the shortest possible time",
-				`${whole(shortest)} ms`,
-				bold(median(times.map((time) => time / shortest))) + noise(row),
+				setting.reads ? "the shortest possible time without the reads" : "the shortest possible time",
+				`${whole(SHORTEST_MS)} ms`,
+				bold(median(times.map((time) => time / SHORTEST_MS))) + noise(row),
 			]);
+			for (const { name, median: rate, rounds } of row.against) {
+				const ratio = median(rounds.map((perSecond, at) => times[at]! / milliseconds(perSecond)));
+				cells.push(["", "", name, `${whole(milliseconds(rate))} ms`, bold(ratio) + noise(row)]);
+			}
 		}
 	}
 	return cells;

@@ -1,5 +1,4 @@
 /** The costs of 2,000 very uneven items, in milliseconds. They are the same in every run. */
-import { readFile } from "node:fs/promises";
 
 /** How many items have each cost. */
 const KINDS = [
@@ -12,19 +11,6 @@ const RISING: readonly number[] = KINDS.flatMap(([count, cost]) => Array<number>
 
 /** The costs can be split evenly, so two threads need exactly half of their sum. */
 export const SHORTEST_MS: number = RISING.reduce((sum, cost) => sum + cost, 0) / 2;
-
-/** For how many milliseconds one file read for each item keeps the event loop busy. The best of five rounds. */
-export async function measureReads(): Promise<number> {
-	const batch = 20;
-	let best = Number.POSITIVE_INFINITY;
-	for (let round = 0; round < 5; round += 1) {
-		const before = performance.eventLoopUtilization();
-		for (let done = 0; done < RISING.length; done += batch)
-			await Promise.all(Array.from({ length: batch }, () => readFile(new URL(import.meta.url))));
-		best = Math.min(best, performance.eventLoopUtilization(before).active);
-	}
-	return best;
-}
 
 /** With `rising`, chunks have grown large on cheap items when the first expensive ones come. */
 export function unevenCosts(order: "shuffled" | "rising"): readonly number[] {
