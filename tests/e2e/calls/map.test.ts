@@ -87,6 +87,15 @@ describe("inputs", () => {
 		expect(await handle).toEqual([0, 2, 4]);
 	});
 
+	it("maps the items that a Set or a Map had at the call", async () => {
+		const ids = new Set([1, 2]);
+		const names = new Map([[1, "one"]]);
+		const handles = [runtime.spawnMap(double, ids), runtime.spawnMap(echo, names)];
+		ids.clear();
+		names.set(1, "changed").set(2, "added");
+		expect(await Promise.all(handles)).toEqual([[2, 4], [[1, "one"]]]);
+	});
+
 	it.each([
 		[false, undefined],
 		[true, undefined],

@@ -28,7 +28,8 @@ export abstract class MapSource {
 
 /** @param onItems called when an iterator has more to take, or has ended */
 export function openSource(input: object, clock: Clock, onItems: () => void): MapSource {
-	if (Array.isArray(input)) return new ArraySource(input);
+	// The program may reuse its collection while the map runs.
+	if (Array.isArray(input) || input instanceof Set || input instanceof Map) return new ArraySource([...input]);
 	const budget = new PullBudget(clock, onItems);
 	if (Symbol.asyncIterator in input) return new AsyncSource(input as AsyncIterable<unknown>, budget, onItems);
 	return new IteratorSource(input as Iterable<unknown>, budget);
@@ -68,8 +69,7 @@ class ArraySource extends MapSource {
 
 	constructor(items: readonly unknown[]) {
 		super(items.length);
-		// The program may reuse its array while the map runs.
-		this.#items = [...items];
+		this.#items = items;
 		this.isEnded = items.length === 0;
 	}
 
@@ -92,8 +92,7 @@ class IteratorSource extends MapSource {
 	readonly #budget: PullBudget;
 
 	constructor(input: Iterable<unknown>, budget: PullBudget) {
-		const { size, length } = input as { readonly size?: number; readonly length?: number };
-		super(input instanceof Set || input instanceof Map ? size : ArrayBuffer.isView(input) ? length : undefined);
+		super(ArrayBuffer.isView(input) ? (input as { readonly length?: number }).length : undefined);
 		this.#iterator = input[Symbol.iterator]();
 		this.#budget = budget;
 	}
