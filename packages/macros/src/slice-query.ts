@@ -21,6 +21,17 @@ export const MAY_READ_ARGUMENTS = /\bargv\b|parseArgs|["'](?:commander|@commande
 export const argumentsMark = (repeated = ""): string =>
 	`\n;globalThis.__skeinArguments = "skein-arguments:${repeated.replace(/["'`\\]/g, "/")}";`;
 
+/** Comes before the place in a mark if a function reads a parser there that no thread has run. */
+export const UNPARSED = "unparsed ";
+
+export function findingsOfMarks(marks: readonly string[]): { repeated: string[]; unparsed: string[] } {
+	const places = [...new Set(marks)].filter(Boolean);
+	return {
+		repeated: places.filter((one) => !one.startsWith(UNPARSED)),
+		unparsed: places.filter((one) => one.startsWith(UNPARSED)).map((one) => one.slice(UNPARSED.length)),
+	};
+}
+
 /** Has an empty string for each mark without a place. */
 export const readArgumentsMarks = (code: string): string[] =>
 	Array.from(code.matchAll(/__skeinArguments\s*=\s*["'`]skein-arguments:([^"'`]*)/g), ([, place]) => place!);

@@ -69,7 +69,7 @@ it("a warning names what threads skip although it changes something that is used
 });
 
 /** `jobs.js` has a function, and imports `lib.js`. */
-function examine(files: Readonly<Record<string, string>>) {
+function check(files: Readonly<Record<string, string>>) {
 	const folder = realpathSync(mkdtempSync(join(tmpdir(), "skein-arguments-")));
 	const all = {
 		"package.json": '{ "name": "my-app", "type": "module" }',
@@ -81,11 +81,15 @@ function examine(files: Readonly<Record<string, string>>) {
 	};
 	try {
 		for (const [name, text] of Object.entries(all)) writeFileSync(join(folder, name), text);
-		const { repeated, needsLoader } = new ArgumentCheck([join(folder, "app.js")]).inProgram([]);
-		return { repeated: repeated.map((place) => basename(place)), needsLoader };
+		return new ArgumentCheck([join(folder, "app.js")]).inProgram([]);
 	} finally {
 		rmSync(folder, { recursive: true });
 	}
+}
+
+function examine(files: Readonly<Record<string, string>>) {
+	const { repeated, needsLoader } = check(files);
+	return { repeated: repeated.map((place) => basename(place)), needsLoader };
 }
 
 const FLAGS = 'import { flags, name } from "./flags.js";\n';
@@ -161,5 +165,63 @@ if (flags.migrate) act(done); export const g = distributed(() => flags.force);`;
 
 	it("with the loader, if they can skip the action", () => {
 		expect(examine({ "lib.js": "if (process.argv[2]) act(1);" })).toEqual({ repeated: [], needsLoader: true });
+	});
+});
+
+describe("a function that uses the module of a parser", () => {
+	const PROGRAM = 'import { Command } from "commander"; export const program = new Command().option("--dry-run");';
+	/** `lib.js` has the parser, and the entry parses. */
+	function linesFor(lib: string, names: string, body: string): string[] {
+		const { unparsed } = check({
+			"app.js": 'import { program } from "./lib.js"; import "./jobs.js"; program.action(act).parse();',
+			"jobs.js": `import { distributed } from "skein"; import ${names} from "./lib.js";\nexport const f = distributed(${body});`,
+			"lib.js": `${PROGRAM}\n${lib}`,
+		});
+		return unparsed.map((place) => basename(place).replace(/:\d+$/, ""));
+	}
+
+	it.each([
+		["", "{ program }", "() => program.opts().dryRun", "jobs.js:2"],
+		["", "{ program }", "() => program.args[0]", "jobs.js:2"],
+		["", "{ program }", "(text) => program.opts().dryRun || new Reader(text).parse()", "jobs.js:2"],
+		["", "* as cli", "() => schema.parse(cli.program.optsWithGlobals())", "jobs.js:2"],
+		["export default program;", "cli", '() => cli.getOptionValue("dryRun")', "jobs.js:2"],
+		["export const options = program.opts();", "{ options }", "() => options.dryRun", "lib.js:2"],
+		["export const isDry = () => program.opts().dryRun;", "{ isDry }", "() => isDry()", "lib.js:2"],
+		["export function run() { program.parse(); }", "{ program }", "() => program.opts()", "jobs.js:2"],
+		["if (isMainThread) program.parse();", "{ program }", "() => program.opts()", "jobs.js:2"],
+		["program.action(act); program.parse();", "{ program }", "() => program.opts()", "jobs.js:2"],
+		[
+			'export const config = {}; program.hook("preAction", () => Object.assign(config, program.opts()));',
+			"{ config }",
+			"() => config.dryRun",
+			"lib.js:2",
+		],
+	])("is named if no thread parses: %s %s %s", (lib, names, body, line) => {
+		expect(linesFor(lib, names, body)).toEqual([line]);
+	});
+
+	it.each([
+		["", "{ program }", "(options) => [program.name(), options.args]"],
+		['export const sub = program.command("a");', "{ program }", "(sub) => [program.name(), sub.args]"],
+		["export const all = new Command().parse().opts();", "{ all }", "() => all.dryRun"],
+		["export function load() { const p = new Command(); p.parse(); return p.opts(); }", "{ load }", "() => load()"],
+		["program.parse();", "{ program }", "() => program.opts()"],
+		["function setUp() { program.parse(process.argv); } setUp();", "{ program }", "() => program.opts()"],
+		["const load = () => program.parse(); export const all = load().opts();", "{ all }", "() => all.dryRun"],
+		["", "{ program }", '(words) => program.parse(words, { from: "user" }).opts()'],
+		["export const log = open(); program.action(() => log.info(program.opts()));", "{ log }", "() => log.info(1)"],
+		['export const sub = program.command("a").action(() => act(program.opts()));', "{ sub }", "() => sub.name()"],
+		["const isDry = () => program.opts().dryRun; const n = 1; export { isDry, n };", "{ n }", "() => n"],
+	])("is not named otherwise: %s %s %s", (lib, names, body) => {
+		expect(linesFor(lib, names, body)).toEqual([]);
+	});
+
+	it("is named only if it reads the parser, also as a closure in the entry", () => {
+		const lib = `${PROGRAM}\nexport const isDry = () => program.opts().dryRun; export const one = () => 1;`;
+		const app = (name: string): string =>
+			`import { spawnFn } from "skein"; import { isDry, one } from "./lib.js"; await spawnFn(() => ${name}());`;
+		expect(check({ "app.js": app("one"), "lib.js": lib }).unparsed).toEqual([]);
+		expect(check({ "app.js": app("isDry"), "lib.js": lib }).unparsed).toEqual([expect.stringMatching(/lib\.js:2:/)]);
 	});
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it, vi } from "vitest";
 import { CLI } from "../../support/start-node.js";
-import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
+import { COMPILER_OPTIONS, type UserProject, userProject } from "../../support/user-project.js";
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -65,6 +65,16 @@ it("a module without functions acts once in a built program, whose functions hav
 	expect(await project.node("dist/app.js", ...ARGS)).toMatchObject({ stdout: "migrated\ntrue\n", stderr: "" });
 });
 
+const BUILD = `import { build } from "esbuild";
+import { skein } from "skein/esbuild";
+const options = { bundle: true, minify: true, platform: "node", format: "esm", external: ["commander"] };
+await build({ ...options, entryPoints: ["app.js"], outdir: "out", plugins: [skein()] });`;
+
+function install({ folder }: UserProject, name: string): void {
+	const installed = fileURLToPath(new URL(`../../../node_modules/${name}`, import.meta.url));
+	symlinkSync(installed, join(folder, "node_modules", name));
+}
+
 it.each([
 	["skip it", MIGRATE, { stdout: "migrated\ntrue\n", stderr: "" }],
 	[
@@ -76,13 +86,30 @@ it.each([
 	using project = userProject({
 		...FILES,
 		"migrate.js": migrate,
-		"build.js": `import { build } from "esbuild";
-import { skein } from "skein/esbuild";
-const options = { bundle: true, minify: true, platform: "node", format: "esm" };
-await build({ ...options, entryPoints: ["app.js"], outdir: "out", plugins: [skein()] });`,
+		"build.js": BUILD,
 	});
-	const esbuild = fileURLToPath(new URL("../../../node_modules/esbuild", import.meta.url));
-	symlinkSync(esbuild, join(project.folder, "node_modules/esbuild"));
+	install(project, "esbuild");
 	expect(await project.node("build.js")).toMatchObject({ code: 0, stderr: "" });
 	expect(await project.node("out/app.js", ...ARGS)).toMatchObject(expected);
+});
+
+it("a function that reads the options of a program with subcommands is named, and gets them after following the warning", async () => {
+	const jobs = `import { distributed } from "skein"; import { program } from "./cli.js";
+export const tidy = distributed((options) => program.opts().dryRun);`;
+	using project = userProject({
+		"app.js": `import { spawnFn } from "skein"; import { program } from "./cli.js"; import { tidy } from "./jobs.js";
+program.command("migrate").action(async () => console.log(await spawnFn(tidy, program.opts())));
+await program.parseAsync();`,
+		"cli.js": 'import { Command } from "commander"; export const program = new Command().option("--dry-run");',
+		"jobs.js": jobs,
+		"build.js": BUILD,
+	});
+	for (const name of ["commander", "esbuild"]) install(project, name);
+	expect(await project.node("build.js")).toMatchObject({ code: 0 });
+	for (const command of [["app.js"], ["out/app.js"], [CLI, "run", "app.js", "--nodes", "1", "--"]]) {
+		const { stderr } = await project.node(...command, ...ARGS);
+		expect(stderr).toMatch(/: jobs\.js:2:46 reads a parser's results.*spawnFn\(fn, options\)/);
+	}
+	writeFileSync(join(project.folder, "jobs.js"), jobs.replace("program.opts()", "options"));
+	expect(await project.node("app.js", ...ARGS)).toMatchObject({ stdout: "true\n", stderr: "" });
 });

@@ -14,21 +14,28 @@ import { findHandlers, findParsing } from "../slice/command-line.js";
 import { findProgramWork } from "../slice/guard-program.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
 import { importSource, type SliceUnit } from "../slice/slice-unit.js";
-import { MAY_READ_ARGUMENTS, readArgumentsMarks } from "../slice-query.js";
+import { findingsOfMarks, MAY_READ_ARGUMENTS, readArgumentsMarks } from "../slice-query.js";
 import { positionAt } from "../source/position.js";
 import type { SyntaxNode } from "../source/syntax-node.js";
 import { importsOf, knownFunctions } from "./known-functions.js";
 import { createImportResolver } from "./resolve-import.js";
+import { findUnparsedReads, MAY_HAVE_PARSER } from "./unparsed-reads.js";
 import { CodeReader, pathOf, type ReadModule, reexportSource } from "./used-code.js";
 
 export interface ArgumentFindings {
 	/** The actions that threads cannot skip, as `file:line:column`. */
 	readonly repeated: readonly string[];
+	/** The places at which functions read a parser that no thread has run. */
+	readonly unparsed: readonly string[];
 	/** True if there are actions that threads skip only with the loader. */
 	readonly needsLoader: boolean;
 }
 
-interface Examined extends ArgumentFindings {
+const NOTHING: ArgumentFindings = { repeated: [], unparsed: [], needsLoader: false };
+
+interface Examined extends Omit<ArgumentFindings, "unparsed"> {
+	/** The units that threads run. */
+	readonly run: readonly SliceUnit[];
 	readonly exported: ArgumentNames;
 	readonly parsing: { readonly addsHandlers: boolean; readonly parses: readonly string[] };
 }
@@ -49,17 +56,17 @@ export class ArgumentCheck {
 
 	/** @param modules paths or URLs that threads load, besides the modules with functions that the entries import */
 	inProgram(modules: readonly string[]): ArgumentFindings {
-		if (!this.#mayRead([...this.#entries, ...modules.map(pathOf)])) return { repeated: [], needsLoader: false };
+		if (!this.#mayRead([...this.#entries, ...modules.map(pathOf)])) return NOTHING;
 		return this.inModules([...modules, ...this.#modulesWithFunctions()]);
 	}
 
 	/** Examines these modules, and all that threads load with them. */
 	inModules(modules: readonly string[]): ArgumentFindings {
 		const roots = modules.map(pathOf);
-		if (!this.#mayRead(roots)) return { repeated: [], needsLoader: false };
+		if (!this.#mayRead(roots)) return NOTHING;
 		const files = this.#reach(roots, (file) => this.#importsInThread(file));
 		const marks = files.flatMap((file) => readArgumentsMarks(this.#file(file).code));
-		if (marks.length > 0) return { repeated: [...new Set(marks)].filter(Boolean), needsLoader: false };
+		if (marks.length > 0) return { ...findingsOfMarks(marks), needsLoader: false };
 		const examined = files.flatMap((file) => this.#examine(file) ?? []);
 		const isOpaque = (file: string): boolean =>
 			MAY_READ_ARGUMENTS.test(this.#file(file).code) &&
@@ -71,8 +78,19 @@ export class ArgumentCheck {
 		const opaque = files.filter(isOpaque).map((file) => `${relative("", file)} (a bundle that cannot be examined)`);
 		return {
 			repeated: [...examined.flatMap(({ repeated }) => repeated), ...parsing, ...opaque],
+			unparsed: files.some((file) => MAY_HAVE_PARSER.test(this.#file(file).code))
+				? [...new Set([...new Set(roots)].flatMap((root) => this.#unparsedIn(root)))]
+				: [],
 			needsLoader: examined.some(({ needsLoader }) => needsLoader),
 		};
+	}
+
+	/** Each module is examined alone, because a thread may load no other. */
+	#unparsedIn(root: string): string[] {
+		const files = this.#reach([root], (file) => this.#importsInThread(file));
+		const run = files.flatMap((file) => this.#examine(file)?.run ?? []);
+		const reads = findUnparsedReads(this.#reader.usedBy(root, undefined, false), run);
+		return reads.map(({ code: { module }, node }) => placeIn(module.file, module.code, node));
 	}
 
 	#mayRead(roots: readonly string[]): boolean {
@@ -154,13 +172,11 @@ export class ArgumentCheck {
 		const others = run.filter((unit) => !isRoot(unit));
 		const actions = findArgumentActions({ units, run: others, code, imported });
 		const { handlers, modules, unknown } = findHandlers(units, run, isRoot);
-		const placeOf = ({ start }: SyntaxNode): string => {
-			const { line, column } = positionAt(code, start);
-			return `${relative("", file)}:${line}:${column}`;
-		};
+		const placeOf = (node: SyntaxNode): string => placeIn(file, code, node);
 		const { addsHandlers, parses, runsHandlers } = findParsing(units, others);
 		const isSkipping = actions.skipped.length + handlers.length + modules.length > 0;
 		this.#examined.set(file, {
+			run,
 			repeated: [...actions.repeated, ...unknown, ...runsHandlers].map(placeOf),
 			needsLoader: isSkipping || (skips && MAY_READ_ARGUMENTS.test(code)),
 			exported: {
@@ -189,6 +205,11 @@ export class ArgumentCheck {
 		}
 		return names;
 	}
+}
+
+function placeIn(file: string, code: string, { start }: SyntaxNode): string {
+	const { line, column } = positionAt(code, start);
+	return `${relative("", file)}:${line}:${column}`;
 }
 
 /** Stands for the exports whose names are not followed. */

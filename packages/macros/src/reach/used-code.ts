@@ -42,8 +42,11 @@ export class CodeReader {
 		this.#entries = entries;
 	}
 
-	/** @param id one function of the file. Default: all of them */
-	usedBy(file: string, id?: string): UsedCode[] {
+	/**
+	 * @param id one function of the file. Default: all of them
+	 * @param hasStatements whether the statements that prepare a used variable count, too
+	 */
+	usedBy(file: string, id?: string, hasStatements = true): UsedCode[] {
 		const read = this.read(file);
 		if (read === undefined) return [];
 		const { functions, found, registering } = read.scanned;
@@ -55,7 +58,9 @@ export class CodeReader {
 		const used = new Map<string, UsedCode>();
 		this.#follow(file, neededUnits(read.units, { isRoot, needs: closureNeeds(closures) }), {
 			used,
+			hasStatements,
 			closures: closures.map(({ node }) => node),
+			needs: closureNeeds(closures),
 		});
 		return [...used.values()];
 	}
@@ -80,30 +85,33 @@ export class CodeReader {
 		}
 	}
 
-	#follow(file: string, needed: ReadonlySet<SliceUnit>, { used, closures }: Walk): void {
+	#follow(file: string, needed: ReadonlySet<SliceUnit>, { used, hasStatements, closures, needs }: Walk): void {
 		const { scanned, units } = this.read(file)!;
-		const kept = this.#entries.has(file) ? needed : withPreparing(units, needed, scanned);
+		const kept = this.#entries.has(file) || !hasStatements ? needed : withPreparing(units, needed, scanned);
 		const before = new Set(used.get(file)?.nodes);
 		const added = [...kept].filter(({ node }) => !before.has(node));
 		const nodes = [...before, ...closures, ...added.map(({ node }) => node)];
 		used.set(file, { module: scanned.module, units, nodes });
 		if (added.length === 0) return;
-		const names = new Set([...kept].flatMap(({ needs }) => [...needs]));
+		const names = new Set([...needs, ...[...kept].flatMap((unit) => [...unit.needs])]);
 		for (const unit of kept) {
 			const source = importSource(unit) ?? reexportSource(unit);
 			const kind = unit.node.type === "VariableDeclarator" ? "require" : "import";
 			const imported = source === undefined ? undefined : this.#resolve(source, file, kind);
 			const read = imported === undefined ? undefined : this.read(imported);
 			if (read === undefined) continue;
-			const asked = closures.length > 0 ? undefined : importedNames(unit, names);
-			this.#follow(imported!, exportedUnits(read.units, asked), { used, closures: [] });
+			const asked = exportedUnits(read.units, importedNames(unit, names));
+			this.#follow(imported!, asked, { used, hasStatements, closures: [], needs: new Set() });
 		}
 	}
 }
 
 interface Walk {
 	readonly used: Map<string, UsedCode>;
+	readonly hasStatements: boolean;
 	readonly closures: readonly SyntaxNode[];
+	/** The names that the closures need. */
+	readonly needs: ReadonlySet<string>;
 }
 
 /** Adds the statements that use a needed variable, as `program.parse()` does. Those that use a distributed function are the program's work. */
@@ -133,11 +141,13 @@ function importedNames({ node }: SliceUnit, used: ReadonlySet<string>): string[]
 
 /** What these exports need. If one of them is not simply an exported declaration, all exports count. */
 function exportedUnits(units: readonly SliceUnit[], names: readonly string[] | undefined): Set<SliceUnit> {
-	const isDeclared = (name: string): boolean => units.some((unit) => unit.isExported && unit.names.has(name));
+	const listed = listedExports(units);
+	const isDeclared = (name: string): boolean =>
+		listed.has(name) || units.some((unit) => unit.isExported && unit.names.has(name));
 	if (names?.every(isDeclared)) return neededUnits(units, { isRoot: () => false, needs: new Set(names) });
 	return neededUnits(units, {
 		isRoot: (unit) => unit.isExported || reexportSource(unit) !== undefined,
-		needs: listedExports(units),
+		needs: listed,
 	});
 }
 

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import type * as Names from "@skein/macros/names";
-import { readArgumentsMarks } from "@skein/macros/slice-query";
+import { findingsOfMarks, readArgumentsMarks } from "@skein/macros/slice-query";
 import { classModules, realmFunctions } from "@skein/registry";
 import { filesForThreads } from "../config/extensions.js";
 
@@ -16,6 +16,7 @@ const ADVICE = "Move the action to a statement of the entry, or put it inside `i
 export class ThreadArguments {
 	readonly #program: ReadonlySet<string>;
 	readonly #examined = new Set<string>();
+	readonly #unparsed = new Set<string>();
 	#hasArguments = false;
 	#check: Names.ArgumentCheck | undefined;
 
@@ -31,7 +32,8 @@ export class ThreadArguments {
 		for (const module of [...modules, ...classModules, ...filesForThreads()]) this.#examined.add(module);
 		let why: string;
 		try {
-			const { repeated, needsLoader } = this.#examine([...this.#examined], "inProgram");
+			const { repeated, unparsed, needsLoader } = this.#examine([...this.#examined], "inProgram");
+			this.#warnOfUnparsed(unparsed);
 			this.#hasArguments = repeated.length === 0;
 			if (this.#hasArguments) return { args, needsLoader };
 			why = `${repeated.slice(0, 3).join(", ")} may act on them at the top level, and each thread would repeat that. ${ADVICE}`;
@@ -47,7 +49,9 @@ export class ThreadArguments {
 		if (!this.#hasArguments || !isOwn(module) || this.#examined.has(module)) return;
 		this.#examined.add(module);
 		try {
-			const [place] = this.#examine([module], "inModules").repeated;
+			const { repeated, unparsed } = this.#examine([module], "inModules");
+			this.#warnOfUnparsed(unparsed);
+			const [place] = repeated;
 			if (place !== undefined)
 				warn(`${place} may act on the program's arguments, and each thread repeats that. ${ADVICE}`);
 		} catch (error) {
@@ -55,11 +59,21 @@ export class ThreadArguments {
 		}
 	}
 
+	#warnOfUnparsed(places: readonly string[]): void {
+		const fresh = places.filter((place) => !this.#unparsed.has(place));
+		if (fresh.length === 0) return;
+		for (const place of fresh) this.#unparsed.add(place);
+		const why = "only the main thread parses the command line, so functions see no flags there";
+		const advice =
+			"Read the options in the handler of the command, and pass them to the function: spawnFn(fn, options)";
+		warn(`${fresh.join(", ")} reads a parser's results, but ${why}. ${advice}`);
+	}
+
 	#examine(modules: readonly string[], how: "inProgram" | "inModules"): Names.ArgumentFindings {
 		// A bundle was examined when it was built, and may run without the parser.
 		const marks = modules.filter(isOwn).map(findMarks);
 		if (marks.length > 0 && marks.every(({ length }) => length > 0))
-			return { repeated: [...new Set(marks.flat())].filter(Boolean), needsLoader: false };
+			return { ...findingsOfMarks(marks.flat()), needsLoader: false };
 		const { ArgumentCheck } = require("@skein/macros/names") as typeof Names;
 		this.#check ??= new ArgumentCheck([...this.#program]);
 		return this.#check[how](modules);
