@@ -144,7 +144,9 @@ export const ask = distributed(async () => {
 	lines.close();
 	return atTop && line;
 });
+if (process.env.READ) process.exitCode = 0;
 console.log(await spawnFn(process.env.ASK ? ask : lint));
+if (process.env.READ) process.exit(process.exitCode ?? 0);
 if (process.env.OWN) process.exitCode = 0;
 if (process.env.EXIT) process.exit();
 `;
@@ -166,8 +168,12 @@ if (process.env.EXIT) process.exit();
 		});
 	});
 
-	it("does not overrule the code that the program sets", async () => {
-		expect(await run('echo hi | "$NODE" app.js', { OWN: "1" })).toMatchObject({ code: 0, stdout: "3\n" });
+	it.each([
+		["on a thread", '"$NODE" app.js'],
+		["on a node of `skein run`", '"$NODE" "$CLI" run app.js --nodes 1'],
+	])("overrules an earlier code of the program, which can read it and set a later one, %s", async (_, command) => {
+		expect(await run(`echo hi | ${command}`, { READ: "1" })).toMatchObject({ code: 3, stdout: "3\n" });
+		expect(await run(`echo hi | ${command}`, { OWN: "1" })).toMatchObject({ code: 0, stdout: "3\n" });
 	});
 
 	it("lets the program end when it stops reading an input that stays open", async () => {

@@ -59,6 +59,8 @@ export interface PoolOptions extends SupervisorOptions {
 	readonly adaptsLimits?: boolean;
 	/** The setting `pool.replaceBlocked`. */
 	readonly replaceBlocked?: boolean | undefined;
+	/** Called after each batch of replies from a thread, before the promises that these have settled continue. */
+	readonly afterReplies?: () => void;
 }
 
 export interface PoolOfThreads extends Pool {
@@ -260,6 +262,7 @@ class ThreadPool implements PoolOfThreads {
 	}
 
 	#onTurn(lane: Lane): void {
+		this.#options.afterReplies?.();
 		const { leaving } = this.#lanes;
 		if (leaving.lanes.size > 0) leaving.check(lane);
 		if (lane.ring.left > 0) this.#overdue.watch();

@@ -69,18 +69,32 @@ export function publishSurroundings(startsRuntime: boolean): void {
 	if (JSON.stringify(record) !== published) published = append(file, record);
 }
 
-export const readSurroundings = (file: number): Surroundings => readLast(file, "args") as Surroundings;
+export const readSurroundings = (file: number): Surroundings => findLast(readLines(file, 0), "args") as Surroundings;
 
-/** The last one that a task on a node has set. */
-export const readExitCode = (file: number): number | undefined =>
-	(readLast(file, "exitCode") as { exitCode: number } | undefined)?.exitCode;
+/** The function returns the last code that a task on a node has set since its previous call. Usually that costs one empty read. */
+export function followExitCodes(file: number): () => number | undefined {
+	const probe = new Uint8Array(1);
+	let position = 0;
+	return () => {
+		if (readSync(file, probe, 0, 1, position) === 0) return undefined;
+		const lines = readLines(file, position);
+		position += lines.length;
+		return (findLast(lines, "exitCode") as { exitCode: number } | undefined)?.exitCode;
+	};
+}
 
-function readLast(file: number, firstKey: string): unknown {
-	const bytes = Buffer.alloc(fstatSync(file).size);
-	const text = bytes.toString("utf8", 0, readSync(file, bytes, 0, bytes.length, 0));
+function readLines(file: number, position: number): Buffer {
+	const bytes = Buffer.alloc(fstatSync(file).size - position);
+	const read = bytes.subarray(0, readSync(file, bytes, 0, bytes.length, position));
 	// What follows the last line break is still being written.
-	const lines = text.split("\n").slice(0, -1);
-	const line = lines.findLast((one) => one.startsWith(`{"${firstKey}":`));
+	return read.subarray(0, read.lastIndexOf("\n") + 1);
+}
+
+function findLast(lines: Buffer, firstKey: string): unknown {
+	const line = lines
+		.toString()
+		.split("\n")
+		.findLast((one) => one.startsWith(`{"${firstKey}":`));
 	return line === undefined ? undefined : JSON.parse(line);
 }
 

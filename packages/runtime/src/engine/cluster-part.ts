@@ -75,7 +75,16 @@ export function createClusterPart(
 		askPeer: (peer) => beats.ask(peer),
 		inBackground: true,
 	};
-	const links = new NodeLinks({ config, here, caller, functions, membership: () => membership, onControl, clock });
+	const links = new NodeLinks({
+		config,
+		here,
+		caller,
+		functions,
+		membership: () => membership,
+		onControl,
+		clock,
+		afterFrames: environment.afterFrames,
+	});
 	const networks = findNetworks(config);
 	const warnings = new ClusterWarnings(() => membership.table(), clock);
 	const onEvent = (event: ClusterEvent): void => options.onEvent?.(event);

@@ -29,6 +29,8 @@ export interface Environment {
 	readonly enter?: <T>(start: () => T) => T;
 	/** Called for each call that is about to go to another node. */
 	readonly onRemoteCall?: ((entry: RegisteredFunction, peer: Hello) => void) | undefined;
+	/** Called after each batch of frames from another node, before the promises that these have settled continue. */
+	readonly afterFrames?: (() => void) | undefined;
 	/** Makes the threads of the node, which start with the first call. */
 	createPool(owner: TaskCalls): Pool;
 	/**

@@ -80,9 +80,13 @@ export class LinkRouter implements ReplySink {
 		this.#held = new HeldCalls(options.window);
 	}
 
-	attach(): void {
+	/** @param afterFrames see `Environment` */
+	attach(afterFrames?: () => void): void {
 		this.#link.attach({
-			onFrames: (bytes, start, end) => this.#frames(bytes, start, end),
+			onFrames: (bytes, start, end) => {
+				eachFrame(bytes, start, end, this.#receive);
+				afterFrames?.();
+			},
 			onControl: (message) => this.#control(message),
 			onAllSent: () => this.#allSent(),
 			onBusy: (busy) => this.#options.onBusy(this.#peer, busy),
@@ -163,10 +167,6 @@ export class LinkRouter implements ReplySink {
 		}
 		this.#options.dispatcher.streams.allSent(this.#link);
 		this.#options.dispatcher.links.allSent(this.#link);
-	}
-
-	#frames(bytes: Uint8Array, start: number, end: number): void {
-		eachFrame(bytes, start, end, this.#receive);
 	}
 
 	readonly #receive = (frame: Frame): void => {

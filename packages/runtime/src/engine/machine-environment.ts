@@ -20,7 +20,7 @@ import { nameOffered, programFiles, sliced } from "../find-names.js";
 import { providedServices } from "../service/provided-services.js";
 import { CallHosts } from "./call-hosts.js";
 import type { Environment, TaskCalls } from "./environment.js";
-import { exitCodeTarget } from "./task-exit-code.js";
+import { taskExitCodes } from "./task-exit-code.js";
 import { ThreadArguments } from "./thread-arguments.js";
 import { threadOptions } from "./thread-options.js";
 import { warnOfArguments } from "./warn-of-arguments.js";
@@ -89,11 +89,12 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		...transportKinds.all.map((kind) => createAddedTransport(kind, { trust, observer })),
 	]);
 	const threadArguments = new ThreadArguments(program);
+	const { afterFrames, ...exitCodes } = taskExitCodes(config);
 	const threads = {
 		...threadOptions(config, program, threadArguments),
 		...time,
 		callClock,
-		exitCode: exitCodeTarget(config),
+		...exitCodes,
 	};
 	const isUnknown = threads.openHere === undefined && threads.opening.extensions?.length === 0;
 	if (isUnknown && config.pool.threads > 0 && (config.context ?? []).length > 0) {
@@ -117,6 +118,7 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		transports,
 		traffic,
 		onRemoteCall: warnOfArguments(config, program),
+		afterFrames,
 		renewTrust: async ({ secret, tls }) => trust?.renew({ secret, tls }),
 		certificateEnds: () => trust?.ends?.(),
 		createPool(owner) {

@@ -16,6 +16,7 @@ export interface NodeLinksOptions {
 	readonly functions: FunctionTable;
 	readonly membership: () => Membership;
 	readonly onControl: RouterOptions["onControl"];
+	readonly afterFrames?: (() => void) | undefined;
 	readonly clock: Clock;
 }
 
@@ -107,7 +108,7 @@ export class NodeLinks {
 			onBusy,
 		});
 		this.#routers.set(link, router);
-		router.attach();
+		router.attach(this.#options.afterFrames);
 		dispatcher.doubts.met(peer);
 	}
 

@@ -1,23 +1,41 @@
-/** Lets a program end with the `process.exitCode` that one of its tasks has set. */
+/** Makes the `process.exitCode` that a task sets the program's, before the program sees the outcome of that task. */
 import type { ResolvedConfig } from "../config/resolved-config.js";
-import { findSurroundings, readExitCode } from "../config/run-surroundings.js";
+import { findSurroundings, followExitCodes } from "../config/run-surroundings.js";
 
-let word: Int32Array<SharedArrayBuffer> | undefined;
+/** What the word holds while no thread has a new code. */
+const NONE = -(2 ** 31);
 
-/** Where the threads of a runtime report the code. Undefined if they may run the calls of other programs. */
-export function exitCodeTarget({ program, listen, discovery }: ResolvedConfig): SharedArrayBuffer | number | undefined {
-	if (program !== undefined) return findSurroundings("readSurroundings");
-	const ofNodes = findSurroundings("writeSurroundings");
+export interface TaskExitCodes {
+	/** Where the threads of a runtime report the code. Absent if they may run the calls of other programs. */
+	readonly exitCode?: SharedArrayBuffer | number | undefined;
+	/** To be called after a batch of replies from a thread. */
+	readonly afterReplies?: () => void;
+	/** To be called after a batch of frames from another node. */
+	readonly afterFrames?: (() => void) | undefined;
+}
+
+let ofProgram: TaskExitCodes | undefined;
+
+export function taskExitCodes({ program, listen, discovery }: ResolvedConfig): TaskExitCodes {
+	if (program !== undefined) return { exitCode: findSurroundings("readSurroundings") };
+	const file = findSurroundings("writeSurroundings");
 	const addresses = [listen ?? [], discovery.static, discovery.dns ?? [], discovery.lan ?? []].flat();
-	if (ofNodes === undefined && !addresses.every((address) => address.startsWith("memory:"))) return undefined;
-	if (word === undefined) {
-		const ofThreads = new Int32Array(new SharedArrayBuffer(4));
-		word = ofThreads;
-		// It comes first, so that other listeners find the code. One that the program has set itself stays.
-		process.prependListener("exit", () => {
-			const code = Atomics.load(ofThreads, 0) || (ofNodes !== undefined && readExitCode(ofNodes));
-			if (code) process.exitCode ??= code;
-		});
-	}
-	return word.buffer;
+	if (file === undefined && !addresses.every((address) => address.startsWith("memory:"))) return {};
+	ofProgram ??= watchCodes(file === undefined ? undefined : followExitCodes(file));
+	return ofProgram;
+}
+
+function watchCodes(ofNodes: (() => number | undefined) | undefined): TaskExitCodes {
+	const word = new Int32Array(new SharedArrayBuffer(4)).fill(NONE);
+	const ofThreads = (): number | undefined => (word[0] === NONE ? undefined : Atomics.exchange(word, 0, NONE));
+	const adopt = (take: () => number | undefined) => (): void => {
+		const code = take();
+		if (code !== undefined) process.exitCode = code;
+	};
+	// The program may end before it has read a reply. This comes first, so that other listeners find the code.
+	process.prependListener("exit", () => {
+		const code = ofThreads() || ofNodes?.();
+		if (code) process.exitCode ??= code;
+	});
+	return { exitCode: word.buffer, afterReplies: adopt(ofThreads), afterFrames: ofNodes && adopt(ofNodes) };
 }
