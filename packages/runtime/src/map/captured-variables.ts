@@ -1,5 +1,14 @@
 /** Encodes the variables that the closure of a map has captured, once, when the map starts. */
-import { ByteWriter, encodeValue, findValueKind, kindsWritten, objectsIn, ValueNotReady } from "@skein/codec";
+import {
+	ByteWriter,
+	copyWith,
+	decodeValue,
+	encodeValue,
+	findValueKind,
+	kindsWritten,
+	objectsIn,
+	ValueNotReady,
+} from "@skein/codec";
 import { CAPTURE_KEY_BYTES, NO_BYTES } from "@skein/kernel";
 
 /** Up to this size the encoded values travel with each chunk, which saves each thread a round trip. */
@@ -28,9 +37,9 @@ export function encodeCaptured(captured: readonly unknown[]): CapturedVariables 
 	if (whole !== undefined) return whole;
 	const gaps = [...captured.keys()].filter((at) => hasReference(captured[at]));
 	const others = captured.map((value, at) => (gaps.includes(at) ? undefined : value));
-	if (others.every(isSmall)) return asArguments(captured);
+	if (others.every(isSmall)) return asArguments(copyAroundReferences(captured));
 	const part = tryEncode(others, gaps);
-	if (part !== undefined) return { ...part, args: gaps.map((at) => captured[at]) };
+	if (part !== undefined) return { ...part, args: copyAroundReferences(gaps.map((at) => captured[at])) };
 	for (const [at, value] of others.entries()) {
 		try {
 			encodeValue(new ByteWriter(), value, `captured variable ${at + 1}`);
@@ -38,7 +47,31 @@ export function encodeCaptured(captured: readonly unknown[]): CapturedVariables 
 			if (ValueNotReady.in(error) === undefined) throw error;
 		}
 	}
-	return asArguments(captured);
+	return asArguments(copyAroundReferences(captured));
+}
+
+/** All variables as they were when the map started, for a call that has them as its arguments. */
+export function decodeCaptured({ args, encoded }: CapturedVariables): readonly unknown[] {
+	if (encoded.length === 0) return args;
+	const [values, gaps] = decodeValue(encoded, 0, encoded.length) as [unknown[], number[]];
+	for (const [at, position] of gaps.entries()) values[position] = args[at];
+	return values;
+}
+
+/** Copies variables that are encoded again for each chunk, so that later changes by the program have no effect. */
+function copyAroundReferences(values: readonly unknown[]): readonly unknown[] {
+	const copies = new Map<object, unknown>();
+	return copyWith(values, (leaf) => {
+		if (typeof leaf !== "object" || leaf === null || hasReference(leaf)) return leaf;
+		if (!copies.has(leaf)) copies.set(leaf, copyLeaf(leaf));
+		return copies.get(leaf);
+	}) as unknown[];
+}
+
+/** Returns the value itself if it hides a reference, or cannot be sent. The first call then reports why. */
+function copyLeaf(leaf: object): unknown {
+	const encoded = tryEncode([leaf], []);
+	return encoded === undefined ? leaf : decodeCaptured(encoded)[0];
 }
 
 /** Undefined if the values cannot be encoded now, or have references. */

@@ -10,7 +10,7 @@ import { createHandle, type JoinHandle } from "../call/task-handle.js";
 import type { Caller } from "../caller.js";
 import { copyArguments } from "../kept/call-arguments.js";
 import { findArgumentStreams } from "../stream/streamed-call.js";
-import { asArguments, type CapturedVariables, encodeCaptured } from "./captured-variables.js";
+import { asArguments, type CapturedVariables, decodeCaptured, encodeCaptured } from "./captured-variables.js";
 import { ChunkCall } from "./chunk-call.js";
 import type { MapPacer } from "./map-pacer.js";
 
@@ -51,6 +51,7 @@ export class ChunkSender {
 	readonly #pacer: MapPacer;
 	readonly #omitsItem: boolean;
 	readonly #overrides = new Map<number, PlanOverrides>();
+	#decoded: readonly unknown[] | undefined;
 	#entry: RegisteredFunction;
 	#packer: ValuePacker | undefined;
 	#isSupported = true;
@@ -89,8 +90,6 @@ export class ChunkSender {
 	/** From now on it makes only calls that every release understands. */
 	sendSingly(): void {
 		this.#isSupported = false;
-		this.#captured = asArguments(this.#host.captured);
-		this.#entry = this.#measuredEntry();
 	}
 
 	/** Returns how many of the first items can share a call, at least 1. `send` must follow. */
@@ -109,6 +108,10 @@ export class ChunkSender {
 	/** @throws what `spawnFn` throws for the first item, before anything is sent */
 	send(first: unknown, attempts: number, onMessage: (message: ChunkMessage) => void): SentChunk {
 		const { caller, site } = this.#host;
+		if (!this.#isSupported && this.#captured.part.length > 0) {
+			this.#captured = asArguments(this.#allVariables());
+			this.#entry = this.#measuredEntry();
+		}
 		const items = this.#packer?.bytes() ?? NO_BYTES;
 		const overrides = this.#overridesFor(items.length > 0 ? undefined : attempts);
 		const { budget } = this.#pacer;
@@ -125,7 +128,7 @@ export class ChunkSender {
 		} catch (error) {
 			if (ValueNotReady.in(error) !== undefined) caller.begin!(call as never, copyArguments(args));
 			else if (findArgumentStreams(item) !== undefined) {
-				return { handle: this.#host.spawn(overrides, [...this.#host.captured, first]), call: undefined };
+				return { handle: this.#host.spawn(overrides, [...this.#allVariables(), first]), call: undefined };
 			} else {
 				unmark(item);
 				throw joinStacks(error, site, this.#entry.id);
@@ -137,6 +140,11 @@ export class ChunkSender {
 
 	get #plan(): CallPlan {
 		return this.#host.planWith(this.#host.overrides);
+	}
+
+	#allVariables(): readonly unknown[] {
+		this.#decoded ??= decodeCaptured(this.#captured);
+		return this.#decoded;
 	}
 
 	#isTimeToAsk(): boolean {
