@@ -33,6 +33,7 @@ import { WorkEstimate } from "../work-estimate.js";
 import { invoke, invokeBeside, type StreamEnd } from "./invoke.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
+import { isThenable } from "./run-chunk.js";
 import { currentTaskStore, RunningTask, type TaskHost } from "./running-task.js";
 import { type MeasuredTasks, TaskMemory } from "./task-memory.js";
 import { endOf, TaskWaits } from "./task-waits.js";
@@ -306,6 +307,3 @@ export class Tasks {
 
 const promiseWithin = (task: RunningTask, result: PromiseLike<unknown>): Promise<unknown> =>
 	task.enter(() => Promise.resolve(result));
-
-const isThenable = (value: unknown): value is PromiseLike<unknown> =>
-	typeof value === "object" && value !== null && typeof (value as { then?: unknown }).then === "function";
