@@ -6,7 +6,7 @@ import type { Answer } from "./ask-each.js";
 import type { Report } from "./cause-questions.js";
 
 /** The most entries of each list. */
-const MOST = 100;
+const MAX_ROWS = 100;
 
 export function mergeSights(answers: readonly Answer<FunctionSight | undefined>[]): FunctionSight {
 	const sights = answers.flatMap(({ answer }) => answer ?? []);
@@ -30,11 +30,11 @@ export function mergeTasks(
 		tasks: lists
 			.flatMap(({ tasks }) => tasks)
 			.sort((one, other) => other.age - one.age)
-			.slice(0, MOST),
+			.slice(0, MAX_ROWS),
 		ended: lists
 			.flatMap(({ ended }) => ended)
 			.sort((one, other) => endedAgo(one) - endedAgo(other))
-			.slice(0, MOST),
+			.slice(0, MAX_ROWS),
 	};
 }
 
@@ -67,7 +67,7 @@ export function mergeMaps(reports: readonly Answer<Report>[]): readonly ClusterM
 	const maps = reports.flatMap(({ node, answer }) => (answer.maps ?? []).map((map) => ({ ...map, by: node })));
 	const running = maps.filter(({ state }) => state === "running").sort((one, other) => other.elapsed - one.elapsed);
 	const ended = maps.filter(({ state }) => state !== "running").sort((one, other) => one.endedAgo! - other.endedAgo!);
-	return [...running.slice(0, MOST), ...ended.slice(0, MAX_ENDED_MAPS)];
+	return [...running.slice(0, MAX_ROWS), ...ended.slice(0, MAX_ENDED_MAPS)];
 }
 
 export interface Failure extends Omit<FailureGroup, "nodes"> {

@@ -20,7 +20,7 @@ import { plainText, print, printJson } from "./terminal.js";
 const USAGE =
 	"usage: skein top [options]; with --json, or if the output is not a terminal, it samples for one second and prints once";
 /** Rows of each table. */
-const MOST = 20;
+const MAX_ROWS = 20;
 const PAUSE = 1_000;
 
 interface Look {
@@ -110,7 +110,7 @@ function measureActivity(views: readonly NodeView[], before: Look, now: Look): A
 function printNodes({ nodes, running, waiting }: Activity): void {
 	print(`${nodes.length} ${nodes.length === 1 ? "node" : "nodes"}, ${running} running, ${waiting} waiting\n`);
 	printTable(
-		nodes.slice(0, MOST).map((node) => ({
+		nodes.slice(0, MAX_ROWS).map((node) => ({
 			node: node.name,
 			threads: String(node.threads),
 			running: String(node.running),
@@ -124,24 +124,26 @@ function printNodes({ nodes, running, waiting }: Activity): void {
 function printMaps(maps: readonly ClusterMap[]): void {
 	if (maps.length > 0) print();
 	printTable(
-		maps.slice(0, MOST).map(({ function: name, by, inTask, state, done, total, failed, rate, elapsed, remaining }) => ({
-			map: name,
-			by: inTask ? `a task on ${by}` : by,
-			state,
-			done: total === undefined ? "-" : `${done >= total ? 100 : Math.floor((done * 100) / total)}%`,
-			items: `${done}/${total ?? "?"}`,
-			failed: String(failed),
-			"items/s": rate > 0 && rate < 10 ? rate.toPrecision(2) : rate.toFixed(0),
-			elapsed: writeTime(elapsed),
-			left: remaining === undefined ? "-" : writeTime(remaining),
-		})),
+		maps
+			.slice(0, MAX_ROWS)
+			.map(({ function: name, by, inTask, state, done, total, failed, rate, elapsed, remaining }) => ({
+				map: name,
+				by: inTask ? `a task on ${by}` : by,
+				state,
+				done: total === undefined ? "-" : `${done >= total ? 100 : Math.floor((done * 100) / total)}%`,
+				items: `${done}/${total ?? "?"}`,
+				failed: String(failed),
+				"items/s": rate > 0 && rate < 10 ? rate.toPrecision(2) : rate.toFixed(0),
+				elapsed: writeTime(elapsed),
+				left: remaining === undefined ? "-" : writeTime(remaining),
+			})),
 	);
 }
 
 function printFunctions({ functions }: Activity): void {
 	if (functions.length > 0) print();
 	printTable(
-		functions.slice(0, MOST).map((one) => ({
+		functions.slice(0, MAX_ROWS).map((one) => ({
 			function: one.function,
 			open: String(one.open),
 			"ok/s": one.okPerSecond.toFixed(0),
