@@ -175,7 +175,9 @@ describe("the work that a call costs", () => {
 	const room = ["--min-semi-space-size=128", "--max-semi-space-size=128"];
 
 	it.each(["local", "unix"] as const)("stays within its budget, and its memory is given back: %s", async (where) => {
-		const args = ["--expose-gc", ...room, fixture("call-budget.mjs"), where, join(folder, "budget")];
+		// Code that V8 optimizes in the background while the count begins may hide the functions that it inlines.
+		const flags = ["--expose-gc", "--no-concurrent-recompilation", ...room];
+		const args = [...flags, fixture("call-budget.mjs"), where, join(folder, "budget")];
 		const { code, stdout, stderr } = await runCommand(process.execPath, args);
 		expect(code, stderr).toBe(0);
 		const cost = JSON.parse(stdout) as Cost;
