@@ -14,7 +14,7 @@ import { layers } from "./layers.mjs";
 const lineLimit = (/** @type {string} */ name) => (/^tests\/|\/test\//.test(name) ? 500 : 250);
 
 /** The files that may be longer, each with the reason. @type {Record<string, string>} */
-const longFiles = {};
+const longFiles = { "packages/kernel/src/index.ts": "only lists the exports that all other packages share" };
 
 /** These names do not say what a file contains. */
 const emptyNames = ["util", "utils", "helper", "helpers", "common", "misc", "manager", "base", "impl"];

@@ -10,7 +10,7 @@
  * A5  a message that was asked to stop and still runs after its grace period keeps no others waiting, if another instance may follow this
  *     one. This one ends, and those that wait go over to the next cell, where they begin in their order when its instance is there.
  */
-import { SkeinError } from "@skein/kernel";
+import { errorMessage, isThenable, SkeinError } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import type { Heir, RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd, CallChain } from "./actor-call.js";
@@ -18,7 +18,7 @@ import { deadlockOf } from "./actor-call.js";
 import { BesideTasks, MessageQueue } from "./cell-messages.js";
 import { identityOf } from "./identity/identity.js";
 import type { IdleWatch } from "./identity/idle-watch.js";
-import { classLimits, describeLate, isThenable, runWithin, toPromise } from "./message-limits.js";
+import { classLimits, describeLate, runWithin, toPromise } from "./message-limits.js";
 
 /** How many messages may wait for one actor. */
 const MAILBOX = 10_000;
@@ -285,7 +285,7 @@ export class ActorCell {
 
 	#goneWhileItRan({ reason, error }: ActorEnd): SkeinError {
 		const how = reason === "killed" ? "was killed" : reason;
-		const why = error === undefined ? "" : `: ${error instanceof Error ? error.message : String(error)}`;
+		const why = error === undefined ? "" : `: ${errorMessage(error)}`;
 		return new SkeinError("SKEIN_ACTOR_GONE", `the actor ${this.name} ${how} while it was handling the call${why}`, {
 			cause: error,
 		});

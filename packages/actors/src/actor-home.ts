@@ -7,7 +7,7 @@
  * H3  an actor that is stopped or killed from outside has ended for good.
  * H4  a program goes on as long as an actor of `spawnActor` has something to do, or others can reach it. Then all actors end properly.
  */
-import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
+import { BoundedMap, type Clock, isSkeinError, type Timer } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import type { ActorEnd } from "./actor-call.js";
 import { actorGone, shareText } from "./actor-call.js";
@@ -36,7 +36,7 @@ export class ActorHome implements ProgramActors {
 	readonly #runtime: Runtime;
 	readonly #instances: HomeInstances;
 	readonly #actors = new Map<string, HomeActor>();
-	readonly #ends = new Map<string, { readonly end: ActorEnd; readonly at: number }>();
+	readonly #ends = new BoundedMap<string, { readonly end: ActorEnd; readonly at: number }>(REMEMBERED);
 	/** Exists from the first actor on. */
 	#programEnd: ProgramEnd | undefined;
 	/** The number of actors for which the program may go on. Those by identity do not count, because nobody stops them. */
@@ -188,7 +188,6 @@ export class ActorHome implements ProgramActors {
 		const { id } = actor.request;
 		this.#actors.delete(id);
 		this.#ends.set(id, { end, at: this.clock.now() });
-		if (this.#ends.size > REMEMBERED) this.#ends.delete(this.#ends.keys().next().value!);
 		if (actor.isAwaited) this.#awaited -= 1;
 		actor.team?.close(end);
 		actor.over(end);

@@ -5,7 +5,7 @@
  * T2  an error is printed where the actor lives, and the timer goes on.
  * T3  the timer ends with the instance that started it.
  */
-import type { Clock, Timer } from "@skein/kernel";
+import { type Clock, errorMessage, type Timer } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorCell, ActorTurn } from "./actor-cell.js";
 import { classLimits } from "./message-limits.js";
@@ -71,7 +71,7 @@ export class ActorTimer implements Disposable {
 			turn.limit = classLimits(cell.of).timeout;
 			await task.enter(() => cell.send(turn, () => (this.#isOver ? undefined : run()), []));
 		} catch (error) {
-			const message = error instanceof Error ? error.message : String(error);
+			const message = errorMessage(error);
 			// An actor that stops takes no messages.
 			if (!this.#isOver && cell.isOpen) task.log(`${cell.name}: a timer callback failed: ${message}`);
 		}

@@ -1,7 +1,6 @@
 /** Keeps the messages of an actor: those that wait, and those that run beside the others. */
-import { Line } from "@skein/kernel";
+import { isThenable, Line } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
-import { isThenable } from "./message-limits.js";
 
 interface Waiting<M> {
 	readonly message: M;

@@ -1,11 +1,10 @@
 /** Finds the method that a message names. Others may call public methods, but no getters, no other fields, and nothing that every object has. */
 
 import { contractViolation, type FunctionCodec } from "@skein/codec/typed";
-import { SkeinError } from "@skein/kernel";
+import { isThenable, SkeinError } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import type { ActorOptions } from "./actor.js";
 import type { ActorMethod } from "./actor-cell.js";
-import { isThenable } from "./message-limits.js";
 
 export interface FoundMethod {
 	readonly method: ActorMethod;

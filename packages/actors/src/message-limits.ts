@@ -1,5 +1,5 @@
 /** How long the messages of an actor may take: what its class says, and what each reference has to know of that. */
-import { type Duration, parseDuration } from "@skein/kernel";
+import { type Duration, isThenable, parseDuration } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import { identityOf } from "./identity/identity.js";
@@ -183,9 +183,6 @@ export function describeLate(
 		why: `${what} is still running ${classLimits(of).stopGrace} ms after it was asked to stop`,
 	};
 }
-
-export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
-	typeof value === "object" && value !== null && typeof (value as { then?: unknown }).then === "function";
 
 /** Several parts wait for a method's result, and a query builder runs its query at each call of `then`. Other values stay as they are. */
 export const toPromise = (result: unknown): unknown => (isThenable(result) ? Promise.resolve(result) : result);

@@ -1,5 +1,5 @@
 /** Counts the restarts of an actor or a supervisor. It allows exactly `limit` of them within any `within` milliseconds. */
-import { type Duration, parseDuration, SkeinError } from "@skein/kernel";
+import { backoff, type Duration, parseDuration, SkeinError } from "@skein/kernel";
 
 /** Limits restarts, like the restart intensity of an OTP supervisor: at most `limit` within any period of `within`. */
 export interface RestartRule {
@@ -43,7 +43,7 @@ export class RestartBudget {
 	 */
 	pause(now: number): number {
 		const before = this.spent(now);
-		return before === 0 ? 0 : Math.min(FIRST_PAUSE * 2 ** (before - 1), this.#within / (2 * this.#limit));
+		return before === 0 ? 0 : backoff(before - 1, FIRST_PAUSE, this.#within / (2 * this.#limit));
 	}
 }
 

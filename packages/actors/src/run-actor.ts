@@ -1,5 +1,5 @@
 /** Answers the calls for the actors that live in this thread. */
-import { type Clock, exploreWatch, isSkeinError } from "@skein/kernel";
+import { type Clock, errorMessage, exploreWatch, isSkeinError, isThenable } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { type ActorHead, actorGone, type LateHead, type MessageHead } from "./actor-call.js";
@@ -10,7 +10,7 @@ import { findMethod } from "./find-method.js";
 import { countDeadLetter } from "./home-calls.js";
 import { beginIdentity } from "./identity/begin-identity.js";
 import { identityOf } from "./identity/identity.js";
-import { classLimits, isThenable } from "./message-limits.js";
+import { classLimits } from "./message-limits.js";
 import { fieldsOf } from "./state/saved-fields.js";
 
 type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
@@ -121,8 +121,7 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Given
 }
 
 function sayFailed(of: ActorClass, task: RunningTask, [, , method]: MessageHead, error: unknown): void {
-	const message = error instanceof Error ? error.message : String(error);
-	task.log(`${requireActor(of).id}: ${method}: ${message} (no caller is waiting for the reply)`);
+	task.log(`${requireActor(of).id}: ${method}: ${errorMessage(error)} (no caller is waiting for the reply)`);
 }
 
 function make(

@@ -6,7 +6,7 @@
  * T2  a node that is gone is kept for an hour, or until a node with its name is there again.
  * T3  programs are no part of the table, because nobody can dial them.
  */
-import { type Clock, isClusterNode, isSkeinError, type MemberNews } from "@skein/kernel";
+import { BoundedMap, type Clock, errorMessage, isClusterNode, isSkeinError, type MemberNews } from "@skein/kernel";
 import type { Member } from "./member.js";
 
 /**
@@ -73,7 +73,7 @@ export interface TableSources {
 export class TableOfCluster {
 	readonly #sources: TableSources;
 	/** The nodes that are gone, by name. */
-	readonly #gone = new Map<string, Gone>();
+	readonly #gone = new BoundedMap<string, Gone>(MAX_GONE_NODES);
 	#hasMet = false;
 
 	constructor(sources: TableSources) {
@@ -92,7 +92,6 @@ export class TableOfCluster {
 		if (!isClusterNode(member)) return;
 		this.#gone.delete(name);
 		this.#gone.set(name, { name, address, state, at: this.#sources.clock.now() });
-		if (this.#gone.size > MAX_GONE_NODES) this.#gone.delete(this.#gone.keys().next().value!);
 	}
 
 	read(): ClusterTable {
@@ -135,7 +134,7 @@ export class TableOfCluster {
 
 /** What the error of a dial says about the address. */
 export function fateOfError(error: unknown): Fate {
-	const reason = error instanceof Error ? error.message : String(error);
+	const reason = errorMessage(error);
 	const refusal = isSkeinError(error) ? error.details.refusal : undefined;
 	// All nodes may have the same list of addresses, so a node may find itself at one of them.
 	if (refusal === "itself") return { state: "met", isSelf: true };

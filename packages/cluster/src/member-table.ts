@@ -6,7 +6,7 @@
  */
 
 import { createHash } from "node:crypto";
-import type { MemberNews, OfferedFunction } from "@skein/kernel";
+import { BoundedMap, type MemberNews, type OfferedFunction } from "@skein/kernel";
 import type { LinksWanted } from "./links-wanted.js";
 import { type Fits, Member } from "./member.js";
 import type { ClusterEvent } from "./membership-contract.js";
@@ -135,7 +135,7 @@ const MAX_LISTS = 100;
  * each other the whole list again and again.
  */
 export class FunctionLists {
-	readonly #lists = new Map<string, readonly OfferedFunction[]>();
+	readonly #lists = new BoundedMap<string, readonly OfferedFunction[]>(MAX_LISTS);
 	/** The digest of the list that was added last. The next one is usually the same. */
 	#last = "";
 
@@ -146,7 +146,6 @@ export class FunctionLists {
 		if (isSame(functions, this.#lists.get(this.#last))) return this.#last;
 		const text = JSON.stringify(functions.map(({ id, contract, serves, aliases }) => [id, contract, serves, aliases]));
 		const digest = createHash("sha256").update(text).digest("hex").slice(0, 32);
-		if (!this.#lists.has(digest) && this.#lists.size >= MAX_LISTS) this.#lists.delete(this.#lists.keys().next().value!);
 		this.#lists.set(digest, functions);
 		this.#last = digest;
 		return digest;

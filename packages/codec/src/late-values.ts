@@ -7,6 +7,8 @@
  * L1  `late` is looked at after each decoding whose values go to a user, and taken with `takeLate`. Nearly always there is
  *     nothing.
  */
+
+import { isThenable } from "@skein/kernel";
 import { objectsIn, replaceMembers } from "./members.js";
 
 /** The values that one message still waits for. */
@@ -36,7 +38,7 @@ export class LateValue {
 
 	/** Returns the value if it is ready, or else a `LateValue` in its place. */
 	static unless(tag: string, read: unknown): unknown {
-		if (typeof (read as PromiseLike<unknown> | undefined)?.then !== "function" || typeof read !== "object") return read;
+		if (!isThenable(read)) return read;
 		const value = new LateValue(tag, Promise.resolve(read));
 		late ??= { values: [], check: undefined };
 		late.values.push(value);

@@ -2,7 +2,7 @@
  * The connection to the server of the queue, which is made again after an outage. Requests during an outage wait and
  * are sent again, so it must be safe to send each request twice.
  */
-import { type Clock, isSkeinError, type Random, reconnectPause, SkeinError, wait } from "@skein/kernel";
+import { type Clock, errorMessage, isSkeinError, type Random, reconnectPause, SkeinError, wait } from "@skein/kernel";
 import type { RunQueue } from "./run-queue.js";
 
 /** Milliseconds. */
@@ -162,7 +162,6 @@ const silent = (): SkeinError =>
 
 function unreachable(error: unknown): SkeinError {
 	if (isSkeinError(error)) return error;
-	const why = error instanceof Error ? error.message : String(error);
-	const message = `the workflow server is not responding: ${why}; is JetStream enabled on it?`;
+	const message = `the workflow server is not responding: ${errorMessage(error)}; is JetStream enabled on it?`;
 	return new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { cause: error });
 }

@@ -1,6 +1,6 @@
 /** What is stored about a run while it is kept, and what follows from that: its id, its rank, and its pause after an error. */
 import { createHash } from "node:crypto";
-import type { Random } from "@skein/kernel";
+import { backoff, type Random, withJitter } from "@skein/kernel";
 
 /** A run that must still happen. Its arguments follow this record. */
 export interface RunHead {
@@ -139,4 +139,4 @@ const LONGEST_PAUSE = 300_000;
  * @param errors the number of errors so far, 1 or more
  */
 export const retryPause = (errors: number, random: Random): number =>
-	Math.min(LONGEST_PAUSE, FIRST_PAUSE * 2 ** (errors - 1)) * (0.5 + random.next() / 2);
+	withJitter(backoff(errors - 1, FIRST_PAUSE, LONGEST_PAUSE), random);

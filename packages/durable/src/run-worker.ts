@@ -7,7 +7,15 @@
  * T4  an error counts only while the lease is valid. Otherwise the run belongs to another node.
  * T5  a run gives back its place when its function has returned, so the request for the next run goes with the storing of its end.
  */
-import { type Clock, isSkeinError, parseDuration, type Random, realDate, SkeinError } from "@skein/kernel";
+import {
+	type Clock,
+	errorMessage,
+	isSkeinError,
+	parseDuration,
+	type Random,
+	realDate,
+	SkeinError,
+} from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import { spawnFenced } from "@skein/runtime/seam";
@@ -95,7 +103,7 @@ export class RunWorker {
 
 	/** Warns once, although several runs may be affected and each is tried again. */
 	warn(error: unknown): void {
-		const message = `workflows: ${messageOf(error)}`;
+		const message = `workflows: ${errorMessage(error)}`;
 		if (message === this.#warned) return;
 		this.#warned = message;
 		process.emitWarning(message, { type: "SkeinWarning" });
@@ -200,7 +208,7 @@ export class RunWorker {
 		const { server } = this.#options;
 		const put = (record: Uint8Array) => server.use((queue) => queue.put("progress", id, record));
 		await runProgress.store(progress, put).catch((error: unknown) => {
-			this.warn(`could not store the progress of ${id}: ${messageOf(error)}`);
+			this.warn(`could not store the progress of ${id}: ${errorMessage(error)}`);
 		});
 	}
 
@@ -210,7 +218,7 @@ export class RunWorker {
 		if (hasSteps || keptRun.isLong(begun.args))
 			await server
 				.use((queue) => keptRun.keep(queue, id, begun))
-				.catch((error: unknown) => this.warn(`could not retain the journal of a finished run: ${messageOf(error)}`));
+				.catch((error: unknown) => this.warn(`could not retain the journal of a finished run: ${errorMessage(error)}`));
 		await this.#next.ended(work, "completed", valueBytes.ofResult(value));
 		if (hasSteps) await server.use((queue) => Promise.all([queue.clear("steps", id), queue.clear("signals", id)]));
 		await this.#forget(work.head);
@@ -231,7 +239,7 @@ export class RunWorker {
 		const { lost, problem, needsNode, ...head } = work.head;
 		const hasSteps = this.#running.get(work.taken.id)?.hasSteps === true;
 		const said = {
-			message: messageOf(error).slice(0, ERROR_TEXT),
+			message: errorMessage(error).slice(0, ERROR_TEXT),
 			at: new Date(realDate()).toISOString(),
 			node: node ?? "",
 		};
@@ -275,7 +283,5 @@ const isFirst = ({ taken, head, attempt }: Work): boolean =>
 /** A node that stops or makes room has ended the attempt. That is no fault of the run, so it does not count as lost. */
 const wasEvicted = (failure: unknown): boolean =>
 	isSkeinError(failure, "SKEIN_TASK_LOST") && isSkeinError(failure.cause, "SKEIN_TASK_EVICTED");
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 const lostTooOften = (): SkeinError =>
 	new SkeinError("SKEIN_TASK_LOST", `the run crashed its thread or node ${MOST_LOST} times`);

@@ -7,6 +7,8 @@
  * F2  after two failures in a row the runner gets no calls for a while, and then a single one. Each further failure
  *     doubles the pause. One call that works there ends it.
  */
+
+import { backoff } from "./backoff.js";
 import type { Clock } from "./contract/clock.js";
 
 /** Both in milliseconds. */
@@ -73,7 +75,7 @@ export class FailingRunners<P> {
 
 	#pause(streak: Streak): void {
 		if (streak.failures < 2) return;
-		streak.until = this.#clock.now() + Math.min(LONGEST_PAUSE, FIRST_PAUSE * 2 ** (streak.failures - 2));
+		streak.until = this.#clock.now() + backoff(streak.failures - 2, FIRST_PAUSE, LONGEST_PAUSE);
 	}
 }
 

@@ -1,3 +1,5 @@
+export { backoff, reconnectPause, withJitter } from "./backoff.js";
+export { BoundedMap } from "./bounded-map.js";
 export { callClock, followCallTime, skipCallTime } from "./call-clock.js";
 export type { CallClaim } from "./contract/call-claim.js";
 export { findClaimProblem, MAX_CLAIMED } from "./contract/call-claim.js";
@@ -223,14 +225,22 @@ export type {
 export { formatRequirement } from "./option/placement.js";
 export { KeepAlive, keepAliveUntil, realClock, realDate, realRandom } from "./real-world.js";
 export { SchemeTable, type SchemeTableOptions } from "./scheme-table.js";
-export { isSkeinError, JoinError, SkeinError, type SkeinErrorOptions, withoutStack } from "./skein-error.js";
+export {
+	errorMessage,
+	isSkeinError,
+	JoinError,
+	SkeinError,
+	type SkeinErrorOptions,
+	withoutStack,
+} from "./skein-error.js";
 export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";
 export { findSystemCalls } from "./system-calls.js";
 export { afterMicrotasks, atTurnEnd, nextTurn } from "./turns.js";
+export { isRecord, isThenable } from "./type-guards.js";
 export type { ValueOfKind, valueKind } from "./values-sent.js";
 export { CLASS_KIND, platformForms, SHARED_KIND, sendableAdvice } from "./values-sent.js";
 export { SKEIN_VERSION } from "./version.js";
-export { reconnectPause, untilAborted, wait } from "./waiting.js";
+export { untilAborted, wait } from "./waiting.js";
 export {
 	type CallSpan,
 	type CallTracer,

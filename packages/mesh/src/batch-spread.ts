@@ -7,7 +7,7 @@
  *     or is part of a result.
  * B2  Pieces that a neighbour had, and whose results have not arrived, wait here again after the neighbour has gone.
  */
-import { type Clock, isSkeinError, SkeinError } from "@skein/kernel";
+import { type Clock, errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import type { Batch, Part, Piece } from "./batch.js";
 import { Results } from "./batch.js";
 import type { MeshNode, WaitingBatch } from "./mesh-node.js";
@@ -254,7 +254,7 @@ export class BatchSpread implements WaitingBatch {
 	 */
 	#fail(error: unknown, what: string): void {
 		const isOfNode = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN") || isSkeinError(error, "SKEIN_UNSCHEDULABLE");
-		const message = `${what} of the job failed: ${error instanceof Error ? error.message : String(error)}`;
+		const message = `${what} of the job failed: ${errorMessage(error)}`;
 		this.#failure ??= { error: isOfNode ? error : new SkeinError("SKEIN_MESH_FAILED", message, { cause: error }) };
 	}
 }

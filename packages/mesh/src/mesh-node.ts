@@ -2,7 +2,7 @@
  * The state of one node that all of its jobs share: how much work it has, how much capacity its own threads have, and which
  * batches have pieces that wait.
  */
-import type { Clock } from "@skein/kernel";
+import { BoundedMap, type Clock } from "@skein/kernel";
 
 /** Some pieces of a job on this node, of which some wait. */
 export interface WaitingBatch {
@@ -31,7 +31,7 @@ const MAX_REMEMBERED_NEIGHBOURS = 50;
 
 export class MeshNode {
 	readonly #room: number;
-	readonly #given = new Map<string, number>();
+	readonly #given = new BoundedMap<string, number>(MAX_REMEMBERED_NEIGHBOURS);
 	#energy = 0;
 	#done = 0;
 	#voted = 0;
@@ -74,7 +74,6 @@ export class MeshNode {
 
 	noteGiven(neighbour: string, pieces: number): void {
 		this.#given.set(neighbour, (this.#given.get(neighbour) ?? 0) + pieces);
-		if (this.#given.size > MAX_REMEMBERED_NEIGHBOURS) this.#given.delete(this.#given.keys().next().value!);
 	}
 
 	get view(): MeshView {

@@ -1,6 +1,8 @@
 /** The section `gateway` of the configuration, for `skein gateway`. */
+
+import { isRecord } from "@skein/kernel";
 import { bytes, duration, refined, secret, text, textOrTexts, texts, whole, yesNo } from "./kinds.js";
-import { checkShape, HIDDEN, invalid, isRecord, type Setting, type Values } from "./setting.js";
+import { checkShape, HIDDEN, invalid, type Setting, type Values } from "./setting.js";
 
 export interface GatewayKey {
 	/** What a client sends as `authorization: Bearer …`. At least 16 characters. */

@@ -33,7 +33,6 @@ export {
 	checkShape,
 	checkType,
 	invalid,
-	isRecord,
 	isSetting,
 	type Setting,
 	setAt,

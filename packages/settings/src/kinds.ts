@@ -2,8 +2,8 @@
  * The types of settings. Each one has a single reader, for files, variables and flags. What a type accepts in words is in
  * docs/CONFIGURATION.md.
  */
-import { bothMeanings, type Duration, type Labels, parseBytes, parseDuration } from "@skein/kernel";
-import { invalid, isRecord, type Setting } from "./setting.js";
+import { bothMeanings, type Duration, isRecord, type Labels, parseBytes, parseDuration } from "@skein/kernel";
+import { invalid, type Setting } from "./setting.js";
 
 type Options<Written, Default extends Written | undefined> = Pick<
 	Setting<Written>,

@@ -2,9 +2,9 @@
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
-import { nearestFileHint } from "@skein/kernel";
+import { isRecord, nearestFileHint } from "@skein/kernel";
 import { readPairs, refined, text, textMap, textOrTexts } from "./kinds.js";
-import { invalid, isRecord, type Setting } from "./setting.js";
+import { invalid, type Setting } from "./setting.js";
 
 const warn = (message: string): void =>
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_FILES_MISSING" });

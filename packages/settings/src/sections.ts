@@ -1,10 +1,10 @@
 /** These are the sections `actors`, `durable` and `objects` of the configuration. */
-import { SchemeTable, SkeinError, type StateStore, type StateStoreKind } from "@skein/kernel";
+import { isRecord, SchemeTable, SkeinError, type StateStore, type StateStoreKind } from "@skein/kernel";
 import { parseAddress } from "@skein/transport";
 import type { NatsOptions } from "@skein/transport-nats";
 import { bytes, choice, duration, refined, text } from "./kinds.js";
 import { anchorFile, checkOwnFolder, checkPath, path } from "./paths.js";
-import { invalid, isRecord, type Setting, type Values } from "./setting.js";
+import { invalid, type Setting, type Values } from "./setting.js";
 
 export interface ActorSettings {
 	readonly store: string | StateStore;

@@ -2,7 +2,7 @@
  * One row of the table of settings, and what the table gives: the type of the configuration, the check of what a user wrote,
  * and its values with defaults. The comment above a row is its meaning, which editors and docs/SETTINGS.md show.
  */
-import { nearestName, SkeinError } from "@skein/kernel";
+import { isRecord, nearestName, SkeinError } from "@skein/kernel";
 
 /** `Written` is what a user may write, and `Value` what the code gets. */
 export interface Setting<Written = unknown, Value = unknown> {
@@ -69,8 +69,6 @@ export type Values<T> = {
 type Path = readonly string[];
 
 export const isSetting = (part: Setting | Table): part is Setting => typeof part.fits === "function";
-export const isRecord = (value: unknown): value is Record<string, unknown> =>
-	typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** All settings of a table with their paths. */
 export const settingsOf = (table: Table, path: Path = []): readonly (readonly [path: Path, setting: Setting])[] =>

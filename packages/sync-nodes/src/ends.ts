@@ -1,5 +1,5 @@
 /** The ends of channels as sources and sinks: what stays in the thread that gives an end away, and what the function gets. */
-import { SkeinError } from "@skein/kernel";
+import { errorMessage, SkeinError } from "@skein/kernel";
 import {
 	CancellationToken,
 	type EndKind,
@@ -121,8 +121,7 @@ const watchSink = (sender: WatchSender<unknown>): Sink => ({
 });
 
 /** Only the text of a reason is sent, because a reason may be anything. */
-const reasonOf = ({ signal: { reason } }: Pick<CancellationToken, "signal">): string =>
-	reason instanceof Error ? reason.message : String(reason);
+const reasonOf = ({ signal: { reason } }: Pick<CancellationToken, "signal">): string => errorMessage(reason);
 
 const cancel = (token: CancellationToken, why: unknown): void =>
 	token.cancel(new SkeinError("SKEIN_TASK_CANCELLED", String(why)));

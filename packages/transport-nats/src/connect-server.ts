@@ -17,7 +17,7 @@ import {
 	setTransportFactory,
 } from "@nats-io/transport-node";
 import { NodeTransport, nodeResolveHost } from "@nats-io/transport-node/lib/node_transport.js";
-import { decodeText, SkeinError } from "@skein/kernel";
+import { decodeText, errorMessage, SkeinError } from "@skein/kernel";
 import type { NatsAddress } from "@skein/transport";
 import type { NatsOptions } from "./nats-options.js";
 import { hostOf } from "./nats-options.js";
@@ -91,8 +91,7 @@ function read(option: string, file: string): string {
 	try {
 		return decodeText(readFileSync(file));
 	} catch (cause) {
-		const why = cause instanceof Error ? cause.message : String(cause);
-		throw new SkeinError("SKEIN_CONFIG_LOAD", `${option}: ${why}`, { cause });
+		throw new SkeinError("SKEIN_CONFIG_LOAD", `${option}: ${errorMessage(cause)}`, { cause });
 	}
 }
 

@@ -1,6 +1,6 @@
 /** Makes a transport of a kind that `defineTransport` has added. With a secret or certificates, its sockets are encrypted. */
 import type { Socket } from "node:net";
-import { type ErrorCode, isSkeinError, type Listener, SkeinError, type Transport } from "@skein/kernel";
+import { type ErrorCode, errorMessage, isSkeinError, type Listener, SkeinError, type Transport } from "@skein/kernel";
 import type { TransportKind } from "./address/transport-kinds.js";
 import { createAddressError, schemeOf } from "./address/transport-kinds.js";
 import type { ByteStream } from "./byte-stream.js";
@@ -85,11 +85,11 @@ async function listen(kind: TransportKind, uri: string, acceptor: Acceptor): Pro
 		if ((error as NodeJS.ErrnoException).code === "EADDRINUSE")
 			throw explained(error, "SKEIN_TRANSPORT_IN_USE", `${uri} is already in use by another listener`);
 		if (isSkeinError(error)) throw error;
-		throw createAddressError(uri, error instanceof Error ? error.message : String(error), `${kind.scheme}://…`);
+		throw createAddressError(uri, errorMessage(error), `${kind.scheme}://…`);
 	}
 }
 
 function explained(cause: unknown, code: ErrorCode, what: string): Error {
 	if (isSkeinError(cause)) return cause;
-	return new SkeinError(code, `${what}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+	return new SkeinError(code, `${what}: ${errorMessage(cause)}`, { cause });
 }

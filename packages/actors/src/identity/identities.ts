@@ -1,7 +1,7 @@
 /**
  * The part that one node has in actors by identity. It finds them for callers on this node, owns a share of the directory, and has some of the actors.
  */
-import { type Clock, isSkeinError, SkeinError, type StateStore, wait } from "@skein/kernel";
+import { backoff, type Clock, isSkeinError, SkeinError, type StateStore, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { CutNetwork, withOptions } from "@skein/runtime/seam";
 import type { ActorEntry } from "../actor-call.js";
@@ -104,7 +104,7 @@ export class Identities implements IdentityAnswers {
 				if (attempt >= ATTEMPTS || this.#nodes.members().includes(owner)) throw error;
 			}
 			if (attempt >= ATTEMPTS) throw unseen(wanted.id);
-			await wait(this.#clock, Math.min(LONGEST_PAUSE, 2 ** attempt));
+			await wait(this.#clock, backoff(attempt, 1, LONGEST_PAUSE));
 		}
 	}
 

@@ -7,7 +7,7 @@
  * R3  a reminder that was replaced or cancelled is not in the store any more, and no method is called for it.
  * R4  if a method throws an error, it is called again after growing pauses. If it was not reached, this goes on for ever.
  */
-import { type Clock, isSkeinError, realDate, type Timer, wait } from "@skein/kernel";
+import { type Clock, errorMessage, isSkeinError, realDate, type Timer, wait } from "@skein/kernel";
 import { findFunctionById } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
@@ -214,7 +214,7 @@ export class ReminderWaker implements Waker {
 		} catch (error) {
 			if (isSkeinError(error) && NOT_REACHED.test(error.code)) return again(RETRY, 0);
 			const isLast = failures >= MOST_FAILURES;
-			const why = error instanceof Error ? error.message : String(error);
+			const why = errorMessage(error);
 			const then = isLast ? "it will not be retried" : "it will be retried later";
 			process.emitWarning(`${entry} ${JSON.stringify(key)}: the reminder for ${method} failed: ${why}; ${then}`, {
 				type: "SkeinWarning",

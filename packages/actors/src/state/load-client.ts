@@ -1,5 +1,5 @@
 /** Loads the client of a database, which people install only if they use that database. */
-import { SkeinError, withoutLogin, withoutStack } from "@skein/kernel";
+import { errorMessage, SkeinError, withoutLogin, withoutStack } from "@skein/kernel";
 
 /**
  * In milliseconds. After a failover, or when a NAT has forgotten it, a connection stays open and answers nothing. It is then
@@ -26,7 +26,6 @@ export function missingClient(name: string, address: string, cause: unknown): Sk
 /** Says which store does not answer, because errors of clients often do not. */
 export function unreachable(address: string, cause: unknown): SkeinError {
 	const [error = cause] = cause instanceof AggregateError ? (cause.errors as unknown[]) : [];
-	const why = error instanceof Error ? error.message : String(error);
-	const message = `the actor store at ${withoutLogin(address)} is not responding: ${why}`;
+	const message = `the actor store at ${withoutLogin(address)} is not responding: ${errorMessage(error)}`;
 	return new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { cause });
 }

@@ -5,7 +5,16 @@
  * S1  a source that failed is asked last for some time. One that has other bytes is not asked again.
  * S2  nobody waits for a silent source: after some time the next one is asked as well, and the first answer counts.
  */
-import type { Clock, FileSource, FileState, FolderEntry, Patience, ReadOrder, Timer } from "@skein/kernel";
+import {
+	type Clock,
+	errorMessage,
+	type FileSource,
+	type FileState,
+	type FolderEntry,
+	type Patience,
+	type ReadOrder,
+	type Timer,
+} from "@skein/kernel";
 import { errnoOf, fileError, passingOf } from "../file-error.js";
 import type { NamedSource } from "../open-source.js";
 
@@ -200,7 +209,7 @@ export async function firstAnswer<T>(
 export function joinErrors(errors: readonly unknown[]): unknown {
 	if (errors.length === 1) return errors[0];
 	const [errno, ...others] = new Set(errors.map(errnoOf));
-	const reasons = errors.map((error) => (error instanceof Error ? error.message : String(error)));
+	const reasons = errors.map(errorMessage);
 	const isSame = others.length === 0;
 	// It is enough if one of them answers later.
 	const passing = errors.map(passingOf).find((one) => one !== undefined);

@@ -1,6 +1,13 @@
 /** A folder whose manifest says what is in it. The bytes may come from any of several copies of the folder. */
 
-import type { FileSource, FileState, FolderEntry, Patience, ReadOrder } from "@skein/kernel";
+import {
+	BoundedMap,
+	type FileSource,
+	type FileState,
+	type FolderEntry,
+	type Patience,
+	type ReadOrder,
+} from "@skein/kernel";
 import { joinSources } from "../copies/join-sources.js";
 import type { CopyOrigin } from "../copies/several-copies.js";
 import { addressBelow } from "../file-address.js";
@@ -23,7 +30,7 @@ export class ListedFolder implements FileSource {
 	readonly #options: ListedFolderOptions;
 	/** The entries of each folder by their names. */
 	readonly #folders = new Map<string, Map<string, FileState>>([["", new Map()]]);
-	readonly #files = new Map<string, FileSource>();
+	readonly #files = new BoundedMap<string, FileSource>(KEPT);
 	readonly #copies: readonly { readonly folder: string; readonly origin: CopyOrigin }[];
 	/** The last file that could not be read. */
 	#failed: string | undefined;
@@ -93,8 +100,6 @@ export class ListedFolder implements FileSource {
 		});
 		const file = joinSources(copies, manifest.files.get(path));
 		this.#files.set(path, file);
-		const [oldest] = this.#files.keys();
-		if (this.#files.size > KEPT && oldest !== undefined) this.#files.delete(oldest);
 		return file;
 	}
 }

@@ -1,6 +1,7 @@
 /** These sections of a frame say what a call claims of a node. The caller writes them, and the node reads them. */
 import { type CallClaim, findClaimProblem } from "../contract/call-claim.js";
 import { SkeinError } from "../skein-error.js";
+import { isRecord } from "../type-guards.js";
 import type { Frame } from "./frame.js";
 import { frameSections } from "./frame-header.js";
 import { eachSection, encodeSection, findSection, SECTION_HEADER_BYTES, SectionTag } from "./section.js";
@@ -104,8 +105,6 @@ function word(content: Uint8Array, what: string): DataView {
 }
 
 const isText = (value: unknown): value is string => typeof value === "string";
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-	typeof value === "object" && value !== null && !Array.isArray(value);
 const isAmount = (value: unknown): boolean => typeof value === "number" && Number.isFinite(value) && value >= 0;
 const isListOfRecords = (value: unknown): boolean =>
 	value === undefined || (Array.isArray(value) && value.every(isRecord));

@@ -1,5 +1,6 @@
 /** Refuses options of a distributed function that are unknown, have the wrong type or contradict each other. */
 import { SkeinError } from "../skein-error.js";
+import { isRecord } from "../type-guards.js";
 import type { DistributedOptions } from "./distributed-options.js";
 import { nearestName } from "./nearest-name.js";
 import { parseDuration, parseQuantity } from "./parse-amounts.js";
@@ -19,8 +20,6 @@ export function checkOptions(id: string, options: DistributedOptions): void {
 /** Throws, or says what the value should be. The result is undefined if the value is right. */
 type Check = (value: unknown, where: string) => string | undefined;
 
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-	typeof value === "object" && value !== null && !Array.isArray(value);
 const isText = (value: unknown): boolean => typeof value === "string";
 
 const wants =

@@ -6,6 +6,7 @@
 import { failureFrame } from "@skein/codec";
 import {
 	bareFrame,
+	errorMessage,
 	type Frame,
 	FrameKind,
 	isSkeinError,
@@ -115,6 +116,6 @@ const closed = (): SkeinError => new SkeinError("SKEIN_RUNTIME_CLOSED", "the nod
 
 function asSkeinError(error: unknown): SkeinError {
 	if (isSkeinError(error)) return error;
-	const message = error instanceof Error ? error.message : String(error);
+	const message = errorMessage(error);
 	return new SkeinError("SKEIN_FUNCTION_LOAD", message, { cause: error });
 }

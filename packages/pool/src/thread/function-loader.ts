@@ -1,5 +1,5 @@
 /** Finds the function for the index in a CALL frame. It imports the function's module at the first use. */
-import { type FunctionSource, SkeinError } from "@skein/kernel";
+import { errorMessage, type FunctionSource, SkeinError } from "@skein/kernel";
 import { findFunctionById, nameFunctions, prepareNames, type RegisteredFunction } from "@skein/registry";
 import type { Definition, LaneOpening } from "../lane-messages.js";
 import { useContext } from "./call-context.js";
@@ -84,8 +84,7 @@ export class FunctionLoader {
 				nameFunctions();
 			}
 		} catch (cause) {
-			const message = cause instanceof Error ? cause.message : String(cause);
-			const text = `${source.id}: importing ${module} failed: ${message}`;
+			const text = `${source.id}: importing ${module} failed: ${errorMessage(cause)}`;
 			const error = new SkeinError("SKEIN_FUNCTION_LOAD", text, { cause });
 			if (!SERVED.test(source.module)) this.#failed.set(source.module, error);
 			return error;
@@ -123,7 +122,7 @@ export class FunctionLoader {
 				await this.#prepared;
 			}
 			const { default: config } = await import(module).catch((cause: unknown) => {
-				throw new Error(`${module}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+				throw new Error(`${module}: ${errorMessage(cause)}`, { cause });
 			});
 			context = config?.context ?? context;
 		}

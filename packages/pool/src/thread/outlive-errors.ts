@@ -11,7 +11,7 @@
  */
 import { inspect } from "node:util";
 import { parentPort } from "node:worker_threads";
-import { nextTurn, realClock, type Timer } from "@skein/kernel";
+import { errorMessage, nextTurn, realClock, type Timer } from "@skein/kernel";
 import { LEAVES } from "../lane-messages.js";
 import { failCreation } from "./local-values.js";
 import { currentTaskStore } from "./running-task.js";
@@ -36,8 +36,7 @@ function settle(error: unknown): void {
 		return;
 	}
 	const whose = task === undefined ? "outside of any task" : `in ${task.function}, whose task ${task.id} had finished`;
-	const what = error instanceof Error ? error.message : String(error);
-	process.emitWarning(`unhandled error ${whose}: ${what}`, {
+	process.emitWarning(`unhandled error ${whose}: ${errorMessage(error)}`, {
 		type: "SkeinWarning",
 		code: "SKEIN_TASK_UNAWAITED",
 		detail: inspect(error),

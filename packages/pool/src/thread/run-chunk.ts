@@ -19,6 +19,7 @@ import {
 	FrameKind,
 	findPayload,
 	frameTyped,
+	isThenable,
 	NO_BYTES,
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
@@ -139,6 +140,3 @@ class ChunkRun {
 		if (results !== undefined && sparePackers.length < MAX_SPARE_PACKERS) sparePackers.push(results);
 	}
 }
-
-export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
-	typeof value === "object" && value !== null && typeof (value as { then?: unknown }).then === "function";

@@ -22,6 +22,7 @@ import {
 	frameSections,
 	frameSequence,
 	frameTyped,
+	isThenable,
 	readClaim,
 	readDevices,
 	SkeinError,
@@ -33,7 +34,6 @@ import { WorkEstimate } from "../work-estimate.js";
 import { invoke, invokeBeside, type StreamEnd } from "./invoke.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
-import { isThenable } from "./run-chunk.js";
 import { currentTaskStore, RunningTask, type TaskHost } from "./running-task.js";
 import { type MeasuredTasks, TaskMemory } from "./task-memory.js";
 import { endOf, TaskWaits } from "./task-waits.js";

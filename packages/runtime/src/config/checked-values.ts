@@ -2,7 +2,9 @@
 import {
 	checkOptionValues,
 	type DistributedOptions,
+	errorMessage,
 	type GpuDevice,
+	isRecord,
 	parseBytes,
 	parseQuantity,
 	SkeinError,
@@ -12,7 +14,6 @@ import {
 	bytes,
 	checkShape,
 	invalid,
-	isRecord,
 	records,
 	refined,
 	type Setting,
@@ -105,8 +106,7 @@ export const parseTaints = (written: readonly string[], source: string, key: str
 		try {
 			return parseTaint(taint);
 		} catch (cause) {
-			const why = cause instanceof Error ? cause.message : String(cause);
-			throw new SkeinError("SKEIN_CONFIG_INVALID", `${source}: ${key}: ${why}`, { cause });
+			throw new SkeinError("SKEIN_CONFIG_INVALID", `${source}: ${key}: ${errorMessage(cause)}`, { cause });
 		}
 	});
 

@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import {
 	decodeText,
 	type ErrorCode,
+	errorMessage,
 	isSkeinError,
 	isUtf8,
 	nearestFileHint,
@@ -136,7 +137,7 @@ async function explain(cause: unknown, file: string): Promise<string> {
 			return (error as Error).message;
 		}
 	}
-	return cause instanceof Error ? cause.message : String(cause);
+	return errorMessage(cause);
 }
 
 /** The file may have comments and trailing commas. Their parser is loaded only if JSON's own parser fails. */

@@ -1,5 +1,7 @@
 /** Merges configurations. Later ones replace earlier ones key by key, and lists and maps are replaced as a whole. */
-import { isRecord, isSetting, type Table } from "@skein/settings";
+
+import { isRecord } from "@skein/kernel";
+import { isSetting, type Table } from "@skein/settings";
 import { settings } from "./own-settings.js";
 import type { SkeinConfig } from "./skein-config.js";
 

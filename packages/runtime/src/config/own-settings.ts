@@ -4,7 +4,7 @@
  * messages and docs/SETTINGS.md.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { type DistributedOptions, defaultStreamWindow, LOG_LEVELS } from "@skein/kernel";
+import { type DistributedOptions, defaultStreamWindow, isRecord, LOG_LEVELS } from "@skein/kernel";
 import type { TenantOptions } from "@skein/scheduler";
 import {
 	addresses,
@@ -15,7 +15,6 @@ import {
 	choice,
 	data,
 	duration,
-	isRecord,
 	names,
 	path,
 	paths,

@@ -3,7 +3,15 @@
  * node tells about itself.
  */
 import { type ClusterEvent, createMembership, type Member, type Membership } from "@skein/cluster";
-import type { ControlMessage, Link, LinkSetup, Listener, NodeChange, Random } from "@skein/kernel";
+import {
+	type ControlMessage,
+	errorMessage,
+	type Link,
+	type LinkSetup,
+	type Listener,
+	type NodeChange,
+	type Random,
+} from "@skein/kernel";
 import { parseAddress } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import { Beats } from "./beats.js";
@@ -161,7 +169,7 @@ export function createClusterPart(
 }
 
 function warnUnreachable(name: string, uri: string, error: unknown): void {
-	const why = error instanceof Error ? error.message : String(error);
+	const why = errorMessage(error);
 	const message =
 		`node ${name} cannot be reached at ${uri}, although other nodes of its cluster are linked to it: ${why}. ` +
 		"Calls from this node cannot run there unless it dials this node. Make it listen on an address that all nodes can reach";

@@ -3,7 +3,7 @@
  * the standing of the node.
  */
 import { type ClusterEvent, type LeaseClaim, SplitWatch } from "@skein/cluster";
-import { type Clock, CUT_OFF, type NodeChange } from "@skein/kernel";
+import { type Clock, CUT_OFF, errorMessage, type NodeChange } from "@skein/kernel";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import type { SplitLeaseOptions } from "./ask-for-lease.js";
 import type { SelfView } from "./node-part.js";
@@ -69,7 +69,7 @@ export function splitLease(options: SplitLeaseOptions): (claim: LeaseClaim) => P
 			const { askForLease } = await import("./ask-for-lease.js");
 			return await askForLease(options, claim);
 		} catch (error) {
-			const why = error instanceof Error ? error.message : String(error);
+			const why = errorMessage(error);
 			const message = `could not acquire the split-brain lease from the server in cluster.split.lease: ${why}`;
 			process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CLUSTER_SPLIT" });
 			return false;

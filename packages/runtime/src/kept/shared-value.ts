@@ -15,7 +15,7 @@ import {
 	takeLate,
 	ValueNotReady,
 } from "@skein/codec";
-import { isSkeinError, SkeinError } from "@skein/kernel";
+import { errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import type { StoredObject } from "./object-store.js";
 
 /** Larger results stay on the node where they were made. */
@@ -196,7 +196,7 @@ const notComputedErrors = new WeakSet<object>();
 
 function notComputed({ address: { id, node, of } }: StoredObject, error: unknown): SkeinError {
 	const cause = notComputedErrors.has(error as object) ? (error as Error).cause : error;
-	const why = cause instanceof Error ? cause.message : String(cause);
+	const why = errorMessage(cause);
 	const message = `the result of ${of}, kept on node ${node}, was lost, and could not be recomputed: ${why}`;
 	const gone = new SkeinError("SKEIN_OBJECT_GONE", message, { details: { object: id, node }, cause });
 	notComputedErrors.add(gone);

@@ -5,7 +5,7 @@
  * change. Any other request is recognised by its contents. Its plan is made from a copy, so a changed request gets
  * another plan.
  */
-import type { PlacementRequest } from "@skein/kernel";
+import { BoundedMap, type PlacementRequest } from "@skein/kernel";
 import { type Plan, type PlanSettings, planRequest } from "./plan.js";
 
 /** How many plans of requests that are not frozen are kept. The oldest ones are removed first. */
@@ -14,7 +14,7 @@ const MAX_COPIES = 1024;
 export class PlanCache {
 	readonly #settings: PlanSettings;
 	readonly #plans = new WeakMap<PlacementRequest, Plan>();
-	readonly #copies = new Map<string, Plan>();
+	readonly #copies = new BoundedMap<string, Plan>(MAX_COPIES);
 	/** The last request is remembered because the same line of a program often places the same request again and again. */
 	#lastRequest: PlacementRequest | undefined;
 	#lastPlan: Plan | undefined;
@@ -43,7 +43,6 @@ export class PlanCache {
 		const known = this.#copies.get(key);
 		if (known !== undefined) return known;
 		const plan = planRequest(copyRequest(request), this.#settings);
-		if (this.#copies.size >= MAX_COPIES) this.#copies.delete(this.#copies.keys().next().value!);
 		this.#copies.set(key, plan);
 		return plan;
 	}

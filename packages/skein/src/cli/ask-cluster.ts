@@ -1,6 +1,6 @@
 /** Joins the cluster for a moment, as a node that runs nothing, to read what its nodes tell about themselves. */
 import { hostname, userInfo } from "node:os";
-import { KeepAlive, type NodeView, withoutLogin } from "@skein/kernel";
+import { errorMessage, KeepAlive, type NodeView, withoutLogin } from "@skein/kernel";
 import { Runtime } from "@skein/runtime";
 import { configFromFlags, loadConfig } from "@skein/runtime/config";
 import { configFlags, type FlagValues } from "./parse-flags.js";
@@ -79,5 +79,4 @@ function userName(): string {
 	}
 }
 
-const reasonOf = (error: unknown): string =>
-	error === undefined ? "no response yet" : error instanceof Error ? error.message : String(error);
+const reasonOf = (error: unknown): string => (error === undefined ? "no response yet" : errorMessage(error));

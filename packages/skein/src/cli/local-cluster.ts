@@ -9,7 +9,7 @@ import { closeSync, mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { findMachine, realClock, type Timer } from "@skein/kernel";
+import { backoff, findMachine, realClock, type Timer } from "@skein/kernel";
 import { openSurroundings, surroundingsOrder } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
 import { faultFolder, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
@@ -192,9 +192,9 @@ async function keepNode(name: string, launch: (address?: string) => ChildProcess
 			// With exit code 0, somebody has stopped the process on purpose.
 			if (isStopping || code === 0) return;
 			crashes = realClock.now() - since > STABLE_AFTER_MS ? 1 : crashes + 1;
-			const backoff = Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** (crashes - 1));
+			const delay = backoff(crashes - 1, MIN_BACKOFF_MS, MAX_BACKOFF_MS);
 			printError(`skein: ${name} ${causeOf(code, signal)}; restarting it`);
-			next = realClock.schedule(backoff, () => {
+			next = realClock.schedule(delay, () => {
 				child = launch(address);
 				watch();
 			});

@@ -10,6 +10,7 @@
  */
 import {
 	type Clock,
+	errorMessage,
 	FrameKind,
 	frameKind,
 	type Hello,
@@ -170,7 +171,7 @@ class Exchange implements Handshake {
 		try {
 			step();
 		} catch (cause) {
-			this.fail(`the handshake failed: ${cause instanceof Error ? cause.message : String(cause)}`, cause);
+			this.fail(`the handshake failed: ${errorMessage(cause)}`, cause);
 		}
 	}
 

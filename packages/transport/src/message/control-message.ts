@@ -1,6 +1,7 @@
 /** This file converts the payload of CONTROL frames: what nodes tell each other, and the last message of a link. */
 import {
 	type ControlMessage,
+	errorMessage,
 	MAX_EXPLANATION,
 	type MemberNews,
 	type MemberStatus,
@@ -118,7 +119,7 @@ export function decodeControl(payload: Uint8Array): ControlMessage | CloseMessag
 		countFields(payload, CONTROL_RULES);
 		return fromWire(wire.Control.decode(payload).message);
 	} catch (cause) {
-		const problem = cause instanceof Error ? cause.message : String(cause);
+		const problem = errorMessage(cause);
 		throw new SkeinError("SKEIN_LINK_FRAME", `the peer sent a malformed control message: ${problem}`, { cause });
 	}
 }

@@ -1,7 +1,7 @@
 /** The payloads of HELLO and REJECT frames: four fixed bytes, then a message. */
 
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { type Hello, SkeinError } from "@skein/kernel";
+import { errorMessage, type Hello, SkeinError } from "@skein/kernel";
 import * as wire from "../generated/skein/v1/link.js";
 import { MAGIC } from "../handshake/preamble.js";
 import { checkName, countFields, type FieldRules } from "./field-checks.js";
@@ -106,7 +106,7 @@ function decode<T>(what: string, read: () => T): T {
 	try {
 		return read();
 	} catch (cause) {
-		const problem = cause instanceof Error ? cause.message : String(cause);
+		const problem = errorMessage(cause);
 		throw new SkeinError("SKEIN_LINK_HANDSHAKE", `the peer sent a malformed ${what}: ${problem}`, { cause });
 	}
 }

@@ -6,7 +6,7 @@
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContext } from "node:tls";
-import { decodeText, SkeinError } from "@skein/kernel";
+import { decodeText, errorMessage, SkeinError } from "@skein/kernel";
 import { RevokedList } from "./revoked-list.js";
 import { PROTOCOL } from "./trust.js";
 
@@ -61,7 +61,7 @@ export class CertificateFiles {
 			new X509Certificate(texts.ca);
 			return createSecureContext({ ...PROTOCOL, ...texts });
 		} catch (cause) {
-			const why = cause instanceof Error ? cause.message : String(cause);
+			const why = errorMessage(cause);
 			const message = `tls: ${cert} and ${key} are not a matching certificate and key, or the CA is invalid: ${why}`;
 			throw new SkeinError("SKEIN_CONFIG_LOAD", message, { cause });
 		}
