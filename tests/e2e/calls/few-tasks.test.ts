@@ -115,11 +115,12 @@ describe("a thread starts only as many tasks as keep it busy", () => {
 		await Promise.all([blocker, ...calls]);
 	});
 
+	// The timer makes garbage. If that counted as memory of the tasks, they would need ten pauses of five seconds.
 	it("but all that poll for each other, beside a timer that keeps it busy", async () => {
 		runtime = await createRuntime({ pool: { threads: 1 } });
 		await runtime.spawnFn(keepBusy);
-		const calls = Array.from({ length: 50 }, () => runtime.place().withTimeout("25s").spawnFn(pollForAll, 50));
-		expect(await Promise.all(calls)).toEqual(calls.map(() => 50));
+		const calls = Array.from({ length: 1_000 }, () => runtime.place().withTimeout("25s").spawnFn(pollForAll, 1_000));
+		expect(await Promise.all(calls)).toEqual(calls.map(() => 1_000));
 	});
 });
 

@@ -10,6 +10,7 @@
  * M3  no limit is final. After a pause the thread takes twice as many tasks, and measures again. So tasks that wait for each other in
  *     ways that Skein does not see never stand still.
  * M4  a thread that this function alone keeps busy, and that goes through much memory, takes more tasks only after each pause.
+ *     Garbage that dies in the young generation does not count for this, because all code makes some.
  */
 import { realClock, wait } from "@skein/kernel";
 import type { MemoryAnswer, MemoryQuestion } from "../lane-messages.js";
@@ -144,10 +145,11 @@ async function watch({ find, isShared }: MeasuredTasks): Promise<{ isBusy: boole
 	const readsFiles = (): boolean => process.getActiveResourcesInfo().some((name) => name.startsWith("FSReq"));
 	let moved = 0;
 	for (let looks = 1; ; looks += 1) {
-		const before = usedBytes();
+		const [before, youngBefore] = [usedBytes(), youngBytes()];
 		await wait(realClock, LOOK);
-		const change = Math.abs(usedBytes() - before);
-		moved += change;
+		const growth = usedBytes() - before;
+		const change = Math.abs(growth);
+		moved += Math.abs(growth - (youngBytes() - youngBefore));
 		const isCalm = moved < CALM;
 		if (tasks.every(({ isOver }) => isOver) || realClock.now() > until) return { isBusy: !isShared(), isCalm };
 		// Other functions may never let the thread be idle.
@@ -163,6 +165,11 @@ function measure(limit: number, find: FindTasks): Measure {
 export function usedBytes(): number {
 	const { used_heap_size: heap, external_memory: buffers } = statistics();
 	return heap + buffers;
+}
+
+function youngBytes(): number {
+	const spaces = process.getBuiltinModule("node:v8").getHeapSpaceStatistics();
+	return spaces.find(({ space_name: name }) => name === "new_space")?.space_used_size ?? 0;
 }
 
 /** A thread whose tasks never await does not load this module. `process.memoryUsage` would need a free file descriptor. */
