@@ -10,9 +10,6 @@ import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorCell, ActorTurn } from "./actor-cell.js";
 import { classLimits } from "./message-limits.js";
 
-/** Longer delays do not fit into one timer of Node, which would fire at once. */
-const LONGEST = 2 ** 31 - 1;
-
 export interface TimerOptions {
 	readonly cell: ActorCell;
 	/** The task that started the timer. */
@@ -39,7 +36,7 @@ export class ActorTimer implements Disposable {
 		this.#clock = options.task.clock;
 		options.cell.timers += 1;
 		options.cell.signal.addEventListener("abort", () => this.cancel(), { once: true });
-		this.#wait(this.#clock.now() + options.delay);
+		this.#wait();
 	}
 
 	/** Stops the timer: no further tick starts. Idempotent. */
@@ -55,16 +52,12 @@ export class ActorTimer implements Disposable {
 		this.cancel();
 	}
 
-	#wait(until: number): void {
-		const left = until - this.#clock.now();
-		this.#timer = this.#clock.schedule(Math.min(Math.max(0, left), LONGEST), () => {
-			if (left > LONGEST) this.#wait(until);
-			else void this.#tick();
-		});
+	#wait(): void {
+		this.#timer = this.#clock.schedule(this.#options.delay, () => void this.#tick());
 	}
 
 	async #tick(): Promise<void> {
-		const { cell, delay, repeats, run } = this.#options;
+		const { cell, repeats, run } = this.#options;
 		const task = this.#options.task.successor();
 		try {
 			const turn = new ActorTurn(cell, task);
@@ -76,6 +69,6 @@ export class ActorTimer implements Disposable {
 			if (!this.#isOver && cell.isOpen) task.log(`${cell.name}: a timer callback failed: ${message}`);
 		}
 		if (!repeats) this.cancel();
-		else if (!this.#isOver) this.#wait(this.#clock.now() + delay);
+		else if (!this.#isOver) this.#wait();
 	}
 }

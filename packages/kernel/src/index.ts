@@ -235,6 +235,7 @@ export {
 } from "./skein-error.js";
 export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";
 export { findSystemCalls } from "./system-calls.js";
+export { TimerHeap } from "./timer-heap.js";
 export { afterMicrotasks, atTurnEnd, nextTurn } from "./turns.js";
 export { isRecord, isThenable } from "./type-guards.js";
 export type { ValueOfKind, valueKind } from "./values-sent.js";

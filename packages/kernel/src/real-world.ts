@@ -1,6 +1,6 @@
 /** These are the clock, the date and the random numbers of the machine. All other code gets them as arguments. */
 import { performance } from "node:perf_hooks";
-import type { Clock, Random } from "./contract/clock.js";
+import type { Clock, Random, Timer } from "./contract/clock.js";
 
 /**
  * These functions are taken before a test can replace them, for example with fake timers. So calls go on while fake
@@ -9,14 +9,25 @@ import type { Clock, Random } from "./contract/clock.js";
 const { setTimeout, clearTimeout } = globalThis;
 const now = performance.now.bind(performance);
 
+/** The longest delay of a Node.js timer, about 24.8 days. With a longer one, it fires at once. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
 export const realClock: Clock = {
 	now,
 	schedule(milliseconds, callback) {
+		if (milliseconds > MAX_TIMER_MS) return scheduleInParts(milliseconds, callback);
 		const timer = setTimeout(callback, milliseconds);
 		timer.unref();
 		return { cancel: () => clearTimeout(timer) };
 	},
 };
+
+function scheduleInParts(milliseconds: number, callback: () => void): Timer {
+	let part = realClock.schedule(MAX_TIMER_MS, () => {
+		part = realClock.schedule(milliseconds - MAX_TIMER_MS, callback);
+	});
+	return { cancel: () => part.cancel() };
+}
 
 /** The machine's date, in milliseconds since 1970. It may jump. Code that cannot accept jumps uses `Clock`. */
 export const realDate = (): number => Date.now();
@@ -26,7 +37,7 @@ export const realRandom: Random = { next: () => Math.random() };
 /** Keeps the process alive while something holds it. Without a holder the process may end. */
 export class KeepAlive {
 	// Only a timer can keep a process alive and later stop doing so without anything being closed.
-	readonly #timer = setInterval(() => undefined, 2 ** 31 - 1).unref();
+	readonly #timer = setInterval(() => undefined, MAX_TIMER_MS).unref();
 
 	hold(): void {
 		this.#timer.ref();

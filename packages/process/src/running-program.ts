@@ -16,8 +16,6 @@ import type { Reaper } from "./reaper.js";
 
 /** In milliseconds (R2). */
 const GRACE_PERIOD_MS = 1_000;
-/** In milliseconds, about 24 days. A longer timer would fire at once. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 interface ProgramNote {
 	/** The name by which the reaper finds its processes. */
@@ -109,9 +107,7 @@ export class RunningProgram {
 	}
 
 	#after(milliseconds: number, then: () => void): void {
-		const rest = milliseconds - MAX_TIMER_MS;
-		const next = rest > 0 ? () => this.#after(rest, then) : then;
-		this.#timers.push(callClock.schedule(Math.min(milliseconds, MAX_TIMER_MS), next));
+		this.#timers.push(callClock.schedule(milliseconds, then));
 	}
 
 	#send(signal: NodeJS.Signals): void {

@@ -223,7 +223,7 @@ describe("deadlines", () => {
 		expect(expired).toEqual([]);
 		clock.advance(1);
 		expect(expired).toHaveLength(1);
-		expect(delays).toEqual([longest, 1000]);
+		expect(delays).toEqual([longest + 1000]);
 		expect(pending.size).toBe(0);
 	});
 

@@ -1,5 +1,5 @@
 /** A clock that moves only when a test says so. */
-import type { Clock, Timer } from "@skein/kernel";
+import { type Clock, type Timer, TimerHeap } from "@skein/kernel";
 
 export interface VirtualClock extends Clock {
 	/** The number of timers that have neither run nor been cancelled. */
@@ -19,7 +19,6 @@ export interface VirtualClock extends Clock {
 
 export function createVirtualClock(start = 0): VirtualClock {
 	let now = start;
-	let scheduled = 0;
 	const timers = new TimerHeap();
 	const run = (until: number, isLate: boolean): void => {
 		for (let next = timers.first; next !== undefined && next.at <= until; next = timers.first) {
@@ -31,10 +30,8 @@ export function createVirtualClock(start = 0): VirtualClock {
 	return {
 		now: () => now,
 		schedule(milliseconds, callback): Timer {
-			scheduled += 1;
-			const timer = { at: now + Math.max(0, milliseconds), order: scheduled, callback, position: -1 };
-			timers.add(timer);
-			return { cancel: () => timers.remove(timer) };
+			const timer = timers.add(now + Math.max(0, milliseconds), callback);
+			return { cancel: () => void timers.remove(timer) };
 		},
 		get pending() {
 			return timers.size;
@@ -59,74 +56,3 @@ export function createVirtualClock(start = 0): VirtualClock {
 		},
 	};
 }
-
-export interface HeapTimer {
-	readonly at: number;
-	/** Counts the timers of a clock, so that equal times have an order. */
-	readonly order: number;
-	readonly callback: () => void;
-	/** The timer's position in the heap. -1 if it is not in the heap. */
-	position: number;
-}
-
-/** Timers in the order in which they are due. For the same time, the one that was set first comes first. */
-class TimerHeap {
-	readonly #timers: HeapTimer[] = [];
-
-	get size(): number {
-		return this.#timers.length;
-	}
-
-	get first(): HeapTimer | undefined {
-		return this.#timers[0];
-	}
-
-	add(timer: HeapTimer): void {
-		this.#rise(timer, this.#timers.length);
-	}
-
-	/** Does nothing if the timer is not in the heap. */
-	remove(timer: HeapTimer): void {
-		const { position } = timer;
-		if (position < 0) return;
-		timer.position = -1;
-		const last = this.#timers.pop()!;
-		if (last === timer) return;
-		const above = this.#timers[(position - 1) >> 1];
-		if (position > 0 && isBefore(last, above!)) this.#rise(last, position);
-		else this.#sink(last, position);
-	}
-
-	#rise(timer: HeapTimer, from: number): void {
-		let position = from;
-		while (position > 0) {
-			const above = this.#timers[(position - 1) >> 1]!;
-			if (!isBefore(timer, above)) break;
-			this.#put(above, position);
-			position = (position - 1) >> 1;
-		}
-		this.#put(timer, position);
-	}
-
-	#sink(timer: HeapTimer, from: number): void {
-		let position = from;
-		for (;;) {
-			const left = this.#timers[2 * position + 1];
-			const right = this.#timers[2 * position + 2];
-			const next = left !== undefined && right !== undefined && isBefore(right, left) ? right : left;
-			if (next === undefined || !isBefore(next, timer)) break;
-			const below = next.position;
-			this.#put(next, position);
-			position = below;
-		}
-		this.#put(timer, position);
-	}
-
-	#put(timer: HeapTimer, position: number): void {
-		this.#timers[position] = timer;
-		timer.position = position;
-	}
-}
-
-const isBefore = (one: HeapTimer, other: HeapTimer): boolean =>
-	one.at < other.at || (one.at === other.at && one.order < other.order);

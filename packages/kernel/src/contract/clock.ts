@@ -3,7 +3,7 @@
 export interface Clock {
 	/** Milliseconds since an arbitrary fixed instant; never goes back. */
 	now(): number;
-	/** Runs `callback` once after `milliseconds` (0 or more). The timer never keeps the process alive. */
+	/** Runs `callback` once after `milliseconds` (0 or more, without an upper limit). The timer never keeps the process alive. */
 	schedule(milliseconds: number, callback: () => void): Timer;
 }
 

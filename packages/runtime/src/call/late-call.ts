@@ -87,7 +87,7 @@ export function inTime(call: SpawnedCall, clock: Clock, use: Use): Use {
 }
 
 function atDeadline({ deadline }: SpawnedCall, clock: Clock, then: () => void): Timer {
-	// A timer may fire slightly too early, and the deadline may be further away than timers can wait.
+	// A timer may fire slightly too early.
 	const look = (): void => {
 		if (clock.now() >= deadline) then();
 		else timer = arm();

@@ -24,12 +24,8 @@ import {
 } from "@skein/kernel";
 import type { OutgoingCall } from "./outgoing-call.js";
 
-/** The longest delay of the machine's timers, in ms. */
-const LONGEST_DELAY = 2 ** 31 - 1;
-
 /** Returns the delay for a timer. That timer may fire before `time`, so its callback has to look at the clock. */
-export const delayUntil = (time: number, clock: Clock): number =>
-	Math.min(LONGEST_DELAY, Math.max(0, Math.ceil(time - clock.now())));
+export const delayUntil = (time: number, clock: Clock): number => Math.max(0, Math.ceil(time - clock.now()));
 
 /**
  * In milliseconds (K3). Even if a hundred thousand calls have different deadlines, checking each of them every 5 ms

@@ -15,11 +15,9 @@ import {
 	SkeinError,
 	skipCallTime,
 	type Timer,
+	TimerHeap,
 } from "@skein/kernel";
-import { TimerHeap } from "./timer-heap.js";
 
-/** `setTimeout` fires at once for more than 2^31 milliseconds, so a longer wait is split into several. */
-const MAX_TIMER_MS = 2 ** 30;
 const IDLE_TURNS = 3;
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -52,9 +50,7 @@ export class TimeSource {
 		this.#changed();
 		return {
 			cancel: () => {
-				if (timer.cancelled) return;
-				this.#timers.cancel(timer);
-				this.#changed();
+				if (this.#timers.remove(timer)) this.#changed();
 			},
 		};
 	}
@@ -123,7 +119,7 @@ export class TimeSource {
 		this.#wakesAt = at;
 		if (at === Number.POSITIVE_INFINITY) return;
 		// The machine's timers count whole milliseconds and may fire slightly early. Then `#wake` sets the timer again.
-		const wait = Math.min(Math.max(0, Math.ceil(at - this.now())), MAX_TIMER_MS);
+		const wait = Math.max(0, Math.ceil(at - this.now()));
 		this.#wakeUp = this.#clock.schedule(wait, () => this.#wake());
 	}
 
@@ -135,9 +131,9 @@ export class TimeSource {
 
 	#runDue(): void {
 		const now = this.now();
-		for (let timer = this.#timers.takeDue(now); timer !== undefined; timer = this.#timers.takeDue(now)) {
-			timer.cancelled = true;
-			timer.run();
+		for (let { first } = this.#timers; first !== undefined && first.at <= now; { first } = this.#timers) {
+			this.#timers.remove(first);
+			first.callback();
 		}
 	}
 
