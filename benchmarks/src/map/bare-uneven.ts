@@ -10,6 +10,8 @@ import { unevenCosts } from "./uneven-costs.js";
 
 /** Enough to keep a worker busy while some of its items read. */
 const ITEMS_IN_FLIGHT = 8;
+/** The file that `readAndSpinFor` reads, about 110 KB. */
+const FILE = new URL("../functions.js", import.meta.url);
 
 interface Work {
 	readonly costs: readonly number[];
@@ -19,7 +21,7 @@ interface Work {
 
 async function takeItems({ costs, next }: Work): Promise<void> {
 	for (let at = Atomics.add(next, 0, 1); at < costs.length; at = Atomics.add(next, 0, 1)) {
-		await readFile(new URL(import.meta.url));
+		await readFile(FILE);
 		const until = performance.now() + costs[at]!;
 		while (performance.now() < until);
 	}
