@@ -103,3 +103,15 @@ it("a million calls keep little more than their bytes, and are worked off withou
 	// There are three lists, and each one is shortened when half of it is finished. So no entry is copied twice.
 	expect(copied).toBeLessThanOrEqual(3 * CALLS);
 });
+
+it("a queue that becomes empty after each call allocates little more than the bytes of the calls", () => {
+	const [CALLS, LENGTH] = [10_000, 100];
+	const queue = new CallQueue();
+	const buffers = new Set<ArrayBufferLike>();
+	for (let number = 0; number < CALLS; number += 1) {
+		push(queue, number, LENGTH);
+		buffers.add(queue.frame().bytes.buffer);
+		shift(queue);
+	}
+	expect([...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(4 * CALLS * LENGTH);
+});

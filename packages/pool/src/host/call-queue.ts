@@ -3,10 +3,12 @@
  *
  * Q1  a waiting call costs only its bytes and one entry in a list. Small frames are stored one after the other in large
  *     buffers, and a buffer is released when the last call in it has left.
+ * Q2  an empty queue keeps a small buffer. Under an adaptive limit it becomes empty after nearly every call.
  */
 import { type Frame, frameRemaining, keepFrame, LARGE_FRAME, type PoolCall, setFrameRemaining } from "@skein/kernel";
 
-const CHUNK = 256 * 1024;
+/** A buffer that fills up is followed by one of twice its size, within these bounds. */
+const [MIN_CHUNK_BYTES, MAX_CHUNK_BYTES] = [LARGE_FRAME, 256 * 1024];
 /**
  * The finished entries at the front of the list are removed when there are this many, and they are at least half of the
  * list.
@@ -111,8 +113,9 @@ export class CallQueue {
 	}
 
 	#room(length: number): Chunk {
-		if (this.#last === undefined || CHUNK - this.#last.used < length) {
-			const bytes = new Uint8Array(CHUNK);
+		const size = this.#last?.bytes.length ?? 0;
+		if (this.#last === undefined || size - this.#last.used < length) {
+			const bytes = new Uint8Array(Math.min(Math.max(MIN_CHUNK_BYTES, 2 * size), MAX_CHUNK_BYTES));
 			this.#last = { bytes, view: new DataView(bytes.buffer), used: 0 };
 		}
 		return this.#last;
@@ -120,8 +123,9 @@ export class CallQueue {
 
 	#advance(): void {
 		this.#head += 1;
-		if (this.#head === this.#calls.length) this.#last = undefined;
-		else if (this.#head < CUT_AT || this.#head < this.#calls.length / 2) return;
+		const isEmpty = this.#head === this.#calls.length;
+		if (!isEmpty && (this.#head < CUT_AT || this.#head < this.#calls.length / 2)) return;
+		if (isEmpty && this.#last?.bytes.length !== MIN_CHUNK_BYTES) this.#last = undefined;
 		this.#calls = this.#calls.slice(this.#head);
 		this.#homes = this.#homes.slice(this.#head);
 		this.#starts = this.#starts.slice(this.#head);
