@@ -9,7 +9,7 @@
  */
 
 import { types } from "node:util";
-import { type Attachment, SkeinError } from "@skein/kernel";
+import { type Attachment, globalSlot, SkeinError } from "@skein/kernel";
 import type { AttachedBytes, Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
 import { objectsIn } from "./members.js";
@@ -96,10 +96,7 @@ function attachment(decoding: Decoding): AttachedBytes {
 	return decoding.attachments[readCount(decoding)] ?? decoding.fail("a missing attachment");
 }
 
-const KEY = Symbol.for("skein.transferred");
-const realm = globalThis as unknown as Record<symbol, WeakSet<ArrayBuffer> | undefined>;
-realm[KEY] ??= new WeakSet();
-const marked: WeakSet<ArrayBuffer> = realm[KEY];
+const marked: WeakSet<ArrayBuffer> = globalSlot("skein.transferred", () => new WeakSet());
 
 /**
  * Says that the memory of `value` is to be moved when it is next sent, as an argument or as a result, and returns

@@ -4,6 +4,8 @@
  *
  * The table is stored under a registered symbol, so that all copies of this package share it.
  */
+
+import { globalSlot } from "@skein/kernel";
 import { isBuiltInError } from "./error-classes.js";
 
 /** A class, whatever its constructor takes and even if that is private. Skein never calls it. */
@@ -30,10 +32,11 @@ interface ClassTable {
 	allowsStandIns: boolean;
 }
 
-const KEY = Symbol.for("skein.sendable-classes");
-const realm = globalThis as unknown as Record<symbol, ClassTable | undefined>;
-realm[KEY] ??= { byTag: new Map(), byPrototype: new WeakMap(), allowsStandIns: false };
-export const classTable: ClassTable = realm[KEY];
+export const classTable: ClassTable = globalSlot("skein.sendable-classes", () => ({
+	byTag: new Map(),
+	byPrototype: new WeakMap(),
+	allowsStandIns: false,
+}));
 
 /** The entry of an instance's own class. A subclass needs its own entry, or its instances would arrive as something else. */
 export const findClassOf = (value: object): SendableClass | undefined =>

@@ -3,12 +3,11 @@
  *
  * The table is stored under a registered symbol, so that all copies of this package share it.
  */
-import { isSkeinError, SkeinError } from "@skein/kernel";
+import { globalSlot, isSkeinError, SkeinError } from "@skein/kernel";
 
 /** An error class, whatever its constructor takes: it is never called. */
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
-const TABLE = Symbol.for("skein.error-classes");
 const SKEIN_ERROR = "SkeinError";
 const builtIns: readonly ErrorClass[] = [
 	Error,
@@ -43,12 +42,10 @@ function isErrorPrototype(prototype: object | null | undefined): boolean {
 }
 
 function table(): Map<string, ErrorClass> {
-	const realm = globalThis as { [TABLE]?: Map<string, ErrorClass> };
-	realm[TABLE] ??= new Map<string, ErrorClass>([
-		...builtIns.map((known): [string, ErrorClass] => [known.name, known]),
-		[SKEIN_ERROR, SkeinError],
-	]);
-	return realm[TABLE];
+	return globalSlot(
+		"skein.error-classes",
+		() => new Map([...builtIns.map((known): [string, ErrorClass] => [known.name, known]), [SKEIN_ERROR, SkeinError]]),
+	);
 }
 
 /**

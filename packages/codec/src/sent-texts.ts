@@ -6,6 +6,8 @@
  * The class is shared by all copies of this package, because the copy that made the texts may not be the one that sends
  * them.
  */
+
+import { globalSlot } from "@skein/kernel";
 import { ByteWriter } from "./byte-writer.js";
 import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
@@ -22,10 +24,7 @@ class Texts {
 	}
 }
 
-const KEY = Symbol.for("skein.sent-texts");
-const realm = globalThis as unknown as Record<symbol, typeof Texts | undefined>;
-realm[KEY] ??= Texts;
-export const SentTexts: typeof Texts = realm[KEY];
+export const SentTexts: typeof Texts = globalSlot("skein.sent-texts", () => Texts);
 
 /** Returns what can be sent in place of the texts. */
 export function encodeTexts<T extends Three>(texts: T): T {

@@ -4,7 +4,7 @@
  *
  * Each thread has one table, as for functions, because modules register kinds when they are imported.
  */
-import { CLASS_KIND, SHARED_KIND } from "@skein/kernel";
+import { CLASS_KIND, globalSlot, SHARED_KIND } from "@skein/kernel";
 import { isOfClass } from "./class-table.js";
 import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
@@ -63,10 +63,7 @@ interface Table {
 	readonly modules: Map<string, () => Promise<unknown>>;
 }
 
-const KEY = Symbol.for("skein.value-kinds");
-const realm = globalThis as unknown as Record<symbol, Table | undefined>;
-realm[KEY] ??= { kinds: new Map(), modules: new Map() };
-const table: Table = realm[KEY];
+const table: Table = globalSlot("skein.value-kinds", () => ({ kinds: new Map(), modules: new Map() }));
 
 /** From now on this thread can send and receive values of the kind. A kind with the same tag is replaced. */
 export function registerValueKind<T>(kind: ValueKind<T>): void {

@@ -8,6 +8,7 @@
  * All copies of this package in a thread share the state.
  */
 import type { Clock } from "./contract/clock.js";
+import { globalSlot } from "./global-slots.js";
 import { realClock } from "./real-world.js";
 import { nextTurn } from "./turns.js";
 
@@ -29,10 +30,7 @@ interface Moved {
 /** After so many steps the rest of the time is skipped at once, so that timers which repeat quickly do not take for ever. */
 const MOST_STEPS = 10_000;
 
-const KEY = Symbol.for("skein.call-clock");
-const realm = globalThis as unknown as Record<symbol, Moved | undefined>;
-realm[KEY] ??= { skipped: 0, waiting: new Set(), followers: new Set() };
-const moved: Moved = realm[KEY];
+const moved: Moved = globalSlot("skein.call-clock", () => ({ skipped: 0, waiting: new Set(), followers: new Set() }));
 
 export const callClock: Clock = {
 	now: () => realClock.now() + moved.skipped,

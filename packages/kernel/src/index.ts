@@ -193,6 +193,7 @@ export {
 	TYPED_VALUE,
 } from "./frame/streams.js";
 export { type FramePayload, findPayload, splitTail } from "./frame/tail.js";
+export { findGlobalFlag, globalSlot, setGlobalFlag } from "./global-slots.js";
 export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
 export { Line, type Place } from "./line.js";

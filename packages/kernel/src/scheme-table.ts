@@ -4,11 +4,13 @@
  * The process has one table of each kind, because programs do not create the nodes that `skein node` and the default
  * runtime start.
  */
+
+import { globalSlot } from "./global-slots.js";
 import { SkeinError } from "./skein-error.js";
 
 export interface SchemeTableOptions {
 	/** The function that adds to the table, for errors. */
-	readonly definedBy: string;
+	readonly definedBy: `define${string}`;
 	/** The schemes of the parts that Skein has itself. Nobody can replace these. */
 	readonly own: readonly string[];
 	/** The functions that each part must have. */
@@ -21,10 +23,7 @@ export class SchemeTable<T extends { readonly scheme: string }> {
 
 	constructor(options: SchemeTableOptions) {
 		this.#options = options;
-		const key = Symbol.for(`skein.${options.definedBy}`);
-		const realm = globalThis as unknown as Record<symbol, Map<string, T> | undefined>;
-		realm[key] ??= new Map();
-		this.#parts = realm[key];
+		this.#parts = globalSlot(`skein.${options.definedBy}`, () => new Map());
 	}
 
 	/** A part with the same scheme is replaced. @throws SKEIN_CONFIG_INVALID */

@@ -1,4 +1,5 @@
 /** Each thread has these watches, through which one package learns what happens in another that it may not import. */
+import { globalSlot } from "./global-slots.js";
 
 /**
  * This watch tells the thread when a task begins to wait for something of Skein, such as a call, a channel, a lock or a
@@ -14,7 +15,7 @@ export interface WaitWatch {
 	attempt?: (task: { ended: (() => void) | undefined }, body: () => unknown) => unknown;
 }
 
-export const waitWatch: WaitWatch = shared("skein.wait-watch", { begin: undefined });
+export const waitWatch: WaitWatch = globalSlot("skein.wait-watch", () => ({ begin: undefined }));
 
 /**
  * This watch lets `checkpoint()` notice an abort that the thread's event loop has not read yet. The code that runs
@@ -25,7 +26,7 @@ export interface CheckpointWatch {
 	look: (() => void) | undefined;
 }
 
-export const checkpointWatch: CheckpointWatch = shared("skein.checkpoint", { look: undefined });
+export const checkpointWatch: CheckpointWatch = globalSlot("skein.checkpoint", () => ({ look: undefined }));
 
 /**
  * Throws if the current task was aborted or has passed its deadline, even in a synchronous loop that never yields. Call
@@ -45,7 +46,7 @@ export interface StationWatch {
 	pass: ((station: Station) => void) | undefined;
 }
 
-export const stationWatch: StationWatch = shared("skein.station-watch", { pass: undefined });
+export const stationWatch: StationWatch = globalSlot("skein.station-watch", () => ({ pass: undefined }));
 
 /** A call, as its caller has it. */
 export interface WatchedCall {
@@ -129,12 +130,6 @@ export interface CallTracer {
  *
  * A *trace* is the section of a frame with the span that a call belongs to, in the format of W3C.
  */
-export const callTracing: { tracer: CallTracer | undefined } = shared("skein.call-tracing", { tracer: undefined });
-
-/** Returns the object that all copies of this package in a thread have under this name. */
-function shared<T>(name: string, first: NoInfer<T>): T {
-	const realm = globalThis as unknown as Record<symbol, T | undefined>;
-	const key = Symbol.for(name);
-	realm[key] ??= first;
-	return realm[key];
-}
+export const callTracing: { tracer: CallTracer | undefined } = globalSlot("skein.call-tracing", () => ({
+	tracer: undefined,
+}));

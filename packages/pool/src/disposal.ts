@@ -1,6 +1,6 @@
 /** Disposes of the values of `threadLocal` when the program ends, in this thread and in the worker threads that it has started. */
 import type { MessagePort } from "node:worker_threads";
-import { KeepAlive, realClock } from "@skein/kernel";
+import { globalSlot, KeepAlive, realClock } from "@skein/kernel";
 
 /** For all values of one thread together. */
 export const DISPOSE_TIMEOUT_MS = 5_000;
@@ -31,11 +31,8 @@ export interface ValueHolder {
 	awaitExit?(): void;
 }
 
-const KEY = Symbol.for("skein.valueHolders");
-const realm = globalThis as unknown as Record<symbol, Set<ValueHolder> | undefined>;
-realm[KEY] ??= new Set();
 /** `skein/vitest` disposes of these after each test file, because vitest kills its processes. */
-const holders = realm[KEY];
+const holders: Set<ValueHolder> = globalSlot("skein.valueHolders", () => new Set());
 
 export function addHolder(holder: ValueHolder): void {
 	if (holders.size === 0) process.on("beforeExit", beforeExit).on("exit", atExit);

@@ -1,5 +1,5 @@
 /** Finds the function for the index in a CALL frame. It imports the function's module at the first use. */
-import { errorMessage, type FunctionSource, SkeinError } from "@skein/kernel";
+import { errorMessage, type FunctionSource, SkeinError, setGlobalFlag } from "@skein/kernel";
 import { findFunctionById, nameFunctions, prepareNames, type RegisteredFunction } from "@skein/registry";
 import type { Definition, LaneOpening } from "../lane-messages.js";
 import { useContext } from "./call-context.js";
@@ -131,8 +131,7 @@ export class FunctionLoader {
 
 	async #prepare(): Promise<void> {
 		// This is not an environment variable, because programs that a task starts would inherit it.
-		const realm = globalThis as unknown as Record<symbol, string>;
-		if (this.#opening.slicedEntry !== "") realm[Symbol.for("skein.slicedEntry")] = this.#opening.slicedEntry;
+		if (this.#opening.slicedEntry !== "") setGlobalFlag("skein.slicedEntry", this.#opening.slicedEntry);
 		await import(this.#opening.loader);
 	}
 }

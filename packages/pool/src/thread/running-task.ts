@@ -15,6 +15,7 @@ import {
 	formatTaskId,
 	frameRemaining,
 	frameTarget,
+	globalSlot,
 	isTelling,
 	KEPT_STREAM,
 	type ResourceAmounts,
@@ -356,9 +357,5 @@ class TaskStore extends AsyncLocalStorage<RunningTask> {
 	}
 }
 
-const KEY = Symbol.for("skein.current-task");
-const realm = globalThis as unknown as Record<symbol, TaskStore | undefined>;
-realm[KEY] ??= new TaskStore();
-
 /** All copies of this package share this store. */
-export const currentTaskStore: TaskStore = realm[KEY];
+export const currentTaskStore: TaskStore = globalSlot("skein.current-task", () => new TaskStore());

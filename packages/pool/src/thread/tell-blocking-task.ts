@@ -3,7 +3,7 @@
  * is. The node's question interrupts the task, see `overdue-tasks.ts`.
  */
 import { threadId } from "node:worker_threads";
-import type { Clock } from "@skein/kernel";
+import { type Clock, setGlobalFlag } from "@skein/kernel";
 import { currentTaskStore } from "./running-task.js";
 
 export interface BlockingTask {
@@ -20,10 +20,9 @@ const KEY = "skein.blocking-task";
 export const QUESTION: string = `globalThis[Symbol.for("${KEY}")]?.()`;
 
 export function tellBlockingTask(clock: Clock): void {
-	const realm = globalThis as unknown as Record<symbol, () => BlockingTask>;
-	realm[Symbol.for(KEY)] = () => {
+	setGlobalFlag(KEY, (): BlockingTask => {
 		const task = currentTaskStore.getStore();
 		const left = task?.leftAt === undefined ? undefined : clock.now() - task.leftAt;
 		return { thread: threadId, call: task?.call, left };
-	};
+	});
 }

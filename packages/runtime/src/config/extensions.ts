@@ -2,16 +2,14 @@
  * The configuration files that threads import, too, because they may define what tasks need: kinds of values, sources of
  * files, verbs, or the instances of `context`. Threads import them only in a process where something was defined.
  */
+import { globalSlot } from "@skein/kernel";
 
 interface Extensions {
 	isDefined: boolean;
 	readonly files: Set<string>;
 }
 
-const KEY = Symbol.for("skein.extensions");
-const realm = globalThis as unknown as Record<symbol, Extensions | undefined>;
-realm[KEY] ??= { isDefined: false, files: new Set() };
-const extensions: Extensions = realm[KEY];
+const extensions: Extensions = globalSlot("skein.extensions", () => ({ isDefined: false, files: new Set() }));
 
 /** Each `define…` of `skein/extend` calls this, and so does a configuration with `context`. */
 export function noteDefinition(): void {

@@ -7,6 +7,7 @@
  * append records of another kind, with the exit code that a task has set.
  */
 import { appendFileSync, fstatSync, openSync, readSync, unlinkSync } from "node:fs";
+import { findGlobalFlag } from "@skein/kernel";
 
 export interface Surroundings {
 	readonly args: readonly string[];
@@ -22,8 +23,7 @@ export interface Surroundings {
 type Role = "writeSurroundings" | "readSurroundings";
 
 /** What `skein run` has told this process alone. `skein/register` has stored it. */
-export const findOrders = (): string | undefined =>
-	(globalThis as unknown as Record<symbol, string | undefined>)[Symbol.for("skein.orders")];
+export const findOrders = (): string | undefined => findGlobalFlag("skein.orders");
 
 /** Creates the file, and removes its name. Returns its descriptor. */
 export function openSurroundings(path: string, args: readonly string[]): number {

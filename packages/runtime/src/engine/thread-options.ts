@@ -1,4 +1,6 @@
 /** Collects the options with which the threads of a runtime start. */
+
+import { findGlobalFlag } from "@skein/kernel";
 import type { ThreadHostOptions } from "@skein/pool";
 import { hasFoundNames } from "@skein/registry";
 import { filesForThreads } from "../config/extensions.js";
@@ -41,8 +43,7 @@ export function threadOptions(
 }
 
 /** `skein/vitest` and `skein/jest` set this. */
-const isOwnThread = (): boolean =>
-	(globalThis as unknown as Record<symbol, boolean | undefined>)[Symbol.for("skein.ownThread")] === true;
+const isOwnThread = (): boolean => findGlobalFlag("skein.ownThread") === true;
 
 /** This is imported only when it is needed, because most programs use threads. */
 const openHere: NonNullable<ThreadHostOptions["openHere"]> = async (opening) => {
@@ -51,7 +52,7 @@ const openHere: NonNullable<ThreadHostOptions["openHere"]> = async (opening) => 
 };
 
 function loader(isWanted: boolean): { loader: string; loaderActive: boolean } {
-	const active = (globalThis as unknown as Record<symbol, string | undefined>)[Symbol.for("skein.register")];
+	const active = findGlobalFlag("skein.register");
 	return {
 		loader: active ?? import.meta.resolve("@skein/macros/register"),
 		loaderActive: isWanted || active !== undefined || hasFoundNames(),

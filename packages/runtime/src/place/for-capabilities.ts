@@ -1,6 +1,6 @@
 /** What capabilities may add to `place()`: methods, scores, and kinds of calls that users cannot make. */
 
-import type { Fence } from "@skein/kernel";
+import { type Fence, globalSlot } from "@skein/kernel";
 import { createScheduler, type NodeScore } from "@skein/scheduler";
 import type { JoinHandle } from "../call/task-handle.js";
 import { findSpawns, type Placer, type Spawnable, verbs, withOptions } from "./placer.js";
@@ -39,10 +39,7 @@ export function explainPlaceVerb(name: string, entry: string): void {
 	});
 }
 
-const KEY = Symbol.for("skein.scores");
-const realm = globalThis as unknown as Record<symbol, Map<string, NodeScore> | undefined>;
-realm[KEY] ??= new Map();
-const table: Map<string, NodeScore> = realm[KEY];
+const table: Map<string, NodeScore> = globalSlot("skein.scores", () => new Map());
 
 /**
  * Runtimes that start from now on use the score. One with the same name is replaced.

@@ -5,12 +5,11 @@
  * The process has one table, as for functions, because the program does not create the nodes that `skein node` and the
  * default runtime start.
  */
+
+import { globalSlot } from "@skein/kernel";
 import type { AnyService, LazyService, ServiceSettings } from "./node-service.js";
 
-const KEY = Symbol.for("skein.services");
-const realm = globalThis as unknown as Record<symbol, Map<string, LazyService> | undefined>;
-realm[KEY] ??= new Map();
-const table: Map<string, LazyService> = realm[KEY];
+const table: Map<string, LazyService> = globalSlot("skein.services", () => new Map());
 
 /** Nodes that start from now on have the service. */
 export function provideService(service: LazyService): void {

@@ -1,6 +1,6 @@
 /** Opens the lane of a worker thread, and makes `spawnFn` inside its tasks use the node. */
 import { threadId } from "node:worker_threads";
-import { callClock } from "@skein/kernel";
+import { callClock, setGlobalFlag } from "@skein/kernel";
 import {
 	adoptSurroundings,
 	type LaneOpening,
@@ -16,12 +16,6 @@ import { Spawner } from "../spawner.js";
 import { openTracing } from "../trace/open-tracing.js";
 import { ThreadCaller } from "./thread-caller.js";
 
-/**
- * This mark tells modules that they are loaded only for their functions. The macro adds a check for it before the
- * program's own work.
- */
-const MARK = Symbol.for("skein.thread");
-
 /** The pool calls this once. It returns the thread's id. */
 export function openLane(opening: LaneOpening): number {
 	const eraseBars = adoptBarFlag(opening.barFlag);
@@ -30,7 +24,7 @@ export function openLane(opening: LaneOpening): number {
 	if (opening.disposal !== undefined) threadValues.serve(opening.disposal);
 	openTracing();
 	if (opening.logs !== undefined) tellLogs(opening.node, opening.logs, opening.logLevel);
-	(globalThis as unknown as Record<symbol, boolean>)[MARK] = true;
+	setGlobalFlag("skein.thread", true);
 	const caller = new ThreadCaller(opening.origin, opening.streams, callClock, opening.node);
 	caller.connect(serveLane(opening, caller, callClock));
 	const spawner = new Spawner(caller);

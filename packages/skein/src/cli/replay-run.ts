@@ -10,7 +10,7 @@ import { Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DurableService, type JournalEntry, journalLines, RunMemory, stepWatch } from "@skein/durable/service";
-import { isSkeinError, realClock, realDate, SkeinError } from "@skein/kernel";
+import { isSkeinError, realClock, realDate, SkeinError, setGlobalFlag } from "@skein/kernel";
 import { type KnownFunction, knownFunctions } from "@skein/macros";
 import { findFunctionById } from "@skein/registry";
 import { Runtime } from "@skein/runtime";
@@ -61,7 +61,7 @@ class ReplayedRuns extends DurableService {
 /** @param entries modules of the program; default: the files of this folder are searched */
 export async function replayRun(run: ReplayedRun, config: ResolvedConfig, entries: readonly string[]): Promise<number> {
 	const fn = await importFunction(run.function, entries);
-	(globalThis as unknown as Record<symbol, boolean>)[Symbol.for("skein.ownThread")] = true;
+	setGlobalFlag("skein.ownThread", true);
 	const runtime = new Runtime({
 		...config,
 		...{ control: undefined, health: undefined, logs: undefined, listen: undefined },

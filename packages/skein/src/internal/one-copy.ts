@@ -4,17 +4,14 @@
  * imports.
  */
 import { fileURLToPath } from "node:url";
-import { SkeinError } from "@skein/kernel";
-
-const KEY = Symbol.for("skein.copy");
-const realm = globalThis as unknown as Record<symbol, string | undefined>;
+import { globalSlot, SkeinError } from "@skein/kernel";
 
 const here = fileURLToPath(new URL("../..", import.meta.url));
-realm[KEY] ??= here;
-if (realm[KEY] !== here) {
+const first: string = globalSlot("skein.copy", () => here);
+if (first !== here) {
 	throw new SkeinError(
 		"SKEIN_RUNTIME_DUPLICATE",
-		`this program loaded two copies of skein:\n  ${realm[KEY]}\n  ${here}\nInstall only one: \`npm ls skein\` shows which packages need which version; align them, then run \`npm dedupe\``,
-		{ details: { copies: [realm[KEY], here] } },
+		`this program loaded two copies of skein:\n  ${first}\n  ${here}\nInstall only one: \`npm ls skein\` shows which packages need which version; align them, then run \`npm dedupe\``,
+		{ details: { copies: [first, here] } },
 	);
 }

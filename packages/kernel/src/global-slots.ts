@@ -1,0 +1,69 @@
+/**
+ * The slots that Skein has on `globalThis`, under `Symbol.for(key)`. Through them, all copies of a module in a thread
+ * share their state. Copies may be of different releases, so keys never change.
+ *
+ * The loader and the setup files for test runners write their flags directly, so that they need not import this package.
+ */
+
+/** Slots with state that the first module to ask creates. That module declares the type. */
+type StateKey =
+	// kernel
+	| "skein.call-clock"
+	| "skein.call-tracing"
+	| "skein.checkpoint"
+	| "skein.station-watch"
+	| "skein.wait-watch"
+	| `skein.define${string}`
+	// codec
+	| "skein.error-classes"
+	| "skein.sendable-classes"
+	| "skein.sent-texts"
+	| "skein.transferred"
+	| "skein.value-kinds"
+	// registry
+	| "skein.actors"
+	| "skein.functions"
+	| "skein.sendable-modules"
+	// pool
+	| "skein.current-task"
+	| "skein.valueHolders"
+	// runtime
+	| "skein.extensions"
+	| "skein.scores"
+	| "skein.services"
+	// skein
+	| "skein.copy";
+
+/** Slots that one module sets and another reads. */
+interface Flags {
+	/** Says which task blocks this thread. The node calls it through the inspector. */
+	"skein.blocking-task": () => unknown;
+	/** A function was found by its name, so worker threads need the loader. */
+	"skein.found-names": true;
+	/** What `skein run` has told this process alone. */
+	"skein.orders": string;
+	/** Tasks run in the calling thread, for tests and debuggers. */
+	"skein.ownThread": true;
+	/** The URL of the loader that is active in this thread. */
+	"skein.register": string;
+	/** The URLs of the program's entry files, whose statements this thread must not run. */
+	"skein.slicedEntry": string;
+	/** Modules are loaded here only for their functions. The macro adds a check for this before the program's own work. */
+	"skein.thread": true;
+}
+
+const slots = globalThis as unknown as Record<symbol, unknown>;
+
+/** Returns the state in a slot. `create` is called if the slot is empty. */
+export function globalSlot<T>(key: StateKey, create: () => NoInfer<T>): T {
+	const symbol = Symbol.for(key);
+	slots[symbol] ??= create();
+	return slots[symbol] as T;
+}
+
+export const findGlobalFlag = <K extends keyof Flags>(key: K): Flags[K] | undefined =>
+	slots[Symbol.for(key)] as Flags[K] | undefined;
+
+export function setGlobalFlag<K extends keyof Flags>(key: K, value: Flags[K]): void {
+	slots[Symbol.for(key)] = value;
+}
