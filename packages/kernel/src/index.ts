@@ -226,6 +226,7 @@ export type {
 export { formatRequirement } from "./option/placement.js";
 export { KeepAlive, keepAliveUntil, realClock, realDate, realRandom } from "./real-world.js";
 export { SchemeTable, type SchemeTableOptions } from "./scheme-table.js";
+export { createLoopProbe, startServiceThread } from "./service-thread.js";
 export {
 	errorMessage,
 	isSkeinError,

@@ -1,5 +1,6 @@
 /** Starts the thread that answers for a busy node on a NATS server of another machine. */
-import { Worker } from "node:worker_threads";
+
+import { startServiceThread } from "@skein/kernel";
 import type { NatsAddress } from "@skein/transport";
 import type { NatsOptions } from "./nats-options.js";
 
@@ -17,9 +18,7 @@ export interface HeartbeatOptions extends NatsOptions {
  */
 export function startHeartbeat({ address, shown, subject, credentials, nkey, tls }: HeartbeatOptions): () => void {
 	const workerData = { address, shown, subject, credentials, nkey, tls };
-	// The thread needs neither the loaders nor the flags of the program.
-	const options = { workerData, execArgv: [], env: {}, name: "skein-beat" };
-	const worker = new Worker(new URL("./nats-heartbeat-thread.js", import.meta.url), options);
+	const worker = startServiceThread(new URL("./nats-heartbeat-thread.js", import.meta.url), "skein-beat", workerData);
 	worker.on("message", () => worker.postMessage(undefined));
 	worker.on("error", () => undefined);
 	worker.unref();

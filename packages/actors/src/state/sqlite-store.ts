@@ -1,8 +1,7 @@
 /** Keeps states in an SQLite file of this machine. */
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Worker } from "node:worker_threads";
-import type { StateStore, StoredState } from "@skein/kernel";
+import { type StateStore, type StoredState, startServiceThread } from "@skein/kernel";
 import { missingClient, unreachable } from "./load-client.js";
 import type { Opened, Question, Reply } from "./sqlite-thread.js";
 
@@ -10,9 +9,7 @@ import type { Opened, Question, Reply } from "./sqlite-thread.js";
 export async function openSqliteStore(address: string): Promise<StateStore> {
 	const path = address.slice("sqlite:".length);
 	const file = path.startsWith("//") ? fileURLToPath(`file:${path}`) : resolve(path);
-	// The thread needs neither the loaders nor the flags of the program.
-	const options = { workerData: file, execArgv: [], env: {}, name: "skein-states" };
-	const worker = new Worker(new URL("./sqlite-thread.js", import.meta.url), options);
+	const worker = startServiceThread(new URL("./sqlite-thread.js", import.meta.url), "skein-states", file);
 	const waiting = new Map<number, { answer(value: unknown): void; fail(error: unknown): void }>();
 	let asked = 0;
 	let fault: unknown = new Error("its thread has exited");

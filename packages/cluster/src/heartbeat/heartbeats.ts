@@ -1,8 +1,7 @@
 /** A node starts the thread that sends its heartbeats here, and other nodes ask that thread whether the node lives. */
 
 import { createConnection } from "node:net";
-import { Worker } from "node:worker_threads";
-import type { Clock, PeerAnswer } from "@skein/kernel";
+import { type Clock, type PeerAnswer, startServiceThread } from "@skein/kernel";
 import { MAX_HEARTBEAT_BYTES, readHeartbeat } from "./heartbeat-line.js";
 
 export interface HeartbeatOptions {
@@ -23,9 +22,7 @@ export interface Heartbeat {
  * @param onListening gets the port
  */
 export function startHeartbeat(heartbeat: HeartbeatOptions, onListening: (port: number) => void): Heartbeat {
-	// The thread needs neither the loaders nor the flags of the program.
-	const options = { workerData: heartbeat, execArgv: [], env: {}, name: "skein-beat" };
-	const worker = new Worker(new URL("./heartbeat-thread.js", import.meta.url), options);
+	const worker = startServiceThread(new URL("./heartbeat-thread.js", import.meta.url), "skein-beat", heartbeat);
 	worker.on("message", (port: number | undefined) => {
 		if (port === undefined) worker.postMessage(undefined);
 		else onListening(port);

@@ -1,6 +1,5 @@
 /** Opens the embedded store in a folder of this machine. */
-import { Worker } from "node:worker_threads";
-import { type Clock, type ErrorCode, SkeinError } from "@skein/kernel";
+import { type Clock, type ErrorCode, SkeinError, startServiceThread } from "@skein/kernel";
 import { queueDrain } from "../queue-drain.js";
 import type { DatabaseOptions } from "./open-folder.js";
 import { type HostLink, SqliteQueue } from "./sqlite-queue.js";
@@ -25,9 +24,7 @@ export async function openSqlite(options: SqliteOptions): Promise<SqliteQueue> {
 }
 
 async function startThread(workerData: ThreadData): Promise<HostLink> {
-	// The thread needs neither the loaders nor the flags of the program.
-	const options = { workerData, execArgv: [], env: {}, name: "skein-durable" };
-	const worker = new Worker(new URL("./store-thread.js", import.meta.url), options);
+	const worker = startServiceThread(new URL("./store-thread.js", import.meta.url), "skein-durable", workerData);
 	let fault: unknown;
 	worker.on("error", (error) => {
 		fault = error;

@@ -5,8 +5,8 @@
  *
  * Nothing is prepared for it, so it costs nothing until somebody asks. Then a thread of its own does the asking.
  */
-import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
-import { realClock, type Timer } from "@skein/kernel";
+import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
+import { realClock, startServiceThread, type Timer } from "@skein/kernel";
 import { type BlockingTask, QUESTION } from "../thread/tell-blocking-task.js";
 
 /** The milliseconds that threads have for their answers. */
@@ -64,9 +64,7 @@ function startAsker(): Worker {
 	const word = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
 	const [sessions, isEnding] = [word(), word()];
 	const workerData: AskOpening = { question: QUESTION, patience: PATIENCE, sessions, isEnding };
-	// The thread needs neither the loaders nor the flags of the program.
-	const options = { workerData, execArgv: [], env: {}, name: "skein-ask" };
-	const worker = new Worker(new URL("./asking-thread.js", import.meta.url), options);
+	const worker = startServiceThread(new URL("./asking-thread.js", import.meta.url), "skein-ask", workerData);
 	// With an open session, Node would print "Waiting for the debugger to disconnect...".
 	const awaitSessions = (): void => {
 		Atomics.store(isEnding, 0, 1);

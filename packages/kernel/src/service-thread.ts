@@ -1,0 +1,33 @@
+/** Threads that run Skein's own code beside the main thread, such as a store or the heartbeat. They never run tasks. */
+import { type MessagePort, Worker } from "node:worker_threads";
+import { realClock } from "./real-world.js";
+
+/** Starts a thread without the program's loaders, flags and environment variables. Debuggers show its `name`. */
+export const startServiceThread = (module: URL, name: string, workerData: unknown): Worker =>
+	new Worker(module, { workerData, execArgv: [], env: {}, name });
+
+/** The milliseconds within which a main loop answers if it is not busy. */
+const LOOP_TIMEOUT_MS = 250;
+
+type LoopAnswer = (loop: "busy" | "turns") => void;
+
+/**
+ * For a service thread: returns a function that finds out whether the main thread's event loop is blocked. Concurrent
+ * probes share one message, `undefined`, which the main thread must answer with any message.
+ */
+export function createLoopProbe(main: MessagePort): (answer: LoopAnswer) => void {
+	const waiting = new Set<LoopAnswer>();
+	main.on("message", () => {
+		for (const settle of waiting) settle("turns");
+	});
+	return (answer) => {
+		const timeout = realClock.schedule(LOOP_TIMEOUT_MS, () => settle("busy"));
+		const settle: LoopAnswer = (loop) => {
+			waiting.delete(settle);
+			timeout.cancel();
+			answer(loop);
+		};
+		waiting.add(settle);
+		if (waiting.size === 1) main.postMessage(undefined);
+	};
+}
