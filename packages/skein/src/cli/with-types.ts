@@ -20,7 +20,7 @@ export async function withTypes(command: () => Promise<number>): Promise<number>
 	} catch (error) {
 		if (!isSkeinError(error, "SKEIN_MACRO_COMPILER") || existsSync(join(HERE, "node_modules"))) throw error;
 		printError(
-			`skein: installing ts-morph, which is needed to read types. To keep it: \`npm install --save-dev ${COMPILER}\``,
+			`skein: installing ts-morph, which is needed to read types. Your lock file should name it: \`npm install --save-dev ${COMPILER}\``,
 		);
 		if (!install()) throw error;
 		// This process remembers that there was no such package.
