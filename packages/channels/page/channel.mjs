@@ -1,13 +1,13 @@
 // Lets a web page use a channel of a program: `const prices = await channel("ws://127.0.0.1:7500")`. The module needs no
 // other file.
 
-/** Sent in place of a length: no more messages come, or the channel is closed for everybody. */
+/** Sentinels in place of a length: end of stream, and the channel is closed for all ends. */
 const END = 0xffff_ffff;
 const CLOSE = 0xffff_fffe;
-/** How many messages are on their way to the page before it has read them. */
+/** Flow control: how many unread messages may be in flight to the page. */
 const AHEAD = 64;
 
-/** With `trace: true`, so many bytes stand behind each message. A page reads no trace, and sends none. */
+/** With `trace: true`, this many bytes follow each message. A page neither reads nor sends traces. */
 const TRACE_BYTES = 56;
 
 const ARRAYS = {
@@ -57,7 +57,7 @@ function formatOf(of) {
 /** The longest fields come first, as in the program. @param {[string, keyof typeof ARRAYS][]} fields */
 function structFormat(fields) {
 	const sizeOf = ([, element]) => ARRAYS[element].BYTES_PER_ELEMENT;
-	/** The functions of a DataView are called as the arrays: `getFloat32`, `setFloat32`. */
+	/** DataView methods are named after the typed arrays: `getFloat32`, `setFloat32`. */
 	const typeOf = (element) => ARRAYS[element].name.replace("Array", "");
 	const placed = new Map();
 	let size = 0;
@@ -78,7 +78,7 @@ function structFormat(fields) {
 	};
 }
 
-/** A connection and the bytes that it brings. */
+/** A connection and its incoming bytes. */
 class Bytes {
 	#chunks = [];
 	#length = 0;
@@ -140,35 +140,37 @@ class Bytes {
 }
 
 /**
- * Says what this end does, and returns the type of the messages.
- * @param {string} address @param {"read" | "write"} does @param {Wishes} [wishes]
+ * Performs the handshake, and returns the message type.
+ * @param {string} address @param {"read" | "write"} does @param {ReadOptions} [options]
  */
-async function greet(address, does, wishes) {
+async function handshake(address, does, options) {
 	const bytes = new Bytes(address);
 	await bytes.opened;
 	const name = new URL(address).pathname.slice(1) || undefined;
-	const greeting = new TextEncoder().encode(
-		JSON.stringify({ channel: 1, does, name, wishes }, (_, one) => (typeof one === "bigint" ? String(one) : one)),
+	const hello = new TextEncoder().encode(
+		JSON.stringify({ channel: 1, does, name, wishes: options }, (_, one) =>
+			typeof one === "bigint" ? String(one) : one,
+		),
 	);
-	bytes.send(greeting.length, greeting);
+	bytes.send(hello.length, hello);
 	const length = await bytes.takeNumber();
 	const answer = length && JSON.parse(new TextDecoder().decode(await bytes.take(length)));
 	if (answer?.of === undefined) throw new Error(answer?.refused ?? `${address} is not a channel`);
-	if (wishes?.from !== undefined && !answer.offers.includes("replay")) {
+	if (options?.from !== undefined && !answer.offers.includes("replay")) {
 		throw new Error(`${address} retains no earlier messages: its program needs the option "replay"`);
 	}
 	return { bytes, of: answer.of };
 }
 
 /**
- * Which messages a page reads: those that meet conditions for their fields, and from which number on. The same as in a
+ * Which messages a page reads: a filter on their fields, and the sequence number to start at. The same as in a
  * program.
- * @typedef {{ where?: object, from?: "start" | number }} Wishes
+ * @typedef {{ where?: object, from?: "start" | number }} ReadOptions
  */
 
-/** Opens a channel that a program has. @param {string} address such as `ws://127.0.0.1:7500` @param {Wishes} [wishes] */
-export async function channel(address, wishes) {
-	const { bytes: outgoing, of } = await greet(address, "write");
+/** Opens a channel that a program hosts. @param {string} address such as `ws://127.0.0.1:7500` @param {ReadOptions} [options] */
+export async function channel(address, options) {
+	const { bytes: outgoing, of } = await handshake(address, "write");
 	const format = formatOf(of);
 	// The program sends one byte here when the channel is closed, and waits until nobody writes any more.
 	outgoing.take(1).then(() => {
@@ -186,7 +188,7 @@ export async function channel(address, wishes) {
 		},
 		/** The messages that no other reader gets. */
 		async *values() {
-			const { bytes } = await greet(address, "read", wishes);
+			const { bytes } = await handshake(address, "read", options);
 			try {
 				bytes.send(AHEAD);
 				for (let length = await bytes.takeNumber(); length !== END; length = await bytes.takeNumber()) {
@@ -199,7 +201,7 @@ export async function channel(address, wishes) {
 				bytes.socket.close();
 			}
 		},
-		/** Closes it for everybody. */
+		/** Closes the channel for all ends. */
 		close() {
 			outgoing.send(CLOSE);
 		},

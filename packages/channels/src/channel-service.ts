@@ -1,4 +1,4 @@
-/** Tells people which channels the program of a node has open, and which its functions have opened in worker threads. */
+/** Lists the channels that a node's program has open, including those that its functions opened in worker threads. */
 import { type Clock, realClock } from "@skein/kernel";
 import { currentService, distributed, type NodeService, serviceFunctions } from "@skein/runtime/seam";
 import type { WhenFull } from "./channel.js";
@@ -6,7 +6,7 @@ import { nameOfThread } from "./mapped/sharers.js";
 import type { MessageDescription } from "./message/message-type.js";
 import { openChannels } from "./open-channel.js";
 import { NONE, type Ring } from "./ring/ring.js";
-import { PLACE, READER_WORDS, WORD } from "./ring/ring-memory.js";
+import { READER_RECORD, READER_WORDS, WORD } from "./ring/ring-memory.js";
 import { ThreadChannels } from "./thread-channels.js";
 
 export interface ChannelView extends Traffic {
@@ -15,7 +15,7 @@ export interface ChannelView extends Traffic {
 	readonly of: string;
 	readonly slots: number;
 	readonly whenFull: WhenFull;
-	/** The worker thread that has opened it. It is absent for the program's own thread. */
+	/** The worker thread that has opened it. It is absent for the main thread. */
 	readonly thread?: number;
 }
 
@@ -62,7 +62,7 @@ export const listChannels = distributed(
 	},
 );
 
-/** As the program has it, such as `f32 480×640`. */
+/** The type as the program writes it, such as `f32 480×640`. */
 function nameOf(of: MessageDescription): string {
 	switch (of.kind) {
 		case "tensor":
@@ -85,7 +85,7 @@ function nameOf(of: MessageDescription): string {
 	}
 }
 
-/** These are the counts of one end of a channel, for people who look at it. */
+/** The statistics of one end of a channel, for diagnostics. */
 export interface Traffic {
 	readonly sent: number;
 	readonly received: number;
@@ -94,7 +94,7 @@ export interface Traffic {
 	/** How often a producer had to wait because all slots were full. */
 	readonly waits: number;
 	readonly dropped: number;
-	/** Only if each reader gets each message. Other readers have no position of their own. */
+	/** Only if every reader gets every message. Other readers have no position of their own. */
 	readonly readers?: readonly ReaderTraffic[];
 }
 
@@ -109,7 +109,7 @@ export interface ReaderTraffic {
 
 /**
  * @param to the ring in which messages are claimed, and `from` the one from which they are taken; often the same
- * @param owner the process that has the ring
+ * @param owner the process that hosts the ring
  */
 export const trafficOf = (to: Ring, from: Ring, owner: number = process.pid): Traffic => ({
 	sent: to.claimed,
@@ -125,7 +125,7 @@ function readersOf({ memory: { words, slots, readers } }: Ring, owner: number): 
 	const indexMask = 2 ** indexBits - 1;
 	const places = Array.from({ length: Atomics.load(words, WORD.places) }, (_, i) => readers + i * READER_WORDS);
 	return places.flatMap((place) => {
-		const read = (word: keyof typeof PLACE): number => Atomics.load(words, place + PLACE[word]);
+		const read = (word: keyof typeof READER_RECORD): number => Atomics.load(words, place + READER_RECORD[word]);
 		const [peer, next, held, process] = [read("owner"), read("next"), read("held"), read("process")];
 		if (peer <= 0) return [];
 		// A reader is at most one lap behind, so it is enough to know whether it is in the same one.

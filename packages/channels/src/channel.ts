@@ -1,8 +1,8 @@
-/** The types of channels for users. */
+/** The public types of channels. */
 import type { ValueOfKind } from "@skein/runtime/seam";
 import type { MessageType, Values } from "./message/message-type.js";
 import type { Consumers, Ends, WhenFull } from "./ring/ring-memory.js";
-import type { WrittenWishes } from "./socket/wishes.js";
+import type { WireOptions } from "./socket/socket-options.js";
 
 export type { WhenFull };
 
@@ -11,14 +11,14 @@ export interface ChannelSettings<T, V = T> {
 	readonly address: string;
 	readonly of: MessageType<T, V>;
 	readonly slots: number;
-	/** How many of them are used while few messages wait. Default: all. Only channels in memory grow. */
+	/** How many slots are in use while the backlog is small. Default: all. Only channels in memory grow. */
 	readonly fewest?: number | undefined;
 	readonly whenFull: WhenFull;
 	readonly producers?: Ends | undefined;
 	readonly consumers?: Consumers | undefined;
 	/** Encrypts the connections. Only programs that have it can open the channel. */
 	readonly secret?: string | undefined;
-	readonly wishes?: WrittenWishes | undefined;
+	readonly wishes?: WireOptions | undefined;
 }
 
 /** A claimed slot of a channel, into which a message is written in place. Readers see it only after `commit`. */
@@ -95,7 +95,7 @@ export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIt
 	/** Like `send`, but blocks the thread while all slots are full. For worker threads only. */
 	blockingSend(values: Values<V>): void;
 
-	/** Returns a copy of the next message. The result is undefined if the channel is closed and everything was read. */
+	/** Returns a copy of the next message. Returns undefined if the channel is closed and everything was read. */
 	receive(): Promise<V | undefined>;
 	/**
 	 * Returns copies of the messages that are there, at most `most`. It waits for the first one. The result is empty if

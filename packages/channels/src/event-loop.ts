@@ -1,22 +1,22 @@
-/** What channels ask of the event loop of their thread: that it turns, that it stays alive, and that it does not end too early. */
+/** How channels use their thread's event loop: they yield to it, keep it alive, and linger before the process exits. */
 import { KeepAlive, nextTurn, realClock, wait } from "@skein/kernel";
 
-/** How many milliseconds other work may have to wait. */
-const LONGEST_TURN = 5;
+/** How long other work may have to wait. */
+const MAX_TURN_MS = 5;
 /** How many messages are read between two checks of the clock. A power of two. */
-const UNWATCHED = 16;
+const MESSAGES_PER_CLOCK_CHECK = 16;
 
 let messages = 0;
 let turned = realClock.now();
 let due = false;
 
 /**
- * Counts a message. Returns true until the event loop has turned. Awaiting a message that is already there runs in
- * microtasks, and as long as these follow each other, the thread does nothing else.
+ * Counts a message. Returns true when it is time to yield, until the event loop has turned. Awaiting an available message takes only
+ * microtasks, which would starve the event loop.
  */
 export function isTurnDue(): boolean {
-	messages = (messages + 1) & (UNWATCHED - 1);
-	if (messages === 0 && realClock.now() - turned > LONGEST_TURN) due = true;
+	messages = (messages + 1) & (MESSAGES_PER_CLOCK_CHECK - 1);
+	if (messages === 0 && realClock.now() - turned > MAX_TURN_MS) due = true;
 	return due;
 }
 
@@ -46,7 +46,7 @@ export async function holdLoop<T>(awaited: Promise<T>): Promise<T> {
 	}
 }
 
-/** Begins to wait, and keeps the process alive, only if somebody wants to know the result. */
+/** A lazy promise: it starts to wait, and keeps the process alive, only if it is awaited. */
 export class AwaitedOnly extends Promise<void> {
 	static override readonly [Symbol.species]: PromiseConstructor = Promise;
 	readonly #begin: () => Promise<void>;
@@ -67,15 +67,15 @@ export class AwaitedOnly extends Promise<void> {
 	}
 }
 
-/** How many milliseconds a program waits for the other side to get its last messages. */
-export const LINGER = 5_000;
-/** Milliseconds between two looks whether they have arrived. */
-const LOOK = 5;
+/** How long a program waits for the other side to receive its last messages. */
+export const LINGER_MS = 5_000;
+/** How often it checks whether they have arrived. */
+const POLL_MS = 5;
 
-/** Resolves when nothing is under way any more, and after LINGER in any case. */
-export async function linger(isUnderWay: () => boolean): Promise<void> {
-	const end = realClock.now() + LINGER;
-	while (isUnderWay() && realClock.now() < end) await wait(realClock, LOOK);
+/** Resolves when nothing is in flight, or after LINGER_MS at the latest. */
+export async function linger(isInFlight: () => boolean): Promise<void> {
+	const end = realClock.now() + LINGER_MS;
+	while (isInFlight() && realClock.now() < end) await wait(realClock, POLL_MS);
 }
 
 /** For each end of a channel, whether the other side still lacks some of its messages. */
@@ -85,24 +85,24 @@ let isEnding = false;
 /** Whether the program has nothing more to do, and only waits for its messages to arrive. */
 export const isLingering = (): boolean => isEnding;
 
-/** Lets the program linger when it has nothing more to do. The result takes that back. */
-export function lingerAtEnd(isUnderWay: () => boolean): () => void {
+/** Makes the program linger before it exits. Returns a function that cancels this. */
+export function lingerAtEnd(isInFlight: () => boolean): () => void {
 	if (senders.size === 0) process.on("beforeExit", onRest);
-	senders.add(isUnderWay);
-	return () => forget(isUnderWay);
+	senders.add(isInFlight);
+	return () => forget(isInFlight);
 }
 
-function forget(isUnderWay: () => boolean): void {
-	senders.delete(isUnderWay);
+function forget(isInFlight: () => boolean): void {
+	senders.delete(isInFlight);
 	if (senders.size === 0) process.off("beforeExit", onRest);
 }
 
 function onRest(): void {
-	const late = (): (() => boolean)[] => [...senders].filter((isUnderWay) => isUnderWay());
+	const late = (): (() => boolean)[] => [...senders].filter((isInFlight) => isInFlight());
 	if (late().length === 0) return;
 	isEnding = true;
 	void holdLoop(linger(() => late().length > 0)).then(() => {
 		isEnding = false;
-		for (const isUnderWay of late()) forget(isUnderWay);
+		for (const isInFlight of late()) forget(isInFlight);
 	});
 }

@@ -1,12 +1,12 @@
 /**
- * A side of a ring may take only so many threads or connections. These functions enter and leave it, and make the
- * errors for one too many.
+ * A side of a ring may admit a limited number of threads or connections. These functions enter and leave a side, and create the errors for
+ * exceeding the limit.
  */
 import { SkeinError } from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { openRing } from "./ring/create-ring.js";
 import type { Ring } from "./ring/ring.js";
-import { enterRing, leaveRing, MOST_READERS } from "./ring/ring-memory.js";
+import { enterRing, leaveRing, MAX_READERS } from "./ring/ring-memory.js";
 
 export function occupied(address: string, does: "writes to" | "reads from"): SkeinError {
 	const one = does === "writes to" ? "producer" : "consumer";
@@ -17,10 +17,10 @@ export function occupied(address: string, does: "writes to" | "reads from"): Ske
 export const crowded = (address: string): SkeinError =>
 	new SkeinError(
 		"SKEIN_CHANNEL_OCCUPIED",
-		`the channel ${address} has reached its limit of ${MOST_READERS} readers; the next one can start when one of their loops has ended`,
+		`the channel ${address} has reached its limit of ${MAX_READERS} readers; the next one can start when one of their loops has ended`,
 	);
 
-/** Lets the next thread have a side of a ring when the task that had it for itself has ended (R6). */
+/** Frees a side of a ring for the next thread when the task that held it exclusively has ended (R6). */
 export function leaveWithTask(ring: Ring): void {
 	const task = findCurrentTask();
 	if (task === undefined || task.isOver) return;
@@ -35,15 +35,15 @@ export function leaveWithTask(ring: Ring): void {
 	};
 }
 
-/** This is sent to a connection that writes although another one has the ring for itself. */
+/** Sent to a connection that writes while another one is the exclusive producer. */
 export const REFUSED = 2;
 
 /** No thread has a negative number. */
 let next = -2;
 
 /**
- * Makes a connection that writes a producer of its own, so that a ring for one producer can refuse a second one.
- * It must be left when the connection has ended.
+ * Registers a writing connection as a separate producer, so that a single-producer ring can reject a second one. Call `leave` when the
+ * connection has ended.
  */
 export function enterWriter(shared: Ring): { readonly ring: Ring; leave(): void } {
 	const { memory } = shared;

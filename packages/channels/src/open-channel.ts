@@ -12,8 +12,8 @@ import { createRing } from "./ring/create-ring.js";
 import { MAX_SLOTS } from "./ring/ring-memory.js";
 import { RingChannel } from "./ring-channel.js";
 import { shareRing } from "./socket/open-socket.js";
+import { checkSocketOptions, type WireOptions, type Wishes } from "./socket/socket-options.js";
 import { socketTarget } from "./socket/socket-target.js";
-import { checkWishes, type Wishes, type WrittenWishes } from "./socket/wishes.js";
 import { SocketChannel } from "./socket-channel.js";
 import { announceChannels, watchThreads } from "./thread-channels.js";
 
@@ -105,7 +105,7 @@ export function channel<T, V = T>(address: string, options: ChannelOptions<T, V>
 			'a channel with consumers: "all" cannot grow; slots must be a number',
 		);
 	}
-	const wishes = checkWishes(address, of as unknown as MessageType<unknown>, options as WrittenWishes);
+	const wishes = checkSocketOptions(address, of as unknown as MessageType<unknown>, options as WireOptions);
 	const settings = { address, of, ...sizes, whenFull, producers, consumers, secret, wishes };
 	const known = findOpen(address, of, wishes);
 	if (known !== undefined) return known;
@@ -178,12 +178,12 @@ function remember<T, V>(opened: RingChannel<T, V> | SocketChannel<T, V>): Channe
 	return opened;
 }
 
-/** Readers that want other messages have a connection of their own. */
-const keyOf = (address: string, { where, from }: WrittenWishes = {}): string =>
+/** Readers with different filters have separate connections. */
+const keyOf = (address: string, { where, from }: WireOptions = {}): string =>
 	where === undefined && from === undefined ? address : `${address} ${JSON.stringify([where, from])}`;
 
 /** @throws SKEIN_CHANNEL_TYPE */
-function findOpen<T, V>(address: string, of: MessageType<T, V>, wishes?: WrittenWishes): Channel<T, V> | undefined {
+function findOpen<T, V>(address: string, of: MessageType<T, V>, wishes?: WireOptions): Channel<T, V> | undefined {
 	const known = open.get(keyOf(address, wishes));
 	if (known === undefined || known.isClosed || address.endsWith(":0")) return undefined;
 	const [has, wants] = [known.of, of].map(({ description }) => JSON.stringify(description));

@@ -30,7 +30,7 @@ export interface RingChannelOptions<T, V> {
 	readonly close?: () => void;
 	/** Resolves when the other side of the closed channel has everything. Default: it has the same memory. */
 	readonly arrived?: () => Promise<void>;
-	/** Why the channel ended although nobody closed it. */
+	/** Why the channel ended without being closed. */
 	readonly lost?: () => SkeinError | undefined;
 }
 
@@ -44,10 +44,10 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 	readonly #producing: RingSide;
 	/** One object for each slot, created at its first use. */
 	readonly #written: HeldSlot<T>[] = [];
-	/** All readers here, and those of them that no loop uses. There is only one unless each reader gets each message. */
+	/** All readers here, and those of them that no loop uses. There is only one unless every reader gets every message. */
 	readonly #readers: RingReader<T, V>[] = [];
 	readonly #idle: RingReader<T, V>[] = [];
-	/** Whether each reader gets each message. */
+	/** Whether every reader gets every message. */
 	readonly isForAll: boolean;
 	readonly #overflow: Overflow<T>;
 	#isClosing = false;
@@ -87,12 +87,12 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 		return missed + (to.memory === from.memory ? to.dropped : to.dropped + from.dropped);
 	}
 
-	/** The same channel for somebody else, whose readers have positions of their own. */
+	/** Another handle to the same channel, whose readers have their own positions. */
 	another(): RingChannel<T, V> {
 		return new RingChannel(this.#options);
 	}
 
-	/** For people who look at the channel. */
+	/** For diagnostics. */
 	get rings(): Pick<RingChannelOptions<T, V>, "to" | "from"> {
 		return this.#options;
 	}
@@ -219,13 +219,13 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 		}
 	}
 
-	/** The one for `receive`, if no loop has it. */
+	/** The reader for `receive`, unless a loop is using it. */
 	get #reader(): RingReader<T, V> {
 		this.#idle[0] ??= this.#createReader();
 		return this.#idle[0];
 	}
 
-	/** The reader for a loop. It goes on where `receive` or an earlier loop has ended. */
+	/** The reader for a loop. It resumes where `receive` or an earlier loop has ended. */
 	#enter(): RingReader<T, V> {
 		const reader = this.#reader;
 		if (this.isForAll) this.#idle.shift();

@@ -1,4 +1,4 @@
-/** Reads messages from a ring, in place or as copies. If each reader gets each message, each loop has one of these. */
+/** Reads messages from a ring, in place or as copies. If every reader gets every message, each loop has one of these. */
 import { SkeinError } from "@skein/kernel";
 import type { Frame, Slot, WhenFull } from "./channel.js";
 import { checkCount } from "./message/elements.js";
@@ -13,7 +13,7 @@ interface RingReaderOptions<T, V> {
 	readonly of: MessageType<T, V>;
 	readonly ring: Ring;
 	readonly whenFull: WhenFull;
-	/** Why the channel ended although nobody closed it. */
+	/** Why the channel ended without being closed. */
 	readonly lost?: (() => SkeinError | undefined) | undefined;
 }
 
@@ -65,7 +65,7 @@ export class RingReader<T, V> {
 	}
 
 	/**
-	 * The message in a slot that `side` has returned. The result is undefined if the channel is closed and everything was
+	 * The message in a slot that `side` has returned. Returns undefined if the channel is closed and everything was
 	 * read.
 	 */
 	frame(slot: number): Frame<T> | undefined {
@@ -105,12 +105,12 @@ function copied<T>(frame: HeldSlot<T>): Frame<T> {
 /** How a message is stored in memory. */
 type Layout<T> = Pick<MessageType<T, never>, "bytes" | "view" | "description">;
 
-/** One slot of a ring that this thread holds, either to write a message or to read one. The object is used again. */
+/** One slot of a ring that this thread holds, either to write a message or to read one. The object is reused. */
 export class HeldSlot<T> implements Slot<T>, Frame<T> {
 	readonly #ring: Ring;
 	readonly #of: Layout<T>;
 	readonly #slot: number;
-	/** The bytes behind each message that are not its own. */
+	/** The size of the trailer after each message. */
 	readonly #behind: number;
 	#data: T | undefined;
 	/** The length of the message that `#data` shows. */

@@ -8,8 +8,8 @@ import { AwaitedOnly, holdLoop } from "./event-loop.js";
 import type { MessageType, Values } from "./message/message-type.js";
 import type { RingChannel } from "./ring-channel.js";
 import { openSocket } from "./socket/open-socket.js";
+import type { WireOptions } from "./socket/socket-options.js";
 import type { OpenSocket, SocketOptions } from "./socket/socket-target.js";
-import type { WrittenWishes } from "./socket/wishes.js";
 
 export class SocketChannel<T, V = T> implements Channel<T, V> {
 	readonly of: MessageType<T, V>;
@@ -51,18 +51,18 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 		return this.#options.wishes?.all !== undefined;
 	}
 
-	/** The same channel for somebody else, whose readers have positions of their own. */
+	/** Another handle to the same channel, whose readers have their own positions. */
 	another(): SocketChannel<T, V> {
 		const opening = this.#opening.then((open) => ({ ...open, channel: open.channel.another() }));
 		return new SocketChannel(this.#options, opening);
 	}
 
-	/** Whoever gets the channel as a value needs it. */
+	/** Needed by whoever receives the channel as a value. */
 	get secret(): string | undefined {
 		return this.#options.secret;
 	}
 
-	get wishes(): WrittenWishes | undefined {
+	get wishes(): WireOptions | undefined {
 		return this.#options.wishes;
 	}
 
@@ -79,7 +79,7 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 		return this.#open?.position?.() ?? (typeof from === "number" ? from : undefined);
 	}
 
-	/** The part in this process. The result is undefined until the channel is open. */
+	/** The part in this process. Returns undefined until the channel is open. */
 	get inner(): RingChannel<T, V> | undefined {
 		return this.#open?.channel;
 	}
@@ -151,7 +151,7 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 					return frames.next();
 				});
 			},
-			// A loop that is left must not hold the writers any more.
+			// A loop that has exited must no longer block the writers.
 			return: () => frames?.return?.() ?? Promise.resolve({ done: true, value: undefined }),
 		};
 	}

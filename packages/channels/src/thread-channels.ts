@@ -1,5 +1,5 @@
 /**
- * Tells the program's own thread which channels functions have opened in worker threads. It reads their counters in the
+ * Reports to the main thread which channels functions have opened in worker threads. It reads their counters in the
  * memory that threads share, so a thread answers once, and may be busy from then on.
  */
 import { BroadcastChannel, threadId, type Worker } from "node:worker_threads";
@@ -12,12 +12,12 @@ import { findPeer, leaveRing, openMemory, type RingShape } from "./ring/ring-mem
 import type { RingChannel } from "./ring-channel.js";
 
 const NAME = "skein.channels";
-const QUESTION = "which";
-/** Milliseconds that threads have for their answers, if nobody has asked them lately. */
-const PATIENCE = 300;
-const LATELY = 5_000;
-/** A thread that has not answered for so many milliseconds has ended, and could not say so. */
-const SILENCE = 60_000;
+const QUERY = "which";
+/** How long threads have to respond, unless they were queried recently. */
+const RESPONSE_TIMEOUT_MS = 300;
+const RECENT_MS = 5_000;
+/** A thread that has not responded for this long has exited without notice. */
+const EXPIRY_MS = 60_000;
 
 interface SharedRing extends RingShape {
 	readonly shared: SharedArrayBuffer;
@@ -42,18 +42,18 @@ interface ThreadChannel extends Pick<Known, "thread" | "address" | "of" | "whenF
 
 let told: BroadcastChannel | undefined;
 
-/** In a worker thread: tells which channels are open there, now and whenever somebody asks. */
+/** In a worker thread: reports its open channels, now and on each request. */
 export function announceChannels(all: () => readonly RingChannel<unknown>[]): void {
 	const channel = told ?? new BroadcastChannel(NAME);
 	const tell = (): void => {
-		// Memory that processes share is known to the program that has the ring.
+		// Memory that processes share is known to the program that hosts the ring.
 		for (const one of all()) if (one.memory.shared instanceof SharedArrayBuffer) channel.postMessage(describe(one));
 	};
 	if (told === undefined) {
 		told = channel;
 		(channel as unknown as { unref(): void }).unref();
 		channel.onmessage = (message: unknown) => {
-			if ((message as { data: unknown }).data === QUESTION) tell();
+			if ((message as { data: unknown }).data === QUERY) tell();
 		};
 	}
 	tell();
@@ -70,7 +70,7 @@ const sharedRing = ({ memory: { shared, slots, messageBytes } }: Ring): SharedRi
 	messageBytes,
 });
 
-/** In the program's own thread: what the others have said. */
+/** On the main thread: the channels that worker threads have reported. */
 export class ThreadChannels {
 	readonly #clock: Clock;
 	readonly #channel = new BroadcastChannel(NAME);
@@ -84,15 +84,15 @@ export class ThreadChannels {
 		this.#channel.onmessage = (message: unknown) => this.#hear((message as { data: Known | string }).data);
 	}
 
-	/** Threads also tell without a question what they open. */
+	/** Threads also report new channels unasked. */
 	async list(): Promise<readonly ThreadChannel[]> {
-		this.#channel.postMessage(QUESTION);
+		this.#channel.postMessage(QUERY);
 		const now = this.#clock.now();
-		if (now - this.#asked > LATELY) this.#answers = wait(this.#clock, PATIENCE);
+		if (now - this.#asked > RECENT_MS) this.#answers = wait(this.#clock, RESPONSE_TIMEOUT_MS);
 		this.#asked = now;
 		await this.#answers;
 		for (const [key, { to, heard }] of this.#known) {
-			if (to.isClosed || now - heard > SILENCE) this.#known.delete(key);
+			if (to.isClosed || now - heard > EXPIRY_MS) this.#known.delete(key);
 		}
 		return [...this.#known.values()];
 	}
@@ -130,7 +130,6 @@ function evict(ring: Ring, thread: number): void {
 }
 
 /**
- * Gives back what threads held in a ring when they ended, as long as the ring is in use here. Node tells the program's
- * own thread about each thread that is started.
+ * Gives back what threads held in a ring when they ended, as long as the ring is in use here. Node notifies the main thread of each new thread.
  */
 export const watchThreads = (ring: Ring): void => void rings.add(new WeakRef(ring));

@@ -63,7 +63,7 @@ it("memory of a form that this release does not know is not used", async () => {
 	expect(messages.carrier).toBe("socket");
 });
 
-it("a program of a version that does not exist yet is told which ones are known", async () => {
+it("a program of a version that does not exist yet learns which versions are supported", async () => {
 	const messages = open("tcp://127.0.0.1:0");
 	await expect.poll(() => messages.address).not.toMatch(/:0$/);
 	const socket = connect({ host: "127.0.0.1", port: Number(messages.address.split(":").at(-1)) });

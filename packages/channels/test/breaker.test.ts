@@ -1,11 +1,11 @@
 // Tests when an address that did not answer is tried again.
 import { createSeededRandom, createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
-import { Breaker } from "../src/socket/greet.js";
+import { Breaker } from "../src/socket/connect.js";
 
 const A = "tcp://10.0.0.1:7500";
 
-it("after a failure, attempts fail at once until a pause is over, and then one is let through", () => {
+it("after a failure, attempts fail at once during the backoff, and then one is let through", () => {
 	const clock = createVirtualClock();
 	const breaker = new Breaker(clock, createSeededRandom(1));
 	const isRefused = (): boolean => {

@@ -1,4 +1,4 @@
-// Tests a ring in which each reader gets each message, in every order of its atomic steps. The rule numbers are those of
+// Tests a ring in which every reader gets every message, in every order of its atomic steps. The rule numbers are those of
 // broadcast-ring.ts.
 import { afterEach, expect, it, vi } from "vitest";
 import { BroadcastRing } from "../src/ring/broadcast-ring.js";
@@ -91,14 +91,14 @@ const rest = (ring: BroadcastRing): number[] => {
 const withoutGates = (): void => void vi.spyOn(Gate.prototype, "wake").mockReturnValue();
 afterEach(() => vi.restoreAllMocks());
 
-it("a reader that waits for a message, and a writer that waits for room, are woken (G2, B1)", () => {
+it("a reader that waits for a message, and a writer that waits for a free slot, are woken (G2, B1)", () => {
 	play(1, [[trySend(1)], [receive(1)]], ([, got]) => expect(got).toEqual([[1]]));
 	play(1, [[send(2)], [receive(1)]], ([sent, got]) => expect([sent, got]).toEqual([[2], [[1]]]), {
 		before: [trySend(1)],
 	});
 });
 
-it("two readers that begin at the same time hear the same messages (B5)", () => {
+it("two readers that begin at the same time receive the same messages (B5)", () => {
 	withoutGates();
 	const check = ([a, b]: Results): void => expect([a, b]).toEqual([[[1, 2]], [[1, 2]]]);
 	play(2, [[receive(2)], [receive(2)]], check, { before: [trySend(1), trySend(2)] });
@@ -118,7 +118,7 @@ it("a message that somebody reads or has not read is not overwritten, also if th
 		const [seen] = readers as [number | number[]];
 		if (typeof seen !== "number") expect(seen[0]).toBe(seen[1]);
 	};
-	// The message was heard by a reader that has left, so a writer may overwrite it.
+	// The message was read by a reader that has left, so a writer may overwrite it.
 	const before = [trySend(1), tryReceive(1)];
 	play(1, [[trySend(2)], [reads]], isSteady, { before });
 	play(1, [[trySend(2, true)], [reads]], isSteady, { before });

@@ -1,4 +1,4 @@
-// Tests channels in which each reader gets each message, over each carrier.
+// Tests channels in which every reader gets every message, over each carrier.
 import { type Channel, channel, vector, type WhenFull } from "@skein/channels";
 import { afterEach, describe, expect, it } from "vitest";
 import { trafficOf } from "../src/channel-service.js";
@@ -72,7 +72,7 @@ describe.each(Object.keys(ADDRESSES))("over %s", (carrier) => {
 		expect(one.dropped).toBe(0);
 	});
 
-	it("people see how far each reader is behind", async () => {
+	it("statistics show the lag of each reader", async () => {
 		const one = await open(carrier);
 		const other = await join(one);
 		for (const number of numbers(3)) await one.send([number]);

@@ -28,7 +28,7 @@ it("numbers arrive as they were written, in slots and as copies", async () => {
 	}
 });
 
-it("many messages are claimed, sent and received at once, as far as there is room", async () => {
+it("many messages are claimed, sent and received at once, as far as slots are free", async () => {
 	const numbers = open(vector("i32", 1), 4);
 	const slots = await numbers.claimMany(3);
 	for (const [i, { data }] of slots.entries()) data.fill(i);
@@ -149,7 +149,7 @@ it("what was claimed before the end still arrives, and nothing else", async () =
 	for await (const _ of numbers) throw new Error("a message after the end of the stream");
 });
 
-it("who waits for room is told of the end", async () => {
+it("a writer that waits for a free slot is woken when the channel closes", async () => {
 	const numbers = open(vector("i32", 1), 1);
 	await numbers.send([1]);
 	const late = numbers.claim();

@@ -42,16 +42,19 @@ function take({ from }: Datagrams): number | undefined {
 	return number;
 }
 
-it.each([undefined, SECRET])("hears only programs with the same secret (%s) and the same messages", async (secret) => {
-	const numbers = await open(0, 1, secret);
-	const friend = await open(numbers.port, 1, secret);
-	send(await open(numbers.port, 2, secret), 1);
-	send(await open(numbers.port, 1, "the secret of other numbers"), 2);
-	send(friend, 3);
-	await expect.poll(() => take(numbers)).toBe(3);
-	expect(take(numbers)).toBeUndefined();
-	expect(numbers.from.dropped).toBe(0);
-});
+it.each([undefined, SECRET])(
+	"receives only from programs with the same secret (%s) and the same messages",
+	async (secret) => {
+		const numbers = await open(0, 1, secret);
+		const friend = await open(numbers.port, 1, secret);
+		send(await open(numbers.port, 2, secret), 1);
+		send(await open(numbers.port, 1, "the secret of other numbers"), 2);
+		send(friend, 3);
+		await expect.poll(() => take(numbers)).toBe(3);
+		expect(take(numbers)).toBeUndefined();
+		expect(numbers.from.dropped).toBe(0);
+	},
+);
 
 it("ignores what is repeated, and counts what is missing", async () => {
 	const numbers = await open(0);
@@ -108,7 +111,7 @@ it("a program that drops the oldest messages keeps the newest", async () => {
 	expect(numbers.from.dropped).toBe(2);
 });
 
-it("without a secret, it hears only what programs of this machine send to the group", async () => {
+it("without a secret, it receives only what programs of this machine send to the group", async () => {
 	const numbers = await open(0);
 	const type = createHash("sha256")
 		.update(JSON.stringify(vector("f64", 1).description))

@@ -74,7 +74,7 @@ describe("acknowledge", () => {
 		await expect.poll(() => dying.ids).toEqual([1, 2, 3, 4]);
 		const living = open(prices.address, { where: {} });
 		expect(await idsOf(living, 1)).toEqual([5]);
-		// The end is not told before it is sure that no message comes back.
+		// The stream does not end while a message may still be redelivered.
 		prices.close();
 		const reading = idsOf(living);
 		dying.socket.destroy();

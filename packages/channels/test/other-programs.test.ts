@@ -157,7 +157,7 @@ describe.each(Object.entries(LANGUAGES))("a program in %s", (name, language) => 
 		expect([await received, await ended]).toEqual([doubled(COUNT), [0, "0\n"]]);
 	});
 
-	it("is one of several readers that all hear everything, and holds nobody when it is killed", async () => {
+	it("is one of several readers that all receive everything, and blocks nobody when it is killed", async () => {
 		const all = { consumers: "all", slots: 5 } as const;
 		const [from, to, other, lost] = [await open(all), await open(all), await open(), await open({ slots: 128 })];
 		const received = [from, to, to, other].map(collect);

@@ -27,7 +27,7 @@ it("counts how often a producer had to wait", async () => {
 	});
 });
 
-it("fails when it was opened to fail, and takes messages again when there is room", async () => {
+it("fails when it was opened to fail, and takes messages again when a slot is free", async () => {
 	const numbers = open("fail");
 	await numbers.send([1]);
 	await numbers.send([2]);

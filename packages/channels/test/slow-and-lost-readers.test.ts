@@ -10,7 +10,7 @@ import { afterEach, expect, it, vi } from "vitest";
 import { turnLoop } from "../src/event-loop.js";
 import { openRing } from "../src/ring/create-ring.js";
 import { enterRing } from "../src/ring/ring-memory.js";
-import { sayFirst } from "../src/socket/greeting.js";
+import { sendHandshake } from "../src/socket/handshake.js";
 import { openSocket } from "../src/socket/open-socket.js";
 import { ReaderWindow } from "../src/socket/serve-reader.js";
 import { socketTarget } from "../src/socket/socket-target.js";
@@ -117,7 +117,7 @@ it("what a program held that ended before it had a connection becomes free", asy
 	expect(await numbers.receive()).toEqual(new Float64Array([2]));
 });
 
-it("a writer for other machines is told that a reader has the port for this one", async () => {
+it("a writer for other machines is warned that a reader has bound the port for this machine only", async () => {
 	const warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
 	const secret = "a-secret-of-two-machines";
 	const { address } = await open("tcp://127.0.0.1:0", { secret });
@@ -149,7 +149,7 @@ it("`close()` of the program that has the ring resolves when its reader has all 
 
 it("`close()` fails if the other program has ended before it had all messages", async () => {
 	const server = createServer((socket) => {
-		sayFirst(socket, { slots: 4, offers: ["confirm"] });
+		sendHandshake(socket, { slots: 4, offers: ["confirm"] });
 		socket.on("data", (bytes) => bytes.includes(Buffer.of(0xfe, 0xff, 0xff, 0xff)) && socket.end());
 	});
 	opened.push(server);

@@ -5,7 +5,7 @@ import { bytes, type Channel, channel } from "@skein/channels";
 import { createSeededRandom } from "@skein/testkit";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-const GREETING = { channel: 1, does: "write", of: { kind: "bytes", length: 8 } };
+const HANDSHAKE = { channel: 1, does: "write", of: { kind: "bytes", length: 8 } };
 
 let messages: Channel<Uint8Array>;
 beforeAll(async () => {
@@ -31,21 +31,21 @@ async function say(...pieces: Buffer[]): Promise<void> {
 	await once(socket, "close");
 }
 
-it("hangs up on what is no greeting, and goes on", async () => {
+it("closes a connection with an invalid handshake, and keeps serving", async () => {
 	const random = createSeededRandom(1);
 	const noise = Array.from({ length: 20 }, () => Buffer.from(Array.from({ length: 64 }, () => random.next() * 256)));
 	// The channel waits for the rest of a message that is too short. So each attempt begins with an impossible length.
 	for (const piece of noise) await say(Buffer.of(255, 255, 255, 255), piece);
 	await say(Buffer.from("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"));
 	for (const words of [null, 1, [], {}, { channel: 2 }]) await say(framed(words));
-	await say(framed({ ...GREETING, of: { kind: "bytes", length: 9 } }));
+	await say(framed({ ...HANDSHAKE, of: { kind: "bytes", length: 9 } }));
 	await messages.send(Uint8Array.of(2));
 	expect(await messages.receive()).toEqual(Uint8Array.of(2));
 });
 
 it("takes nothing that does not fit into a slot, and keeps what came before it", async () => {
 	const good = Buffer.of(2, 0, 0, 0, 7, 8);
-	await say(framed(GREETING), good, Buffer.of(9, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9));
+	await say(framed(HANDSHAKE), good, Buffer.of(9, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9));
 	expect(messages.tryReceive()).toEqual(Uint8Array.of(7, 8));
 	await messages.send(Uint8Array.of(3));
 	expect(await messages.receive()).toEqual(Uint8Array.of(3));

@@ -1,10 +1,10 @@
-/** Arithmetic with the numbers of a slot: many at once in WebAssembly, and the few that are left in plain loops. */
+/** Arithmetic on the elements of a slot: SIMD in WebAssembly, with scalar loops for the remainder. */
 import { SkeinError } from "@skein/kernel";
 import { checkLength, fromHalf, toHalf } from "../message/elements.js";
 import { assembleKernels, BLOCK, type Kernels, type NumberType } from "./kernels.js";
 import { allocateShared, memoryOf, webAssembly } from "./shared-memory.js";
 
-/** The names of the kernels. To put a name together takes longer than to add a thousand numbers. */
+/** The names of the kernels. Concatenating a name takes longer than adding a thousand numbers. */
 const SUM = { f32: "sum_f32", f16: "sum_f16", i8: "sum_i8" } as const;
 const SCALE = {
 	f32: { f32: "scale_f32_f32", f16: "scale_f32_f16", i8: "scale_f32_i8" },
@@ -40,7 +40,7 @@ export function convert(from: Numbers, to: Numbers, factor = 1): void {
 	const kernel = SCALE[typeOf(from)][typeOf(to)];
 	checkLength(from.length, to.length, "numbers");
 	const exact = Math.fround(factor);
-	const numbers = bringClose(from, to);
+	const numbers = copyIntoOutput(from, to);
 	const done = inParts(numbers, { length: PART, to }, ({ kernels, at, end, to: results }) => {
 		kernels[kernel](at, end, results, exact);
 	});
@@ -48,10 +48,10 @@ export function convert(from: Numbers, to: Numbers, factor = 1): void {
 }
 
 /**
- * WebAssembly cannot reach two rings at once. If the results need as much room as the numbers, or more, the numbers are copied
- * to the end of that room. From there they are read before the results get so far.
+ * WebAssembly cannot address two rings at once. If the output is at least as large as the input, the input is copied to the end of the
+ * output range. Each element is then read before the output overwrites it.
  */
-function bringClose(from: Numbers, to: Numbers): Numbers {
+function copyIntoOutput(from: Numbers, to: Numbers): Numbers {
 	const isLarger = from.BYTES_PER_ELEMENT > to.BYTES_PER_ELEMENT;
 	if (from.buffer === to.buffer || isLarger || memoryOf(to.buffer) === undefined) return from;
 	const Numbers = from.constructor as new (memory: ArrayBufferLike, start: number, length: number) => Numbers;
@@ -67,7 +67,7 @@ function bringClose(from: Numbers, to: Numbers): Numbers {
 export function checksum({ buffer, byteOffset, byteLength }: ArrayBufferView): number {
 	const bytes = new Uint8Array(buffer, byteOffset, byteLength);
 	let value = 1;
-	const done = inParts(bytes, { length: CHECKSUM_STRETCH }, ({ kernels, at, end }) => {
+	const done = inParts(bytes, { length: CHECKSUM_RUN_BYTES }, ({ kernels, at, end }) => {
 		value = kernels.checksum(at, end, value, end - at);
 	});
 	return checksumInLoop(bytes, value, done);
@@ -84,7 +84,7 @@ function typeOf(data: Numbers): NumberType {
 /** The arrays that the arithmetic functions accept: f32, i8, and f16 as raw bits in a `Uint16Array`. */
 export type Numbers = Float32Array | Int8Array | Uint16Array;
 
-/** Plain loops do the numbers that fill no block, and all of them where there is no WebAssembly. */
+/** Scalar loops handle the elements after the last full block, or all of them if WebAssembly is unavailable. */
 export function sumInLoop(data: Numbers, from = 0): number {
 	let total = 0;
 	if (data instanceof Uint16Array) for (let i = from; i < data.length; i++) total += fromHalf(data[i]!);
@@ -92,7 +92,7 @@ export function sumInLoop(data: Numbers, from = 0): number {
 	return total;
 }
 
-/** The factor must be a number of 32 bits. */
+/** The factor must be a 32-bit float. */
 export function convertInLoop(data: Numbers, to: Numbers, factor: number, from = 0): void {
 	const read = data instanceof Uint16Array ? fromHalf : (value: number): number => value;
 	const write =
@@ -100,21 +100,21 @@ export function convertInLoop(data: Numbers, to: Numbers, factor: number, from =
 	for (let i = from; i < data.length; i++) to[i] = write(Math.fround(read(data[i]!) * factor));
 }
 
-/** In a sum with this number there is no room for a fraction. It is rounded, to the even neighbour if it is a half. */
+/** Adding this number leaves no bits for a fraction, so the sum is rounded to an integer, ties to even. */
 const NO_FRACTION = 1.5 * 2 ** 52;
 
 const toByte = (value: number): number => Math.min(127, Math.max(-128, value)) + NO_FRACTION - NO_FRACTION;
 
-/** The two sums of an Adler-32 checksum are rests of divisions by this prime. */
+/** The modulus of the two sums of Adler-32. */
 const PRIME = 65_521;
-/** After so many bytes, the sums may have more than 32 bits. */
-const CHECKSUM_STRETCH = 5_552;
+/** After this many bytes, the sums may overflow 32 bits. */
+const CHECKSUM_RUN_BYTES = 5_552;
 
 /** Continues the checksum of what came before. */
 export function checksumInLoop(bytes: Uint8Array, before = 1, from = 0): number {
 	let [sum, sums] = [before & 0xffff, before >>> 16];
 	for (let i = from; i < bytes.length; ) {
-		for (const end = Math.min(i + CHECKSUM_STRETCH, bytes.length); i < end; i++) {
+		for (const end = Math.min(i + CHECKSUM_RUN_BYTES, bytes.length); i < end; i++) {
 			sum += bytes[i]!;
 			sums += sum;
 		}
@@ -124,16 +124,16 @@ export function checksumInLoop(bytes: Uint8Array, before = 1, from = 0): number 
 	return sums * 65_536 + sum;
 }
 
-/** How many numbers of up to 32 bits are copied at a time. They and their results stay in the cache of the processor. */
+/** How many elements of up to 32 bits are copied at a time. Input and output then fit in the CPU cache. */
 const PART = 4_096;
-/** Where the results are in the memory of this thread. The numbers are at its beginning. */
+/** The offset of the output in this thread's scratch memory. The input is at offset 0. */
 const RESULTS = 4 * PART;
 /** For fewer numbers than this, plain loops are as fast. */
 const FEW = 2 * BLOCK;
 
 type View = Float32Array | Int8Array | Uint16Array | Uint8Array;
 
-/** Some of the numbers, in memory that the kernels can reach. The places are in bytes. */
+/** A range of elements in memory that the kernels can address. Offsets are in bytes. */
 interface Part {
 	readonly kernels: Kernels;
 	readonly at: number;
@@ -143,16 +143,16 @@ interface Part {
 }
 
 interface PartOptions {
-	/** How many numbers a part has at most. This is a multiple of the block. */
+	/** The maximum number of elements in a part. A multiple of the block size. */
 	readonly length: number;
 	/** Has as many numbers as `data`. Without it, there are no results in memory. */
 	readonly to?: View;
 }
 
 /**
- * Brings numbers to the loops in WebAssembly, which can read only memory of WebAssembly. Rings between threads are such
- * memory. Numbers in other memory are copied into memory of this thread, and their results back, some thousand at a time.
- * Returns how many numbers `work` got, from the first one on. The others fill no block, or there is no WebAssembly.
+ * Passes elements to the kernels, which can read only WebAssembly memory. Rings between threads are in such memory. Other data is copied
+ * to this thread's scratch memory and back, a few thousand elements at a time. Returns how many leading elements `work` processed. The
+ * rest do not fill a block, or WebAssembly is unavailable.
  */
 export function inParts(data: View, options: PartOptions, work: (part: Part) => void): number {
 	if (data.length < FEW) return 0;
@@ -190,7 +190,7 @@ let module: object | undefined;
 let own: Uint8Array | undefined;
 const instances = new WeakMap<ArrayBufferLike, Kernels>();
 
-/** The result is undefined if WebAssembly cannot reach this memory. */
+/** Returns undefined if WebAssembly cannot reach this memory. */
 function kernelsIn(buffer: ArrayBufferLike): Kernels | undefined {
 	const known = instances.get(buffer);
 	if (known !== undefined) return known;

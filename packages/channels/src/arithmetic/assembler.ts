@@ -1,19 +1,19 @@
 /**
- * A small assembler for WebAssembly. Each instruction is a function: it takes the code of its operands, and returns its own
- * code behind theirs. So code of WebAssembly is written as an expression, and a TypeScript function can be a part of it.
+ * A small assembler for WebAssembly. Each instruction is a function: it takes the code of its operands, and returns its own code
+ * after theirs. So WebAssembly code is written as an expression, and a TypeScript function can be a part of it.
  * The names are those of the specification.
  */
 
-/** The bytes of instructions, in the order in which they stand here. */
+/** The bytes of instructions, in order. */
 export type Code = readonly (number | Code)[];
 type Instruction = (...operands: Code[]) => Code;
 
-/** Writes a whole number from 0 in as few bytes as possible. */
+/** Encodes an unsigned integer as LEB128. */
 function count(value: number): number[] {
 	return value < 128 ? [value] : [(value & 127) | 128, ...count(value >>> 7)];
 }
 
-/** The same for a number that may be negative. */
+/** Encodes a signed integer as LEB128. */
 function signed(value: number): number[] {
 	return value >= -64 && value < 64 ? [value & 127] : [(value & 127) | 128, ...signed(value >> 7)];
 }
@@ -22,7 +22,7 @@ const plain =
 	(...opcode: number[]): Instruction =>
 	(...operands) => [operands, opcode];
 const simd = (opcode: number, ...immediates: number[]): Instruction => plain(0xfd, ...count(opcode), ...immediates);
-/** An instruction that reads or writes memory, `offset` bytes behind the address. The address needs no alignment. */
+/** An instruction that reads or writes memory, `offset` bytes after the address. The address needs no alignment. */
 const access =
 	(opcode: number, ...immediates: number[]) =>
 	(offset: number, ...operands: Code[]): Code =>
@@ -107,11 +107,11 @@ export const local = (index: number) =>
 	({
 		get: [0x20, index] as Code,
 		set: (value: Code): Code => [value, 0x21, index],
-		/** Sets the variable, and is its new value. */
+		/** Sets the local, and evaluates to its new value. */
 		tee: (value: Code): Code => [value, 0x22, index],
 	}) as const;
 
-/** Does the steps once, and again as long as the condition is true after them. */
+/** A do-while loop. */
 export const repeatWhile = (condition: Code, ...steps: Code[]): Code => [
 	...[0x03, 0x40],
 	steps,

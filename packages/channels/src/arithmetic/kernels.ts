@@ -1,6 +1,6 @@
 /**
- * The loops of arithmetic in WebAssembly. Each takes where the numbers begin and end in memory, in bytes, and needs at
- * least one block of numbers and no part of one. `arithmetic.ts` does the rest of the numbers.
+ * The WebAssembly kernels. Each takes the byte offsets at which its input starts and ends, and needs a whole number of blocks, at least
+ * one. `arithmetic.ts` handles the remainder.
  */
 import {
 	assemble,
@@ -19,30 +19,30 @@ import {
 	v128,
 } from "./assembler.js";
 
-/** The numbers are in blocks of so many. */
+/** Elements per block. */
 export const BLOCK = 16;
-/** So many are handled at once. */
+/** Elements per loop iteration. */
 const STEP = 8;
 
 const bits = (value: number): Code => i32x4.splat(i32.const(value));
 
-/** Four numbers of 16 bits, which stand in 32 bits each, as four of 32 bits. `half` is a variable. */
+/** Converts four f16 values, each in a 32-bit lane, to f32. `half` is a local. */
 function fromHalf(half: Code): Code {
 	const magnitude = i32x4.shl(v128.and(half, bits(0x7fff)), i32.const(13));
 	const sign = i32x4.shl(v128.and(half, bits(0x8000)), i32.const(16));
-	// The exponents of the two types differ by 112. This also makes the smallest numbers right, which have no exponent.
+	// The exponent biases differ by 112. Multiplying also converts subnormal values correctly.
 	const scaled = f32x4.mul(magnitude, bits((127 + 112) << 23));
 	const isEndless = i32x4.gt_s(magnitude, bits(0x7bff << 13));
 	return v128.or(v128.or(scaled, v128.and(isEndless, bits(0x7f80_0000))), sign);
 }
 
-/** The nearest numbers of 16 bits, and the even one of two that are as near. `spare` is a variable for the magnitudes. */
+/** Rounds to f16, ties to even. `spare` is a local for the magnitudes. */
 function toHalf(number: Code, spare: ReturnType<typeof local>): Code {
 	const magnitude = spare.get;
 	const sign = v128.and(i32x4.shr_u(number, i32.const(16)), bits(0x8000));
 	const isOdd = v128.and(i32x4.shr_u(magnitude, i32.const(13)), bits(1));
 	const rounded = i32x4.add(i32x4.add(magnitude, bits(0xfff - (112 << 23))), isOdd);
-	// In the sum with 0.5, the last bits are those of a small number with 16 bits.
+	// After adding 0.5, the low bits are those of a subnormal f16.
 	const half = bits(126 << 23);
 	const small = i32x4.sub(f32x4.add(magnitude, half), half);
 	const isSmall = i32x4.gt_s(bits(113 << 23), magnitude);
@@ -115,7 +115,7 @@ function scale(from: NumberType, to: NumberType): FunctionSource {
 	};
 }
 
-/** Adds the numbers with 64 bits. */
+/** Sums the elements in 64-bit floating point. */
 function sum(type: NumberType): FunctionSource {
 	const [at, end] = [local(0), local(1)];
 	const vectors = vectorsFrom(2);
@@ -144,8 +144,8 @@ function sum(type: NumberType): FunctionSource {
 }
 
 /**
- * Continues an Adler-32 checksum, which has two parts of 16 bits: the sum of all bytes, and the sum of all these sums. Both
- * are rests of a division by 65,521, which is needed once for at most 5,552 bytes.
+ * Continues an Adler-32 checksum, which has two parts of 16 bits: the sum of all bytes, and the sum of all these sums. Both are
+ * taken modulo 65,521, at least once every 5,552 bytes.
  */
 function checksum(): FunctionSource {
 	const [at, end, before, length] = [local(0), local(1), local(2), local(3)];

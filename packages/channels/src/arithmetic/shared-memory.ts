@@ -1,6 +1,6 @@
 /**
  * Memory that threads share and that WebAssembly can read and write. A ring in such memory needs no copies for arithmetic.
- * The types of Node have no names for WebAssembly, so they stand here.
+ * Node's types do not declare WebAssembly, so this file does.
  */
 
 interface SharedMemory {
@@ -27,19 +27,19 @@ const memories = new WeakMap<ArrayBufferLike, SharedMemory>();
 export const memoryOf = (buffer: ArrayBufferLike): SharedMemory | undefined => memories.get(buffer);
 
 /**
- * Whether there was too little address space, of which each memory of WebAssembly takes some gigabytes. V8 searches for
- * unused memory for half a second before it says so, so it is not asked again.
+ * Whether address space has run out: each WebAssembly memory reserves several gigabytes. V8 collects garbage for half a second before it
+ * fails, so the allocation is not retried.
  */
-let isCrowded = false;
+let isOutOfAddressSpace = false;
 
-/** Returns at least so many bytes. They are plain shared memory if there is too little address space for WebAssembly. */
+/** Returns at least this many bytes. They are plain shared memory if there is too little address space for WebAssembly. */
 export function allocateShared(bytes: number): SharedArrayBuffer {
 	const pages = Math.ceil(bytes / PAGE);
-	if (webAssembly === undefined || pages > PAGE || isCrowded) return new SharedArrayBuffer(bytes);
+	if (webAssembly === undefined || pages > PAGE || isOutOfAddressSpace) return new SharedArrayBuffer(bytes);
 	try {
 		return remember(new webAssembly.Memory({ initial: pages, maximum: pages, shared: true }));
 	} catch {
-		isCrowded = true;
+		isOutOfAddressSpace = true;
 		return new SharedArrayBuffer(bytes);
 	}
 }

@@ -1,11 +1,11 @@
 /**
- * Carries a channel in datagrams: each message is sent once, to everybody who listens, and may be lost on the way. Every
- * program has a ring for what it sends and one for what it receives.
+ * Carries a channel over UDP multicast: each message is sent once, to all listeners, and may be lost. Every program has one ring for
+ * sending and one for receiving.
  *
- * A datagram begins with the hash of the type of its messages (4 bytes), the number of its sender (4 bytes), and the number
- * of the message (8 bytes, from 1). Without a message behind these it means that the channel is closed.
+ * A datagram starts with the hash of the message type (4 bytes), the sender's id (4 bytes), and a sequence number (8 bytes, from 1). A
+ * datagram without a payload means that the channel is closed.
  *
- * D1  A message is received once and in order, or not at all. So a datagram that was recorded and sent again is ignored.
+ * D1  A message is received at most once, and in order. So a replayed datagram is ignored.
  * D2  What a program did not receive counts in `dropped`: datagrams that were lost, and those for which it had no slot.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes, randomInt } from "node:crypto";
@@ -24,16 +24,13 @@ import { messageStart } from "../ring/ring-memory.js";
 import { RingSide } from "../ring/ring-side.js";
 
 const HEAD = 16;
-/** The longest datagram of IPv4. */
-const LONGEST = 65_507;
-/**
- * The end can be lost, too, for example because a program has not read what came before it. So it is sent again after so many
- * milliseconds.
- */
-const ENDS = [0, 20, 200];
+/** The maximum payload of a UDP datagram over IPv4. */
+const MAX_DATAGRAM_BYTES = 65_507;
+/** The close datagram can be lost too, for example if a receiver's buffer is full. So it is sent after each of these delays. */
+const CLOSE_DELAYS_MS = [0, 20, 200];
 
 export interface DatagramTarget {
-	/** The address of a group of receivers. */
+	/** The address of the multicast group. */
 	readonly group: string;
 	readonly port: number;
 }
@@ -57,7 +54,7 @@ export class Datagrams {
 	readonly #target: DatagramTarget;
 	readonly #type: Buffer;
 	readonly #number = randomInt(2 ** 32);
-	/** The number of the last message from each sender. */
+	/** The last sequence number from each sender. */
 	readonly #seen = new Map<number, bigint>();
 	#sent = 0n;
 	/** Whether another program has closed the channel. */
@@ -67,14 +64,14 @@ export class Datagrams {
 	static async open(options: DatagramOptions): Promise<Datagrams> {
 		const { address, of, secret, target } = options;
 		const seal = secret === undefined ? unsealed : await createSeal(secret);
-		const most = LONGEST - HEAD - seal.bytes;
+		const most = MAX_DATAGRAM_BYTES - HEAD - seal.bytes;
 		if (of.bytes > most) {
 			const message = `the channel ${address} has messages of up to ${of.bytes} bytes, but a datagram can have at most ${most}`;
 			throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 		}
 		const socket = createSocket({ type: isIPv6(target.group) ? "udp6" : "udp4", reuseAddr: true });
 		try {
-			// At the address of the group, it gets nothing that is sent to this machine itself. Not every system allows that.
+			// Bound to the group's address, the socket gets no unicast datagrams. Not every operating system allows that.
 			const isAtGroup = secret === undefined && process.platform === "linux" && !isIPv6(target.group);
 			socket.bind(target.port, isAtGroup ? target.group : undefined);
 			await once(socket, "listening");
@@ -110,7 +107,7 @@ export class Datagrams {
 		return this.#target.port;
 	}
 
-	/** Closes the channel for everybody who hears it. */
+	/** Closes the channel for all ends that receive the datagram. */
 	close(): void {
 		this.to.close();
 	}
@@ -127,7 +124,7 @@ export class Datagrams {
 			this.to.release(slot);
 			await this.#send(datagram);
 		}
-		for (const pause of ENDS) {
+		for (const pause of CLOSE_DELAYS_MS) {
 			if (this.#isOver) break;
 			if (pause > 0) await holdLoop(wait(realClock, pause));
 			await this.#send(this.#write());
@@ -192,10 +189,10 @@ function join(socket: Socket, group: string, staysHere: boolean): void {
 }
 
 export interface Seal {
-	/** How many bytes a closed datagram is longer. */
+	/** How many bytes sealing adds to a datagram. */
 	readonly bytes: number;
 	close(open: Buffer): Buffer;
-	/** The result is undefined if the datagram is not from a program with the secret. */
+	/** Returns undefined if the datagram is not from a program with the secret. */
 	open(closed: Buffer): Buffer | undefined;
 }
 

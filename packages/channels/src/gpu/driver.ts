@@ -2,7 +2,7 @@
 import { createRequire } from "node:module";
 import { SkeinError } from "@skein/kernel";
 
-/** As the driver API declares them. Handles and addresses are numbers of 64 bits. */
+/** As the driver API declares them. Handles and addresses are 64-bit integers. */
 const FUNCTIONS = {
 	init: ["cuInit", ["uint32_t"]],
 	device: ["cuDeviceGet", ["void *", "int"]],

@@ -1,6 +1,6 @@
 /**
- * Runs kernels on a GPU of NVIDIA. They read and write the slots of channels where these are: the memory of a ring is
- * registered with the driver when a kernel first gets data from it.
+ * Runs kernels on an NVIDIA GPU. They read and write the slots of channels in place: a ring's memory is registered with the driver when a
+ * kernel first uses it.
  */
 import { SkeinError } from "@skein/kernel";
 import { checkCount } from "../message/elements.js";
@@ -67,7 +67,7 @@ class Context {
 	uses = 0;
 	readonly #device: number;
 	readonly #handle: bigint;
-	/** Where each memory begins for the device. The driver needs the memory itself as long as it is registered. */
+	/** The device address of each buffer. The buffer must stay alive while it is registered. */
 	readonly #memories = new Map<ArrayBufferLike, { readonly address: bigint; readonly isOwn: boolean }>();
 	readonly #closed: () => void;
 
@@ -83,7 +83,7 @@ class Context {
 		this.#handle = context[0]!;
 	}
 
-	/** The driver calls that follow are for this device. Those before may have been for another one. */
+	/** Makes this device current for the following driver calls. */
 	enter(): Driver {
 		this.driver.call("useContext", [this.#handle]);
 		return this.driver;
@@ -94,7 +94,7 @@ class Context {
 		return address + BigInt(byteOffset);
 	}
 
-	/** This is called when one of its uses ends. */
+	/** Called when one of its uses ends. */
 	release(): void {
 		this.uses -= 1;
 		if (this.uses > 0) return;

@@ -1,8 +1,8 @@
 /**
- * Files in memory that several processes share. `koffi` must be installed for this, and the system must be Linux.
+ * Memory-mapped files that several processes share. Requires `koffi` and Linux.
  *
- * A file is removed as soon as it exists, so nothing stays when a process is killed. Other processes of the same user open
- * it through the process that made it, together with a pipe that wakes the event loop of that process.
+ * A file is unlinked as soon as it is created, so a killed process leaks nothing. Other processes of the same user open it through its
+ * creator's descriptors, together with a pipe that wakes the creator's event loop.
  */
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { findSystemCalls } from "@skein/kernel";
@@ -10,22 +10,22 @@ import { findSystemCalls } from "@skein/kernel";
 /** How another process finds the file. */
 export interface MappedFile {
 	readonly process: number;
-	/** Numbers of open files of that process: the memory, and the end of the pipe that is written. */
+	/** File descriptors in that process: the memory, and the write end of the pipe. */
 	readonly memory: number;
 	readonly bell: number;
 	readonly bytes: number;
 	/**
-	 * The form of the memory and the inode of the file. A release that has another form finds a different text here, and so
-	 * does a process in another container, where the same numbers mean other files. Both then use the socket.
+	 * The layout version and the file's inode. It does not match for a release with another layout, or in another container, where the same
+	 * descriptors are other files. Both then fall back to the socket.
 	 */
 	readonly identity: string;
 }
 
 export interface OwnMapping extends Mapped {
 	readonly file: MappedFile;
-	/** The end of the pipe that is read. */
+	/** The read end of the pipe. */
 	readonly heard: number;
-	/** The memory stays as long as somebody uses it, but no other process can open it any more. */
+	/** The memory stays mapped while it is in use, but no other process can open it any more. */
 	close(): void;
 }
 
@@ -35,17 +35,17 @@ export interface OtherMapping extends Mapped {
 }
 
 /**
- * These must be increased when words of a shared ring change their meaning. Form 1 had an `inode` and no `identity`. Rings
- * in which each reader gets each message have form 3, and all whose messages carry a trace have form 4.
+ * Layout versions. Increase them when words of a shared ring change their meaning. Version 1 had an `inode` and no `identity`. Broadcast
+ * rings have version 3, and all rings with traced messages have version 4.
  */
-const FORMS = [2, 3, 4] as const;
-type Form = (typeof FORMS)[number];
-const identityOf = (inode: number, form: Form): string => `${form}:${inode}`;
+const LAYOUT_VERSIONS = [2, 3, 4] as const;
+type LayoutVersion = (typeof LAYOUT_VERSIONS)[number];
+const identityOf = (inode: number, form: LayoutVersion): string => `${form}:${inode}`;
 
 let made = 0;
 
-/** The result is undefined if processes cannot share memory here. */
-export function createMapping(bytes: number, form: Form): OwnMapping | undefined {
+/** Returns undefined if processes cannot share memory here. */
+export function createMapping(bytes: number, form: LayoutVersion): OwnMapping | undefined {
 	const library = findLibrary();
 	if (library === undefined) return undefined;
 	const name = `/dev/shm/skein-${process.pid}-${++made}-${process.hrtime.bigint()}`;
@@ -69,7 +69,7 @@ export function createMapping(bytes: number, form: Form): OwnMapping | undefined
 	};
 }
 
-/** The result is undefined if this process cannot open it. */
+/** Returns undefined if this process cannot open it. */
 export function openMapping({ process: owner, memory, bell, bytes, identity }: MappedFile): OtherMapping | undefined {
 	const library = findLibrary();
 	if (library === undefined) return undefined;
@@ -78,14 +78,14 @@ export function openMapping({ process: owner, memory, bell, bytes, identity }: M
 	try {
 		file = openSync(pathOf(memory), "r+");
 		const { ino, size } = fstatSync(file);
-		const isKnown = size === bytes && FORMS.some((form) => identityOf(ino, form) === identity);
+		const isKnown = size === bytes && LAYOUT_VERSIONS.some((form) => identityOf(ino, form) === identity);
 		const mapped = isKnown ? library.map(file, bytes) : undefined;
 		if (mapped === undefined) return undefined;
 		const ringing = openSync(pathOf(bell), constants.O_WRONLY | constants.O_NONBLOCK);
 		unused.register(mapped.memory, ringing);
 		return { ...mapped, ring: () => ringOnce(ringing) };
 	} catch {
-		// In another container, or without the rights, the channel goes over its socket.
+		// In another container, or without permission, the channel goes over its socket.
 		return undefined;
 	} finally {
 		if (file !== undefined) closeSync(file);
@@ -104,7 +104,7 @@ function ringOnce(bell: number): void {
 
 /** Lets threads of different processes sleep until a word changes. */
 export interface Futex {
-	/** Returns when somebody wakes this word, at once if it has another value, and after a short time in any case. */
+	/** Returns when the word is woken, at once if it has another value, and otherwise after a short timeout. */
 	wait(word: number, value: number): void;
 	wake(word: number): void;
 }
@@ -114,32 +114,32 @@ interface Mapped {
 	readonly futex: Futex;
 }
 
-/** The functions of the system that shared memory between processes needs. */
+/** The system calls that shared memory between processes needs. */
 interface Library {
-	/** The result is undefined if the file system has not so much room. */
+	/** Returns undefined if the file system has too little space. */
 	map(file: number, bytes: number): Mapped | undefined;
-	/** Asks for pages of 2 MB, also in place of those that exist already. The system may refuse. */
+	/** Requests 2 MB pages, also for memory that is already in use. The kernel may refuse. */
 	useHugePages(memory: Uint8Array): void;
-	/** Returns the end to read and the end to write. */
+	/** Returns the read end and the write end. */
 	pipe(): readonly [number, number];
 }
 
 const SHARED = 1;
-/** For a pipe whose ends never block and that no started program gets. */
-const QUICK_AND_PRIVATE = 0o2004000;
+/** The flags of `pipe2`: `O_NONBLOCK | O_CLOEXEC`. */
+const PIPE_FLAGS = 0o2004000;
 /** The number of the system call `futex`. */
 const FUTEX: Readonly<Partial<Record<NodeJS.Architecture, number>>> = { x64: 202, arm64: 98 };
 const [WAIT, WAKE] = [0, 1];
 const ALL = 2 ** 31 - 1;
-/** Advice for memory: use huge pages from now on, and put what is there into them. */
+/** `madvise` flags: use huge pages from now on, and collapse existing pages into them. */
 const [HUGE, COLLAPSE] = [14, 25];
-/** 50 ms, as seconds and nanoseconds. A thread cannot be ended while it sleeps here, so it wakes up now and then. */
-const PAUSE = new BigInt64Array([0n, 50_000_000n]);
+/** 50 ms, as a `timespec`. A thread cannot be terminated during a futex wait, so it wakes up periodically. */
+const FUTEX_TIMEOUT = new BigInt64Array([0n, 50_000_000n]);
 
 let library: Library | undefined;
 let wasTried = false;
 
-/** The result is undefined if `koffi` is not installed, or if this system is unknown. */
+/** Returns undefined if `koffi` is not installed, or if the platform is not supported. */
 function findLibrary(): Library | undefined {
 	if (!wasTried) library = load();
 	wasTried = true;
@@ -156,7 +156,7 @@ function load(): Library | undefined {
 	const call = system.declare("long syscall(long, uint64_t, int, int, void *, void *, int)");
 	return {
 		map(file, bytes) {
-			// Without this, the process would be killed when it writes to a page for which there is no room.
+			// Without this, the process would be killed when it writes to a page for which there is no space.
 			if (allocate(file, 0, bytes) !== 0) return undefined;
 			const mapped = system.map(file, bytes, SHARED);
 			if (mapped === undefined) return undefined;
@@ -164,7 +164,7 @@ function load(): Library | undefined {
 			return {
 				memory: mapped.memory,
 				futex: {
-					wait: (word, value) => void call(futex, addressOf(word), WAIT, value, PAUSE, null, 0),
+					wait: (word, value) => void call(futex, addressOf(word), WAIT, value, FUTEX_TIMEOUT, null, 0),
 					wake: (word) => void call(futex, addressOf(word), WAKE, ALL, null, null, 0),
 				},
 			};
@@ -174,11 +174,11 @@ function load(): Library | undefined {
 		},
 		pipe() {
 			const ends = new Int32Array(2);
-			if (pipe2(ends, QUICK_AND_PRIVATE) !== 0) throw new Error("the operating system could not create a pipe");
+			if (pipe2(ends, PIPE_FLAGS) !== 0) throw new Error("the operating system could not create a pipe");
 			return [ends[0]!, ends[1]!];
 		},
 	};
 }
 
-/** Asks the system for huge pages. Nothing happens if it has none, or if `koffi` is not installed. */
+/** Asks the kernel for huge pages. Nothing happens if it has none, or if `koffi` is not installed. */
 export const useHugePages = (memory: ArrayBufferLike): void => findLibrary()?.useHugePages(new Uint8Array(memory));

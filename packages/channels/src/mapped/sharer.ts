@@ -4,7 +4,7 @@ import { SkeinError } from "@skein/kernel";
 import { openRing } from "../ring/create-ring.js";
 import type { Ring } from "../ring/ring.js";
 import { END, enterRing, openMemory, WORD } from "../ring/ring-memory.js";
-import { type Connection, greet, type PeerOptions } from "../socket/greet.js";
+import { type Connection, handshake, type PeerOptions } from "../socket/connect.js";
 import { type MappedFile, type OtherMapping, openMapping } from "./map-file.js";
 import { isAlive, NUMBER_FOR_OTHERS, ProcessBell } from "./sharers.js";
 
@@ -15,14 +15,14 @@ export interface SharerOptions extends PeerOptions {
 
 export class Sharer {
 	readonly ring: Ring;
-	/** Why the channel ended although nobody closed it. */
+	/** Why the channel ended without being closed. */
 	lost: SkeinError | undefined;
 	readonly #options: SharerOptions;
 	readonly #mapping: OtherMapping;
 	readonly #bell: ProcessBell;
 
 	/**
-	 * It can be used at once, also by a function that blocks its thread. The result is undefined if this process cannot
+	 * It can be used at once, also by a function that blocks its thread. Returns undefined if this process cannot
 	 * use the memory.
 	 */
 	static open(options: SharerOptions): Sharer | undefined {
@@ -42,25 +42,25 @@ export class Sharer {
 		void this.#listen(number);
 	}
 
-	/** Closes the channel for everybody. */
+	/** Closes the channel for all ends. */
 	close(): void {
 		Atomics.compareExchange(this.ring.memory.words, WORD.end, END.none, END.wanted);
 		this.#mapping.ring();
 	}
 
-	/** Gets told of changes, and tells the other process when this one ends. */
+	/** Subscribes to changes. The connection also lets the other process notice when this one exits. */
 	async #listen(number: number): Promise<void> {
 		let connection: Connection | undefined;
 		try {
-			connection = await greet({ ...this.#options, mayHost: false }, "share", number);
-			this.#bell.isTold = true;
+			connection = await handshake({ ...this.#options, mayHost: false }, "share", number);
+			this.#bell.isNotified = true;
 			this.#bell.wakeLoop();
 			while ((await connection.source.next()) !== undefined) this.#bell.wakeLoop();
 		} catch {
 			// The other process may be gone, or the channel is closed. `#check` finds out.
 		}
 		connection?.socket.destroy();
-		this.#bell.isTold = false;
+		this.#bell.isNotified = false;
 		this.#bell.wakeLoop();
 		if (connection !== undefined) this.#lose();
 	}

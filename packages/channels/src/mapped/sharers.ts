@@ -18,30 +18,30 @@ import {
 	threadsIn,
 	WORD,
 } from "../ring/ring-memory.js";
-import type { ByteSource } from "../socket/greeting.js";
+import type { ByteSource } from "../socket/handshake.js";
 import { createMapping, type Futex, type MappedFile, type OwnMapping } from "./map-file.js";
 
-/** Milliseconds between two looks whether everything was read. */
-const LOOK = 5;
+/** How often to check whether everything was read. */
+const POLL_MS = 5;
 
-/** Milliseconds between two looks for processes that ended before they had a connection. */
-const SWEEP = 500;
+/** How often to check for processes that exited before they connected. */
+const SWEEP_INTERVAL_MS = 500;
 
-/** Threads of other processes have numbers from here on. Process ids have 22 bits, and the first one is left out. */
+/** The ids of other processes' threads start here. Process ids have 22 bits, and the first one is skipped. */
 const OTHERS = 2 ** 20;
 const [PROCESSES, THREADS] = [2 ** 21, 2 ** 9];
 
-/** The number of this thread in rings of other processes: no other thread of this machine has it. */
+/** This thread's id in rings of other processes. It is unique on this machine. */
 export const NUMBER_FOR_OTHERS: number = OTHERS + (process.pid % PROCESSES) * THREADS + (threadId % THREADS);
 
-/** Whether the process of such a number is gone. */
+/** Whether the process of this thread id has exited. */
 function isGone(number: number): boolean {
 	if (number < OTHERS) return false;
 	const known = Math.floor((number - OTHERS) / THREADS);
 	return [known, known + PROCESSES].every((id) => id === 0 || !isAlive(id));
 }
 
-/** For people. A number of a thread of the process that has the ring does not say which process this is. */
+/** A name for diagnostics. The id of a thread in the hosting process does not identify that process. */
 export function nameOfThread(number: number, owner: number): string {
 	const known = Math.floor((number - OTHERS) / THREADS);
 	const [id, thread] =
@@ -59,7 +59,7 @@ export function isAlive(id: number): boolean {
 
 export class Sharers {
 	readonly ring: Ring;
-	/** This is called when one of the others asks for the end of the channel. */
+	/** Called when another end asks to close the channel. */
 	onCloseWanted: () => void = () => undefined;
 	readonly #mapping: OwnMapping;
 	readonly #bell: ProcessBell;
@@ -67,7 +67,7 @@ export class Sharers {
 	readonly #sockets = new Set<Socket>();
 	#isReleased = false;
 
-	/** The result is undefined if processes cannot share memory here. */
+	/** Returns undefined if processes cannot share memory here. */
 	static create(shape: NewRing, isTraced: boolean): Sharers | undefined {
 		const mapping = createMapping(bytesOfRing(shape), isTraced ? 4 : shape.consumers === "all" ? 3 : 2);
 		if (mapping === undefined) return undefined;
@@ -78,7 +78,7 @@ export class Sharers {
 	private constructor(mapping: OwnMapping, shape: RingShape) {
 		this.#mapping = mapping;
 		this.#bell = new ProcessBell({ futex: mapping.futex, tell: () => this.#tell() });
-		this.#bell.isTold = true;
+		this.#bell.isNotified = true;
 		const memory = openMemory(mapping.memory, shape, this.#bell);
 		this.ring = openRing(memory, enterRing(memory, threadId));
 		this.#pipe = new Socket({ fd: mapping.heard, readable: true, writable: false }).unref();
@@ -90,7 +90,7 @@ export class Sharers {
 		return this.#mapping.file;
 	}
 
-	/** Serves a process until it ends or hangs up. Then others get back what it held. */
+	/** Serves a process until it exits or disconnects, and then frees the slots that it held. */
 	async serve(socket: Socket, source: ByteSource, number: number): Promise<void> {
 		this.#sockets.add(socket);
 		try {
@@ -107,7 +107,7 @@ export class Sharers {
 	#sweep(): void {
 		if (this.#isReleased) return;
 		for (const number of threadsIn(this.ring.memory)) if (isGone(number)) this.#evict(number);
-		realClock.schedule(SWEEP, () => this.#sweep());
+		realClock.schedule(SWEEP_INTERVAL_MS, () => this.#sweep());
 	}
 
 	#evict(number: number): void {
@@ -123,7 +123,7 @@ export class Sharers {
 		const { words } = this.ring.memory;
 		Atomics.store(words, WORD.end, END.regular);
 		this.#tell();
-		while (this.#sockets.size > 0 && this.ring.claimed !== this.ring.taken) await wait(realClock, LOOK);
+		while (this.#sockets.size > 0 && this.ring.claimed !== this.ring.taken) await wait(realClock, POLL_MS);
 	}
 
 	/** From now on no other process can open the memory. */
@@ -140,30 +140,30 @@ export class Sharers {
 	}
 
 	#tell(): void {
-		// Who has not read the last bytes yet will look anyway.
+		// A reader with unread wake-up bytes will check the ring anyway.
 		for (const socket of this.#sockets)
 			if (!socket.destroyed && socket.writableLength === 0) socket.write(Buffer.of(1));
 	}
 }
 
-/** Milliseconds between two looks at the memory while nobody tells this event loop anything. */
-const BELL_PAUSE = 5;
+/** How often the memory is polled while this event loop gets no notifications. */
+const BELL_POLL_MS = 5;
 
 interface ProcessBellOptions {
 	readonly futex: Futex;
-	/** Tells the event loops of all other processes. */
+	/** Notifies the event loops of all other processes. */
 	readonly tell: () => void;
-	/** Called now and then while somebody sleeps. It notices when the other process is gone. */
+	/** Called periodically during a wait, to detect that the other process is gone. */
 	readonly check?: () => void;
 }
 
 /**
- * Wakes threads of several processes. Threads that block sleep in the system. Event loops cannot do that. They are told
- * through pipes and sockets that something has changed, and look themselves what it is.
+ * Wakes threads across processes. Blocked threads wait on a futex. Event loops cannot, so they are notified through pipes and sockets, and
+ * then check the ring.
  */
 export class ProcessBell implements Bell {
-	/** Whether this event loop is told of changes. */
-	isTold = false;
+	/** Whether this event loop is notified of changes. */
+	isNotified = false;
 	readonly #options: ProcessBellOptions;
 	#sleepers: (() => void)[] = [];
 
@@ -178,7 +178,7 @@ export class ProcessBell implements Bell {
 
 	sleepOnLoop(words: Int32Array, at: number, value: number): Promise<unknown> | undefined {
 		if (Atomics.load(words, at) !== value) return undefined;
-		if (!this.isTold) return wait(realClock, BELL_PAUSE).then(this.#options.check);
+		if (!this.isNotified) return wait(realClock, BELL_POLL_MS).then(this.#options.check);
 		return new Promise<void>((resolve) => this.#sleepers.push(resolve));
 	}
 
@@ -188,7 +188,7 @@ export class ProcessBell implements Bell {
 		this.#options.tell();
 	}
 
-	/** Wakes those who sleep on this event loop. They look again, and may go back to sleep. */
+	/** Wakes the waiters on this event loop. They check again, and may go back to sleep. */
 	wakeLoop(): void {
 		const woken = this.#sleepers;
 		this.#sleepers = [];

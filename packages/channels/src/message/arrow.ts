@@ -68,7 +68,7 @@ const dataIn = <B>(library: Arrow, bytes: Uint8Array): ArrowData<B> => ({
 });
 
 function encode({ RecordBatch, RecordBatchStreamWriter }: Arrow, batch: Values<unknown>): Uint8Array {
-	// A batch of the other form of the package would be encoded without its columns.
+	// A batch from the package's other build (CommonJS or ESM) would be encoded without its columns.
 	if (Object.getPrototypeOf(Object(batch)) !== RecordBatch.prototype) {
 		const message =
 			"this channel takes a RecordBatch of apache-arrow, loaded once; a Table has them as `table.batches`";
@@ -81,8 +81,8 @@ function encode({ RecordBatch, RecordBatchStreamWriter }: Arrow, batch: Values<u
 }
 
 /**
- * The package has two forms, which do not know each other's classes. This returns the one that the program uses: that for
- * `require` if it is loaded already, and else that for `import`.
+ * The package's CommonJS and ESM builds have distinct classes. Returns the one that the program uses: CommonJS if it is already loaded,
+ * and otherwise ESM.
  */
 function load(): Arrow {
 	const require = createRequire(import.meta.url);

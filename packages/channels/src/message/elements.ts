@@ -41,10 +41,10 @@ export type NumbersOf<E extends ElementType> = E extends "f16" ? Float32Array<Ar
 /** What one element is in JavaScript: a bigint for 64-bit integers. */
 export type NumberOf<E extends ElementType> = E extends "i64" | "u64" ? bigint : number;
 
-/** JavaScript has an array for numbers of 16 bits only from Node 24 on, so their data is the bits of each number. */
+/** `Float16Array` exists only from Node 24 on, so f16 data is held as raw bits. */
 const word = new DataView(new ArrayBuffer(2));
 
-/** Rounds to the nearest number of 16 bits. */
+/** Rounds to the nearest f16. */
 export function toHalf(value: number): number {
 	setFloat16(word, 0, value);
 	return word.getUint16(0);
@@ -85,7 +85,7 @@ export function checkLength(has: number, count: number, what: string): void {
 	throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 }
 
-/** Refuses options that are not a valid number of things, or not one of the known words. */
+/** Rejects options that are not a valid count, or not one of the allowed values. */
 export function checkCount(what: string, count: number, most: number = 2 ** 31 - 1): void {
 	if (Number.isInteger(count) && count >= 1 && count <= most) return;
 	throw new SkeinError(

@@ -57,8 +57,8 @@ export const TRACE_BYTES = 56;
 const LETTERS = 55;
 
 /**
- * These messages carry the trace in which they were sent. It stands behind the bytes of a message and counts in its length, so
- * rings and sockets need not know of it: the 55 letters of a `traceparent` of W3C and a zero, or only zeros.
+ * These messages carry the trace context in which they were sent: the 55 characters of a W3C `traceparent` and a zero, or only zeros. It
+ * follows the payload and counts in its length, so rings and sockets need not know of it.
  */
 export function traced<T, V>(of: MessageType<T, V>): MessageType<T, V> {
 	// A program that only uses channels has no runtime that would do this.
@@ -73,7 +73,7 @@ export function traced<T, V>(of: MessageType<T, V>): MessageType<T, V> {
 	};
 }
 
-/** Writes the present trace. A function in a thread without an SDK passes on that of its call. */
+/** Writes the current trace context. A function in a thread without an SDK passes on that of its call. */
 export function writeTrace(memory: ArrayBufferLike, start: number): void {
 	const trace = callTracing.tracer?.current() ?? findCurrentTask()?.trace;
 	const room = new Uint8Array(memory, start, TRACE_BYTES).fill(0);

@@ -1,4 +1,4 @@
-/** Makes the type from its description. */
+/** Rebuilds a message type from its description. */
 import { arrow } from "./arrow.js";
 import { bytes, value } from "./bytes.js";
 import type { MessageDescription, MessageType } from "./message-type.js";

@@ -1,4 +1,4 @@
-/** A message of these types stores a vector in less room: with one byte for each number, or without its zeros. */
+/** A message of these types stores a vector in less space: with one byte for each number, or without its zeros. */
 import { SkeinError } from "@skein/kernel";
 import { type ArrayOf, arrayOf, checkCount, checkLength, countOf, type ElementType } from "./elements.js";
 import type { MessageType } from "./message-type.js";
@@ -56,7 +56,7 @@ export interface SparseData<A> extends Sparse<A> {
 	count: number;
 }
 
-/** Before the values there is the number of them. */
+/** The header holds the number of values. */
 const HEAD = 8;
 
 /**

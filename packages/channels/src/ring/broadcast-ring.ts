@@ -1,5 +1,5 @@
 /**
- * A ring in which every reader gets every message. Each reader has a place behind the slots, with these words:
+ * A ring in which every reader gets every message. Each reader has a record after the slots, with these words:
  *
  * ```
  * OWNER   the peer that reads; less than 0 while it takes the place, and 0 if the place is free
@@ -11,31 +11,31 @@
  * ```
  *
  * B1  A message stays READY while it is read, and its slot is free for the next one when all readers have released it. So
- *     what an ended reader held is free as soon as its place is.
+ *     what an ended reader held is free as soon as its record is.
  * B2  A producer that overwrites a message moves NEXT of all who have not read it. A reader moves NEXT, too, to take the
  *     message. Only one of them succeeds.
  * B3  A reader writes HELD before it moves NEXT, and a producer reads NEXT before HELD. So it never takes a message that
  *     somebody is about to read for one that is released.
- * B4  A producer that has found all readers behind a message keeps others from its slot, and looks whether a further reader
- *     has come since. One that comes later sees that the message is gone.
- * B5  A reader begins with the oldest message that is still in the ring. While there is no reader, messages wait that
- *     nobody has heard.
+ * B4  A producer that has found all readers past a message locks its slot, and checks whether another reader
+ *     has joined since. One that joins later sees that the message is gone.
+ * B5  A reader begins with the oldest message that is still in the ring. While there is no reader, messages that nobody has read
+ *     wait.
  */
 
 import { broken, LAP_SHIFT, NONE, OCCUPIED, OVER, Ring, STATE, STATE_MASK } from "./ring.js";
-import { MOST_READERS, PLACE, READER_WORDS, slotWord, WORD } from "./ring-memory.js";
+import { MAX_READERS, READER_RECORD, READER_WORDS, slotWord, WORD } from "./ring-memory.js";
 
-const { owner: OWNER, next: NEXT, held: HELD, missed: MISSED } = PLACE;
+const { owner: OWNER, next: NEXT, held: HELD, missed: MISSED } = READER_RECORD;
 
 export class BroadcastRing extends Ring {
-	/** The first word of this reader's place. 0 while it has none. */
-	#place = 0;
+	/** The first word of this reader's record. 0 while it has none. */
+	#record = 0;
 	/** The positions of the messages that it holds, the oldest first. */
 	#held: number[] = [];
-	/** Where it goes on when it comes back. */
+	/** Where it resumes when it rejoins. */
 	#next = NONE;
 	#isPausing = false;
-	/** How many messages this reader missed before it took its present place. */
+	/** How many messages this reader missed before it last joined. */
 	#missed = 0;
 	/** For producers: the first position that some reader has not released, and what JOINS was then. */
 	#released = 0;
@@ -48,9 +48,9 @@ export class BroadcastRing extends Ring {
 	/** Returns the slot of the next message for this reader. OCCUPIED if there are too many readers. */
 	override take(): number {
 		const { words } = this;
-		if (this.#place === 0 && !this.#join()) return OCCUPIED;
+		if (this.#record === 0 && !this.#join()) return OCCUPIED;
 		this.#isPausing = false;
-		const place = this.#place;
+		const place = this.#record;
 		for (let attempt = 0; attempt < this.attempts; attempt++) {
 			const position = Atomics.load(words, place + NEXT);
 			const slot = position & this.indexMask;
@@ -81,21 +81,21 @@ export class BroadcastRing extends Ring {
 	override release(slot: number, wakes = true): void {
 		const index = this.#held.findIndex((position) => (position & this.indexMask) === slot);
 		if (index >= 0) this.#held.splice(index, 1);
-		// Behind an older message, nothing gets free. The task that held it may also have ended.
+		// Nothing is freed while an older message is held. The task that held it may also have ended.
 		if (index !== 0) return;
-		Atomics.store(this.words, this.#place + HELD, this.#held[0] ?? NONE);
+		Atomics.store(this.words, this.#record + HELD, this.#held[0] ?? NONE);
 		if (this.#isPausing) this.pause();
 		else if (wakes) this.room.wake();
 	}
 
-	/** This reader holds nobody up any more as soon as it has released everything. It can come back with `take`. */
+	/** Once it has released everything, this reader no longer blocks producers. It rejoins with `take`. */
 	override pause(): void {
 		this.#isPausing = this.#held.length > 0;
-		if (this.#place === 0 || this.#isPausing) return;
-		const place = this.#place;
+		if (this.#record === 0 || this.#isPausing) return;
+		const place = this.#record;
 		this.#next = Atomics.load(this.words, place + NEXT);
 		this.#missed = this.missed();
-		this.#place = 0;
+		this.#record = 0;
 		this.#clear(place);
 		this.room.wake();
 	}
@@ -114,15 +114,15 @@ export class BroadcastRing extends Ring {
 		super.evict(peer);
 	}
 
-	/** The first word of this reader's place. 0 while it has none. */
+	/** The first word of this reader's record. 0 while it has none. */
 	protected get place(): number {
-		return this.#place;
+		return this.#record;
 	}
 
-	/** Whether a further reader would be one too many. */
+	/** Whether the maximum number of readers is reached. */
 	get isOccupied(): boolean {
 		const { words, memory } = this;
-		for (let i = 0; i < MOST_READERS; i++) {
+		for (let i = 0; i < MAX_READERS; i++) {
 			if (Atomics.load(words, memory.readers + i * READER_WORDS + OWNER) === 0) return false;
 		}
 		return true;
@@ -133,7 +133,7 @@ export class BroadcastRing extends Ring {
 	}
 
 	override missed(): number {
-		return this.#missed + (this.#place === 0 ? 0 : Atomics.load(this.words, this.#place + MISSED) >>> 0);
+		return this.#missed + (this.#record === 0 ? 0 : Atomics.load(this.words, this.#record + MISSED) >>> 0);
 	}
 
 	/** How many messages all readers have released. */
@@ -167,7 +167,7 @@ export class BroadcastRing extends Ring {
 		if (released === undefined) {
 			released = Atomics.load(words, WORD.heard);
 			if (overwrites && this.#distance(position, released) <= 0) {
-				// A reader that comes back counts itself what it has missed.
+				// A reader that rejoins counts its own missed messages.
 				if (joins === 0) this.countDropped();
 				released = this.after(position);
 			}
@@ -177,7 +177,7 @@ export class BroadcastRing extends Ring {
 		return true;
 	}
 
-	/** Moves on all readers that have not begun to read the message, unless one of them holds it. */
+	/** Advances all readers that have not begun to read the message, unless one of them holds it. */
 	#passOver(position: number): void {
 		const { words } = this;
 		const { readers } = this.memory;
@@ -196,7 +196,7 @@ export class BroadcastRing extends Ring {
 		}
 	}
 
-	/** The first position that some reader has not released. The result is undefined if there is no reader. */
+	/** The first position that some reader has not released. Returns undefined if there is no reader. */
 	#slowest(): number | undefined {
 		const { words } = this;
 		let slowest: number | undefined;
@@ -209,7 +209,7 @@ export class BroadcastRing extends Ring {
 		return slowest;
 	}
 
-	/** The first position that the reader at this place has not released. NEXT must be read before HELD (B3). */
+	/** The first position that the reader with this record has not released. NEXT must be read before HELD (B3). */
 	#unreleased(place: number): number {
 		const next = Atomics.load(this.words, place + NEXT);
 		const held = Atomics.load(this.words, place + HELD);
@@ -219,7 +219,7 @@ export class BroadcastRing extends Ring {
 	#join(): boolean {
 		const { words, peerNumber } = this;
 		const { readers } = this.memory;
-		for (let i = 0; i < MOST_READERS; i++) {
+		for (let i = 0; i < MAX_READERS; i++) {
 			const place = readers + i * READER_WORDS;
 			if (Atomics.compareExchange(words, place + OWNER, 0, -peerNumber) !== 0) continue;
 			for (let used = Atomics.load(words, WORD.places); used <= i; used = Atomics.load(words, WORD.places))
@@ -232,14 +232,14 @@ export class BroadcastRing extends Ring {
 			Atomics.store(words, place + MISSED, 0);
 			Atomics.store(words, place + OWNER, peerNumber);
 			Atomics.add(words, WORD.joins, 1);
-			this.#place = place;
+			this.#record = place;
 			if (this.#next === NONE) this.onOccupied();
 			return true;
 		}
 		return false;
 	}
 
-	/** Gives back a place. If it was the last one, what its reader had not released waits for the next reader. */
+	/** Frees a reader's record. If it was the last one, its unreleased messages wait for the next reader. */
 	#clear(place: number): void {
 		const { words } = this;
 		if (Atomics.load(words, place + OWNER) > 0) {
@@ -250,11 +250,11 @@ export class BroadcastRing extends Ring {
 			const isKnown = ahead >= 0 && ahead <= this.memory.slots && this.#distance(heard, released) <= 0;
 			if (!isKnown) Atomics.compareExchange(words, WORD.heard, heard, released);
 		}
-		words[place + PLACE.process] = words[place + PLACE.away] = 0;
+		words[place + READER_RECORD.process] = words[place + READER_RECORD.away] = 0;
 		Atomics.store(words, place + OWNER, 0);
 	}
 
-	/** Behind the last place that was ever used. */
+	/** The index after the last record that was ever used. */
 	get #end(): number {
 		return this.memory.readers + Atomics.load(this.words, WORD.places) * READER_WORDS;
 	}
@@ -263,7 +263,7 @@ export class BroadcastRing extends Ring {
 		return (at - slotWord(this.memory, 0)) / this.memory.stride;
 	}
 
-	/** How far `to` is behind `from` in the order of messages. Laps begin again, so this is less than 0 beyond half of them. */
+	/** The signed distance from `from` to `to` in message order. Laps wrap around, so more than half of their range counts as negative. */
 	#distance(from: number, to: number): number {
 		const half = (this.lapMask + 1) / 2;
 		const laps = (((to >>> this.indexBits) - (from >>> this.indexBits) + half) & this.lapMask) - half;

@@ -9,6 +9,6 @@ export function createRing(shape: NewRing): Ring {
 	return openRing(memory, enterRing(memory, threadId));
 }
 
-/** `peer` is the result of `enterRing`, or 0 for somebody who only looks. */
+/** `peer` is the result of `enterRing`, or 0 for an observer. */
 export const openRing = (memory: RingMemory, peer: number): Ring =>
 	memory.readers === 0 ? new Ring(memory, peer) : new BroadcastRing(memory, peer);

@@ -2,11 +2,11 @@
  * At a gate, threads sleep until another thread has something for them.
  *
  * ROUND counts the wake-ups, and ASLEEP names the round for which the last thread went to sleep. If that is the next
- * round, somebody sleeps. A third word, WAITS, is for people only: it counts those who had to wait.
+ * round, somebody sleeps. A third word, WAITS, is only a statistic: it counts the waits.
  *
  * G1  Only a thread that goes to sleep writes ASLEEP, and only a thread that wakes others changes ROUND. If a waking
  *     thread reset ASLEEP, it could also erase the entry of the next sleeper, whom nobody would then wake.
- * G2  A thread that goes to sleep says so before it looks for the last time. A thread that wakes others has published
+ * G2  A thread that goes to sleep announces it before its last check. A thread that wakes others has published
  *     its message before it checks for sleepers. So at least one of them sees the other.
  * G3  The first wake-up of a round wakes all threads that sleep in it. For later ones, the gate costs only two reads.
  */
@@ -36,10 +36,7 @@ export class Gate {
 		Atomics.add(this.#words, this.#waits, 1);
 	}
 
-	/**
-	 * Says that this thread is about to sleep. The thread must look once more after that. Returns the value that
-	 * `sleep` needs.
-	 */
+	/** Announces that this thread is about to sleep. It must check its condition once more afterwards. Returns the value that `sleep` needs. */
 	announce(): number {
 		for (;;) {
 			const asleep = Atomics.load(this.#words, this.#asleep);
@@ -53,7 +50,7 @@ export class Gate {
 		this.#bell.sleep(this.#words, this.#round, (announced - 1) | 0);
 	}
 
-	/** The same for an event loop, which goes on with other work. The result is undefined if it was woken already. */
+	/** Like `sleep`, without blocking the event loop. Returns undefined if it was already woken. */
 	sleepOnLoop(announced: number): Promise<unknown> | undefined {
 		return this.#bell.sleepOnLoop(this.#words, this.#round, (announced - 1) | 0);
 	}
@@ -64,7 +61,7 @@ export class Gate {
 		this.#bell.ring(this.#words, this.#round);
 	}
 
-	/** This must be called after something was published. */
+	/** Must be called after something was published. */
 	wake(): void {
 		const asleep = Atomics.load(this.#words, this.#asleep);
 		const round = this.#words[this.#round]!;
@@ -79,12 +76,9 @@ export class Gate {
 export interface Bell {
 	/** Blocks the thread while the word has this value. It may return early. */
 	sleep(words: Int32Array, at: number, value: number): void;
-	/**
-	 * The same for an event loop, which goes on with other work. The result is undefined if the word has another value
-	 * already.
-	 */
+	/** Like `sleep`, without blocking the event loop. Returns undefined if the word already has another value. */
 	sleepOnLoop(words: Int32Array, at: number, value: number): Promise<unknown> | undefined;
-	/** Wakes all who sleep at this word. */
+	/** Wakes all waiters on this word. */
 	ring(words: Int32Array, at: number): void;
 }
 

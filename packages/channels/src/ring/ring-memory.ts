@@ -2,7 +2,7 @@
  * The shared memory of a ring of slots. Several threads may write and several may read.
  *
  * The *position* of a message in the order of all messages has two parts: the lap, which counts the rounds through the
- * ring, and the slot. Laps start again after a million (fewer in rings of more than 1,024 slots), so that every word
+ * ring, and the slot. Laps wrap around after a million (fewer in rings of more than 1,024 slots), so that every word
  * stays below 2^31: V8 stores larger numbers as separate objects.
  *
  * ```
@@ -27,12 +27,12 @@
  * ```
  *
  * Each slot has two words and then its message: its state, and the length of the message in bytes. If each consumer gets
- * each message, their places follow behind the slots.
+ * each message, their records follow the slots.
  */
 import { allocateShared } from "../arithmetic/shared-memory.js";
 import { type Bell, threadBell } from "./gate.js";
 
-/** Words that different threads change stand in different cache lines. */
+/** Words that different threads write are in different cache lines, to avoid false sharing. */
 export const WORD = {
 	tail: 0,
 	head: 16,
@@ -50,18 +50,18 @@ export const WORD = {
 	room: 64,
 	peers: 80,
 } as const;
-/** `wanted` is a request to the process that has the ring. `regular` means that this process did not just disappear. */
+/** `wanted` is a request to the process that hosts the ring. `regular` means that this process did not crash. */
 export const END = { none: 0, wanted: 1, regular: 2 } as const;
 /** Stands for a producer or consumer while there is none. */
 export const FREE = 256;
 /** Stands for all consumers if each one gets each message. */
 const ALL = 512;
-/** How many consumers can be there then, and the words for each. They are in different cache lines. */
-export const MOST_READERS = 128;
+/** The maximum number of broadcast consumers, and the words for each. Each has its own cache line. */
+export const MAX_READERS = 128;
 export const READER_WORDS = 16;
-/** The words in the place of such a consumer. See broadcast-ring.ts. */
-export const PLACE = { owner: 0, next: 1, held: 2, missed: 3, process: 4, away: 5 } as const;
-/** Threads that can be told apart. Further ones are all the last peer. */
+/** The words in the record of a broadcast consumer. See broadcast-ring.ts. */
+export const READER_RECORD = { owner: 0, next: 1, held: 2, missed: 3, process: 4, away: 5 } as const;
+/** How many threads have distinct peer ids. Any further threads share the last one. */
 const PEERS = 255;
 const HEADER_WORDS = WORD.peers + PEERS + 1;
 const SLOT_WORDS = 2;
@@ -77,7 +77,7 @@ export interface RingShape {
 
 /** What is written in the memory of a new ring. */
 export interface NewRing extends RingShape {
-	/** How many of the slots are used while few messages wait: at most half. Default: always all. */
+	/** How many slots are in use while the backlog is small: at most half. Default: always all. */
 	readonly fewest?: number | undefined;
 	/** Whether only one thread at a time writes. Default: "many". */
 	readonly producers?: Ends | undefined;
@@ -103,7 +103,7 @@ export interface Part {
 	readonly head: number;
 }
 
-/** With each further part there are twice as many slots, until there are all. So no part has more than half of them. */
+/** Each further part doubles the number of slots, up to the maximum. So no part has more than half of them. */
 function partsOf({ slots, fewest = slots, messageBytes }: NewRing): readonly Part[] {
 	const ends: number[] = [];
 	for (let end = fewest; end < slots; end *= 2) ends.push(end);
@@ -116,13 +116,13 @@ function partsOf({ slots, fewest = slots, messageBytes }: NewRing): readonly Par
 
 export const bytesOfRing = (shape: NewRing): number =>
 	4 * (HEADER_WORDS + shape.slots * strideOf(shape.messageBytes) + 32 * (partsOf(shape).length - 1)) +
-	(shape.consumers === "all" ? 4 * READER_WORDS * MOST_READERS : 0);
+	(shape.consumers === "all" ? 4 * READER_WORDS * MAX_READERS : 0);
 
 /** Memory costs nothing until it is written. So this leaves the slots alone. */
 export const allocateRing = (shape: NewRing): SharedArrayBuffer =>
 	prepareRing(allocateShared(bytesOfRing(shape)), shape);
 
-/** Makes a ring of memory that is all zero. */
+/** Initializes a ring in zeroed memory. */
 export function prepareRing<T extends ArrayBufferLike>(shared: T, shape: NewRing): T {
 	const words = new Int32Array(shared);
 	for (const { first, tail, head } of partsOf(shape)) words[tail] = words[head] = first;
@@ -141,11 +141,11 @@ export interface RingMemory extends RingShape {
 	readonly parts: readonly Part[];
 	readonly hasOneProducer: boolean;
 	readonly hasOneConsumer: boolean;
-	/** The word at which the places of consumers begin. 0 unless each one gets each message. */
+	/** The word at which the consumers' records start. 0 unless this is a broadcast ring. */
 	readonly readers: number;
 }
 
-/** Returns the number that slots use for a thread that holds them, from 1. A thread keeps its number as long as it lives. */
+/** Returns a thread's peer id, from 1, which marks the slots that it holds. A thread keeps its id for life. */
 export function enterRing(memory: RingMemory, thread: number): number {
 	const known = findPeer(memory, thread);
 	if (known !== 0) return known;
@@ -154,15 +154,15 @@ export function enterRing(memory: RingMemory, thread: number): number {
 	return peer;
 }
 
-/** The number of a thread. 0 if it has none. */
+/** The peer id of a thread. 0 if it has none. */
 export const findPeer = ({ words }: RingMemory, thread: number): number =>
 	Math.max(words.subarray(WORD.peers, WORD.peers + PEERS).indexOf(thread + 1), 0);
 
-/** The threads that have a number. */
+/** The threads that have a peer id. */
 export const threadsIn = ({ words }: RingMemory): readonly number[] =>
 	[...words.subarray(WORD.peers, WORD.peers + PEERS)].flatMap((entry) => (entry === 0 ? [] : [entry - 1]));
 
-/** This must be called after everything that the thread held was given back. */
+/** Must be called after everything that the thread held was given back. */
 export const leaveRing = ({ words }: RingMemory, peer: number): void => void Atomics.store(words, WORD.peers + peer, 0);
 
 export function openMemory(shared: ArrayBufferLike, shape: RingShape, bell: Bell = threadBell): RingMemory {
@@ -191,7 +191,7 @@ export const slotWord = ({ stride }: RingMemory, slot: number): number => HEADER
 /** Where the message of a slot begins, in bytes. */
 export const messageStart = (memory: RingMemory, slot: number): number => 4 * (slotWord(memory, slot) + SLOT_WORDS);
 
-/** Each part has so many turns before their numbers begin again. */
+/** Turn numbers wrap around after this many turns of each part. */
 const TURNS = 2 ** 20;
 
 /** The parts of a ring that grows: the turns in which they are used (R7 in ring.ts), and what was written to them and read. */
@@ -209,7 +209,7 @@ export function beginTurn({ words, parts }: RingMemory, writing: number): boolea
 }
 
 /**
- * This is called when nothing is left in the part of the consumers. Returns true if there may be something elsewhere.
+ * Called when nothing is left in the part of the consumers. Returns true if there may be something elsewhere.
  */
 export function leaveTurn({ words, parts }: RingMemory, reading: number, writing: number): boolean {
 	const turns = TURNS * parts.length;

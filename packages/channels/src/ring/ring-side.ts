@@ -32,14 +32,14 @@ export class RingSide {
 		return isTurnDue() ? NONE : this.now();
 	}
 
-	/** Waits behind those that are waiting already. */
+	/** Queues after the existing waiters. */
 	later(): Promise<number> {
 		this.#waiting += 1;
 		this.#last = this.#last.then(() => this.#wait());
 		return this.#last;
 	}
 
-	/** Blocks the thread. @throws SKEIN_CHANNEL_BLOCKING on the program's own thread */
+	/** Blocks the thread. @throws SKEIN_CHANNEL_BLOCKING on the main thread */
 	blocking(): number {
 		const slot = this.#attempt();
 		if (slot !== NONE) return slot;

@@ -12,9 +12,9 @@
  *
  * R1  Whoever changes FREE to CLAIMED, or READY to TAKEN, holds the slot; nobody else writes or reads its message.
  * R2  Messages are taken in the order in which their slots were claimed. A slot that is claimed and not committed
- *     delays those behind it.
- * R3  TAIL and HEAD may be behind the slots, because a thread can be stopped between two steps. Whoever notices this
- *     moves them on.
+ *     delays those after it.
+ * R3  TAIL and HEAD may lag behind the slots, because a thread can be stopped between two steps. Whoever notices this
+ *     advances them.
  * R4  After `close`, messages whose slots were claimed before still arrive, and no others. A producer reads WRITING
  *     after it has claimed a slot, and a consumer reads WRITING before it looks at the slot. So a claim that the last
  *     consumer did not see is given back.
@@ -25,7 +25,7 @@
  *     next one begins at the same moment, because one word says both. Producers begin it when their part is full and
  *     consumers have left the next one. Consumers follow when they have taken everything. A consumer that finds no
  *     message at all lets producers go back to the first part. Before a consumer takes a message, it makes sure that
- *     it has seen this message in the present turn.
+ *     it has seen this message in the current turn.
  *
  * Each call of `Atomics` costs more than all plain steps of a method together. So a word is read plainly if this thread
  * holds its slot, and also TAIL and HEAD, which are only hints (R3).
@@ -49,7 +49,7 @@ import {
 export const NONE = -1;
 /** Returned in place of a slot if there will never be one again. */
 export const OVER = -2;
-/** Returned in place of a slot if another thread has this side of the ring for itself. */
+/** Returned in place of a slot if another thread holds this side of the ring exclusively. */
 export const OCCUPIED = -3;
 
 export const STATE = { free: 0, claimed: 1, ready: 2, taken: 3 } as const;
@@ -65,18 +65,18 @@ export class Ring {
 	readonly items: Gate;
 	/** Opens when there is a free slot. */
 	readonly room: Gate;
-	/** This is called when this thread gets a side for itself (R6). */
+	/** Called when this thread acquires a side exclusively (R6). */
 	onOccupied: () => void = () => undefined;
 	protected readonly words: Int32Array;
 	readonly #dropped: BigInt64Array;
-	/** This thread's number in the states of slots. */
+	/** This thread's peer id in the slot states. */
 	protected readonly peer: number;
 	readonly #isOnlyWriter: boolean;
 	readonly #isOnlyReader: boolean;
 	#mayWrite: boolean;
 	#mayRead: boolean;
 	readonly #parts: readonly Part[];
-	/** A slot needs more attempts only if somebody has overwritten the words of the ring. */
+	/** A slot needs more attempts only if the ring's memory is corrupt. */
 	protected readonly attempts: number;
 	/** WRITING and READING when this thread went to the parts that it uses. Others may have gone on since (R7). */
 	#writing = 0;
@@ -232,7 +232,7 @@ export class Ring {
 		return Number(Atomics.load(this.#dropped, 0));
 	}
 
-	/** How many slots were claimed for messages. This begins again after a million laps, as laps do. */
+	/** How many slots were claimed for messages. This wraps around after a million laps, as laps do. */
 	get claimed(): number {
 		return countTo(this.memory, "tail");
 	}
@@ -247,7 +247,7 @@ export class Ring {
 		return countSlots(this.memory);
 	}
 
-	/** Lets another thread have the sides that this one had for itself. */
+	/** Releases the sides that this thread held exclusively. */
 	vacate(): void {
 		this.#vacate(this.peerNumber);
 		this.#mayWrite = !this.#isOnlyWriter;
@@ -280,8 +280,8 @@ export class Ring {
 	}
 
 	/**
-	 * This is called for the slot that a producer needs while the message of the lap before is in it. Returns false if
-	 * that has to stay there. Otherwise the producer looks at the slot again.
+	 * Called when a producer needs a slot that still holds a message of the previous lap. Returns false if the message must stay. Otherwise
+	 * the producer checks the slot again.
 	 */
 	protected makeRoom(at: number, word: number, overwrites: boolean): boolean {
 		if (!overwrites || (word & STATE_MASK) !== STATE.ready) return false;
@@ -289,9 +289,9 @@ export class Ring {
 		return true;
 	}
 
-	/** These exist only if each reader gets each message. The first one returns the ring for one more reader. */
+	/** These exist only if every reader gets every message. The first one returns the ring for one more reader. */
 	forReader?(): Ring;
-	/** This is called when a loop that reads has ended. From then on it holds nobody up. */
+	/** Called when a reading loop has ended. From then on it does not block producers. */
 	pause?(): void;
 	/** Whether there were readers, and now there are none. */
 	isLeft?(): boolean;
@@ -325,8 +325,8 @@ export class Ring {
 	}
 
 	/**
-	 * Moves TAIL or HEAD on from a slot that is over (R3). If messages were overwritten, HEAD can be many laps behind.
-	 * Everything that is older than two laps before the present one of a slot is over.
+	 * Advances TAIL or HEAD past a finished slot (R3). If messages were overwritten, HEAD can lag by many laps. Everything more than two
+	 * laps older than a slot's current lap is finished.
 	 */
 	protected catchUp(side: number, position: number, word: number, part: Part = this.#from): void {
 		const lap = position >>> this.indexBits;
@@ -335,7 +335,7 @@ export class Ring {
 		Atomics.compareExchange(this.words, side, position, this.after(over, part));
 	}
 
-	/** Moves TAIL or HEAD on from `position`, unless another thread has done so. `isAlone` says that no other thread can. */
+	/** Advances TAIL or HEAD from `position`, unless another thread has done so. `isAlone` says that no other thread can. */
 	#advance(side: number, position: number, part: Part, isAlone = false): void {
 		const after = this.after(position, part);
 		if (isAlone) this.words[side] = after;

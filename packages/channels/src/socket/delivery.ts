@@ -1,18 +1,18 @@
 /**
- * The ring of a socket channel, for the thread that has it. It decides which reader gets which message. As long as no
+ * The ring of a socket channel, in the hosting thread. It decides which reader gets which message. As long as no
  * reader and no option asks for more, it does what every ring does.
  *
  * D1  A message that its reader has not released is still in its slot. If the reader ends, another one gets it before
  *     all newer messages.
  * D2  A message that is meant for another reader is put aside, and delays nobody as long as the ring has free slots.
- * D3  No reader is told the end while one of them has messages that may come back.
+ * D3  No reader gets the end of the stream while any message may still be redelivered.
  */
 import { threadId } from "node:worker_threads";
 import { hashText, mixHash, SkeinError } from "@skein/kernel";
 import type { MessageType } from "../message/message-type.js";
 import { NONE, Ring } from "../ring/ring.js";
 import { enterRing, messageStart, type RingMemory } from "../ring/ring-memory.js";
-import type { Row, Test, WrittenWishes } from "./wishes.js";
+import type { Row, Test, WireOptions } from "./socket-options.js";
 
 export interface Reader {
 	/** Default: it wants all messages. */
@@ -21,33 +21,33 @@ export interface Reader {
 
 /** What connections need of the ring. */
 export interface Delivering extends Ring {
-	/** Whether readers are told the numbers of messages. */
+	/** Whether readers are sent sequence numbers. */
 	readonly isNumbered: boolean;
-	/** Whether a further reader would be one too many. */
+	/** Whether the maximum number of readers is reached. */
 	readonly isOccupied: boolean;
 	/** Whether no other reader could have what this one gets. */
 	readonly hasOneReader: boolean;
 	/** Whether there are messages that somebody may still get. */
 	readonly hasMessages: boolean;
 	/**
-	 * The number of the message after the last one that the program itself took. It is undefined if there is no history.
+	 * The sequence number of the message after the last one that the program itself took. It is undefined if there is no history.
 	 */
 	readonly position: number | undefined;
 	forReader(): Delivering;
-	/** This must be called before a reader takes its first message. Default: the program's own reader. */
+	/** Must be called before a reader takes its first message. Default: the program's own reader. */
 	join(reader?: Reader): void;
-	/** Others get what this reader had not released yet. */
+	/** Redelivers this reader's unreleased messages to the others. */
 	leave(reader: Reader, unreleased: readonly number[]): void;
 	takeFor(reader: Reader): number;
-	/** What a reader gets first if it asks for old messages. Those that somebody still gets are not among them. */
+	/** What a reader gets first if it asks for a replay. Excludes messages that are still to be delivered. */
 	oldSince(from: "start" | number): readonly Old[];
-	/** The number that the message in a taken slot has. */
+	/** The sequence number of the message in a taken slot. */
 	numberOf(slot: number): number;
 	/** Reads a message from the history. */
 	rowOf(message: Uint8Array): Row;
-	/** Tells people who this reader is, and how many messages it has got and not released. */
+	/** Records, for diagnostics, who this reader is and how many unreleased messages it has. */
 	show?(process: number | undefined, away: number): void;
-	/** The message in this slot may come back until `settle` or `leave` is called. */
+	/** The message in this slot may be redelivered until `settle` or `leave` is called. */
 	lend(): void;
 	/** A reader has released a message that was lent to it. */
 	settle(slot: number): void;
@@ -58,7 +58,7 @@ export class Delivery extends Ring implements Delivering {
 	readonly #of: MessageType<unknown>;
 	readonly #routeBy: string | undefined;
 	readonly #isAcknowledged: boolean;
-	/** Each reader has a number of its own, which decides about its part of the keys. */
+	/** Each reader has an id, which determines its share of the routing keys. */
 	readonly #readers = new Map<Reader, number>();
 	#joined = 0;
 	/** The program's own reader. */
@@ -67,14 +67,14 @@ export class Delivery extends Ring implements Delivering {
 	#aside: number[] = [];
 	readonly #numbers: number[] = [];
 	#position = 0;
-	/** How many messages readers have that may come back. */
+	/** How many delivered messages are unacknowledged. */
 	#lent = 0;
 	#isPlain = true;
 
 	constructor(
 		memory: RingMemory,
 		of: MessageType<unknown>,
-		{ acknowledge = false, replay, routeBy }: WrittenWishes = {},
+		{ acknowledge = false, replay, routeBy }: WireOptions = {},
 		own: Reader = {},
 	) {
 		super(memory, enterRing(memory, threadId));
@@ -184,7 +184,7 @@ export class Delivery extends Ring implements Delivering {
 		this.items.wake();
 	}
 
-	/** Looks again at what was put aside, because the readers have changed. If there are none, everything waits. */
+	/** Routes the messages that were put aside again, because the readers have changed. Without readers, they all wait. */
 	#sort(): void {
 		const aside = this.#aside;
 		if (this.#readers.size === 0 || aside.length === 0) return;
@@ -215,7 +215,7 @@ export class Delivery extends Ring implements Delivering {
 	#bytes = (slot: number): Uint8Array =>
 		new Uint8Array(this.memory.shared, messageStart(this.memory, slot), this.length(slot));
 
-	/** Whether any reader can have any message, and none comes back. */
+	/** Determines whether any reader can take any message, without redelivery. */
 	#decide(): void {
 		const isChosen = [...this.#readers.keys()].some(({ wants }) => wants !== undefined) || this.#aside.length > 0;
 		this.#isPlain = !this.#isAcknowledged && this.#routeBy === undefined && this.history === undefined && !isChosen;
@@ -227,7 +227,7 @@ export interface Old {
 	readonly message: Uint8Array;
 }
 
-/** Keeps copies of the last messages of a channel. They are numbered from 0. */
+/** Retains copies of a channel's most recent messages. Sequence numbers start at 0. */
 class History {
 	readonly #most: number;
 	readonly #messages: Uint8Array[] = [];
@@ -245,7 +245,7 @@ class History {
 		return this.next - 1;
 	}
 
-	/** The messages that are kept, from this number on. */
+	/** The retained messages from this sequence number on. */
 	since(from: "start" | number): readonly Old[] {
 		const oldest = Math.max(0, this.next - this.#most);
 		const first = from === "start" ? oldest : Math.max(oldest, from);

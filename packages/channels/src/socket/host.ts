@@ -1,4 +1,4 @@
-/** Opens a channel whose ring is in this thread, and listens for all who want to use it. */
+/** Hosts a channel's ring in this thread, and listens for connections to it. */
 
 import { chmodSync } from "node:fs";
 import type { AddressInfo, Server, Socket } from "node:net";
@@ -9,11 +9,11 @@ import { Sharers } from "../mapped/sharers.js";
 import type { MessageType } from "../message/message-type.js";
 import { RingChannel } from "../ring-channel.js";
 import { watchThreads } from "../thread-channels.js";
-import { ByteSource, hearFirst, NEWEST, refuseFirst, sayFirst, VERSION } from "./greeting.js";
-import { Line } from "./line.js";
+import { ByteSource, NEWEST, readHandshake, rejectHandshake, sendHandshake, VERSION } from "./handshake.js";
+import { guard } from "./keep-alive.js";
+import { Multiplexer } from "./multiplexer.js";
 import { createSocketServer, withoutDelay } from "./open-sockets.js";
 import { type Hosted, Port } from "./port.js";
-import { guard } from "./pulse.js";
 import type { OpenSocket, SocketOptions, SocketTarget } from "./socket-target.js";
 
 /** The ports of this thread. */
@@ -28,7 +28,7 @@ const nameOf = (target: SocketTarget): string => ("host" in target ? (target.nam
 
 const addressIn = ({ address }: Port, name: string): string => (name === "" ? address : `${address}/${name}`);
 
-/** The result is undefined if this thread does not have the port, or if the port has the channel already. */
+/** Returns undefined if this thread does not have the port, or if the port has the channel already. */
 export function openAtOwnPort<T, V>(options: SocketOptions<T, V>): OpenSocket<T, V> | undefined {
 	const port = ports.get(keyOf(options) ?? "");
 	const name = nameOf(options.target);
@@ -37,7 +37,7 @@ export function openAtOwnPort<T, V>(options: SocketOptions<T, V>): OpenSocket<T,
 }
 
 /**
- * The result is undefined if another process was faster, and "elsewhere" if the address is that of another machine.
+ * Returns undefined if another process was faster, and "elsewhere" if the address is that of another machine.
  */
 export async function host<T, V>(options: SocketOptions<T, V>): Promise<OpenSocket<T, V> | "elsewhere" | undefined> {
 	const { address, target, secret, origins } = options;
@@ -103,40 +103,40 @@ function opened<T, V>(
 	return { channel, read: () => hub.readHere(), position: () => ring.position };
 }
 
-/** How many milliseconds a new connection has to send its greeting. */
-const GREETING_TIMEOUT = 5_000;
+/** How long a new connection has to send its handshake. */
+const HANDSHAKE_TIMEOUT_MS = 5_000;
 
-/** Hears what a new connection wants, and passes it to the channel. */
+/** Reads the handshake of a new connection, and passes the connection to its channel. */
 export async function receive(socket: Socket, port: Port): Promise<void> {
 	withoutDelay(socket).unref();
 	// Whoever reads from the socket learns of its end.
 	socket.on("error", () => socket.destroy());
-	socket.setTimeout(GREETING_TIMEOUT, () => socket.destroy());
+	socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () => socket.destroy());
 	const source = new ByteSource(socket);
 	try {
-		const greeting = await hearFirst(source);
-		if (typeof greeting?.channel !== "number") {
+		const hello = await readHandshake(source);
+		if (typeof hello?.channel !== "number") {
 			socket.destroy();
 			return;
 		}
-		if (greeting.channel !== VERSION) {
-			const reason = `it supports versions ${VERSION} to ${NEWEST} of this protocol, but this program needs ${greeting.channel}`;
-			refuseFirst(socket, "SKEIN_CHANNEL_LOST", reason);
+		if (hello.channel !== VERSION) {
+			const reason = `it supports versions ${VERSION} to ${NEWEST} of this protocol, but this program needs ${hello.channel}`;
+			rejectHandshake(socket, "SKEIN_CHANNEL_LOST", reason);
 			return;
 		}
 		socket.setTimeout(0);
-		if (greeting.program !== undefined) guard(greeting.program, socket);
-		if (greeting.does === "pulse") {
+		if (hello.program !== undefined) guard(hello.program, socket);
+		if (hello.does === "pulse") {
 			await source.next();
 			socket.destroy();
 			return;
 		}
-		if (greeting.does === "carry") {
-			sayFirst(socket, { slots: 0, knows: NEWEST });
-			new Line(socket, source, (stream) => void receive(stream, port));
+		if (hello.does === "carry") {
+			sendHandshake(socket, { slots: 0, knows: NEWEST });
+			new Multiplexer(socket, source, (stream) => void receive(stream, port));
 			return;
 		}
-		await port.serve(greeting, socket, source);
+		await port.serve(hello, socket, source);
 	} catch {
 		// The socket has failed, or the bytes were not a message. This end does nothing more with it.
 		socket.destroy();

@@ -1,43 +1,42 @@
 /**
- * The end of a socket channel that has the ring. Other ends connect to write into it or to read from it, with a
- * separate connection for each direction. A writer may have to wait for room, and nothing that others need may wait
- * behind it.
+ * The end of a socket channel that hosts the ring. Other ends connect to write into it or to read from it, with a
+ * separate connection for each direction. A writer may have to wait for a free slot, which must not block other traffic.
  *
- * H1  A channel is closed in two steps: first all writers are told, and finish what they have accepted. Then the ring
+ * H1  A channel is closed in two steps: first all writers are notified, and finish what they have accepted. Then the ring
  *     is closed. So nothing that `send` has accepted is lost, in whatever order producers end and the channel is
  *     closed.
  * H2  A reader gets as many messages as it has free slots, and asks for one more with each slot that it releases.
  * H3  A closed channel still answers for some time, so that a function that got it as an argument can connect late, and
- *     reads what is left. Whoever would open the address anew gets it at once.
+ *     reads what is left. A program that opens a new channel at the address gets it at once.
  * H4  A program that has sent messages stays for up to 5 seconds, until a reader has them. If nobody has read from a channel
  *     that is closed, another program that opens it in this time gets these messages, and not a new channel.
  */
 import type { Socket } from "node:net";
 import { realClock } from "@skein/kernel";
-import { holdLoop, isLingering, LINGER, linger, lingerAtEnd } from "../event-loop.js";
+import { holdLoop, isLingering, LINGER_MS, linger, lingerAtEnd } from "../event-loop.js";
 import type { Sharers } from "../mapped/sharers.js";
 import type { MessageDescription, MessageType } from "../message/message-type.js";
 import { enterWriter, REFUSED } from "../occupied.js";
 import { NONE, OCCUPIED } from "../ring/ring.js";
 import { RingSide } from "../ring/ring-side.js";
 import type { Delivering } from "./delivery.js";
-import type { ByteSource } from "./greeting.js";
-import { type Greeting, NEWEST, refuseFirst, sayFirst } from "./greeting.js";
+import type { ByteSource } from "./handshake.js";
+import { type Handshake, NEWEST, rejectHandshake, sendHandshake } from "./handshake.js";
 import { IncomingMessages } from "./incoming-messages.js";
 import { CLOSE, CONFIRMED } from "./outgoing-messages.js";
 import { type Sending, serveReader } from "./serve-reader.js";
-import { offersOf, type Test, testOf, type WrittenWishes } from "./wishes.js";
+import { offersOf, type Test, testOf, type WireOptions } from "./socket-options.js";
 
-/** How many milliseconds a closed channel still answers. */
-const LATE = 60_000;
+/** How long a closed channel still accepts connections. */
+const LATE_CONNECT_MS = 60_000;
 
 export interface HubOptions {
 	readonly ring: Delivering;
 	readonly of: MessageType<unknown>;
-	readonly wishes?: WrittenWishes | undefined;
-	/** Those who use the same memory, if this is possible. */
+	readonly wishes?: WireOptions | undefined;
+	/** The processes that map the same memory, if that is possible. */
 	readonly sharers?: Sharers | undefined;
-	/** This is called when nobody should find the channel any more. */
+	/** Called when nobody should find the channel any more. */
 	readonly onRelease: () => void;
 	/** Whether only programs on this machine can reach it. */
 	readonly isLocal: boolean;
@@ -47,7 +46,7 @@ export class Hub {
 	readonly #ring: Delivering;
 	readonly #type: MessageType<unknown>;
 	readonly #of: string;
-	readonly #wishes: WrittenWishes;
+	readonly #wishes: WireOptions;
 	readonly #writers = new Set<Socket>();
 	/** The transfers to all connected readers. */
 	readonly #sendings = new Set<Sending>();
@@ -56,7 +55,7 @@ export class Hub {
 	readonly #isLocal: boolean;
 	#isClosing = false;
 	#closedAt = 0;
-	/** Whether the program's own thread reads. Then it knows itself what it leaves in the ring. */
+	/** Whether the main thread reads. Then it knows itself what it leaves in the ring. */
 	#isReadHere = false;
 	#stopLingering = (): void => undefined;
 
@@ -76,7 +75,7 @@ export class Hub {
 		return this.#writers.size + this.#sendings.size === 0 && !this.#ring.hasMessages;
 	}
 
-	/** This must be called before this thread reads. */
+	/** Must be called before this thread reads. */
 	readHere(): void {
 		this.#ring.join();
 		this.#isReadHere = true;
@@ -91,7 +90,7 @@ export class Hub {
 	async arrived(): Promise<void> {
 		await linger(() => this.#isUnderWay && this.#sendings.size === 0);
 		await Promise.all([...this.#sendings].map(({ sent }) => sent));
-		// A reader hangs up when the end has reached it.
+		// A reader disconnects when it has received the end of the stream.
 		await linger(() => this.#sendings.size > 0);
 	}
 
@@ -101,10 +100,10 @@ export class Hub {
 		return this.#ring.hasMessages && (!this.#isReadHere || sendings.length > 0);
 	}
 
-	/** Whether this closed channel still waits for the program that has sent the greeting (H4). */
-	#waitsFor({ process: other = process.pid }: Partial<Greeting>): boolean {
+	/** Whether this closed channel still waits for the program that has sent the handshake (H4). */
+	#waitsFor({ process: other = process.pid }: Partial<Handshake>): boolean {
 		const isUnread = this.#isUnderWay && this.#ring.taken === 0 && this.#sendings.size === 0;
-		return isUnread && other !== process.pid && (isLingering() || realClock.now() - this.#closedAt < LINGER);
+		return isUnread && other !== process.pid && (isLingering() || realClock.now() - this.#closedAt < LINGER_MS);
 	}
 
 	close(): void {
@@ -121,10 +120,10 @@ export class Hub {
 	#closeRing(): void {
 		if (!this.#isClosing || this.#writers.size > 0) return;
 		this.#ring.close();
-		realClock.schedule(LATE, () => this.#release());
+		realClock.schedule(LATE_CONNECT_MS, () => this.#release());
 	}
 
-	/** Gives up the address. */
+	/** Releases the address. */
 	#release(): void {
 		this.#onRelease();
 		this.#stopLingering();
@@ -132,38 +131,47 @@ export class Hub {
 	}
 
 	/** Serves a new connection. */
-	async meet(greeting: Partial<Greeting>, socket: Socket, source: ByteSource): Promise<void> {
-		if (this.#isClosing && greeting.mayHost === true && !this.#waitsFor(greeting)) {
+	async meet(hello: Partial<Handshake>, socket: Socket, source: ByteSource): Promise<void> {
+		if (this.#isClosing && hello.mayHost === true && !this.#waitsFor(hello)) {
 			this.#release();
-			refuseFirst(socket, "SKEIN_CHANNEL_CLOSED", "it is closed");
+			rejectHandshake(socket, "SKEIN_CHANNEL_CLOSED", "it is closed");
 			return;
 		}
-		if (greeting.of !== undefined && JSON.stringify(greeting.of) !== this.#of) {
-			const hint = greeting.of.trace === this.#type.description.trace ? "" : "; give all programs the same `trace`";
-			const reason = `it has messages of the type ${this.#of}, not ${JSON.stringify(greeting.of)}${hint}`;
-			refuseFirst(socket, "SKEIN_CHANNEL_TYPE", reason);
+		if (hello.of !== undefined && JSON.stringify(hello.of) !== this.#of) {
+			const hint = hello.of.trace === this.#type.description.trace ? "" : "; give all programs the same `trace`";
+			const reason = `it has messages of the type ${this.#of}, not ${JSON.stringify(hello.of)}${hint}`;
+			rejectHandshake(socket, "SKEIN_CHANNEL_TYPE", reason);
 			return;
 		}
-		if (greeting.does === "read" && this.#ring.isOccupied) {
-			refuseFirst(socket, "SKEIN_CHANNEL_OCCUPIED", "it accepts no more consumers");
+		if (hello.does === "read" && this.#ring.isOccupied) {
+			rejectHandshake(socket, "SKEIN_CHANNEL_OCCUPIED", "it accepts no more consumers");
 			return;
 		}
-		const { where, from, compress = false } = greeting.wishes ?? {};
+		const { where, from, compress = false } = hello.wishes ?? {};
 		let wants: Test | undefined;
 		try {
 			wants = where && testOf(this.#type, where);
 		} catch (error) {
-			refuseFirst(socket, "SKEIN_CHANNEL_INVALID", (error as Error).message);
+			rejectHandshake(socket, "SKEIN_CHANNEL_INVALID", (error as Error).message);
 			return;
 		}
-		const knowsParcels = (greeting.knows ?? 1) >= 2;
-		const isPacked = knowsParcels && (compress || this.#wishes.compress === true);
-		const asked = greeting.of === undefined ? { of: JSON.parse(this.#of) as MessageDescription } : {};
+		const hasControlFrames = (hello.knows ?? 1) >= 2;
+		const isPacked = hasControlFrames && (compress || this.#wishes.compress === true);
+		const asked = hello.of === undefined ? { of: JSON.parse(this.#of) as MessageDescription } : {};
 		const [slots, offers] = [this.#ring.memory.slots, offersOf(this.#wishes)];
 		const [isLocal, longest] = [this.#isLocal, this.#type.bytes];
-		sayFirst(socket, { slots, longest, file: this.#sharers?.file, knows: NEWEST, offers, isPacked, isLocal, ...asked });
-		if (greeting.does === "share") await this.#sharers?.serve(socket, source, Number(greeting.number));
-		else if (greeting.does === "write") await this.#readFrom(socket, source);
+		sendHandshake(socket, {
+			slots,
+			longest,
+			file: this.#sharers?.file,
+			knows: NEWEST,
+			offers,
+			isPacked,
+			isLocal,
+			...asked,
+		});
+		if (hello.does === "share") await this.#sharers?.serve(socket, source, Number(hello.number));
+		else if (hello.does === "write") await this.#readFrom(socket, source);
 		else {
 			let sending: Sending | undefined;
 			const onSending = (one: Sending): void => {
@@ -174,11 +182,11 @@ export class Hub {
 			const reader = {
 				wants,
 				from,
-				counts: knowsParcels,
+				counts: hasControlFrames,
 				isPacked,
 				acknowledges,
 				onSending,
-				process: greeting.process,
+				process: hello.process,
 			};
 			await serveReader({ ...reader, ring: this.#ring.forReader(), socket, source }).finally(() =>
 				this.#sendings.delete(sending!),
@@ -216,7 +224,7 @@ export class Hub {
 			if (mark === CLOSE) this.close();
 		} catch (error) {
 			if (!isRefused) throw error;
-			// The other end hangs up when it has read why.
+			// The other end disconnects when it has read the reason.
 			while ((await source.next()) !== undefined);
 		} finally {
 			incoming.drop();

@@ -6,12 +6,12 @@
 import { SkeinError } from "@skein/kernel";
 import type { Ring } from "../ring/ring.js";
 import { messageStart } from "../ring/ring-memory.js";
-import { BATCH, CLOSE, CONFIRM, END, NUMBER, PACKED, unpack } from "./outgoing-messages.js";
+import { BATCH, CLOSE, COMPRESSED, CONFIRM, END, NUMBER, unpack } from "./outgoing-messages.js";
 
 interface Marks {
-	/** This is called with the number of the next message if that does not follow from the message before. */
+	/** Called with the next sequence number if it does not follow from the previous message. */
 	readonly onNumber?: (number: number) => void;
-	/** This is called when the other end asks whether its messages are in the ring. */
+	/** Called when the other end asks whether its messages are in the ring. */
 	readonly onConfirm?: () => void;
 }
 
@@ -26,10 +26,10 @@ export class IncomingMessages {
 	#slot = -1;
 	#filled = 0;
 	#length = 0;
-	/** The mark of the parcel that is being read, and its bytes. */
+	/** The type of the control frame that is being read, and its bytes. */
 	#mark: number | undefined;
-	#parcel: Buffer | undefined;
-	/** A parcel with messages has no other such parcel in it. */
+	#frame: Buffer | undefined;
+	/** Frames of compressed messages do not nest. */
 	#isOpening = false;
 	readonly #marks: Marks;
 
@@ -49,10 +49,10 @@ export class IncomingMessages {
 		let at = 0;
 		while (at < chunk.length) {
 			if (this.#slot < 0) {
-				if (this.#parcel !== undefined) {
-					at = this.#fillParcel(this.#parcel, chunk, at);
-					if (this.#filled < this.#parcel.length) return undefined;
-					const end = await this.#open(this.#parcel);
+				if (this.#frame !== undefined) {
+					at = this.#fillFrame(this.#frame, chunk, at);
+					if (this.#filled < this.#frame.length) return undefined;
+					const end = await this.#open(this.#frame);
 					if (end !== undefined) return end;
 					continue;
 				}
@@ -61,7 +61,7 @@ export class IncomingMessages {
 				if (this.#mark !== undefined || this.#length > this.#ring.memory.messageBytes) {
 					if (this.#length === END || this.#length === CLOSE) return this.#length;
 					if (this.#length === CONFIRM && this.#mark === undefined) this.#marks.onConfirm?.();
-					else this.#expectParcel();
+					else this.#expectControlFrame();
 					continue;
 				}
 				const slot = this.#nextSlot();
@@ -82,38 +82,38 @@ export class IncomingMessages {
 		return true;
 	}
 
-	/** A parcel has a mark, and then its length. */
-	#expectParcel(): void {
+	/** A control frame has a type, and then its length. */
+	#expectControlFrame(): void {
 		if (this.#mark !== undefined) {
 			if (this.#length === 0 || this.#length > this.#longest) throw wrong(`a control block of ${this.#length} bytes`);
-			this.#parcel = Buffer.allocUnsafe(this.#length);
+			this.#frame = Buffer.allocUnsafe(this.#length);
 			this.#filled = 0;
-		} else if (this.#length === NUMBER || this.#length === PACKED) this.#mark = this.#length;
+		} else if (this.#length === NUMBER || this.#length === COMPRESSED) this.#mark = this.#length;
 		else throw wrong(`a message of ${this.#length} bytes`);
 	}
 
-	/** The bytes that one batch can have. */
+	/** The maximum size of one batch, in bytes. */
 	get #longest(): number {
 		return BATCH + this.#ring.memory.messageBytes;
 	}
 
-	#fillParcel(parcel: Buffer, chunk: Buffer, at: number): number {
-		const count = chunk.copy(parcel, this.#filled, at);
+	#fillFrame(frame: Buffer, chunk: Buffer, at: number): number {
+		const count = chunk.copy(frame, this.#filled, at);
 		this.#filled += count;
 		return at + count;
 	}
 
-	async #open(parcel: Buffer): Promise<number | undefined> {
+	async #open(frame: Buffer): Promise<number | undefined> {
 		const mark = this.#mark;
-		this.#parcel = undefined;
+		this.#frame = undefined;
 		this.#mark = undefined;
-		if (mark === NUMBER && parcel.length === 8) {
-			this.#marks.onNumber?.(parcel.readDoubleLE());
+		if (mark === NUMBER && frame.length === 8) {
+			this.#marks.onNumber?.(frame.readDoubleLE());
 			return undefined;
 		}
-		if (mark !== PACKED || this.#isOpening) throw wrong("a control block at an invalid position");
+		if (mark !== COMPRESSED || this.#isOpening) throw wrong("a control block at an invalid position");
 		this.#isOpening = true;
-		const end = await this.take(await unpack(parcel, this.#longest));
+		const end = await this.take(await unpack(frame, this.#longest));
 		this.#isOpening = false;
 		return end;
 	}

@@ -1,4 +1,4 @@
-/** Opens a channel over a socket. The first process that opens an address has the ring, and all others connect to it. */
+/** Opens a channel over a socket. The first process that opens an address hosts the ring, and all others connect to it. */
 import { realClock, SkeinError, wait } from "@skein/kernel";
 import type { ChannelSettings } from "../channel.js";
 import { Datagrams, type DatagramTarget } from "../datagram/datagrams.js";
@@ -6,16 +6,16 @@ import type { MappedFile } from "../mapped/map-file.js";
 import { Sharer } from "../mapped/sharer.js";
 import type { MessageType } from "../message/message-type.js";
 import { RingChannel } from "../ring-channel.js";
-import { greet } from "./greet.js";
+import { handshake } from "./connect.js";
 import { host, openAtOwnPort } from "./host.js";
 import { Peer } from "./peer.js";
 import type { OpenSocket, SocketOptions } from "./socket-target.js";
 import { socketTarget } from "./socket-target.js";
 
 /** Between a refusal and the next attempt, other processes may come and go. */
-const TRIES = 10;
-/** Milliseconds between two attempts to reach a program on another machine, and after how many of them people are told. */
-const [PAUSE, SILENT_PAUSES] = [250, 20];
+const MAX_ATTEMPTS = 10;
+/** The delay between attempts to reach a program on another machine, and the number of attempts before a warning. */
+const [RETRY_DELAY_MS, ATTEMPTS_BEFORE_WARNING] = [250, 20];
 
 /** If the address is that of another machine, it waits for the program there until `isGivenUp`. */
 export async function openSocket<T, V>(
@@ -23,7 +23,7 @@ export async function openSocket<T, V>(
 	isGivenUp: () => boolean = () => false,
 ): Promise<OpenSocket<T, V>> {
 	if ("group" in options.target) return openDatagrams(options, options.target);
-	for (let tries = 0, pauses = 0; tries < TRIES; ) {
+	for (let tries = 0, pauses = 0; tries < MAX_ATTEMPTS; ) {
 		const opened =
 			openAtOwnPort(options) ?? (await dial(options)) ?? (options.mayHost ? await host(options) : undefined);
 		if (typeof opened === "object") return opened;
@@ -31,11 +31,11 @@ export async function openSocket<T, V>(
 		if (opened === undefined) tries += 1;
 		else if (isGivenUp()) break;
 		else {
-			if (++pauses === SILENT_PAUSES) {
+			if (++pauses === ATTEMPTS_BEFORE_WARNING) {
 				const message = `the channel ${options.address} is waiting for a program on that machine to open it`;
 				process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CHANNEL_LOST" });
 			}
-			await wait(realClock, PAUSE);
+			await wait(realClock, RETRY_DELAY_MS);
 		}
 	}
 	throw new SkeinError(
@@ -55,7 +55,7 @@ async function openDatagrams<T, V>(options: SocketOptions<T, V>, target: Datagra
 	return { channel, read: () => undefined };
 }
 
-/** The result is undefined if nobody has the channel, or if it is closed. */
+/** Returns undefined if no program hosts the channel, or if it is closed. */
 async function dial<T, V>({
 	address,
 	target,
@@ -69,7 +69,7 @@ async function dial<T, V>({
 	if ("port" in target && target.port === 0) return undefined;
 	try {
 		const options = { address, target, secret, mayHost, wishes, slots: wanted, of: of as MessageType<unknown> };
-		const connection = await greet(options, "write");
+		const connection = await handshake(options, "write");
 		const { file, slots } = connection;
 		const shared = file && shareRing({ address, of, slots, whenFull }, file);
 		if (shared !== undefined) {
@@ -91,7 +91,7 @@ async function dial<T, V>({
 	}
 }
 
-/** Uses the ring in the memory of another process. The result is undefined if this process cannot do that. */
+/** Uses the ring in the memory of another process. Returns undefined if this process cannot do that. */
 export function shareRing<T, V>(settings: ChannelSettings<T, V>, file: MappedFile): RingChannel<T, V> | undefined {
 	const { address, of, slots } = settings;
 	const target = socketTarget(settings);

@@ -8,14 +8,14 @@ export interface Dialled {
 	readonly address: string;
 	readonly target: SocketTarget;
 	readonly secret?: string | undefined;
-	/** How many milliseconds the other program has to accept. After that, the error has the code EAGAIN. Default: no limit. */
-	readonly patience?: number;
+	/** How many milliseconds the other program has to accept. After that, the error has the code EAGAIN. Default: no timeout. */
+	readonly timeoutMs?: number;
 }
 
-/** How many milliseconds a new connection has to prove that it has the secret. */
-const HANDSHAKE_TIMEOUT = 5_000;
-/** How many milliseconds the system of another machine has to answer. Its program may take longer. */
-const CONNECT_TIMEOUT = 5_000;
+/** How long a new connection has to prove that it has the secret. */
+const TLS_TIMEOUT_MS = 5_000;
+/** How long the operating system of another machine has to respond. Its program may take longer. */
+const CONNECT_TIMEOUT_MS = 5_000;
 
 const UNREACHABLE = ["ETIMEDOUT", "EHOSTUNREACH", "EHOSTDOWN", "ENETUNREACH", "ENETDOWN"];
 
@@ -23,26 +23,26 @@ const UNREACHABLE = ["ETIMEDOUT", "EHOSTUNREACH", "EHOSTDOWN", "ENETUNREACH", "E
 export const isUnreachable = (error: unknown): boolean =>
 	UNREACHABLE.includes((error as NodeJS.ErrnoException).code ?? "");
 
-/** A message must not wait until the other end has confirmed earlier ones. Other streams, such as WebSockets, never wait. */
+/** Disables Nagle's algorithm. Other streams, such as WebSockets, never delay writes. */
 export const withoutDelay = (socket: Socket): Socket => (socket instanceof Socket ? socket.setNoDelay() : socket);
 
-/** It takes long to make keys of a secret, and a program that waits for another one connects again and again. */
+/** Cached, because deriving keys is slow and a program that waits for another one reconnects repeatedly. */
 let last: { readonly secret: string; readonly trust: ReturnType<typeof openTrust> } | undefined;
 
-/** A program that has the secret of a cluster has not that of its channels. */
+/** Knowing a cluster's secret does not give access to its channels. */
 function trustIn(secret: string): ReturnType<typeof openTrust> {
 	if (last?.secret !== secret) last = { secret, trust: openTrust({ secret, cluster: "skein channels" }) };
 	return last.trust;
 }
 
-/** Rejects with the system's error, or with SKEIN_CHANNEL_LOST if the other end has another secret. */
-export async function dialSocket({ address, target, secret, patience }: Dialled): Promise<Socket> {
+/** Rejects with the system error, or with SKEIN_CHANNEL_LOST if the other end has another secret. */
+export async function dialSocket({ address, target, secret, timeoutMs }: Dialled): Promise<Socket> {
 	if ("isWeb" in target) return (await import("./web-socket.js")).dialWebSocket(address);
-	if (secret === undefined) return opened(connect(target), "connect", patience);
+	if (secret === undefined) return opened(connect(target), "connect", timeoutMs);
 	const trust = await trustIn(secret);
 	const socket = trust.connect(target);
 	try {
-		await opened(socket, "secureConnect", patience);
+		await opened(socket, "secureConnect", timeoutMs);
 		trust.identify(socket, undefined);
 		return socket;
 	} catch (error) {
@@ -64,16 +64,16 @@ export async function createSocketServer(
 ): Promise<Server> {
 	if ("isWeb" in target) return (await import("./web-socket.js")).createWebSocketServer(origins, onSocket);
 	if (secret === undefined) return createServer(onSocket);
-	return (await trustIn(secret)).createServer({ handshakeTimeout: HANDSHAKE_TIMEOUT }, onSocket);
+	return (await trustIn(secret)).createServer({ handshakeTimeout: TLS_TIMEOUT_MS }, onSocket);
 }
 
-function opened<S extends Socket>(socket: S, event: string, patience?: number): Promise<S> {
+function opened<S extends Socket>(socket: S, event: string, timeoutMs?: number): Promise<S> {
 	const giveUp = (code: string) => () =>
 		void socket.destroy(Object.assign(new Error("it is not responding"), { code }));
-	let timer = realClock.schedule(CONNECT_TIMEOUT, giveUp("ETIMEDOUT"));
+	let timer = realClock.schedule(CONNECT_TIMEOUT_MS, giveUp("ETIMEDOUT"));
 	socket.once("connect", () => {
 		timer.cancel();
-		if (patience !== undefined) timer = realClock.schedule(patience, giveUp("EAGAIN"));
+		if (timeoutMs !== undefined) timer = realClock.schedule(timeoutMs, giveUp("EAGAIN"));
 	});
 	return new Promise<S>((resolve, reject) => {
 		socket.once(event, () => resolve(socket)).once("error", reject);

@@ -1,7 +1,7 @@
 /**
  * Sends messages of a ring over a socket, each as its length and its bytes. Small ones are sent together.
  *
- * The process stays alive until the system has taken everything that was sent.
+ * The process stays alive until the operating system has accepted everything that was sent.
  */
 import type { Socket } from "node:net";
 import { promisify } from "node:util";
@@ -17,7 +17,7 @@ export const CLOSE = 0xffff_fffe;
 export const CONFIRM = 0xffff_fffb;
 export const CONFIRMED = 3;
 
-/** The bytes that are sent together, unless one message has more. */
+/** The size of a batch, unless a single message is larger. */
 export const BATCH: number = 64 * 1024;
 /** Up to this many bytes, a loop is faster than `set` with a subarray. */
 const SMALL = 64;
@@ -38,10 +38,10 @@ export class OutgoingMessages {
 	#batch: Buffer = Buffer.allocUnsafe(BATCH);
 	#used = 0;
 	#leaving = 0;
-	/** Resolves when the socket takes more. It is undefined while it does. */
+	/** Resolves when the socket has drained. Undefined while there is no backpressure. */
 	#room: Promise<void> | undefined;
 	/** Compressing takes time, and batches must leave in their order. */
-	#packing: Promise<void> = Promise.resolve();
+	#compressing: Promise<void> = Promise.resolve();
 
 	constructor(socket: Socket, ring: Ring, { isPacked = false, keepsSlots = false }: OutgoingOptions = {}) {
 		this.#socket = socket;
@@ -77,7 +77,7 @@ export class OutgoingMessages {
 		await this.flush();
 	}
 
-	/** Sends what has been added. Returns a promise if the socket can take no more for now. */
+	/** Sends what has been added. Returns a promise under backpressure. */
 	flush(): Promise<void> | undefined {
 		if (this.#used === 0) return undefined;
 		const sent = this.#batch.subarray(0, this.#used);
@@ -86,18 +86,18 @@ export class OutgoingMessages {
 		this.#leaving += 1;
 		this.#socket.ref();
 		if (!this.#isPacked) return this.#write(sent);
-		this.#packing = this.#packing.then(async () => this.#write(await pack(sent)));
-		return this.#packing;
+		this.#compressing = this.#compressing.then(async () => this.#write(await pack(sent)));
+		return this.#compressing;
 	}
 
-	/** Adds bytes that are no message. */
+	/** Adds bytes that are not a message. */
 	add(bytes: Uint8Array): void {
 		this.#reserve(bytes.length);
 		this.#batch.set(bytes, this.#used);
 		this.#used += bytes.length;
 	}
 
-	/** Adds a message that is in no slot. */
+	/** Adds a message that is not in a slot. */
 	addMessage(message: Uint8Array): void {
 		this.#reserve(4 + message.length);
 		this.#used = this.#batch.writeUInt32LE(message.length, this.#used);
@@ -128,7 +128,7 @@ export class OutgoingMessages {
 			if (this.#leaving === 0) this.#socket.unref();
 		});
 		if (hasRoom) return undefined;
-		this.#room ??= untilRoom(this.#socket).then(() => {
+		this.#room ??= untilDrained(this.#socket).then(() => {
 			this.#room = undefined;
 		});
 		return this.#room;
@@ -136,7 +136,7 @@ export class OutgoingMessages {
 }
 
 /** Also resolves if the socket closes. */
-function untilRoom(socket: Socket): Promise<void> {
+function untilDrained(socket: Socket): Promise<void> {
 	return new Promise((resolve) => {
 		const end = (): void => {
 			socket.off("drain", end).off("close", end);
@@ -148,33 +148,32 @@ function untilRoom(socket: Socket): Promise<void> {
 }
 
 /**
- * Since version 2, parcels are sent between the messages: a mark in place of a length, then the length of the parcel,
- * and the parcel. Only ends that have said that they know version 2 get them. This one has the number of the next
- * message, as a double.
+ * Since version 2, control frames are sent between the messages: a type in place of a length, then the payload's length, and the payload.
+ * Only ends that have announced version 2 get them. This one holds the next sequence number, as a double.
  */
 export const NUMBER = 0xffff_fffd;
-/** This parcel has compressed messages, each with its length. */
-export const PACKED = 0xffff_fffc;
+/** This frame holds compressed messages, each with its length. */
+export const COMPRESSED = 0xffff_fffc;
 
 const [deflate, inflate] = [promisify(deflateRaw), promisify(inflateRaw)];
 
-function parcelOf(mark: typeof NUMBER | typeof PACKED, content: Uint8Array): Buffer {
+function controlFrame(mark: typeof NUMBER | typeof COMPRESSED, content: Uint8Array): Buffer {
 	const head = Buffer.allocUnsafe(8);
 	head.writeUInt32LE(mark);
 	head.writeUInt32LE(content.length, 4);
 	return Buffer.concat([head, content]);
 }
 
-export function numberParcel(number: number): Buffer {
+export function sequenceFrame(number: number): Buffer {
 	const content = Buffer.allocUnsafe(8);
 	content.writeDoubleLE(number);
-	return parcelOf(NUMBER, content);
+	return controlFrame(NUMBER, content);
 }
 
 /** Returns the messages as they are if they do not get shorter. */
 async function pack(messages: Buffer): Promise<Buffer> {
 	const packed = await deflate(messages, { level: constants.Z_BEST_SPEED });
-	return packed.length + 8 < messages.length ? parcelOf(PACKED, packed) : messages;
+	return packed.length + 8 < messages.length ? controlFrame(COMPRESSED, packed) : messages;
 }
 
 /** @throws Node's error if the bytes are not compressed, or would become more than `most` */

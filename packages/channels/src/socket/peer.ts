@@ -9,18 +9,18 @@ import { occupied, REFUSED } from "../occupied.js";
 import { createRing } from "../ring/create-ring.js";
 import { NONE, OVER, type Ring } from "../ring/ring.js";
 import { RingSide } from "../ring/ring-side.js";
-import { type Connection, greet, type PeerOptions } from "./greet.js";
+import { type Connection, handshake, type PeerOptions } from "./connect.js";
 import { IncomingMessages } from "./incoming-messages.js";
 import { CLOSE, CONFIRM, CONFIRMED, END, OutgoingMessages } from "./outgoing-messages.js";
 
 export class Peer {
 	readonly to: Ring;
 	readonly from: Ring;
-	/** Why the channel ended although nobody closed it. */
+	/** Why the channel ended without being closed. */
 	lost: SkeinError | undefined;
 	readonly #options: PeerOptions;
 	readonly #written: Promise<boolean>;
-	/** Where the numbers of messages jump: how many had arrived before, and the number of the next one. */
+	/** Gaps in the sequence numbers: how many messages had arrived before each, and the next sequence number. */
 	#runs: { readonly arrived: number; readonly number: number }[] = [];
 	/** How many slots were claimed for expected messages, and how many of these have come when the connection has ended. */
 	#claimed = 0;
@@ -37,7 +37,7 @@ export class Peer {
 		this.#written = this.#write(connection);
 	}
 
-	/** Closes the channel for everybody. */
+	/** Closes the channel for all ends. */
 	close(): void {
 		this.#isClosing = true;
 		this.to.close();
@@ -47,14 +47,13 @@ export class Peer {
 	read(): void {
 		if (this.#reading) return;
 		this.#reading = true;
-		greet(this.#options, "read")
+		handshake(this.#options, "read")
 			.then((connection) => this.#read(connection))
 			.catch((error) => this.#lose(error));
 	}
 
 	/**
-	 * The number of the message after the last one that was taken here. The result is undefined if the channel keeps no
-	 * old messages, or nothing has arrived.
+	 * The sequence number of the message after the last one that was taken here. Returns undefined if the channel has no replay, or nothing has arrived.
 	 */
 	get position(): number | undefined {
 		const taken = this.#taken;
@@ -62,7 +61,7 @@ export class Peer {
 		return run && run.number + taken - run.arrived;
 	}
 
-	/** How many messages were taken here. The ring's own counts begin again some time, so only their difference is used. */
+	/** How many messages were taken here. The ring's own counts wrap around, so only their difference is used. */
 	get #taken(): number {
 		const { claimed, taken, memory } = this.from;
 		const waiting = claimed >= taken ? claimed - taken : ((claimed - taken) % memory.slots) + memory.slots;
@@ -79,7 +78,7 @@ export class Peer {
 		const { to } = this;
 		const items = new RingSide(to.items, () => (socket.destroyed ? OVER : to.take()), { holds: false });
 		const outgoing = new OutgoingMessages(socket, to, { isPacked });
-		/** How many messages the hub has, and how many were sent before each question that it has not answered yet. */
+		/** How many messages the hub has acknowledged, and how many were sent before each pending request for an acknowledgement. */
 		let confirmed = 0;
 		const asked: number[] = [];
 		let isEnded = false;
@@ -110,7 +109,7 @@ export class Peer {
 			})
 			.catch((error) => this.#lose(error));
 		try {
-			// Besides answers, the hub says only that it takes no more messages, either from nobody or not from this end.
+			// Besides acknowledgements, the hub sends only that it accepts no more messages, from any end or from this one.
 			for (let said = await source.next(); said !== undefined; said = await source.next()) {
 				if (said.includes(REFUSED)) {
 					this.#lose(occupied(this.#options.address, "writes to"));

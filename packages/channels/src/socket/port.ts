@@ -1,6 +1,6 @@
 /**
  * An address at which this thread listens, with all its channels. Each has a name there; the one of `tcp://HOST:PORT` is
- * empty. The program that has the port has the rings of all of them, also of those that only others use.
+ * empty. The program that owns the port hosts the rings of all of them, also of those that only others use.
  */
 import type { Socket } from "node:net";
 import { threadId } from "node:worker_threads";
@@ -20,16 +20,16 @@ import {
 	MAX_SLOTS,
 	messageStart,
 	openMemory,
-	PLACE,
+	READER_RECORD,
 	type RingMemory,
 } from "../ring/ring-memory.js";
 import { type Delivering, Delivery, type Reader } from "./delivery.js";
-import { type ByteSource, type Greeting, refuseFirst } from "./greeting.js";
+import { type ByteSource, type Handshake, rejectHandshake } from "./handshake.js";
 import { Hub } from "./hub.js";
-import { checkWishes, type Row, testOf } from "./wishes.js";
+import { checkSocketOptions, type Row, testOf } from "./socket-options.js";
 
-/** The most bytes that another program can ask for with a new channel. */
-const MOST_BYTES = 2 ** 28;
+/** The maximum size of a new channel that another program requests. */
+const MAX_CHANNEL_BYTES = 2 ** 28;
 
 export interface Hosted {
 	readonly hub: Hub;
@@ -44,7 +44,7 @@ export class Port {
 	readonly #foreign = new Set<Hosted>();
 	/** Whether only programs on this machine can reach it. */
 	readonly #isLocal: boolean;
-	/** This is called when the port has no channel any more. */
+	/** Called when the port has no channel any more. */
 	onEmpty: () => void = () => undefined;
 
 	constructor(isLocal: boolean) {
@@ -79,25 +79,25 @@ export class Port {
 		return hosted;
 	}
 
-	/** Serves a new connection that has said what it wants. */
-	async serve(greeting: Partial<Greeting>, socket: Socket, source: ByteSource): Promise<void> {
-		const { name = "" } = greeting;
+	/** Serves a new connection after its handshake. */
+	async serve(hello: Partial<Handshake>, socket: Socket, source: ByteSource): Promise<void> {
+		const { name = "" } = hello;
 		let hosted: Hosted;
 		try {
-			hosted = this.#channels.get(name) ?? this.#addForeign(name, greeting);
+			hosted = this.#channels.get(name) ?? this.#addForeign(name, hello);
 		} catch (error) {
-			refuseFirst(socket, isSkeinError(error) ? error.code : "SKEIN_CHANNEL_INVALID", (error as Error).message);
+			rejectHandshake(socket, isSkeinError(error) ? error.code : "SKEIN_CHANNEL_INVALID", (error as Error).message);
 			return;
 		}
 		try {
-			await hosted.hub.meet(greeting, socket, source);
+			await hosted.hub.meet(hello, socket, source);
 		} finally {
 			if (this.#foreign.has(hosted) && hosted.hub.isUnused) this.#remove(name, hosted);
 		}
 	}
 
 	/** @throws SKEIN_CHANNEL_LOST, SKEIN_CHANNEL_INVALID */
-	#addForeign(name: string, { mayHost, of: description, slots = 64, wishes = {} }: Partial<Greeting>): Hosted {
+	#addForeign(name: string, { mayHost, of: description, slots = 64, wishes = {} }: Partial<Handshake>): Hosted {
 		if (mayHost !== true || description === undefined) {
 			throw new SkeinError("SKEIN_CHANNEL_LOST", `there is no channel ${JSON.stringify(name)} at this port`);
 		}
@@ -105,9 +105,9 @@ export class Port {
 		const of = typeOf(description);
 		const { where: _, from: __, all, ...asked } = wishes;
 		if (all !== undefined) checkWord("whenFull", all, WAYS);
-		const shared = checkWishes("tcp://", of, { ...asked, ...(all && { consumers: "all", whenFull: all }) });
-		if (bytesOfRing({ slots: slots + (shared?.replay ?? 0), messageBytes: of.bytes }) > MOST_BYTES) {
-			const message = `a channel of more than ${MOST_BYTES} bytes must be opened first by the program that listens on the port`;
+		const shared = checkSocketOptions("tcp://", of, { ...asked, ...(all && { consumers: "all", whenFull: all }) });
+		if (bytesOfRing({ slots: slots + (shared?.replay ?? 0), messageBytes: of.bytes }) > MAX_CHANNEL_BYTES) {
+			const message = `a channel of more than ${MAX_CHANNEL_BYTES} bytes must be opened first by the program that listens on the port`;
 			throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 		}
 		const hosted = this.add(name, { of, slots, wishes: shared });
@@ -170,7 +170,7 @@ class DeliveryToAll extends BroadcastRing implements Delivering {
 		}
 	}
 
-	/** Where numbers are left out, this reader has missed messages. */
+	/** A gap in the sequence numbers means that this reader has missed messages. */
 	numberOf(): number {
 		this.#given += 1;
 		return this.#given - 1 + this.missed() + this.dropped;
@@ -186,8 +186,8 @@ class DeliveryToAll extends BroadcastRing implements Delivering {
 
 	show(process: number | undefined, away: number): void {
 		if (this.place === 0) return;
-		this.words[this.place + PLACE.process] = process ?? NONE;
-		this.words[this.place + PLACE.away] = away;
+		this.words[this.place + READER_RECORD.process] = process ?? NONE;
+		this.words[this.place + READER_RECORD.away] = away;
 	}
 
 	lend(): void {}

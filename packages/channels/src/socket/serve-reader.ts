@@ -10,8 +10,8 @@ import { realClock } from "@skein/kernel";
 import { NONE, OVER } from "../ring/ring.js";
 import { RingSide } from "../ring/ring-side.js";
 import type { Delivering, Reader } from "./delivery.js";
-import type { ByteSource } from "./greeting.js";
-import { END, numberParcel, OutgoingMessages } from "./outgoing-messages.js";
+import type { ByteSource } from "./handshake.js";
+import { END, OutgoingMessages, sequenceFrame } from "./outgoing-messages.js";
 
 export interface ReaderOptions extends Reader {
 	readonly ring: Delivering;
@@ -20,7 +20,7 @@ export interface ReaderOptions extends Reader {
 	/** Whether another reader gets what this one has not released when it ends. */
 	readonly acknowledges: boolean;
 	readonly from?: "start" | number | undefined;
-	/** Whether the reader wants to know the numbers of messages. */
+	/** Whether the reader wants sequence numbers. */
 	readonly counts: boolean;
 	readonly isPacked: boolean;
 	readonly process: number | undefined;
@@ -42,7 +42,7 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 	const lent: number[] = [];
 	let credit = 0;
 	const window = new ReaderWindow(realClock, ring.memory.slots);
-	/** A reader that is alone gets all that it has room for. */
+	/** A sole reader gets as many messages as it has credit for. */
 	const mayGet = (): boolean => credit > 0 && (ring.hasOneReader || !window.isFull);
 	let isFirst = true;
 	let more = (): void => undefined;
@@ -55,10 +55,10 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 	};
 
 	const outgoing = new OutgoingMessages(socket, ring, { isPacked, keepsSlots: acknowledges });
-	/** The number that the reader expects, because it is the next one. */
+	/** The sequence number that the reader expects next. */
 	let expected = -1;
 	const tell = (number: number): void => {
-		if (counts && number !== expected) outgoing.add(numberParcel(number));
+		if (counts && number !== expected) outgoing.add(sequenceFrame(number));
 		expected = number + 1;
 	};
 	const take = (): number => {
@@ -121,12 +121,12 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 	}
 }
 
-/** Milliseconds that messages may wait for any reader. Also a quick one does other work now and then. */
-const TOLERANCE = 5;
+/** How long messages may wait for any reader. Even a fast one does other work at times. */
+const TOLERANCE_MS = 5;
 
 /**
- * Decides how many messages a reader may have that it has not released: as many as it handles while one message is on its
- * way. So a quick reader never waits for the way, and a slow one leaves to others what it cannot read.
+ * Limits a reader's unreleased messages to as many as it handles in one round trip. So a fast reader never waits for the network, and a
+ * slow one leaves the rest to others.
  */
 export class ReaderWindow {
 	readonly #clock: Clock;
@@ -138,8 +138,8 @@ export class ReaderWindow {
 	#busySince = 0;
 	/** The message that the reader got when it had nothing, until it is released. */
 	#alone: { readonly number: number; readonly since: number } | undefined;
-	/** Milliseconds for the way and the work of one message alone, and for each of several. */
-	#way = 0;
+	/** In milliseconds: the round trip and handling of a single message, and the time per message in a series. */
+	#roundTrip = 0;
 	#work: number | undefined;
 
 	constructor(clock: Clock, most: number) {
@@ -167,12 +167,12 @@ export class ReaderWindow {
 		this.#released += count;
 		const now = this.#clock.now();
 		if (this.#alone !== undefined && this.#released >= this.#alone.number) {
-			this.#way = now - this.#alone.since;
+			this.#roundTrip = now - this.#alone.since;
 			this.#alone = undefined;
 		}
 		const work = (now - this.#busySince) / count;
 		this.#work = this.#work === undefined ? work : (3 * this.#work + work) / 4;
 		this.#busySince = now;
-		this.#size = Math.min(this.#most, Math.ceil((this.#way + TOLERANCE) / Math.max(this.#work, 0.001)) + 1);
+		this.#size = Math.min(this.#most, Math.ceil((this.#roundTrip + TOLERANCE_MS) / Math.max(this.#work, 0.001)) + 1);
 	}
 }

@@ -19,10 +19,10 @@ export type SocketTarget =
 	  }
 	| DatagramTarget;
 
-/** The longest path that the kernel of every system accepts. */
+/** The longest socket path that every supported operating system accepts. */
 const PATH_LIMIT = 103;
 
-/** The shortest secret that nobody can find by trying. */
+/** The shortest secret that resists brute force. */
 const SECRET_LENGTH = 16;
 
 /** @throws SKEIN_CHANNEL_INVALID */
@@ -46,7 +46,7 @@ export function socketTarget({
 	throw refusal(address, "write memory://NAME, ipc://NAME, tcp://HOST:PORT, ws://127.0.0.1:PORT or udp://GROUP:PORT");
 }
 
-/** A name becomes a file in a folder that only this user can use. A path is used as it is. */
+/** A name becomes a file in a directory that only this user can use. A path is used as it is. */
 function socketPath(address: string, rest: string): string {
 	if (!rest.startsWith("/") && !/^[\w.-]+$/.test(rest)) {
 		throw refusal(
@@ -54,13 +54,13 @@ function socketPath(address: string, rest: string): string {
 			"a name may contain only letters, digits, dots, dashes and underscores; a path must begin with /",
 		);
 	}
-	const path = rest.startsWith("/") ? rest : join(ownFolder(address), `${rest}.sock`);
+	const path = rest.startsWith("/") ? rest : join(ownDirectory(address), `${rest}.sock`);
 	if (Buffer.byteLength(path) <= PATH_LIMIT) return path;
 	throw refusal(address, `its socket would be ${path}, but a socket path can have at most ${PATH_LIMIT} bytes`);
 }
 
-/** If other users could write to the folder, they could put their own socket there. */
-function ownFolder(address: string): string {
+/** If other users could write to the directory, they could put their own socket there. */
+function ownDirectory(address: string): string {
 	const { uid } = userInfo();
 	const folder = join(process.env.XDG_RUNTIME_DIR ?? tmpdir(), `skein-channels-${uid}`);
 	mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -93,7 +93,7 @@ function portOf(
 	);
 }
 
-/** A group has an address of its own, and every program that has joined it gets its datagrams. */
+/** Every program that has joined a multicast group gets the datagrams sent to its address. */
 function groupOf(address: string, rest: string): DatagramTarget {
 	const { host: group, port } = hostAndPort(address, rest);
 	const isGroup = isIP(group) === 4 ? /^(?:22[4-9]|23\d)\./.test(group) : isIP(group) === 6 && /^ff/i.test(group);
@@ -113,17 +113,17 @@ function hostAndPort(address: string, rest: string): { readonly host: string; re
 const refusal = (address: string, reason: string): SkeinError =>
 	new SkeinError("SKEIN_CHANNEL_INVALID", `the address ${JSON.stringify(address)} cannot be used: ${reason}`);
 
-/** What a channel over a socket needs, and what becomes of it when it is open. */
+/** What is needed to open a channel over a socket. */
 export interface SocketOptions<T, V> extends ChannelSettings<T, V> {
 	readonly target: SocketTarget;
-	/** Whether this process may have the ring if nobody has it. */
+	/** Whether this process may host the ring if no other does. */
 	readonly mayHost: boolean;
 	readonly origins?: readonly string[] | undefined;
 }
 
 export interface OpenSocket<T, V> {
 	readonly channel: RingChannel<T, V>;
-	/** This must be called before the first message is read. */
+	/** Must be called before the first message is read. */
 	read(): void;
 	/** See `Channel.position`. */
 	position?(): number | undefined;

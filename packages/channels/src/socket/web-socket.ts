@@ -11,7 +11,7 @@ import { createWebSocketStream, WebSocket, WebSocketServer } from "ws";
 
 const CLIENT = new URL("../../page/channel.mjs", import.meta.url);
 
-/** Rejects with the system's error if nobody listens. */
+/** Rejects with the system error if nobody listens. */
 export function dialWebSocket(address: string): Promise<Socket> {
 	const client = new WebSocket(address);
 	return new Promise((resolve, reject) => {
@@ -45,7 +45,7 @@ export function createWebSocketServer(origins: readonly string[], onSocket: (soc
 	return server;
 }
 
-/** The stream of bytes in a WebSocket, with what channels need of a socket besides. */
+/** The byte stream of a WebSocket, with the parts of a socket that channels use. */
 function asSocket(client: WebSocket, below: Socket): Socket {
 	const stream = createWebSocketStream(client) as unknown as Socket;
 	stream.ref = () => {

@@ -126,7 +126,7 @@ it("what was accepted before the end arrives, and nothing is accepted after a re
 	});
 });
 
-it("who finds room or a message is not stopped by one who is between two steps (R3)", () => {
+it("a thread that finds a free slot or a message is not blocked by one that is between two steps (R3)", () => {
 	withoutGates();
 	play(2, [[trySend(1)], [trySend(2)]], (results) => expect(results).toEqual([[1], [2]]));
 	play(2, [[trySend(1), trySend(2), tryReceive], [tryReceive]], ([a, b], ring) =>

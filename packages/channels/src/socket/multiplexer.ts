@@ -1,17 +1,16 @@
 /**
- * One connection that carries several streams of bytes, so that two programs need one for all their channels.
+ * Multiplexes byte streams over one connection, so that two programs need only one for all their channels.
  *
- * Each piece begins with the number of its stream and its length, four bytes each. Marks in place of the length say that a
- * stream ends, that its other end is gone, or how many bytes were read. The end that has connected opens the streams and
- * numbers them from 1.
+ * Each chunk starts with its stream id and its length, four bytes each. Sentinels in place of the length signal the end of a stream, that
+ * its other end is gone, or a window update. The connecting end opens the streams and numbers them from 1.
  *
- * L1  A stream has at most WINDOW bytes on the way that its reader has not read. So a slow reader delays no other stream,
- *     and needs no more memory than this.
+ * L1  Flow control: a stream has at most WINDOW_BYTES unread bytes in flight. So a slow reader delays no other stream, and needs no more memory
+ *     than this.
  */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { realClock, SkeinError, type Timer } from "@skein/kernel";
-import type { ByteSource } from "./greeting.js";
+import type { ByteSource } from "./handshake.js";
 
 const ENDS = 0xffff_ffff;
 const GONE = 0xffff_fffe;
@@ -19,11 +18,11 @@ const GONE = 0xffff_fffe;
 const READ = 0xffff_fffd;
 const HEAD = 8;
 
-export class Line {
+export class Multiplexer {
 	readonly #socket: Socket;
-	readonly #streams = new Map<number, LineStream>();
+	readonly #streams = new Map<number, MultiplexedStream>();
 	readonly #onStream: ((stream: Socket) => void) | undefined;
-	/** The number of the newest stream. */
+	/** The id of the newest stream. */
 	#newest = 0;
 	#held = 0;
 
@@ -46,7 +45,7 @@ export class Line {
 	}
 
 	#add(number: number): Socket {
-		const stream = new LineStream({
+		const stream = new MultiplexedStream({
 			write: (bytes, onWritten) => {
 				this.#socket.cork();
 				this.#say(number, bytes.length);
@@ -54,7 +53,7 @@ export class Line {
 				this.#socket.uncork();
 			},
 			end: (onWritten) => this.#say(number, ENDS, onWritten),
-			tellRead: (count) => {
+			sendWindowUpdate: (count) => {
 				this.#socket.cork();
 				this.#say(number, READ);
 				this.#socket.write(Buffer.from(Uint32Array.of(count).buffer));
@@ -63,7 +62,7 @@ export class Line {
 			leave: () => {
 				this.#streams.delete(number);
 				if (this.isOpen) this.#say(number, GONE);
-				// The end that has connected opens another line when it needs one.
+				// The connecting end opens a new connection when it needs one.
 				if (this.#streams.size === 0 && this.#onStream === undefined) this.#socket.end();
 			},
 			hold: (isHeld) => {
@@ -88,7 +87,7 @@ export class Line {
 			const [number, length] = [head.readUInt32LE(), head.readUInt32LE(4)];
 			const stream = this.#streams.get(number) ?? this.#accept(number);
 			if (length === ENDS) stream?.hearEnd();
-			else if (length === GONE) stream?.hearGone();
+			else if (length === GONE) stream?.onPeerGone();
 			else if (length === READ) stream?.hearRead((await source.exactly(4))?.readUInt32LE() ?? 0);
 			else {
 				for (let left = length; left > 0; ) {
@@ -101,8 +100,8 @@ export class Line {
 		}
 	}
 
-	/** The result is undefined for what was still on the way to a stream that has ended. */
-	#accept(number: number): LineStream | undefined {
+	/** Returns undefined for data that was still in flight to a stream that has ended. */
+	#accept(number: number): MultiplexedStream | undefined {
 		if (this.#onStream === undefined || number <= this.#newest) return undefined;
 		this.#newest = number;
 		const stream = this.#add(number);
@@ -113,22 +112,22 @@ export class Line {
 	/** What has arrived can still be read. */
 	#end(): void {
 		this.#socket.destroy();
-		for (const stream of this.#streams.values()) stream.hearGone();
+		for (const stream of this.#streams.values()) stream.onPeerGone();
 	}
 }
 
-/** How many bytes may be on the way before the other end has read some. */
-const WINDOW = 256 * 1024;
-/** Longer pieces would delay other streams. */
-const LONGEST_PIECE = 64 * 1024;
-/** The reader does not tell of fewer bytes than this. */
-const WORTH_TELLING = WINDOW / 4;
+/** How many unread bytes may be in flight. */
+const WINDOW_BYTES = 256 * 1024;
+/** Larger chunks would delay other streams. */
+const MAX_CHUNK_BYTES = 64 * 1024;
+/** The reader sends no window update for fewer bytes than this. */
+const MIN_WINDOW_UPDATE_BYTES = WINDOW_BYTES / 4;
 
-/** What the stream asks of its line. */
-interface LineEnd {
+/** What a stream needs from its multiplexer. */
+interface StreamOwner {
 	write(bytes: Buffer, onWritten: (error?: Error | null) => void): void;
 	end(onWritten: () => void): void;
-	tellRead(count: number): void;
+	sendWindowUpdate(count: number): void;
 	leave(): void;
 	/** Says whether this stream keeps the process alive. */
 	hold(isHeld: boolean): void;
@@ -139,25 +138,25 @@ interface Writing {
 	readonly onWritten: (error?: Error | null) => void;
 }
 
-/** One of the streams of a line. It has what channels need of a socket. */
-class LineStream extends Duplex {
-	readonly #line: LineEnd;
-	#room = WINDOW;
+/** One stream of a multiplexer. It implements the parts of a socket that channels use. */
+class MultiplexedStream extends Duplex {
+	readonly #owner: StreamOwner;
+	#room = WINDOW_BYTES;
 	#isAlone = false;
 	#writing: Writing | undefined;
-	/** How many bytes have arrived of which the other end has not been told that they were read. */
-	#untold = 0;
+	/** Received bytes that no window update has covered yet. */
+	#unreportedBytes = 0;
 	#isHeld = false;
 	#timer: Timer | undefined;
 
-	constructor(line: LineEnd) {
+	constructor(owner: StreamOwner) {
 		super({ allowHalfOpen: false });
-		this.#line = line;
+		this.#owner = owner;
 	}
 
 	hear(piece: Buffer): void {
-		this.#untold += piece.length;
-		if (this.#untold > WINDOW)
+		this.#unreportedBytes += piece.length;
+		if (this.#unreportedBytes > WINDOW_BYTES)
 			this.destroy(new SkeinError("SKEIN_CHANNEL_LOST", "the other end of a channel exceeded the flow control window"));
 		else if (this.push(piece)) this.#tell();
 	}
@@ -166,8 +165,8 @@ class LineStream extends Duplex {
 		this.push(null);
 	}
 
-	/** The other end reads no more, so what is written from now on goes nowhere. */
-	hearGone(): void {
+	/** The other end has stopped reading, so further writes are discarded. */
+	onPeerGone(): void {
 		this.#isAlone = true;
 		this.#writeMore();
 		this.push(null);
@@ -188,29 +187,29 @@ class LineStream extends Duplex {
 	}
 
 	override _final(onWritten: () => void): void {
-		this.#line.end(onWritten);
+		this.#owner.end(onWritten);
 	}
 
 	override _destroy(error: Error | null, callback: (error: Error | null) => void): void {
 		this.#timer?.cancel();
 		this.unref();
-		this.#line.leave();
+		this.#owner.leave();
 		callback(error);
 	}
 
 	ref(): this {
-		if (!this.#isHeld) this.#line.hold(true);
+		if (!this.#isHeld) this.#owner.hold(true);
 		this.#isHeld = true;
 		return this;
 	}
 
 	unref(): this {
-		if (this.#isHeld) this.#line.hold(false);
+		if (this.#isHeld) this.#owner.hold(false);
 		this.#isHeld = false;
 		return this;
 	}
 
-	/** Calls back after so many milliseconds, unless it is called again. 0 means never. */
+	/** Calls back after this many milliseconds, unless it is called again. 0 means never. */
 	setTimeout(milliseconds: number, onTimeout?: () => void): this {
 		this.#timer?.cancel();
 		if (milliseconds > 0 && onTimeout !== undefined) this.#timer = realClock.schedule(milliseconds, onTimeout);
@@ -224,17 +223,17 @@ class LineStream extends Duplex {
 		}
 		while (this.#writing !== undefined && this.#room > 0) {
 			const { bytes, onWritten } = this.#writing;
-			const piece = bytes.subarray(0, Math.min(this.#room, LONGEST_PIECE));
+			const piece = bytes.subarray(0, Math.min(this.#room, MAX_CHUNK_BYTES));
 			const isLast = piece.length === bytes.length;
 			this.#room -= piece.length;
 			this.#writing = isLast ? undefined : { bytes: bytes.subarray(piece.length), onWritten };
-			this.#line.write(piece, isLast ? onWritten : () => undefined);
+			this.#owner.write(piece, isLast ? onWritten : () => undefined);
 		}
 	}
 
 	#tell(): void {
-		if (this.#untold < WORTH_TELLING) return;
-		this.#line.tellRead(this.#untold);
-		this.#untold = 0;
+		if (this.#unreportedBytes < MIN_WINDOW_UPDATE_BYTES) return;
+		this.#owner.sendWindowUpdate(this.#unreportedBytes);
+		this.#unreportedBytes = 0;
 	}
 }

@@ -1,38 +1,35 @@
-/**
- * The first message of each end of a connection: a length of four bytes, and JSON. Everything after that is messages of
- * the channel.
- */
+/** The handshake: each end first sends a 4-byte length and JSON. Everything after that is messages of the channel. */
 import type { Socket } from "node:net";
 import { type ErrorCode, errorCodes, SkeinError } from "@skein/kernel";
 import type { MappedFile } from "../mapped/map-file.js";
 import type { MessageDescription } from "../message/message-type.js";
-import type { WrittenWishes } from "./wishes.js";
+import type { WireOptions } from "./socket-options.js";
 
 /**
- * Ends of version 1 send and take only lengths and messages. Both ends say which newer version they know beside it, so ends
- * of different releases use what both know.
+ * Version 1 has only lengths and messages. Both ends also announce the newest version that they support, and use the highest that they
+ * share.
  */
 export const VERSION = 1;
-/** Since version 2, there are parcels between the messages, and a reader can say what it wants. See `outgoing-messages.ts`. */
+/** Version 2 adds control frames between the messages, and reader options. See `outgoing-messages.ts`. */
 export const NEWEST = 2;
 const LIMIT = 64 * 1024;
 
 /**
- * Sent by the end that connects. It will write messages, read them, use the ring in the memory of this machine, carry several
- * such connections in this one, or do nothing with it but notice its end.
+ * Sent by the connecting end. It will write messages, read them, map the ring's memory, multiplex several such connections over this one,
+ * or leave it idle for keep-alive.
  */
-export interface Greeting {
+export interface Handshake {
 	readonly channel: number;
 	readonly does: "write" | "read" | "share" | "carry" | "pulse";
 	/** Only a web page leaves this out. */
 	readonly of?: MessageDescription;
 	/** Whether this end would open a new channel if the address were free. */
 	readonly mayHost?: boolean;
-	/** The number in the ring of an end that shares it. */
+	/** The thread id of an end that maps the ring. */
 	readonly number?: number;
-	/** The newest version that this end knows. Default: 1. */
+	/** The newest version that this end supports. Default: 1. */
 	readonly knows?: number;
-	/** Names the program, so that all its connections end together if its machine is gone. */
+	/** Identifies the program, so that all its connections are closed together if its machine is gone. */
 	readonly program?: string;
 	/** The id of the process of this end. */
 	readonly process?: number;
@@ -40,20 +37,20 @@ export interface Greeting {
 	readonly name?: string;
 	/** How many slots the channel gets if it is new. */
 	readonly slots?: number;
-	/** What this end asks for. */
-	readonly wishes?: WrittenWishes;
+	/** The options that this end requests. */
+	readonly wishes?: WireOptions;
 }
 
-interface Welcome {
+interface HandshakeAccepted {
 	readonly slots: number;
 	readonly of?: MessageDescription;
 	/** The bytes of the longest message, for programs that do not understand `of`. */
 	readonly longest?: number;
 	/** The memory of the ring, if processes of this machine can use it. */
 	readonly file?: MappedFile | undefined;
-	/** The newest version that this end knows. Default: 1. */
+	/** The newest version that this end supports. Default: 1. */
 	readonly knows?: number;
-	/** What this channel can do besides. See `offersOf`. */
+	/** The optional features of this channel. See `offersOf`. */
 	readonly offers?: readonly string[];
 	/** Whether both ends compress what they send. */
 	readonly isPacked?: boolean;
@@ -61,24 +58,24 @@ interface Welcome {
 	readonly isLocal?: boolean;
 }
 
-type Answer = Welcome | { readonly refused: string; readonly code: ErrorCode };
+type HandshakeResponse = HandshakeAccepted | { readonly refused: string; readonly code: ErrorCode };
 
-export function sayFirst(socket: Socket, words: Greeting | Answer): void {
+export function sendHandshake(socket: Socket, words: Handshake | HandshakeResponse): void {
 	const text = Buffer.from(JSON.stringify(words));
 	const length = Buffer.alloc(4);
 	length.writeUInt32LE(text.length);
 	socket.write(Buffer.concat([length, text]));
 }
 
-export function refuseFirst(socket: Socket, code: ErrorCode, refused: string): void {
-	sayFirst(socket, { refused, code });
+export function rejectHandshake(socket: Socket, code: ErrorCode, refused: string): void {
+	sendHandshake(socket, { refused, code });
 	socket.end();
 }
 
-/** The result is undefined if the bytes are not a greeting, or if the socket has ended. */
-export async function hearFirst(
+/** Returns undefined if the bytes are not a handshake, or if the socket has ended. */
+export async function readHandshake(
 	source: ByteSource,
-): Promise<Partial<Greeting & Welcome & { refused: string; code: ErrorCode }> | undefined> {
+): Promise<Partial<Handshake & HandshakeAccepted & { refused: string; code: ErrorCode }> | undefined> {
 	const length = (await source.exactly(4))?.readUInt32LE() ?? 0;
 	const text = length > 0 && length <= LIMIT ? await source.exactly(length) : undefined;
 	try {
@@ -89,7 +86,7 @@ export async function hearFirst(
 	}
 }
 
-/** Turns a refusing answer into its error. */
+/** Turns a rejected handshake into its error. */
 export function refusedWith(address: string, code: unknown, reason: string): SkeinError {
 	const known =
 		typeof code === "string" && Object.hasOwn(errorCodes, code) ? (code as ErrorCode) : "SKEIN_CHANNEL_LOST";
@@ -105,7 +102,7 @@ export class ByteSource {
 		this.#chunks = socket[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
 	}
 
-	/** The result is undefined if the socket ended before. */
+	/** Returns undefined if the socket ended before. */
 	async exactly(length: number): Promise<Buffer | undefined> {
 		while (this.#rest.length < length) {
 			const { done, value } = await this.#chunks.next();
@@ -117,14 +114,14 @@ export class ByteSource {
 		return bytes;
 	}
 
-	/** The next bytes, but not more than `most`. The result is undefined if the socket has ended. */
+	/** The next bytes, but not more than `most`. Returns undefined if the socket has ended. */
 	async upTo(most: number): Promise<Buffer | undefined> {
 		const bytes = await this.next();
 		this.#rest = bytes?.subarray(most) ?? this.#rest;
 		return bytes?.subarray(0, most);
 	}
 
-	/** The result is undefined if the socket has ended. */
+	/** Returns undefined if the socket has ended. */
 	async next(): Promise<Buffer | undefined> {
 		const rest = this.#rest;
 		this.#rest = Buffer.alloc(0);

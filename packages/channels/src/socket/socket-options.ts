@@ -1,4 +1,4 @@
-/** What channels over `tcp://` and `ws://` can do besides, if a program asks for it. */
+/** Optional features of `tcp://` and `ws://` channels. */
 import { SkeinError } from "@skein/kernel";
 import { checkCount } from "../message/elements.js";
 import type { MessageType } from "../message/message-type.js";
@@ -27,24 +27,24 @@ export interface Wishes<V> {
 }
 
 /** The same as plain data. */
-export interface WrittenWishes extends Omit<Wishes<unknown>, "where" | "routeBy"> {
-	readonly where?: WrittenWhere | undefined;
+export interface WireOptions extends Omit<Wishes<unknown>, "where" | "routeBy"> {
+	readonly where?: WireWhere | undefined;
 	readonly routeBy?: string | undefined;
-	/** Each reader gets each message. The value says what happens to one for which a reader has no room. */
+	/** Set for a broadcast channel. The value is the policy for a reader without a free slot. */
 	readonly all?: WhenFull | undefined;
 }
 
-interface GivenOptions extends Omit<WrittenWishes, "all"> {
+interface GivenOptions extends Omit<WireOptions, "all"> {
 	readonly consumers?: Consumers | undefined;
 	readonly whenFull?: WhenFull | undefined;
 }
 
-/** The result is undefined if nothing is asked for. @throws SKEIN_CHANNEL_INVALID */
-export function checkWishes(
+/** Returns undefined if nothing is asked for. @throws SKEIN_CHANNEL_INVALID */
+export function checkSocketOptions(
 	address: string,
 	of: MessageType<unknown>,
 	{ acknowledge, replay, from, where, routeBy, compress, consumers, whenFull = "wait" }: GivenOptions,
-): WrittenWishes | undefined {
+): WireOptions | undefined {
 	const given = Object.entries({ acknowledge, replay, from, where, routeBy, compress }).filter(
 		([, wish]) => wish !== undefined && wish !== false,
 	);
@@ -65,19 +65,19 @@ export function checkWishes(
 	if (where !== undefined) testOf(of, where);
 	if (routeBy !== undefined && !fieldsOf(of).has(routeBy)) refuse(`there is no field ${JSON.stringify(routeBy)}`);
 	const written = JSON.stringify(Object.fromEntries(given), (_, one) => (typeof one === "bigint" ? String(one) : one));
-	return { ...(JSON.parse(written) as WrittenWishes), ...all };
+	return { ...(JSON.parse(written) as WireOptions), ...all };
 }
 
-/** What a ring can do for its readers and writers, as each new connection is told. */
-export const offersOf = (wishes: WrittenWishes = {}): readonly string[] => ["where", "confirm", ...keptBy(wishes)];
+/** The features that a ring offers its readers and writers. Sent in each handshake. */
+export const offersOf = (wishes: WireOptions = {}): readonly string[] => ["where", "confirm", ...keptBy(wishes)];
 
 /** What an end needs that the ring does not offer. */
-export function missingIn(offers: readonly string[], wishes: WrittenWishes = {}): readonly string[] {
+export function missingIn(offers: readonly string[], wishes: WireOptions = {}): readonly string[] {
 	const needed = [...(wishes.where === undefined ? [] : ["where"]), ...keptBy(wishes)];
 	return needed.filter((one) => !offers.includes(one));
 }
 
-const keptBy = ({ acknowledge, replay, routeBy, all }: WrittenWishes): readonly string[] => [
+const keptBy = ({ acknowledge, replay, routeBy, all }: WireOptions): readonly string[] => [
 	...(all === undefined ? [] : ['consumers: "all"']),
 	...(acknowledge === true ? ["acknowledge"] : []),
 	...(replay === undefined ? [] : ["replay"]),
@@ -88,7 +88,7 @@ const keptBy = ({ acknowledge, replay, routeBy, all }: WrittenWishes): readonly 
 type Condition<N> = N | readonly N[] | { readonly min?: N; readonly max?: N };
 
 /**
- * A reader wants only the messages of a `struct` that meet all of these conditions. The program that has the ring
+ * A reader wants only the messages of a `struct` that meet all of these conditions. The program that hosts the ring
  * checks them, so they are plain data, which every program understands.
  * @example { id: 7, price: { min: 100 } }
  */
@@ -98,15 +98,15 @@ export type Where<V> = { readonly [K in keyof V & string]?: Condition<V[K]> };
 export type Row = Record<string, number | bigint>;
 export type Test = (row: Row) => boolean;
 
-/** What the compiler cannot check, for example in a greeting. Bigints are texts there. */
-type WrittenWhere = Readonly<Record<string, unknown>>;
+/** What the compiler cannot check, for example in a handshake. Bigints are strings there. */
+type WireWhere = Readonly<Record<string, unknown>>;
 
 /** @throws SKEIN_CHANNEL_INVALID */
-export function testOf(of: MessageType<unknown>, where: WrittenWhere): Test {
+export function testOf(of: MessageType<unknown>, where: WireWhere): Test {
 	const fields = fieldsOf(of);
 	const sample = of.view(new ArrayBuffer(of.bytes), 0, of.bytes) as Row;
 
-	/** The value as the messages have it: a field of 32 bits has no 0.1, but the number next to it. */
+	/** The value as messages store it: an f32 field holds not 0.1 but the nearest float. */
 	const stored = (name: string, given: unknown): number | bigint => {
 		const isBig = typeof sample[name] === "bigint";
 		if (isBig ? /^-?\d+$/.test(String(given)) : typeof given === "number") {

@@ -1,14 +1,14 @@
-/** Connects to the end of a channel that has the ring. */
+/** Connects to the end of a channel that hosts the ring. */
 import type { Socket } from "node:net";
 import { type Clock, type Random, realClock, realRandom, reconnectPause, SkeinError } from "@skein/kernel";
 import type { MappedFile } from "../mapped/map-file.js";
 import type { MessageType } from "../message/message-type.js";
 import { MAX_SLOTS } from "../ring/ring-memory.js";
-import { ByteSource, type Greeting, hearFirst, NEWEST, refusedWith, sayFirst, VERSION } from "./greeting.js";
-import { Line } from "./line.js";
+import { ByteSource, type Handshake, NEWEST, readHandshake, refusedWith, sendHandshake, VERSION } from "./handshake.js";
+import { guardDialled, PROGRAM } from "./keep-alive.js";
+import { Multiplexer } from "./multiplexer.js";
 import { type Dialled, dialSocket, isUnreachable, withoutDelay } from "./open-sockets.js";
-import { guardDialled, PROGRAM } from "./pulse.js";
-import { missingIn, type WrittenWishes } from "./wishes.js";
+import { missingIn, type WireOptions } from "./socket-options.js";
 
 export interface Connection {
 	readonly socket: Socket;
@@ -17,15 +17,15 @@ export interface Connection {
 	readonly file?: MappedFile | undefined;
 	/** Whether both ends compress what they send. */
 	readonly isPacked: boolean;
-	/** Whether the other end says on request that it has all messages. */
+	/** Whether the other end acknowledges on request that it has all messages. */
 	readonly confirms: boolean;
 }
 
 export interface PeerOptions extends Dialled {
-	/** Whether this process would have the ring if nobody had it. */
+	/** Whether this process would host the ring if no other did. */
 	readonly mayHost: boolean;
 	readonly of: MessageType<unknown>;
-	readonly wishes?: WrittenWishes | undefined;
+	readonly wishes?: WireOptions | undefined;
 	/** How many slots a new channel would get. */
 	readonly slots?: number;
 }
@@ -33,9 +33,9 @@ export interface PeerOptions extends Dialled {
 /**
  * @throws the error of Node's `connect` if nobody listens; SKEIN_CHANNEL_TYPE if the channel has messages of another type
  */
-export async function greet(
+export async function handshake(
 	{ of, mayHost, wishes, slots: wanted, ...dialled }: PeerOptions,
-	does: Greeting["does"],
+	does: Handshake["does"],
 	number?: number,
 ): Promise<Connection> {
 	const { address, target } = dialled;
@@ -43,7 +43,7 @@ export async function greet(
 	const isFar = name === undefined && "host" in target && target.isFar === true;
 	const socket = name === undefined ? await reach(dialled) : await openStream(dialled, name);
 	const source = new ByteSource(socket);
-	sayFirst(socket, {
+	sendHandshake(socket, {
 		channel: VERSION,
 		does,
 		of: of.description,
@@ -55,7 +55,7 @@ export async function greet(
 		...(wishes && { wishes }),
 		...(number === undefined ? {} : { number }),
 	});
-	const answer = await hearFirst(source);
+	const answer = await readHandshake(source);
 	const { slots = 0, file, knows = 1, isPacked = false, offers = [], isLocal = false } = answer ?? {};
 	if (Number.isInteger(slots) && slots > 0 && slots <= MAX_SLOTS) {
 		const missing = missingIn(offers, wishes);
@@ -79,7 +79,7 @@ export async function greet(
 
 const isWildcard = (host: string): boolean => host === "0.0.0.0" || host === "::";
 
-/** The program that has the port was there first, and decides who reaches it. */
+/** The program that owns the port bound it first, and so decides who can reach it. */
 function warnLocal(address: string): void {
 	const message =
 		`other machines cannot reach the channel ${address}: a program that started earlier has bound its port for this ` +
@@ -88,43 +88,43 @@ function warnLocal(address: string): void {
 }
 
 interface Known {
-	readonly opening: Promise<Line>;
-	line?: Line;
+	readonly opening: Promise<Multiplexer>;
+	multiplexer?: Multiplexer;
 }
 
-/** The lines from this thread to other programs: one for all channels with names behind the same port. */
-const lines = new Map<string, Known>();
+/** This thread's multiplexed connections to other programs: one for all named channels at the same port. */
+const multiplexers = new Map<string, Known>();
 
 /** Opens a stream to the port of the channel with this name. */
 async function openStream(channel: Dialled, name: string): Promise<Socket> {
 	const dialled = { ...channel, address: channel.address.slice(0, -name.length - 1) };
 	const key = `${dialled.address} ${dialled.secret}`;
 	for (;;) {
-		const known = lines.get(key);
-		const { opening } = known === undefined || known.line?.isOpen === false ? remember(key, dialled) : known;
-		const line = await opening;
-		if (line.isOpen) return line.open();
+		const known = multiplexers.get(key);
+		const { opening } = known === undefined || known.multiplexer?.isOpen === false ? remember(key, dialled) : known;
+		const multiplexer = await opening;
+		if (multiplexer.isOpen) return multiplexer.open();
 	}
 }
 
 function remember(key: string, dialled: Dialled): Known {
-	const known: Known = { opening: connectLine(dialled) };
-	lines.set(key, known);
+	const known: Known = { opening: connectMultiplexer(dialled) };
+	multiplexers.set(key, known);
 	known.opening.then(
-		(line) => {
-			known.line = line;
+		(multiplexer) => {
+			known.multiplexer = multiplexer;
 		},
-		() => lines.delete(key),
+		() => multiplexers.delete(key),
 	);
 	return known;
 }
 
-async function connectLine(dialled: Dialled): Promise<Line> {
+async function connectMultiplexer(dialled: Dialled): Promise<Multiplexer> {
 	const isFar = "isFar" in dialled.target && dialled.target.isFar === true;
 	const socket = await reach(dialled);
 	const source = new ByteSource(socket);
-	sayFirst(socket, { channel: VERSION, does: "carry", knows: NEWEST, ...(isFar && { program: PROGRAM }) });
-	const { knows = 1, code, refused } = (await hearFirst(source)) ?? {};
+	sendHandshake(socket, { channel: VERSION, does: "carry", knows: NEWEST, ...(isFar && { program: PROGRAM }) });
+	const { knows = 1, code, refused } = (await readHandshake(source)) ?? {};
 	if (knows < 2) {
 		socket.destroy();
 		throw refusedWith(
@@ -135,33 +135,33 @@ async function connectLine(dialled: Dialled): Promise<Line> {
 	}
 	socket.unref();
 	if (isFar) guardDialled(dialled, socket);
-	return new Line(socket, source);
+	return new Multiplexer(socket, source);
 }
 
-/** With this many failures, the pause of `reconnectPause` is between 400 and 800 ms. */
+/** At this failure count, the backoff of `reconnectPause` is between 400 and 800 ms. */
 const FIRST = 4;
-const LONGEST_PAUSE = 30_000;
+const MAX_BACKOFF_MS = 30_000;
 
-interface Silence {
+interface Outage {
 	readonly failures: number;
 	readonly until: number;
 }
 
 /**
- * A circuit breaker. If an address did not answer, the next attempts fail at once, until a pause is over. Then one attempt is
- * let through, and the pause gets longer if that fails, too.
+ * A circuit breaker. After an address has timed out, attempts fail at once until a delay has passed. Then one attempt is let through, and
+ * the delay grows if it fails too.
  */
 export class Breaker {
 	readonly #clock: Clock;
 	readonly #random: Random;
-	readonly #silent = new Map<string, Silence>();
+	readonly #silent = new Map<string, Outage>();
 
 	constructor(clock: Clock, random: Random) {
 		this.#clock = clock;
 		this.#random = random;
 	}
 
-	/** This must be called before each attempt. @throws SKEIN_CHANNEL_LOST */
+	/** Must be called before each attempt. @throws SKEIN_CHANNEL_LOST */
 	check(address: string): void {
 		const silence = this.#silent.get(address);
 		if (silence === undefined) return;
@@ -183,14 +183,14 @@ export class Breaker {
 	}
 
 	#pauseAfter(failures: number): number {
-		return reconnectPause(FIRST + failures - 1, LONGEST_PAUSE, this.#random);
+		return reconnectPause(FIRST + failures - 1, MAX_BACKOFF_MS, this.#random);
 	}
 }
 
 const breaker = new Breaker(realClock, realRandom);
 
 /**
- * Connects to another program, unless its machine has just been silent.
+ * Connects to another program, unless its machine has just timed out.
  * @throws the error of Node's `connect` if nobody listens; SKEIN_CHANNEL_LOST
  */
 export async function reach(dialled: Dialled): Promise<Socket> {
