@@ -2,10 +2,10 @@
  * The distributed functions that Skein's contestants call. `skein build` compiles them with contracts and generated
  * codecs, as it does with a user's program.
  */
-import { readFile } from "node:fs/promises";
 import { distributed, transfer } from "skein";
 import { burn } from "./local/burn.js";
 import { type Measured, measureShape, type Shape } from "./map/shapes.js";
+import { readAndSpin, spin } from "./map/uneven-work.js";
 import type { Order } from "./samples.js";
 
 export const add = distributed((a: number, b: number): number => a + b);
@@ -61,18 +61,13 @@ export const holdThread = distributed((milliseconds: number, bytes: Uint8Array):
 export const twice = distributed((n: number): number => 2 * n);
 export const areaOf = distributed((shape: Shape): Measured => measureShape(shape));
 
-/** Keeps its core busy for exactly this time. */
-function spin(milliseconds: number): number {
-	const until = performance.now() + milliseconds;
-	while (performance.now() < until);
-	return milliseconds;
-}
-
 export const spinFor = distributed((milliseconds: number): number => spin(milliseconds));
-export const readAndSpinFor = distributed(async (milliseconds: number): Promise<number> => {
-	await readFile(new URL(import.meta.url));
-	return spin(milliseconds);
-});
+export const readSmallAndSpinFor = distributed(
+	(milliseconds: number): Promise<number> => readAndSpin("small", milliseconds),
+);
+export const readLargeAndSpinFor = distributed(
+	(milliseconds: number): Promise<number> => readAndSpin("large", milliseconds),
+);
 
 export const countOrders = distributed((orders: readonly Order[]): number => orders.length);
 export const countAny = distributed((values: readonly object[]): number => values.length);

@@ -1,29 +1,26 @@
 /**
  * Late binding without Skein: two bare workers take items from a shared counter, read a file for each, and spin. Nothing is
- * sent between threads during a round. Option: `order`. This file is also the workers' script.
+ * sent between threads during a round. Options: `order`, and `reads`, which file. This file is also the workers' script.
  */
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
 import { parentPort, Worker, workerData } from "node:worker_threads";
 import type { ContestantOptions, Runner } from "../harness/contestant.js";
 import { unevenCosts } from "./uneven-costs.js";
+import { type FileName, readAndSpin } from "./uneven-work.js";
 
 /** Enough to keep a worker busy while some of its items read. */
 const ITEMS_IN_FLIGHT = 8;
-/** The file that `readAndSpinFor` reads, about 110 KB. */
-const FILE = new URL("../functions.js", import.meta.url);
 
 interface Work {
+	readonly file: FileName;
 	readonly costs: readonly number[];
 	/** The index of the next item. */
 	readonly next: Int32Array;
 }
 
-async function takeItems({ costs, next }: Work): Promise<void> {
+async function takeItems({ file, costs, next }: Work): Promise<void> {
 	for (let at = Atomics.add(next, 0, 1); at < costs.length; at = Atomics.add(next, 0, 1)) {
-		await readFile(FILE);
-		const until = performance.now() + costs[at]!;
-		while (performance.now() < until);
+		await readAndSpin(file, costs[at]!);
 	}
 }
 
@@ -32,9 +29,9 @@ parentPort?.on("message", async () => {
 	parentPort!.postMessage("done");
 });
 
-export async function open({ order }: ContestantOptions): Promise<Runner> {
+export async function open({ order, reads }: ContestantOptions): Promise<Runner> {
 	const costs = unevenCosts(order as "shuffled" | "rising");
-	const work: Work = { costs, next: new Int32Array(new SharedArrayBuffer(4)) };
+	const work: Work = { file: reads as FileName, costs, next: new Int32Array(new SharedArrayBuffer(4)) };
 	const workers = [0, 1].map(() => new Worker(new URL(import.meta.url), { workerData: work }));
 	return {
 		kind: "runs",

@@ -1,6 +1,6 @@
 /** Measures the rows about `spawnMap`. Each function returns the cells of its rows: what, Skein, against, its figure, ratio. */
 import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,6 +13,7 @@ import type { RoundsOptions } from "../harness/run-rounds.js";
 import { runSubject } from "../harness/run-subject.js";
 import type { Entrant } from "../harness/subject.js";
 import { SHORTEST_MS, unevenCosts } from "./uneven-costs.js";
+import { FILES } from "./uneven-work.js";
 
 export type Cells = readonly [what: string, ours: string, against: string, theirs: string, ratio: string];
 
@@ -72,17 +73,24 @@ async function bestPiscina(count: number, quick: boolean): Promise<Entrant> {
 
 export async function unevenItems(options: MapOptions): Promise<Cells[]> {
 	const cells: Cells[] = [];
-	for (const setting of [false, true].flatMap((reads) => [0, 2].map((nodes) => ({ reads, nodes })))) {
+	for (const setting of ([false, "small", "large"] as const).flatMap((reads) =>
+		[0, 2].map((nodes) => ({ reads, nodes })),
+	)) {
 		const where = setting.nodes === 0 ? "two threads" : "two nodes over unix";
-		for (const order of ["shuffled", "rising"] as const) {
+		const file = setting.reads ? ` that first read ${whole(statSync(FILES[setting.reads]).size / 1_000)} KB` : "";
+		for (const order of setting.reads ? (["shuffled"] as const) : (["shuffled", "rising"] as const)) {
 			const { length } = unevenCosts(order);
 			const ours = { name: "spawnMap", module: "map/uneven.js", options: { ...setting, order } };
-			const bare = { name: "two bare workers with a shared counter", module: "map/bare-uneven.js", options: { order } };
+			const bare = {
+				name: "two bare workers with a shared counter",
+				module: "map/bare-uneven.js",
+				options: ours.options,
+			};
 			const row = await run(ours, setting.reads ? [bare] : [], options);
 			const milliseconds = (perSecond: number): number => (length / perSecond) * 1_000;
 			const times = row.ours.rounds.map(milliseconds);
 			cells.push([
-				`${whole(length)} items of uneven cost${setting.reads ? " that first read a file" : ""}, ${order}, ${where}`,
+				`${whole(length)} items of uneven cost${file}, ${order}, ${where}`,
 				`${whole(median(times).median)} ms`,
 				setting.reads ? "the shortest possible time without the reads" : "the shortest possible time",
 				`${whole(SHORTEST_MS)} ms`,

@@ -1,9 +1,9 @@
 /**
- * Maps items of very uneven cost, once in each round. Options: `order`; `reads`, whether each item first reads a file; and
+ * Maps items of very uneven cost, once in each round. Options: `order`; `reads`, which file each item first reads, if any; and
  * `nodes`, the number of node processes with one thread each. With 0, the program itself has two threads.
  */
 import { createRuntime } from "skein";
-import { readAndSpinFor, spinFor } from "../functions.js";
+import { readLargeAndSpinFor, readSmallAndSpinFor, spinFor } from "../functions.js";
 import type { ContestantOptions, Runner } from "../harness/contestant.js";
 import { startNode } from "../remote/node-process.js";
 import { unevenCosts } from "./uneven-costs.js";
@@ -15,10 +15,11 @@ export async function open({ nodes, order, reads }: ContestantOptions): Promise<
 		discovery: { static: children.map(({ address }) => address) },
 	});
 	const costs = unevenCosts(order as "shuffled" | "rising");
+	const read = reads === "small" ? readSmallAndSpinFor : readLargeAndSpinFor;
 	return {
 		kind: "runs",
 		async run() {
-			const results = await (reads ? runtime.spawnMap(readAndSpinFor, costs) : runtime.spawnMap(spinFor, costs));
+			const results = await (reads ? runtime.spawnMap(read, costs) : runtime.spawnMap(spinFor, costs));
 			if (costs.some((cost, index) => results[index] !== cost)) throw new Error("a wrong result");
 			return costs.length;
 		},
