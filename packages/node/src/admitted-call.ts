@@ -1,4 +1,4 @@
-/** One call that a node was asked to run, with what it holds and who gets the reply. */
+/** One call that a node was asked to run, with the resources that it holds and the sink for its reply. */
 import { failureFrame } from "@skein/codec";
 import {
 	type Abortable,
@@ -22,21 +22,18 @@ import {
 export interface ReplySink {
 	/** Gets a reply frame with the caller's own call id. The frame is valid only until this returns. */
 	reply(frame: Frame): void;
-	/** Gets a frame of a stream beside a call, before the reply. It is valid only until this returns. */
+	/** Gets a frame of one of the call's streams, before the reply. It is valid only until this returns. */
 	stream(frame: Frame): void;
 	/**
-	 * The calls of this sink that the node has admitted and not answered. It is absent if the sink keeps track of its
+	 * The calls of this sink that the node has admitted and not answered. Absent if the sink keeps track of its
 	 * calls itself.
 	 */
 	readonly admitted?: CallsOfSink<AdmittedCall>;
-	/**
-	 * Written by the node: what it has set aside for calls of this sink that have not arrived yet, by the numbers that
-	 * the sink gave them.
-	 */
+	/** Written by the node: its reservations for calls of this sink that have not arrived yet, by the ids that the sink gave them. */
 	reserved?: Map<number, CallClaim>;
-	/** The name of the node or program whose calls these are. It is absent for this node's own. */
+	/** The name of the node or program whose calls these are. Absent for this node's own. */
 	readonly caller?: string;
-	/** Absent: whoever makes these calls may call everything on this node. */
+	/** If absent, the caller may call everything on this node. */
 	readonly access?: CallerAccess | undefined;
 }
 
@@ -60,7 +57,7 @@ export interface CallOwner {
 	/** Called when the call is answered. */
 	finished(call: AdmittedCall): void;
 	abort(call: AdmittedCall): void;
-	/** Called when the task has begun and awaits something. */
+	/** Called when the task has started and awaits something. */
 	suspended(): void;
 }
 
@@ -68,7 +65,7 @@ export interface CallOwner {
 interface Verdict {
 	/** Undefined if the caller has withdrawn the call. */
 	readonly error: SkeinError | undefined;
-	/** It is false after the threads were asked to stop the call, because it may then have run. */
+	/** False once the threads were asked to stop the call, because it may then have run. */
 	unstarted: boolean;
 }
 
@@ -82,20 +79,20 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	estimate = 0;
 	aborted = false;
 	answered = false;
-	/** It is true if the call should go on when its caller is gone. */
+	/** True if the call should continue when its caller is gone. */
 	detached = false;
 	isKept = false;
-	/** True if the task has begun and awaits something. */
+	/** True if the task has started and awaits something. */
 	isSuspended = false;
 	children: Abortable | undefined = undefined;
 	behind: AdmittedCall | undefined = undefined;
 	/** The pool that runs the call in place of the node's threads. */
 	host: Pool | undefined = undefined;
-	/** It is true if that pool belongs to a service of the node. */
+	/** True if that pool belongs to a service of the node. */
 	isServed = false;
 	/**
-	 * It is true if a service answers the call and it holds no resources. Such a call is the node's own business, and not
-	 * work that was placed on the node. Set when the call is admitted.
+	 * True if a service answers the call and it holds no resources. Such a call is internal to the node, and not work that was placed on
+	 * the node. Set when the call is admitted.
 	 */
 	isBusiness = false;
 	/** Its position in the list of its node's hosted calls, and how many of them came before it. */
@@ -107,7 +104,7 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	 * nothing.
 	 */
 	claim: CallClaim | undefined;
-	/** How many tasks of the function may be under way in one thread. */
+	/** How many tasks of the function may be in flight in one thread. */
 	readonly tasks: number | undefined;
 	readonly sink: ReplySink;
 	/** The id that the caller gave the call. */
@@ -146,7 +143,7 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 		this.sink.stream(frame);
 	}
 
-	/** The result is true if the node itself decided to stop the call. */
+	/** True if the node itself decided to stop the call. */
 	get stopping(): boolean {
 		return this.#verdict !== undefined;
 	}
@@ -164,7 +161,7 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 		return !this.answered;
 	}
 
-	/** Gives the call back to its caller, unless it has started. In that case `takeBack` answers it. */
+	/** Returns the call to its caller, unless it has started. In that case `takeBack` answers it. */
 	giveBack(error: SkeinError, takeBack: (call: AdmittedCall) => boolean): void {
 		if (this.#verdict !== undefined) return;
 		this.#verdict = { error, unstarted: true };
@@ -206,18 +203,18 @@ const PAGE_BITS = 10;
 const PAGE = 1 << PAGE_BITS;
 
 interface CallOfSink<C> {
-	/** The number that the caller gave the call. */
+	/** The id that the caller gave the call. */
 	readonly call: number;
 	/** An older call in the same slot. */
 	behind: C | undefined;
 }
 
 /**
- * The calls of one caller that a node has admitted and not answered, by the number that the caller gave each of them.
+ * The calls of one caller that a node has admitted and not answered, by the id that the caller gave each of them.
  *
- * A caller may use a slot again while a call whose time was over still runs under it, so a slot may hold several calls.
+ * A caller may reuse a slot while a call that has timed out still runs under it, so a slot may hold several calls.
  *
- * A1  finding a call always costs the same, however many there are. Whatever numbers a caller chooses, they cost at
+ * A1  finding a call takes constant time. Whatever ids a caller chooses, they cost at
  *     most 8 MiB of slots.
  */
 export class CallsOfSink<C extends CallOfSink<C>> {
@@ -248,7 +245,7 @@ export class CallsOfSink<C extends CallOfSink<C>> {
 		}
 	}
 
-	/** Returns a copy, because calls may come and go while a caller walks over it. */
+	/** Returns a copy, because calls may come and go while a caller iterates over it. */
 	all(): C[] {
 		const calls: C[] = [];
 		for (const page of this.#pages) {

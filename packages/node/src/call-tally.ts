@@ -1,17 +1,17 @@
 /**
- * Counts what runs on a node, in the form in which other nodes are told of it: the number of plain calls of each
- * function, and groups of like calls for those with a claim.
+ * Counts what runs on a node, in the form that is reported to other nodes: the number of plain calls of each
+ * function, and groups of similar calls for those with a claim.
  *
  * A plain call only changes one counter.
  */
 import type { CallClaim, CallGroup } from "@skein/kernel";
 
-/** The most groups that are reported. The largest come first, and more would only fill messages. */
-const MOST = 1_000;
-/** The most bytes that they may take together, because the claims of a group may be long. */
-const MOST_BYTES = 256 * 1024;
-/** The bytes of a group besides its claims, for its count and the name of its member with the function's id. */
-const BESIDE = 40;
+/** The maximum number of reported groups. The largest come first, and more would only bloat messages. */
+const MAX_GROUPS = 1_000;
+/** Their maximum total size, because the claims of a group may be long. */
+const MAX_REPORT_BYTES = 256 * 1024;
+/** The size of a group without its claims: its count, and the key of the field with the function's id. */
+const GROUP_OVERHEAD_BYTES = 40;
 
 export class CallTally {
 	readonly #functionOf: (target: number) => string | undefined;
@@ -20,27 +20,27 @@ export class CallTally {
 	readonly #groups = new Map<string, { group: Omit<CallGroup, "count">; bytes: number; count: number }>();
 	/**
 	 * The bytes of all groups. They are counted when a group appears or disappears, because the groups are read for
-	 * each report and by each call that looks at the node.
+	 * each report and by each call that inspects the node.
 	 */
-	#said = 0;
+	#groupBytes = 0;
 
 	constructor(functionOf: (target: number) => string | undefined) {
 		this.#functionOf = functionOf;
 	}
 
-	/** Whether any of the calls keeps other calls away. */
+	/** Whether any of the calls has anti-affinity to other calls. */
 	get avoids(): boolean {
 		for (const { group } of this.#groups.values()) if (group.avoids !== undefined) return true;
 		return false;
 	}
 
 	add(target: number, claim: CallClaim | undefined): void {
-		if (claim !== undefined && isTelling(claim)) this.#addTold(target, claim);
+		if (claim !== undefined && affectsPlacement(claim)) this.#addTold(target, claim);
 		else this.#plain[target] = (this.#plain[target] ?? 0) + 1;
 	}
 
 	remove(target: number, claim: CallClaim | undefined): void {
-		if (claim === undefined || !isTelling(claim)) {
+		if (claim === undefined || !affectsPlacement(claim)) {
 			this.#plain[target]! -= 1;
 			return;
 		}
@@ -50,7 +50,7 @@ export class CallTally {
 		known.count -= 1;
 		if (known.count > 0) return;
 		this.#groups.delete(key);
-		this.#said -= known.bytes;
+		this.#groupBytes -= known.bytes;
 	}
 
 	/** Returns a new list. */
@@ -61,9 +61,9 @@ export class CallTally {
 			const id = count > 0 ? this.#functionOf(target) : undefined;
 			if (id !== undefined) told.push({ function: id, count });
 		}
-		let bytes = this.#said + BESIDE * told.length;
+		let bytes = this.#groupBytes + GROUP_OVERHEAD_BYTES * told.length;
 		for (let i = this.#groups.size; i < told.length; i += 1) bytes += told[i]!.function!.length;
-		return told.length <= MOST && bytes <= MOST_BYTES ? told : cut(told);
+		return told.length <= MAX_GROUPS && bytes <= MAX_REPORT_BYTES ? told : cut(told);
 	}
 
 	#addTold(target: number, claim: CallClaim): void {
@@ -74,11 +74,11 @@ export class CallTally {
 			const group = this.#describe(target, claim);
 			const bytes = Buffer.byteLength(JSON.stringify(group));
 			this.#groups.set(key, { group, bytes, count: 1 });
-			this.#said += bytes;
+			this.#groupBytes += bytes;
 		}
 	}
 
-	/** What a call holds is told only if it may be stopped for another one. */
+	/** A call's resources are reported only if it can be preempted. */
 	#describe(target: number, claim: CallClaim): Omit<CallGroup, "count"> {
 		const { labels, tenant, priority, preemptible, avoids, amounts, gpus } = claim;
 		const id = this.#functionOf(target);
@@ -97,10 +97,10 @@ export class CallTally {
 
 /** Keeps the largest groups that fit into a message. */
 function cut(groups: CallGroup[]): CallGroup[] {
-	let left = MOST_BYTES;
+	let left = MAX_REPORT_BYTES;
 	return groups
 		.sort((a, b) => b.count - a.count)
-		.slice(0, MOST)
+		.slice(0, MAX_GROUPS)
 		.filter((group) => {
 			left -= Buffer.byteLength(JSON.stringify(group));
 			return left >= 0;
@@ -108,7 +108,7 @@ function cut(groups: CallGroup[]): CallGroup[] {
 }
 
 /** Whether the claim has anything that matters for the placement of other calls. */
-function isTelling({ labels, tenant, priority, preemptible, avoids }: CallClaim): boolean {
+function affectsPlacement({ labels, tenant, priority, preemptible, avoids }: CallClaim): boolean {
 	return (
 		labels !== undefined ||
 		tenant !== undefined ||

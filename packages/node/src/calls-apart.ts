@@ -1,7 +1,4 @@
-/**
- * A node keeps some admitted calls apart from its shared threads, and takes calls away when it drains or a caller is
- * gone.
- */
+/** Admitted calls that are not in the shared threads' queue, and the removal of calls when a node drains or a caller is gone. */
 import { bareFrame, type CallClaim, type Frame, FrameKind, type Pool, type SkeinError } from "@skein/kernel";
 import type { AdmittedCall, ReplySink } from "./admitted-call.js";
 
@@ -12,15 +9,13 @@ interface AwaitedCall {
 	readonly frame: Frame;
 }
 
-/**
- * These calls are admitted, and wait until other calls have stopped to make room for them, the most important first.
- */
+/** Admitted calls that wait until the calls that they preempt have stopped, highest priority first. */
 export class AwaitedCalls {
 	/** How many there are. */
 	size = 0;
 	#calls: readonly AwaitedCall[] = [];
 
-	/** Returns a copy, because the list may change while a caller walks over it. */
+	/** Returns a copy, because the list may change while a caller iterates over it. */
 	all(): readonly AwaitedCall[] {
 		return this.#calls;
 	}
@@ -29,7 +24,7 @@ export class AwaitedCalls {
 		return this.#calls.some((awaited) => awaited.call === call);
 	}
 
-	/** Whether one of these calls should get free room before a call with this claim. */
+	/** Whether one of these calls should get freed capacity before a call with this claim. */
 	goBefore(claim: CallClaim): boolean {
 		const [first] = this.#calls;
 		return first !== undefined && priorityOf(claim) < priorityOf(first.claim);
@@ -49,7 +44,7 @@ export class AwaitedCalls {
 const priorityOf = ({ priority = 0 }: CallClaim): number => priority;
 
 /**
- * Gives the calls of other nodes that no thread has started back to them. Calls that the node's own tasks made stay,
+ * Returns the unstarted calls of other nodes to those nodes. Calls that the node's own tasks made stay,
  * because those tasks wait for them here.
  */
 export function giveCallsBack(pool: Pool, awaited: AwaitedCalls, error: SkeinError): void {
@@ -64,32 +59,32 @@ export function giveCallsBack(pool: Pool, awaited: AwaitedCalls, error: SkeinErr
 	}
 }
 
-/** Aborts the calls of a caller, except for detached ones. Returns the numbers of those that had not begun. */
+/** Aborts the calls of a caller, except for detached ones. Returns the ids of those that had not started. */
 export function abortCalls({ admitted }: ReplySink, abort: (call: AdmittedCall) => void): readonly number[] {
-	const unbegun: number[] = [];
+	const unstarted: number[] = [];
 	for (const call of admitted?.all() ?? []) {
 		if (call.detached) continue;
 		abort(call);
-		// A call that has begun is answered later.
-		if (call.answered) unbegun.push(call.call);
+		// A call that has started is answered later.
+		if (call.answered) unstarted.push(call.call);
 	}
-	return unbegun;
+	return unstarted;
 }
 
 /**
  * These calls do not go to the shared threads, because they must stay on one thread, or because a service answers them.
  */
 export class HostedCalls {
-	/** The number of calls that are the node's own business. */
+	/** The number of internal calls. */
 	business = 0;
 	/**
-	 * The calls that are not. Each call has a host of its own, so the hosts cannot be asked for them. A Set would
-	 * keep calls that have ended in its earlier tables, until a full collection of garbage.
+	 * The other calls. Each has its own host, so the hosts cannot list them. A Set would retain ended calls in its old tables until a full
+	 * garbage collection.
 	 */
 	readonly #work: AdmittedCall[] = [];
 	#added = 0;
 
-	/** The calls that are not the node's own business, without those that wait for room, in their order. */
+	/** The calls that are not internal, in order, without those that wait for capacity. */
 	get work(): readonly AdmittedCall[] {
 		return this.#work.filter(({ phase }) => phase !== "new").sort((one, other) => one.hostedAfter - other.hostedAfter);
 	}

@@ -1,20 +1,20 @@
 /**
- * The inbox of one node. It admits calls by its own books, passes them to the threads, and drains the node.
+ * The inbox of one node. It admits calls against its own ledger, passes them to the threads, and drains the node.
  *
  * The caller chooses the node, and the threads read the payloads.
  *
  * N1  a call that is not admitted never runs, and its refusal says so.
- * N2  what a call holds is given back when the call is answered, and not earlier.
+ * N2  a call's resources are released when the call is answered, and not earlier.
  * N3  while the node drains it admits nothing, and calls that have started finish. Calls from other nodes that have not
- *     started are given back to those nodes.
- * N4  a call is stopped for a more important one only if it has not started, or was declared as preemptible.
- * N5  what is set aside for a member of a gang is kept for it alone, until the member arrives or its caller releases
+ *     started are returned to those nodes.
+ * N4  a call is preempted by one of higher priority only if it has not started, or was declared as preemptible.
+ * N5  a reservation for a member of a gang is held for it alone, until the member arrives or its caller releases
  *     it.
  * N6  a call that the node stops has ended when its grace period is over, whatever its task does.
- * N8  calls to services that hold no resources are the node's own business: they are admitted while the node drains,
+ * N8  calls to services that hold no resources are internal: they are admitted while the node drains,
  *     draining does not wait for them, and no taint stops them.
  * N7  when a call is aborted, the calls that its task made are aborted too, whatever the task itself does. The call
- *     gives back what it holds when its grace period is over, at the latest.
+ *     releases its resources when its grace period is over, at the latest.
  */
 import { failureFrame } from "@skein/codec";
 import {
@@ -34,9 +34,9 @@ import {
 	writeDevices,
 } from "@skein/kernel";
 import type { AdmittedCall, CallOwner, ReplySink } from "./admitted-call.js";
+import { Allocations, findVictims } from "./allocations.js";
 import { CallTally } from "./call-tally.js";
 import { AwaitedCalls, abortCalls, giveCallsBack, HostedCalls } from "./calls-apart.js";
-import { findVictims, Holdings } from "./holdings.js";
 import type { Node, NodeOptions } from "./node.js";
 import { draining, lacks, stateOf } from "./node-reports.js";
 
@@ -46,7 +46,7 @@ export function createNode(options: NodeOptions): Node {
 
 class Inbox implements Node {
 	readonly #options: NodeOptions;
-	readonly #holdings: Holdings;
+	readonly #allocations: Allocations;
 	readonly #tally: CallTally;
 	#description: NodeDescription;
 	#running = 0;
@@ -60,7 +60,7 @@ class Inbox implements Node {
 	constructor(options: NodeOptions) {
 		this.#options = options;
 		this.#description = options.description;
-		this.#holdings = Holdings.of(options.description, options.quotas);
+		this.#allocations = Allocations.of(options.description, options.quotas);
 		this.#tally = new CallTally(options.functionOf);
 	}
 
@@ -73,11 +73,11 @@ class Inbox implements Node {
 	}
 
 	get free(): ResourceAmounts {
-		return this.#holdings.free;
+		return this.#allocations.free;
 	}
 
 	get gpuFree(): readonly number[] | undefined {
-		return this.#holdings.gpuFree;
+		return this.#allocations.gpuFree;
 	}
 
 	get avoids(): boolean {
@@ -90,7 +90,7 @@ class Inbox implements Node {
 
 	submit(call: AdmittedCall, frame: Frame): SkeinError | undefined {
 		stationWatch.pass?.("node");
-		// What was set aside for the call is kept even if the node has begun to drain.
+		// The call's reservation is honoured even if the node has started to drain.
 		const refusal = call.claim?.reservation ? undefined : this.#refusal(0, call.host !== undefined);
 		if (refusal !== undefined) return refusal;
 		if (call.claim === undefined) {
@@ -99,12 +99,12 @@ class Inbox implements Node {
 		}
 		const held = this.#hold(call.sink, call.claim);
 		if (typeof held !== "string") this.#admit(call, held, frame);
-		else if (!this.#holdings.mayEverTake(call.claim)) return lacks(this.#description, held, "SKEIN_UNSCHEDULABLE");
-		else if (!this.#makeRoom(call, frame)) return lacks(this.#description, held);
+		else if (!this.#allocations.mayEverTake(call.claim)) return lacks(this.#description, held, "SKEIN_UNSCHEDULABLE");
+		else if (!this.#preempt(call, frame)) return lacks(this.#description, held);
 		return undefined;
 	}
 
-	/** @param grace how many milliseconds the task has before the threads give it up */
+	/** @param grace how many milliseconds the task has before the threads abandon it */
 	abort(call: AdmittedCall, grace: number = this.#graceOf(call)): void {
 		if (call.answered) return;
 		if (!this.#awaited.has(call)) this.#poolOf(call).abort(call, grace);
@@ -141,7 +141,7 @@ class Inbox implements Node {
 	reserve(sink: ReplySink, id: number, claim: CallClaim): SkeinError | undefined {
 		const refusal = this.#refusal(sink.reserved?.size);
 		if (refusal !== undefined) return refusal;
-		const held = this.#holdings.take(claim);
+		const held = this.#allocations.take(claim);
 		if (typeof held === "string") return lacks(this.#description, held);
 		sink.reserved ??= new Map();
 		sink.reserved.set(id, held);
@@ -161,7 +161,7 @@ class Inbox implements Node {
 	}
 
 	stop(call: AdmittedCall, error: SkeinError): void {
-		// The room of such a task is needed, so its thread is ended even if it only waits for something.
+		// The capacity of such a task is needed, so its thread is ended even if it only waits for something.
 		if (!call.stop(error, (stopped) => this.abort(stopped, Number.POSITIVE_INFINITY))) return;
 		this.#options.clock.schedule(this.#graceOf(call), () => {
 			if (!call.answered) this.#poolOf(call).kill(call);
@@ -205,11 +205,11 @@ class Inbox implements Node {
 		return new SkeinError("SKEIN_NODE_OVERLOADED", `node ${name} is at its limit of ${this.#running} calls`);
 	}
 
-	/** Returns what the call holds from now on, or a text that says what is missing. */
+	/** Returns what the call holds from now on, or a message that says what is missing. */
 	#hold(sink: ReplySink, claim: CallClaim): CallClaim | string {
 		if (this.#awaited.goBefore(claim)) return "capacity: a call of higher priority is waiting for it";
 		if (!claim.reservation) {
-			const held = this.#holdings.take(claim);
+			const held = this.#allocations.take(claim);
 			if (typeof held !== "string" && held.amounts !== undefined) this.#options.onChange();
 			return held;
 		}
@@ -239,20 +239,20 @@ class Inbox implements Node {
 		try {
 			(call.host ?? this.#options.pool).submit(call, frame);
 		} catch (error) {
-			// The pool has no room and will never answer, so what the call holds is given back here.
+			// The pool is full and will never answer, so the call's resources are released here.
 			this.#finished(call);
 			throw error;
 		}
 		if (this.#onAdmitted !== undefined && !call.isBusiness) this.#onAdmitted(call);
 	}
 
-	/** A call that may replace others waits here until those have stopped. */
-	#makeRoom(call: AdmittedCall, frame: Frame): boolean {
+	/** A call that may preempt others waits here until those have stopped. */
+	#preempt(call: AdmittedCall, frame: Frame): boolean {
 		const { claim } = call;
 		if (claim?.preempts !== true || claim.reservation) return false;
 		// The node decides which devices become free.
 		const { gpus: _, ...wanted } = claim;
-		const victims = findVictims(wanted, this.calls(), this.#holdings);
+		const victims = findVictims(wanted, this.calls(), this.#allocations);
 		if (victims === undefined) return false;
 		this.#enter(call, undefined);
 		this.#awaited.add({ call, claim: wanted, frame: keepFrame(frame) });
@@ -267,7 +267,7 @@ class Inbox implements Node {
 
 	#admitAwaited(): void {
 		for (const awaited of this.#awaited.all()) {
-			const held = this.#holdings.take(awaited.claim);
+			const held = this.#allocations.take(awaited.claim);
 			if (typeof held === "string") continue;
 			const { call, frame } = awaited;
 			this.#awaited.remove(call);
@@ -308,7 +308,7 @@ class Inbox implements Node {
 	};
 
 	#giveBack(claim: CallClaim): void {
-		this.#holdings.give(claim);
+		this.#allocations.give(claim);
 		if (claim.amounts !== undefined) this.#options.onChange();
 		if (this.#awaited.size > 0) this.#admitAwaited();
 	}

@@ -1,4 +1,4 @@
-/** What a node tells its callers about itself: its state, and why it refuses a call. */
+/** What a node reports to its callers about itself: its state, and why it refuses a call. */
 import { type NodeDescription, type NodeState, SkeinError } from "@skein/kernel";
 import type { Node } from "./node.js";
 

@@ -1,4 +1,4 @@
-/** The interface of a node for the code that creates it: its inbox, its books, and how to stop it. */
+/** The interface of a node for the code that creates it: its inbox, its ledger, and how to stop it. */
 import type {
 	CallClaim,
 	CallGroup,
@@ -11,7 +11,7 @@ import type {
 	SkeinError,
 } from "@skein/kernel";
 import type { AdmittedCall, ReplySink } from "./admitted-call.js";
-import type { TenantQuotas } from "./holdings.js";
+import type { TenantQuotas } from "./allocations.js";
 
 export interface NodeOptions {
 	readonly description: NodeDescription;
@@ -21,13 +21,13 @@ export interface NodeOptions {
 	readonly clock: Clock;
 	/** How many milliseconds a task has to end by itself after it was asked to stop, unless its claim says otherwise. */
 	readonly stopGrace: number;
-	/** The most that the calls of each tenant may hold on this node together. Default: no limits. */
+	/** The resource quota of each tenant on this node. Default: no limits. */
 	readonly quotas?: TenantQuotas;
 	/** The id of the function at an index of the node's table. */
 	readonly functionOf: (target: number) => string | undefined;
-	/** This is called when the resources that the node holds for calls have changed. */
+	/** Called when the resources that the node holds for calls have changed. */
 	readonly onChange: () => void;
-	/** This is called for each call that arrives or ends. */
+	/** Called for each call that arrives or ends. */
 	readonly onLoad: () => void;
 }
 
@@ -40,26 +40,26 @@ export interface Node {
 	submit(call: AdmittedCall, frame: Frame): SkeinError | undefined;
 	/**
 	 * Aborts the call and the calls that its task made. It does nothing if the call was answered already. A task that
-	 * ignores its signal loses its place after its grace period, and its thread if it blocks that.
+	 * ignores its signal loses its concurrency slot after its grace period, and its thread if it blocks that.
 	 */
 	abort(call: AdmittedCall): void;
 	/**
-	 * Gives up a call that has not begun, so that its caller can send it elsewhere. It is answered as cancelled with the
+	 * Withdraws a call that has not started, so that its caller can send it elsewhere. It is answered as cancelled with the
 	 * cause `withdrawn`. Returns false if the call stays.
 	 */
 	withdraw(call: AdmittedCall): boolean;
-	/** A copy of the frame of a call that has not begun. Undefined if a thread has its bytes. */
+	/** A copy of the frame of a call that has not started. Undefined if a thread has its bytes. */
 	frameOf(call: AdmittedCall): Frame | undefined;
 	/** Passes a frame of a stream to the task that runs the call. The frame is dropped if there is none. */
 	stream(call: AdmittedCall, frame: Frame): void;
 	/** Ends the thread that runs the call. It does nothing if the call was answered already. */
 	kill(call: AdmittedCall): void;
 	/**
-	 * This is called when the caller is gone. Its `admitted` calls are aborted unless they are detached, and what was set
-	 * aside for it is released. Returns the numbers of those that had not begun.
+	 * Called when the caller is gone. Its `admitted` calls are aborted unless they are detached, and its reservations are released.
+	 * Returns the ids of those that had not started.
 	 */
 	abandon(sink: ReplySink): readonly number[];
-	/** Sets aside what a later call will claim. Returns undefined, or the reason why this is impossible. */
+	/** Reserves what a later call will claim. Returns undefined, or the reason why this is impossible. */
 	reserve(sink: ReplySink, id: number, claim: CallClaim): SkeinError | undefined;
 	release(sink: ReplySink, id: number): void;
 	/** The calls that were admitted and not answered. */
@@ -71,7 +71,7 @@ export interface Node {
 	stop(call: AdmittedCall, error: SkeinError): void;
 	/** From now on the function is called with each admitted call. Undefined ends this. */
 	watch(onAdmitted: ((call: AdmittedCall) => void) | undefined): void;
-	/** This is called when the node's labels or taints have changed. */
+	/** Called when the node's labels or taints have changed. */
 	describe(description: NodeDescription): void;
 	state(): NodeState;
 	readonly free: ResourceAmounts;
@@ -79,11 +79,11 @@ export interface Node {
 	readonly draining: boolean;
 	/** The calls that were admitted and not answered, in groups. */
 	groups(): readonly CallGroup[];
-	/** Whether one of these calls keeps other calls away. */
+	/** Whether one of these calls has anti-affinity to other calls. */
 	readonly avoids: boolean;
 	/** The number of calls that were admitted and not answered. */
 	readonly running: number;
-	/** How many of them have begun and await something. */
+	/** How many of them have started and await something. */
 	readonly suspended: number;
 	/** Admits no more calls. Resolves when all admitted calls have ended. */
 	drain(): Promise<void>;

@@ -62,7 +62,7 @@ function setUp(capacity: Record<string, number> = { cpu: 4, gpu: 2 }) {
 }
 
 describe("a call that asks for GPUs", () => {
-	it("gets the devices that its caller chose, and they are written down and told (W69)", () => {
+	it("gets the devices that its caller chose, and they are recorded and reported (W69)", () => {
 		const { submit, node, submittedCall } = setUp();
 		expect(submit(1, { amounts: { gpu: 1 }, gpus: [5] })).toBeUndefined();
 		expect(submittedCall(1).claim?.gpus).toEqual([5]);
@@ -97,8 +97,8 @@ describe("a call that asks for GPUs", () => {
 	});
 });
 
-describe("what a node tells of its calls", () => {
-	it("counts plain ones by function, and has those that say more in groups that are alike (W46)", () => {
+describe("what a node reports of its calls", () => {
+	it("counts plain ones by function, and groups those with equal claims (W46)", () => {
 		const { submit, node, pool, submittedCall } = setUp();
 		submit(1, {});
 		submit(2, { amounts: { cpu: 1 } });
@@ -115,7 +115,7 @@ describe("what a node tells of its calls", () => {
 		expect(node.state()).not.toHaveProperty("calls");
 	});
 
-	it("tells of the largest groups, as many as go into 256 KiB (W46)", () => {
+	it("reports the largest groups, as many as fit into 256 KiB (W46)", () => {
 		const { submit, node } = setUp();
 		const tenantOf = (call: number): string => `${call}`.padEnd(10_000, "x");
 		for (let call = 1; call <= 50; call += 1) submit(call, { tenant: tenantOf(call) });
@@ -135,11 +135,11 @@ describe("what a node tells of its calls", () => {
 	});
 });
 
-describe("a call that may take the place of others", () => {
+describe("a call that may preempt others", () => {
 	const low = { amounts: { cpu: 2 }, priority: 1, preemptible: true };
 	const high = { amounts: { cpu: 3 }, priority: 5, preempts: true };
 
-	it("waits here until those that go for it have stopped, and then runs (N4)", () => {
+	it("waits here until its victims have stopped, and then runs (N4)", () => {
 		const { submit, node, pool, sink, submittedCall } = setUp();
 		submit(1, low);
 		submit(2, { ...low, priority: 2 });
@@ -171,7 +171,7 @@ describe("a call that may take the place of others", () => {
 		expect(sink.heard).toEqual([[FrameKind.ok, 2]]);
 	});
 
-	it("stops one that waits for a thread though it did not say that it may be: it did not run", () => {
+	it("stops one that waits for a thread although it is not preemptible: it did not run", () => {
 		const { submit, pool, sink, submittedCall } = setUp();
 		submit(1, { amounts: { cpu: 4 } });
 		const waits = submittedCall(1);
@@ -182,7 +182,7 @@ describe("a call that may take the place of others", () => {
 		expect(pool.frames).toHaveLength(2);
 	});
 
-	it("is refused when equals, calls that run and did not say so, or the node's size are in its way", () => {
+	it("is refused when calls of equal priority, running calls that are not preemptible, or the node's size are in its way", () => {
 		for (const other of [{ amounts: { cpu: 4 }, priority: 5, preemptible: true }, { amounts: { cpu: 4 } }]) {
 			const { submit, pool } = setUp();
 			submit(1, other);
@@ -192,7 +192,7 @@ describe("a call that may take the place of others", () => {
 		expect(setUp().submit(1, { ...high, amounts: { cpu: 5 } })).toMatchObject({ code: "SKEIN_NODE_OVERLOADED" });
 	});
 
-	it("spares who makes no difference once others go", () => {
+	it("spares a call that need not stop once others have", () => {
 		const { submit, pool, submittedCall } = setUp();
 		submit(1, { ...low, amounts: { cpu: 1 }, priority: 1 });
 		submit(2, { ...low, amounts: { cpu: 3 }, priority: 2 });
@@ -200,7 +200,7 @@ describe("a call that may take the place of others", () => {
 		expect(pool.aborted).toEqual([submittedCall(2)]);
 	});
 
-	it("waits for one that is stopping already, whatever that said of itself", () => {
+	it("waits for one that is stopping already, preemptible or not", () => {
 		const { submit, node, pool, submittedCall } = setUp();
 		submit(1, { amounts: { cpu: 4 } });
 		node.stop(submittedCall(1), new SkeinError("SKEIN_TASK_EVICTED", "because"));
@@ -210,7 +210,7 @@ describe("a call that may take the place of others", () => {
 		expect(pool.frames).toHaveLength(2);
 	});
 
-	it("does not stop one that waits for a thread and could be made nowhere again", () => {
+	it("does not stop one that waits for a thread and could not be retried anywhere", () => {
 		const { submit, pool, submittedCall } = setUp();
 		submit(1, { amounts: { cpu: 4 }, stays: true });
 		submittedCall(1).phase = "queued";
@@ -228,7 +228,7 @@ describe("a call that may take the place of others", () => {
 		expect(readDevices(frameIn(pool.frames.at(-1)!))).toEqual([5]);
 	});
 
-	it("is not robbed of the room that comes free by calls of lower priority", () => {
+	it("does not lose the freed capacity to calls of lower priority", () => {
 		const { submit, pool, submittedCall } = setUp();
 		submit(1, low);
 		submit(2, low);
@@ -297,7 +297,7 @@ describe("a call that the node stops", () => {
 	});
 });
 
-describe("what is set aside for a member of a gang", () => {
+describe("a reservation for a member of a gang", () => {
 	const claim = { amounts: { gpu: 1, cpu: 2 }, gpus: [5] };
 
 	it("is held until the call comes, which takes it over (N5) (W45)", () => {
@@ -340,7 +340,7 @@ describe("what is set aside for a member of a gang", () => {
 		expect(node.free).toEqual({ cpu: 4, gpu: 2 });
 	});
 
-	it("is another caller's nothing", () => {
+	it("cannot be used by another caller", () => {
 		const { submit, node, sink } = setUp();
 		node.reserve(sink, 1, claim);
 		expect(submit(1, { amounts: { gpu: 1 }, reservation: 1 }, new FakeSink())).toMatchObject({

@@ -14,13 +14,13 @@ import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import { FakePool } from "./fake-pool.js";
 
-interface Heard {
+interface Received {
 	readonly kind: number;
 	readonly call: number;
 }
 
 class FakeSink implements ReplySink {
-	readonly heard: Heard[] = [];
+	readonly heard: Received[] = [];
 	readonly admitted = new CallsOfSink<AdmittedCall>();
 	readonly onReply: () => void;
 
@@ -150,7 +150,7 @@ describe("a call that is admitted", () => {
 		expect(node.state().free.gpu).toBe(0);
 	});
 
-	it("is told of when it comes and when it goes, and a refused one is not", () => {
+	it("is reported when it arrives and when it ends, and a refused one is not", () => {
 		const { submit, pool, submittedCall, loads } = setUp({ maxCalls: 2 });
 		submit(1);
 		submit(2);
@@ -174,7 +174,7 @@ describe("a call that is admitted", () => {
 		expect(pool.calls()).toEqual([]);
 	});
 
-	it("says nothing of changed books when it holds nothing", () => {
+	it("reports no change of the ledger when it holds nothing", () => {
 		const { submit, pool, submittedCall, changes } = setUp();
 		submit(1);
 		pool.answer(submittedCall());
@@ -183,7 +183,7 @@ describe("a call that is admitted", () => {
 });
 
 describe("a call that is not admitted", () => {
-	it("for want of a resource is refused, never runs and takes nothing (N1) (W71)", () => {
+	it("for lack of a resource is refused, never runs and takes nothing (N1) (W71)", () => {
 		const { submit, pool, node } = setUp();
 		submit(1, { gpu: 1 });
 		const refusal = submit(2, { cpu: 1, gpu: 1 });
@@ -192,7 +192,7 @@ describe("a call that is not admitted", () => {
 		expect(node.state()).toMatchObject({ free: { cpu: 4, gpu: 0 }, running: 1, draining: false, gpuFree: [0] });
 	});
 
-	it("for want of room is refused, never runs and takes nothing (N1) (W116)", () => {
+	it("because the node is full is refused, never runs and takes nothing (N1) (W116)", () => {
 		const { submit, pool, node } = setUp({ maxCalls: 1 });
 		submit(1);
 		expect(submit(2, { cpu: 1 })).toMatchObject({

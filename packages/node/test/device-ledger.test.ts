@@ -1,14 +1,14 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { DeviceBook } from "../src/books.js";
+import { DeviceLedger } from "../src/ledger.js";
 
-const book = (...whole: number[]): DeviceBook =>
-	new DeviceBook(
+const ledgerOf = (...whole: number[]): DeviceLedger =>
+	new DeviceLedger(
 		whole.map((_, position) => 10 + position),
 		whole,
 	);
 
-describe("the book of a node's devices", () => {
+describe("the ledger of a node's devices", () => {
 	it("never gives out more of a device than there is, nor a share of one that was given out whole (G1)", () => {
 		const amount = fc.oneof(
 			fc.integer({ min: 1, max: 3 }),
@@ -18,7 +18,7 @@ describe("the book of a node's devices", () => {
 		const step = fc.oneof(fc.record({ amount, named }), fc.nat());
 		fc.assert(
 			fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-				const devices = book(1, 1, 1, 1);
+				const devices = ledgerOf(1, 1, 1, 1);
 				const held: { amount: number; gpus: readonly number[] }[] = [];
 				for (const one of steps) {
 					if (typeof one !== "number") {
@@ -46,8 +46,8 @@ describe("the book of a node's devices", () => {
 		);
 	});
 
-	it("gives the devices that are named, or none and says which is not to be had (G2)", () => {
-		const devices = book(1, 1);
+	it("gives the devices that are named, or none and says which is unavailable (G2)", () => {
+		const devices = ledgerOf(1, 1);
 		expect(devices.take(1, [11])).toEqual([11]);
 		expect(devices.take(1, [11])).toBe("gpu: device 11 has 0 left, not 1");
 		expect(devices.take(0.5, [11])).toBe("gpu: device 11 has 0 left, not 0.5");
@@ -61,7 +61,7 @@ describe("the book of a node's devices", () => {
 	});
 
 	it("chooses for a share the fullest device that has it left, and whole ones for whole ones", () => {
-		const devices = book(1, 1, 1);
+		const devices = ledgerOf(1, 1, 1);
 		devices.take(0.5, [11]);
 		devices.take(0.25, [12]);
 		expect(devices.take(0.5, undefined)).toEqual([11]);
@@ -72,7 +72,7 @@ describe("the book of a node's devices", () => {
 	});
 
 	it("gives a whole to equal parts of it, and no more", () => {
-		const devices = book(1);
+		const devices = ledgerOf(1);
 		for (let part = 0; part < 7; part += 1) expect(devices.take(1 / 7, [10])).toEqual([10]);
 		expect(devices.take(1 / 7, [10])).toMatch(/^gpu: device 10 has /);
 	});

@@ -1,52 +1,52 @@
 /**
- * The holdings are everything that admitted calls hold on a node: amounts of resources, and devices. A call gets all
- * that it claims, or nothing. This file also says which calls must give up theirs for a more important one.
+ * Everything that admitted calls hold on a node: amounts of resources, and devices. A call gets all that it claims, or nothing. This file
+ * also selects the victims of preemption.
  */
 import type { CallClaim, NodeDescription, ResourceAmounts } from "@skein/kernel";
 import type { AdmittedCall } from "./admitted-call.js";
-import { Books, DeviceBook } from "./books.js";
+import { DeviceLedger, Ledger } from "./ledger.js";
 
-export class Holdings {
-	readonly #books: Books;
-	readonly #devices: DeviceBook | undefined;
-	readonly #tenants: TenantBooks;
+export class Allocations {
+	readonly #ledger: Ledger;
+	readonly #devices: DeviceLedger | undefined;
+	readonly #tenants: TenantLedger;
 
-	constructor(books: Books, devices: DeviceBook | undefined, tenants: TenantBooks) {
-		this.#books = books;
+	constructor(ledger: Ledger, devices: DeviceLedger | undefined, tenants: TenantLedger) {
+		this.#ledger = ledger;
 		this.#tenants = tenants;
 		this.#devices = devices;
 	}
 
 	/** Nothing is held at first. */
-	static of({ capacity, gpus }: NodeDescription, quotas: TenantQuotas = {}): Holdings {
+	static of({ capacity, gpus }: NodeDescription, quotas: TenantQuotas = {}): Allocations {
 		const number = capacity.gpu ?? 0;
 		const indexes = gpus?.map(({ index }) => index) ?? Array.from({ length: Math.ceil(number) }, (_, index) => index);
 		const whole = indexes.map((_, position) => Math.max(0, Math.min(1, number - position)));
-		const devices = indexes.length === 0 ? undefined : new DeviceBook(indexes, whole);
-		return new Holdings(new Books(capacity), devices, new TenantBooks(quotas));
+		const devices = indexes.length === 0 ? undefined : new DeviceLedger(indexes, whole);
+		return new Allocations(new Ledger(capacity), devices, new TenantLedger(quotas));
 	}
 
 	get free(): ResourceAmounts {
-		return this.#books.free;
+		return this.#ledger.free;
 	}
 
-	/** The result is undefined for a node without devices. */
+	/** Returns undefined for a node without devices. */
 	get gpuFree(): readonly number[] | undefined {
 		return this.#devices?.free;
 	}
 
-	/** Returns separate holdings with the same content. */
-	copy(): Holdings {
-		return new Holdings(this.#books.copy(), this.#devices?.copy(), this.#tenants.copy());
+	/** Returns an independent copy. */
+	copy(): Allocations {
+		return new Allocations(this.#ledger.copy(), this.#devices?.copy(), this.#tenants.copy());
 	}
 
-	/** Returns the claim with the devices that the call got, or the name of a resource that is short. */
+	/** Returns the claim with the devices that the call got, or a message that says which resource is insufficient. */
 	take(claim: CallClaim): CallClaim | string {
 		const { amounts } = claim;
 		if (amounts === undefined) return claim;
 		const over = this.#tenants.take(claim);
 		if (over !== undefined) return over;
-		const lacking = this.#books.take(amounts);
+		const lacking = this.#ledger.take(amounts);
 		if (lacking !== undefined) {
 			this.#tenants.give(claim);
 			return lacking;
@@ -55,12 +55,12 @@ export class Holdings {
 		if (gpu === 0 || this.#devices === undefined) return claim;
 		const gpus = this.#devices.take(gpu, claim.gpus);
 		if (typeof gpus !== "string") return { ...claim, gpus };
-		this.#books.give(amounts);
+		this.#ledger.give(amounts);
 		this.#tenants.give(claim);
 		return gpus;
 	}
 
-	/** The result is false if the claim is more than the whole quota of its tenant. */
+	/** False if the claim exceeds the whole quota of its tenant. */
 	mayEverTake(claim: CallClaim): boolean {
 		return this.#tenants.mayEverTake(claim);
 	}
@@ -69,60 +69,60 @@ export class Holdings {
 	give(claim: CallClaim): void {
 		const { amounts, gpus } = claim;
 		if (amounts === undefined) return;
-		this.#books.give(amounts);
+		this.#ledger.give(amounts);
 		this.#tenants.give(claim);
 		if (gpus !== undefined) this.#devices?.give(amounts.gpu ?? 0, gpus);
 	}
 }
 
-/** The most that the calls of each tenant may hold. A resource that is not named has no limit. */
+/** The resource quota of each tenant. A resource that is not named has no limit. */
 export type TenantQuotas = Readonly<Record<string, ResourceAmounts>>;
 
 /**
- * These books say what the calls of each tenant hold on a node together, whoever makes them. It is never more than the quota that the
- * node's configuration has for the tenant.
+ * Tracks the total that each tenant's calls hold on a node, whoever makes them. It never exceeds the tenant's quota in the node's
+ * configuration.
  */
-class TenantBooks {
+class TenantLedger {
 	readonly #quotas: TenantQuotas;
-	readonly #books: ReadonlyMap<string, Books>;
+	readonly #ledger: ReadonlyMap<string, Ledger>;
 
 	constructor(
 		quotas: TenantQuotas,
-		books = Object.entries(quotas).map(([name, quota]) => [name, new Books(quota)] as const),
+		ledger = Object.entries(quotas).map(([name, quota]) => [name, new Ledger(quota)] as const),
 	) {
 		this.#quotas = quotas;
-		this.#books = new Map(books);
+		this.#ledger = new Map(ledger);
 	}
 
-	/** Returns separate books with the same content. */
-	copy(): TenantBooks {
-		if (this.#books.size === 0) return this;
-		return new TenantBooks(
+	/** Returns an independent copy. */
+	copy(): TenantLedger {
+		if (this.#ledger.size === 0) return this;
+		return new TenantLedger(
 			this.#quotas,
-			[...this.#books].map(([name, books]) => [name, books.copy()] as const),
+			[...this.#ledger].map(([name, ledger]) => [name, ledger.copy()] as const),
 		);
 	}
 
-	/** Takes all that the claim holds, or takes nothing and returns what is short. */
+	/** Allocates all that the claim holds, or allocates nothing and says what is insufficient. */
 	take(claim: CallClaim): string | undefined {
-		const books = this.#booksOf(claim);
-		const lacking = books?.take(this.#limited(claim));
+		const ledger = this.#ledgerOf(claim);
+		const lacking = ledger?.take(this.#limited(claim));
 		return lacking && `${lacking} in the quota of tenant ${claim.tenant}`;
 	}
 
 	/** Whether the claim is within the quota when the tenant holds nothing else. */
 	mayEverTake(claim: CallClaim): boolean {
-		const books = this.#booksOf(claim) && new Books(this.#quotas[claim.tenant!]!);
-		return books?.take(this.#limited(claim)) === undefined;
+		const ledger = this.#ledgerOf(claim) && new Ledger(this.#quotas[claim.tenant!]!);
+		return ledger?.take(this.#limited(claim)) === undefined;
 	}
 
 	give(claim: CallClaim): void {
-		this.#booksOf(claim)?.give(this.#limited(claim));
+		this.#ledgerOf(claim)?.give(this.#limited(claim));
 	}
 
-	/** What was set aside for members of gangs was not taken for a tenant. */
-	#booksOf({ tenant, reservation }: CallClaim): Books | undefined {
-		return tenant === undefined || reservation ? undefined : this.#books.get(tenant);
+	/** Reservations for members of gangs do not count against a tenant. */
+	#ledgerOf({ tenant, reservation }: CallClaim): Ledger | undefined {
+		return tenant === undefined || reservation ? undefined : this.#ledger.get(tenant);
 	}
 
 	#limited({ tenant = "", amounts = {} }: CallClaim): ResourceAmounts {
@@ -132,19 +132,19 @@ class TenantBooks {
 }
 
 /**
- * Chooses the calls that must stop so that a more important one has room. It takes the least important first, and among
+ * Chooses the calls to preempt so that one of higher priority fits. It takes the lowest priority first, and among
  * equals those that wait for a thread before those that run. No call is stopped unless that is necessary.
  *
  * A running call is stopped only if it was declared as preemptible.
- * The result is undefined if even that would not make enough room.
+ * Returns undefined if even that would not free enough capacity.
  */
 export function findVictims(
 	claim: CallClaim,
 	calls: readonly AdmittedCall[],
-	holdings: Holdings,
+	allocations: Allocations,
 ): readonly AdmittedCall[] | undefined {
-	const candidates = calls.filter((call) => mayGo(call, claim)).sort(byImportance);
-	const left = holdings.copy();
+	const candidates = calls.filter((call) => isPreemptible(call, claim)).sort(byPriority);
+	const left = allocations.copy();
 	const going: AdmittedCall[] = [];
 	for (const call of candidates) {
 		if (fits(left, claim)) break;
@@ -160,18 +160,18 @@ export function findVictims(
 	});
 }
 
-/** A call that is already stopping counts as room that will soon be free. */
-function mayGo(call: AdmittedCall, { priority = 0 }: CallClaim): boolean {
+/** A call that is already stopping counts as capacity that will soon be free. */
+function isPreemptible(call: AdmittedCall, { priority = 0 }: CallClaim): boolean {
 	const { claim, phase } = call;
 	if (claim?.amounts === undefined || (claim.priority ?? 0) >= priority) return false;
 	return call.stopping || (phase === "queued" && claim.stays !== true) || claim.preemptible === true;
 }
 
-function byImportance(a: AdmittedCall, b: AdmittedCall): number {
+function byPriority(a: AdmittedCall, b: AdmittedCall): number {
 	const waits = ({ phase }: AdmittedCall): number => (phase === "queued" ? 0 : 1);
 	return (a.claim!.priority ?? 0) - (b.claim!.priority ?? 0) || waits(a) - waits(b) || b.id - a.id;
 }
 
-function fits(holdings: Holdings, claim: CallClaim): boolean {
-	return typeof holdings.copy().take(claim) !== "string";
+function fits(allocations: Allocations, claim: CallClaim): boolean {
+	return typeof allocations.copy().take(claim) !== "string";
 }

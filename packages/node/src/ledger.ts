@@ -1,12 +1,12 @@
 /**
- * Keeps track of the capacity that a node has given out. These books decide, whatever callers believe, so nothing is
- * given out twice.
+ * The resource ledger: the capacity that a node has allocated. It is authoritative, even if a caller's view is stale, so nothing is
+ * allocated twice.
  *
- * B1  the sum of what was taken never exceeds the capacity, for any resource.
+ * B1  the sum of the allocations never exceeds the capacity, for any resource.
  */
 import type { ResourceAmounts } from "@skein/kernel";
 
-export class Books {
+export class Ledger {
 	readonly #capacity: ResourceAmounts;
 	#free: Record<string, number>;
 
@@ -15,19 +15,19 @@ export class Books {
 		this.#free = { ...capacity };
 	}
 
-	/** Returns separate books with the same content. */
-	copy(): Books {
-		const copy = new Books(this.#capacity);
+	/** Returns an independent copy. */
+	copy(): Ledger {
+		const copy = new Ledger(this.#capacity);
 		copy.#free = this.#free;
 		return copy;
 	}
 
-	/** A copy that does not change with the books. */
+	/** A snapshot, which does not change with the ledger. */
 	get free(): ResourceAmounts {
 		return this.#free;
 	}
 
-	/** Takes all of the amounts and returns undefined, or takes nothing and returns the name of a resource that is short. */
+	/** Allocates all of the amounts and returns undefined, or allocates nothing and says which resource is insufficient. */
 	take(amounts: ResourceAmounts): string | undefined {
 		for (const [name, amount] of Object.entries(amounts)) {
 			const free = amountOf(this.#free, name);
@@ -55,12 +55,12 @@ const amountOf = (amounts: ResourceAmounts, name: string): number =>
 	Object.hasOwn(amounts, name) ? amounts[name]! : 0;
 
 /**
- * Keeps track of how much of each GPU of a node is given out.
+ * Tracks how much of each GPU of a node is allocated.
  *
- * G1  what is taken of a device never exceeds it. In particular, a device that was given out whole is never shared.
- * G2  a call gets exactly the devices that it names, or none. If it names none, the book chooses.
+ * G1  the allocations of a device never exceed it. In particular, a device that was allocated whole is never shared.
+ * G2  a call gets exactly the devices that it names, or none. If it names none, the ledger chooses.
  */
-export class DeviceBook {
+export class DeviceLedger {
 	readonly #indexes: readonly number[];
 	readonly #whole: readonly number[];
 	#free: readonly number[];
@@ -72,19 +72,19 @@ export class DeviceBook {
 		this.#free = whole;
 	}
 
-	/** The free share of each device, in order. A copy that does not change with the book. */
+	/** The free share of each device, in order. A snapshot, which does not change with the ledger. */
 	get free(): readonly number[] {
 		return this.#free;
 	}
 
-	copy(): DeviceBook {
-		const copy = new DeviceBook(this.#indexes, this.#whole);
+	copy(): DeviceLedger {
+		const copy = new DeviceLedger(this.#indexes, this.#whole);
 		copy.#free = this.#free;
 		return copy;
 	}
 
 	/**
-	 * Takes this many devices, or a share of one if the amount is below 1. Returns their indexes, or a text that says
+	 * Takes this many devices, or a share of one if the amount is below 1. Returns their indexes, or a message that says
 	 * why this is impossible.
 	 * @param named the indexes that the call wants; undefined for any
 	 */
@@ -133,13 +133,13 @@ export class DeviceBook {
 /** A power of two, so that sums of steps are exact and many calls leave no rounding error. */
 const STEP = 2 ** -30;
 /**
- * From this number on, only whole numbers are counted. These are mostly bytes, and with steps a sum would need more
- * bits than a number has.
+ * From this amount on, only integers are counted. These are mostly bytes, and with fractional steps a sum would exceed the precision of a
+ * double.
  */
 const LARGE = 2 ** 23;
 
 /**
- * Rounds an amount down, as the books count it, so that three thirds fit into one. An amount above 0 never becomes 0.
+ * Rounds an amount down, as the ledger counts it, so that three thirds fit into one. An amount above 0 never becomes 0.
  */
 function counted(amount: number): number {
 	if (amount >= LARGE) return Math.floor(amount);
