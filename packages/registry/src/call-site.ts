@@ -1,29 +1,28 @@
 /**
- * Finds the position at which `distributed(…)` was called. The call itself only records its stack, which takes some
- * microseconds. The position in the stack is looked up when somebody needs it.
+ * Finds the call site of `distributed(…)`. The call itself only captures its stack, which takes a few microseconds. The position is
+ * resolved lazily.
  */
 
 export interface CallSite {
 	/** A path, or a URL for an ES module, as the engine names the script. */
 	readonly file: string;
-	/** Both count from 1. They refer to the code that runs, which a tool may have generated from the file. */
+	/** Line and column are 1-based. They refer to the code that runs, which a tool may have generated from the file. */
 	readonly line: number;
 	readonly column: number;
 	/**
-	 * The same position as `file:line:column` in the original file, if the tool that generated the code also translates
-	 * stacks.
+	 * The same position as `file:line:column` in the original file, if the tool that generated the code also maps stack traces.
 	 */
 	readonly told: string | undefined;
 }
 
-/** A recorded stack that nobody has read yet. */
-export interface TakenSite {
+/** A captured stack that has not been read yet. */
+export interface CapturedStack {
 	readonly stack?: unknown;
 }
 
 /** Records the position at which `below` was called. */
-export function takeCallSite(below: (...args: never[]) => unknown): TakenSite {
-	const site: TakenSite = {};
+export function captureCallSite(below: (...args: never[]) => unknown): CapturedStack {
+	const site: CapturedStack = {};
 	const { stackTraceLimit } = Error;
 	// If the built-in objects are frozen, the limit cannot be set and the whole stack is recorded.
 	const isLimited = Reflect.set(Error, "stackTraceLimit", 1);
@@ -33,13 +32,13 @@ export function takeCallSite(below: (...args: never[]) => unknown): TakenSite {
 }
 
 /** Undefined if the engine records no stacks. */
-export function readCallSite(taken: TakenSite): CallSite | undefined {
+export function readCallSite(taken: CapturedStack): CallSite | undefined {
 	const format = Error.prepareStackTrace;
 	const isOurs = Reflect.set(Error, "prepareStackTrace", (error: Error, sites: NodeJS.CallSite[]) =>
 		siteOf(sites[0], () => format?.(error, sites)),
 	);
 	try {
-		// The engine calls the function above when `stack` is read for the first time, and keeps its result.
+		// The engine calls the function above when `stack` is read for the first time, and caches its result.
 		const site = taken.stack;
 		return typeof site === "object" ? (site as CallSite) : undefined;
 	} finally {

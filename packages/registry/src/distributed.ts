@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { isMainThread } from "node:worker_threads";
 import { type DistributedOptions, SkeinError } from "@skein/kernel";
-import { takeCallSite } from "./call-site.js";
+import { captureCallSite } from "./call-site.js";
 import { declareFunction, findDeclaration, findFunction, registerFunction } from "./function-registry.js";
 import type { AnyFunction } from "./registration.js";
 import { describeMember } from "./registration.js";
@@ -58,12 +58,12 @@ function declare<F extends AnyFunction>(options: DistributedOptions, fn: F): F {
 	// Threads load the same modules, and would only repeat the warning.
 	if (before !== undefined && isMainThread && contradicts(before, options)) warnOfSecondOptions(fn);
 	// Each thread declares dozens of Skein's own functions when it starts, and no message names their lines.
-	declareFunction(fn, { options, site: options.id?.startsWith("$skein/") ? undefined : takeCallSite(distributed) });
+	declareFunction(fn, { options, site: options.id?.startsWith("$skein/") ? undefined : captureCallSite(distributed) });
 	if (options.id !== undefined && options.module !== undefined) registerFunction(fn, { id: options.id });
 	return fn;
 }
 
-/** Whoever names the same id again wants to replace the options. */
+/** Declaring the same id again deliberately replaces the options. */
 function contradicts(before: DistributedOptions, now: DistributedOptions): boolean {
 	if (now.id !== undefined && now.id === before.id) return false;
 	const ofCalls = ({ id, module, aliases, ...others }: DistributedOptions): object => others;

@@ -6,13 +6,13 @@
  *
  * R1  an id or alias belongs to one function; the same module may register it again (reload), another may not.
  *     Default exports of different files are the exception: with the second one, each gets its full id.
- * R2  indexes count up and never change: they number the functions on links and in lanes.
+ * R2  indexes increase and never change: they number the functions on links and in worker channels.
  */
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { CodecFactory } from "@skein/codec/typed";
 import { checkOptions, type DistributedOptions, SkeinError } from "@skein/kernel";
-import { readCallSite, type TakenSite } from "./call-site.js";
+import { type CapturedStack, readCallSite } from "./call-site.js";
 import { type AnyFunction, describeMember, type RegisteredFunction, Registration } from "./registration.js";
 
 export interface RegistrationInfo {
@@ -31,7 +31,7 @@ export interface RegistrationInfo {
 	readonly codec?: CodecFactory;
 	/** True if the macro put checkpoints into the loops of the function. Default false. */
 	readonly hasCheckpoints?: boolean;
-	/** True if the function only stands for one whose module is not imported here. Default false. */
+	/** True if the function is a stub for one whose module is not imported here. Default false. */
 	readonly isElsewhere?: boolean;
 	/** True if another process named the module. It may have been started from another copy of the program. Default false. */
 	readonly isForeign?: boolean;
@@ -39,7 +39,7 @@ export interface RegistrationInfo {
 
 interface Table {
 	readonly byId: Map<string, RegisteredFunction>;
-	/** The ids that several functions would have, if each of them did not have its full id. */
+	/** The short ids that several functions would share, which therefore use their full ids. */
 	readonly shared: Set<string>;
 	readonly byFunction: Map<AnyFunction, RegisteredFunction>;
 	readonly list: RegisteredFunction[];
@@ -57,7 +57,7 @@ interface Table {
 
 export interface Declaration {
 	readonly options: DistributedOptions;
-	readonly site: TakenSite | undefined;
+	readonly site: CapturedStack | undefined;
 }
 
 const KEY = Symbol.for("skein.functions");
@@ -90,12 +90,12 @@ export function registerFunction<F extends AnyFunction>(fn: F, info: Registratio
 	if (stated?.checkpoints === true && info.hasCheckpoints !== true) throw withoutCheckpoints(id);
 	const names = [id, ...(options.aliases ?? []), ...(fullId === undefined ? [] : [fullId])];
 	for (const name of names) {
-		const holder = otherHolder(name, fn, module);
-		if (holder === undefined || giveWay(holder, name)) continue;
+		const holder = findConflict(name, fn, module);
+		if (holder === undefined || moveToFullId(holder, name)) continue;
 		// For the function of a service, the known module is the one that the service names. The function itself may be
 		// in another module.
 		if (holder.isElsewhere && holder.service !== undefined) continue;
-		// The module that this process has loaded counts, wherever the copy of another process is.
+		// The module that this process has loaded takes precedence over another process's copy.
 		if (holder.isForeign) continue;
 		throw duplicate(name, holder, { fn, module, line: info.line });
 	}
@@ -134,20 +134,20 @@ export function registerFunction<F extends AnyFunction>(fn: F, info: Registratio
 function freeId({ id, fullId }: RegistrationInfo, fn: AnyFunction, module: string | undefined): string {
 	if (fullId === undefined) return id;
 	if (table.shared.has(id)) return fullId;
-	const holder = otherHolder(id, fn, module);
+	const holder = findConflict(id, fn, module);
 	if (holder === undefined) return id;
-	if (giveWay(holder, id)) table.shared.add(id);
+	if (moveToFullId(holder, id)) table.shared.add(id);
 	return fullId;
 }
 
 /** The other function that has this name. Undefined if the name is free for this one. */
-function otherHolder(name: string, fn: AnyFunction, module: string | undefined): RegisteredFunction | undefined {
+function findConflict(name: string, fn: AnyFunction, module: string | undefined): RegisteredFunction | undefined {
 	const holder = table.byId.get(name);
 	return holder === undefined || holder.fn === fn || isSameModule(holder.module, module) ? undefined : holder;
 }
 
-/** Makes a function give up its id for its full one. Returns false if it was given this name by the program. */
-function giveWay(holder: RegisteredFunction, name: string): boolean {
+/** Moves a function from its short id to its full one. Returns false if the program gave it this id explicitly. */
+function moveToFullId(holder: RegisteredFunction, name: string): boolean {
 	if (holder.fullId === undefined || holder.id !== name || holder.options.aliases?.includes(name)) return false;
 	(holder as Registration).id = holder.fullId;
 	table.byId.delete(name);
@@ -161,7 +161,7 @@ export function routeToService(id: string, service: string): void {
 	if (known !== undefined) (known as Registration).service = service;
 }
 
-/** Keeps the options and the position of a function that has no id yet. */
+/** Records the options and the position of a function that has no id yet. */
 export function declareFunction(fn: AnyFunction, declaration: Declaration): void {
 	table.declared.set(fn, declaration);
 	if (!table.byFunction.has(fn)) table.unnamed.add(fn);

@@ -62,8 +62,8 @@ export function learnOptionsOf(fn: AnyFunction): void {
 }
 
 /**
- * Takes over a registration that a thread reports. If the one here is already complete, that one is returned. What another
- * process has said counts only for a function that is unknown here.
+ * Adopts a registration that a thread reports. If the one here is already complete, that one is returned. A report from another
+ * process applies only to a function that is unknown here.
  */
 export function learnFunction(info: RegistrationInfo, functions: FunctionTable = realmFunctions): RegisteredFunction {
 	const known = functions.findById(info.id);

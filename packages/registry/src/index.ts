@@ -1,5 +1,5 @@
 export { checkOptions } from "@skein/kernel";
-export { type CallSite, readCallSite, takeCallSite } from "./call-site.js";
+export { type CallSite, captureCallSite, readCallSite } from "./call-site.js";
 export { type DistributedDecorator, distributed } from "./distributed.js";
 export {
 	findFunction,

@@ -24,7 +24,7 @@ export interface ActorInfo extends RegistrationInfo {
 
 export interface RegisteredActor {
 	readonly id: string;
-	/** The distributed function that stands for the class. */
+	/** The distributed function that represents the class. */
 	readonly entry: AnyFunction;
 	readonly hidden: ReadonlySet<string>;
 	/** What `actor(…)` was given. */
@@ -33,11 +33,11 @@ export interface RegisteredActor {
 	readonly inherited: (method: string) => FunctionCodec | undefined;
 }
 
-/** Answers one call to an actor of the class, in the actor's thread. */
+/** Handles one call to an actor of the class, in the actor's thread. */
 export type ActorHost = (of: ActorClass, ...call: unknown[]) => unknown;
 
 /**
- * Takes a call of which some arguments are still being read, so that it keeps its place among the calls to its actor.
+ * Takes a call of which some arguments are still being read, so that it keeps its position among the calls to its actor.
  * @param head the first argument, which is always ready
  */
 type LateEntry = (head: unknown, whole: Promise<readonly unknown[]>) => unknown;
@@ -98,7 +98,7 @@ export function registerActor<C extends ActorClass>(
 	return of;
 }
 
-/** Each codec is made at its first use, because most are never used in a thread. */
+/** Each codec is created lazily, because most are never used in a thread. */
 function codecsOf(actor: string, factories: ActorInfo["inherited"]): RegisteredActor["inherited"] {
 	if (factories === undefined) return () => undefined;
 	const codecs = new Map<string, FunctionCodec>();
@@ -113,14 +113,14 @@ function codecsOf(actor: string, factories: ActorInfo["inherited"]): RegisteredA
 	};
 }
 
-/** Keeps what `actor(Class, options)` says of a class that the macro names. */
+/** Records the options of `actor(Class, options)` for a class that the macro names. */
 export function describeActor(of: ActorClass, options: object): void {
 	table.options.set(of, options);
 	const known = table.byClass.get(of);
 	if (known !== undefined) table.byClass.set(of, { ...known, options });
 }
 
-/** Says how to load the code that runs actors. The first answer counts, because that code knows the actors of the thread. */
+/** Sets the loader of the code that runs actors. The first loader wins, because that code knows the actors of the thread. */
 export const useActorHost = (load: () => ActorHost): void => {
 	table.load ??= load;
 };
@@ -139,14 +139,14 @@ export function requireActor(of: ActorClass): RegisteredActor {
 	);
 }
 
-/** The kinds of calls that name a method in the third place of their first argument. */
+/** The kinds of calls that name a method in the third element of their first argument. */
 const NAMES_METHOD: ReadonlySet<unknown> = new Set(["call", "stream", "tell"]);
 
 /**
- * The codec of the function that stands for a class of actors. Calls with `tell` and calls of inherited methods go to
+ * The codec of the function that represents an actor class. Calls with `tell` and calls of inherited methods go to
  * that function. They travel in the generic encoding, which every node reads, and are checked against the types of the
  * method that they name.
- * @param typesOf returns what the compiler generated for a method, which has the name `id` in messages of errors
+ * @param typesOf returns what the compiler generated for a method, which has the name `id` in error messages
  */
 const createActorCodec =
 	(typesOf: (method: string) => { readonly id: string; readonly types: GeneratedCodec } | undefined): CodecFactory =>

@@ -1,4 +1,4 @@
-/** What is known of one registered function. */
+/** The registration of one function. */
 import { type CodecFactory, createFunctionCodec, type FunctionCodec, genericCodec } from "@skein/codec/typed";
 import type { DistributedOptions, OfferedFunction } from "@skein/kernel";
 
@@ -20,7 +20,7 @@ export interface RegisteredFunction {
 	readonly options: DistributedOptions;
 	/** The name of the nodes' service that answers the calls. Undefined if worker threads do. */
 	readonly service: string | undefined;
-	/** True if it stands for a function whose module is not imported here. */
+	/** True if it is a stub for a function whose module is not imported here. */
 	readonly isElsewhere: boolean;
 	/** True if another process named the module, which may be in another copy of the program. */
 	readonly isForeign: boolean;

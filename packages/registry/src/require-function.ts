@@ -5,7 +5,7 @@ import { findDeclaration, findFunction, listUnnamed, registerFunction } from "./
 import { type FunctionTable, realmFunctions } from "./function-table.js";
 import type { AnyFunction, RegisteredFunction } from "./registration.js";
 
-/** @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_FUNCTION_UNNAMED, SKEIN_FUNCTION_DUPLICATE, and what the macro says of a file */
+/** @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_FUNCTION_UNNAMED, SKEIN_FUNCTION_DUPLICATE, and the macro's errors for a file */
 export function requireFunction(
 	fn: AnyFunction,
 	asked: string,
@@ -48,7 +48,7 @@ export interface FoundName {
 	readonly line: number;
 }
 
-/** Returns one answer for each function, in the same order. Throws if two functions have the same id. */
+/** Returns one result for each function, in the same order. Throws if two functions have the same id. */
 export type NameFinder = (unnamed: readonly UnnamedFunction[]) => readonly (FoundName | SkeinError)[];
 
 const refusals = new WeakMap<AnyFunction, SkeinError>();
@@ -65,7 +65,7 @@ export function useNameFinder(finder: NameFinder, load?: () => Promise<void>): v
 }
 
 /**
- * Loads what `nameFunctions` needs, for those who can wait. If a thread is stopped while it loads modules with `require`,
+ * Loads what `nameFunctions` needs, for callers that can await it. If a thread is stopped while it loads modules with `require`,
  * Node 20 may end the whole process.
  */
 export async function prepareNames(): Promise<void> {
@@ -96,13 +96,13 @@ export function nameFunctions(): void {
 	for (const [at, name] of find(unnamed).entries()) {
 		const { fn } = unnamed[at]!;
 		if (name instanceof SkeinError) refusals.set(fn, name);
-		// Threads load the module through the macro, which puts in the checkpoints.
+		// Threads load the module through the macro, which inserts the checkpoints.
 		else registerFunction(fn, { ...name, hasCheckpoints: true });
 		realm[FOUND] = true;
 	}
 }
 
-/** @throws SKEIN_FUNCTION_UNNAMED, SKEIN_FUNCTION_DUPLICATE, and what the macro says of the file */
+/** @throws SKEIN_FUNCTION_UNNAMED, SKEIN_FUNCTION_DUPLICATE, and the macro's errors for the file */
 function nameFunction(fn: AnyFunction): RegisteredFunction | undefined {
 	nameFunctions();
 	const refusal = refusals.get(fn);

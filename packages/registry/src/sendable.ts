@@ -6,7 +6,7 @@ import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type AnyClass, classTable, findHiddenState, isBuiltInPrototype, registerErrorClass } from "@skein/codec";
 import { CLASS_KIND, SkeinError } from "@skein/kernel";
-import { readCallSite, takeCallSite } from "./call-site.js";
+import { captureCallSite, readCallSite } from "./call-site.js";
 
 /** The options of `sendable`: the id of the class, and optionally a custom serialization. */
 export type SendableOptions<T, Data> = {
@@ -107,7 +107,7 @@ function claimTag(tag: string, prototype: object, file: string | undefined): boo
 
 /** The URL of the running file that called `below`. Undefined for code that is not in a file. */
 function callerOf(below: (...args: never[]) => unknown): string | undefined {
-	const file = readCallSite(takeCallSite(below))?.file ?? "";
+	const file = readCallSite(captureCallSite(below))?.file ?? "";
 	if (file.startsWith("file:")) return file.replace(/[?#].*$/, "");
 	return isAbsolute(file) && !/[\\/]\[(?:eval|stdin)\d*\]$/.test(file) ? pathToFileURL(file).href : undefined;
 }

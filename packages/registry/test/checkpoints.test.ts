@@ -2,7 +2,7 @@
 import * as registry from "@skein/registry";
 import { expect, it } from "vitest";
 
-it("refuses checkpoints: true where nothing has put them in", () => {
+it("refuses checkpoints: true where no macro has inserted them", () => {
 	const { distributed: declare, registerFunction } = registry;
 	const options = { checkpoints: true, id: "p/loop", module: "file:///p/a.js" };
 	expect(() => declare(options, () => undefined)).toThrow(/p\/loop: no checkpoints were inserted into its loops/);

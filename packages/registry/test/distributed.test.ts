@@ -150,7 +150,7 @@ describe("the decorator form", () => {
 		expect(findFunctionById(id)).toMatchObject({ fn: Texts.run, owner: Texts });
 	});
 
-	it("stands without options and without parentheses' content", () => {
+	it("works without options", () => {
 		class Plain {
 			static run(): number {
 				return 1;

@@ -21,7 +21,7 @@ const freshId = (): string => {
 };
 
 describe("the registry", () => {
-	it("finds a function by itself, by its id and by its place in the list", () => {
+	it("finds a function by itself, by its id and by its index", () => {
 		const id = freshId();
 		const fn = registerFunction(() => 1, { id, module: A });
 		const entry = findFunction(fn)!;
@@ -56,7 +56,7 @@ describe("the registry", () => {
 		expect(copy.findFunction(fn)?.id).toBe(id);
 	});
 
-	it("tells each listener of a new function once, and of none after it was let go", () => {
+	it("notifies each listener of a new function once, and not after it has unsubscribed", () => {
 		const heard: string[] = [];
 		const forget = onFunctionRegistered(({ id }) => heard.push(id));
 		const [first, second] = [freshId(), freshId()];

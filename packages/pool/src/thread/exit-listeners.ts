@@ -6,7 +6,7 @@
  *     directory would undo the program's work. A listener in the program's own code gets a warning.
  */
 import { inspect } from "node:util";
-import { type CallSite, readCallSite, takeCallSite } from "@skein/registry";
+import { type CallSite, captureCallSite, readCallSite } from "@skein/registry";
 import { warnAtOnce } from "../disposal.js";
 
 const SKEIN = new URL("../..", import.meta.url).href;
@@ -62,7 +62,7 @@ export function callExitListeners(): void {
 /** `once` calls `on`, so it is tried first. */
 function findAdder(): CallSite | undefined {
 	for (const add of [process.once, process.prependOnceListener, process.on, process.prependListener]) {
-		const site = readCallSite(takeCallSite(add));
+		const site = readCallSite(captureCallSite(add));
 		if (site !== undefined) return site;
 	}
 	return undefined;
