@@ -1,8 +1,8 @@
 /**
- * One start of a simulated node, or of the program. It has the time of the node, and knows which code runs there.
+ * One incarnation of a simulated node, or of the program. It has the time of the node, and knows which code runs there.
  *
  * M1  code that a node runs, and what follows from it after its awaits, finds its machine with `Machine.here()`.
- * M2  time stands while the machine is paused, and its date may be wrong.
+ * M2  time stands still while the machine is paused, and its wall clock may be skewed.
  * M3  when it has ended, no timer of it fires and nothing arrives there. So its code stops where it waits.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
@@ -10,7 +10,7 @@ import type { Clock, Random, Timer } from "@skein/kernel";
 import { LocalValues } from "@skein/pool/thread";
 
 /** The date at which simulated time begins. */
-const BEGIN = Date.UTC(2026, 0, 1);
+const START_DATE = Date.UTC(2026, 0, 1);
 
 const running = new AsyncLocalStorage<Machine>();
 
@@ -22,7 +22,7 @@ export class Machine implements Clock {
 
 	readonly name: string;
 	readonly random: Random;
-	/** How far the date is ahead of the right one. In milliseconds. */
+	/** The clock skew, in milliseconds. */
 	ahead = 0;
 	isOver = false;
 	/** The values of `threadLocal`. */
@@ -52,7 +52,7 @@ export class Machine implements Clock {
 
 	/** In milliseconds since 1970. */
 	date(): number {
-		return BEGIN + Math.floor(this.now() + this.ahead);
+		return START_DATE + Math.floor(this.now() + this.ahead);
 	}
 
 	schedule(milliseconds: number, callback: () => void): Timer {

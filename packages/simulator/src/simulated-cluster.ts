@@ -1,6 +1,6 @@
 /**
  * A program and its nodes in one process. Runtimes, links, schedulers and the code of worker threads are the real ones.
- * Time, chance, the network and the stores come from the seed.
+ * Time, randomness, the network and the stores come from the seed.
  */
 import { randomUUID } from "node:crypto";
 import { forgetMemoryStore } from "@skein/actors/service";
@@ -25,19 +25,19 @@ export const PROGRAM = "program";
 const OUTSIDE = "outside";
 
 export interface SimulationOptions extends TestClusterOptions {
-	/** Whether time always goes on. By default it does so only while a call of the program has no outcome, or `advance` waits. */
+	/** Whether time always advances. By default it does so only while a call of the program has no outcome, or `advance` waits. */
 	readonly isExplored?: boolean;
 	/** Whether simulated time must wait for something that happens in real time. */
 	readonly isHeld?: () => boolean;
-	/** The longest time of a packet in milliseconds. Default: 1. */
+	/** The maximum latency of a packet in milliseconds. Default: 1. */
 	readonly slowest?: number;
 	/** Called with the name of a node when it gets a call. */
 	readonly onCall?: (node: string) => void;
 	readonly onClosed?: () => void;
 }
 
-/** In milliseconds. So often, a cluster that starts looks whether its nodes know each other. */
-const LOOK = 10;
+/** How often a starting cluster checks whether its nodes know each other. */
+const POLL_MS = 10;
 
 interface Process {
 	readonly runtime: Runtime;
@@ -162,7 +162,7 @@ export class SimulatedCluster implements TestCluster {
 		for (const machine of this.#machines.values()) machine.resume();
 		this.#network.flow();
 		const closed = Promise.all([...this.#processes.values()].map(({ runtime }) => runtime.shutdown()));
-		// Time must go on until they are closed.
+		// Time must advance until they are closed.
 		this.time.schedule(0, () => undefined);
 		await closed;
 		const holding = this.#everyMachine.filter(({ isOver, values }) => !isOver && !values.isEmpty);
@@ -180,7 +180,7 @@ export class SimulatedCluster implements TestCluster {
 			const known = new Set(runtime.nodes().map(({ name }) => name));
 			return this.names.every((name) => known.has(name));
 		};
-		while (![...this.#processes.values()].every(isMet)) await wait(this.outside, LOOK);
+		while (![...this.#processes.values()].every(isMet)) await wait(this.outside, POLL_MS);
 	}
 
 	/** Runs `body` as code of that node, or of the program. */

@@ -1,16 +1,15 @@
 /**
- * The network of a simulated cluster. Each direction between two nodes takes a time that comes from the seed. It can be
- * cut or slowed down.
+ * The network of a simulated cluster. Each direction between two nodes has a latency that comes from the seed. It can be partitioned or slowed down.
  */
 import { SkeinError, type Transport } from "@skein/kernel";
 import type { SeededRandom } from "@skein/testkit";
 import { type ByteStream, type ByteStreamHandlers, createStreamTransport, parseAddress } from "@skein/transport";
 import type { Machine } from "./machine.js";
 
-/** The shortest time of a direction in milliseconds. */
-const QUICKEST = 0.1;
-/** Milliseconds after which a lost packet is sent again. Each further time it takes twice as long. */
-const AGAIN = 200;
+/** The minimum one-way latency. */
+const MIN_LATENCY_MS = 0.1;
+/** The retransmission timeout of a lost packet. It doubles with each further loss. */
+const RETRANSMIT_MS = 200;
 
 export const addressOf = (node: string): string => `memory://${node}`;
 
@@ -18,7 +17,7 @@ export class SimulatedNetwork implements Road {
 	readonly #machineOf: (node: string) => Machine;
 	readonly #random: SeededRandom;
 	/** The listeners by name. */
-	readonly #doors = new Map<string, (stream: ByteStream) => void>();
+	readonly #listeners = new Map<string, (stream: ByteStream) => void>();
 	#streams: SimulatedStream[] = [];
 	/** Groups of nodes that reach only each other. */
 	#parts: ReadonlySet<string>[] = [];
@@ -29,7 +28,7 @@ export class SimulatedNetwork implements Road {
 	readonly #loss: number;
 	/** The share of packets that arrive twice. */
 	readonly #repeats: number;
-	/** The longest time of a direction in milliseconds, unless a test changes it. */
+	/** The maximum one-way latency in milliseconds, unless a test changes it. */
 	readonly #slowest: number;
 
 	/** @param machineOf the present machine of a node */
@@ -52,11 +51,11 @@ export class SimulatedNetwork implements Road {
 			clock: machine,
 			connect: (uri) => this.#connect(machine, uri),
 			listen: async (address, onStream) => {
-				this.#doors.set(node, onStream);
+				this.#listeners.set(node, onStream);
 				return {
 					address,
 					close: async () => {
-						if (this.#doors.get(node) === onStream) this.#doors.delete(node);
+						if (this.#listeners.get(node) === onStream) this.#listeners.delete(node);
 					},
 				};
 			},
@@ -78,7 +77,7 @@ export class SimulatedNetwork implements Road {
 		this.flow();
 	}
 
-	/** What waits may arrive now. */
+	/** Delivers the packets that were held back. */
 	flow(): void {
 		for (const stream of this.#streams) stream.flowSoon();
 	}
@@ -89,7 +88,7 @@ export class SimulatedNetwork implements Road {
 
 	/** The node has ended like a process that was killed: nobody listens there, and its peers see their connections end. */
 	lose(node: string): void {
-		this.#doors.delete(node);
+		this.#listeners.delete(node);
 		for (const stream of this.#streams) if (stream.machine.name === node) stream.destroy();
 	}
 
@@ -99,8 +98,8 @@ export class SimulatedNetwork implements Road {
 	}
 
 	carry(from: string, to: Machine, arrive: () => void): void {
-		let way = QUICKEST + this.#random.next() * (this.#slowest - QUICKEST);
-		for (let pause = AGAIN; this.#loss > 0 && this.#random.next() < this.#loss; pause *= 2) way += pause;
+		let way = MIN_LATENCY_MS + this.#random.next() * (this.#slowest - MIN_LATENCY_MS);
+		for (let pause = RETRANSMIT_MS; this.#loss > 0 && this.#random.next() < this.#loss; pause *= 2) way += pause;
 		to.schedule((this.#delays.get(wayOf(from, to.name)) ?? 0) + way, arrive);
 	}
 
@@ -112,9 +111,9 @@ export class SimulatedNetwork implements Road {
 		const { name } = parseAddress(uri, "memory");
 		return new Promise((resolve, reject) => {
 			this.carry(name, from, () => {
-				// Nobody answers, so whoever dials gives up when its time is over.
+				// Nothing responds, so the dial times out.
 				if (!this.isOpen(from.name, name) || !this.isOpen(name, from.name)) return;
-				const door = this.#doors.get(name);
+				const door = this.#listeners.get(name);
 				if (door === undefined) {
 					reject(new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `cannot reach ${uri}: nothing is listening there`));
 					return;
@@ -135,13 +134,13 @@ const wayOf = (one: string, other: string): string => [one, other].sort().join("
 export interface Road {
 	/** Whether anything can get from one node to the other now. */
 	isOpen(from: string, to: string): boolean;
-	/** Calls back on the other machine, after the time that this direction takes. */
+	/** Calls back on the other machine, after the latency of this direction. */
 	carry(from: string, to: Machine, arrive: () => void): void;
 	/** Whether the next packet arrives twice. */
 	isRepeated(): boolean;
 }
 
-interface Parcel {
+interface Packet {
 	readonly content: Uint8Array | "end" | "gone";
 	/** Whether it had enough time to arrive. */
 	isDue: boolean;
@@ -155,8 +154,8 @@ class SimulatedStream implements ByteStream {
 	#peer!: SimulatedStream;
 	readonly #road: Road;
 	#handlers: ByteStreamHandlers | undefined;
-	/** The parcels on their way to this end, in order. */
-	#parcels: Parcel[] = [];
+	/** The packets in flight to this end, in order. */
+	#packets: Packet[] = [];
 	#isPaused = false;
 	#hasEnded = false;
 
@@ -207,29 +206,29 @@ class SimulatedStream implements ByteStream {
 
 	hold(): void {}
 
-	/** Delivers what waits, if the network allows it. */
+	/** Delivers pending packets, if the network allows it. */
 	flowSoon(): void {
 		this.machine.schedule(0, () => this.#flow());
 	}
 
-	#send(content: Parcel["content"]): void {
+	#send(content: Packet["content"]): void {
 		const peer = this.#peer;
-		const parcel: Parcel = { content, isDue: false };
-		peer.#parcels.push(parcel);
+		const packet: Packet = { content, isDue: false };
+		peer.#packets.push(packet);
 		this.#road.carry(this.machine.name, peer.machine, () => {
-			parcel.isDue = true;
+			packet.isDue = true;
 			peer.#flow();
 		});
 	}
 
 	#flow(): void {
-		while (this.#parcels[0]?.isDue === true && this.#handlers !== undefined && !this.#isPaused && !this.isClosed) {
+		while (this.#packets[0]?.isDue === true && this.#handlers !== undefined && !this.#isPaused && !this.isClosed) {
 			if (!this.#road.isOpen(this.#peer.machine.name, this.machine.name)) return;
-			this.#hear(this.#parcels.shift()!.content, this.#handlers);
+			this.#hear(this.#packets.shift()!.content, this.#handlers);
 		}
 	}
 
-	#hear(content: Parcel["content"], handlers: ByteStreamHandlers): void {
+	#hear(content: Packet["content"], handlers: ByteStreamHandlers): void {
 		if (content === "gone") this.#close();
 		else if (content !== "end") handlers.onData(content);
 		else {
@@ -240,7 +239,7 @@ class SimulatedStream implements ByteStream {
 
 	#close(): void {
 		this.isClosed = true;
-		this.#parcels = [];
+		this.#packets = [];
 		this.machine.schedule(0, () => this.#handlers?.onClose());
 	}
 }

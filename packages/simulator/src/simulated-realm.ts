@@ -1,6 +1,6 @@
 /**
- * Time and chance as the code of simulated machines sees them: timers, `Date`, `Math.random` and others like them. Code
- * outside gets the machine's own, so the test runner and the test itself notice nothing.
+ * Time and randomness as the code of simulated machines sees them: timers, `Date`, `Math.random` and others like them. Code
+ * outside gets the real ones, so the test runner and the test itself notice nothing.
  */
 
 import { AsyncResource } from "node:async_hooks";
@@ -20,8 +20,8 @@ type Find = () => Machine | undefined;
 /** The same as a function of the realm, with the machine before its arguments. */
 type Simulated = (machine: Machine, ...args: never[]) => unknown;
 
-/** Node waits for no longer. Whoever asks for it wants a timer that never fires. */
-const LONGEST = 2 ** 31 - 1;
+/** Node's maximum timer delay. It is used for timers that should never fire. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 class SimulatedTimer {
 	readonly #machine: Machine;
@@ -41,7 +41,7 @@ class SimulatedTimer {
 
 	refresh(): this {
 		this.#timer?.cancel();
-		if (this.#pause < LONGEST) this.#timer = this.#machine.schedule(this.#pause, this.#run);
+		if (this.#pause < MAX_TIMER_MS) this.#timer = this.#machine.schedule(this.#pause, this.#run);
 		return this;
 	}
 
@@ -74,7 +74,7 @@ const start =
 		return new SimulatedTimer(machine, () => resource.runInAsyncScope(callback, undefined, ...args), pause, repeats);
 	};
 
-/** What both forms of timers that are promises take. */
+/** The options of both promise-based timers. */
 interface WaitOptions {
 	readonly signal?: AbortSignal;
 }
@@ -165,8 +165,8 @@ export function simulateRealm(find: Find): () => void {
 	swap(timeSource, "now", (machine) => machine.now());
 	swap(timeSource, "schedule", (machine, at: number, run: () => void) => machine.schedule(at - machine.now(), run));
 	swap(Math, "random", ({ random }) => random.next());
-	for (const key of ["randomUUID", "getRandomValues"] as const) swap(globalThis.crypto, key, simulatedChance[key]);
-	for (const key of ["randomUUID", "randomBytes", "randomInt"] as const) swap(crypto, key, simulatedChance[key]);
+	for (const key of ["randomUUID", "getRandomValues"] as const) swap(globalThis.crypto, key, simulatedRandomness[key]);
+	for (const key of ["randomUUID", "randomBytes", "randomInt"] as const) swap(crypto, key, simulatedRandomness[key]);
 	for (const key of ["postMessage", "close"] as const) {
 		const real = MessagePort.prototype[key];
 		put(MessagePort.prototype, key, function (this: MessagePort, ...args: unknown[]): unknown {
@@ -206,7 +206,7 @@ function give<T>(value: T, done: Done<T> | undefined): T | undefined {
 }
 
 /** The functions of `crypto` that draw random values, for the code of a simulated machine. */
-const simulatedChance = {
+const simulatedRandomness = {
 	randomUUID(machine: Machine): string {
 		const bytes = Buffer.alloc(16);
 		fill(machine, bytes);

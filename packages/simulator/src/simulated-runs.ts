@@ -1,5 +1,5 @@
 /**
- * The store of the durable calls of a simulated cluster. Messages between it and the nodes take their time, so a node can
+ * The store of the durable calls of a simulated cluster. Messages between it and the nodes have latency, so a node can
  * be killed between any two of them.
  */
 import { DurableService, RunMemory, type StoreRoad } from "@skein/durable/service";
@@ -7,8 +7,8 @@ import { type Random, realClock } from "@skein/kernel";
 import type { LazyService, ServiceSettings } from "@skein/runtime/seam";
 import type { Machine } from "./machine.js";
 
-/** The longest time of one way in milliseconds. */
-const SLOWEST = 1;
+/** The maximum one-way latency. */
+const MAX_LATENCY_MS = 1;
 
 export class SimulatedRuns {
 	readonly #machine: Machine;
@@ -57,7 +57,7 @@ export class SimulatedRuns {
 		const way = (to: Machine) => {
 			let last = 0;
 			return (deliver: () => void): void => {
-				last = Math.max(last, to.now() + this.#random.next() * SLOWEST);
+				last = Math.max(last, to.now() + this.#random.next() * MAX_LATENCY_MS);
 				to.schedule(last - to.now(), deliver);
 			};
 		};
@@ -66,7 +66,7 @@ export class SimulatedRuns {
 			get isOpen() {
 				return !node.isOver;
 			},
-			// What runs on at a killed node sends nothing.
+			// Code that still runs on a killed node sends nothing.
 			toStore: (deliver) => {
 				if (!node.isOver) toStore(deliver);
 			},

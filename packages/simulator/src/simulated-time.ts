@@ -14,14 +14,14 @@ import { createVirtualClock } from "@skein/testkit";
  * The smallest step is this part of a millisecond. It is a power of two, so that sums and differences of times are
  * exact and no remainder has to be waited for.
  */
-const GRAIN = 1024;
+const TICKS_PER_MS = 1024;
 /** A call needs three turns of the event loop to reach a thread, and so does its answer. */
 const TURNS = 6;
-/** Code that yields in a loop until a timer has fired gets its timer after so many turns. */
-const MOST_TURNS = 1_000;
+/** Code that yields in a loop until a timer has fired gets its timer after this many turns. */
+const MAX_TURNS = 1_000;
 
-/** In milliseconds. Nobody notices if time goes on by less while something happens in real time. */
-const SHORT = 1;
+/** Simulated time may advance by less than this while real I/O is in progress. */
+const NEGLIGIBLE_MS = 1;
 
 /** `isStirred` is set when a port of a thread was used. What follows from that cannot be seen before it arrives. */
 export const ports = { isStirred: false };
@@ -54,7 +54,7 @@ export class SimulatedTime implements Clock {
 	}
 
 	schedule(milliseconds: number, callback: () => void): Timer {
-		const timer = this.#clock.schedule(Math.ceil(milliseconds * GRAIN) / GRAIN, callback);
+		const timer = this.#clock.schedule(Math.ceil(milliseconds * TICKS_PER_MS) / TICKS_PER_MS, callback);
 		this.#wake();
 		return timer;
 	}
@@ -76,7 +76,7 @@ export class SimulatedTime implements Clock {
 	#wake(): void {
 		if (this.#isRunning || this.#isOver) return;
 		this.#isRunning = true;
-		// What time brings belongs to no task, also when a task has woken it.
+		// Timer callbacks belong to no task, even if a task has triggered the advance.
 		this.#outside.runInAsyncScope(() => void this.#run());
 	}
 
@@ -84,7 +84,7 @@ export class SimulatedTime implements Clock {
 		for (;;) {
 			await new Promise<void>((resolve) => whenQuiet(resolve));
 			if (this.#isOver) break;
-			if (this.#clock.next - this.now() > SHORT && this.#isHeld()) continue;
+			if (this.#clock.next - this.now() > NEGLIGIBLE_MS && this.#isHeld()) continue;
 			const [goal] = this.#goals;
 			if (goal === undefined) {
 				if (!this.#isAwaited()) break;
@@ -101,7 +101,7 @@ export class SimulatedTime implements Clock {
 /** Calls back when nobody else waits for the next turn of the loop. A replay, for example, takes a turn for each stored outcome. */
 function whenQuiet(callback: () => void, turns = 0): void {
 	if (turns === 1 && !ports.isStirred) ports.isStirred = hasImmediate();
-	const isBusy = turns === 0 || (ports.isStirred && (turns < TURNS || (turns < MOST_TURNS && hasImmediate())));
+	const isBusy = turns === 0 || (ports.isStirred && (turns < TURNS || (turns < MAX_TURNS && hasImmediate())));
 	if (isBusy) setImmediate(whenQuiet, callback, turns + 1);
 	else {
 		ports.isStirred = false;

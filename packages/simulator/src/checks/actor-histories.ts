@@ -1,20 +1,20 @@
-/** What each actor was asked in an explored run, and what it has answered. */
+/** The history of each actor in an explored run: its messages and its responses. */
 import { isSkeinError, type WatchedMessage } from "@skein/kernel";
 import { type Deadlocks, idOf } from "./deadlocks.js";
-import { type Doer, doerHere, isAlive, type ProgramCalls, shortName } from "./program-calls.js";
+import { currentInitiator, type Initiator, isAlive, type ProgramCalls, shortName } from "./program-calls.js";
 
 type Method = (...args: unknown[]) => unknown;
 
-/** An error is known by its text. */
+/** An error is identified by its message. */
 export type Answer = { readonly value: unknown } | { readonly error: string };
 
 export interface Operation {
 	readonly method: string;
 	readonly args: readonly unknown[];
-	/** The moments between which it has had its effect. `answered` is infinite if it may also have had none. */
+	/** The interval in which it took effect. `answered` is infinite if it may also have had no effect. */
 	readonly sent: number;
 	readonly answered: number;
-	/** Undefined if any answer is right. */
+	/** Undefined if any response is acceptable. */
 	readonly answer: Answer | undefined;
 }
 
@@ -26,24 +26,24 @@ export interface History {
 	readonly operations: readonly Operation[];
 }
 
-interface Begun extends Doer {
+interface StartedMessage extends Initiator {
 	readonly message: WatchedMessage;
 	/** Undefined if they cannot be copied. */
 	readonly args: readonly unknown[] | undefined;
 	readonly begun: number;
 	/** Set when it has ended, if the answer can be copied. */
 	answer?: Answer | undefined;
-	/** The others that ran in its instance at the same time. */
-	readonly beside: Begun[];
+	/** The other messages that ran concurrently in its instance. */
+	readonly beside: StartedMessage[];
 }
 
 export class ActorHistories {
 	readonly #calls: ProgramCalls;
 	readonly #deadlocks: Deadlocks;
 	/** By the ids of the actors. */
-	readonly #begun = new Map<string, Begun[]>();
+	readonly #startedMessages = new Map<string, StartedMessage[]>();
 	/** By instance. */
-	readonly #running = new Map<object, Set<Begun>>();
+	readonly #running = new Map<object, Set<StartedMessage>>();
 	/** The ids of the actors that also change without a message. */
 	readonly #timed = new Set<string>();
 
@@ -54,11 +54,11 @@ export class ActorHistories {
 
 	/** Returns what is called in place of the method. */
 	arrives(message: WatchedMessage, method: Method): Method {
-		const by = doerHere();
+		const by = currentInitiator();
 		const { cell } = message;
 		let hasBegun = false;
 		this.#calls.names.set(idOf(by), `${shortName(cell.name)}.${message.method}`);
-		const first = (): Begun[] => [...(this.#running.get(cell) ?? [])].filter((one) => isOrdinary(one.message));
+		const first = (): StartedMessage[] => [...(this.#running.get(cell) ?? [])].filter((one) => isOrdinary(one.message));
 		if (isOrdinary(message) && first().length > 0)
 			this.#deadlocks.begin({
 				by,
@@ -75,20 +75,20 @@ export class ActorHistories {
 		};
 	}
 
-	/** Those of actors by identity whose messages did not run one after the other in one instance. */
+	/** The histories of keyed actors whose messages did not run sequentially in one instance. */
 	doubtful(): readonly History[] {
 		const made = new Map(this.#calls.all.map((one) => [one.call.id, one]));
-		return [...this.#begun].flatMap(([id, all]) => {
+		return [...this.#startedMessages].flatMap(([id, all]) => {
 			const { cell, key } = all[0]!.message;
 			const hasMoved = all.some(({ message }) => message.cell !== cell);
-			// An actor without a saved state is meant to begin anew.
+			// An actor without a saved state is expected to restart from scratch.
 			if (hasMoved ? !all.some(({ message }) => message.hasState) : all.every(({ beside }) => beside.length === 0))
 				return [];
 			if (key === undefined || this.#timed.has(id) || all.some(({ args }) => args === undefined)) return [];
 			const operations = all.map(({ message, args, begun, answer, beside, ...doer }): Operation => {
 				const call = message.kind === "call" ? made.get(idOf(doer)) : undefined;
 				const isAnswered = call !== undefined && isAlive(call) && isOwnOutcome(call.call) && answer !== undefined;
-				// A reentrant method is there to see what an ordinary one has done so far.
+				// A reentrant method is meant to see the partial effects of an ordinary one.
 				const isSeen = isAnswered && !beside.some((other) => isOrdinary(other.message));
 				return {
 					method: message.method,
@@ -103,15 +103,15 @@ export class ActorHistories {
 		});
 	}
 
-	#run(by: Doer, message: WatchedMessage, run: () => unknown): unknown {
+	#run(by: Initiator, message: WatchedMessage, run: () => unknown): unknown {
 		const { cell, kind } = message;
 		const running = this.#running.get(cell) ?? new Set();
 		this.#running.set(cell, running);
 		const args = kind === "stream" ? undefined : copyOf(message.args)?.value;
-		const one: Begun = { ...by, message, args, begun: this.#calls.now(), beside: [...running] };
+		const one: StartedMessage = { ...by, message, args, begun: this.#calls.now(), beside: [...running] };
 		for (const other of running) other.beside.push(one);
 		running.add(one);
-		if (this.#begun.get(cell.id)?.push(one) === undefined) this.#begun.set(cell.id, [one]);
+		if (this.#startedMessages.get(cell.id)?.push(one) === undefined) this.#startedMessages.set(cell.id, [one]);
 		const end = (answer: Answer | undefined): void => {
 			running.delete(one);
 			one.answer = answer;

@@ -1,18 +1,18 @@
 /**
- * Finds tasks that wait for each other in a circle: for calls, for the running message of an actor, and for locks.
+ * Detects deadlocks: cycles of tasks that wait for calls, for an actor's current message, or for locks.
  *
- * D1  a task may do other things beside a wait, so a circle alone is no mistake. It is one if it lasts, or if only the time limit
- *     of one of its calls ends it.
+ * D1  a task may do other work while it waits, so a cycle alone is not a deadlock. It is one if it persists, or if only the timeout of one
+ *     of its calls ends it.
  */
 import { type Clock, isSkeinError, type WatchedCall, type WatchedPermit } from "@skein/kernel";
-import { type Doer, doerHere, isAlive, type ProgramCalls } from "./program-calls.js";
+import { currentInitiator, type Initiator, isAlive, type ProgramCalls } from "./program-calls.js";
 
 /** In simulated milliseconds. */
-const LASTING = 300_000;
+const DEADLOCK_AFTER_MS = 300_000;
 
 export interface Wait {
-	readonly by: Doer;
-	/** The ids of the tasks. The wait can end if one of them goes on. */
+	readonly by: Initiator;
+	/** The ids of the tasks. The wait can end if one of them makes progress. */
 	targets(): readonly string[];
 	/** Such as `waits for the lock "stock", which sell has`. */
 	text(): string;
@@ -20,11 +20,11 @@ export interface Wait {
 	readonly call?: WatchedCall;
 }
 
-interface Holder extends Doer {
+interface Holder extends Initiator {
 	readonly permit: WatchedPermit;
 }
 
-export const idOf = ({ task, machine }: Doer): string => task?.id ?? machine?.name ?? "";
+export const idOf = ({ task, machine }: Initiator): string => task?.id ?? machine?.name ?? "";
 
 export class Deadlocks {
 	readonly #calls: ProgramCalls;
@@ -35,7 +35,7 @@ export class Deadlocks {
 	readonly #holders = new Map<string | object, Holder[]>();
 	readonly #circles: { readonly waits: readonly Wait[]; readonly text: string }[] = [];
 
-	/** @param lasts is called with the description of a circle that does not end */
+	/** @param lasts is called with the description of a cycle that does not end */
 	constructor(calls: ProgramCalls, clock: Clock, lasts: (text: string) => void) {
 		this.#calls = calls;
 		this.#clock = clock;
@@ -44,7 +44,7 @@ export class Deadlocks {
 
 	/** Called when a task asks for a lock. */
 	locks(lock: string | object, permit: Promise<WatchedPermit>): void {
-		const by = doerHere();
+		const by = currentInitiator();
 		const holders = (): Holder[] =>
 			(this.#holders.get(lock) ?? []).filter(
 				(one) => isAlive(one) && one.permit.numPermits() > 0 && one.permit.lost?.aborted !== true,
@@ -54,7 +54,7 @@ export class Deadlocks {
 			isOpen = false;
 			if (held === undefined) return;
 			this.#holders.set(lock, [...holders(), { ...by, permit: held }]);
-			// Those who wait for the lock now wait for another task.
+			// The lock's waiters now wait for another task.
 			this.#search(by);
 		};
 		permit.then(end, () => end());
@@ -73,18 +73,18 @@ export class Deadlocks {
 		if (wait.targets().length > 0) this.#search(wait.by);
 	}
 
-	/** Describes a circle that a time limit has ended. */
+	/** Describes a cycle that a timeout has ended. */
 	findEnded(): string | undefined {
 		const isLate = ({ call }: Wait): boolean => isSkeinError(call?.value, "SKEIN_TASK_DEADLINE");
 		return this.#circles.find(({ waits }) => waits.some(isLate))?.text;
 	}
 
-	#search(from: Doer): void {
-		const waits = findCircle(idOf(from), this.#waitsByTask());
+	#search(from: Initiator): void {
+		const waits = findCycle(idOf(from), this.#waitsByTask());
 		if (waits === undefined) return;
 		const text = `a deadlock: ${waits.map((wait) => `${this.#calls.nameOf(wait.by)} ${wait.text()}`).join("; ")}`;
 		this.#circles.push({ waits, text });
-		this.#clock.schedule(LASTING, () => {
+		this.#clock.schedule(DEADLOCK_AFTER_MS, () => {
 			if (waits.every((wait) => wait.isOpen() && isAlive(wait.by))) this.#lasts(text);
 		});
 	}
@@ -110,9 +110,9 @@ export class Deadlocks {
 	}
 }
 
-/** Returns the waits that lead from the task into a circle. Undefined if it can go on. */
-function findCircle(first: string, waits: ReadonlyMap<string, readonly Wait[]>): readonly Wait[] | undefined {
-	/** Empty for a task that is being looked at. */
+/** Returns the waits that lead from the task into a cycle. Undefined if it can make progress. */
+function findCycle(first: string, waits: ReadonlyMap<string, readonly Wait[]>): readonly Wait[] | undefined {
+	/** Empty for a task that is being visited. */
 	const known = new Map<string, readonly Wait[] | undefined>();
 	const visit = (task: string): readonly Wait[] | undefined => {
 		if (known.has(task)) return known.get(task);

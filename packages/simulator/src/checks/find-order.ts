@@ -1,44 +1,48 @@
 /**
- * Looks for an order of an actor's messages in which one instance that is never lost gives the same answers (linearizability).
+ * Searches for an order of an actor's messages in which one instance that is never lost gives the same responses (linearizability).
  * This is the search of Wing and Gong: any message can be next that was sent before all the others were answered. The model is
  * the actor's own class, with its states in memory.
  *
- * L1  a class whose answers depend on more than its messages is no model. Then nothing is said.
+ * L1  a class whose responses depend on more than its messages cannot be a model. Then nothing is reported.
  */
 import { inspect, isDeepStrictEqual } from "node:util";
 import { exploreWatch, isSkeinError } from "@skein/kernel";
 import { type Answer, copyOf, type History, type Operation, textOf } from "./actor-histories.js";
 
-/** After so many calls of methods, the search is given up. */
-const MOST_CALLS = 20_000;
-/** So many messages are shown. */
-const SHOWN = 8;
+/** The search gives up after this many method calls. */
+const MAX_CALLS = 20_000;
+/** How many messages are shown. */
+const MAX_SHOWN_MESSAGES = 8;
 
 type Instance = Record<string, (...args: unknown[]) => unknown>;
 
 /** Nothing can be said about the history. */
 class Undecided extends Error {}
 
-/** Says what no order explains. Undefined if there is an order, or if that cannot be decided. */
-export async function findDisorder(history: History): Promise<string | undefined> {
+/** Describes the violation. Undefined if the history is linearizable, or if that cannot be decided. */
+export async function findViolation(history: History): Promise<string | undefined> {
 	const search = new Search(history);
 	try {
 		if (await search.from([], search.make())) return undefined;
-		// A module may keep something, for example.
+		// A module may hold state, for example.
 		if (!isDeepStrictEqual(await search.answers(), await search.answers())) return undefined;
 	} catch (error) {
 		if (error instanceof Undecided) return undefined;
 		throw error;
 	}
 	const { order, operation, answer } = search.furthest!;
-	const before = order.slice(-SHOWN).map((one) => `${callOf(one)}${one.answer ? ` ${endOf(one.answer)}` : ""}`);
+	const before = order
+		.slice(-MAX_SHOWN_MESSAGES)
+		.map((one) => `${callOf(one)}${one.answer ? ` ${endOf(one.answer)}` : ""}`);
 	const after =
-		order.length === 0 ? "As its first message" : `After ${order.length > SHOWN ? "…, " : ""}${before.join(", ")}`;
+		order.length === 0
+			? "As its first message"
+			: `After ${order.length > MAX_SHOWN_MESSAGES ? "…, " : ""}${before.join(", ")}`;
 	return `no single order of its messages explains the replies of ${history.name}. ${after}: ${callOf(operation)} ${endOf(operation.answer!)}, but an actor that loses nothing ${endOf(answer)}. Save what a method changes before it replies, and do not let reentrant methods change the same data`;
 }
 
 class Search {
-	/** The longest order that fits, and the first answer that does not fit behind it. */
+	/** The longest order that fits, and the first response after it that does not. */
 	furthest:
 		| { readonly order: readonly Operation[]; readonly operation: Operation; readonly answer: Answer }
 		| undefined;
@@ -67,7 +71,7 @@ class Search {
 		return false;
 	}
 
-	/** Those of a new instance, in the order in which the messages have begun. */
+	/** The responses of a new instance, in the order in which the messages started. */
 	async answers(): Promise<readonly Answer[]> {
 		const instance = this.make();
 		const answers: Answer[] = [];
@@ -96,9 +100,9 @@ class Search {
 		this.#calls += 1;
 		let answer: Answer | undefined;
 		try {
-			if (this.#calls <= MOST_CALLS) answer = copyOf(await instance[method]!(...structuredClone(args)));
+			if (this.#calls <= MAX_CALLS) answer = copyOf(await instance[method]!(...structuredClone(args)));
 		} catch (error) {
-			// An error of Skein says that the method needs a real actor around it.
+			// A SkeinError means that the method needs a real actor.
 			if (!isSkeinError(error)) answer = { error: textOf(error) };
 		}
 		if (answer === undefined) throw new Undecided();

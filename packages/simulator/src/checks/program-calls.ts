@@ -4,20 +4,20 @@ import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { Machine } from "../machine.js";
 
 /** The code that does something: a task, or the program. */
-export interface Doer {
+export interface Initiator {
 	readonly machine: Machine | undefined;
 	readonly task: RunningTask | undefined;
 }
 
-export interface MadeCall extends Doer {
+export interface MadeCall extends Initiator {
 	readonly call: WatchedCall;
-	/** Moments that count the beginnings and ends of all calls. `answered` is infinite while there is no outcome. */
+	/** Logical timestamps, which count the starts and ends of all calls. `answered` is infinite while there is no outcome. */
 	readonly sent: number;
 	answered: number;
 }
 
-export const doerHere = (): Doer => ({ machine: Machine.here(), task: findCurrentTask() });
-export const isAlive = ({ machine }: Doer): boolean => machine?.isOver !== true;
+export const currentInitiator = (): Initiator => ({ machine: Machine.here(), task: findCurrentTask() });
+export const isAlive = ({ machine }: Initiator): boolean => machine?.isOver !== true;
 /** The ids of functions begin with their package and module. */
 export const shortName = (id: string): string => id.slice(id.lastIndexOf("/") + 1);
 
@@ -26,11 +26,11 @@ export class ProgramCalls {
 	readonly open = new Set<MadeCall>();
 	/** The names of the tasks that are messages of actors, such as `Cart.add`, by their ids. */
 	readonly names = new Map<string, string>();
-	/** Questions to services whose answers nobody has asked for. */
-	readonly #unasked = new Set<Doer & { readonly method: string }>();
+	/** Requests to services whose responses have not been awaited. */
+	readonly #unasked = new Set<Initiator & { readonly method: string }>();
 	#moment = 0;
 
-	nameOf({ task }: Doer): string {
+	nameOf({ task }: Initiator): string {
 		return task === undefined ? "the program" : (this.names.get(task.id) ?? shortName(task.function));
 	}
 
@@ -48,22 +48,22 @@ export class ProgramCalls {
 		const { entry, plan } = call;
 		// Skein itself makes these.
 		if (entry.service !== undefined || /^\$?skein\//.test(entry.id) || plan.overrides?.fence !== undefined) return;
-		const made = { ...doerHere(), call, sent: this.now(), answered: Number.POSITIVE_INFINITY };
+		const made = { ...currentInitiator(), call, sent: this.now(), answered: Number.POSITIVE_INFINITY };
 		this.all.push(made);
 		this.open.add(made);
 		const ended = (): void => {
 			made.answered = this.now();
 			this.open.delete(made);
 		};
-		// Looking at the promise must not count as awaiting it.
+		// Observing the promise must not count as awaiting it.
 		const { awaited } = call;
 		Promise.prototype.then.call(call.promise, ended, ended);
 		call.awaited = awaited;
 	}
 
-	/** Returns a promise of the same answer, which notes whether anybody waits for it. */
+	/** Returns a promise of the same response, which records whether it is awaited. */
 	asked<T>(method: string, answer: Promise<T>): Promise<T> {
-		const question = { ...doerHere(), method };
+		const question = { ...currentInitiator(), method };
 		this.#unasked.add(question);
 		answer.catch(() => undefined);
 		// `await` and `then` both read this.
@@ -88,7 +88,7 @@ export class ProgramCalls {
 		return `${this.nameOf(failed)} calls ${this.calledBy(failed)} and does not await it, so its error is unhandled (${String(failed.call.value)}). Await it, or call detach() on its handle`;
 	}
 
-	/** The calls without an outcome that are not meant to go on. */
+	/** The calls without an outcome that are not meant to keep running. */
 	unsettled(): readonly MadeCall[] {
 		return [...this.open].filter(({ call, ...doer }) => !call.detached && !call.plan.background && isAlive(doer));
 	}

@@ -1,10 +1,10 @@
-/** What is checked in each explored run without a word of the test. */
+/** The checks that apply to each explored run by default. */
 import { exploreWatch, wait } from "@skein/kernel";
 import { Machine } from "../machine.js";
 import type { SimulatedCluster } from "../simulated-cluster.js";
 import { ActorHistories, type History } from "./actor-histories.js";
 import { Deadlocks } from "./deadlocks.js";
-import { findDisorder } from "./find-order.js";
+import { findViolation } from "./find-order.js";
 import { ProgramCalls } from "./program-calls.js";
 
 /** The built-in checks of `explore`. Each one is on unless it is set to false. */
@@ -30,7 +30,7 @@ export const CHECKS: readonly string[] = [
 ] satisfies (keyof Checks)[];
 
 /** In simulated milliseconds. */
-const SETTLING = 600_000;
+const SETTLE_TIMEOUT_MS = 600_000;
 
 export const mistake = (check: keyof Checks, text: string, cause?: unknown): Error =>
 	new Error(
@@ -38,7 +38,7 @@ export const mistake = (check: keyof Checks, text: string, cause?: unknown): Err
 		cause === undefined ? {} : { cause },
 	);
 
-/** The machine on which the model of an actor runs. It notices when the model asks for something that differs each time. */
+/** The machine on which the model of an actor runs. It detects when the model uses something non-deterministic. */
 class ModelMachine extends Machine {
 	giveUp = (): void => undefined;
 
@@ -49,7 +49,7 @@ class ModelMachine extends Machine {
 }
 
 export class RunChecks {
-	/** Resolves with a mistake that shows before the program has ended. */
+	/** Resolves with a failure that is found before the program has ended. */
 	readonly early: Promise<Error>;
 	readonly #cluster: SimulatedCluster;
 	readonly #wanted: Checks;
@@ -84,18 +84,18 @@ export class RunChecks {
 		}) as typeof process.emit;
 	}
 
-	/** Called with each question to a service. */
+	/** Called with each request to a service. */
 	asked<T>(method: string, ask: () => Promise<T>): Promise<T> {
 		return leavesModel() ? new Promise(() => undefined) : this.#calls.asked(method, ask());
 	}
 
-	/** A deadlock that a time limit has ended. It is also the reason if the program has failed meanwhile. */
+	/** A deadlock that a timeout has ended. It is also the reason if the program has failed meanwhile. */
 	findDeadlock(): Error | undefined {
 		const text = this.#wanted.deadlocks === false ? undefined : this.#deadlocks.findEnded();
 		return text === undefined ? undefined : mistake("deadlocks", text);
 	}
 
-	/** Called when the program has ended well. */
+	/** Called when the program succeeded. */
 	async atEnd(): Promise<Error | undefined> {
 		const { unawaited = true, unsettled = true, order = true } = this.#wanted;
 		const endless = unsettled ? await this.#findUnsettled() : undefined;
@@ -117,7 +117,7 @@ export class RunChecks {
 	async #findUnsettled(): Promise<string | undefined> {
 		const calls = this.#calls;
 		const { outside } = this.#cluster;
-		// Node tells of promises that have failed at the end of a turn.
+		// Node reports unhandled rejections at the end of a turn.
 		await wait(outside, 0);
 		for (
 			let waited = 0, pause = 1;
@@ -125,7 +125,7 @@ export class RunChecks {
 			waited += pause, pause = Math.min(2 * pause, 10_000)
 		) {
 			const [call] = calls.unsettled();
-			if (waited >= SETTLING)
+			if (waited >= SETTLE_TIMEOUT_MS)
 				return `${calls.nameOf(call!)} calls ${calls.calledBy(call!)}, which has not settled ten minutes after the program ended. Abort it, or call detach() on its handle`;
 			await wait(outside, pause);
 		}
@@ -144,13 +144,13 @@ export class RunChecks {
 		return new Promise<string | undefined>((resolve, reject) => {
 			machine.giveUp = () => resolve(undefined);
 			// A method may wait for another message.
-			machine.schedule(SETTLING, machine.giveUp);
-			machine.enter(() => program.run(() => findDisorder(history)).then(resolve, reject));
+			machine.schedule(SETTLE_TIMEOUT_MS, machine.giveUp);
+			machine.enter(() => program.run(() => findViolation(history)).then(resolve, reject));
 		}).finally(() => machine.end());
 	}
 }
 
-/** Called when code uses something outside of itself. Returns true if it is the model of an actor, which then is none. */
+/** Called when code uses something outside of itself. Returns true if it is the model of an actor, which is then invalid. */
 function leavesModel(): boolean {
 	const machine = Machine.here();
 	if (machine instanceof ModelMachine) machine.giveUp();

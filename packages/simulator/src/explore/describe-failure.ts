@@ -5,9 +5,9 @@ export interface FailureFacts {
 	readonly run: number;
 	/** Undefined if only this one was asked for. */
 	readonly runs: number | undefined;
-	/** Undefined for the first run, in which nothing goes wrong. */
+	/** Undefined for the first run, which has no faults. */
 	readonly seed: string | undefined;
-	/** Whether something went wrong with a node. */
+	/** Whether a fault was injected into a node. */
 	readonly hasFaults: boolean;
 	readonly story: readonly string[];
 	/** Whether it ended in the same way each time. */
@@ -66,7 +66,7 @@ function command(): string | undefined {
 	const expect = isVitest ? realm[Symbol.for("expect-global")] : realm.expect;
 	const name = expect?.getState?.().currentTestName;
 	if (name === undefined) return undefined;
-	// vitest names the test after its groups, with " > " between them, and looks for a text with spaces there.
+	// vitest names the test after its groups, with " > " between them, and filters by a string with spaces there.
 	const pattern = name.replaceAll(" > ", " ").replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 	return `npx ${isVitest ? "vitest" : "jest"} -t ${quote(pattern)}`;
 }

@@ -1,8 +1,8 @@
-/** Runs a program again and again in simulated time, each time with other orders, delays and faults, until it fails. */
+/** Runs a program repeatedly in simulated time, each time with other schedules, delays and faults, until it fails. */
 import { SkeinError } from "@skein/kernel";
 import { unawaitedFailures } from "@skein/runtime/environment";
 import { createSeededRandom } from "@skein/testkit";
-import { KeptMemory } from "../checks/kept-memory.js";
+import { LeakCheck } from "../checks/leak-check.js";
 import { CHECKS, type Checks, mistake } from "../checks/run-checks.js";
 import { Machine } from "../machine.js";
 import { simulateRealm } from "../simulated-realm.js";
@@ -23,8 +23,8 @@ export interface ExploreOptions {
 	readonly checks?: Checks;
 }
 
-/** Nothing goes wrong in the first run. It also loads what the program loads later. */
-const CALM: RunSeed = { number: 0, faults: [] };
+/** The first run has no faults. It also loads the modules that the program loads lazily. */
+const NO_FAULTS: RunSeed = { number: 0, faults: [] };
 /** Seeds of runs have six hexadecimal digits. */
 const SEEDS = 2 ** 24;
 
@@ -57,9 +57,9 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 		const given = process.env.SKEIN_TEST_SEED;
 		const seeds = given ? [givenSeed(given)] : Array.from({ length: runs - 1 }, () => draw(random.integer(SEEDS)));
 		const surroundings = { nodes, checks, isHeld: createRealWorkWatch() };
-		const memory = checks.memory === false ? undefined : new KeptMemory();
+		const memory = checks.memory === false ? undefined : new LeakCheck();
 		const run = (next: RunSeed): Promise<RunResult> => runOnce(program, next, surroundings);
-		for (const [index, next] of [CALM, ...seeds].entries()) {
+		for (const [index, next] of [NO_FAULTS, ...seeds].entries()) {
 			const result = await run(next);
 			if (result.failure === undefined) {
 				const kept = await memory?.after(index + 1, () => run(next));
@@ -70,14 +70,14 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 			const again = [await run(next), await run(next)];
 			realWork.stop();
 			// Modules that are loaded in the first run take real time.
-			if (next === CALM && again.every(({ failure }) => failure === undefined)) continue;
+			if (next === NO_FAULTS && again.every(({ failure }) => failure === undefined)) continue;
 			const isRepeatable = again.every((other) => endOf(other) === endOf(result));
 			const failed = { seed: next, result };
 			const least = isRepeatable ? await shrinkRun(failed, run) : failed;
 			throw describeFailure(result.failure.error, {
 				run: index + 1,
 				runs: given ? undefined : runs,
-				seed: next === CALM ? undefined : writeSeed(least.seed, least.result),
+				seed: next === NO_FAULTS ? undefined : writeSeed(least.seed, least.result),
 				hasFaults: least.result.struck.length > 0,
 				story: least.result.story,
 				isRepeatable,
@@ -90,7 +90,7 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 	}
 }
 
-/** Nodes and calls are lost in most runs, and only what happened in a failed run is told. */
+/** Nodes and calls are lost in most runs, and only what happened in a failed run is reported. */
 function silence(): () => void {
 	const { note } = unawaitedFailures;
 	const { emitWarning } = process;
@@ -122,14 +122,14 @@ export interface FailedRun {
 }
 
 /**
- * Finds the fewest faults with which a run still fails with the same mistake.
- * Leaves out one fault after the other, as long as that changes nothing about the end.
+ * Shrinks a failed run to the fewest faults with which it still fails in the same way. Removes one fault at a time, as long as the outcome
+ * stays the same.
  */
 async function shrinkRun(failed: FailedRun, run: (seed: RunSeed) => Promise<RunResult>): Promise<FailedRun> {
 	for (const fault of failed.result.faults) {
 		const seed = { ...failed.seed, faults: failed.result.faults.filter((other) => other !== fault) };
 		const result = await run(seed);
-		// A run may have other faults behind one that is left out, so only what has happened counts.
+		// Removing a fault may change the faults after it, so only those that actually occurred count.
 		if (kindOf(result) !== kindOf(failed.result) || result.faults.length >= failed.result.faults.length) continue;
 		return shrinkRun({ seed: { ...seed, faults: result.faults }, result }, run);
 	}

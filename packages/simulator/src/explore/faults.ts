@@ -1,34 +1,34 @@
 /**
- * What goes wrong in an explored run: nodes are killed or told to stop and start again, are cut off, or stand still for a while.
- * When and what comes from the seed.
+ * Fault injection for an explored run: nodes are killed, stopped and restarted, partitioned, or paused. The seed decides what happens
+ * when.
  *
- * F1  most nodes are always well, so that the cluster can do what it promises.
- * F2  everything that goes wrong ends, and after a while nothing new begins.
- * F3  each chance has a number. A run can be repeated with some of its faults left out.
+ * F1  a majority of nodes is always healthy, so that the cluster can keep its guarantees.
+ * F2  every fault ends, and after a while no new one starts.
+ * F3  each opportunity for a fault has a number. A run can be repeated with some of its faults left out.
  */
 import { createSeededRandom, type SeededRandom } from "@skein/testkit";
 import type { SimulatedCluster } from "../simulated-cluster.js";
+import type { RunLog } from "./run-log.js";
 import type { Harm, NodeFault } from "./run-seed.js";
-import type { RunStory } from "./run-story.js";
 
 /** In simulated milliseconds. */
-const LAST = 60_000;
-const LONGEST = 30_000;
-/** So long, a node that is told to stop goes on with its tasks. It is short, so that some of them do not finish. */
+const LAST_FAULT_MS = 60_000;
+const MAX_FAULT_MS = 30_000;
+/** The grace period of a node that is asked to stop. It is short, so that some of its tasks do not finish. */
 export const STOP_GRACE = 4;
-/** The most that goes wrong in one run. */
-const MOST = 4;
+/** The maximum number of faults in one run. */
+const MAX_FAULTS = 4;
 
 export interface FaultsOptions {
 	readonly cluster: SimulatedCluster;
-	readonly story: RunStory;
+	readonly story: RunLog;
 	readonly seed: number;
-	/** The numbers of those that may happen. Undefined for all. */
+	/** The numbers of the faults that may happen. Undefined for all. */
 	readonly only: readonly number[] | undefined;
 }
 
 export class Faults implements Harm {
-	/** The numbers of those that have happened. */
+	/** The numbers of the faults that have happened. */
 	readonly happened: number[] = [];
 	/** Those of them that have struck a node. */
 	readonly struck: NodeFault[] = [];
@@ -37,9 +37,9 @@ export class Faults implements Harm {
 	readonly #random: SeededRandom;
 	readonly #ill = new Set<string>();
 	readonly #cutOff = new Set<string>();
-	/** The share of moments at which something goes wrong. */
+	/** The probability of a fault at each opportunity. */
 	readonly #share: number;
-	/** The mean time between two other chances in milliseconds. */
+	/** The mean time between two other opportunities in milliseconds. */
 	readonly #pace: number;
 	readonly #most: number;
 	#chances = 0;
@@ -51,14 +51,14 @@ export class Faults implements Harm {
 		const random = createSeededRandom(options.seed);
 		this.#random = random;
 		this.#share = between(random, 0.01, 0.5);
-		this.#pace = between(random, 1, LAST / 4);
-		this.#most = 1 + random.integer(MOST);
+		this.#pace = between(random, 1, LAST_FAULT_MS / 4);
+		this.#most = 1 + random.integer(MAX_FAULTS);
 	}
 
 	start(): void {
 		const { cluster, story } = this.#options;
 		this.#begin = cluster.outside.now();
-		story.onMoment = (node) => this.#chance(this.#share, node);
+		story.onMoment = (node) => this.#maybeInject(this.#share, node);
 		story.mayLose = () => {
 			const isLost = this.#draw(this.#share) !== undefined;
 			if (isLost) this.lostAnswers.push(this.#chances);
@@ -70,23 +70,23 @@ export class Faults implements Harm {
 	#tick(): void {
 		const { cluster } = this.#options;
 		const pause = -Math.log(1 - this.#random.next()) * this.#pace;
-		if (cluster.outside.now() + pause > LAST) return;
+		if (cluster.outside.now() + pause > LAST_FAULT_MS) return;
 		cluster.outside.schedule(pause, () => {
-			this.#chance(0.5);
+			this.#maybeInject(0.5);
 			this.#tick();
 		});
 	}
 
 	/**
-	 * Returns numbers for what happens, or undefined if nothing does.
-	 * @param isPossible whether anything can go wrong now
+	 * Returns random numbers for the fault, or undefined if there is none.
+	 * @param isPossible whether a fault can be injected now
 	 */
 	#draw(share: number, isPossible = true): readonly number[] | undefined {
 		const { seed, only } = this.#options;
 		this.#chances += 1;
 		const number = this.#chances;
 		if (!isPossible || this.happened.length >= this.#most || only?.includes(number) === false) return undefined;
-		// What a chance brings comes from its number, so that it stays the same when others are left out.
+		// Each opportunity's randomness is derived from its number, so that it stays the same when others are left out.
 		const random = createSeededRandom(seed + Math.imul(number, 0x9e3779b1));
 		const hit = random.next();
 		if (hit >= share) return undefined;
@@ -95,7 +95,7 @@ export class Faults implements Harm {
 	}
 
 	/** @param near the node that does something now */
-	#chance(share: number, near?: string): void {
+	#maybeInject(share: number, near?: string): void {
 		const { cluster } = this.#options;
 		const drawn = this.#draw(share, this.#ill.size < Math.floor((cluster.names.length - 1) / 2));
 		if (drawn === undefined) return;
@@ -107,10 +107,10 @@ export class Faults implements Harm {
 		const number = this.#chances;
 		// What the node does now is done first.
 		cluster.outside.schedule(when! < 0.5 ? 0 : 10 * when! ** 8, () => {
-			const lasts = 10 * (LONGEST / 10) ** long!;
+			const lasts = 10 * (MAX_FAULT_MS / 10) ** long!;
 			const kind = what! < 0.45 ? "kill" : what! < 0.6 ? "stop" : what! < 0.85 ? "partition" : "freeze";
 			const times = { at: Math.round(cluster.outside.now() - this.#begin), lasts: Math.round(lasts) };
-			// A call may still be on its way to the node.
+			// A call may still be in flight to the node.
 			const isAtWork = cluster.running(node).length + cluster.program.tasks({ node }).tasks.length > 0;
 			this.struck.push({ number, kind, node, isAtWork, ...times });
 			const ends = { kill: this.#kill, stop: this.#stop, partition: this.#isolate, freeze: this.#pause };
@@ -132,7 +132,7 @@ export class Faults implements Harm {
 		};
 	}
 
-	/** The node gives back what it cannot finish, so calls of idempotent functions are made again, also without `retries`. */
+	/** The node returns what it cannot finish, so calls of idempotent functions are retried, even without `retries`. */
 	#stop(node: string): () => void {
 		const { cluster, story } = this.#options;
 		story.killed(node, cluster.running(node), "is shut down");
@@ -167,5 +167,5 @@ export class Faults implements Harm {
 	}
 }
 
-/** Small numbers are as likely as great ones. */
+/** Small numbers are as likely as large ones, on a logarithmic scale. */
 const between = (random: SeededRandom, least: number, most: number): number => least * (most / least) ** random.next();

@@ -1,16 +1,15 @@
 /**
- * The services outside of the cluster that explored code uses. A question takes its time to get there, and so does the
- * answer.
+ * The fake external services that explored code uses. Requests and responses have latency.
  *
- * W1  a killed node asks nothing. What it asked before arrives.
- * W2  an answer is lost only where the program tries again: in a step with `retries`.
- * W3  arguments and answers are copied where that is possible, so that both sides change only what is theirs.
+ * W1  a killed node sends no requests. Those that it sent before arrive.
+ * W2  a response is lost only where the program retries: in a step with `retries`.
+ * W3  arguments and responses are copied where possible, so that neither side can mutate the other's data.
  */
 import { type Random, SkeinError } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import type { RunChecks } from "../checks/run-checks.js";
 import { Machine } from "../machine.js";
-import type { RunStory } from "./run-story.js";
+import type { RunLog } from "./run-log.js";
 
 /** The methods of a fake external service, for `World.service`. */
 // biome-ignore lint/suspicious/noExplicitAny: any parameter list is inferred here
@@ -21,14 +20,14 @@ export type ServiceClient<S extends ServiceMethods> = {
 	readonly [K in keyof S]: (...args: Parameters<S[K]>) => Promise<Awaited<ReturnType<S[K]>>>;
 };
 
-/** The shortest and the longest way in milliseconds. Most are short. */
-const QUICKEST = 0.1;
-const SLOWEST = 2_000;
+/** The range of the one-way latency. Most latencies are short. */
+const MIN_LATENCY_MS = 0.1;
+const MAX_LATENCY_MS = 2_000;
 
 export interface OutsideOptions {
 	readonly machine: Machine;
 	readonly random: Random;
-	readonly story: RunStory;
+	readonly story: RunLog;
 	readonly checks: Pick<RunChecks, "asked">;
 	/** Calls that a service makes go through this one. */
 	readonly program: Runtime;
@@ -88,7 +87,7 @@ export class OutsideWorld {
 	}
 
 	#way(): number {
-		return QUICKEST * (SLOWEST / QUICKEST) ** (this.#options.random.next() ** 3);
+		return MIN_LATENCY_MS * (MAX_LATENCY_MS / MIN_LATENCY_MS) ** (this.#options.random.next() ** 3);
 	}
 }
 

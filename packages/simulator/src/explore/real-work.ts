@@ -1,7 +1,4 @@
-/**
- * What explored code asks of the real machine. Simulated time waits for it, and a failed run names it, because the next run
- * may get another answer.
- */
+/** Detects real I/O in explored code. Simulated time waits for it, and a failed run reports it, because it is non-deterministic. */
 import { createHook } from "node:async_hooks";
 import { realClock } from "@skein/kernel";
 import { Machine } from "../machine.js";
@@ -18,10 +15,10 @@ const KINDS: Readonly<Record<string, string>> = {
 	WORKER: "starts a thread",
 	Timeout: "waits in real time",
 };
-/** In milliseconds. A connection that stays open does not hold time for longer. */
-const PATIENCE = 10_000;
+/** An open connection holds up simulated time for at most this long. */
+const MAX_HOLD_MS = 10_000;
 
-/** Returns a function that says whether something is under way that explored code may wait for. */
+/** Returns a function that says whether I/O is in flight that explored code may wait for. */
 export function createRealWorkWatch(): () => boolean {
 	const socketsIn = (kinds: readonly string[]): number => kinds.filter((kind) => kind === "TCPSocketWrap").length;
 	/** Open connections that nobody waits for. */
@@ -35,7 +32,7 @@ export function createRealWorkWatch(): () => boolean {
 			return false;
 		}
 		since ??= realClock.now();
-		if (realClock.now() - since < PATIENCE) return true;
+		if (realClock.now() - since < MAX_HOLD_MS) return true;
 		usual = sockets;
 		return false;
 	};
@@ -68,7 +65,7 @@ export function noteRealWork(): { readonly found: ReadonlySet<string>; readonly 
 	};
 }
 
-/** The first place that is neither in Node nor in an installed package. Undefined if there is none. */
+/** The first stack frame that is neither in Node nor in an installed package. Undefined if there is none. */
 function placeOf(stack: string): string | undefined {
 	const line = stack
 		.split("\n")

@@ -1,4 +1,4 @@
-/** One explored run: a new cluster, the user's program on it, and what its seed lets go wrong. */
+/** One explored run: a new cluster, the user's program on it, and the faults of its seed. */
 import { stepWatch } from "@skein/durable/service";
 import type { Runtime } from "@skein/runtime";
 import { createSeededRandom } from "@skein/testkit";
@@ -7,11 +7,11 @@ import { PROGRAM, SimulatedCluster } from "../simulated-cluster.js";
 import type { TestCluster } from "../test-cluster.js";
 import { Faults } from "./faults.js";
 import { OutsideWorld, type ServiceClient, type ServiceMethods } from "./outside-world.js";
+import { RunLog } from "./run-log.js";
 import type { Harm, NodeFault, RunSeed } from "./run-seed.js";
-import { RunStory } from "./run-story.js";
 
 /** Simulated milliseconds after which a program counts as one that never ends. */
-const ENDLESS = 3_600_000;
+const RUN_TIMEOUT_MS = 3_600_000;
 
 /** The simulated environment of one run of `explore`. */
 export interface World {
@@ -41,17 +41,17 @@ export interface World {
 export type Explored = (world: World) => unknown;
 
 export interface RunResult extends Harm {
-	/** Undefined if the program has ended well. */
+	/** Undefined if the program succeeded. */
 	readonly failure: { readonly error: unknown } | undefined;
 	/** The numbers of the faults that have happened. */
 	readonly faults: readonly number[];
 	readonly story: readonly string[];
 }
 
-/** How the program has ended. Undefined if it has ended well. Runs with other numbers may show the same mistake. */
+/** How the program has ended. Undefined if it succeeded. Runs with other numbers may show the same bug. */
 export const kindOf = (result: RunResult): string | undefined => endOf(result)?.replaceAll(/\d+/g, "0");
 
-/** How the program has ended. Undefined if it has ended well. */
+/** How the program has ended. Undefined if it succeeded. */
 export function endOf({ failure }: RunResult): string | undefined {
 	if (failure === undefined) return undefined;
 	return failure.error instanceof Error ? failure.error.message : String(failure.error);
@@ -70,7 +70,7 @@ export async function runOnce(
 	{ nodes, isHeld, checks: wanted }: Surroundings,
 ): Promise<RunResult> {
 	const random = createSeededRandom(~seed.number);
-	const story = new RunStory();
+	const story = new RunLog();
 	const cluster = new SimulatedCluster({
 		nodes,
 		seed: seed.number,
@@ -116,7 +116,7 @@ export async function runOnce(
 
 function outcomeOf(program: Explored, world: World, cluster: SimulatedCluster): Promise<RunResult["failure"]> {
 	return new Promise((resolve) => {
-		cluster.outside.schedule(ENDLESS, () => resolve({ error: endless(world.program) }));
+		cluster.outside.schedule(RUN_TIMEOUT_MS, () => resolve({ error: endless(world.program) }));
 		cluster.enter(PROGRAM, () =>
 			world.program
 				.run(async () => program(world))

@@ -1,8 +1,8 @@
 /**
- * The seed of an explored run as a text, such as `981115.135k3w12f500`. It has six hexadecimal digits, and behind points the only
- * faults that happen, or 0 for none. A fault has its number. If it has struck a node, there follow a letter for its kind, the number
+ * The seed of an explored run as a string, such as `981115.135k3w12f500`. It has six hexadecimal digits, and after dots the only
+ * faults that happen, or 0 for none. A fault has its number. If it has hit a node, there follow a letter for its kind, the number
  * of the node, `w` if the node was at work or else `a`, the milliseconds since the program has begun, `f`, and those that it lasted.
- * If it has lost the answer of a service, there follows `l`. So the text is all that another machine needs, for a simulated cluster and
+ * If it has lost the response of a service, there follows `l`. So the string is all that another machine needs, for a simulated cluster and
  * for a real one.
  */
 
@@ -12,7 +12,7 @@ export interface RunSeed {
 	readonly faults: readonly number[] | undefined;
 }
 
-/** What has gone wrong with a node. */
+/** A fault that was injected into a node. */
 export interface NodeFault {
 	readonly number: number;
 	readonly kind: keyof typeof LETTERS;
@@ -26,7 +26,7 @@ export interface NodeFault {
 /** What the faults of a run have done. */
 export interface Harm {
 	readonly struck: readonly NodeFault[];
-	/** The numbers of the faults that have lost the answer of a service. */
+	/** The numbers of the faults that have lost the response of a service. */
 	readonly lostAnswers: readonly number[];
 }
 
@@ -42,7 +42,7 @@ export function writeSeed({ number, faults }: RunSeed, { struck, lostAnswers }: 
 	return [number.toString(16).padStart(6, "0"), ...(faults?.length === 0 ? [0] : (faults ?? []).map(write))].join(".");
 }
 
-/** Returns undefined if the text is no seed. */
+/** Returns undefined if the string is not a seed. */
 export function readSeed(text: string): (RunSeed & Harm) | undefined {
 	const [digits = "", ...parts] = text.trim().split(".");
 	const faults = parts.flatMap((part) => {

@@ -1,30 +1,30 @@
-/** What happened in an explored run, in the words of its program: functions, steps, services, and what went wrong with nodes. */
+/** The event log of an explored run, in the terms of its program: functions, steps, services, and node faults. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { RunningCall } from "@skein/runtime/environment";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 
-/** How many lines a story has at most. */
-const MOST = 12;
+/** The maximum number of lines. */
+const MAX_LINES = 12;
 
 /** Something that a node does for the program: it runs a step, or a function. */
 export interface Action {
 	readonly task: RunningTask;
 	/** `step "charge" of sell`, or `sell`. */
 	readonly name: string;
-	/** The same for each time that this is done. */
+	/** The same for each attempt. */
 	readonly id: string;
 	readonly isAgain: boolean;
 	/** The methods of services that it has called, and those of them that have not got the call yet. */
 	readonly asked: Set<string>;
 	readonly onTheWay: string[];
-	/** How many answers of services may still be lost, because the step is made again after an error. */
+	/** How many responses of services may still be lost, because the step is retried after an error. */
 	spare: number;
 	readonly lost: string[];
 	/** Whether the result of the step is stored. */
 	isStored: boolean;
 }
 
-/** Something that went wrong with a node, or its end. */
+/** A node fault, or the recovery from it. */
 interface Fault {
 	readonly text: string;
 	readonly isEnd: boolean;
@@ -35,19 +35,19 @@ interface Fault {
 /** One call of a service. */
 export interface ServiceCall {
 	arrived(): void;
-	/** Whether the answer is lost, although the service has done its work. */
+	/** Whether the response is lost, although the service has done its work. */
 	isLost(): boolean;
 }
 
 const doing = new AsyncLocalStorage<Action>();
 const isAction = (event: Action | Fault): event is Action => "task" in event;
 
-export class RunStory {
+export class RunLog {
 	readonly #events: (Action | Fault)[] = [];
 	readonly #tasks = new WeakMap<RunningTask, Action>();
-	/** Called when something has happened that may be the moment for a fault, with the node that does it. */
+	/** Called at each opportunity for a fault, with the node that is active. */
 	onMoment: (node: string) => void = () => undefined;
-	/** Whether the next answer of a service is lost. */
+	/** Whether the next response of a service is lost. */
 	mayLose: () => boolean = () => false;
 
 	/** Called when code of the program calls a service. */
@@ -70,7 +70,7 @@ export class RunStory {
 		};
 	}
 
-	/** Runs a step of a durable run. @param retries how often it is made again after an error */
+	/** Runs a step of a durable run. @param retries how often it is retried after an error */
 	step(name: string, body: () => unknown, retries: number): unknown {
 		const task = findCurrentTask()!;
 		const action = this.#begin(task, `step ${JSON.stringify(name)} of ${nameOf(task)}`, `${task.fence!.run} ${name}`);
@@ -100,21 +100,21 @@ export class RunStory {
 		this.#events.push({ text: `${node} ${how}${when}`, isEnd: false, cut });
 	}
 
-	/** @param isEnd whether something that was wrong is well again */
+	/** @param isEnd whether this is the recovery from a fault */
 	happened(text: string, isEnd: boolean): void {
 		this.#events.push({ text, isEnd, cut: [] });
 	}
 
-	/** The events that matter, the first one first. */
+	/** The relevant events, oldest first. */
 	tell(): readonly string[] {
 		const cutBy = (event: Action | Fault): readonly Action[] =>
 			isAction(event) ? (event.lost.length > 0 ? [event] : []) : event.cut;
 		const cut = new Set(this.#events.flatMap(cutBy).map(({ id }) => id));
 		const all = this.#events.filter((event) => cut.size === 0 || !isAction(event) || cut.has(event.id));
-		// Nothing has come of these any more.
+		// These had no further effects.
 		while (all.at(-1) !== undefined && "isEnd" in all.at(-1)! && (all.at(-1) as Fault).isEnd) all.pop();
-		const told = all.slice(-MOST).map(textOf);
-		return all.length > MOST ? [`(${all.length - MOST} earlier events)`, ...told] : told;
+		const told = all.slice(-MAX_LINES).map(textOf);
+		return all.length > MAX_LINES ? [`(${all.length - MAX_LINES} earlier events)`, ...told] : told;
 	}
 
 	#actionHere(): Action | undefined {
