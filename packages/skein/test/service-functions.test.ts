@@ -12,7 +12,7 @@ import { listFunctions } from "@skein/registry";
 import { serviceFunctions } from "@skein/runtime/seam";
 import "@skein/sync-nodes";
 import "@skein/telemetry/profile";
-import "@skein/telemetry/sight";
+import "@skein/telemetry/introspection";
 import { expect, it } from "vitest";
 
 await import(new DurableService({}).module);

@@ -1,4 +1,4 @@
-/** Draws charts below each other, with one time axis and one mark for all. */
+/** Draws charts below each other, with one time axis and one cursor for all. */
 import { clock, drawing, html } from "/elements.mjs";
 
 const LEFT = 48;

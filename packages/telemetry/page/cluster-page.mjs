@@ -6,7 +6,7 @@ import { drawLinks, isPointedAt, pointAt } from "/cluster-links.mjs";
 import { byId, clock, glyph, html, keep, nameOf, show, whole } from "/elements.mjs";
 
 /** With more nodes than this, a node is only a square, and its details appear beside the map. */
-const WORDY = 40;
+const MAX_DETAILED_NODES = 40;
 const GIB = 2 ** 30;
 
 let known = new Map();
@@ -45,7 +45,7 @@ export function followNodes(nodes, cluster) {
 	return [...known.values()].sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
 }
 
-/** Notes the actors that began anew, also those from before the page was opened. */
+/** Notes the actors that restarted, also those from before the page was opened. */
 export function noteReplaced(replaced = []) {
 	for (const { time, node, reason } of replaced.filter((one) => one.time > noted)) {
 		lately.unshift({ at: clock(new Date(time)), name: node, what: `replaced an actor: ${reason}` });
@@ -57,7 +57,7 @@ export function drawCluster(nodes, runs, apart) {
 	const live = nodes.filter(({ state }) => state !== "lost");
 	const total = (key) => live.reduce((sum, node) => sum + node[key], 0);
 	const zones = Map.groupBy ? Map.groupBy(nodes, zoneOf) : groupBy(nodes, zoneOf);
-	const isDense = nodes.length > WORDY;
+	const isDense = nodes.length > MAX_DETAILED_NODES;
 	byId("load").textContent =
 		`${whole(total("running"))} calls on ${whole(total("threads"))} threads of ${whole(live.length)} nodes` +
 		(apart === undefined ? "" : `. ${apart}`);

@@ -1,17 +1,17 @@
 /** Receives the state of the node and updates the page. Shows a notice when the node no longer answers. */
 import { drawCluster, followNodes, noteReplaced } from "/cluster-page.mjs";
 import { byId, clock, drawing, glyph, html, show, whole } from "/elements.mjs";
-import { drawFigures, pressInFigures, redraw as redrawFigures } from "/figures-page.mjs";
 import { countFunctions, openFunctions } from "/functions-page.mjs";
 import { closeJournal } from "/journal-panel.mjs";
 import { drawList } from "/lists-page.mjs";
 import { drawMesh } from "/mesh-page.mjs";
-import { countTroubles, drawOverview, pressInOverview } from "/overview-page.mjs";
+import { drawMetrics, pressInMetrics, redraw as redrawMetrics } from "/metrics-page.mjs";
+import { countProblems, drawOverview, pressInOverview } from "/overview-page.mjs";
 import { drawPlacement } from "/placement-page.mjs";
 import { drawTasks, pressInTasks } from "/tasks-page.mjs";
 
 /** After this many milliseconds without an event, the node counts as lost. */
-const SILENCE = 4000;
+const LINK_TIMEOUT_MS = 4000;
 const PAGES = [
 	"overview",
 	"tasks",
@@ -26,7 +26,7 @@ const PAGES = [
 	"mesh",
 	"figures",
 ];
-/** Pages that ask the nodes, while they are open. */
+/** Pages that poll the nodes, while they are open. */
 const ASKING = {
 	overview: drawOverview,
 	placement: drawPlacement,
@@ -38,8 +38,8 @@ const ASKING = {
 	mesh: drawMesh,
 };
 
-/** Other pages than the overview ask only after so many events whether something is wrong. */
-const SELDOM = 5;
+/** Pages other than the overview poll for problems only once per this many events. */
+const EVENTS_PER_PROBLEM_POLL = 5;
 
 const rates = [];
 let beats = -1;
@@ -48,7 +48,7 @@ let heard = new Date();
 
 const events = new EventSource("/events");
 events.onmessage = ({ data }) => hear(JSON.parse(data));
-setInterval(() => Date.now() - heard > SILENCE && loseLink(), 1000);
+setInterval(() => Date.now() - heard > LINK_TIMEOUT_MS && loseLink(), 1000);
 events.onerror = () => loseLink();
 
 function hear(snapshot) {
@@ -66,12 +66,12 @@ function hear(snapshot) {
 	drawRate(snapshot);
 	void drawTasks(snapshot);
 	countFunctions(snapshot);
-	drawFigures(snapshot);
+	drawMetrics(snapshot);
 	drawCluster(nodes, runsOf(snapshot.tasks), snapshot.cluster.apart);
 	const open = openedPage();
 	void ASKING[open]?.();
 	beats += 1;
-	if (open !== "overview" && beats % SELDOM === 0) void countTroubles();
+	if (open !== "overview" && beats % EVENTS_PER_PROBLEM_POLL === 0) void countProblems();
 	last = snapshot;
 }
 
@@ -129,7 +129,7 @@ function runsOf(tasks) {
 	return runs;
 }
 
-/** The address may say after a "?" what is open on the page. */
+/** The query after "?" in the URL says what is open on the page. */
 function openedPage() {
 	const [page] = location.hash.slice(1).split("?", 1);
 	return PAGES.includes(page) ? page : "overview";
@@ -145,7 +145,7 @@ function openPage() {
 	}
 	document.querySelector("nav [aria-current]").scrollIntoView({ inline: "nearest", block: "nearest" });
 	if (open === "functions") void openFunctions();
-	if (open === "figures") redrawFigures();
+	if (open === "figures") redrawMetrics();
 	void ASKING[open]?.();
 }
 
@@ -169,7 +169,7 @@ addEventListener("keydown", (event) => {
 	else if (!byId("overview").hidden) pressInOverview(event);
 	else if (!byId("tasks").hidden) pressInTasks(event);
 	else if (!byId("runs").hidden && event.key === "Escape") closeJournal();
-	else if (!byId("figures").hidden) pressInFigures(event);
+	else if (!byId("figures").hidden) pressInMetrics(event);
 });
 setTheme(localStorage.getItem("theme"));
 openPage();

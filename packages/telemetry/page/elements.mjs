@@ -110,7 +110,7 @@ export function size(bytes) {
 	return `${step > 0 && amount < 10 ? amount.toFixed(1) : Math.round(amount)} ${["B", "KiB", "MiB", "GiB", "TiB"][step]}`;
 }
 
-/** Asks the node to change something. Returns its answer, or what went wrong as `problem`. */
+/** Asks the node to change something. Returns its response, or the error as `problem`. */
 export async function send(path, words) {
 	const response = await fetch(`${path}?${new URLSearchParams(words)}`, { method: "POST" }).catch(() => undefined);
 	if (response?.ok) return (await response.json()) ?? {};

@@ -1,4 +1,4 @@
-/** Shows what has failed: each mistake once, with the time, the nodes and the versions that have it. */
+/** Shows what has failed: each distinct error once, with the time, the nodes and the versions that have it. */
 import { html, nameOf, time, whole } from "/elements.mjs";
 import { linkTo } from "/overview-address.mjs";
 

@@ -117,7 +117,7 @@ async function call({ path, id }, fields, rest) {
 }
 
 /**
- * Makes an element for a value of the schema, and a function that reads the value. A value without a suitable input
+ * Creates an element for a value of the schema, and a function that reads the value. A value without a suitable input
  * field is written as JSON. If an object is optional, all its parts may be empty. A part can still be necessary when
  * the object is there.
  */

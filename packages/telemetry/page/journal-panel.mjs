@@ -1,7 +1,7 @@
 /** Draws a durable run as a timeline: what its journal has, the attempts that have failed, and what it waits for now. */
 import { byId, clock, glyph, html, time, update, whole } from "/elements.mjs";
 
-/** The address says which run is open, so that people can send it to others. */
+/** The URL says which run is open, so that it can be shared. */
 export const linkToRun = (id) => `#runs?${new URLSearchParams({ id })}`;
 const openedRun = () => new URLSearchParams(location.hash.split("?")[1]).get("id") ?? undefined;
 

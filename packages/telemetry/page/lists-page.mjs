@@ -20,8 +20,8 @@ import {
 } from "/elements.mjs";
 import { drawJournal, linkToRun, STATES } from "/journal-panel.mjs";
 
-/** The most rows of a table. */
-const MOST = 500;
+/** The maximum number of rows in a table. */
+const MAX_ROWS = 500;
 const byName = new Intl.Collator("en", { numeric: true });
 
 const restarted = (count) => number(whole(count), count > 0 ? "threw" : "soft");
@@ -36,7 +36,7 @@ const actorCells = ({ class: name, key, messages, restarts, node, thread, home }
 	words(home, "soft"),
 ];
 
-/** A supervisor stands on the node that made it, and gets no messages. */
+/** A supervisor is listed on the node that made it, and gets no messages. */
 const supervisorCells = ({ strategy, running, children, restarts, node }) => [
 	words(`supervisor, ${strategy}`),
 	words(`${whole(running)} of ${whole(children)} running`, running < children ? "waiting" : "soft"),
@@ -54,7 +54,7 @@ const filled = (share, text) =>
 		html("span", { class: "done" }, html("span", { class: "meter", "--share": `${Math.min(share, 1) * 100}%` }), text),
 	);
 
-/** If each reader gets each message, the readers stand below their channel. */
+/** The readers of a broadcast channel are listed below it. */
 const readerCells = ({ name, behind, missed, slots }) => [
 	words("↳ reader", "soft"),
 	words(""),
@@ -118,7 +118,7 @@ const failedAlike =
 	(run) =>
 		run.status === "failed" && run.function === name && run.error === error;
 
-/** Says each mistake once. All runs that it has stopped can be made again together. */
+/** Lists each distinct error once. All runs that failed with it can be retried together. */
 const failures = (rows) =>
 	rows
 		.filter((run) => run.status === "failed")
@@ -153,7 +153,7 @@ const failures = (rows) =>
 
 const sumOf = (answers, count) => answers.reduce((all, { answer }) => all + count(answer), 0);
 
-/** The heading of a column with numbers ends with "#". Rows stand in the order of `at`, those that `weigh` more first. */
+/** The heading of a column with numbers ends with "#". Rows are sorted by `at`, those that `weigh` more first. */
 const LISTS = {
 	objects,
 	files,
@@ -207,7 +207,7 @@ const LISTS = {
 let before = new Map();
 /** The rows that were drawn last. */
 let latest = [];
-/** The tables for which a question has no answer yet. */
+/** The tables with a request in flight. */
 const asked = new Set();
 
 const placeOf = (name) => byId(name).querySelector("section") ?? byId(name);
@@ -237,7 +237,7 @@ export async function drawList(name) {
 		return;
 	}
 	const { answers, silent } = await response.json();
-	// Several nodes of one process may tell of the same thing.
+	// Several nodes of one process may report the same thing.
 	const unique = new Map(answers.flatMap(rowsOf).map((row) => [row.at, row]));
 	const rows = withRates([...unique.values()]).sort(
 		(one, other) => weigh(other) - weigh(one) || byName.compare(one.at, other.at),
@@ -250,7 +250,7 @@ export async function drawList(name) {
 	table.hidden = rows.length === 0;
 	keep(
 		table.tBodies[0],
-		rows.slice(0, MOST),
+		rows.slice(0, MAX_ROWS),
 		({ at }) => at,
 		(row) => html("tr", {}, draw(row)),
 	);
@@ -258,7 +258,7 @@ export async function drawList(name) {
 }
 
 /**
- * Adds messages per second to the rows. The counters begin at 0 again after very many messages, and then one update has
+ * Adds messages per second to the rows. The counters wrap around after very many messages, and then one update has
  * no rate.
  */
 function withRates(rows) {

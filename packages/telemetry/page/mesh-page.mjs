@@ -5,7 +5,7 @@
 import { byId, drawing, html, keep, send, show, whole } from "/elements.mjs";
 
 /** With more nodes than this, only the table shows them. */
-const MOST_DRAWN = 60;
+const MAX_DRAWN_NODES = 60;
 const MOST_ROWS = 500;
 const [CENTRE, RADIUS, SIDE] = [[360, 160], [270, 128], 22];
 
@@ -53,8 +53,8 @@ function movesOf(nodes) {
 
 function drawFlow(nodes, moves) {
 	const flow = byId("flow");
-	flow.toggleAttribute("hidden", nodes.length > MOST_DRAWN);
-	if (nodes.length > MOST_DRAWN) return;
+	flow.toggleAttribute("hidden", nodes.length > MAX_DRAWN_NODES);
+	if (nodes.length > MAX_DRAWN_NODES) return;
 	const places = new Map(
 		nodes.map(({ name }, at) => {
 			const angle = (at / nodes.length) * 2 * Math.PI - Math.PI / 2;

@@ -1,5 +1,5 @@
 /**
- * What is open on the overview stands in the address, so that the browser's "back" works and people can send it to others:
+ * The overview's state is in the URL, so that the browser's "back" works and people can send it to others:
  * `#overview?function=my-app/resize&task=k3f9x-1`.
  */
 export function opened() {

@@ -1,21 +1,21 @@
-/** Says what is wrong now, and leads from there to a function or a node, and on to a single call. */
+/** Shows the current problems, and links from there to a function or a node, and on to a single call. */
 import { byId, glyph, html, keep, show, time, update, whole } from "/elements.mjs";
 import { tableOfFailures } from "/failures-table.mjs";
 import { drawMaps } from "/maps-table.mjs";
 import { linkTo, opened } from "/overview-address.mjs";
+import { keyOf, problemRow } from "/problem-row.mjs";
 import { drawSubject } from "/subject-view.mjs";
 import { followTask, openTask } from "/task-panel.mjs";
 import { isOpen, withState } from "/task-row.mjs";
-import { keyOf, troubleRow } from "/trouble-row.mjs";
 
-/** What the nodes said last. */
+/** The latest report of the nodes. */
 let said;
-/** The call that is open beside the list. It has only its id until some program has told of it. */
+/** The call that is open beside the list. It has only its id until some program has reported it. */
 let chosen;
 let isAsking = false;
 
-/** Asks all nodes and programs, and says in the header how much is wrong. */
-export async function countTroubles() {
+/** Queries all nodes and programs, and shows the number of problems in the header. */
+export async function countProblems() {
 	const response = await fetch("/troubles").catch(() => undefined);
 	if (!response?.ok) return;
 	said = await response.json();
@@ -29,7 +29,7 @@ export async function drawOverview() {
 	redraw();
 	if (isAsking) return;
 	isAsking = true;
-	await countTroubles();
+	await countProblems();
 	isAsking = false;
 	redraw();
 }
@@ -49,12 +49,12 @@ function drawList({ troubles, changes, functions, failures, maps, calm, silent, 
 		byId("calm"),
 		troubles.length === 0 ? [html("span", { class: "live" }, glyph("ok")), calm] : "Current problems",
 	);
-	keep(byId("troubles"), troubles, keyOf, (one) => troubleRow(one));
+	keep(byId("troubles"), troubles, keyOf, (one) => problemRow(one));
 	keep(
 		byId("changes"),
 		changes,
 		({ kind, node, program }) => `${kind} ${node ?? program}`,
-		(one) => troubleRow(one),
+		(one) => problemRow(one),
 	);
 	const mute =
 		silent.length > 0 && `No response from ${silent.slice(0, 5).join(", ")}${silent.length > 5 ? " and others" : ""}.`;

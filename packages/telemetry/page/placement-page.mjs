@@ -5,9 +5,9 @@
 import { byId, html, keep, show } from "/elements.mjs";
 import { followNode, openNode } from "/node-panel.mjs";
 
-/** The most rows of the table. */
-const MOST = 500;
-/** The fields by their names in the question. */
+/** The maximum number of rows in the table. */
+const MAX_ROWS = 500;
+/** The fields by their names in the query. */
 const FIELDS = [
 	["function", "Function", "any"],
 	["cpu", "CPU", "1"],
@@ -23,7 +23,7 @@ let chosen;
 export async function drawPlacement() {
 	const asked = question();
 	const response = await fetch(`/placement?${asked}`).catch(() => undefined);
-	// Whoever goes on writing asks again.
+	// Further typing sends a new request.
 	if (response === undefined || asked !== question()) return;
 	const answer = response.ok ? await response.json() : { summary: await response.text() };
 	const isWrong = answer.nodes === undefined;
@@ -42,7 +42,7 @@ function redraw() {
 	const best = Math.max(1, ...nodes.map(({ score = 0 }) => score));
 	keep(
 		byId("places"),
-		nodes.slice(0, MOST),
+		nodes.slice(0, MAX_ROWS),
 		({ name }) => name,
 		(node) => row(node, best),
 	);

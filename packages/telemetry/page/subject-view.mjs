@@ -4,8 +4,8 @@ import { byId, html, keep, send, time, update, whole } from "/elements.mjs";
 import { tableOfFailures } from "/failures-table.mjs";
 import { drawMaps } from "/maps-table.mjs";
 import { linkTo, opened } from "/overview-address.mjs";
+import { keyOf, problemRow } from "/problem-row.mjs";
 import { rowHead, taskRow, withState } from "/task-row.mjs";
-import { keyOf, troubleRow } from "/trouble-row.mjs";
 
 const brief = (value) => (value > 0 && value < 10 ? value.toFixed(1) : whole(value));
 const CHARTS = [
@@ -26,13 +26,13 @@ const CHARTS = [
 	{ title: "Time", unit: "from when a node accepts a call to its outcome", lines: ["mean", "longest"], write: time },
 ];
 
-/** What is shown, and what the nodes have said of it. */
+/** What is shown, and what the nodes have reported about it. */
 let shown = "";
 let answer;
 let at;
 let isAsking = false;
 
-/** @param said all that is wrong, and all that has failed */
+/** @param said all problems and failures */
 export async function drawSubject(said) {
 	const subject = opened();
 	const key = JSON.stringify([subject.function, subject.node]);
@@ -83,7 +83,7 @@ const skeleton = ({ function: name, node }) => [
 function draw(subject, { troubles, failures, maps }) {
 	const isIts = (one) =>
 		subject.function === undefined ? one.node === subject.node : one.function === subject.function;
-	keep(byId("its-troubles"), troubles.filter(isIts), keyOf, (one) => troubleRow(one, true));
+	keep(byId("its-troubles"), troubles.filter(isIts), keyOf, (one) => problemRow(one, true));
 	const itsMaps = maps.filter((one) => one.function === subject.function || one.by === subject.node);
 	drawMaps(byId("its-maps"), itsMaps);
 	if (answer === undefined) return;
@@ -117,7 +117,7 @@ async function stopAll(name) {
 		problem ?? [stopped > 0 ? `${whole(stopped)} stopped.` : none, others, denials[0]].filter(Boolean).join(" ");
 }
 
-/** How a node did in the last day. */
+/** A node's metrics of the last day. */
 const NODE_CHARTS = [
 	{
 		title: "Tasks",
@@ -182,7 +182,7 @@ function drawCharts(history) {
 	const { step, ended, failed, waiting, running, ran, longest } = history;
 	const now = Date.now();
 	const last = ended.length - 1;
-	// The last step is not over, so it is not drawn. Only what is under way is taken from there.
+	// The last step is not over, so it is not drawn. Only what is in progress is taken from there.
 	const points = ended.slice(0, last).map((count, index) => ({
 		when: new Date(now - (last - index) * step),
 		all: (count * 1000) / step,

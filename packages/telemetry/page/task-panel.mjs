@@ -6,7 +6,7 @@ import { clock, glyph, html, size, time, update } from "/elements.mjs";
 import { isOpen, outcomeOf, progressOf } from "/task-row.mjs";
 
 /** Milliseconds after its end in which a task's log is read again. */
-const LATELY = 3_000;
+const RECENT_MS = 3_000;
 
 let chosen;
 let place;
@@ -41,13 +41,13 @@ export function followTask(next) {
 	// A running task may wait for something inside its node.
 	if (isOpen(next) || isNews) void look();
 	// The last lines may come after the end, and a busy node may not have answered.
-	if (next.age - next.waited - next.ran < LATELY || log?.problem !== undefined) void readLog();
+	if (next.age - next.waited - next.ran < RECENT_MS || log?.problem !== undefined) void readLog();
 }
 
-/** The questions without an answer. A slow node must not get the same one again each second. */
+/** The requests in flight. A slow node must not get the same one again each second. */
 const asked = new Set();
 
-/** Returns the answer, or undefined if another task was selected in the meantime, or the same is being asked. */
+/** Returns the response, or undefined if another task was selected in the meantime, or the same request is in flight. */
 async function ask(path) {
 	const { id } = chosen;
 	if (asked.has(path)) return undefined;

@@ -12,7 +12,7 @@ const length = (milliseconds) => {
 
 export const isOpen = (task) => task.state === "running" || task.state === "waiting";
 
-/** A call as the node tells it, with the words and the time of this page. */
+/** A call as the node reports it, with the words and the time of this page. */
 export const withState = (task, now = Date.now()) => ({
 	...task,
 	state: asState(task.status),
@@ -58,7 +58,7 @@ export function taskRow(task, { tag = "div", ...attributes }) {
 	);
 }
 
-/** The words above the rows. */
+/** The column headings. */
 export const rowHead = () =>
 	html(
 		"div",

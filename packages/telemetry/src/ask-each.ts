@@ -1,10 +1,10 @@
-/** Asks several nodes the same question. */
+/** Sends the same request to several nodes. */
 import { isSkeinError } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { callAt, type GivesValue, type Spawnable } from "@skein/runtime/seam";
 
 /** A node that does not answer within this time is left out. */
-const ANSWER_TIME = "2s";
+const RESPONSE_TIMEOUT = "2s";
 
 export interface Answer<T> {
 	readonly node: string;
@@ -13,9 +13,9 @@ export interface Answer<T> {
 
 export interface Answers<T> {
 	readonly answers: readonly Answer<T>[];
-	/** The names of the nodes that did not answer in time, or whose release does not know the question. */
+	/** The names of the nodes that did not answer in time, or whose release does not support the request. */
 	readonly silent: readonly string[];
-	/** What those of them said whose rules do not let them answer. */
+	/** The errors of those whose access rules denied the request. */
 	readonly denials: readonly string[];
 }
 
@@ -28,7 +28,7 @@ export async function askEach<A extends unknown[], T>(
 ): Promise<Answers<Awaited<T>>> {
 	const outcomes = await Promise.all(
 		nodes.map(async ({ name: node }) => {
-			const calls = callAt({ node }, { timeout: ANSWER_TIME }, runtime.place());
+			const calls = callAt({ node }, { timeout: RESPONSE_TIMEOUT }, runtime.place());
 			return { node, outcome: await calls.spawnFn(question, ...(args as never)).outcome() };
 		}),
 	);

@@ -1,7 +1,4 @@
-/**
- * Guards a control address: it encrypts where other machines can reach it, asks for a token, and logs what people do
- * there.
- */
+/** Protects a control address: TLS where other machines can reach it, an access token, and an audit log. */
 
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -45,8 +42,8 @@ export async function createControlServer(
 	}
 }
 
-/** The milliseconds between two looks at the files, as for links. */
-const PAUSE = 5_000;
+/** How often the files are polled, as for links. */
+const POLL_MS = 5_000;
 
 interface Texts {
 	readonly cert: string;
@@ -60,7 +57,7 @@ async function read(certificate: ControlCertificate): Promise<Texts> {
 
 /** While the files do not fit together, because they are being replaced, the earlier certificate stays in use. */
 function follow(server: EncryptedServer, certificate: ControlCertificate, used: Texts): void {
-	realClock.schedule(PAUSE, async () => {
+	realClock.schedule(POLL_MS, async () => {
 		let texts = used;
 		try {
 			texts = await read(certificate);
@@ -111,7 +108,7 @@ export class AccessToken {
 export function noteAction(node: string, { socket, url = "" }: IncomingMessage): void {
 	const [path, query] = url.split("?", 2);
 	const words = new URLSearchParams(query);
-	// What people tell a run may be secret.
+	// The value of a signal to a run may be secret.
 	words.delete("value");
 	// The rest stays encoded, so it cannot look like another line.
 	const asked = `${path}${words.size > 0 ? `?${words}` : ""}`.replaceAll("%2F", "/");

@@ -1,18 +1,18 @@
 /**
- * Says in sentences what goes on in a cluster now and is not wrong: which nodes drain, how far an update has come, and
+ * Describes what is in progress in a cluster and is not a problem: which nodes drain, how far an update has come, and
  * what a call does inside its node.
  */
 import { groupBy } from "@skein/kernel";
 import type { InsideNode, TaskView } from "@skein/runtime";
 import type { Answer } from "./ask-each.js";
-import type { Report } from "./cause-questions.js";
-import { sayThreads } from "./find-troubles.js";
-import { listOf, plural, timeInWords } from "./say-amounts.js";
+import type { Report } from "./diagnostic-queries.js";
+import { describeThreads } from "./find-problems.js";
+import { listOf, plural, timeInWords } from "./format-amounts.js";
 
 export interface Change {
 	readonly kind: "draining" | "updating" | "left";
 	readonly text: string;
-	/** The node that people look at next. */
+	/** The node to inspect next. */
 	readonly node?: string;
 	/** The name of what is updated. */
 	readonly program?: string;
@@ -74,14 +74,14 @@ function left(reports: Reports): Change[] {
 }
 
 /** Says what a call does in the node that has it, for the dashboard and `skein explain`. */
-export function sayInside(node: string, { queued, calls, threads }: InsideNode): string {
+export function describeInside(node: string, { queued, calls, threads }: InsideNode): string {
 	if (queued !== undefined)
-		return `It has waited ${timeInWords(queued)} for a thread on ${node}. ${sayThreads(node, threads)}`;
+		return `It has waited ${timeInWords(queued)} for a thread on ${node}. ${describeThreads(node, threads)}`;
 	if (calls.length === 0) return `It is on a thread of ${node}, and is not waiting for any other call.`;
-	return `It is on a thread of ${node}, and is waiting for ${listOf(calls.map(sayCall))}.`;
+	return `It is on a thread of ${node}, and is waiting for ${listOf(calls.map(describeCallState))}.`;
 }
 
-const sayCall = ({ function: name, id, node, age, waited }: TaskView): string =>
+const describeCallState = ({ function: name, id, node, age, waited }: TaskView): string =>
 	node === undefined
 		? `${name} (task ${id}), which has waited ${timeInWords(age)} for a node`
 		: `${name} (task ${id}), which has been on ${node} for ${timeInWords(age - waited)}`;

@@ -1,6 +1,6 @@
-export { keepDay } from "./day-figures.js";
-export { serveHealth } from "./machine-answers.js";
-export { nodeChanges, nodeQuestions, type Question } from "./node-questions.js";
-export type { FunctionDesk } from "./serve-control.js";
+export { recordDay } from "./day-metrics.js";
+export { nodeChanges, nodeQueries, type Question } from "./node-queries.js";
+export { serveHealth } from "./probe-responses.js";
+export type { FunctionHandler } from "./serve-control.js";
 export { type ControlPages, serveControl } from "./serve-control.js";
 export { version } from "./version.js";

@@ -5,11 +5,11 @@ import { type NodeView, realClock, type Timer } from "@skein/kernel";
 import type { ObservedRuntime } from "@skein/runtime";
 import { LoopDelay } from "./loop-delay.js";
 
-const PAUSE = 1_000;
-/** The most tasks, and the most functions, that one event lists. */
-const MOST = 200;
+const UPDATE_INTERVAL_MS = 1_000;
+/** The maximum number of tasks, and of functions, in one event. */
+const MAX_ROWS = 200;
 /** How many replaced actors a page that is opened later still sees. */
-const KEPT = 30;
+const MAX_REPLACED_ACTORS = 30;
 
 export class LiveView {
 	readonly #runtime: ObservedRuntime;
@@ -43,17 +43,17 @@ export class LiveView {
 		for (const page of this.#pages) page.end();
 	}
 
-	/** Ends with the runtime. Nothing else tells later which actors began anew. */
+	/** Ends with the runtime. Nothing else records which actors restarted. */
 	async #keepReplaced(): Promise<void> {
 		for await (const { kind, node, reason } of this.#runtime.events()) {
 			if (kind !== "replaced") continue;
 			this.#replaced.push({ time: new Date().toISOString(), node, reason });
-			if (this.#replaced.length > KEPT) this.#replaced.shift();
+			if (this.#replaced.length > MAX_REPLACED_ACTORS) this.#replaced.shift();
 		}
 	}
 
 	#schedule(): void {
-		this.#timer = realClock.schedule(PAUSE, () => {
+		this.#timer = realClock.schedule(UPDATE_INTERVAL_MS, () => {
 			this.#timer = undefined;
 			if (this.#pages.size === 0) return;
 			const event = this.#event();
@@ -79,8 +79,8 @@ export class LiveView {
 			delay: this.#delay.take()["1"],
 			memory: process.memoryUsage.rss(),
 			outcomes: { ok: sum("ok"), threw: sum("threw"), cancelled: sum("cancelled"), lost: sum("lost") },
-			functions: own.slice(0, MOST),
-			...this.#runtime.tasks(MOST),
+			functions: own.slice(0, MAX_ROWS),
+			...this.#runtime.tasks(MAX_ROWS),
 		};
 		return `data: ${JSON.stringify(event)}\n\n`;
 	}

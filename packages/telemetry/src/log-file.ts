@@ -1,4 +1,4 @@
-/** Writes the log of a node into a file, with pino's writer, and begins a new file when it has reached its size. */
+/** Writes the log of a node into a file, with pino's writer, and rotates the file when it reaches its maximum size. */
 import { basename, dirname } from "node:path";
 import type { LogSettings } from "@skein/runtime";
 
@@ -14,11 +14,11 @@ export interface LogFile {
 export async function openLogFile({ file = "", rotate }: Omit<LogSettings, "level">): Promise<LogFile> {
 	const plain = rotate === undefined ? await openPlain(file) : undefined;
 	const stream: Destination = plain ?? (await openRotating(file, rotate!));
-	let isSaid = false;
+	let hasWarned = false;
 	stream.on("error", ({ message }: Error) => {
 		// The disk may be full. The node goes on, and its next lines are tried again.
-		if (!isSaid) process.emitWarning(`cannot write the log file ${file}: ${message}`, { type: "SkeinWarning" });
-		isSaid = true;
+		if (!hasWarned) process.emitWarning(`cannot write the log file ${file}: ${message}`, { type: "SkeinWarning" });
+		hasWarned = true;
 	});
 	return {
 		write: (line) => void stream.write(`${line}\n`),

@@ -30,11 +30,11 @@ export async function openLines(node: string, level: LogLevel, write: (line: str
 }
 
 /**
- * Passes on what the threads of the node tell. Several nodes of one process share the channel.
+ * Forwards the log lines of the node's threads. Several nodes of one process share the channel.
  * @param opened lines that come earlier wait for it
- * @returns a function that ends this, after all lines that were told until then
+ * @returns a function that stops it, after all lines that were sent until then
  */
-export function hearThreads(node: string, opened: Promise<Say>): () => Promise<void> {
+export function forwardThreadLogs(node: string, opened: Promise<Say>): () => Promise<void> {
 	const channel = new BroadcastChannel(LOG_CHANNEL);
 	// It does not keep a program alive. The types of Node lack this.
 	(channel as unknown as { unref(): void }).unref();
@@ -82,11 +82,12 @@ export async function logEvents(runtime: Pick<Runtime, "events" | "nodes">, say:
 }
 
 /**
- * Passes on what the node itself says.
- * @param withWarnings whether Skein's warnings are a part of it. With `logs: "json"`, `skein node` has them in its log already, as all that its main thread prints
- * @returns a function that ends this
+ * Forwards the node's own messages.
+ * @param withWarnings whether Skein's warnings are a part of it. With `logs: "json"`, `skein node` has them in its log already, as
+ * all that its main thread prints
+ * @returns a function that stops it
  */
-export function logOwnWords(node: string, say: Say, withWarnings: boolean): () => void {
+export function logNodeMessages(node: string, say: Say, withWarnings: boolean): () => void {
 	const forget = hearNode(node, ({ level, message }) => say(level, message));
 	const warn = ({ name, message, code }: Error & { code?: string }): void => {
 		if (name === "SkeinWarning") say("warn", message, code === undefined ? {} : { code });

@@ -2,10 +2,10 @@
 import { type LogLine, SkeinError } from "@skein/kernel";
 import type { LogSettings, Runtime } from "@skein/runtime";
 import { currentService, currentTask, distributed, type NodeService, serviceFunctions } from "@skein/runtime/seam";
-import { hearThreads, logEvents, logOwnWords, openLines } from "./log-lines.js";
+import { forwardThreadLogs, logEvents, logNodeMessages, openLines } from "./log-lines.js";
 
-/** The most lines that wait for a slow reader. Further lines are dropped, because a task that logs must never wait. */
-const WAITING = 10_000;
+/** The maximum number of lines buffered for a slow reader. Further lines are dropped, because a task that logs must never wait. */
+const MAX_BUFFERED_LINES = 10_000;
 
 export class LogService implements NodeService {
 	readonly name = "logs";
@@ -16,7 +16,7 @@ export class LogService implements NodeService {
 	readonly #settings: LogSettings;
 	/** What has to be done when the node stops. */
 	readonly #ends: (() => unknown)[] = [];
-	kept: KeptLogs | undefined;
+	kept: LogBuffer | undefined;
 
 	/** @param format undefined if the node keeps no logs */
 	constructor(format: "text" | "json" | undefined, settings: LogSettings = { level: "debug" }) {
@@ -27,21 +27,21 @@ export class LogService implements NodeService {
 	async start(runtime: Runtime): Promise<void> {
 		if (this.#format === undefined) return;
 		const node = runtime.nodes()[0]!.name;
-		const kept = new KeptLogs();
+		const kept = new LogBuffer();
 		this.kept = kept;
 		const { level } = this.#settings;
 		const ofTasks = this.#openFile(kept).then(() => openLines(node, level, kept.add));
-		this.#ends.push(hearThreads(node, ofTasks));
+		this.#ends.push(forwardThreadLogs(node, ofTasks));
 		await ofTasks;
 		const say = await openLines(node, level, (line) => {
 			kept.add(line);
 			if (this.#format === "json") process.stdout.write(`${line}\n`);
 		});
-		this.#ends.push(logOwnWords(node, say, this.#format === "text"));
+		this.#ends.push(logNodeMessages(node, say, this.#format === "text"));
 		void logEvents(runtime, say);
 	}
 
-	async #openFile(kept: KeptLogs): Promise<void> {
+	async #openFile(kept: LogBuffer): Promise<void> {
 		if (this.#settings.file === undefined) return;
 		const file = await (await import("./log-file.js")).openLogFile(this.#settings);
 		kept.follow(file.write);
@@ -58,7 +58,7 @@ export class LogService implements NodeService {
 }
 
 /**
- * Yields the lines that the node has kept. With `follow` it also yields new lines, and with `task` only the lines of
+ * Yields the lines that the node has retained. With `follow` it also yields new lines, and with `task` only the lines of
  * this task.
  */
 export const readLogs = distributed(
@@ -75,7 +75,7 @@ export const readLogs = distributed(
 		let wake = (): void => undefined;
 		signal.addEventListener("abort", () => wake());
 		const leave = kept.follow((line) => {
-			if (waiting.length < WAITING && isAsked(line)) waiting.push(line);
+			if (waiting.length < MAX_BUFFERED_LINES && isAsked(line)) waiting.push(line);
 			wake();
 		});
 		try {
@@ -94,8 +94,8 @@ export const readLogs = distributed(
 
 const KEPT = 1_000;
 
-/** Keeps the last lines of one node's log, and passes new lines to its followers. */
-class KeptLogs {
+/** Retains the last lines of one node's log, and passes new lines to its followers. */
+class LogBuffer {
 	readonly #lines: string[] = [];
 	readonly #followers = new Set<(line: string) => void>();
 
@@ -104,7 +104,7 @@ class KeptLogs {
 		return this.#lines;
 	}
 
-	/** @returns a function that ends this */
+	/** @returns a function that stops it */
 	follow(told: (line: string) => void): () => void {
 		this.#followers.add(told);
 		return () => this.#followers.delete(told);

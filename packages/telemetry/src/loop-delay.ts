@@ -1,11 +1,11 @@
 /** Measures how late the timers of this process's main loop fire. */
 import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
 
-/** The milliseconds between two measurements. The histogram includes them in each of its values. */
-const PAUSE = 10;
+/** The sampling interval. The histogram includes them in each of its values. */
+const RESOLUTION_MS = 10;
 
 export class LoopDelay {
-	readonly #histogram: IntervalHistogram = monitorEventLoopDelay({ resolution: PAUSE });
+	readonly #histogram: IntervalHistogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
 
 	constructor() {
 		this.#histogram.enable();
@@ -14,7 +14,7 @@ export class LoopDelay {
 	/** Returns the delays since the last call of this method, in seconds, by quantile. */
 	take(): Readonly<Record<"0.5" | "0.99" | "1", number>> {
 		const histogram = this.#histogram;
-		const seconds = (nanoseconds: number): number => Math.max(0, nanoseconds / 1e6 - PAUSE) / 1000;
+		const seconds = (nanoseconds: number): number => Math.max(0, nanoseconds / 1e6 - RESOLUTION_MS) / 1000;
 		const taken = {
 			"0.5": seconds(histogram.percentile(50)),
 			"0.99": seconds(histogram.percentile(99)),

@@ -1,4 +1,4 @@
-/** The files of the dashboard, unchanged from the folder `page`. */
+/** The files of the dashboard, unchanged from the directory `page`. */
 import { readFileSync } from "node:fs";
 import { extname } from "node:path";
 
@@ -25,7 +25,7 @@ const FILES: Readonly<Record<string, URL>> = {
 	"/cluster-page.mjs": new URL("../page/cluster-page.mjs", import.meta.url),
 	"/data-lists.mjs": new URL("../page/data-lists.mjs", import.meta.url),
 	"/failures-table.mjs": new URL("../page/failures-table.mjs", import.meta.url),
-	"/figures-page.mjs": new URL("../page/figures-page.mjs", import.meta.url),
+	"/metrics-page.mjs": new URL("../page/metrics-page.mjs", import.meta.url),
 	"/functions-page.mjs": new URL("../page/functions-page.mjs", import.meta.url),
 	"/journal-panel.mjs": new URL("../page/journal-panel.mjs", import.meta.url),
 	"/lists-page.mjs": new URL("../page/lists-page.mjs", import.meta.url),
@@ -40,7 +40,7 @@ const FILES: Readonly<Record<string, URL>> = {
 	"/task-panel.mjs": new URL("../page/task-panel.mjs", import.meta.url),
 	"/task-row.mjs": new URL("../page/task-row.mjs", import.meta.url),
 	"/tasks-page.mjs": new URL("../page/tasks-page.mjs", import.meta.url),
-	"/trouble-row.mjs": new URL("../page/trouble-row.mjs", import.meta.url),
+	"/problem-row.mjs": new URL("../page/problem-row.mjs", import.meta.url),
 };
 
 export const pageFiles: ReadonlyMap<string, PageFile> = new Map(

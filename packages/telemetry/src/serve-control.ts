@@ -13,9 +13,9 @@ import { listenHttp, pageHeaders, parseHttpAddress, refuseForeign } from "@skein
 import type { ControlCertificate, ControlServer, ObservedRuntime, TaskFilter } from "@skein/runtime";
 import { AccessToken, createControlServer, noteAction } from "./control-access.js";
 import { LiveView } from "./live-view.js";
-import { type Answer, MachineAnswers } from "./machine-answers.js";
-import type { Question } from "./node-questions.js";
+import type { Question } from "./node-queries.js";
 import { pageFiles } from "./page-files.js";
+import { type Answer, ProbeResponses } from "./probe-responses.js";
 
 const JSON_TEXT = { "content-type": "application/json" };
 const CALL = "/call/";
@@ -23,8 +23,8 @@ const UNKNOWN = "Open the URL that the program printed at startup: it includes a
 
 /** What the pages need from packages above this one. */
 export interface ControlPages {
-	readonly openFunctions?: () => Promise<FunctionDesk>;
-	/** The questions that pages ask the nodes, by path. */
+	readonly openFunctions?: () => Promise<FunctionHandler>;
+	/** The queries that pages send to the nodes, by path. */
 	readonly questions?: ReadonlyMap<string, Question>;
 	/** What pages can change, by path. */
 	readonly changes?: ReadonlyMap<string, Question>;
@@ -40,10 +40,10 @@ export async function serveControl(
 ): Promise<ControlServer> {
 	const place = parseHttpAddress("control", address);
 	const scheme = place.isOwn ? "http" : "https";
-	const machines = new MachineAnswers(runtime);
+	const machines = new ProbeResponses(runtime);
 	const view = new LiveView(runtime);
-	let desk: Promise<FunctionDesk> | undefined;
-	const functions = (): Promise<FunctionDesk> => {
+	let desk: Promise<FunctionHandler> | undefined;
+	const functions = (): Promise<FunctionHandler> => {
 		desk ??= openFunctions();
 		return desk;
 	};
@@ -138,14 +138,14 @@ function send(response: ServerResponse, [status, body, headers = {}]: Answer): v
 }
 
 /** Describes and calls the functions of the program for the dashboard. A package above this one implements it. */
-export interface FunctionDesk {
+export interface FunctionHandler {
 	/** Returns an OpenAPI document. Rejects if the types of the functions cannot be read. */
 	describe(): Promise<string>;
 	/** Reads the arguments, calls the function, and always answers the request, even after an error. */
 	call(path: string, request: IncomingMessage, response: ServerResponse): Promise<void>;
 }
 
-const noFunctions: FunctionDesk = {
+const noFunctions: FunctionHandler = {
 	describe: () => Promise.reject(new Error("This program cannot read the types of its functions.")),
 	async call(_path, _request, response) {
 		response.writeHead(404, pageHeaders).end();

@@ -17,7 +17,7 @@ export function version(): string {
 	return found;
 }
 
-/** The name and the version in the package.json of the folder in which the program was started, or above it. */
+/** The name and the version in the package.json of the directory in which the program was started, or above it. */
 export function versionOfProgram(): Manifest {
 	if (program === undefined) {
 		const { name, version: own } = nearest(new URL(`${pathToFileURL(process.cwd())}/`));

@@ -2,9 +2,9 @@ import { LOG_CHANNEL } from "@skein/kernel";
 import { createRuntime } from "@skein/runtime";
 import { sayInLog } from "@skein/runtime/seam";
 import { expect, it } from "vitest";
-import { hearThreads, logEvents, logOwnWords, openLines } from "../src/log-lines.js";
+import { forwardThreadLogs, logEvents, logNodeMessages, openLines } from "../src/log-lines.js";
 
-it("the log of a node says which actor did not answer and begins anew", async () => {
+it("the log of a node says which actor did not respond and is restarted", async () => {
 	await using runtime = await createRuntime({ node: { name: "a" }, pool: { threads: 0 } });
 	const written = new Promise<unknown[]>((write) => void logEvents(runtime, (...said) => write(said)));
 	runtime.noteReplaced("a", "Cart begins anew");
@@ -13,7 +13,7 @@ it("the log of a node says which actor did not answer and begins anew", async ()
 
 it("the log of a node has what the node says and warns of, from the level on that is wanted", async () => {
 	const lines: string[] = [];
-	const stop = logOwnWords("a", await openLines("a", "info", (line) => lines.push(line)), true);
+	const stop = logNodeMessages("a", await openLines("a", "info", (line) => lines.push(line)), true);
 	const own = process.listenerCount("warning");
 	sayInLog({ node: "a", level: "debug", message: "not this" });
 	sayInLog({ node: "b", level: "error", message: "another node" });
@@ -31,9 +31,9 @@ it("the log of a node has what the node says and warns of, from the level on tha
 	]);
 });
 
-it("the log of a node has what its threads tell, also the last lines before it ends", async () => {
+it("the log of a node has what its threads log, also the last lines before it ends", async () => {
 	const lines: string[] = [];
-	const leave = hearThreads(
+	const leave = forwardThreadLogs(
 		"a",
 		openLines("a", "info", (line) => lines.push(line)),
 	);

@@ -25,7 +25,7 @@ it("keeps lines as they were written, and opens the file again", async () => {
 	log.close();
 });
 
-it("begins a new file when one is full, and keeps as many earlier ones as it was told", async () => {
+it("rotates a full file, and retains the configured number of earlier ones", async () => {
 	const made = folder();
 	const log = await openLogFile({ file: join(made, "skein.log"), rotate: { size: 4_096, keep: 2 } });
 	for (let at = 0; at < 12; at += 1) {

@@ -1,7 +1,7 @@
 import type { FailureGroup } from "@skein/runtime";
 import { expect, it } from "vitest";
-import type { Report } from "../src/cause-questions.js";
-import { mergeFailures } from "../src/merge-answers.js";
+import type { Report } from "../src/diagnostic-queries.js";
+import { mergeFailures } from "../src/merge-reports.js";
 
 const at = { function: "my-app/charge", place: "charge (/srv/shop.ts:17:98)" };
 
@@ -10,7 +10,7 @@ function report(node: string, program: Report["program"], ...failures: FailureGr
 	return { node, answer: { functions: [], threads, failures, cluster: { nodes: [] }, program } satisfies Report };
 }
 
-it("each mistake is in the list once, with the nodes and versions that have it", () => {
+it("each distinct error is listed once, with the nodes and versions that have it", () => {
 	const [early, late] = [
 		{ ...at, error: "TypeError: x is undefined", count: 2, first: 90, last: 50, nodes: { a: 50 }, task: "1-1" },
 		{ ...at, error: "TypeError: y is undefined", count: 3, first: 70, last: 10, nodes: { b: 10, a: 60 }, task: "2-1" },

@@ -3,7 +3,7 @@ import { type IncomingHttpHeaders, request } from "node:http";
 import { connect } from "node:net";
 import { createRuntime, provideControl, type Runtime } from "@skein/runtime";
 import { distributed, hearNode } from "@skein/runtime/seam";
-import { type FunctionDesk, serveControl } from "@skein/telemetry";
+import { type FunctionHandler, serveControl } from "@skein/telemetry";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 interface Answer {
@@ -32,7 +32,7 @@ async function ask(path: string, headers: Record<string, string> = {}, method = 
 }
 
 beforeAll(async () => {
-	const desk: FunctionDesk = {
+	const desk: FunctionHandler = {
 		describe: async () => "{}",
 		async call(path, _request, response) {
 			called.push(path);
@@ -58,7 +58,7 @@ beforeAll(async () => {
 afterAll(() => runtime.shutdown());
 
 describe("the control address of a node", () => {
-	it("tells machines its health and figures without a token", async () => {
+	it("serves its health and metrics without a token", async () => {
 		expect(await ask("/health")).toMatchObject({ status: 200, body: "ok\n" });
 		expect(await ask("/ready")).toMatchObject({ status: 200, body: "ready\n" });
 		const { status, body } = await ask("/metrics");
@@ -105,7 +105,7 @@ describe("the control address of a node", () => {
 		}
 	});
 
-	it("sends which actors did not answer and begin anew", async () => {
+	it("sends which actors did not respond and are restarted", async () => {
 		runtime.noteReplaced("b", "Cart begins anew");
 		const { body } = await ask("/events", { cookie });
 		const { replaced } = JSON.parse(body.slice("data: ".length)) as { replaced: object[] };

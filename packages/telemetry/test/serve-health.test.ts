@@ -24,20 +24,20 @@ async function ask(path: string, method = "GET"): Promise<string> {
 	return `${answer.statusCode} ${body}`;
 }
 
-it("the address for machines answers whoever asks, by whatever name", async () => {
+it("the health address responds to any client, under any host name", async () => {
 	expect(await ask("/health")).toBe("200 ok\n");
 	expect(await ask("/ready?verbose")).toBe("200 ready\n");
 	expect(await ask("/metrics")).toMatch(/^200 # HELP skein_.*\nskein_threads 0\n.*[^\n]\n$/s);
 });
 
-it("the address for machines has nothing else, and changes nothing", async () => {
+it("the health address has nothing else, and changes nothing", async () => {
 	for (const path of ["/", "/tasks", "/events", "/dashboard.mjs", "/call/skein/add", "/health/x", "//health"])
 		expect(await ask(path)).toBe("404 This address serves /health, /ready and /metrics.\n");
 	for (const method of ["POST", "PUT", "DELETE", "OPTIONS"])
 		expect(await ask("/health", method)).toBe("405 Only GET is allowed.\n");
 });
 
-it("says that the address for machines is taken", async () => {
+it("says that the health address is in use", async () => {
 	const taken = createRuntime({ health: new URL(runtime.health).host, pool: { threads: 0 } });
 	await expect(taken).rejects.toMatchObject({ code: "SKEIN_TRANSPORT_IN_USE" });
 });

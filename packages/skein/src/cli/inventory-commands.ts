@@ -3,7 +3,7 @@ import type { ActorList, ActorView } from "@skein/actors/service";
 import type { ChannelView } from "@skein/channels/service";
 import { realClock, wait } from "@skein/kernel";
 import type { ObjectView } from "@skein/objects";
-import { askAround } from "@skein/telemetry/sight";
+import { askAround } from "@skein/telemetry/introspection";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { eachSecond, printTable, writeBytes } from "./printing.js";

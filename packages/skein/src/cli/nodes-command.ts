@@ -3,7 +3,7 @@ import { isClusterNode, type NodeView, realDate, UNSCHEDULABLE } from "@skein/ke
 import { type GpuReading, tellGpus } from "@skein/process/gpus";
 import type { Runtime } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
-import { askEach, listKnown } from "@skein/telemetry/sight";
+import { askEach, listKnown } from "@skein/telemetry/introspection";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags } from "./parse-flags.js";
 import { printTable, writeHeld } from "./printing.js";

@@ -2,7 +2,7 @@
 import type { NodeView, Placement } from "@skein/kernel";
 import type { CallSight } from "@skein/runtime";
 import { createScheduler } from "@skein/scheduler";
-import { askAround, sayInside } from "@skein/telemetry/sight";
+import { askAround, describeInside } from "@skein/telemetry/introspection";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { placementRequest } from "./placement-words.js";
@@ -104,7 +104,7 @@ export async function explainCommand(args: string[]): Promise<number> {
 		const { status, node, summary, remedy, scores, rejections, attempt } = found;
 		const place = `runs on ${node}${attempt > 0 ? `, attempt ${attempt + 1}` : ""}`;
 		print(`${task} (${plainText(found.function)}) ${status === "running" ? place : `waits: ${summary}`}`);
-		if (inside !== undefined && node !== undefined) print(plainText(sayInside(node, inside)));
+		if (inside !== undefined && node !== undefined) print(plainText(describeInside(node, inside)));
 		if (remedy !== undefined) print(remedy);
 		const names = [...new Set([...Object.keys(scores), ...Object.keys(rejections)])];
 		if (names.length > 0) print();

@@ -7,7 +7,7 @@
  */
 import type { Runtime } from "@skein/runtime";
 import { type Harm, type NodeFault, readSeed, STOP_GRACE } from "@skein/simulator";
-import { lookAround } from "@skein/telemetry/sight";
+import { inspectCluster } from "@skein/telemetry/introspection";
 import { type FaultPlan, type Striker, withFaults } from "./cause-faults.js";
 import { requireCluster } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
@@ -76,6 +76,6 @@ export async function replayFaults(
 }
 
 async function nodesAtWork(runtime: Runtime): Promise<ReadonlySet<string | undefined>> {
-	const { sights } = await lookAround(runtime, { status: "running" });
+	const { sights } = await inspectCluster(runtime, { status: "running" });
 	return new Set(sights.flatMap(({ tasks }) => tasks.map(({ node }) => node)));
 }

@@ -2,7 +2,7 @@
 import type { LogLine } from "@skein/kernel";
 import type { EndedTask, TaskFilter, TaskView } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
-import { lookAround, readLogs, type Sight } from "@skein/telemetry/sight";
+import { inspectCluster, readLogs, type Sight } from "@skein/telemetry/introspection";
 import { askCluster, CLUSTER_FLAGS, type ClusterAnswer } from "./ask-cluster.js";
 import { type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { eachSecond, printTable, writeBytes, writeTime } from "./printing.js";
@@ -39,7 +39,7 @@ export async function tasksCommand(args: string[]): Promise<number> {
 	const filter = readFilter(flags);
 	return askCluster(flags, (answer) =>
 		eachSecond(flags.watch === true, async () => {
-			const { sights, ...others } = await lookAround(answer.runtime, filter);
+			const { sights, ...others } = await inspectCluster(answer.runtime, filter);
 			if (flags.json === true) printTasksAsJson(sights, filter, flags.watch === true);
 			else printTasks(sights, filter);
 			return complain(answer, others);
@@ -100,7 +100,7 @@ function printTasks(sights: readonly Sight[], { most }: { most: number }): void 
 /** Reports the nodes that did not respond. Returns the exit code: 1 if no node was reached. */
 export function complain(
 	{ missing, nodes, silence }: ClusterAnswer,
-	{ silent, denials }: Pick<Awaited<ReturnType<typeof lookAround>>, "silent" | "denials">,
+	{ silent, denials }: Pick<Awaited<ReturnType<typeof inspectCluster>>, "silent" | "denials">,
 ): number {
 	for (const reason of missing) printError(reason);
 	for (const name of silent) printError(`node ${plainText(name)} did not respond`);

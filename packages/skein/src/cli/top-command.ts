@@ -3,14 +3,14 @@ import { type NodeView, realClock, wait } from "@skein/kernel";
 import {
 	askAround,
 	type ClusterMap,
+	describeHealthy,
 	findChanges,
-	findTroubles,
-	lookAround,
+	findProblems,
+	inspectCluster,
 	mergeMaps,
 	type Report,
 	type Sight,
-	sayCalm,
-} from "@skein/telemetry/sight";
+} from "@skein/telemetry/introspection";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { eachSecond, printTable, writeHeld, writeTime } from "./printing.js";
@@ -37,21 +37,21 @@ export async function topCommand(args: string[]): Promise<number> {
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${USAGE}`);
 	return askCluster(flags, async (answer) => {
 		const { runtime } = answer;
-		const look = async () => ({ ...(await lookAround(runtime, { most: 0 })), at: realClock.now() });
+		const look = async () => ({ ...(await inspectCluster(runtime, { most: 0 })), at: realClock.now() });
 		let before = await look();
 		// The first rates are those of a second, too.
 		if (answer.nodes.length > 0) await wait(realClock, PAUSE);
 		return eachSecond(process.stdout.isTTY && flags.json !== true, async () => {
 			const [now, { answers }] = await Promise.all([look(), askAround<Report>(runtime, "$skein/report")]);
 			const activity = measureActivity(runtime.nodes().slice(1), before, now);
-			const [troubles, changes, maps] = [findTroubles(answers), findChanges(answers), mergeMaps(answers)];
+			const [troubles, changes, maps] = [findProblems(answers), findChanges(answers), mergeMaps(answers)];
 			before = now;
 			if (flags.json === true) {
 				printJson({ troubles, changes, ...activity, maps }, 2);
 				return complain(answer, now);
 			}
 			for (const { text, remedy } of troubles) print(plainText(`! ${text}${remedy ? ` Suggestion: ${remedy}.` : ""}`));
-			if (troubles.length === 0 && answers.length > 0) print(sayCalm(answers));
+			if (troubles.length === 0 && answers.length > 0) print(describeHealthy(answers));
 			for (const { text } of changes) print(plainText(`> ${text}`));
 			print();
 			printNodes(activity);

@@ -4,19 +4,19 @@ import type { Question } from "@skein/telemetry";
 
 provideControl(
 	async () => {
-		const { keepDay, nodeChanges, nodeQuestions, serveControl } = await import("@skein/telemetry");
+		const { recordDay, nodeChanges, nodeQueries, serveControl } = await import("@skein/telemetry");
 		return async (observed, address, certificate, showArguments = false) => {
 			const runtime = observed as Runtime;
 			const placement = () => import("./placement-desk.js");
 			const jobs = () => import("./job-desk.js");
-			const lists = nodeQuestions(runtime, {
+			const lists = nodeQueries(runtime, {
 				"/actors": async () => (await import("@skein/actors/service")).listActors,
 				"/channels": async () => (await import("@skein/channels/service")).listChannels,
 				"/mesh": async () => (await import("@skein/mesh/service")).lookAtMesh,
 			});
 			const server = await serveControl(runtime, address, {
 				certificate,
-				openFunctions: async () => (await import("@skein/gateway")).openFunctionDesk(runtime),
+				openFunctions: async () => (await import("@skein/gateway")).openFunctionHandler(runtime),
 				questions: new Map<string, Question>([
 					...lists,
 					["/placement", async (asked) => (await placement()).findFitting(runtime.nodes(), asked)],
@@ -30,7 +30,7 @@ provideControl(
 					["/job", async (asked) => (await jobs()).countWords(runtime, asked)],
 				]),
 			});
-			const forget = keepDay(runtime, address);
+			const forget = recordDay(runtime, address);
 			const close = async (): Promise<void> => {
 				forget();
 				await server.close();

@@ -151,7 +151,7 @@ provideService({
 	name: "sight",
 	functions: serviceFunctions.sight,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/telemetry/sight")).SightService(),
+	load: async () => new (await import("@skein/telemetry/introspection")).IntrospectionService(),
 });
 
 provideService({
@@ -167,5 +167,5 @@ provideService({
 	module: import.meta.url,
 	// It keeps lines from the start.
 	isEager: ({ logs }) => logs !== undefined,
-	load: async ({ logs, log }) => new (await import("@skein/telemetry/sight")).LogService(logs, log),
+	load: async ({ logs, log }) => new (await import("@skein/telemetry/introspection")).LogService(logs, log),
 });

@@ -1,4 +1,4 @@
-/** Draws a sentence about something that is wrong, or that changes. It leads to the function or the node that it is about. */
+/** Draws a sentence about a problem or a change. It links to the function or the node that it is about. */
 import { glyph, html } from "/elements.mjs";
 import { linkTo } from "/overview-address.mjs";
 
@@ -16,7 +16,7 @@ const GLYPHS = {
 
 export const keyOf = ({ kind, function: name, node }) => `${kind} ${name} ${node}`;
 
-export function troubleRow({ kind, text, remedy, function: name, node, task }, isOpen = false) {
+export function problemRow({ kind, text, remedy, function: name, node, task }, isOpen = false) {
 	const state = GLYPHS[kind];
 	const words = [
 		html("span", { class: `state ${state}` }, glyph(state)),

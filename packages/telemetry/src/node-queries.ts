@@ -1,28 +1,28 @@
-/** The questions that pages of the dashboard ask the nodes, every second while a page is open. */
+/** The queries that pages of the dashboard send to the nodes, every second while a page is open. */
 import type { CallSight, FunctionSight, Runtime } from "@skein/runtime";
 import { callAt, type Spawnable } from "@skein/runtime/seam";
 import { askEach } from "./ask-each.js";
-import { lookAtNodeDay, type Report, stopCalls } from "./cause-questions.js";
-import type { DayStep } from "./day-figures.js";
-import { mergeDays } from "./day-figures.js";
-import { findChanges, sayInside } from "./find-changes.js";
-import { findTroubles, sayCalm, sumFunctions } from "./find-troubles.js";
+import type { DayStep } from "./day-metrics.js";
+import { mergeDays } from "./day-metrics.js";
+import { lookAtNodeDay, type Report, stopCalls } from "./diagnostic-queries.js";
+import { describeInside, findChanges } from "./find-changes.js";
+import { describeHealthy, findProblems, sumFunctions } from "./find-problems.js";
+import { askAll, inspectCluster, listLinks } from "./introspection-service.js";
 import { readLogs } from "./log-service.js";
-import { mergeFailures, mergeMaps, mergeSights, mergeTasks } from "./merge-answers.js";
-import { askAll, listLinks, lookAround } from "./sight-service.js";
+import { mergeFailures, mergeMaps, mergeSights, mergeTasks } from "./merge-reports.js";
 
-/** What a page asks, or changes. The answer is sent as JSON. */
+/** A query or a change from a page. The response is sent as JSON. */
 export type Question = (asked: URLSearchParams) => Promise<unknown>;
 /** Loads a function that every node can answer. It is loaded only when somebody opens the page. */
 export type NodeList = () => Promise<Spawnable<[], unknown>>;
 
-/** The most lines of one task that a page shows. */
+/** The maximum number of lines of one task that a page shows. */
 const LINES = 200;
-/** The most functions, and the most tasks, that a page lists. */
-const MOST = 100;
+/** The maximum number of functions, and of tasks, that a page lists. */
+const MAX_ROWS = 100;
 
 /** @param lists the functions by the paths at which pages ask for them */
-export function nodeQuestions(runtime: Runtime, lists: Readonly<Record<string, NodeList>>): Map<string, Question> {
+export function nodeQueries(runtime: Runtime, lists: Readonly<Record<string, NodeList>>): Map<string, Question> {
 	return new Map<string, Question>([
 		...Object.entries(lists).map(([path, load]): [string, Question] => [
 			path,
@@ -30,7 +30,7 @@ export function nodeQuestions(runtime: Runtime, lists: Readonly<Record<string, N
 		]),
 		["/objects", () => askAll(runtime, "$skein/objects")],
 		["/files", () => askAll(runtime, "$skein/files")],
-		["/troubles", () => describeTroubles(runtime)],
+		["/troubles", () => describeProblems(runtime)],
 		["/function", (asked) => describeFunction(runtime, asked.get("id") ?? "")],
 		["/day", (asked) => describeDay(runtime, asked.get("id") ?? "")],
 		[
@@ -45,11 +45,11 @@ export function nodeQuestions(runtime: Runtime, lists: Readonly<Record<string, N
 	]);
 }
 
-async function describeTroubles(runtime: Runtime): Promise<object> {
+async function describeProblems(runtime: Runtime): Promise<object> {
 	const { answers, silent, denials } = await askAll<Report>(runtime, "$skein/report");
-	const functions = sumFunctions(answers).slice(0, MOST);
+	const functions = sumFunctions(answers).slice(0, MAX_ROWS);
 	const failures = mergeFailures(answers);
-	const sentences = { troubles: findTroubles(answers), changes: findChanges(answers), calm: sayCalm(answers) };
+	const sentences = { troubles: findProblems(answers), changes: findChanges(answers), calm: describeHealthy(answers) };
 	return { ...sentences, functions, failures, maps: mergeMaps(answers), silent, denials };
 }
 
@@ -78,8 +78,8 @@ async function describeDay(runtime: Runtime, id: string): Promise<object> {
 
 /** The calls of all programs that the node has, or had last. */
 async function tasksOn(runtime: Runtime, node: string): Promise<object> {
-	const filter = { node, most: MOST };
-	return mergeTasks([runtime.tasks(filter), ...(await lookAround(runtime, filter)).sights]);
+	const filter = { node, most: MAX_ROWS };
+	return mergeTasks([runtime.tasks(filter), ...(await inspectCluster(runtime, filter)).sights]);
 }
 
 /** Undefined if no program remembers the call. */
@@ -87,7 +87,7 @@ async function describeCall(runtime: Runtime, id: string): Promise<object | unde
 	const { answers } = await askAll<CallSight | undefined>(runtime, "$skein/call", id);
 	const sight = answers.flatMap(({ answer }) => answer ?? [])[0];
 	const { inside, task: { node } = {} } = sight ?? {};
-	return sight && { ...sight, ...(inside && node !== undefined && { inside: sayInside(node, inside) }) };
+	return sight && { ...sight, ...(inside && node !== undefined && { inside: describeInside(node, inside) }) };
 }
 
 /** Returns the last lines that the task has written on that node. Rejects if the node does not keep logs. */

@@ -1,5 +1,5 @@
 /**
- * Tells other nodes about the calls of this node's program, and about those of the nodes that only this one has a link
+ * Introspection: reports to other nodes the calls of this node's program, and those of the nodes that only this one has a link
  * to.
  */
 import { SkeinError } from "@skein/kernel";
@@ -7,8 +7,8 @@ import { learnFunction } from "@skein/registry";
 import type { KnownNode, RuntimeMetrics, TaskFilter, TaskList } from "@skein/runtime";
 import { Runtime } from "@skein/runtime";
 import { currentService, distributed, type NodeService, type Spawnable, serviceFunctions } from "@skein/runtime/seam";
-// The service answers these questions, too.
-import "./cause-questions.js";
+// The service answers these queries, too.
+import "./diagnostic-queries.js";
 import { type Answer, type Answers, askEach } from "./ask-each.js";
 
 /** What one runtime reports. */
@@ -20,7 +20,7 @@ export interface Sight extends TaskList {
 	readonly metrics: RuntimeMetrics;
 }
 
-export class SightService implements NodeService {
+export class IntrospectionService implements NodeService {
 	readonly name = "sight";
 	readonly functions = serviceFunctions.sight;
 	readonly runsOn = "main";
@@ -38,14 +38,14 @@ const look = distributed(
 		const runtime = Runtime.current();
 		const [self, ...others] = runtime.nodes();
 		const own = {
-			key: currentService<SightService>().key,
+			key: currentService<IntrospectionService>().key,
 			by: self?.name ?? "",
 			...runtime.tasks(filter),
 			metrics: runtime.metrics(),
 		};
 		if (known === undefined) return [own];
 		const unasked = others.filter(({ name }) => !known.includes(name));
-		return [own, ...(await lookAtEach(runtime, unasked, filter)).sights];
+		return [own, ...(await inspectEach(runtime, unasked, filter)).sights];
 	},
 );
 
@@ -53,7 +53,7 @@ interface Sights extends Omit<Answers<unknown>, "answers"> {
 	readonly sights: readonly Sight[];
 }
 
-async function lookAtEach(
+async function inspectEach(
 	runtime: Runtime,
 	nodes: readonly { readonly name: string }[],
 	filter: TaskFilter,
@@ -64,10 +64,10 @@ async function lookAtEach(
 }
 
 /** Returns what all programs of the cluster do that `runtime` can reach, without `runtime` itself. */
-export async function lookAround(runtime: Runtime, filter: TaskFilter = {}): Promise<Sights> {
+export async function inspectCluster(runtime: Runtime, filter: TaskFilter = {}): Promise<Sights> {
 	const [self, ...others] = runtime.nodes();
 	const known = [self?.name ?? "", ...others.map(({ name }) => name)];
-	const answers = await lookAtEach(runtime, others, filter, known);
+	const answers = await inspectEach(runtime, others, filter, known);
 	return { ...answers, sights: [...new Map(answers.sights.map((one) => [one.key, one])).values()] };
 }
 
@@ -87,8 +87,8 @@ export const listKnown = distributed(
 );
 
 /**
- * What a node asks others for somebody else. These nodes may trust it more than they trust that caller, so nothing
- * belongs here that changes anything, or that is a function of users.
+ * The queries that a node relays for another caller. The queried nodes may trust it more than they trust that caller, so only read-only
+ * queries belong here, and no functions of users.
  */
 const RELAYED: ReadonlySet<string> = new Set(
 	["channels", "objects", "files", "report", "function", "day", "call"].map((name) => `$skein/${name}`),

@@ -1,8 +1,8 @@
 /**
- * Keeps for a day how a node did, and the functions that its program and tasks have called, in a file, so that a restart does not lose it.
+ * Persists a day of metrics of a node, and of the functions that its program and tasks have called, in a file, so that a restart does not lose it.
  *
  * F1  the file has a line of JSON for each five minutes. It has at most two days, and 100 functions for each line, which is about 4 MB.
- * F2  its first line names the format. A file of a later version stays as it is, and the node keeps its figures in memory.
+ * F2  its first line names the format. A file of a later version stays as it is, and the node keeps its metrics in memory.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -37,7 +37,7 @@ export interface DayStep {
 	readonly counts: Counts;
 }
 
-export class DayFigures {
+export class DayMetrics {
 	readonly #file: string | undefined;
 	#rows: Row[] = [];
 	/** How many lines the file has. 0 before the first one of this process, which writes all of them again: the last may be a part of one. */
@@ -100,18 +100,18 @@ function readRow(line: string): Row[] {
 	}
 }
 
-const days = new WeakMap<Runtime, DayFigures>();
+const days = new WeakMap<Runtime, DayMetrics>();
 
 /**
- * Has a node with a control address keep the figures of a day.
+ * Makes a node with a control address record a day of metrics.
  * @param control its control address. With port 0 nothing is stored, because the node has another port after a restart
- * @returns a function that ends this
+ * @returns a function that stops it
  */
-export function keepDay(runtime: Runtime, control: string, clock: Clock = realClock): () => void {
+export function recordDay(runtime: Runtime, control: string, clock: Clock = realClock): () => void {
 	const { port } = parseHttpAddress("control", control);
 	const figures = openDay(port === 0 ? undefined : `.skein/figures-${port}.jsonl`);
 	days.set(runtime, figures);
-	let isSaid = false;
+	let hasWarned = false;
 	const add = (): void => {
 		timer = clock.schedule(STEP, add);
 		try {
@@ -119,21 +119,21 @@ export function keepDay(runtime: Runtime, control: string, clock: Clock = realCl
 			const memory = Math.round(process.memoryUsage.rss() / 2 ** 20);
 			figures.add(runtime.insight?.symptoms().functions ?? [], [running, queued, memory], realDate());
 		} catch (error) {
-			// The disk may be full. The next figures are tried again.
-			if (!isSaid) warn(error);
-			isSaid = true;
+			// The disk may be full. The next step tries again.
+			if (!hasWarned) warn(error);
+			hasWarned = true;
 		}
 	};
 	let timer = clock.schedule(STEP, add);
 	return () => timer.cancel();
 }
 
-function openDay(file: string | undefined): DayFigures {
+function openDay(file: string | undefined): DayMetrics {
 	try {
-		return new DayFigures(file, realDate());
+		return new DayMetrics(file, realDate());
 	} catch (error) {
 		warn(error);
-		return new DayFigures(undefined, realDate());
+		return new DayMetrics(undefined, realDate());
 	}
 }
 

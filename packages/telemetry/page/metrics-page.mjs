@@ -1,9 +1,9 @@
-/** Draws charts of what the node has counted in the last minutes. All charts share one time axis and one mark. */
+/** Draws charts of the node's metrics of the last minutes. All charts share one time axis and one cursor. */
 import { chartsOf, timeOf } from "/charts.mjs";
 import { byId, html, show, whole } from "/elements.mjs";
 
 /** The number of seconds that the charts show. */
-const KEPT = 180;
+const WINDOW_SECONDS = 180;
 
 const one = (value) => (value < 10 ? value.toFixed(1) : whole(value));
 const CHARTS = [
@@ -14,17 +14,17 @@ const CHARTS = [
 	{ title: "Event-loop delay", unit: "ms, maximum per second", lines: ["delay"], write: one },
 ];
 
-// The arrow keys move the mark, and scroll the page on a phone.
+// The arrow keys move the cursor, and scroll the page on a phone.
 byId("figures").tabIndex = 0;
 
 const points = [];
 let last;
 let at;
 
-export function drawFigures(latest) {
+export function drawMetrics(latest) {
 	if (last !== undefined && latest.at > last.at) {
 		points.push({ ...measure(last, latest), when: new Date() });
-		if (points.length > KEPT) points.shift();
+		if (points.length > WINDOW_SECONDS) points.shift();
 	}
 	last = latest;
 	if (!byId("figures").hidden) redraw();
@@ -44,7 +44,7 @@ function measure(before, now) {
 }
 
 /**
- * Returns milliseconds. They are only as exact as the ranges of the histogram, and each range is twice as wide as the
+ * Returns milliseconds. They are only as exact as the buckets of the histogram, and each bucket is twice as wide as the
  * one before it.
  */
 function quantile(upTo, counts, share) {
@@ -72,12 +72,12 @@ export function redraw() {
 	show(
 		byId("figures"),
 		html("h2", { class: "small" }, timeOf(points, at) ?? "Collecting the first sample."),
-		chartsOf({ charts: CHARTS, points, kept: KEPT, at, wide, high, onPoint }),
+		chartsOf({ charts: CHARTS, points, kept: WINDOW_SECONDS, at, wide, high, onPoint }),
 	);
 }
 
-/** The arrow keys move the mark along the time axis. */
-export function pressInFigures(event) {
+/** The arrow keys move the cursor along the time axis. */
+export function pressInMetrics(event) {
 	const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
 	if (event.key === "Escape") at = undefined;
 	else if (step !== undefined && points.length > 0)

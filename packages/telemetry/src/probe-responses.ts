@@ -1,4 +1,4 @@
-/** What a node answers to probes and to Prometheus, at its control address and at its address for machines. */
+/** A node's responses to probes and to Prometheus, at its control address and at its health address. */
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -11,7 +11,7 @@ export type Answer = readonly [status: number, body: string, headers?: Readonly<
 
 const METRICS = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
 
-export class MachineAnswers {
+export class ProbeResponses {
 	readonly #runtime: ObservedRuntime;
 	readonly #delay = new LoopDelay();
 	readonly #findProblem: (() => string | undefined) | undefined;
@@ -49,7 +49,7 @@ export class MachineAnswers {
 }
 
 /**
- * Serves `/health`, `/ready` and `/metrics`, and nothing else, to whoever asks. So probes and Prometheus reach them in any
+ * Serves `/health`, `/ready` and `/metrics`, and nothing else, without authentication. So probes and Prometheus reach them in any
  * cluster: nothing here changes the node, or shows arguments, results or tasks.
  * @param findProblem says why a program is not ready although its node is
  * @throws SKEIN_CONFIG_INVALID, SKEIN_TRANSPORT_IN_USE, SKEIN_TRANSPORT_ADDRESS
@@ -60,7 +60,7 @@ export async function serveHealth(
 	findProblem?: () => string | undefined,
 ): Promise<HealthServer> {
 	const place = parseHttpAddress("health", address);
-	const answers = new MachineAnswers(runtime, findProblem);
+	const answers = new ProbeResponses(runtime, findProblem);
 	const server = createServer(({ method, url = "" }, response) => {
 		const isRead = method === "GET" || method === "HEAD";
 		const [status, body, headers] = isRead

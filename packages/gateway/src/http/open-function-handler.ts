@@ -23,7 +23,7 @@ const SETTINGS = {
 };
 const CALL = "/call/";
 
-export interface FunctionDesk {
+export interface FunctionHandler {
 	/** An OpenAPI document. Rejects with SKEIN_GATEWAY_TYPES. */
 	describe(): Promise<string>;
 	/** @param path the path of the request: `/call/<function>` */
@@ -31,7 +31,7 @@ export interface FunctionDesk {
 }
 
 /** The functions are those that the program has by now. Their types are read at once, which may take seconds. */
-export function openFunctionDesk(runtime: Pick<Runtime, "place">): FunctionDesk {
+export function openFunctionHandler(runtime: Pick<Runtime, "place">): FunctionHandler {
 	const known = realmFunctions.list.flatMap(({ id, module = "", service }): TypedFunction[] =>
 		service === undefined && module.startsWith("file:") ? [{ id, module }] : [],
 	);

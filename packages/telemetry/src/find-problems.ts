@@ -1,20 +1,20 @@
 /**
- * Says in sentences what is wrong in a cluster now, from what its nodes and programs report. The dashboard and `skein top`
- * show these sentences, and nothing else decides what counts as wrong.
+ * Describes the current problems of a cluster, from what its nodes and programs report. The dashboard and `skein top`
+ * show these sentences, and nothing else decides what counts as a problem.
  */
 import { groupBy } from "@skein/kernel";
 import type { FunctionState, KnownNode, ThreadsState } from "@skein/runtime";
 import type { Answer } from "./ask-each.js";
-import type { Report } from "./cause-questions.js";
-import { listOf, plural, timeInWords } from "./say-amounts.js";
+import type { Report } from "./diagnostic-queries.js";
+import { listOf, plural, timeInWords } from "./format-amounts.js";
 
-export interface Trouble {
+export interface Problem {
 	readonly kind: "lost" | "silent" | "refused" | "apart" | "waiting" | "failing";
 	/** One sentence or two. */
 	readonly text: string;
 	/** What would help, if somebody knows it. */
 	readonly remedy?: string;
-	/** What people look at next: a function, a node, or a call. */
+	/** What to inspect next: a function, a node, or a call. */
 	readonly function?: string;
 	readonly node?: string;
 	readonly task?: string;
@@ -27,12 +27,12 @@ export interface FunctionSum extends Omit<FunctionState, "waiting" | "failure"> 
 	readonly isFailing: boolean;
 }
 
-/** Calls that wait no longer than this many milliseconds are nothing to worry about. */
-const PATIENCE = 3_000;
-/** The share of failed calls from which on a function counts as failing. The rules in docs/ALERTS.md have the same. */
-const FAILING = 0.05;
+/** A wait of up to this long is not a problem. */
+const MAX_NORMAL_WAIT_MS = 3_000;
+/** The error rate at which a function counts as failing. The rules in docs/ALERTS.md have the same. */
+const FAILING_RATE = 0.05;
 
-export function findTroubles(reports: readonly Answer<Report>[]): readonly Trouble[] {
+export function findProblems(reports: readonly Answer<Report>[]): readonly Problem[] {
 	return [...nodesGone(reports), ...waitingForNodes(reports), ...waitingForThreads(reports), ...failing(reports)];
 }
 
@@ -61,8 +61,8 @@ export function sumFunctions(reports: readonly Answer<Report>[]): readonly Funct
 		);
 }
 
-/** What stands in the place of troubles if there are none. */
-export function sayCalm(reports: readonly Answer<Report>[]): string {
+/** The sentence that is shown if there are no problems. */
+export function describeHealthy(reports: readonly Answer<Report>[]): string {
 	const functions = sumFunctions(reports);
 	const total = (key: "open" | "ended" | "failed"): number => functions.reduce((sum, one) => sum + one[key], 0);
 	const nodes = reports.filter(({ answer }) => answer.threads.threads > 0).length;
@@ -77,10 +77,10 @@ export function sayCalm(reports: readonly Answer<Report>[]): string {
 }
 
 const isFailing = ({ ended, failed, endedNow, failedNow }: Omit<FunctionState, "waiting">): boolean =>
-	failed > ended * FAILING || failedNow > endedNow * FAILING;
+	failed > ended * FAILING_RATE || failedNow > endedNow * FAILING_RATE;
 
 /** A node that answers is not lost, whatever others say. */
-function nodesGone(reports: readonly Answer<Report>[]): Trouble[] {
+function nodesGone(reports: readonly Answer<Report>[]): Problem[] {
 	const present = new Set(reports.map(({ node }) => node));
 	const seen = reports.flatMap(({ node: by, answer }) => answer.cluster.nodes.map((one) => ({ by, ...one })));
 	const lost = new Map<string, KnownNode>();
@@ -96,84 +96,84 @@ function nodesGone(reports: readonly Answer<Report>[]): Trouble[] {
 		}
 	}
 	return [
-		...[...lost.values()].map(({ name, ago = 0 }): Trouble => {
+		...[...lost.values()].map(({ name, ago = 0 }): Problem => {
 			const text = `Node ${name} was lost ${timeInWords(ago)} ago: it crashed, or the network is partitioned.`;
 			return { kind: "lost", text, node: name };
 		}),
-		...[...unreached.values()].flatMap(({ one: { name, state, reason }, by }): Trouble[] => {
+		...[...unreached.values()].flatMap(({ one: { name, state, reason }, by }): Problem[] => {
 			if (lost.has(name)) return [];
 			const why = reason === undefined ? "" : `: ${reason}`;
 			if (state === "refused")
 				return [{ kind: state, text: `Node ${name} and ${listOf(by)} have no link${why}`, node: name }];
 			return [{ kind: "silent", text: `Node ${name} is not responding to ${listOf(by)}${why}`, node: name }];
 		}),
-		...reports.flatMap(({ node, answer }): Trouble[] => {
+		...reports.flatMap(({ node, answer }): Problem[] => {
 			const { apart } = answer.cluster;
 			return apart === undefined ? [] : [{ kind: "apart", text: `Node ${node} is not in its cluster. ${apart}`, node }];
 		}),
 	];
 }
 
-function waitingForNodes(reports: readonly Answer<Report>[]): Trouble[] {
+function waitingForNodes(reports: readonly Answer<Report>[]): Problem[] {
 	const groups = groupBy(
 		reports.flatMap(({ answer }) =>
 			answer.functions.flatMap(({ function: name, waiting }) => (waiting ? [{ name, ...waiting }] : [])),
 		),
 		({ name }) => name,
 	);
-	return [...groups].flatMap(([name, waiting]): Trouble[] => {
+	return [...groups].flatMap(([name, waiting]): Problem[] => {
 		const first = waiting.reduce((one, other) => (other.longest > one.longest ? other : one));
-		if (first.longest < PATIENCE) return [];
+		if (first.longest < MAX_NORMAL_WAIT_MS) return [];
 		const count = waiting.reduce((sum, one) => sum + one.count, 0);
 		const { task, taken, summary, remedy } = first;
 		const why =
 			taken === undefined
 				? summary
 				: `all ${amountOf(taken.resource, taken.total)} on ${listOf(taken.nodes)} are in use`;
-		const text = `${sayWaiting(name, count, first.longest, "a node")}: ${why}.`;
-		// What other calls hold comes back by itself.
+		const text = `${describeWaiting(name, count, first.longest, "a node")}: ${why}.`;
+		// Resources that other calls hold are released eventually.
 		const helps = taken === undefined && remedy !== undefined;
 		return [{ kind: "waiting", text, function: name, task, ...(helps && { remedy }) }];
 	});
 }
 
-function waitingForThreads(reports: readonly Answer<Report>[]): Trouble[] {
+function waitingForThreads(reports: readonly Answer<Report>[]): Problem[] {
 	const groups = groupBy(
 		reports.flatMap(({ node, answer }) =>
 			answer.threads.queued.map((one) => ({ ...one, node, threads: answer.threads })),
 		),
 		(one) => one.function,
 	);
-	return [...groups].flatMap(([name, queued]): Trouble[] => {
+	return [...groups].flatMap(([name, queued]): Problem[] => {
 		const first = queued.reduce((one, other) => (other.longest > one.longest ? other : one));
-		if (first.longest < PATIENCE) return [];
+		if (first.longest < MAX_NORMAL_WAIT_MS) return [];
 		const count = queued.reduce((sum, one) => sum + one.count, 0);
 		const where = `a thread on ${listOf(queued.map(({ node }) => node))}`;
-		const text = `${sayWaiting(name, count, first.longest, where)}. ${sayThreads(first.node, first.threads)}`;
+		const text = `${describeWaiting(name, count, first.longest, where)}. ${describeThreads(first.node, first.threads)}`;
 		return [{ kind: "waiting", text, function: name, node: first.node }];
 	});
 }
 
-const sayWaiting = (name: string, count: number, longest: number, what: string): string =>
+const describeWaiting = (name: string, count: number, longest: number, what: string): string =>
 	count === 1
 		? `A call to ${name} has waited ${timeInWords(longest)} for ${what}`
 		: `${plural(count, "call")} to ${name} are waiting for ${what}, the oldest for ${timeInWords(longest)}`;
 
 /** What keeps the threads of a node busy. */
-export function sayThreads(node: string, { threads, running }: ThreadsState): string {
+export function describeThreads(node: string, { threads, running }: ThreadsState): string {
 	const names = running.slice(0, 3).map(({ function: name, count }) => `${name} (${count})`);
 	const whose = threads === 1 ? `The thread of ${node} is` : `The ${threads} threads of ${node} are`;
 	return names.length === 0 ? `${whose} starting.` : `${whose} busy with ${listOf(names)}.`;
 }
 
-function failing(reports: readonly Answer<Report>[]): Trouble[] {
+function failing(reports: readonly Answer<Report>[]): Problem[] {
 	const failures = groupBy(
 		reports.flatMap(({ answer }) =>
 			answer.functions.flatMap(({ function: name, failure }) => (failure ? [{ name, ...failure }] : [])),
 		),
 		({ name }) => name,
 	);
-	return sumFunctions(reports).flatMap(({ function: name, isFailing, failed, ended }): Trouble[] => {
+	return sumFunctions(reports).flatMap(({ function: name, isFailing, failed, ended }): Problem[] => {
 		const first = failures.get(name)?.reduce((one, other) => (other.since > one.since ? other : one));
 		if (!isFailing || first === undefined) return [];
 		const share = failed === ended ? `all ${plural(ended, "call")}` : `${failed} of ${plural(ended, "call")}`;

@@ -2,21 +2,21 @@ import { createRuntime } from "@skein/runtime";
 import { distributed } from "@skein/runtime/seam";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
-import { mergeDays } from "../src/day-figures.js";
-import { keepDay, nodeQuestions } from "../src/index.js";
-import { SightService } from "../src/sight-service.js";
+import { mergeDays } from "../src/day-metrics.js";
+import { nodeQueries, recordDay } from "../src/index.js";
+import { IntrospectionService } from "../src/introspection-service.js";
 
-it("a node counts how its functions did, and tells it to the dashboard of another one", async () => {
+it("a node records metrics of its functions, and reports them to the dashboard of another one", async () => {
 	await using runtime = await createRuntime({
 		node: { name: "counted" },
 		pool: { threads: 0 },
-		services: [new SightService()],
+		services: [new IntrospectionService()],
 	});
 	const add = distributed({ id: "day/add", module: import.meta.url }, () => 1);
 	const clock = createVirtualClock();
-	const forget = keepDay(runtime, "127.0.0.1:0", clock);
+	const forget = recordDay(runtime, "127.0.0.1:0", clock);
 	await runtime.spawnFn(add).outcome();
-	const questions = nodeQuestions(runtime, {});
+	const questions = nodeQueries(runtime, {});
 	const ask = questions.get("/day")!;
 	const asked = new URLSearchParams({ id: "day/add" });
 	expect(await ask(asked)).toEqual([]);

@@ -1,11 +1,11 @@
-/** Puts together what several programs say of the calls of one function, of failed calls, and of maps. */
+/** Merges the reports of several programs about the calls of one function, of failed calls, and of maps. */
 
 import { groupBy } from "@skein/kernel";
 import type { EndedTask, FailureGroup, FunctionSight, HistoryView, ListedMap, TaskView } from "@skein/runtime";
 import type { Answer } from "./ask-each.js";
-import type { Report } from "./cause-questions.js";
+import type { Report } from "./diagnostic-queries.js";
 
-/** The most entries of each list. */
+/** The maximum number of entries in each list. */
 const MAX_ROWS = 100;
 
 export function mergeSights(answers: readonly Answer<FunctionSight | undefined>[]): FunctionSight {
@@ -76,11 +76,11 @@ export interface Failure extends Omit<FailureGroup, "nodes"> {
 	readonly versions: readonly string[];
 }
 
-/** The most entries of the list. */
+/** The maximum number of entries in the list. */
 const MOST_FAILURES = 100;
 
 /**
- * Puts together what programs say of failed calls, so that each mistake stands in the list once, with the versions that have it.
+ * Merges the programs' reports of failed calls, so that each distinct error is listed once, with the versions that have it.
  * @returns what has failed last comes first
  */
 export function mergeFailures(reports: readonly Answer<Report>[]): readonly Failure[] {

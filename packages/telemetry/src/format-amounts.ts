@@ -1,4 +1,4 @@
-/** Times, numbers and lists of names as they stand in a sentence. */
+/** Formats durations, numbers and lists of names for use in a sentence. */
 
 export function timeInWords(milliseconds: number): string {
 	const seconds = Math.round(milliseconds / 1_000);
@@ -11,13 +11,13 @@ export function timeInWords(milliseconds: number): string {
 export const plural = (count: number, one: string): string =>
 	`${count.toLocaleString("en")} ${count === 1 ? one : `${one}s`}`;
 
-/** The most names that stand in one sentence. */
-const MOST = 4;
+/** The maximum number of names in one sentence. */
+const MAX_NAMES = 4;
 
 /** @example listOf(["a", "b", "c"]) // "a, b and c" */
 export function listOf(names: readonly string[]): string {
 	const all = [...new Set(names)];
-	const shown = all.length > MOST ? [...all.slice(0, MOST - 1), `${all.length - MOST + 1} others`] : all;
+	const shown = all.length > MAX_NAMES ? [...all.slice(0, MAX_NAMES - 1), `${all.length - MAX_NAMES + 1} others`] : all;
 	const last = shown.at(-1) ?? "";
 	return shown.length < 2 ? last : `${shown.slice(0, -1).join(", ")} and ${last}`;
 }

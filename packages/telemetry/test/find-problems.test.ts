@@ -1,7 +1,7 @@
 import type { FunctionState, KnownNode } from "@skein/runtime";
 import { describe, expect, it } from "vitest";
-import type { Report } from "../src/cause-questions.js";
-import { findTroubles, sayCalm, sumFunctions } from "../src/find-troubles.js";
+import type { Report } from "../src/diagnostic-queries.js";
+import { describeHealthy, findProblems, sumFunctions } from "../src/find-problems.js";
 
 const idle = { open: 0, ended: 0, failed: 0, endedNow: 0, failedNow: 0, ran: 0 };
 const quiet = { threads: 2, queued: [], running: [] };
@@ -19,14 +19,14 @@ function report(node: string, more: Partial<Report> & { readonly nodes?: readonl
 	return { node, answer };
 }
 
-const textsOf = (...reports: ReturnType<typeof report>[]): string[] => findTroubles(reports).map(({ text }) => text);
+const textsOf = (...reports: ReturnType<typeof report>[]): string[] => findProblems(reports).map(({ text }) => text);
 
 describe("what is wrong", () => {
 	it("is nothing while calls run, and few of them fail", () => {
 		const busy: FunctionState = { ...idle, function: "my-app/add", open: 3, ended: 1_000, failed: 20, endedNow: 100 };
 		const reports = [report("a", { functions: [busy] })];
-		expect(findTroubles(reports)).toEqual([]);
-		expect(sayCalm(reports)).toBe(
+		expect(findProblems(reports)).toEqual([]);
+		expect(describeHealthy(reports)).toBe(
 			"No problems. 1 node with threads responded, and 3 calls are in flight. Of 1,000 calls that finished, 20 failed in the last five minutes.",
 		);
 	});
@@ -45,7 +45,7 @@ describe("what is wrong", () => {
 				waiting: { ...waiting, task: `${at}-1`, count: 2, longest },
 			};
 		});
-		const troubles = findTroubles(states.map((state, at) => report(`p-${at}`, { functions: [state] })));
+		const troubles = findProblems(states.map((state, at) => report(`p-${at}`, { functions: [state] })));
 		expect(troubles).toEqual([
 			{
 				kind: "waiting",

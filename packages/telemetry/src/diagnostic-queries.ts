@@ -1,7 +1,4 @@
-/**
- * The questions of people who look for the cause of a trouble. Each program answers for the calls that it has made, so all
- * that can be reached are asked.
- */
+/** Read-only diagnostic queries. Each program reports on the calls that it has made, so all reachable programs are queried. */
 import { isClusterNode, type NodeView, UNSCHEDULABLE } from "@skein/kernel";
 import {
 	type CallSight,
@@ -15,15 +12,15 @@ import {
 } from "@skein/runtime";
 import { distributed } from "@skein/runtime/seam";
 import { askEach } from "./ask-each.js";
-import type { DayStep, NodeStep } from "./day-figures.js";
-import { dayOf, nodeDayOf } from "./day-figures.js";
+import type { DayStep, NodeStep } from "./day-metrics.js";
+import { dayOf, nodeDayOf } from "./day-metrics.js";
 import { version, versionOfProgram } from "./version.js";
 
-/** What one runtime knows of troubles. */
+/** What one runtime knows about problems. */
 export interface Report extends Symptoms {
 	/** The other nodes with which something is wrong, and why this one is not in its cluster, if it is not. */
 	readonly cluster: Pick<ClusterTable, "nodes" | "apart"> & {
-		/** The nodes that have ended properly in the last minutes. Releases before 0.3.0 do not name them. */
+		/** The nodes that have shut down gracefully in the last minutes. Releases before 0.3.0 do not name them. */
 		readonly left?: readonly KnownNode[];
 	};
 	/** The version of the program, if it has one, and for how many milliseconds it has run. */
@@ -43,8 +40,8 @@ interface OwnState {
 	readonly leaving?: "ends" | "cordoned";
 }
 
-/** For so many milliseconds a node that has ended properly is worth a word. */
-const LATELY = 300_000;
+/** How long a node that has shut down gracefully is still mentioned. */
+const RECENT_MS = 300_000;
 
 const own = { module: import.meta.url, service: "sight" };
 const NOTHING: Symptoms = { functions: [], threads: { threads: 0, queued: [], running: [] }, failures: [] };
@@ -53,7 +50,7 @@ export const report = distributed({ id: "$skein/report", ...own }, (): Report =>
 	const runtime = Runtime.current();
 	const { nodes, apart } = runtime.cluster();
 	const odd = nodes.filter(({ state }) => state === "lost" || state === "silent" || state === "refused");
-	const left = nodes.filter(({ state, ago = 0 }) => state === "left" && ago < LATELY);
+	const left = nodes.filter(({ state, ago = 0 }) => state === "left" && ago < RECENT_MS);
 	const [self] = runtime.nodes();
 	const { insight } = runtime;
 	return {
@@ -74,7 +71,7 @@ export const lookAtFunction = distributed({ id: "$skein/function", ...own }, (id
 	Runtime.current().insight?.function(id),
 );
 
-/** How the function did in the last day, if this node keeps that. */
+/** The function's metrics of the last day, if this node records them. */
 export const lookAtDay = distributed({ id: "$skein/day", ...own }, (id: string): readonly DayStep[] =>
 	dayOf(Runtime.current(), id),
 );

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { FunctionState } from "@skein/runtime";
 import { expect, it, onTestFinished } from "vitest";
-import { DayFigures, STEP } from "../src/day-figures.js";
+import { DayMetrics, STEP } from "../src/day-metrics.js";
 
 function file(): string {
 	const folder = mkdtempSync(join(tmpdir(), "skein-day-"));
@@ -16,34 +16,34 @@ const state = (ended: number): FunctionState => {
 	return { function: "my-app/add", ended, failed: 1, ran: 20.4, open: 2, endedNow: 0, failedNow: 0 };
 };
 
-it("the figures of a day outlive a restart, and the file stays small", () => {
+it("the metrics of a day outlive a restart, and the file stays small", () => {
 	const path = file();
-	const before = new DayFigures(path, 0);
+	const before = new DayMetrics(path, 0);
 	for (let step = 1; step <= 1_000; step += 1) before.add([state(step)], node, step * STEP);
 	expect(readFileSync(path, "utf8").split("\n").length).toBeLessThan(580);
 	// Half of a line was written when the disk was full.
 	writeFileSync(path, '{"at":', { flag: "a" });
-	const after = new DayFigures(path, 1_000 * STEP);
+	const after = new DayMetrics(path, 1_000 * STEP);
 	expect(after.of("my-app/add")).toHaveLength(288);
 	expect(after.of("my-app/add").at(-1)).toEqual({ at: 1_000 * STEP, counts: [1_000, 1, 20, 0, 2] });
 	expect(after.of("my-app/other")).toEqual([]);
 	after.add([state(7)], node, 1_001 * STEP);
-	expect(new DayFigures(path, 1_001 * STEP).of("my-app/add").at(-1)?.counts[0]).toBe(7);
+	expect(new DayMetrics(path, 1_001 * STEP).of("my-app/add").at(-1)?.counts[0]).toBe(7);
 });
 
 it("a file of version 1 is read, and one of a later version stays as it is", () => {
 	const path = file();
-	new DayFigures(path, 0).add([], node, 0);
+	new DayMetrics(path, 0).add([], node, 0);
 	writeFileSync(
 		path,
 		'{"format":"skein-figures","version":1}\n{"at":9,"node":[1,2,90],"functions":{"a/b":[5,0,100,3,4]}}\n',
 	);
-	const read = new DayFigures(path, 10);
+	const read = new DayMetrics(path, 10);
 	expect(read.of("a/b")).toEqual([{ at: 9, counts: [5, 0, 100, 3, 4] }]);
 	expect(read.ofNode()).toEqual([{ at: 9, node: [1, 2, 90] }]);
 	const later = '{"format":"skein-figures","version":2}\nsomething\n';
 	writeFileSync(path, later);
-	const figures = new DayFigures(path, 10);
+	const figures = new DayMetrics(path, 10);
 	figures.add([state(3)], node, 10);
 	expect(figures.of("my-app/add")).toHaveLength(1);
 	expect(readFileSync(path, "utf8")).toBe(later);
