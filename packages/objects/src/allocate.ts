@@ -29,8 +29,8 @@ export interface AllocateOptions {
 	readonly persist?: string;
 }
 
-/** The longest name that every file system takes, encoded and with its ending. */
-const LONGEST_NAME = 200;
+/** The longest name that every file system accepts, encoded and with its extension. */
+const MAX_NAME_LENGTH = 200;
 
 declare module "@skein/runtime/verbs" {
 	interface PlaceVerbs {
@@ -59,7 +59,7 @@ export async function allocateBy(placer: Placer, given: number | string | Alloca
 	const byteLength = parseBytes(size, "allocate(size)");
 	const isKept = persist !== undefined;
 	if (!Number.isSafeInteger(byteLength)) throw invalid(`${size} is not a whole number of bytes`);
-	// A file without bytes is not memory yet.
+	// An empty file is not valid memory yet.
 	if (isKept && byteLength === 0) throw invalid("named memory must have at least one byte");
 	return isKept ? keepBytes(placer, persist, byteLength) : holdBytes(placer, byteLength);
 }
@@ -134,7 +134,7 @@ async function openByName(placer: Placer, name: string, size: number): Promise<O
 /** Half of a surrogate pair cannot be encoded. */
 function isName(name: unknown): boolean {
 	if (typeof name !== "string" || name === "" || /[\uD800-\uDFFF]/u.test(name)) return false;
-	return encodeURIComponent(name).length <= LONGEST_NAME;
+	return encodeURIComponent(name).length <= MAX_NAME_LENGTH;
 }
 
 const invalid = (what: string): SkeinError => new SkeinError("SKEIN_CONFIG_INVALID", `allocate(size): ${what}`);

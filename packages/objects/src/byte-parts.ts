@@ -1,17 +1,17 @@
 /**
- * Moves long runs of bytes in parts, between nodes and to and from files. Several parts are under way at the same time,
- * so that no main loop is blocked for long.
+ * Transfers large byte ranges in parts, between nodes and to and from files. Several parts are in flight at once, and no event loop is
+ * blocked for long.
  */
 
 import type { FileHandle } from "node:fs/promises";
 import { transfer } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 
-/** How many bytes are requested at once, and how many such parts are under way. */
+/** How many bytes are requested at once, and how many such parts are in flight. */
 const PART = 4 * 1024 * 1024;
 const PARTS = 3;
 
-/** Requests the parts of `length` bytes, and yields the answers in order. */
+/** Requests the parts of `length` bytes, and yields the responses in order. */
 export async function* inParts<T>(
 	length: number,
 	ask: (start: number, end: number) => PromiseLike<T>,
@@ -44,7 +44,7 @@ export function checkBounds(size: number, offset: number, length: number): void 
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
 
 /**
- * Copies some bytes so that they can be moved to whoever asked for them. The new memory is not filled with zeros first,
+ * Copies some bytes so that they can be transferred to the requester. The new memory is not zeroed first,
  * because that would cost as much as the copy.
  */
 export function copyToMove(bytes: Uint8Array, start: number, end: number): Uint8Array {
@@ -53,7 +53,7 @@ export function copyToMove(bytes: Uint8Array, start: number, end: number): Uint8
 	return transfer(copy);
 }
 
-/** Reads and writes all bytes that were asked for. The system may do less at once. */
+/** Reads and writes all requested bytes, even after a short read or write. */
 export async function writeWhole(file: FileHandle, bytes: Uint8Array, at: number): Promise<void> {
 	for (let done = 0; done < bytes.length; )
 		done += (await file.write(bytes, done, bytes.length - done, at + done)).bytesWritten;

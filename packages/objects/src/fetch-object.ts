@@ -10,13 +10,13 @@ import { inParts } from "./byte-parts.js";
 import { giveBytes, giveFile, type Loan, lendObject, type ObjectKeeper, passOnObject } from "./lend-object.js";
 import { OpenMemoryFile } from "./memory-file.js";
 import { type ObjectAddress, objectGone } from "./object-address.js";
+import type { ObjectCapacity } from "./object-capacity.js";
 import type { ObjectHere } from "./object-here.js";
-import { ArrivingBytes, expectBytes, LEAST } from "./object-memory.js";
-import type { ObjectRooms } from "./object-rooms.js";
+import { ArrivingBytes, expectBytes, MIN_FILE_BYTES } from "./object-memory.js";
 import { isNear, type PassedFile, readFileOf } from "./pass-in-file.js";
 
 /**
- * The time limit for a part from a node other than the owner's. It is long, because giving up a slow node would only
+ * The timeout for a part from a node other than the owner's. It is long, because giving up on a slow node would only
  * move its work to the owner.
  */
 const TIMEOUT = "60s";
@@ -29,7 +29,7 @@ interface Lent extends Loan {
 
 interface FetchOptions {
 	readonly copy: ObjectHere;
-	readonly rooms: ObjectRooms;
+	readonly rooms: ObjectCapacity;
 	/** The names of all nodes. */
 	readonly nodes: readonly string[];
 }
@@ -52,7 +52,7 @@ export async function openHere(
 		await object.open();
 		return object;
 	} catch (error) {
-		// Whoever asks later tries again.
+		// The next request tries again.
 		if (known === undefined) object.drop();
 		throw error;
 	}
@@ -65,7 +65,7 @@ async function fetchObject(
 ): Promise<ArrivingBytes> {
 	const lent = await borrow(address, here, nodes);
 	void copy.gone.then(() => lent.life.abort());
-	const bytes = await roomFor(lent, rooms);
+	const bytes = await reserveSpace(lent, rooms);
 	const over = (): void => {
 		bytes.fail(objectGone(address));
 		copy.drop();
@@ -80,14 +80,14 @@ async function fetchObject(
 }
 
 /** @throws SKEIN_OBJECT_FULL, SKEIN_CODEC_LIMIT */
-async function roomFor({ byteLength, memory }: Lent, rooms: ObjectRooms): Promise<ArrivingBytes> {
-	const seat = await rooms.take(byteLength);
+async function reserveSpace({ byteLength, memory }: Lent, rooms: ObjectCapacity): Promise<ArrivingBytes> {
+	const reservation = await rooms.take(byteLength);
 	try {
 		// On the same machine, the bytes are here already.
 		const file = memory && OpenMemoryFile.open(memory);
-		return file === undefined ? expectBytes(byteLength, seat) : new ArrivingBytes(file, seat);
+		return file === undefined ? expectBytes(byteLength, reservation) : new ArrivingBytes(file, reservation);
 	} catch (error) {
-		seat.free();
+		reservation.free();
 		throw error;
 	}
 }
@@ -125,7 +125,7 @@ async function borrow(address: ObjectAddress, here: string, nodes: readonly stri
 /** Resolves with false if the bytes have to go over the link. */
 async function pullFromFile({ id }: ObjectAddress, lent: Lent, bytes: ArrivingBytes): Promise<boolean> {
 	const { owner, lender, byteLength } = lent;
-	if (byteLength <= LEAST || bytes.file !== undefined || !isNear(lender)) return false;
+	if (byteLength <= MIN_FILE_BYTES || bytes.file !== undefined || !isNear(lender)) return false;
 	const giving = callAt({ node: owner }).spawnFn(giveFile, id);
 	// Its failure is not printed, because there is another way.
 	void giving.outcome();
@@ -136,7 +136,7 @@ async function pullFromFile({ id }: ObjectAddress, lent: Lent, bytes: ArrivingBy
 		bytes.advance(byteLength);
 		return true;
 	} catch {
-		// The system does not let this process open the file, or the other one has ended.
+		// This process may not open the file, or the other one has exited.
 		return false;
 	} finally {
 		giving.abort();

@@ -1,7 +1,4 @@
-/**
- * Lets the main loop of a process tell its threads that an object has left the memory of the node, so that they release
- * it, too.
- */
+/** Lets the main thread notify the worker threads that an object was evicted from the node's memory, so that they release it too. */
 import { BroadcastChannel } from "node:worker_threads";
 import { nextTurn, realClock } from "@skein/kernel";
 
@@ -23,14 +20,14 @@ function open(): BroadcastChannel {
 }
 
 /** @param isHere whether this thread has used the memory */
-export function tellThreads(gone: GoneObject, isHere: boolean): void {
+export function notifyThreads(gone: GoneObject, isHere: boolean): void {
 	channel ??= open();
 	channel.postMessage(gone);
 	if (isHere) collectGarbage(gone.byteLength);
 }
 
 /** Must be called in each thread that has objects. `drop` returns whether the thread had the object. */
-export function hearOfGone(drop: (id: string) => boolean): void {
+export function onObjectGone(drop: (id: string) => boolean): void {
 	open().onmessage = (event) => {
 		const { id, byteLength } = (event as { data: GoneObject }).data;
 		if (drop(id)) collectGarbage(byteLength);
@@ -38,9 +35,9 @@ export function hearOfGone(drop: (id: string) => boolean): void {
 }
 
 /** A buffer of this size is enough to make the collector run. */
-export const ENOUGH = 128 * 1024 * 1024;
+export const GC_TRIGGER_BYTES = 128 * 1024 * 1024;
 /** In milliseconds. */
-const PAUSE = 1_000;
+const GC_DELAY_MS = 1_000;
 
 /**
  * Makes the garbage collector run soon. By itself it does not count shared memory, so it would not run for it in an idle thread,
@@ -50,33 +47,33 @@ export function collectGarbage(byteLength: number): void {
 	left += byteLength;
 	leaves += 1;
 	searched.register({}, leaves);
-	// In this turn, somebody may still have the memory.
+	// In this turn, the memory may still be referenced.
 	nextTurn(() => allocate(byteLength));
-	if (!isAwaited) realClock.schedule(PAUSE, collectAgain);
+	if (!isAwaited) realClock.schedule(GC_DELAY_MS, collectAgain);
 	isAwaited = true;
 }
 
-/** How many bytes have left since the collector began its last search of the whole heap. */
+/** How many bytes were evicted since the last full collection started. */
 let left = 0;
-/** How many objects have left so far. */
+/** How many objects were evicted so far. */
 let leaves = 0;
 let isAwaited = false;
-/** The collector finds what belongs to a number only if it has begun to search after that object had left. */
+/** A collection frees an object's memory only if it started after that object was evicted. */
 const searched = new FinalizationRegistry<number>((number) => {
 	if (number === leaves) left = 0;
 });
 
-/** A search that had begun before the last object left does not find that one. */
+/** A collection that started before the last eviction does not free that object. */
 function collectAgain(): void {
-	isAwaited = left >= ENOUGH;
+	isAwaited = left >= GC_TRIGGER_BYTES;
 	if (!isAwaited) return;
-	allocate(ENOUGH);
-	realClock.schedule(PAUSE, collectAgain);
+	allocate(GC_TRIGGER_BYTES);
+	realClock.schedule(GC_DELAY_MS, collectAgain);
 }
 
 function allocate(byteLength: number): void {
 	try {
-		void new ArrayBuffer(Math.min(byteLength, ENOUGH));
+		void new ArrayBuffer(Math.min(byteLength, GC_TRIGGER_BYTES));
 	} catch {
 		// The collector always runs before this fails.
 	}

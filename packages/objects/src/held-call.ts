@@ -1,6 +1,6 @@
 /**
- * Whatever somebody holds on a node is one long call in the background. The program may end while the call runs, but
- * not while it waits for the call to begin or end.
+ * Each resource that is held on a node is one long-running background call. The program may exit while the call runs, but not while it
+ * waits for the call to start or end.
  */
 import { keepAliveUntil } from "@skein/kernel";
 import type { JoinHandle } from "@skein/runtime";

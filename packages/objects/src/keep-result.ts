@@ -7,7 +7,7 @@ import { randomUUID } from "node:crypto";
 import { ValueNotReady } from "@skein/codec";
 import { callAt, callHere, fetchInside, type KeptOffer, type RunningTask, SMALL } from "@skein/runtime/seam";
 import { HeldCall } from "./held-call.js";
-import { tellCaller } from "./lost-argument.js";
+import { notifyCaller } from "./lost-argument.js";
 import { ownerAt } from "./object-address.js";
 import { storeBytes } from "./object-memory.js";
 import { offerObject, takeObject } from "./open-object.js";
@@ -34,7 +34,7 @@ export async function keepResult(task: RunningTask, value: unknown): Promise<boo
 	const declined = new Promise<false>((resolve) => {
 		task.answered = () => resolve(false);
 	});
-	tellCaller(task, { id, node: task.node, of: `${task.function} (task ${task.id})` });
+	notifyCaller(task, { id, node: task.node, of: `${task.function} (task ${task.id})` });
 	const isTaken = await Promise.race([offered.then(() => true), declined]);
 	if (!isTaken) offered.abort();
 	return isTaken;
@@ -50,7 +50,7 @@ function encode(value: unknown): Packing | undefined {
 	}
 }
 
-/** Takes over a result that a node offers to this caller. */
+/** Takes ownership of a result that a node offers to this caller. */
 export async function takeResult({ id, ...where }: KeptOffer, by: object | undefined): Promise<SharedObject> {
 	const holder = callAt({ node: where.node }, { background: true }, by).spawnFn(
 		takeObject,

@@ -1,4 +1,4 @@
-/** What a node does for others that read its objects. */
+/** Serves other nodes that read this node's objects. */
 import { untilAborted } from "@skein/kernel";
 import { type CurrentTask, currentService, currentTask, distributed, type NodeService } from "@skein/runtime/seam";
 import type { MemoryFile } from "./memory-file.js";
@@ -18,14 +18,14 @@ export interface ObjectKeeper extends NodeService {
 	open(of: ObjectAddress, here: string): Promise<ObjectHere>;
 }
 
-/** What a reader is told first. */
+/** The first report to a reader. */
 export interface Loan {
 	readonly byteLength: number;
 	/** The name of the node that sends the bytes. Undefined if the lender does. */
 	readonly giver: string | undefined;
 	/** Nodes of the same machine can use the bytes where they are. */
 	readonly memory?: MemoryFile | undefined;
-	/** Otherwise they can ask it for a file with the bytes. Releases before 0.3.0 do not say this. */
+	/** Otherwise they can ask it for a file with the bytes. Releases before 0.3.0 do not send this. */
 	readonly lender?: Neighbour | undefined;
 }
 
@@ -81,7 +81,7 @@ export const giveFile = distributed({ id: "skein/objects/give-file", ...origin }
 	});
 });
 
-/** Lists the objects that their owners keep on this node, for people. */
+/** Lists the objects that their owners keep on this node, for diagnostics. */
 export const listObjects = distributed(
 	{ id: "$skein/objects", ...origin },
 	(): Promise<readonly ObjectView[]> => currentService<ObjectKeeper>().objects.list(),

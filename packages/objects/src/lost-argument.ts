@@ -1,8 +1,8 @@
 /**
  * Reads a kept result for a task, and asks the caller for another one if it is lost. The caller decides whether the task waits until
- * the result was computed again, or fails and is perhaps sent again.
+ * the result was computed again, or fails and may be retried.
  *
- * A1  a caller answers each question at once and in order. If it does not, it may have ended, and the task fails.
+ * A1  a caller answers each request at once and in order. If it does not, it may have ended, and the task fails.
  */
 import { ByteWriter, completeValue, decodeValue, encodeValue, readingFor, takeLate } from "@skein/codec";
 import { copyBytes, type Frame, findPayload, isSkeinError, wait } from "@skein/kernel";
@@ -10,8 +10,8 @@ import { findCurrentTask, type KeptOffer, type LostAnswer, type RunningTask } fr
 import type { ObjectAddress } from "./object-address.js";
 import { readObject } from "./read-object.js";
 
-/** In milliseconds: the time between two questions, and the time that a caller has for an answer. */
-const [PAUSE, PATIENCE] = [100, 10_000];
+/** The delay between two requests, and the timeout for the caller's response. */
+const [RETRY_DELAY_MS, RESPONSE_TIMEOUT_MS] = [100, 10_000];
 
 /** Returns the value, or a promise of it. */
 export function readArgument(address: ObjectAddress): unknown {
@@ -24,20 +24,20 @@ export function readArgument(address: ObjectAddress): unknown {
 			if (word === "value") return what;
 			if (word === "error") throw what;
 			if (word === "fail") break;
-			await wait(task.clock, PAUSE);
+			await wait(task.clock, RETRY_DELAY_MS);
 		}
 		throw error;
 	});
 }
 
 /** @param news where the result of the task is, or the id of an object that is lost */
-export function tellCaller(task: RunningTask, news: KeptOffer | string): void {
+export function notifyCaller(task: RunningTask, news: KeptOffer | string): void {
 	const writer = new ByteWriter(256);
 	encodeValue(writer, news, "the notification");
 	task.tellOfKept(copyBytes(writer.bytes, 0, writer.position));
 }
 
-/** The questions of each task that have no answer yet, the oldest first (A1). */
+/** The pending requests of each task, oldest first (A1). */
 const questions = new WeakMap<RunningTask, ((answer: Frame) => void)[]>();
 
 function ask(task: RunningTask, id: string): Promise<LostAnswer> {
@@ -46,14 +46,14 @@ function ask(task: RunningTask, id: string): Promise<LostAnswer> {
 	task.answered = (frame) => open.shift()?.(frame);
 	return new Promise((resolve, reject) => {
 		const fail = (): void => resolve(["fail"]);
-		const timer = task.clock.schedule(PATIENCE, fail);
+		const timer = task.clock.schedule(RESPONSE_TIMEOUT_MS, fail);
 		task.signal.addEventListener("abort", fail);
 		open.push((frame) => {
 			timer.cancel();
 			task.signal.removeEventListener("abort", fail);
 			task.enter(() => decodeAnswer(frame)).then(resolve, reject);
 		});
-		tellCaller(task, id);
+		notifyCaller(task, id);
 	});
 }
 

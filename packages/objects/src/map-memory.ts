@@ -1,7 +1,7 @@
 /**
- * Maps files into memory, and asks for huge pages. `koffi` must be installed for this, and the system must be Linux.
+ * Maps files into memory, and asks for huge pages. `koffi` must be installed for this, and the platform must be Linux.
  *
- * H1  most of the time for large memory goes to the first use of each page, and to giving it back. There are 512 times fewer
+ * H1  most of the time for large memory goes to the first use of each page, and to freeing it. There are 512 times fewer
  *     huge pages than small ones. A system that has none refuses each request for them, and uses small ones.
  * H2  a huge page of a file is mapped as one only if its address and its position in the file are multiples of its size.
  */
@@ -15,9 +15,9 @@ export interface SharedView {
 	readonly start: number;
 }
 
-/** Returns the bytes of a file from `from` on. Nobody else sees what is written to them. */
+/** Maps a file from `from` on, copy-on-write. */
 export function mapPrivately(file: number, from: number, byteLength: number): ArrayBuffer {
-	const at = findRoom(from, byteLength);
+	const at = findFreeAddress(from, byteLength);
 	const memory = findSystemCalls()!.map(file, byteLength, PRIVATE_WITHOUT_RESERVE, from, at)?.memory;
 	if (memory === undefined) throw new Error(`the operating system could not map ${byteLength} bytes`);
 	// The memory ends with this buffer, so it cannot go to another one.
@@ -28,10 +28,10 @@ export function mapPrivately(file: number, from: number, byteLength: number): Ar
 
 /**
  * Like `mapPrivately`, in a `SharedArrayBuffer`. Node.js cannot make one from given memory, so the file is mapped over the memory of
- * WebAssembly. V8 gets that straight from the system, and unmaps it when no thread has it any more. Undefined if there is none.
+ * WebAssembly. V8 gets that straight from the operating system, and unmaps it when no thread has it any more. Undefined if there is none.
  */
 export function mapAsShared(file: number, from: number, byteLength: number): SharedView | undefined {
-	const memory = sharedViews < MOST_SHARED_VIEWS ? reserveShared(byteLength + HUGE_PAGE) : undefined;
+	const memory = sharedViews < MAX_SHARED_VIEWS ? reserveShared(byteLength + HUGE_PAGE) : undefined;
 	if (memory === undefined) return undefined;
 	const { addressOf, mmap } = findCalls()!;
 	const first = addressOf(memory);
@@ -45,11 +45,11 @@ export function mapAsShared(file: number, from: number, byteLength: number): Sha
 /** Gives huge pages to the part of a file in memory that was added after its first `before` bytes. */
 export function useHugePages(file: number, before: number, byteLength: number): void {
 	const [start, end] = [roundDown(before), roundDown(byteLength)];
-	if (end <= start || byteLength < LEAST_FOR_HUGE) return;
+	if (end <= start || byteLength < MIN_HUGE_PAGE_BYTES) return;
 	const { mmap, munmap, madvise } = findCalls()!;
-	// The system makes a huge page only where the file has a small one.
+	// The kernel creates a huge page only where the file has a small one.
 	for (let at = start + HUGE_PAGE; at <= end; at += HUGE_PAGE) writeSync(file, "\0", at - 1);
-	const at = mmap(findRoom(start, end - start), end - start, READ_AND_WRITE, SHARED, file, start);
+	const at = mmap(findFreeAddress(start, end - start), end - start, READ_AND_WRITE, SHARED, file, start);
 	if (at === FAILED) return;
 	madvise(at, end - start, MAKE_HUGE_NOW);
 	munmap(at, end - start);
@@ -57,7 +57,7 @@ export function useHugePages(file: number, before: number, byteLength: number): 
 
 /** For memory that nobody has written to yet. It does nothing without `koffi`. */
 export function askForHugePages(memory: SharedArrayBuffer): void {
-	const calls = memory.byteLength < LEAST_FOR_HUGE ? undefined : findCalls();
+	const calls = memory.byteLength < MIN_HUGE_PAGE_BYTES ? undefined : findCalls();
 	if (calls === undefined) return;
 	const start = calls.addressOf(memory);
 	const first = alignedLike(0, start);
@@ -65,7 +65,7 @@ export function askForHugePages(memory: SharedArrayBuffer): void {
 }
 
 const HUGE_PAGE = 2 * 1024 * 1024;
-const LEAST_FOR_HUGE = 2 * HUGE_PAGE;
+const MIN_HUGE_PAGE_BYTES = 2 * HUGE_PAGE;
 const WEBASSEMBLY_PAGE = 65_536;
 /** Arguments and the result of `mmap`. */
 const [NO_ACCESS, READ_AND_WRITE] = [0, 3];
@@ -74,8 +74,8 @@ const FAILED = -1;
 /** Commands for `madvise`. The second one needs Linux 6.1. */
 const [MAKE_HUGE_WHEN_USED, MAKE_HUGE_NOW] = [14, 25];
 
-/** V8 takes up to 10 GiB of addresses for each memory of WebAssembly, and the program needs some too. */
-const MOST_SHARED_VIEWS = 1024;
+/** V8 takes up to 10 GiB of address space for each WebAssembly memory, and the program needs some too. */
+const MAX_SHARED_VIEWS = 1024;
 let sharedViews = 0;
 const unusedViews = new FinalizationRegistry<undefined>(() => {
 	sharedViews -= 1;
@@ -96,8 +96,8 @@ function reserveShared(byteLength: number): SharedArrayBuffer | undefined {
 	}
 }
 
-/** Returns a free address for the bytes from `from` on (H2), or 0. If another thread takes it first, the system chooses another one. */
-function findRoom(from: number, byteLength: number): number {
+/** Returns a free address for the bytes from `from` on (H2), or 0. If another thread takes it first, the kernel chooses another one. */
+function findFreeAddress(from: number, byteLength: number): number {
 	if (byteLength < HUGE_PAGE) return 0;
 	const { mmap, munmap } = findCalls()!;
 	const free = mmap(0, byteLength + HUGE_PAGE, NO_ACCESS, PRIVATE_WITHOUT_RESERVE | WITHOUT_FILE, -1, 0);
@@ -108,7 +108,7 @@ function findRoom(from: number, byteLength: number): number {
 
 const roundDown = (position: number): number => position - (position % HUGE_PAGE);
 
-/** The first address from `least` on that has the same place in a huge page as `position`. */
+/** The first address from `least` on that has the same offset in a huge page as `position`. */
 const alignedLike = (position: number, least: number): number =>
 	least + ((((position - least) % HUGE_PAGE) + HUGE_PAGE) % HUGE_PAGE);
 

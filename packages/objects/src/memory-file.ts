@@ -1,12 +1,11 @@
 /**
- * Memory that the threads of several processes read: files without names, which exist only in memory. Each reader has a
- * private mapping, so nobody else sees what it writes there. `koffi` must be installed for this, and the system must be
- * Linux.
+ * Memory that the threads of several processes read: anonymous files from `memfd_create`. Each reader has a
+ * private mapping, so nobody else sees what it writes there. `koffi` must be installed for this, and the platform must be Linux.
  *
- * F1  the first use of new memory takes several times as long as writing to it again. So a thread keeps its last files
- *     for a while, and uses them again when nobody else has them.
- * F2  each use has an id, which stands at the beginning of the file. Whoever opens the file too late finds another one.
- * F3  these files take at most half of the numbers that a process has for open files.
+ * F1  the first use of new memory takes several times as long as writing to it again. So a thread caches its last files
+ *     for a while, and reuses them when nobody else has them.
+ * F2  each use has an id, which is stored at the start of the file. Whoever opens the file too late finds another one.
+ * F3  these files take at most half of a process's file descriptors.
  */
 import { randomUUID } from "node:crypto";
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, readlinkSync, readSync, writeSync } from "node:fs";
@@ -16,7 +15,7 @@ import { mapAsShared, mapPrivately, type SharedView, useHugePages } from "./map-
 /** How others of this machine find the memory. */
 export interface MemoryFile {
 	readonly process: number;
-	/** The number of the open file in that process. */
+	/** The file descriptor in that process. */
 	readonly file: number;
 	/** Unique, because the same numbers may mean another file, for example in another container or on another machine. */
 	readonly id: string;
@@ -27,16 +26,16 @@ interface Library {
 	create(): number | undefined;
 	/** Calls `use` and returns true if nobody else has the file open or mapped. Others cannot open it meanwhile. */
 	useAlone(file: number, use: () => void): boolean;
-	/** A file with this number or a higher one is not kept open (F3). */
+	/** A file with this descriptor or a higher one is not kept open (F3). */
 	readonly tooMany: number;
 }
 
 const NAME = "skein";
-/** Where the bytes begin. A mapping must begin with a page. */
+/** Where the bytes start. A mapping must be page-aligned. */
 export const START = 65_536;
-/** How many files a thread keeps for the next ones, and how long, in milliseconds. */
-const [SPARE, REST] = [6, 5_000];
-const CLOSED_FOR_PROGRAMS = 1;
+/** How many files a thread caches for reuse, and for how long. */
+const [MAX_SPARE_FILES, SPARE_TIMEOUT_MS] = [6, 5_000];
+const MFD_CLOEXEC = 1;
 /** Commands for `fcntl`. */
 const [SET_SIGNAL, SET_LEASE] = [10, 1024];
 const [FOR_WRITING, NONE] = [1, 2];
@@ -62,7 +61,7 @@ function load(): Library | undefined {
 	return {
 		tooMany,
 		create() {
-			const file = create(NAME, CLOSED_FOR_PROGRAMS);
+			const file = create(NAME, MFD_CLOEXEC);
 			if (file < 0) return undefined;
 			try {
 				// Worker threads close only files that Node has opened for them.
@@ -129,7 +128,7 @@ export class OpenMemoryFile {
 		return undefined;
 	}
 
-	/** Nobody may read the bytes before. @throws the system's error if there is no memory for them */
+	/** Nobody may read the bytes before this. @throws the system error if there is no memory for them */
 	write(bytes: Uint8Array, at: number): void {
 		const { file } = this.place;
 		for (let done = 0; done < bytes.length; )
@@ -169,11 +168,11 @@ export class OpenMemoryFile {
 const spare = new Map<number, Timer>();
 
 function keepSpare(file: number): void {
-	const [oldest] = spare.size < SPARE ? [] : spare.keys();
+	const [oldest] = spare.size < MAX_SPARE_FILES ? [] : spare.keys();
 	if (oldest !== undefined) closeSpare(oldest);
 	spare.set(
 		file,
-		realClock.schedule(REST, () => closeSpare(file)),
+		realClock.schedule(SPARE_TIMEOUT_MS, () => closeSpare(file)),
 	);
 }
 

@@ -7,7 +7,7 @@ import { currentTask, distributed, type NodeService, serviceFunctions } from "@s
 import { checkBounds, copyToMove } from "./byte-parts.js";
 
 /** How many bytes are overwritten in one turn of the event loop. This takes some milliseconds. */
-const WIPED = 16 * 1024 * 1024;
+const WIPE_CHUNK_BYTES = 16 * 1024 * 1024;
 
 export class MemoryService implements NodeService {
 	readonly name = "memory";
@@ -81,8 +81,8 @@ function allocateBytes(size: number, node: string): Uint8Array {
 
 /** Overwrites the memory, so that whoever gets these pages next finds nothing. */
 async function wipe(bytes: Uint8Array): Promise<void> {
-	for (let at = 0; at < bytes.length; at += WIPED) {
-		bytes.fill(0, at, at + WIPED);
+	for (let at = 0; at < bytes.length; at += WIPE_CHUNK_BYTES) {
+		bytes.fill(0, at, at + WIPE_CHUNK_BYTES);
 		await new Promise<void>((resolve) => nextTurn(resolve));
 	}
 }

@@ -1,4 +1,4 @@
-/** What is said about an object: its address, which is sent in place of its value, and what people see of it. */
+/** An object's address, which is sent in place of its value, and its description for diagnostics. */
 
 import { isMainThread, threadId } from "node:worker_threads";
 import { SkeinError } from "@skein/kernel";
@@ -28,7 +28,7 @@ export interface ObjectOwner {
 	readonly thread?: number;
 }
 
-/** What people see of an object. */
+/** An object as diagnostics show it. */
 export interface ObjectView {
 	readonly id: string;
 	/** The call whose result it is. Absent if it was shared. */

@@ -1,18 +1,18 @@
 /**
- * One object on a node. Its bytes are in memory. When others need the memory, the bytes of an own object go to disk
+ * One object on a node. Its bytes are in memory. When others need the memory, the bytes of an own object spill to disk
  * until somebody reads them here, and a copy of another node's object is released, because it can be fetched again.
  */
 import { transfer } from "@skein/codec";
 import { checkBounds, inParts } from "./byte-parts.js";
-import type { StoredBytes } from "./disk-room.js";
-import { tellThreads } from "./gone-objects.js";
+import type { StoredBytes } from "./disk-space.js";
+import { notifyThreads } from "./gone-objects.js";
+import type { Reservation, Resident } from "./memory-budget.js";
 import type { MemoryFile } from "./memory-file.js";
-import type { Guest, Seat } from "./memory-room.js";
 import type { ObjectOwner, ObjectView } from "./object-address.js";
 import { type ObjectAddress, objectGone } from "./object-address.js";
+import type { ObjectCapacity } from "./object-capacity.js";
 import type { ArrivingBytes } from "./object-memory.js";
 import { expectBytes } from "./object-memory.js";
-import type { ObjectRooms } from "./object-rooms.js";
 import { SpreadTree } from "./spread-tree.js";
 
 /** What a thread needs to read an object. */
@@ -28,21 +28,21 @@ export interface OpenedObject {
 
 export interface ObjectHereOptions {
 	readonly address: ObjectAddress;
-	readonly rooms: ObjectRooms;
+	readonly rooms: ObjectCapacity;
 	/** Who keeps the object here. Undefined for a copy. */
 	readonly owner?: ObjectOwner;
 	/** Which other nodes have copies from here. */
 	readonly readers?: SpreadTree;
-	/** Shared memory in which threads say that they read the object. */
+	/** Shared memory in which threads record that they read the object. */
 	readonly used?: Int32Array;
 	/** Called once. */
 	readonly onDrop: () => void;
 }
 
-export class ObjectHere implements Guest {
+export class ObjectHere implements Resident {
 	readonly readers: SpreadTree;
 	readonly isOwn: boolean;
-	/** Resolves when the object has left this node. */
+	/** Resolves when the object is gone from this node. */
 	readonly gone: Promise<void>;
 	readonly #options: ObjectHereOptions;
 	readonly #used: Int32Array;
@@ -81,7 +81,7 @@ export class ObjectHere implements Guest {
 		};
 	}
 
-	/** Must be called once before anything else. Who opens the object gets the error if the bytes do not come. */
+	/** Must be called once before anything else. Whoever opens the object gets the error if the bytes do not come. */
 	hold(coming: Promise<ArrivingBytes>): void {
 		this.#bytes = coming;
 		const occupy = async (): Promise<void> => {
@@ -156,7 +156,7 @@ export class ObjectHere implements Guest {
 		this.#isInMemory = false;
 		this.#bytes = undefined;
 		bytes.release();
-		this.#tellThreads(bytes);
+		this.#notifyThreads(bytes);
 	}
 
 	/** The memory is freed as soon as no function uses it any more. Idempotent. */
@@ -165,36 +165,36 @@ export class ObjectHere implements Guest {
 		this.#isGone = true;
 		const released = this.#bytes?.then((bytes) => {
 			bytes.release();
-			this.#tellThreads(bytes);
+			this.#notifyThreads(bytes);
 		});
-		// A copy makes room whenever it is asked to.
+		// A copy can always be evicted.
 		void Promise.allSettled([released, this.#stored?.free()]).then(() => this.isOwn && this.#options.rooms.freed());
 		this.#options.onDrop();
 		this.#end();
 	}
 
-	#tellThreads({ byteLength, isMapped }: ArrivingBytes): void {
-		tellThreads({ id: this.#options.address.id, byteLength }, isMapped);
+	#notifyThreads({ byteLength, isMapped }: ArrivingBytes): void {
+		notifyThreads({ id: this.#options.address.id, byteLength }, isMapped);
 	}
 
-	/** After the object has left, others write to its room on disk. */
+	/** After the object is gone, its disk space is reused. */
 	#checkHere(): void {
 		if (this.#isGone) throw objectGone(this.#options.address);
 	}
 
 	async #load(): Promise<ArrivingBytes> {
 		const stored = this.#stored!;
-		let seat: Seat | undefined;
+		let reservation: Reservation | undefined;
 		try {
-			seat = await this.#options.rooms.takeAgain(stored.length);
+			reservation = await this.#options.rooms.takeAgain(stored.length);
 			this.#checkHere();
-			const bytes = expectBytes(stored.length, seat);
+			const bytes = expectBytes(stored.length, reservation);
 			for await (const part of inParts(stored.length, (start, end) => this.part(start, end))) bytes.add(part);
 			this.#stored = undefined;
 			await stored.free();
 			return bytes;
 		} catch (error) {
-			seat?.free();
+			reservation?.free();
 			this.#bytes = undefined;
 			throw error;
 		}

@@ -5,12 +5,12 @@
 
 import { copyToMove } from "./byte-parts.js";
 import type { SharedView } from "./map-memory.js";
+import type { Reservation } from "./memory-budget.js";
 import { type MemoryFile, OpenMemoryFile } from "./memory-file.js";
-import type { Seat } from "./memory-room.js";
 import { allocateShared, type Packing, packInto } from "./pack-value.js";
 
 /** Smaller objects are not worth a file. */
-export const LEAST = 1024 * 1024;
+export const MIN_FILE_BYTES = 1024 * 1024;
 
 /** An object's bytes, as one thread hands them to another. */
 export interface HandedBytes {
@@ -28,7 +28,7 @@ export function storeBytes(packing: Packing): HandedBytes {
 			return { place: file.place, done: () => file.rest() };
 		}
 	} catch {
-		// Files may have less room than other memory.
+		// Files may have less space than other memory.
 		file?.close();
 	}
 	return { place: packInto(packing), done: () => undefined };
@@ -39,11 +39,11 @@ export const openPlace = (place: SharedArrayBuffer | MemoryFile): SharedArrayBuf
 	place instanceof SharedArrayBuffer ? place : OpenMemoryFile.open(place);
 
 /** For bytes that have not arrived yet. @throws SKEIN_CODEC_LIMIT */
-export const expectBytes = (byteLength: number, seat: Seat): ArrivingBytes =>
-	new ArrivingBytes(createFile(byteLength) ?? allocateShared(byteLength), seat, 0);
+export const expectBytes = (byteLength: number, reservation: Reservation): ArrivingBytes =>
+	new ArrivingBytes(createFile(byteLength) ?? allocateShared(byteLength), reservation, 0);
 
 const createFile = (byteLength: number): OpenMemoryFile | undefined =>
-	byteLength > LEAST ? OpenMemoryFile.create(byteLength) : undefined;
+	byteLength > MIN_FILE_BYTES ? OpenMemoryFile.create(byteLength) : undefined;
 
 interface Waiting {
 	readonly end: number;
@@ -54,7 +54,7 @@ interface Waiting {
 /** The bytes of an object on a node while they arrive in order. Whoever wants some of them waits until those have arrived. */
 export class ArrivingBytes {
 	readonly byteLength: number;
-	readonly seat: Seat;
+	readonly seat: Reservation;
 	#file: OpenMemoryFile | undefined;
 	#shared: SharedView | undefined;
 	#isReleased = false;
@@ -64,8 +64,8 @@ export class ArrivingBytes {
 	#waiting: Waiting[] = [];
 
 	/** @param given where the bytes are, or will be. @param here how many of them have arrived */
-	constructor(given: SharedArrayBuffer | OpenMemoryFile, seat: Seat, here?: number) {
-		this.seat = seat;
+	constructor(given: SharedArrayBuffer | OpenMemoryFile, reservation: Reservation, here?: number) {
+		this.seat = reservation;
 		this.#file = given instanceof OpenMemoryFile ? given : undefined;
 		this.#memory = given instanceof OpenMemoryFile ? undefined : given;
 		this.byteLength = given instanceof OpenMemoryFile ? given.place.byteLength : given.byteLength;
@@ -110,7 +110,7 @@ export class ArrivingBytes {
 		return this.share();
 	}
 
-	/** Gives the memory back as soon as nobody uses it any more. Idempotent. */
+	/** Frees the memory as soon as nobody uses it any more. Idempotent. */
 	release(): void {
 		this.#isReleased = true;
 		this.seat.free();
@@ -123,7 +123,7 @@ export class ArrivingBytes {
 		this.advance(part.length);
 	}
 
-	/** Called when so many more bytes are in their place. */
+	/** Called when this many more bytes have been written. */
 	advance(length: number): void {
 		this.#here += length;
 		for (const waiting of this.#take(this.#here)) waiting.resolve();

@@ -4,13 +4,13 @@ import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions } from "@skein/runtime/seam";
 import { openHere } from "./fetch-object.js";
 import "./seek-memory.js";
-import type { KeptMemory } from "./kept-memory.js";
 import type { ObjectAddress } from "./object-address.js";
+import { ObjectCapacity } from "./object-capacity.js";
 import type { ObjectHere } from "./object-here.js";
-import { ObjectRooms } from "./object-rooms.js";
 import { ObjectsHere } from "./objects-here.js";
+import type { PersistentMemory } from "./persistent-memory.js";
 import "./lend-object.js";
-import type { MemoryNotes } from "./kept-memory.js";
+import type { MemoryNotes } from "./persistent-memory.js";
 import "./open-object.js";
 import "./open-object.js";
 import type { Keepers } from "./seek-memory.js";
@@ -21,14 +21,14 @@ export class ObjectService implements NodeService {
 	readonly runsOn = "main";
 	readonly module = import.meta.url;
 	readonly objects: ObjectsHere;
-	readonly kept: KeptMemory;
+	readonly kept: PersistentMemory;
 	readonly notes: MemoryNotes;
 	readonly turns = new Map<string, Promise<void>>();
-	readonly #rooms: ObjectRooms;
+	readonly #rooms: ObjectCapacity;
 	#runtime: Runtime | undefined;
 
 	constructor(settings?: ServiceSettings["objects"]) {
-		this.#rooms = new ObjectRooms(settings);
+		this.#rooms = new ObjectCapacity(settings);
 		this.objects = new ObjectsHere(this.#rooms);
 		this.kept = this.#rooms.kept;
 		this.notes = this.#rooms.notes;
@@ -47,7 +47,7 @@ export class ObjectService implements NodeService {
 		return openHere(this, of, here);
 	}
 
-	/** A program that does not listen has memory with a name only if it is alone, because others would not find it. */
+	/** A program that does not listen has named memory only if it is alone, because others would not find it. */
 	keepers(): Keepers {
 		const runtime = this.#runtime!;
 		const all = runtime

@@ -2,18 +2,18 @@
 
 import type { CurrentTask } from "@skein/runtime/seam";
 import type { ObjectAddress, ObjectOwner, ObjectView } from "./object-address.js";
+import type { ObjectCapacity } from "./object-capacity.js";
 import { ObjectHere, type ObjectHereOptions } from "./object-here.js";
 import type { ArrivingBytes } from "./object-memory.js";
-import type { ObjectRooms } from "./object-rooms.js";
 import { SpreadTree } from "./spread-tree.js";
 
 export class ObjectsHere {
-	readonly rooms: ObjectRooms;
+	readonly rooms: ObjectCapacity;
 	/** Results that callers may take over, by their ids. Taking one gives its bytes. */
 	readonly offers = new Map<string, () => ArrivingBytes>();
 	readonly #objects = new Map<string, ObjectHere>();
 
-	constructor(rooms: ObjectRooms) {
+	constructor(rooms: ObjectCapacity) {
 		this.rooms = rooms;
 	}
 
@@ -40,14 +40,14 @@ export class ObjectsHere {
 	}
 }
 
-/** Makes an object that belongs to the caller of a task. The caller hears which other nodes have copies of it. */
+/** Creates an object that belongs to the caller of a task. The caller is notified which other nodes have copies of it. */
 export interface OwnObject {
 	readonly id: string;
 	/** Names the call whose result it is. */
 	readonly of?: string | undefined;
 	/** Releases before 0.3.0 do not say who they are. */
 	readonly owner?: ObjectOwner | undefined;
-	/** Shared memory in which threads say that they read the object. */
+	/** Shared memory in which threads record that they read the object. */
 	readonly used?: Int32Array;
 }
 

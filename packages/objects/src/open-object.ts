@@ -5,8 +5,8 @@
 import { untilAborted } from "@skein/kernel";
 import { type CurrentTask, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { ObjectKeeper } from "./lend-object.js";
+import type { Reservation } from "./memory-budget.js";
 import { type MemoryFile, OpenMemoryFile } from "./memory-file.js";
-import type { Seat } from "./memory-room.js";
 import { type ObjectAddress, type ObjectOwner, objectGone } from "./object-address.js";
 import type { ObjectHere, OpenedObject } from "./object-here.js";
 import { ArrivingBytes, openPlace } from "./object-memory.js";
@@ -37,7 +37,7 @@ export const fillObject = distributed(
 		const { objects } = currentService<ObjectKeeper>();
 		const given = openPlace(place);
 		if (given === undefined) throw objectGone({ id, node: currentTask().node });
-		const bytes = await seated(given, objects.rooms.take(place.byteLength));
+		const bytes = await reserveFor(given, objects.rooms.take(place.byteLength));
 		const object = objects.find(id);
 		if (object === undefined) bytes.release();
 		else object.hold(Promise.resolve(bytes));
@@ -46,7 +46,7 @@ export const fillObject = distributed(
 
 /**
  * Brings the object into the memory of this node, and then reports. It stays there as long as this call runs. Otherwise, when
- * more objects are wanted than fit, each could push out another one before its thread has opened it.
+ * more objects are wanted than fit, each could evict another one before its thread has opened it.
  */
 export const pinObject = distributed(
 	{ id: "skein/objects/pin", ...origin },
@@ -83,7 +83,7 @@ export const openObject = distributed(
 	},
 );
 
-/** Has the result of a task until somebody has taken it over. It reports when that is possible. */
+/** Holds the result of a task until somebody has taken it over. It reports when that is possible. */
 export const offerObject = distributed(
 	{ id: "skein/objects/offer", ...origin },
 	async (id: string, memory: SharedArrayBuffer | MemoryFile): Promise<void> => {
@@ -92,7 +92,7 @@ export const offerObject = distributed(
 		// The thread has the file open until this task has reported.
 		const given = openPlace(memory);
 		if (given === undefined) throw objectGone({ id, node: task.node });
-		const bytes = await seated(given, objects.rooms.waitFor(memory.byteLength, task.signal));
+		const bytes = await reserveFor(given, objects.rooms.waitFor(memory.byteLength, task.signal));
 		const isTaken = new Promise<true>((resolve) => {
 			objects.offers.set(id, () => {
 				resolve(true);
@@ -131,10 +131,13 @@ function takeOffer(task: CurrentTask, own: OwnObject): ObjectHere {
 	return object;
 }
 
-/** A file that gets no room is closed at once. */
-async function seated(given: SharedArrayBuffer | OpenMemoryFile, seat: Promise<Seat>): Promise<ArrivingBytes> {
+/** A file that gets no space is closed at once. */
+async function reserveFor(
+	given: SharedArrayBuffer | OpenMemoryFile,
+	reservation: Promise<Reservation>,
+): Promise<ArrivingBytes> {
 	try {
-		return new ArrivingBytes(given, await seat);
+		return new ArrivingBytes(given, await reservation);
 	} catch (error) {
 		if (given instanceof OpenMemoryFile) given.close();
 		throw error;

@@ -1,6 +1,6 @@
 /**
- * How a large object gets to another node of the same machine where memory cannot be mapped. Its node writes it into a file
- * without a name in `/dev/shm`, and the other one reads it from there straight into its own memory.
+ * How a large object gets to another node of the same machine where memory cannot be mapped. Its node writes it into an unlinked
+ * file in `/dev/shm`, and the other one reads it from there straight into its own memory.
  */
 import { randomUUID } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
@@ -8,10 +8,10 @@ import { type FileHandle, open, readlink, statfs, unlink } from "node:fs/promise
 import { readWhole, writeWhole } from "./byte-parts.js";
 
 const FOLDER = "/dev/shm";
-/** The system does not take more than 2 GiB at once. */
-const MOST_AT_ONCE = 64 * 1024 * 1024;
+/** The operating system does not accept more than 2 GiB at once. */
+const MAX_IO_BYTES = 64 * 1024 * 1024;
 
-/** A process, as others need to know it to open its files. */
+/** What others need to know about a process to open its files. */
 export interface Neighbour {
 	/** The same for all processes of one user that see each other. */
 	readonly machine: string;
@@ -19,7 +19,7 @@ export interface Neighbour {
 }
 
 export interface PassedFile {
-	/** The number of the open file in its process. */
+	/** The file descriptor in its process. */
 	readonly file: number;
 	/** A part of the name that it had. */
 	readonly id: string;
@@ -44,10 +44,10 @@ export function describeSelf(): Neighbour | undefined {
 export const isNear = (other: Neighbour | undefined): other is Neighbour =>
 	other !== undefined && other.machine === describeSelf()?.machine && other.process !== process.pid;
 
-/** The file exists until `use` has ended. @throws the system's error, or one that says that there is too little room */
+/** The file exists until `use` has ended. @throws the system error, or one that says that there is too little space */
 export async function withFileOf(bytes: Uint8Array, use: (file: PassedFile) => Promise<unknown>): Promise<void> {
 	const { bavail, bsize } = await statfs(FOLDER);
-	// Other programs need room there too, and containers have little.
+	// Other programs need space there too, and containers have little.
 	if (2 * bytes.length > bavail * bsize) throw new Error(`${FOLDER} has no space for ${bytes.length} bytes`);
 	const id = randomUUID();
 	const file = await open(pathOf(id), "wx", 0o600);
@@ -69,7 +69,7 @@ export async function readFileOf(owner: Neighbour, { file: number, id }: PassedF
 	await check(path);
 	const file = await open(path, "r");
 	try {
-		// The number may have gone to another file meanwhile.
+		// The descriptor may have been reused for another file.
 		await check(`/proc/self/fd/${file.fd}`);
 		await moveAll(file, into, readWhole);
 	} finally {
@@ -80,5 +80,5 @@ export async function readFileOf(owner: Neighbour, { file: number, id }: PassedF
 const pathOf = (id: string): string => `${FOLDER}/skein-object-${id}`;
 
 async function moveAll(file: FileHandle, bytes: Uint8Array, move: typeof readWhole): Promise<void> {
-	for (let at = 0; at < bytes.length; at += MOST_AT_ONCE) await move(file, bytes.subarray(at, at + MOST_AT_ONCE), at);
+	for (let at = 0; at < bytes.length; at += MAX_IO_BYTES) await move(file, bytes.subarray(at, at + MAX_IO_BYTES), at);
 }

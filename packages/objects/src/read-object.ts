@@ -1,23 +1,23 @@
 /**
  * Objects as a thread sees them.
  *
- * R1  what was shared is decoded once in each thread, and kept while there is room. The parts that use the shared memory
- *     directly need no room.
+ * R1  what was shared is decoded once in each thread, and cached while there is space. The parts that use the shared memory
+ *     directly take no space.
  * R2  no call sees what another one has changed in a kept result. What cannot change is decoded once, too, and the rest
- *     anew for each call.
+ *     again for each call.
  */
 import { isSkeinError } from "@skein/kernel";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
-import { hearOfGone } from "./gone-objects.js";
+import { onObjectGone } from "./gone-objects.js";
 import { type MemoryFile, OpenMemoryFile, START } from "./memory-file.js";
 import type { ObjectAddress } from "./object-address.js";
 import type { OpenedObject } from "./object-here.js";
-import { LEAST, openPlace } from "./object-memory.js";
+import { MIN_FILE_BYTES, openPlace } from "./object-memory.js";
 import { findObject, openObject, pinObject } from "./open-object.js";
 import { unpackValue } from "./pack-value.js";
 
-/** How many bytes of encoded values a thread keeps. The last one is kept whatever its size. */
-const ROOM = 64 * 1024 * 1024;
+/** How many bytes of encoded values a thread caches. The last one is cached whatever its size. */
+const CACHE_BYTES = 64 * 1024 * 1024;
 
 /** The objects by id. The one that was read last is at the end. Undefined in a thread that has read none. */
 let known: Map<string, KnownObject> | undefined;
@@ -33,7 +33,7 @@ export function readObject(address: ObjectAddress, by?: object): unknown {
 	return one.opening.then(
 		() => one.read(),
 		(error: unknown) => {
-			// The calls that open it end with the task that has begun with that, and the others still need it.
+			// The calls that open it end with the task that started them, and the others still need it.
 			const hasEnded = isSkeinError(error, "SKEIN_TASK_CANCELLED") || isSkeinError(error, "SKEIN_TASK_DEADLINE");
 			if (one === before && hasEnded) return readObject(address, by);
 			throw error;
@@ -62,7 +62,7 @@ let owners: WeakMap<ArrayBufferLike, KnownObject> | undefined;
  */
 export function watchMemory(onGone: (id: string) => void): (buffer: ArrayBufferLike) => ObjectBytes | undefined {
 	owners ??= new WeakMap();
-	hearOfGone((id) => {
+	onObjectGone((id) => {
 		onGone(id);
 		return false;
 	});
@@ -72,7 +72,7 @@ export function watchMemory(onGone: (id: string) => void): (buffer: ArrayBufferL
 /** In a function of its own, because what it gives away would keep the variables of `readObject`, and so the first object. */
 function knowObjects(): Map<string, KnownObject> {
 	const objects = new Map<string, KnownObject>();
-	hearOfGone((id) => {
+	onObjectGone((id) => {
 		objects.get(id)?.close();
 		return objects.delete(id);
 	});
@@ -81,7 +81,7 @@ function knowObjects(): Map<string, KnownObject> {
 
 class KnownObject {
 	readonly opening: Promise<void>;
-	/** How many bytes of the kept value were copied. */
+	/** How many bytes of the cached value were copied. */
 	copied = 0;
 	/** Simulated nodes share one thread, and each of them has a clock of its own. */
 	readonly #clock = findCurrentTask()?.clock;
@@ -90,7 +90,7 @@ class KnownObject {
 	#memory: SharedArrayBuffer | OpenMemoryFile | undefined;
 	#start = 0;
 	#file: MemoryFile | undefined;
-	/** The thread says here that it has read the object. */
+	/** The thread records here that it has read the object. */
 	#used: Int32Array | undefined;
 	#isClosed = false;
 	/** What all calls get. */
@@ -116,7 +116,7 @@ class KnownObject {
 
 	/** Returns the value, or a promise of it. */
 	read(): unknown {
-		// It has left the memory of the node after somebody began to read it. It may be on disk.
+		// It was evicted from the node's memory after the read started. It may be on disk.
 		if (this.#isClosed) return readObject(this.#address, this.#by);
 		this.#used![0] = 1;
 		if (this.#value !== undefined) return this.#value.value;
@@ -127,11 +127,11 @@ class KnownObject {
 		if (isKept && !freezeAll(value)) return value;
 		this.#value = { value };
 		this.copied = copied;
-		makeRoom();
+		evict();
 		return value;
 	}
 
-	/** Undefined if the object has left the memory of the node. */
+	/** Undefined if the object was evicted from the node's memory. */
 	bytesIn(view: ArrayBufferLike): ObjectBytes | undefined {
 		if (this.#isClosed) return undefined;
 		const { id, of } = this.#address;
@@ -140,7 +140,7 @@ class KnownObject {
 		return { id, isKept: of !== undefined, bytes: new Uint8Array(view, this.#start, place?.byteLength), file };
 	}
 
-	/** Called when the object has left the memory of the node. */
+	/** Called when the object was evicted from the node's memory. */
 	close(): void {
 		this.#isClosed = true;
 		if (this.#memory instanceof OpenMemoryFile) this.#memory.close();
@@ -172,17 +172,17 @@ class KnownObject {
 	#view(): ArrayBufferLike {
 		const memory = this.#memory!;
 		if (memory instanceof OpenMemoryFile) return memory.map();
-		const isCopied = this.#address.of !== undefined && memory.byteLength <= LEAST;
+		const isCopied = this.#address.of !== undefined && memory.byteLength <= MIN_FILE_BYTES;
 		return isCopied ? new Uint8Array(memory).slice().buffer : memory;
 	}
 }
 
-/** Removes the values that were not read for the longest time. */
-function makeRoom(): void {
+/** Evicts the least recently read values. */
+function evict(): void {
 	let copied = 0;
 	for (const one of known!.values()) copied += one.copied;
 	for (const [id, one] of known!) {
-		if (copied <= ROOM || known!.size === 1) return;
+		if (copied <= CACHE_BYTES || known!.size === 1) return;
 		known!.delete(id);
 		copied -= one.copied;
 	}
@@ -197,7 +197,7 @@ function freezeAll(value: unknown): boolean {
 	const left = [value];
 	while (left.length > 0) {
 		const one = left.pop();
-		// What is frozen was met before.
+		// A frozen value was visited before.
 		if (typeof one !== "object" || one === null || Object.isFrozen(one)) continue;
 		const made = Object.getPrototypeOf(one) as unknown;
 		if (made === Object.prototype || made === Array.prototype || made === null)

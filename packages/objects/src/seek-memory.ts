@@ -1,22 +1,22 @@
 /**
- * Finds memory with a name, wherever in the cluster it is, and reads and writes it there.
+ * Finds named memory, wherever in the cluster it is, and reads and writes it there.
  *
- * S1  of all who want memory with one name, one at a time looks for it and creates it. The same node gives all of them
+ * S1  of all callers that want the same name, one at a time looks it up and creates it. The same node gives all of them
  *     their turns.
- * S2  if several nodes have memory with that name, the newest counts.
- * S3  if the newest that anybody knows of is on a node that does not answer, none is created in its place.
+ * S2  if several nodes have memory with that name, the newest wins.
+ * S3  if the newest that anybody knows of is on a node that does not respond, none is created in its place.
  */
 import { SkeinError, untilAborted } from "@skein/kernel";
 import { callAt, currentService, currentTask, distributed, type NodeService } from "@skein/runtime/seam";
 import { HeldCall } from "./held-call.js";
-import type { KeptMemory, MemoryAddress, MemoryNotes } from "./kept-memory.js";
+import type { MemoryAddress, MemoryNotes, PersistentMemory } from "./persistent-memory.js";
 import { isLost } from "./remote-memory.js";
 
 const origin = { module: import.meta.url, service: "objects" };
 
-/** The part of the service that functions for memory with a name use. */
+/** The part of the service that functions for named memory use. */
 export interface MemoryKeeper extends NodeService {
-	readonly kept: KeptMemory;
+	readonly kept: PersistentMemory;
 	readonly notes: MemoryNotes;
 	/** By the name of the memory: resolves when everybody who wanted it before has had a turn. */
 	readonly turns: Map<string, Promise<void>>;
@@ -32,7 +32,7 @@ export interface Keepers {
 	readonly silent: readonly string[];
 }
 
-/** What a node knows of memory with a name. */
+/** What a node knows of named memory. */
 interface Answer {
 	/** The name that the node has for itself. */
 	readonly self: string;
@@ -41,7 +41,7 @@ interface Answer {
 	readonly noted: MemoryAddress | undefined;
 }
 
-/** Where memory with a name is, or where none may be created. */
+/** Where named memory is, or where none may be created. */
 export interface Sought {
 	readonly node?: string;
 	readonly exclude?: readonly string[];
@@ -161,7 +161,7 @@ export const removeMemory = distributed(
 	(name: string): Promise<void> => keeper().remove(name),
 );
 
-/** Tells all nodes where the memory is, or that it was freed. One that does not answer in time learns it later. */
+/** Notifies all nodes of where the memory is, or that it was freed. One that does not respond in time learns it later. */
 export const tellOfMemory = distributed(
 	{ id: "skein/memory/tell", ...origin },
 	async (name: string, at: MemoryAddress, isThere: boolean): Promise<void> => {
@@ -180,4 +180,4 @@ const noteMemory = distributed(
 	},
 );
 
-const keeper = (): KeptMemory => currentService<MemoryKeeper>().kept;
+const keeper = (): PersistentMemory => currentService<MemoryKeeper>().kept;

@@ -3,11 +3,11 @@
 import { getHeapStatistics } from "node:v8";
 import { nextTurn, realClock } from "@skein/kernel";
 import { registerValueKind, type StoredObject } from "@skein/runtime/seam";
-import { collectGarbage, ENOUGH } from "./gone-objects.js";
+import { collectGarbage, GC_TRIGGER_BYTES } from "./gone-objects.js";
 import type { HeldCall } from "./held-call.js";
 import { readArgument } from "./lost-argument.js";
 import { type ObjectAddress, objectGone } from "./object-address.js";
-import { LEAST } from "./object-memory.js";
+import { MIN_FILE_BYTES } from "./object-memory.js";
 import { readObject } from "./read-object.js";
 import type { HolderChange } from "./spread-tree.js";
 
@@ -52,7 +52,7 @@ export class SharedObject implements StoredObject {
 	async free(): Promise<void> {
 		await this.#held.end();
 		// The collector needs a turn of the event loop, which a loop that only shares and frees would never give it.
-		if (this.byteLength > LEAST) await new Promise<void>((resolve) => void nextTurn(resolve));
+		if (this.byteLength > MIN_FILE_BYTES) await new Promise<void>((resolve) => void nextTurn(resolve));
 	}
 }
 
@@ -74,7 +74,7 @@ registerValueKind<SharedObject>({
 	is: (value) => value instanceof SharedObject,
 	write({ address, isGone }, out) {
 		out.add(address);
-		// Threads that have the value learn slightly later that it is gone.
+		// Threads that have the value are notified slightly later that it is gone.
 		out.add(isGone);
 	},
 	copies: ({ copies }) => copies,
@@ -85,9 +85,9 @@ registerValueKind<SharedObject>({
 });
 
 /** In milliseconds. */
-const PAUSE = 5_000;
+const GC_INTERVAL_MS = 5_000;
 /** The collector stops the thread for less than half a millisecond for each megabyte. This is at most 2 % of the time. */
-const PAUSE_PER_BYTE = 25 / 1e6;
+const GC_INTERVAL_MS_PER_BYTE = 25 / 1e6;
 
 const unused = new FinalizationRegistry<HeldCall>((held) => held.drop());
 let owned = 0;
@@ -113,9 +113,9 @@ function noteEnd(): void {
 function watch(): void {
 	isWatching = owned > 0;
 	if (!isWatching) return;
-	const pause = Math.max(PAUSE, getHeapStatistics().used_heap_size * PAUSE_PER_BYTE);
+	const pause = Math.max(GC_INTERVAL_MS, getHeapStatistics().used_heap_size * GC_INTERVAL_MS_PER_BYTE);
 	realClock.schedule(pause, () => {
-		if (owned > 0) collectGarbage(ENOUGH);
+		if (owned > 0) collectGarbage(GC_TRIGGER_BYTES);
 		watch();
 	});
 }

@@ -1,23 +1,23 @@
 /**
- * The disk space for the objects of a node that do not fit into its memory. They are in one file without a name, so the
- * system removes it when the process ends, also when the process is killed.
+ * Disk space for the objects of a node that spill from memory. They are in one unlinked file, so the operating system removes it when the
+ * process ends, even if it is killed.
  */
 import { type FileHandle, mkdir, open, unlink } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { readWhole, writeWhole } from "./byte-parts.js";
 
-/** How many bytes are written or read at once. The system does not take more than 2 GiB. */
-const MOST_AT_ONCE = 64 * 1024 * 1024;
+/** How many bytes are written or read at once. The operating system does not accept more than 2 GiB. */
+const MAX_IO_BYTES = 64 * 1024 * 1024;
 
 export interface StoredBytes {
 	readonly length: number;
 	/** Fills `into` with the bytes from `start` on. */
 	read(start: number, into: Uint8Array): Promise<void>;
-	/** Resolves when there is room for others. Reads that have begun are finished first. Idempotent. */
+	/** Resolves when the space can be reused. Reads that have begun are finished first. Idempotent. */
 	free(): Promise<void>;
 }
 
-export class DiskRoom {
+export class DiskSpace {
 	readonly limit: number;
 	taken = 0;
 	readonly #folder: string;
@@ -31,7 +31,7 @@ export class DiskRoom {
 		this.limit = limit;
 	}
 
-	/** Returns undefined if the limit leaves no room. @throws the system's error if the bytes cannot be written */
+	/** Returns undefined if the limit leaves no space. @throws the system error if the bytes cannot be written */
 	async store(bytes: Uint8Array): Promise<StoredBytes | undefined> {
 		if (this.taken + bytes.length > this.limit) return undefined;
 		this.taken += bytes.length;
@@ -73,7 +73,7 @@ export class DiskRoom {
 	#free(length: number, ranges: readonly FileRange[]): void {
 		this.taken -= length;
 		this.#ranges.give(ranges);
-		// If the file cannot be made shorter, others use the room later.
+		// If the file cannot be truncated, the space is reused later.
 		this.#inTurn(async () => this.#file?.truncate(this.#ranges.end)).catch(() => undefined);
 	}
 
@@ -99,7 +99,7 @@ function* partsOf(
 	for (const range of ranges) {
 		const length = range.end - range.start;
 		for (let from = skipped; from < length && done < bytes.length; ) {
-			const size = Math.min(length - from, bytes.length - done, MOST_AT_ONCE);
+			const size = Math.min(length - from, bytes.length - done, MAX_IO_BYTES);
 			yield { part: bytes.subarray(done, done + size), at: range.start + from };
 			from += size;
 			done += size;
@@ -134,7 +134,7 @@ async function removeName(path: string): Promise<void> {
 	});
 }
 
-/** Says which parts of a file are in use. Whoever needs room gets the first free parts, so no room is lost between them. */
+/** A first-fit allocator for the ranges of a file. An allocation may span several ranges, so there is no fragmentation loss. */
 export interface FileRange {
 	readonly start: number;
 	readonly end: number;

@@ -4,18 +4,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, expect, it } from "vitest";
-import { DiskRoom, type StoredBytes } from "../src/disk-room.js";
+import { DiskSpace, type StoredBytes } from "../src/disk-space.js";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-disk-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const LIMIT = 100;
 
-it("gives back what was stored, wherever there was room for it, and never takes more than the limit", async () => {
+it("returns what was stored, wherever there was space for it, and never takes more than the limit", async () => {
 	const steps = fc.array(fc.record({ size: fc.integer({ min: 1, max: 60 }), freed: fc.nat(5) }), { maxLength: 30 });
 	await fc.assert(
 		fc.asyncProperty(steps, async (given) => {
-			const room = new DiskRoom(folder, LIMIT);
+			const room = new DiskSpace(folder, LIMIT);
 			const kept: { bytes: Uint8Array; stored: StoredBytes }[] = [];
 			for (const [i, { size, freed }] of given.entries()) {
 				const bytes = Uint8Array.from({ length: size }, (_, at) => i * 7 + at);

@@ -1,56 +1,56 @@
 /** How much memory and disk space a node has for objects, and for memory that outlives its program. */
 import { findMachine, realClock, SkeinError } from "@skein/kernel";
 import type { ServiceSettings } from "@skein/runtime/seam";
-import { DiskRoom } from "./disk-room.js";
-import { KeptMemory, MemoryNotes } from "./kept-memory.js";
-import { MemoryRoom, type Seat } from "./memory-room.js";
+import { DiskSpace } from "./disk-space.js";
+import { MemoryBudget, type Reservation } from "./memory-budget.js";
+import { MemoryNotes, PersistentMemory } from "./persistent-memory.js";
 
 /** The part of the machine's memory that is the default limit. */
 const SHARE = 0.3;
 const DISK = 10 * 1024 ** 3;
 const FOLDER = "./.skein/objects";
 /** In milliseconds. */
-const WAIT = 30_000;
+const FULL_TIMEOUT_MS = 30_000;
 
-export class ObjectRooms {
-	readonly disk: DiskRoom;
-	readonly kept: KeptMemory;
+export class ObjectCapacity {
+	readonly disk: DiskSpace;
+	readonly kept: PersistentMemory;
 	readonly notes: MemoryNotes;
-	readonly #memory: MemoryRoom;
+	readonly #memory: MemoryBudget;
 	readonly #wait: number;
 	/** How often an object was freed. */
 	#freed = 0;
-	/** When a result found no room, if nothing was freed after that. */
+	/** When a result found no space, if nothing was freed after that. */
 	#fullSince: number | undefined;
-	/** Wakes the results that wait for room, the oldest first. */
+	/** Wakes the results that wait for space, the oldest first. */
 	readonly #waiting = new Set<() => void>();
 
 	constructor({
 		memory = defaultMemory(),
 		disk = DISK,
 		folder = FOLDER,
-		wait = WAIT,
+		wait = FULL_TIMEOUT_MS,
 	}: ServiceSettings["objects"] = {}) {
 		this.#wait = wait;
-		this.#memory = new MemoryRoom(memory);
-		this.disk = new DiskRoom(folder, disk);
-		this.kept = new KeptMemory(folder, disk);
+		this.#memory = new MemoryBudget(memory);
+		this.disk = new DiskSpace(folder, disk);
+		this.kept = new PersistentMemory(folder, disk);
 		this.notes = new MemoryNotes(folder);
 	}
 
 	/**
-	 * For an object that comes back from disk. It always gets memory, because it could not be read otherwise, and has left
-	 * its room on disk to another one soon.
+	 * For an object that is restored from disk. It always gets memory, because it could not be read otherwise, and it soon frees its disk
+	 * space for another one.
 	 */
-	takeAgain(size: number): Promise<Seat> {
+	takeAgain(size: number): Promise<Reservation> {
 		return this.#memory.takeAnyway(size);
 	}
 
 	/**
-	 * For the result of a task. If memory and disk are full, it waits as long as others are freed now and then.
+	 * For the result of a task. If memory and disk are full, it waits as long as other objects keep being freed.
 	 * @throws SKEIN_OBJECT_FULL, or the reason of the signal
 	 */
-	async waitFor(size: number, signal: AbortSignal): Promise<Seat> {
+	async waitFor(size: number, signal: AbortSignal): Promise<Reservation> {
 		for (;;) {
 			const freed = this.#freed;
 			try {
@@ -63,19 +63,19 @@ export class ObjectRooms {
 		}
 	}
 
-	/** Called when an object may leave the memory again. */
+	/** Called when an object becomes evictable again. */
 	unpinned(): void {
 		this.#memory.changed();
 	}
 
-	/** Called when an object of this node has given back its room. */
+	/** Called when an object of this node has freed its space. */
 	freed(): void {
 		this.#freed += 1;
 		this.#fullSince = undefined;
 		for (const wake of this.#waiting) wake();
 	}
 
-	/** Resolves with false if the time is over. It is the same for all results, so a queue of them fails together. */
+	/** Resolves with false after the timeout. The deadline is the same for all results, so a queue of them fails together. */
 	#nextFreed(signal: AbortSignal): Promise<boolean> {
 		this.#fullSince ??= realClock.now();
 		const left = this.#fullSince + this.#wait - realClock.now();
@@ -95,12 +95,12 @@ export class ObjectRooms {
 	}
 
 	/** Resolves when there is memory for an object of that size. @throws SKEIN_OBJECT_FULL */
-	async take(size: number): Promise<Seat> {
+	async take(size: number): Promise<Reservation> {
 		let cause: unknown;
-		const seat = await this.#memory.take(size).catch((error: unknown) => {
+		const reservation = await this.#memory.take(size).catch((error: unknown) => {
 			cause = error;
 		});
-		if (seat !== undefined) return seat;
+		if (reservation !== undefined) return reservation;
 		const { memory, disk } = { memory: this.#memory, disk: this.disk };
 		const why =
 			cause === undefined

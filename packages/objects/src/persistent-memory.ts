@@ -1,8 +1,8 @@
 /**
- * Memory that outlives its program and its node. Each one is a file in the node's folder, which has exactly the bytes of
- * the memory. The system keeps in memory what is read and written often.
+ * Persistent memory, which outlives its program and its node. Each one is a file in the node's directory, which has exactly the bytes of
+ * the memory. The page cache holds what is used often.
  *
- * K1  a file without bytes is not memory yet: its creator is about to give it its length, or was killed before that.
+ * K1  an empty file is not valid memory yet: its creator is about to give it its length, or was killed before that.
  */
 import type { Stats } from "node:fs";
 import { type FileHandle, mkdir, open, readdir, readFile, rm, stat, unlink, writeFile } from "node:fs/promises";
@@ -11,35 +11,35 @@ import { transfer } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 import { checkBounds, readWhole, writeWhole } from "./byte-parts.js";
 
-/** The version of the format. Each version has a folder of its own. */
+/** The version of the format. Each version has its own directory. */
 const VERSION = 1;
 
-export interface KeptBytes {
+export interface PersistentBytes {
 	readonly byteLength: number;
 	/** When the memory was created, in milliseconds since 1970. */
 	readonly since: number;
 }
 
-const keptBytes = ({ size, birthtimeMs }: Stats): KeptBytes => ({ byteLength: size, since: birthtimeMs });
+const persistentBytes = ({ size, birthtimeMs }: Stats): PersistentBytes => ({ byteLength: size, since: birthtimeMs });
 
 const isCode = (error: unknown, code: string): boolean => (error as NodeJS.ErrnoException).code === code;
 
-export class KeptMemory {
+export class PersistentMemory {
 	readonly #folder: string;
 	readonly #limit: number;
 
-	/** @param limit how many bytes all of them may have together */
+	/** @param limit the maximum total size in bytes */
 	constructor(folder: string, limit: number) {
 		this.#folder = resolve(folder, `memory-${VERSION}`);
 		this.#limit = limit;
 	}
 
 	/** Returns undefined if the memory is not here. */
-	async find(name: string): Promise<KeptBytes | undefined> {
+	async find(name: string): Promise<PersistentBytes | undefined> {
 		try {
 			const found = await stat(this.#pathOf(name));
 			// K1
-			return found.size === 0 ? undefined : keptBytes(found);
+			return found.size === 0 ? undefined : persistentBytes(found);
 		} catch (error) {
 			if (isCode(error, "ENOENT")) return undefined;
 			throw error;
@@ -47,7 +47,7 @@ export class KeptMemory {
 	}
 
 	/** Creates the memory if it is not here. @throws SKEIN_MEMORY_FULL */
-	async open(name: string, size: number): Promise<KeptBytes> {
+	async open(name: string, size: number): Promise<PersistentBytes> {
 		const known = await this.find(name);
 		if (known !== undefined) return known;
 		await mkdir(this.#folder, { recursive: true, mode: 0o700 });
@@ -55,7 +55,7 @@ export class KeptMemory {
 		const file = await open(this.#pathOf(name), "a", 0o600);
 		try {
 			if ((await file.stat()).size === 0) await file.truncate(size);
-			return keptBytes(await file.stat());
+			return persistentBytes(await file.stat());
 		} finally {
 			await file.close();
 		}
@@ -109,7 +109,7 @@ export class KeptMemory {
 		throw new SkeinError("SKEIN_MEMORY_FULL", message, { details: { size, taken, limit: this.#limit } });
 	}
 
-	/** The name cannot lead out of the folder, because it has no slash and does not end with a dot. */
+	/** The name cannot lead out of the directory, because it has no slash and does not end with a dot. */
 	#pathOf(name: string): string {
 		return join(this.#folder, `${encodeURIComponent(name)}.memory`);
 	}
@@ -118,7 +118,7 @@ export class KeptMemory {
 const gone = (name: string): SkeinError =>
 	new SkeinError("SKEIN_MEMORY_GONE", `this node has no memory named "${name}": it was freed`);
 
-/** The version of the format of notes. Each version has a folder of its own. */
+/** The version of the format of notes. Each version has its own directory. */
 const NOTES_VERSION = 1;
 
 export interface MemoryAddress {
@@ -129,8 +129,8 @@ export interface MemoryAddress {
 }
 
 /**
- * A node's notes of which node has memory with a name. They are read when that node is away, so they are files, too, and
- * outlive this node.
+ * A node's records of which node has each named memory. They are read when that node is down, so they are files too, and outlive this
+ * node.
  */
 export class MemoryNotes {
 	readonly #folder: string;
@@ -156,7 +156,7 @@ export class MemoryNotes {
 
 	/**
 	 * Does nothing if the note is about other memory, which somebody has created meanwhile. The name of the node does not
-	 * count, because several nodes may use one folder.
+	 * count, because several nodes may use one directory.
 	 */
 	async remove(name: string, { since }: MemoryAddress): Promise<void> {
 		if ((await this.read(name))?.since === since) await rm(this.#pathOf(name), { force: true });

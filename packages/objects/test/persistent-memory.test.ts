@@ -52,7 +52,7 @@ it("stays when its program ends, and is deleted when it is freed", async () => {
 	expect([...(await next.read(97, 3))]).toEqual([0, 0, 0]);
 });
 
-it("any text is a name, and none leads out of the folder", async () => {
+it("any string is a name, and none leads out of the directory", async () => {
 	const names = ["..", ".", "a/b", "../../etc/passwd", "\0", "%2e%2e", "🦢", "a", "A b"];
 	for (const [i, name] of names.entries()) {
 		const memory = await node.place().allocate({ size: 1, persist: name });

@@ -57,7 +57,7 @@ it("objects that do not fit into memory go to disk, and come back when they are 
 	await expect(readOn(node, all[3]!)).rejects.toMatchObject({ code: "SKEIN_OBJECT_GONE" });
 });
 
-it("an object that fits neither into memory nor on disk is refused, and has room when another was freed", async () => {
+it("an object that fits neither into memory nor on disk is refused, and fits when another was freed", async () => {
 	const node = await startNode({ memory: 2.5, disk: 3.5 });
 	const all = [];
 	for (let i = 0; i < 5; i += 1) all.push(await shareOn(node, i));
