@@ -1,5 +1,5 @@
 /** Keeps the messages of an actor: those that wait, and those that run beside the others. */
-import { isThenable, Line } from "@skein/kernel";
+import { isThenable, LinkedQueue } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 
 interface Waiting<M> {
@@ -10,7 +10,7 @@ interface Waiting<M> {
 
 /** The messages that wait, in their order. */
 export class MessageQueue<M> {
-	readonly #messages = new Line<Waiting<M>>();
+	readonly #messages = new LinkedQueue<Waiting<M>>();
 	readonly #onEmpty: (() => void)[] = [];
 
 	get size(): number {

@@ -1,7 +1,7 @@
 /**
  * Keeps a link to one address. It dials, and dials again when the link has ended. The backoff grows with each failure.
  */
-import { type Clock, type Link, type Random, reconnectPause, type Timer } from "@skein/kernel";
+import { type Clock, type Link, type Random, reconnectBackoff, type Timer } from "@skein/kernel";
 import { type Fate, fateOfError } from "./cluster-table.js";
 
 /** The maximum number of milliseconds between two attempts, if the options do not have another one. */
@@ -125,7 +125,7 @@ export class Seed {
 		if (this.#closed) return;
 		const { clock, random, maxBackoff = MAX_BACKOFF_MS, mayRest } = this.#options;
 		this.isResting = mayRest?.() === true;
-		const backoff = this.isResting ? MAX_BACKOFF_MS : reconnectPause(this.failures, maxBackoff, random);
+		const backoff = this.isResting ? MAX_BACKOFF_MS : reconnectBackoff(this.failures, maxBackoff, random);
 		this.#timer = clock.schedule(backoff, () => {
 			if (this.isResting) this.#again();
 			else this.attempt = this.#attempt();

@@ -2,7 +2,7 @@
  * The connection to the server of the queue, which is made again after an outage. Requests during an outage wait and
  * are sent again, so it must be safe to send each request twice.
  */
-import { type Clock, errorMessage, isSkeinError, type Random, reconnectPause, SkeinError, wait } from "@skein/kernel";
+import { type Clock, errorMessage, isSkeinError, type Random, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
 import type { RunQueue } from "./run-queue.js";
 
 /** Milliseconds. */
@@ -61,7 +61,7 @@ export class QueueServer {
 				if (clock.now() - since > patience) throw unreachable(error);
 				if (clock.now() - since > SILENCE) this.#tell(error);
 			}
-			const pause = reconnectPause(failures, LONGEST_PAUSE, random);
+			const pause = reconnectBackoff(failures, LONGEST_PAUSE, random);
 			await wait(clock, pause);
 		}
 	}

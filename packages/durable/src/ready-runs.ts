@@ -11,7 +11,7 @@ export interface ReadyRun {
 	readonly rank: Rank;
 }
 
-interface Line {
+interface LinkedQueue {
 	readonly rank: Rank;
 	/** Those that were put back, which go first. */
 	readonly again: Map<string, ReadyRun>;
@@ -20,7 +20,7 @@ interface Line {
 }
 
 export class ReadyRuns {
-	readonly #lines = new Map<string, Line>();
+	readonly #lines = new Map<string, LinkedQueue>();
 	/** Until when groups must wait, in milliseconds since 1970. */
 	readonly #held = new Map<string, number>();
 
@@ -77,7 +77,7 @@ export class ReadyRuns {
 		return next;
 	}
 
-	#lineOf({ rank }: ReadyRun): Line {
+	#lineOf({ rank }: ReadyRun): LinkedQueue {
 		const key = keyOf(rank);
 		let line = this.#lines.get(key);
 		if (line === undefined) {

@@ -2,7 +2,7 @@
  * Runs work that waits for data, and repeats it while the source is in trouble. It ends when no data has arrived for too
  * long, whatever the source does then.
  */
-import { type Clock, KeepAlive, type Patience, realRandom, reconnectPause, type Timer, wait } from "@skein/kernel";
+import { type Clock, KeepAlive, type Patience, realRandom, reconnectBackoff, type Timer, wait } from "@skein/kernel";
 import { fileError, passingOf } from "./file-error.js";
 
 export interface WaitLimit {
@@ -72,7 +72,7 @@ async function persist<T>(
 			if (passing === undefined || (passing.isAway === true && !isKnown) || patience.signal.aborted) throw error;
 			onTrouble(error as Error);
 			since ??= clock.now();
-			const pause = Math.max(passing.retryIn, reconnectPause(failures, LONGEST_PAUSE, realRandom));
+			const pause = Math.max(passing.retryIn, reconnectBackoff(failures, LONGEST_PAUSE, realRandom));
 			if (clock.now() + pause - since >= timeout) throw error;
 			const alive = new KeepAlive();
 			if (!inBackground) alive.hold();

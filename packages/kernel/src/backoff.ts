@@ -11,5 +11,5 @@ export const withJitter = (delay: number, random: Random): number => delay * (0.
  * The backoff before another attempt to connect: from 50 ms up to `max`, with jitter.
  * @param failures attempts in a row that failed; 0 after a working connection
  */
-export const reconnectPause = (failures: number, max: number, random: Random): number =>
+export const reconnectBackoff = (failures: number, max: number, random: Random): number =>
 	withJitter(backoff(failures, 50, max), random);

@@ -1,9 +1,9 @@
 /**
- * The clock of all that happens for a program: time limits of calls, timers of actors, pauses before restarts. It is the
- * machine's, until a test moves it with `advance` of `skein/sync`.
+ * The clock of all that happens for a program: timeouts of calls, timers of actors, restart backoff. It is the real clock, until a
+ * test moves it with `advance` of `skein/sync`.
  *
- * What measures whether another process or a thread still answers has the machine's own clock, because a test cannot
- * move the time of others. So no node is taken for dead because of a test.
+ * Failure detection for other processes and threads always uses the real clock, because a test cannot
+ * move the time of others. So no node is declared dead because of a test.
  *
  * All copies of this package in a thread share the state.
  */
@@ -14,7 +14,7 @@ import { nextTurn } from "./turns.js";
 
 interface Waiting {
 	readonly at: number;
-	/** Sets the machine's timer again. */
+	/** Re-arms the real timer. */
 	arm(milliseconds: number): void;
 	run(): void;
 }
@@ -23,12 +23,12 @@ interface Moved {
 	/** How many milliseconds tests have skipped. */
 	skipped: number;
 	readonly waiting: Set<Waiting>;
-	/** This is called with the milliseconds that are about to be skipped. */
+	/** Called with the milliseconds that are about to be skipped. */
 	readonly followers: Set<(milliseconds: number) => void>;
 }
 
-/** After so many steps the rest of the time is skipped at once, so that timers which repeat quickly do not take for ever. */
-const MOST_STEPS = 10_000;
+/** After this many steps the rest of the time is skipped at once, so that timers which repeat quickly do not take for ever. */
+const MAX_STEPS = 10_000;
 
 const moved: Moved = globalSlot("skein.call-clock", () => ({ skipped: 0, waiting: new Set(), followers: new Set() }));
 
@@ -73,7 +73,7 @@ export async function skipCallTime(milliseconds: number): Promise<void> {
 	for (let steps = 0; left > 0; steps += 1) {
 		let first = Number.POSITIVE_INFINITY;
 		for (const { at } of moved.waiting) first = Math.min(first, at);
-		const step = steps < MOST_STEPS ? Math.min(left, Math.max(0, first - callClock.now())) : left;
+		const step = steps < MAX_STEPS ? Math.min(left, Math.max(0, first - callClock.now())) : left;
 		moved.skipped += step;
 		left -= step;
 		const now = callClock.now();

@@ -5,20 +5,20 @@ export const decodeText = (bytes: Uint8Array): string => new TextDecoder(textEnc
 
 export const isUtf8 = (bytes: Uint8Array): boolean => textEncodingOf(bytes) === "utf-8";
 
-/** The files that we read begin with an ASCII character, so a zero byte beside it means that each character has two bytes. */
+/** The files that we read begin with an ASCII character, so a zero byte next to it means that each character has two bytes. */
 export function textEncodingOf([first, second]: Uint8Array): string {
 	if ((first === 0xff && second === 0xfe) || second === 0) return "utf-16le";
 	return (first === 0xfe && second === 0xff) || first === 0 ? "utf-16be" : "utf-8";
 }
 
 /**
- * Decodes a text of somebody, piece by piece. Besides the encodings above, it may have that of older Windows programs and
+ * Decodes a user's text incrementally. Besides the encodings above, it may have that of older Windows programs and
  * spreadsheets: Windows-1252. The first character that is not ASCII shows which one it is.
  */
 export class TextPieces {
 	#decoder: InstanceType<typeof TextDecoder> | undefined;
 	/**
-	 * What may be the beginning of a character, before the encoding is known. It is undefined before the first piece.
+	 * What may be the beginning of a character, before the encoding is known. Undefined before the first piece.
 	 */
 	#held: Uint8Array | undefined;
 

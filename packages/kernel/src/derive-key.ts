@@ -1,4 +1,4 @@
-/** Makes a key for encryption out of a secret that people have chosen. */
+/** Derives an encryption key from a secret that a person has chosen. */
 import { scrypt } from "node:crypto";
 
 /** What one guess at the secret costs: 32 MiB of memory and about 80 ms. */

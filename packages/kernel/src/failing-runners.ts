@@ -3,17 +3,17 @@
  * is idle at once, so a choice by load would send nearly all calls there.
  *
  * F1  a failure does not count if the function also fails elsewhere and is not known to work anywhere: a runner with
- *     the same trouble as all others is not avoided.
+ *     the same problem as all others is not avoided.
  * F2  after two failures in a row the runner gets no calls for a while, and then a single one. Each further failure
- *     doubles the pause. One call that works there ends it.
+ *     doubles the backoff. One call that works there ends it.
  */
 
 import { backoff } from "./backoff.js";
 import type { Clock } from "./contract/clock.js";
 
-/** Both in milliseconds. */
-const FIRST_PAUSE = 5;
-const LONGEST_PAUSE = 1_000;
+/** The range of the backoff. */
+const MIN_BACKOFF_MS = 5;
+const MAX_BACKOFF_MS = 1_000;
 
 interface Streak {
 	failures: number;
@@ -75,7 +75,7 @@ export class FailingRunners<P> {
 
 	#pause(streak: Streak): void {
 		if (streak.failures < 2) return;
-		streak.until = this.#clock.now() + backoff(streak.failures - 2, FIRST_PAUSE, LONGEST_PAUSE);
+		streak.until = this.#clock.now() + backoff(streak.failures - 2, MIN_BACKOFF_MS, MAX_BACKOFF_MS);
 	}
 }
 

@@ -13,7 +13,7 @@ export interface Machine {
 	readonly memory: number;
 }
 
-/** @param root the folder that has `proc` and `sys`. Tests have their own. */
+/** @param root the directory that has `proc` and `sys`. Tests have their own. */
 export function findMachine(root = "/"): Machine {
 	const limits = groupsOf(root).map(limitsOf);
 	const least = (amounts: readonly number[]): number => Math.min(...amounts.filter((amount) => amount > 0));
@@ -23,7 +23,7 @@ export function findMachine(root = "/"): Machine {
 	};
 }
 
-/** The folder of a control group, and the version of its files. */
+/** The directory of a control group, and the version of its files. */
 interface Group {
 	readonly folder: string;
 	readonly version: 1 | 2;

@@ -1,5 +1,5 @@
 /**
- * Hashes a text with FNV-1a over its UTF-16 units. Nodes of different releases must get the same number, because some
+ * Hashes a string with FNV-1a over its UTF-16 units. Nodes of different releases must get the same number, because some
  * of what they agree on depends on it: which node has an actor or counts the permits of a lock, for example.
  */
 

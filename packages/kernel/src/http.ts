@@ -12,7 +12,7 @@ export interface HttpAddress {
 	readonly written: string;
 	readonly host: string;
 	readonly port: number;
-	/** It is true if other machines cannot reach the address. */
+	/** True if other machines cannot reach the address. */
 	readonly isOwn: boolean;
 }
 
@@ -50,12 +50,12 @@ export async function listenHttp(server: Server, { name, written, host, port }: 
 const NONE: ReadonlySet<string> = new Set();
 
 /**
- * Decides who may ask a server on this machine at all. The browser of a person who uses this machine lets pages of
- * other sites send requests here. If such a site has a host name that leads to this machine, its page can read the
- * answers, too. So the Host header is checked first, and then the page that the request comes from.
- * Says why the request is refused, whatever its method, or undefined if it may go on.
+ * Decides who may send requests to a server on this machine at all. The browser of a person who uses this machine lets pages of
+ * other sites send requests here. If such a site has a host name that leads to this machine, its page can read the responses, too.
+ * So the Host header is checked first, and then the page that the request comes from.
+ * Says why the request is refused, whatever its method, or undefined if it may proceed.
  * @param scheme that of the server itself
- * @param origins further origins that may ask, such as `https://app.example`; each one allows its host, too
+ * @param origins further origins that may send requests, such as `https://app.example`; each one allows its host, too
  */
 export function refuseForeign(
 	headers: IncomingHttpHeaders,
@@ -78,7 +78,7 @@ function isKnownHost(host: string): boolean {
 	return six === undefined ? name.toLowerCase() === "localhost" || isIP(name) === 4 : isIP(six) === 6;
 }
 
-/** Every answer has these headers. A page may run scripts of its own server only, may not be shown in a frame, and is not stored. */
+/** Every response has these headers. A page may run scripts of its own server only, may not be shown in a frame, and is not stored. */
 export const pageHeaders = {
 	"cache-control": "no-store",
 	"content-security-policy":

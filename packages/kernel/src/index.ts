@@ -1,4 +1,4 @@
-export { backoff, reconnectPause, withJitter } from "./backoff.js";
+export { backoff, reconnectBackoff, withJitter } from "./backoff.js";
 export { BoundedMap } from "./bounded-map.js";
 export { callClock, followCallTime, skipCallTime } from "./call-clock.js";
 export type { CallClaim } from "./contract/call-claim.js";
@@ -196,7 +196,7 @@ export { type FramePayload, findPayload, splitTail } from "./frame/tail.js";
 export { findGlobalFlag, globalSlot, setGlobalFlag } from "./global-slots.js";
 export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
-export { Line, type Place } from "./line.js";
+export { LinkedQueue, type QueueNode } from "./linked-queue.js";
 export { isBelow, LOG_CHANNEL, LOG_LEVELS, type LogLevel, type LogLine } from "./log-line.js";
 export { type Database, inOneCommit, networkOf, openSqlite } from "./open-sqlite.js";
 export { checkOptions, checkOptionValues } from "./option/check-options.js";

@@ -18,9 +18,9 @@ export interface LogLine {
 	/** The function and the task are absent if no task wrote the line. */
 	readonly function?: string;
 	readonly taskId?: string;
-	/** It is absent if the call is not traced. */
+	/** Absent if the call is not traced. */
 	readonly traceId?: string;
 }
 
-/** The `BroadcastChannel` on which the threads of a process tell their lines, as text. */
+/** The `BroadcastChannel` on which the threads of a process send their lines, as strings. */
 export const LOG_CHANNEL = "skein.logs";

@@ -2,7 +2,7 @@
 import { statfsSync } from "node:fs";
 import { createRequire } from "node:module";
 
-/** What both have. Values come back as numbers, texts, bytes and null. */
+/** What both have. Values come back as numbers, strings, bytes and null. */
 export interface Database {
 	exec(sql: string): void;
 	prepare(sql: string): {
@@ -24,8 +24,8 @@ const REMOTE = new Map([
 	[0x0bd00bd0, "Lustre"],
 ]);
 
-/** For how many milliseconds a statement waits for another process that writes. */
-const BUSY = 10_000;
+/** How long a statement waits for another process that writes. */
+const BUSY_TIMEOUT_MS = 10_000;
 
 export interface SqliteOptions {
 	/** `full` also keeps the last commits when the machine loses power. */
@@ -37,13 +37,13 @@ export interface SqliteOptions {
 /** Opens a file that several processes use. @throws what `missing` returns */
 export function openSqlite(file: string, { sync, missing }: SqliteOptions): Database {
 	const database = open(file, missing);
-	database.exec(`PRAGMA busy_timeout = ${BUSY}`);
+	database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
 	database.exec("PRAGMA journal_mode = WAL");
 	database.exec(`PRAGMA synchronous = ${sync === "full" ? "FULL" : "NORMAL"}`);
 	return database;
 }
 
-/** Stores all that `change` does, or nothing. */
+/** Runs `change` in a transaction. */
 export function inOneCommit<T>(database: Pick<Database, "exec">, change: () => T): T {
 	database.exec("BEGIN IMMEDIATE");
 	try {
@@ -74,6 +74,6 @@ function open(file: string, missing: SqliteOptions["missing"]): Database {
 	return new Libsql(file);
 }
 
-/** Returns the name of the network file system on which the folder is, or undefined. */
+/** Returns the name of the network file system on which the directory is, or undefined. */
 export const networkOf = (folder: string): string | undefined =>
 	process.platform === "linux" ? REMOTE.get(statfsSync(folder).type >>> 0) : undefined;

@@ -3,7 +3,7 @@ import { performance } from "node:perf_hooks";
 import type { Clock, Random, Timer } from "./contract/clock.js";
 
 /**
- * These functions are taken before a test can replace them, for example with fake timers. So calls go on while fake
+ * These functions are taken before a test can replace them, for example with fake timers. So calls continue while fake
  * timers are in use.
  */
 const { setTimeout, clearTimeout } = globalThis;
@@ -47,7 +47,7 @@ export class KeepAlive {
 		this.#timer.unref();
 	}
 
-	/** Ends it for good. */
+	/** Stops it permanently. */
 	close(): void {
 		clearInterval(this.#timer);
 	}

@@ -46,7 +46,7 @@ export function isSkeinError(error: unknown, code?: ErrorCode): error is SkeinEr
 /** Returns the message of an error, or any other thrown value as a string. */
 export const errorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-/** For a mistake in a file or a setting: the stack would show where Skein found it, which does not help to correct it. */
+/** For an error in a file or a setting: the stack would show where Skein found it, which does not help to correct it. */
 export function withoutStack(error: SkeinError): SkeinError {
 	error.stack = `${error.name} [${error.code}]: ${error.message}`;
 	return error;

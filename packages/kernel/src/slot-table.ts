@@ -1,10 +1,10 @@
 /**
- * Gives numbers to things in flight: a call id is a slot (20 bits) and its generation (11 bits), so that a late message
+ * Assigns ids to things in flight: a call id is a slot (20 bits) and its generation (11 bits), so that a late message
  * about a finished call finds nothing, and not the next call in the same slot. The id has 31 bits in all, because V8
  * stores larger numbers as separate objects and recompiles code that had handled only small ones.
  *
  * S1  `get` answers only for an id that `add` gave and `delete` has not taken back.
- * S2  an id is used again only after its slot was used 2,048 times.
+ * S2  an id is reused only after its slot was used 2,048 times.
  */
 
 import type { Random } from "./contract/clock.js";
@@ -14,7 +14,7 @@ const SLOT_BITS = 20;
 export const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const GENERATIONS = 1 << (31 - SLOT_BITS);
 
-/** The most entries that can be in flight at once. */
+/** The maximum number of entries that can be in flight at once. */
 export const MAX_SLOTS = 1 << SLOT_BITS;
 
 export class SlotTable<T> {
@@ -53,7 +53,7 @@ export class SlotTable<T> {
 		return entry;
 	}
 
-	/** Returns a copy, so that entries may be added and removed while a caller walks over it. */
+	/** Returns a copy, so that entries may be added and removed while a caller iterates over it. */
 	values(): T[] {
 		return this.#entries.filter((entry) => entry !== undefined);
 	}

@@ -1,12 +1,11 @@
-/** Functions of the system that Node.js does not offer. The package `koffi` must be installed for them, and the system must be Linux. */
+/** System calls that Node.js does not offer. They need the package `koffi`, and Linux. */
 import { createRequire } from "node:module";
 
 export interface SystemCalls {
-	/** Makes a function of the system callable, from its declaration in C. */
+	/** Makes a C library function callable, from its declaration. */
 	readonly declare: ReturnType<typeof import("koffi").load>["func"];
 	/**
-	 * Maps a file into memory, which is given back when nobody can reach it any more. The result is undefined if the
-	 * system refuses it.
+	 * Maps a file into memory, which is unmapped when nobody can reach it any more. Returns undefined if the kernel refuses it.
 	 * @param flags of `mmap`
 	 * @param from where in the file the memory begins
 	 * @param at the address that it gets if that is free

@@ -11,12 +11,12 @@ const resolved = Promise.resolve();
 
 const { nextTick } = process;
 
-/** Runs `callback` when no microtask is left, before the event loop goes on. What is pending by then really waits. */
+/** Runs `callback` when no microtask is left, before the event loop continues. What is pending by then really waits. */
 export function afterMicrotasks(callback: () => void): void {
 	void resolved.then(() => nextTick(callback));
 }
 
-/** The waiting steps are the entries from `next` to `end`. The array is used again for later turns. */
+/** The waiting steps are the entries from `next` to `end`. The array is reused for later turns. */
 const steps: ((() => void) | undefined)[] = [];
 let next = 0;
 let end = 0;

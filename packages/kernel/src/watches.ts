@@ -1,14 +1,14 @@
-/** Each thread has these watches, through which one package learns what happens in another that it may not import. */
+/** Each thread has these hooks, through which one package learns what happens in another that it may not import. */
 import { globalSlot } from "./global-slots.js";
 
 /**
- * This watch tells the thread when a task begins to wait for something of Skein, such as a call, a channel, a lock or a
- * sleep, and when it goes on. Meanwhile it does not count as one of the tasks that may be under way.
+ * This hook notifies the thread when a task begins to wait for something of Skein, such as a call, a channel, a lock or a
+ * sleep, and when it resumes. Meanwhile it does not count as one of the tasks that may be in flight.
  */
 export interface WaitWatch {
 	/**
-	 * This is called when the current task begins to wait. The result, if there is one, is called when it goes on. The
-	 * result is undefined where the number of tasks has no limit.
+	 * Called when the current task begins to wait. The result, if there is one, is called when it resumes. Returns undefined where the
+	 * number of tasks has no limit.
 	 */
 	begin: (() => (() => void) | undefined) | undefined;
 	/** Called in place of the function of a durable run, which is `body`. The task calls `ended` when it is over. */
@@ -18,11 +18,11 @@ export interface WaitWatch {
 export const waitWatch: WaitWatch = globalSlot("skein.wait-watch", () => ({ begin: undefined }));
 
 /**
- * This watch lets `checkpoint()` notice an abort that the thread's event loop has not read yet. The code that runs
+ * This hook lets `checkpoint()` notice an abort that the thread's event loop has not read yet. The code that runs
  * tasks in this thread sets `look`.
  */
 export interface CheckpointWatch {
-	/** Throws when the current task was aborted. The result is undefined where no tasks run. */
+	/** Throws when the current task was aborted. Undefined where no tasks run. */
 	look: (() => void) | undefined;
 }
 
@@ -41,7 +41,7 @@ export function checkpoint(): void {
 
 export type Station = "runtime" | "codec" | "scheduler" | "transport" | "node" | "pool";
 
-/** This watch tells tests which package a call passes. While nobody listens, a call only looks at one field. */
+/** This hook tells tests which package a call passes. While nobody listens, a call only reads one field. */
 export interface StationWatch {
 	pass: ((station: Station) => void) | undefined;
 }
@@ -68,11 +68,11 @@ export interface WatchedPermit {
 /** A message that has arrived at an instance of an actor. */
 export interface WatchedMessage {
 	readonly cell: { readonly id: string; readonly name: string; readonly of: unknown; readonly timers: number };
-	/** It is undefined for an actor without an identity. */
+	/** Undefined for an actor without an identity. */
 	readonly key: string | undefined;
 	readonly hasState: boolean;
 	readonly method: string;
-	/** It is undefined if they have not all arrived yet. */
+	/** Undefined if they have not all arrived yet. */
 	readonly args: readonly unknown[] | undefined;
 	readonly kind: "call" | "tell" | "stream";
 	readonly isReentrant: boolean;
@@ -80,7 +80,7 @@ export interface WatchedMessage {
 
 type Method = (...args: unknown[]) => unknown;
 
-/** This watch lets `explore` see the calls, locks and messages of the code that it runs. In programs it stays empty. */
+/** This hook lets `explore` see the calls, locks and messages of the code that it runs. In programs it stays empty. */
 export const exploreWatch: {
 	spawned: ((call: WatchedCall) => void) | undefined;
 	/** @param lock the name of a lock of the cluster, or the semaphore itself */
@@ -94,7 +94,7 @@ export const exploreWatch: {
 /** The spans of one call on the side of its caller. */
 export interface CallSpan {
 	readonly trace: Uint8Array;
-	/** This is called when a node has got the call. */
+	/** Called when a node has got the call. */
 	entered(node: string, attempt: number): void;
 	ended(status: string, error: string | undefined): void;
 }
@@ -107,20 +107,20 @@ interface WorkSpan {
 
 export interface CallTracer {
 	/**
-	 * The trace of the span in which calls are made now. The result is undefined if there is none. Calls are then not
+	 * The trace of the span in which calls are made now. Returns undefined if there is none. Calls are then not
 	 * traced.
 	 */
 	current(): Uint8Array | undefined;
-	/** This is called when a call is made within the span of this trace. */
+	/** Called when a call is made within the span of this trace. */
 	spawns(id: string, within: Uint8Array): CallSpan;
 	/**
-	 * This is called when a node runs a call. Returns a new trace of the same length, and a function that must get the
+	 * Called when a node runs a call. Returns a new trace of the same length, and a function that must get the
 	 * outcome.
 	 */
 	runs(id: string, node: string, within: Uint8Array): { readonly trace: Uint8Array; ended(status: string): void };
 	/** Runs `body`. The spans that it makes belong to this trace. */
 	inside<T>(trace: Uint8Array, body: () => T): T;
-	/** Runs work that is no call in a span of its own. Without `within`, the span begins a new trace. */
+	/** Runs work that is not a call in a span of its own. Without `within`, the span begins a new trace. */
 	around<T>(span: WorkSpan, work: () => Promise<T>): Promise<T>;
 }
 

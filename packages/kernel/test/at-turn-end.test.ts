@@ -25,7 +25,7 @@ describe("what is done at the end of a turn", () => {
 		expect(seen).toEqual(["step", "behind it", "asked by the step"]);
 	});
 
-	it("is asked for anew in each turn", async () => {
+	it("is requested again in each turn", async () => {
 		let times = 0;
 		for (let i = 0; i < 3; i += 1) {
 			atTurnEnd(() => {
@@ -36,7 +36,7 @@ describe("what is done at the end of a turn", () => {
 		expect(times).toBe(3);
 	});
 
-	it("goes on behind a step that throws, whose error is not swallowed", async () => {
+	it("continues after a step that throws, whose error is not swallowed", async () => {
 		const errors: unknown[] = [];
 		const listeners = process.listeners("unhandledRejection");
 		process.removeAllListeners("unhandledRejection");

@@ -56,7 +56,7 @@ describe("what a call says of itself", () => {
 		expect(readClaim(frameOf({}))).toBeUndefined();
 	});
 
-	it("has room for its devices, which are written in place (W6)", () => {
+	it("has space for its devices, which are written in place (W6)", () => {
 		const frame = frameOf({ amounts: { cpu: 1, gpu: 2 }, priority: 3 });
 		expect([readDevices(frame), readClaim(frame)?.gpus]).toEqual([[], undefined]);
 		expect(writeDevices(frame, [7, 0])).toBe(true);

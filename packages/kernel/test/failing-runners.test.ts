@@ -39,7 +39,7 @@ describe("a place where calls fail", () => {
 		expect([...places.paused()]).toEqual([]);
 	});
 
-	it("is passed over beside others where it fails, when it is known to work somewhere", () => {
+	it("is skipped in favour of others where it fails, when it is known to work somewhere", () => {
 		const { places, fail } = setUp();
 		places.worked("c", 0);
 		for (let i = 0; i < 2; i += 1) {

@@ -53,7 +53,7 @@ const read = (view: DataView, at: number) => ({
 });
 
 describe("a frame header", () => {
-	it("reads back as it was written, at any place, and touches no byte beside it", () => {
+	it("reads back as it was written, at any offset, and touches no byte outside it", () => {
 		fc.assert(
 			fc.property(fields, payload, place, (written, bytes, { at, after }) => {
 				const memory = new Uint8Array(at + HEADER_BYTES + after).fill(0xa5);
@@ -109,7 +109,7 @@ describe("a frame header", () => {
 		);
 	});
 
-	it("keeps its flags beside the number that it has on a link, whichever comes first", () => {
+	it("keeps its flags together with the number that it has on a link, whichever comes first", () => {
 		fc.assert(
 			fc.property(fields, fc.nat(31), fc.nat(31), fc.boolean(), (written, first, second, typed) => {
 				const view = new DataView(new ArrayBuffer(HEADER_BYTES));
@@ -126,7 +126,7 @@ describe("a frame header", () => {
 		expect([nextFrameNumber(0), nextFrameNumber(30), nextFrameNumber(31)]).toEqual([1, 31, 0]);
 	});
 
-	it("puts the payload behind the sections", () => {
+	it("puts the payload after the sections", () => {
 		const view = new DataView(new ArrayBuffer(100));
 		writeHeader(view, 8, { kind: FrameKind.call, sections: 24 }, 60);
 		expect(payloadStart(view, 8)).toBe(8 + HEADER_BYTES + 24);

@@ -64,7 +64,7 @@ describe("sections", () => {
 		expect(find([placement, resources])).toEqual(new Uint8Array([7]));
 	});
 
-	it("that are unknown and mandatory make the frame refused, before and behind the one asked for (W10)", () => {
+	it("that are unknown and mandatory make the frame refused, before and after the one asked for (W10)", () => {
 		const strange = section(UNKNOWN, new Uint8Array(2), { flags: MANDATORY });
 		const wanted = section(SectionTag.resources, new Uint8Array(2));
 		for (const order of [

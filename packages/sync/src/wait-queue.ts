@@ -2,7 +2,7 @@
  * Callers that wait for their turn, served in the order in which they arrived. Everything in this package that waits
  * uses this queue, so that an abort leaves nothing behind: a caller that gives up is removed at once.
  */
-import { Line, waitWatch } from "@skein/kernel";
+import { LinkedQueue, waitWatch } from "@skein/kernel";
 
 /** Makes a wait cancellable. */
 export interface Waiting {
@@ -40,7 +40,7 @@ interface Waiter<T, N> {
 
 /** `T` is what a waiting caller gets, and `N` is what it needs. */
 export class WaitQueue<T = void, N = void> {
-	readonly #waiters = new Line<Waiter<T, N>>();
+	readonly #waiters = new LinkedQueue<Waiter<T, N>>();
 
 	get size(): number {
 		return this.#waiters.size;

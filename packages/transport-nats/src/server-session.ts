@@ -8,7 +8,7 @@
  */
 
 import type { Msg, NatsConnection, Subscription } from "@nats-io/transport-node";
-import { type Clock, isSkeinError, type Random, reconnectPause, SkeinError, type Timer } from "@skein/kernel";
+import { type Clock, isSkeinError, type Random, reconnectBackoff, SkeinError, type Timer } from "@skein/kernel";
 import type { NatsAddress } from "@skein/transport";
 import { connectServer, createAwayError, createDeniedError, createServerError, hasLogin } from "./connect-server.js";
 import { MAX_MESSAGE_BYTES } from "./nats-message.js";
@@ -194,7 +194,7 @@ export class ServerSession implements Wire {
 	#reconnectLater(): void {
 		if (this.#isClosed) return;
 		const { clock, random } = this.#options;
-		const backoff = reconnectPause(this.#failures, MAX_BACKOFF_MS, random);
+		const backoff = reconnectBackoff(this.#failures, MAX_BACKOFF_MS, random);
 		this.#timer = clock.schedule(backoff, () => void this.#reconnect());
 	}
 

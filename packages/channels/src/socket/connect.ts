@@ -1,6 +1,6 @@
 /** Connects to the end of a channel that hosts the ring. */
 import type { Socket } from "node:net";
-import { type Clock, type Random, realClock, realRandom, reconnectPause, SkeinError } from "@skein/kernel";
+import { type Clock, type Random, realClock, realRandom, reconnectBackoff, SkeinError } from "@skein/kernel";
 import type { MappedFile } from "../mapped/map-file.js";
 import type { MessageType } from "../message/message-type.js";
 import { MAX_SLOTS } from "../ring/ring-memory.js";
@@ -138,7 +138,7 @@ async function connectMultiplexer(dialled: Dialled): Promise<Multiplexer> {
 	return new Multiplexer(socket, source);
 }
 
-/** At this failure count, the backoff of `reconnectPause` is between 400 and 800 ms. */
+/** At this failure count, the backoff of `reconnectBackoff` is between 400 and 800 ms. */
 const FIRST = 4;
 const MAX_BACKOFF_MS = 30_000;
 
@@ -183,7 +183,7 @@ export class Breaker {
 	}
 
 	#pauseAfter(failures: number): number {
-		return reconnectPause(FIRST + failures - 1, MAX_BACKOFF_MS, this.#random);
+		return reconnectBackoff(FIRST + failures - 1, MAX_BACKOFF_MS, this.#random);
 	}
 }
 

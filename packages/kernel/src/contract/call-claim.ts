@@ -1,4 +1,4 @@
-/** What a call tells the node that admits it, besides its function and arguments. A plain call tells nothing. */
+/** What a call declares to the node that admits it, besides its function and arguments. A plain call declares nothing. */
 import type { CallAffinityTerm, Labels, ResourceAmounts, Toleration } from "../option/placement.js";
 import { findKeyProblem, findNameProblem, findTextProblem } from "./wire-text.js";
 
@@ -12,10 +12,10 @@ export interface CallClaim {
 	readonly tenant?: string;
 	/** Default 0. */
 	readonly priority?: number;
-	/** It is true if no other node fits the call, so that calls of lower priority may have to make room for it. */
+	/** True if no other node fits the call, so that calls of lower priority may be preempted for it. */
 	readonly preempts?: boolean;
 	/**
-	 * It is true if the caller could not make the call again, so that it is not moved even while it waits for a thread.
+	 * True if the caller could not retry the call, so that it is not moved even while it waits for a thread.
 	 * Used only for calls on the caller's own node.
 	 */
 	readonly stays?: boolean;
@@ -25,13 +25,13 @@ export interface CallClaim {
 	readonly avoids?: readonly CallAffinityTerm[];
 	/** How many milliseconds the task has to end after it was asked to stop. Default: that of the node. */
 	readonly stopGrace?: number;
-	/** How many tasks of the function may be under way in one thread. Default: any number. */
+	/** How many tasks of the function may be in flight in one thread. Default: any number. */
 	readonly tasks?: number;
 	/** The tolerations that say how long the call may stay on a node that is given a `NoExecute` taint. */
 	readonly tolerations?: readonly Toleration[];
 	/**
-	 * The number under which resources were set aside for the call, which now takes them over. It is 0 for a member of
-	 * a gang for which nothing was set aside.
+	 * The number under which resources were reserved for the call, which now takes them over. It is 0 for a member of
+	 * a gang for which nothing was reserved.
 	 */
 	readonly reservation?: number;
 }
@@ -41,7 +41,7 @@ export const MAX_CLAIMED = 100;
 
 /**
  * Says what is too large in a call's claim, such as `tenant is longer than 1024 characters`, or returns undefined.
- * Nodes tell each other of claims, and end a link over a message that exceeds these limits. So the caller refuses such
+ * Nodes report claims to each other, and end a link over a message that exceeds these limits. So the caller refuses such
  * a claim before it sends the call, and the node checks it again, whoever sent it.
  */
 export function findClaimProblem({

@@ -8,7 +8,7 @@ export interface Clock {
 }
 
 export interface Timer {
-	/** It may be called more than once. After it returns, the callback does not run. */
+	/** Idempotent. After it returns, the callback does not run. */
 	cancel(): void;
 }
 

@@ -1,4 +1,4 @@
-/** What a node tells about itself, and what a caller knows of all nodes. The scheduler decides from this. */
+/** What a node reports about itself, and what a caller knows of all nodes. The scheduler decides from this. */
 import type { CallAffinityTerm, Labels, ResourceAmounts, Taint } from "../option/placement.js";
 
 export interface GpuDevice {
@@ -37,15 +37,15 @@ export interface NodeState {
 	/** Calls admitted and not finished. */
 	readonly running: number;
 	/**
-	 * How many of them have begun and await something, so that they may not be using a thread. Absent for nodes before
+	 * How many of them have started and await something, so that they may not be using a thread. Absent for nodes before
 	 * 0.4.0.
 	 */
 	readonly suspended?: number | undefined;
 	/** Whether the node is draining, and so accepts no new calls. */
 	readonly draining: boolean;
 	/**
-	 * The share of each device that no call holds, in the order of `gpus`: 1 if the device is free, 0 if it is given
-	 * out. If absent, it is worked out from `free.gpu` as if the first devices were given out first.
+	 * The share of each device that no call holds, in the order of `gpus`: 1 if the device is free, 0 if it is allocated. If absent, it
+	 * is derived from `free.gpu` as if the first devices were allocated first.
 	 */
 	readonly gpuFree?: readonly number[] | undefined;
 	/**
@@ -64,7 +64,7 @@ export interface CallGroup {
 	readonly tenant?: string;
 	/** Default 0. */
 	readonly priority?: number;
-	/** Whether a call of higher priority may take their place. Default false. */
+	/** Whether a call of higher priority may preempt them. Default false. */
 	readonly preemptible?: boolean;
 	/** The resources that each of the calls holds. */
 	readonly amounts?: ResourceAmounts;
@@ -96,7 +96,7 @@ export interface NodeView extends NodeDescription, NodeState {
 }
 
 /**
- * `whole`: it takes part. `unsure`: nodes were lost, and it is not decided yet which side goes on. `cut-off`: the other side goes on.
+ * `whole`: it takes part. `unsure`: nodes were lost, and it is not decided yet which side continues. `cut-off`: the other side continues.
  */
 export type Standing = "whole" | "unsure" | "cut-off";
 
@@ -109,10 +109,10 @@ export interface ClusterView {
 /** The program of `skein run --nodes` has this taint, with which it keeps tasks away. */
 const PROGRAM = "skein/program";
 
-/** A node has this label while it is on a side of a cut network that does not go on. */
+/** A node has this label while it is on the losing side of a network partition. */
 export const CUT_OFF = "skein/cut-off";
 
-/** With `keep-oldest` nodes say in this label when they started, in milliseconds since 1970. */
+/** With `keep-oldest` nodes record in this label when they started, in milliseconds since 1970. */
 export const SINCE = "skein/since";
 
 /** The cluster consists of the nodes that others can dial. Programs only use them. */

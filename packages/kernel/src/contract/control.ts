@@ -27,12 +27,9 @@ export interface Hello {
 	readonly maxFrame: number;
 	/** Where others can dial the node; empty when it does not listen. */
 	readonly address: string;
-	/** The most calls that may be under way to the node over the link. It is undefined if the node does not say. */
+	/** The maximum number of calls that may be in flight to the node over the link. Undefined if the node does not say. */
 	readonly window?: number;
-	/**
-	 * Whether the node tells which nodes it has links to. It tells them right after its hello, before anything else.
-	 * Default false.
-	 */
+	/** Whether the node reports which nodes it has links to. It does so right after its hello, before anything else. Default false. */
 	readonly tellsMembers?: boolean;
 	/**
 	 * Whether the node knows other nodes without a link to them. Such a node dials another one when a call is for it, and
@@ -44,12 +41,12 @@ export interface Hello {
 }
 
 /**
- * What other nodes take a node for. `suspect`: a link to it was lost. `dead`: nobody hears it any more. `left`: it stopped on
+ * A node's status in the membership. `suspect`: a link to it was lost. `dead`: no node can reach it any more. `left`: it stopped on
  * purpose and does not come back.
  */
 export type MemberStatus = "alive" | "suspect" | "dead" | "left";
 
-/** A node as other nodes tell of it. */
+/** A membership update: a node as other nodes report it. */
 export interface MemberNews {
 	readonly instance: string;
 	/** The name that the node gives itself. */
@@ -59,13 +56,13 @@ export interface MemberNews {
 	/** Default "alive". */
 	readonly status?: MemberStatus;
 	/**
-	 * Of two pieces of news about a node, the one with the higher incarnation counts. Only the node itself raises it: when
-	 * it has something new to say of itself, or when it contradicts others. Default 0.
+	 * Of two updates about a node, the one with the higher incarnation wins. Only the node itself raises it: when
+	 * its description changes, or to refute a suspicion. Default 0.
 	 */
 	readonly incarnation?: number;
-	/** What the node says of itself. If absent, every node has to dial it, as it is with nodes older than 0.2.0. */
+	/** The node's own description. If absent, every node has to dial it, as it is with nodes older than 0.2.0. */
 	readonly node?: NodeDescription;
-	/** Identifies the list of its functions: nodes with the same list have the same text here. */
+	/** Identifies the list of its functions: nodes with the same list have the same string here. */
 	readonly functions?: string;
 	/** The instance of the node that suspects it. */
 	readonly from?: string;
@@ -80,12 +77,12 @@ export interface NodeChange {
 	readonly removeLabels: readonly string[];
 }
 
-/** What a node tells about itself. The receiver keeps it in its entry for that node. */
+/** What a node reports about itself. The receiver keeps it in its entry for that node. */
 export type NodeNews =
 	/** Functions registered since the handshake. Their indexes continue the earlier ones. */
 	| { readonly kind: "functions"; readonly functions: readonly OfferedFunction[] }
 	| { readonly kind: "state"; readonly state: NodeState }
-	/** A port of the sender. A separate thread answers there whether the sender lives, when its links are silent. */
+	/** The sender's heartbeat port. A separate thread responds there whether the sender is alive, when its links are silent. */
 	| { readonly kind: "beat"; readonly port: number }
 	/** The sender takes no new calls, and closes when its running calls have finished. */
 	| { readonly kind: "goodbye"; readonly reason: string }
@@ -93,11 +90,11 @@ export type NodeNews =
 	| { readonly kind: "description"; readonly node: NodeDescription }
 	/**
 	 * Nodes that the sender knows, so that the receiver can dial them. With a digest of all nodes that the sender knows, it
-	 * asks a receiver that knows others to tell of them.
+	 * asks a receiver that knows others to report them.
 	 */
 	| { readonly kind: "members"; readonly members: readonly MemberNews[]; readonly digest?: number };
 
-/** Questions that nodes older than 0.2.0 send each other. Newer nodes use calls instead. */
+/** Requests that nodes older than 0.2.0 send each other. Newer nodes use calls instead. */
 export type NodeQuestion =
 	/** Asks the receiver to change its description. The receiver answers with its next description. */
 	| { readonly kind: "manage"; readonly change: NodeChange }
@@ -109,10 +106,10 @@ export type NodeQuestion =
 	/** JSON; empty when the sender knows no such task. */
 	| { readonly kind: "explained"; readonly request: number; readonly text: string };
 
-/** Messages about resources set aside for the members of a gang. */
+/** Messages about resources reserved for the members of a gang. */
 export type RoomMessage =
 	/**
-	 * Asks the receiver to set resources aside for a member of a gang, under a number that the member's CALL frame will
+	 * Asks the receiver to reserve resources for a member of a gang, under a number that the member's CALL frame will
 	 * name.
 	 */
 	| {
@@ -121,7 +118,7 @@ export type RoomMessage =
 			readonly amounts: ResourceAmounts;
 			readonly gpus: readonly number[];
 	  }
-	/** `reason` is empty if the resources were set aside. */
+	/** `reason` is empty if the resources were reserved. */
 	| { readonly kind: "reserved"; readonly id: number; readonly reason: string }
 	| { readonly kind: "release"; readonly id: number };
 

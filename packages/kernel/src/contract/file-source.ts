@@ -2,7 +2,7 @@
 
 /** The metadata of a file or directory in a `FileSource`. */
 export interface FileState {
-	/** `other` is a device, or a link that leads nowhere or out of the folder. It has a name but cannot be read. */
+	/** `other` is a device, or a link that leads nowhere or out of the directory. It has a name but cannot be read. */
 	readonly kind: "file" | "folder" | "other";
 	/** In bytes. 0 for anything that is not a file. */
 	readonly size: number;
@@ -70,13 +70,13 @@ export interface FileSource {
 	withLinks?(): FileSource;
 	/** The write operations. Absent for a read-only source. */
 	readonly writing?: FileWriting;
-	/** Releases the source's connections and files. It may be called more than once. */
+	/** Releases the source's connections and files. Idempotent. */
 	close(): Promise<void>;
 }
 
 /** Changes the files of a source. Paths and errors are those of the source; EROFS says that nothing can be written there. */
 export interface FileWriting {
-	/** Fails if it is certain that nothing can be written in this folder. */
+	/** Fails if it is certain that nothing can be written in this directory. */
 	check(path: string, patience: Patience): Promise<void>;
 	/**
 	 * Starts a file that is invisible until it is stored. Missing parent directories are created.
@@ -94,7 +94,7 @@ export interface FileWriting {
 	remove(path: string, kind: "file" | "folder", patience: Patience): Promise<void>;
 	/** Replaces what is at `to`. Fails with EXDEV if the source cannot do it, so that the caller has to copy. */
 	rename(path: string, to: string, patience: Patience): Promise<void>;
-	/** Whether the path is a link, or leads through one. A source has this if `begin` follows links. */
+	/** Whether the path is a link, or leads through one. A source implements this if `begin` follows links. */
 	hasLink?(path: string, patience: Patience): Promise<boolean>;
 }
 
@@ -119,7 +119,7 @@ export interface FileDraft {
 	 * changed the file since `begin`.
 	 */
 	store(last: DraftPart, patience: Patience): Promise<FileState>;
-	/** Frees what was written. It may be called more than once. */
+	/** Frees what was written. Idempotent. */
 	discard(patience: Patience): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** The contract of the scheduler. One request and one view always give the same answer, without I/O, timers or a clock. */
+/** The contract of the scheduler. One request and one view always give the same result, without I/O, timers or a clock. */
 import type {
 	CallAffinity,
 	GroupStrategy,
@@ -59,7 +59,7 @@ export interface Rejection {
 	readonly rule: string;
 	/** The reason in words, with numbers: `"gpu: need 2, have 1"`. */
 	readonly message: string;
-	/** It is false if the node could never take the call unless its description changes. */
+	/** False if the node could never take the call unless its description changes. */
 	readonly mayChange: boolean;
 }
 
@@ -122,10 +122,10 @@ export interface Scheduler {
 	/** Either all requests get a node or none does. Default strategy `"PACK"`. */
 	placeGroup(requests: readonly PlacementRequest[], view: ClusterView, strategy?: GroupStrategy): Placement[];
 	/**
-	 * Finds the calls of lower priority to stop so that this call fits. The result is undefined if stopping them would
+	 * Finds the calls of lower priority to stop so that this call fits. Returns undefined if stopping them would
 	 * not help.
 	 */
 	preempt(request: PlacementRequest, view: ClusterView): PreemptionPlan | undefined;
-	/** Whether this node alone could take the call now. A cheap test for a waiting call when news of one node arrives. */
+	/** Whether this node alone could take the call now. A cheap test for a waiting call when an update from one node arrives. */
 	mayFit(request: PlacementRequest, node: NodeView): boolean;
 }

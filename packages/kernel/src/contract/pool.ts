@@ -23,46 +23,46 @@ export interface PoolCall {
 	 */
 	onReply(reply: Frame): void;
 	/**
-	 * This is called with each frame of a stream beside the call, before the reply. The frame is valid as long as that of
+	 * Called with each frame of a stream of the call, before the reply. The frame is valid as long as that of
 	 * `onReply`.
 	 */
 	onStream(frame: Frame): void;
 	/** Called when the task has run for its `runTimeout`. The pool does not abort it, and `onReply` still follows. */
 	onRunTimeout?(): void;
-	/** Called once if the task has begun and awaits something. */
+	/** Called once if the task has started and awaits something. */
 	onSuspended?(): void;
 	/** ---- fields of the pool ---- */
 	id: number;
-	/** Calls with the same key run in the same thread. It is absent if any thread may run the call. */
+	/** Calls with the same key run in the same thread. Absent if any thread may run the call. */
 	key?: number | undefined;
-	/** How many tasks of this function may be under way in one thread. It is absent if nobody has set a number. */
+	/** How many tasks of this function may be in flight in one thread. Absent if nobody has set a number. */
 	tasks?: number | undefined;
-	/** The lane of the thread that has the call. It is undefined if no thread has it. */
+	/** The lane of the thread that has the call. Undefined if no thread has it. */
 	lane: PoolCallLane | undefined;
 	phase: PoolCallPhase;
 	/** When the call entered the pool's queue, by the pool's clock. Says nothing about a call that is not there. */
 	since?: number;
 	/**
-	 * It is true if the call was asked to end: it is not started any more, and whatever its task calls from now on is
+	 * True if the call was asked to end: it is not started any more, and whatever its task calls from now on is
 	 * cancelled.
 	 */
 	aborted?: boolean;
 	/** True if `onReply` was called although a blocked thread still has the call. */
 	isReleased?: boolean;
-	/** It is true if the caller wants the result to stay on this node. */
+	/** True if the caller wants the result to stay on this node. */
 	isKept?: boolean;
-	/** It is true if its task has said that it holds large values. */
+	/** True if its task has reported that it holds large values. */
 	hasHeld?: boolean;
 	/** Set when its task first awaits something, if it counts against an adaptive limit of its thread. */
 	epoch?: number;
 	/** How many threads have ended that had the call and had not started it. */
 	returns?: number;
-	/** The position of the call's frame in the lane, while the frame may still be taken back. */
+	/** The position of the call's frame in the worker channel, while the frame may still be taken back. */
 	position: number;
 	/** For how many microseconds the call is expected to use a thread. */
 	estimate: number;
 	/**
-	 * When the deadline of a call that waited in the queue passes, by the pool's clock. It is absent if it has no
+	 * When the deadline of a call that waited in the queue passes, by the pool's clock. Absent if it has no
 	 * deadline.
 	 */
 	expires?: number;
@@ -73,7 +73,7 @@ export interface PoolCallLane {
 	send(frame: Frame): void;
 }
 
-/** `queued`: in the pool's queue · `sent`: in a lane · `started`: the thread runs it. */
+/** `queued`: in the pool's queue · `sent`: in a worker channel · `started`: the thread runs it. */
 export type PoolCallPhase = "new" | "queued" | "sent" | "started" | "done";
 
 /** What the threads need to find a function. */
@@ -83,7 +83,7 @@ export interface FunctionSource {
 	readonly module: string;
 	/** URLs of the modules that call `sendable`. A thread imports them before it runs the function. */
 	readonly classModules?: readonly string[] | undefined;
-	/** Options of the function's definition, for a node that may not know them although the asker does. */
+	/** Options of the function's definition, for a node that may not know them although the requesting thread does. */
 	readonly options?: DistributedOptions;
 	/** The contract from the function's registration, for the same reason. */
 	readonly contract?: string;
@@ -114,10 +114,10 @@ export interface PoolOwner {
 	/** The modules that call `sendable`. When the set grows, threads get the definitions of functions again. */
 	readonly classModules?: ReadonlySet<string>;
 	/**
-	 * This is called with each CALL or ABORT frame that a task made. The frame is valid only until this function returns.
+	 * Called with each CALL or ABORT frame that a task made. The frame is valid only until this function returns.
 	 */
 	onUpcall(origin: UpcallOrigin, frame: Frame): void;
-	/** This is called when the thread has ended: nobody waits for the answers to its nested calls any more. */
+	/** Called when the thread has ended: nobody waits for the answers to its nested calls any more. */
 	onOriginClosed(origin: UpcallOrigin): void;
 	/** Whether nested calls of the thread are in flight that would be aborted with it. Default: false. */
 	awaitsCalls?(origin: UpcallOrigin): boolean;
@@ -134,11 +134,11 @@ export interface PoolStats {
 }
 
 export interface Pool {
-	/** Copies the frame, or hands it on before it returns. The call never runs before `submit` has returned. */
+	/** Copies the frame, or passes it on before it returns. The call never runs before `submit` has returned. */
 	submit(call: PoolCall, frame: Frame): void;
 	/**
 	 * If the call has not started, it never runs, is answered with a cancelled frame, and this returns true. If it has
-	 * started, it goes on and this returns false.
+	 * started, it continues and this returns false.
 	 */
 	takeBack(call: PoolCall): boolean;
 	/**
@@ -169,6 +169,6 @@ export interface Pool {
 	/** The calls that were submitted and have not been answered. */
 	calls(): readonly PoolCall[];
 	stats(): PoolStats;
-	/** Ends all threads. Jobs without an answer get a lost frame. It may be called more than once. */
+	/** Ends all threads. Jobs without an answer get a lost frame. Idempotent. */
 	close(): Promise<void>;
 }

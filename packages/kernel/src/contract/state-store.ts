@@ -1,4 +1,4 @@
-/** Where actors save their states. A store keeps states by name. Each has a revision, so that a writer learns when another was first. */
+/** Where actors save their states. A store keeps states by name. Each has a revision, so that a writer learns of a conflicting write. */
 
 /** The saved state of one actor in a `StateStore`. */
 export interface StoredState {
@@ -19,7 +19,7 @@ export interface StateStore {
 	save(name: string, bytes: Uint8Array, revision: number): Promise<number | undefined>;
 	/** Deletes only if the stored revision equals `revision`. Resolves with false after a conflict. */
 	delete(name: string, revision: number): Promise<boolean>;
-	/** This is called when the node that uses the store stops. */
+	/** Called when the node that uses the store stops. */
 	close(): Promise<void>;
 }
 
@@ -27,6 +27,6 @@ export interface StateStore {
 export interface StateStoreKind {
 	/** `"redis"` for `actors: { store: "redis://host" }`. */
 	readonly scheme: string;
-	/** This is called when a node needs the store for the first time, and again after it has failed. */
+	/** Called when a node needs the store for the first time, and again after it has failed. */
 	open(address: string): StateStore | Promise<StateStore>;
 }

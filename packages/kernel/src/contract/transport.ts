@@ -1,4 +1,4 @@
-/** Nodes reach each other through transports, which make links. There is one transport object for each URI scheme. */
+/** Nodes reach each other through transports, which create links. There is one transport object for each URI scheme. */
 import type { ControlMessage, Hello } from "./control.js";
 
 export interface LinkLimits {
@@ -7,8 +7,8 @@ export interface LinkLimits {
 	/** Time for connecting and the handshake, in ms. Default 5,000. */
 	readonly handshakeTimeout: number;
 	/**
-	 * How many handshakes of one listener may be under way. When there are more, the newest replaces the oldest. As
-	 * many connections may wait to begin theirs, and further ones are turned away. Default 1,024.
+	 * How many handshakes of one listener may be in flight. When there are more, the newest replaces the oldest. As
+	 * many connections may wait to begin theirs, and further ones are rejected. Default 1,024.
 	 */
 	readonly maxHandshakes: number;
 	/**
@@ -17,7 +17,7 @@ export interface LinkLimits {
 	 */
 	readonly handshakesPerSecond: number;
 	/**
-	 * Within this time in ms, a frame that has begun must be complete or have grown by 64 KiB. It is checked at least
+	 * Within this time in ms, a frame that has started must be complete or have grown by 64 KiB. It is checked at least
 	 * every `pingInterval`. A slower frame closes the link with SKEIN_LINK_TIMEOUT. Default 5,000.
 	 */
 	readonly frameTimeout: number;
@@ -35,28 +35,28 @@ export interface LinkLimits {
 }
 
 /**
- * What the separate thread of a silent peer says of its main loop. `gone`: the peer's process has ended. It is
- * undefined if nobody answered, or somebody else.
+ * What the heartbeat thread of a silent peer reports about its event loop. `gone`: the peer's process has ended. Undefined if there was no
+ * response, or one from another node.
  */
 export type PeerAnswer = "busy" | "turns" | "gone" | undefined;
 
 export interface LinkSetup {
-	/** This is called once for each link, at the moment of the handshake. */
+	/** Called once for each link, at the moment of the handshake. */
 	readonly hello: () => Hello;
 	readonly limits: LinkLimits;
 	/**
-	 * This is called when a peer does not answer a ping. It asks the peer's separate thread whether the peer lives and is
+	 * Called when a peer does not answer a ping. It asks the peer's heartbeat thread whether the peer is alive and is
 	 * busy. It never rejects. If absent, every silent peer is treated alike.
 	 */
 	readonly askPeer?: (peer: Hello) => Promise<PeerAnswer>;
-	/** It is true if dials do not keep the process alive. By default they do until they are over. */
+	/** True if dials do not keep the process alive. By default they do until they are over. */
 	readonly inBackground?: boolean;
 }
 
 export interface Listener {
 	/** The address at which others can dial, with the real port in place of a port 0. */
 	readonly address: string;
-	/** Stops accepting connections. Existing links go on. It may be called more than once. */
+	/** Stops accepting connections. Existing links stay open. Idempotent. */
 	close(): Promise<void>;
 }
 
@@ -87,7 +87,7 @@ export interface Transport {
 export interface Discovery {
 	/** The address at which others can dial this node. It is empty if it does not listen. */
 	readonly own: string;
-	/** This is called with the address of a node that this node should dial. The same address may come again. */
+	/** Called with the address of a node that this node should dial. The same address may come again. */
 	onFound(address: string): void;
 }
 
@@ -100,7 +100,7 @@ export interface ListenOptions {
 export interface LinkEnd {
 	readonly error?: Error;
 	/**
-	 * How many CALL frames the peer has read, modulo 2^32. None of the later ones has run. It is absent if the peer did
+	 * How many CALL frames the peer has read, modulo 2^32. None of the later ones has run. Absent if the peer did
 	 * not say.
 	 */
 	readonly callsRead?: number;
@@ -115,9 +115,9 @@ export interface LinkEnd {
 export interface LinkHandlers {
 	onFrames(bytes: Uint8Array, start: number, end: number): void;
 	onControl(message: ControlMessage): void;
-	/** This is called after `send` returned false, when the buffered bytes have been written. */
+	/** Called after `send` returned false, when the buffered bytes have been written. */
 	onAllSent(): void;
-	/** The result is true if the peer's main loop is too busy to read its links. False once the peer answers again. */
+	/** Called with true if the peer's main loop is too busy to read its links. Called with false once the peer answers again. */
 	onBusy?(busy: boolean): void;
 	/** How many CALL frames the owner was given so far. The link tells the peer this number when this side ends the link. */
 	callsRead?(): number;
@@ -142,14 +142,14 @@ export interface Link {
 	 */
 	send(bytes: Uint8Array, start: number, end: number, tail?: readonly Uint8Array[]): boolean;
 	/**
-	 * Queues a control message behind the frames sent so far. A message that is longer than the peer's limit ends the
+	 * Queues a control message after the frames sent so far. A message that is longer than the peer's limit ends the
 	 * link, except that a state which is too long is sent without its list of running calls. It never throws.
 	 */
 	control(message: ControlMessage): void;
-	/** This is called once. Frames that arrived earlier are delivered first, in order. */
+	/** Called once. Frames that arrived earlier are delivered first, in order. */
 	attach(handlers: LinkHandlers): void;
 	/**
-	 * Writes what is queued, then closes. It may be called more than once. Frames that the peer has not read may be lost.
+	 * Writes what is queued, then closes. Idempotent. Frames that the peer has not read may be lost.
 	 */
 	close(reason?: Error): Promise<void>;
 }

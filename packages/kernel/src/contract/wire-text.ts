@@ -1,12 +1,12 @@
 /**
- * These limits apply to what nodes tell each other, above all to the names of labels, resources, tenants and functions.
+ * These limits apply to what nodes send each other, above all to the names of labels, resources, tenants and functions.
  */
 
 /** The longest name, in characters. Longer ones would only fill logs. */
 export const MAX_NAME = 1_024;
 /** The longest explanation that a node answers with, in characters of JSON. */
 export const MAX_EXPLANATION: number = 32 * 1024;
-/** The most nodes that one message tells of. */
+/** The maximum number of nodes in one message. */
 export const MOST_MEMBERS = 1_000;
 /** Keys with a special meaning for JavaScript objects. */
 const FORBIDDEN: ReadonlySet<string> = new Set(["__proto__", "constructor", "prototype"]);
@@ -17,7 +17,7 @@ export function findNameProblem(name: string): string | undefined {
 	return name.length > MAX_NAME ? `is longer than ${MAX_NAME} characters` : undefined;
 }
 
-/** Says what is wrong with a text that may be empty. */
+/** Says what is wrong with a string that may be empty. */
 export const findTextProblem = (text: string): string | undefined => (text === "" ? undefined : findNameProblem(text));
 
 /** Says what is wrong with a name that is used as the key of a record. */
@@ -25,5 +25,5 @@ export function findKeyProblem(key: string): string | undefined {
 	return FORBIDDEN.has(key) ? `is the forbidden key ${key}` : findNameProblem(key);
 }
 
-/** The most functions that a node offers to others. */
+/** The maximum number of functions that a node offers to others. */
 export const MAX_FUNCTIONS = 100_000;

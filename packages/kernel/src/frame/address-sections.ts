@@ -27,7 +27,7 @@ export function encodeAddress({ node, key }: CallAddress): Uint8Array {
 	return encodeSection(SectionTag.address, content, key !== undefined);
 }
 
-/** The result is undefined if the call has no address. @throws SKEIN_LINK_FRAME */
+/** Returns undefined if the call has no address. @throws SKEIN_LINK_FRAME */
 export function findAddress({ bytes, view, start }: Frame): CallAddress | undefined {
 	if (frameSections(view, start) === 0) return undefined;
 	const content = findSection(bytes, view, start, SectionTag.address);

@@ -1,6 +1,6 @@
 /**
  * A chunk is a call that `spawnMap` makes. Its arguments and its reply are those of an ordinary call with one item. A
- * section adds further items, and a report beside the call carries the further results.
+ * section adds further items, and a report on a stream of the call carries the further results.
  *
  * ```
  * section  u16 attempts, u8 budget, u8 flags, u32 bytes of the captured part, the captured part, the further items
@@ -14,7 +14,7 @@ import { type Frame, frameIn } from "./frame.js";
 import { type FrameKind, HEADER_BYTES, payloadStart, writeHeader } from "./frame-header.js";
 import { encodeSection, SectionTag } from "./section.js";
 
-/** The number of the stream beside a chunk. */
+/** The stream id of a chunk's reports. */
 export const CHUNK_STREAM = 0xffff_fffc;
 export const CAPTURE_KEY_BYTES = 16;
 
@@ -63,7 +63,7 @@ const ASKS_THREADS = 2;
 /** Whether a node that ignored the section would run the wrong thing. */
 export const isMandatoryChunk = ({ captured, items }: ChunkSection): boolean => captured.length + items.length > 0;
 
-/** Encodes the section as it stands in a frame. */
+/** Encodes the section as it appears in a frame. */
 export function encodeChunk(chunk: ChunkSection): Uint8Array {
 	const { attempts, budget, omitsItem, asksThreads, captured, items } = chunk;
 	const content = Buffer.allocUnsafe(SECTION_HEAD_BYTES + captured.length + items.length);

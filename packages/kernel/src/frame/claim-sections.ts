@@ -35,7 +35,7 @@ type Draft = { -readonly [K in keyof CallClaim]: CallClaim[K] };
 
 /**
  * Reads the claim of a call from its frame. The sender may have written anything, so all of it is checked.
- * The result is undefined if the call has no claim. @throws SKEIN_LINK_FRAME
+ * Returns undefined if the call has no claim. @throws SKEIN_LINK_FRAME
  */
 export function readClaim({ bytes, view, start }: Frame): CallClaim | undefined {
 	if (frameSections(view, start) === 0) return undefined;
@@ -120,7 +120,7 @@ function isTerm(value: unknown): boolean {
 const malformed = (what: string): SkeinError => new SkeinError("SKEIN_LINK_FRAME", what);
 
 /** No node can have more devices than this. */
-const MOST = 4_096;
+const MAX_DEVICES = 4_096;
 const UNCHOSEN = 0xffff_ffff;
 const NONE: readonly number[] = Object.freeze([]);
 
@@ -130,11 +130,11 @@ const NONE: readonly number[] = Object.freeze([]);
  * and nobody encodes the call again.
  */
 export function encodeDevices(gpu: number | undefined): Uint8Array {
-	if (gpu === undefined || gpu === 0 || gpu > MOST) return new Uint8Array();
+	if (gpu === undefined || gpu === 0 || gpu > MAX_DEVICES) return new Uint8Array();
 	return encodeSection(SectionTag.devices, new Uint8Array(4 * Math.ceil(gpu)).fill(0xff));
 }
 
-/** Returns false if the frame has no room for that many devices. */
+/** Returns false if the frame has no space for that many devices. */
 export function writeDevices({ bytes, view, start }: Frame, indexes: readonly number[]): boolean {
 	const section = findSection(bytes, view, start, SectionTag.devices);
 	if (section === undefined || section.length !== 4 * indexes.length) return false;
@@ -165,7 +165,7 @@ function devicesIn(section: Uint8Array): readonly number[] {
 const viewOf = ({ buffer, byteOffset, length }: Uint8Array): DataView => new DataView(buffer, byteOffset, length);
 
 /**
- * This flag of a call's priority says that other calls may have to make room for it. Whoever places the call writes it
+ * This flag of a call's priority says that other calls may be preempted for it. Whoever places the call writes it
  * in place.
  */
 const PREEMPTS = 2;
@@ -179,8 +179,8 @@ export function writePreempts({ bytes, view, start }: Frame, preempts: boolean):
 }
 
 /**
- * Writes the number under which resources were set aside for a member of a gang, once there is room for all members.
- * `id` is 0 if nothing was set aside. It does nothing if the call is not a member of a gang.
+ * Writes the number under which resources were reserved for a member of a gang, once all members fit.
+ * `id` is 0 if nothing was reserved. It does nothing if the call is not a member of a gang.
  */
 export function writeReservation({ bytes, view, start }: Frame, id: number): void {
 	const section = findSection(bytes, view, start, SectionTag.reservation);

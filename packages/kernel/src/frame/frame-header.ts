@@ -1,12 +1,12 @@
 /**
- * The fixed 32-byte header of every frame, on links between nodes and in lanes between threads alike.
+ * The fixed 32-byte header of every frame, on links between nodes and in worker channels between threads alike.
  *
  * ```
  *  0 u32 length     the whole frame in bytes, header included
  *  4 u8  kind       FrameKind
  *  5 u8  flags      1: attachments stand behind the payload; 2: CALL and OK, the payload is in the encoding of the
  *                   function's contract; 4: CALL with flag 2, the caller takes the contents of shared values in the result;
- *                   the upper five bits: on a link the number of the frame, in lanes the pool's ring's own
+ *                   the upper five bits: on a link the number of the frame, in worker channels the pool's ring's own
  *  6 u16 attempt    0 for the first
  *  8 u32 call       slot and generation, chosen by the caller
  * 12 u32 target     CALL: index in the callee's function table; ABORT: an AbortMode; CANCELLED: a CancelCause; LOST: a LostCause; ITEMS, CREDIT, END:
@@ -15,10 +15,10 @@
  *                   ITEMS: values in the frame; CREDIT: values more
  * 20 u32 sections   bytes of optional sections between the header and the payload
  * 24 u32 origin     CALL: half of the task id, drawn by the runtime that spawned the task; from a thread up to its node: the
- *                   number that the lane has for the call of the task which makes this one, NO_CALL when none does
+ *                   number that the worker channel has for the call of the task which makes this one, NO_CALL when none does
  * 28 u32 sequence   CALL: the other half, counted by that runtime; CREDIT: bytes more
  * ```
- * All numbers are little-endian. A frame passes from a link to a lane and back by patching `call` and
+ * All numbers are little-endian. A frame passes from a link to a worker channel and back by patching `call` and
  * `target` in place: nobody between caller and worker reads the payload.
  */
 
@@ -31,24 +31,24 @@ export const FrameKind = {
 	cancelled: 4,
 	/** The node did not admit the call; the payload is an encoded error. It did not run. */
 	refused: 5,
-	/** Says what shall happen to a call that was sent: see AbortMode. */
+	/** Says what should happen to a call that was sent: see AbortMode. */
 	abort: 6,
 	/** The thread that ran the call ended; the payload is an encoded error. The call may have run. */
 	lost: 7,
-	/** In lanes: a test has moved the clock; the payload is the number of milliseconds. */
+	/** In worker channels: a test has moved the clock; the payload is the number of milliseconds. */
 	control: 8,
 	ping: 9,
 	pong: 10,
 	hello: 11,
 	/** Answer to a hello that cannot be accepted; the payload is an encoded reason. The link closes. */
 	reject: 12,
-	/** In lanes: the thread has begun the call and did not finish it at once. On links: the call cannot be withdrawn. */
+	/** In worker channels: the thread has started the call and did not finish it at once. On links: the call cannot be withdrawn. */
 	started: 13,
-	/** In lanes only: gives a function the index that later calls use for it; the payload is JSON. */
+	/** In worker channels only: gives a function the index that later calls use for it; the payload is JSON. */
 	define: 14,
 	/** On links only: a part of a long frame. */
 	part: 15,
-	/** Values of a stream beside a call, sent to the caller. */
+	/** Values of a stream of a call, sent to the caller. */
 	items: 16,
 	/** How many more values and bytes of a stream its reader accepts; no payload. */
 	credit: 17,
@@ -58,7 +58,7 @@ export const FrameKind = {
 	itemsDown: 24,
 	creditDown: 25,
 	endDown: 26,
-	/** In lanes only: how far a map of a task has come; the payload is JSON. */
+	/** In worker channels only: how far a map of a task has come; the payload is JSON. */
 	mapProgress: 27,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
@@ -67,15 +67,15 @@ export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 export const AbortMode = {
 	/** The task's signal fires. A task that has not started never runs. */
 	abort: 0,
-	/** The thread that runs the task is ended. In lanes: the thread answers the call now, whatever its task does. */
+	/** The thread that runs the task is ended. In worker channels: the thread answers the call now, whatever its task does. */
 	kill: 1,
-	/** The call goes on when its link ends, and when the task that made it ends. */
+	/** The call continues when its link ends, and when the task that made it ends. */
 	detach: 2,
-	/** In lanes only: the task's signal fires, but what the task then returns counts. */
+	/** In worker channels only: the task's signal fires, but what the task then returns counts. */
 	hurry: 3,
 	/** The result stays on the node that runs the call. That node offers it to the caller on the stream KEPT_STREAM. */
 	keep: 4,
-	/** On links only: the node gives the call up if it has not begun (`CancelCause.withdrawn`), and else answers STARTED. */
+	/** On links only: the node withdraws the call if it has not started (`CancelCause.withdrawn`), and else answers STARTED. */
 	withdraw: 5,
 } as const;
 export type AbortMode = (typeof AbortMode)[keyof typeof AbortMode];
@@ -88,9 +88,9 @@ export const CancelCause = { abort: 0, deadline: 1, runTimeout: 2, withdrawn: 3 
 export type CancelCause = (typeof CancelCause)[keyof typeof CancelCause];
 
 /**
- * What a thread tells of a task that has begun, in the `target` of STARTED: whether it waits for something of Skein, and which
+ * What a thread reports about a task that has started, in the `target` of STARTED: whether it waits for something of Skein, and which
  * programs it has started. Their numbers are in `remaining`. Between `holds` and `releases`, a task whose result is kept reads
- * its arguments or waits until its node has room for the result. With `runs`, `remaining` is what is left of the task's
+ * its arguments or waits until its node has space for the result. With `runs`, `remaining` is what is left of the task's
  * `runTimeout`, or 0 if that time does not count now. `full` concerns no task: the thread has passed `pool.recycle.memory`.
  */
 export const TaskNews = {
@@ -109,7 +109,7 @@ export const TaskNews = {
 export const LostCause = { mayHaveRun: 0, neverBegan: 1 } as const;
 export type LostCause = (typeof LostCause)[keyof typeof LostCause];
 
-/** Stands in place of a call's number where there is no call. */
+/** Used in place of a call's number where there is no call. */
 export const NO_CALL = 0xffff_ffff;
 
 const OFFSET = {
@@ -130,7 +130,7 @@ const TAKES_CONTENTS = 4;
 /** The frame's number begins at this bit of the flags. */
 const NUMBER_SHIFT = 3;
 const OTHER_FLAGS = (1 << NUMBER_SHIFT) - 1;
-/** After the last number, counting begins at 0 again. */
+/** The number wraps around to 0 after this. */
 const LAST_NUMBER = 0xff >>> NUMBER_SHIFT;
 
 export interface FrameFields {
@@ -169,7 +169,7 @@ export const setCallTyped = (view: DataView, at: number): void =>
 /** False for typed calls of releases before 0.3.0. Where a contract names `Shared`, they accept only an address. */
 export const callTakesContents = (view: DataView, at: number): boolean =>
 	(view.getUint8(at + OFFSET.flags) & TAKES_CONTENTS) !== 0;
-/** A typed frame has no attachments, because whatever travels beside a message makes the frame a generic one. */
+/** A typed frame has no attachments, because whatever is attached to a message makes the frame a generic one. */
 export const setFrameGeneric = (view: DataView, at: number): void => view.setUint8(at + OFFSET.flags, 0);
 /** Frames have a number on links only. */
 export const frameNumber = (view: DataView, at: number): number => view.getUint8(at + OFFSET.flags) >>> NUMBER_SHIFT;
@@ -184,7 +184,7 @@ export const frameSequence = (view: DataView, at: number): number => view.getUin
 export const frameOrigin = (view: DataView, at: number): number => view.getUint32(at + OFFSET.origin, true);
 export const frameSections = (view: DataView, at: number): number => view.getUint32(at + OFFSET.sections, true);
 
-/** The id of a task as text is the same for the handle and inside the task, on every node. */
+/** The id of a task as a string is the same for the handle and inside the task, on every node. */
 export const formatTaskId = (origin: number, sequence: number): string =>
 	`${origin.toString(36)}-${sequence.toString(36)}`;
 

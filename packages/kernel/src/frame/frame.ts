@@ -1,10 +1,10 @@
 /**
- * All packages hand on calls and replies as frames, without copying their bytes. This file makes, walks and copies
+ * All packages pass on calls and replies as frames, without copying their bytes. This file creates, iterates over and copies
  * them.
  */
 import { type FrameKind, frameLength, HEADER_BYTES, writeHeader } from "./frame-header.js";
 
-/** A buffer that travels beside its frame. It is either moved to the receiver or shared with it. */
+/** A buffer that is attached to a frame. It is either transferred to the receiver or shared with it. */
 export type Attachment = ArrayBuffer | SharedArrayBuffer;
 
 /**
@@ -15,7 +15,7 @@ export type Attachment = ArrayBuffer | SharedArrayBuffer;
 export const LARGE_FRAME: number = 16 * 1024;
 
 /**
- * The whole frame is `bytes[start, end)`. Its owner uses the object again for the next frame, so the receiver must not
+ * The whole frame is `bytes[start, end)`. Its owner reuses the object for the next frame, so the receiver must not
  * keep it.
  */
 export interface Frame {
@@ -72,7 +72,7 @@ function alone({ bytes, start, end }: Frame): Frame {
 
 /**
  * Copies a small frame. Most frames have only a few words, and for those a loop is much faster than `set` with a
- * subarray. It may copy up to 3 bytes more than `length` if the source has them, so the target must have room for them.
+ * subarray. It may copy up to 3 bytes more than `length` if the source has them, so the target must have space for them.
  */
 export function copySmall({ bytes, view, start }: Frame, length: number, target: DataView, at: number): void {
 	const whole = Math.min(length, view.byteLength - start - 3);

@@ -21,23 +21,23 @@ export const SectionTag = {
 	 * nodes.
 	 */
 	claim: 4,
-	/** u32: the number under which the call's resources were set aside, or 0 if they were not. */
+	/** u32: the number under which the call's resources were reserved, or 0 if they were not. */
 	reservation: 5,
-	/** The streams beside a call, see `streams.ts`. Mandatory. */
+	/** The streams of a call, see `streams.ts`. Mandatory. */
 	streams: 6,
 	/** Empty. The section asks for what the task logs. */
 	logs: 7,
-	/** 8 bytes, beside `streams`: the contract whose encoding the caller uses for the values of streams. */
+	/** 8 bytes, with `streams`: the contract whose encoding the caller uses for the values of streams. */
 	contract: 8,
 	/** The node or thread that the call is for, see `address-sections.ts`. Mandatory if it is a thread. */
 	address: 9,
-	/** W3C `traceparent`, then `tracestate` behind a line feed: the span that the call belongs to. */
+	/** W3C `traceparent`, then `tracestate` after a line feed: the span that the call belongs to. */
 	traceContext: 16,
 	/** Which attempt at a durable run the call is, see `address-sections.ts`. */
 	fencingToken: 18,
 	/** UTF-8: whose share of the cluster the call counts against. */
 	tenant: 19,
-	/** i32: calls with a greater number go first. With flag 2, calls of lower priority may have to make room. */
+	/** i32: calls with a greater number go first. With flag 2, calls of lower priority may be preempted. */
 	priority: 20,
 	/** A list in the encoding of values: what the `AsyncLocalStorage` instances of the configuration had at the caller. */
 	context: 21,
@@ -55,7 +55,7 @@ export const ReservedSection = {
 } as const;
 
 /**
- * Makes the bytes of one section as they stand in a frame. A node that does not know a mandatory section refuses the
+ * Makes the bytes of one section as they appear in a frame. A node that does not know a mandatory section refuses the
  * call.
  */
 export function encodeSection(tag: SectionTag, content: Uint8Array, isMandatory = false): Uint8Array {

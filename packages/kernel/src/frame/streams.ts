@@ -4,7 +4,7 @@ import { copyBytes, type Frame, frameIn } from "./frame.js";
 import { FrameKind, HEADER_BYTES, setFrameTyped, writeHeader } from "./frame-header.js";
 import { encodeSection, findSection, SectionTag } from "./section.js";
 
-/** How much of one stream may be under way. The last value may exceed the limit of bytes. */
+/** How much of one stream may be in flight. The last value may exceed the limit of bytes. */
 export interface StreamWindow {
 	readonly items: number;
 	readonly bytes: number;
@@ -21,7 +21,7 @@ export interface StreamArgument {
 }
 
 /**
- * What a call says of the streams beside it.
+ * How a call declares its streams.
  *
  * ```
  * u32 values, u32 bytes   of the task's values that the caller accepts before it grants more; 0, 0 if it wants no stream
@@ -32,7 +32,7 @@ export interface StreamArgument {
  * The contract of the caller is in another section, which a reader may skip.
  */
 export interface StreamSection {
-	/** It is undefined if the call returns a value and not a stream. */
+	/** Undefined if the call returns a value and not a stream. */
 	readonly result: StreamWindow | undefined;
 	readonly args: readonly StreamArgument[];
 	/**
@@ -42,7 +42,7 @@ export interface StreamSection {
 	readonly contract?: string | undefined;
 }
 
-/** The most streams among the arguments of one call. */
+/** The maximum number of streams among the arguments of one call. */
 export const MAX_ARGUMENT_STREAMS = 64;
 /** The number of the stream of values that a task yields. */
 export const RESULT_STREAM = 0;
@@ -55,13 +55,13 @@ export const LOG_STREAM = 0xffff_fffe;
 export const KEPT_STREAM = 0xffff_fffd;
 /** Whether a stream carries a task's reports or logs. */
 export const isTelling = (stream: number): boolean => stream >= LOG_STREAM;
-/** The most bytes of one encoded report, and of one log entry. */
+/** The maximum size in bytes of one encoded report, and of one log entry. */
 export const REPORT_BYTES = 4 * 1024;
 
 const HEAD_BYTES = 8;
 const ARGUMENT_BYTES = 8;
 
-/** Encodes the sections as they stand in a frame. */
+/** Encodes the sections as they appear in a frame. */
 export function encodeStreams({ result, args, contract }: StreamSection): Uint8Array {
 	const content = new Uint8Array(HEAD_BYTES + ARGUMENT_BYTES * args.length);
 	const view = new DataView(content.buffer);
@@ -76,7 +76,7 @@ export function encodeStreams({ result, args, contract }: StreamSection): Uint8A
 	return Buffer.concat([streams, encodeSection(SectionTag.contract, Buffer.from(contract, "hex"))]);
 }
 
-/** The streams beside the call whose frame begins at `at`, or undefined if it has none. @throws SKEIN_LINK_FRAME */
+/** The streams of the call whose frame begins at `at`, or undefined if it has none. @throws SKEIN_LINK_FRAME */
 export function findStreams(bytes: Uint8Array, view: DataView, at: number): StreamSection | undefined {
 	const content = findSection(bytes, view, at, SectionTag.streams);
 	if (content === undefined) return undefined;
@@ -118,7 +118,7 @@ export const TO_CALLEE: StreamKinds = {
 	end: FrameKind.endDown,
 };
 
-/** Whether frames of a kind belong to a stream beside a call. */
+/** Whether frames of a kind belong to a stream of a call. */
 export const isStreamKind = (kind: number): boolean =>
 	(kind >= FrameKind.items && kind <= FrameKind.end) || (kind >= FrameKind.itemsDown && kind <= FrameKind.endDown);
 

@@ -1,5 +1,5 @@
 /**
- * On a link, attachments stand behind the payload in the same frame.
+ * On a link, attachments follow the payload in the same frame.
  *
  * ```
  * header (flag TAILED) · sections · payload · zeros to a multiple of 8
@@ -17,7 +17,7 @@ import { payloadStart, setFrameLength } from "./frame-header.js";
 const TAILED = 1;
 const FLAGS_AT = 5;
 /**
- * The most attachments of one frame. Without this limit, a few bytes could declare so many attachments that reading
+ * The maximum number of attachments of one frame. Without this limit, a few bytes could declare so many attachments that reading
  * them costs far more than sending them.
  */
 const MAX_ATTACHMENTS = 131_072;
@@ -66,13 +66,13 @@ export interface FramePayload {
 }
 
 /**
- * This object is used again for every small frame, because every call has a payload at either end. It must not refer to
+ * This object is reused for every small frame, because every call has a payload at either end. It must not refer to
  * a large frame, which it would keep in memory.
  */
 const lent = frameIn(new Uint8Array());
 
 /**
- * Finds the payload of a frame and its attachments, whether the frame came over a link or through a lane. The result is
+ * Finds the payload of a frame and its attachments, whether the frame came over a link or through a worker channel. The result is
  * valid until the next call of this function.
  * @throws SKEIN_LINK_FRAME if the tail is inconsistent
  */

@@ -17,7 +17,7 @@ export function checkOptions(id: string, options: DistributedOptions): void {
 	if (options.preemptible === true) refuse("preemptible", "a preempted call is retried");
 }
 
-/** Throws, or says what the value should be. The result is undefined if the value is right. */
+/** Throws, or says what the value should be. Returns undefined if the value is right. */
 type Check = (value: unknown, where: string) => string | undefined;
 
 const isText = (value: unknown): boolean => typeof value === "string";

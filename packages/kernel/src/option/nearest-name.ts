@@ -30,7 +30,7 @@ function editDistance(a: string, b: string): number {
 }
 
 /**
- * Returns what a message about a missing file or folder adds: the one beside it with the most similar name, if there is
+ * Returns what a message about a missing file or directory adds: the one next to it with the most similar name, if there is
  * one.
  */
 export function nearestFileHint(missing: string): string {

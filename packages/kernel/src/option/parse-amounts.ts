@@ -117,8 +117,8 @@ interface Part {
 const PART = /\s*(\d+(?:[.,]\d+)?(?:e\d+)?)\s*([a-z]*)/iy;
 
 /**
- * Returns the amounts of a text such as `8 GiB`, `1,5s` or `1m30s`, each with its unit. The result is undefined if
- * there is anything else in the text, or nothing.
+ * Returns the amounts of a string such as `8 GiB`, `1,5s` or `1m30s`, each with its unit. Returns undefined if
+ * there is anything else in the string, or nothing.
  */
 function readAmounts(text: string): readonly Part[] | undefined {
 	const written = text.trim();

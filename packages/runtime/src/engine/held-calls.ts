@@ -7,7 +7,7 @@
  *     under way. If a peer goes on after that, its link ends.
  * W3  Finding a call costs the same however many are waiting.
  */
-import { type Frame, frameCall, keepFrame, Line, type Place, SkeinError } from "@skein/kernel";
+import { type Frame, frameCall, keepFrame, LinkedQueue, type QueueNode, SkeinError } from "@skein/kernel";
 
 const MOST_BYTES = 256 * 1024 * 1024;
 /** The bytes that keeping a call costs in addition to its own. */
@@ -24,8 +24,8 @@ export interface HeldCall {
 }
 
 export class HeldCalls {
-	readonly #calls = new Map<number, Place<HeldCall>>();
-	readonly #line = new Line<HeldCall>();
+	readonly #calls = new Map<number, QueueNode<HeldCall>>();
+	readonly #line = new LinkedQueue<HeldCall>();
 	#bytes = 0;
 	/** The number of answers since the peer last read. */
 	#unread = 0;

@@ -1,10 +1,10 @@
 /** The items of a map that have ended and were not read, in the order in which the reader gets them. */
-import { Line } from "@skein/kernel";
+import { LinkedQueue } from "@skein/kernel";
 import type { EndedItems } from "./chunks-in-flight.js";
 
 export class EndedQueue {
 	readonly #isOrdered: boolean;
-	readonly #ready = new Line<EndedItems>();
+	readonly #ready = new LinkedQueue<EndedItems>();
 	/** Items that wait for earlier ones, by their first index. */
 	readonly #early = new Map<number, EndedItems>();
 	#nextIndex = 0;

@@ -4,7 +4,7 @@
  * Calls with the same request wait in one line. Only the first of them has to be checked, so the calls behind it cost
  * nothing.
  */
-import { Line, type Place } from "@skein/kernel";
+import { LinkedQueue, type QueueNode } from "@skein/kernel";
 
 interface Entry<C> {
 	readonly call: C;
@@ -13,10 +13,10 @@ interface Entry<C> {
 }
 
 /** The lines by their request. */
-type Level<C> = Map<unknown, Line<Entry<C>>>;
+type Level<C> = Map<unknown, LinkedQueue<Entry<C>>>;
 
 export class PriorityQueue<C extends { readonly request: unknown }> {
-	readonly #entries = new Map<C, Place<Entry<C>>>();
+	readonly #entries = new Map<C, QueueNode<Entry<C>>>();
 	readonly #levels = new Map<number, Level<C>>();
 	/** The priorities in use, the highest first. */
 	#priorities: readonly number[] = [];
@@ -33,7 +33,7 @@ export class PriorityQueue<C extends { readonly request: unknown }> {
 
 	add(call: C, priority: number): void {
 		const level = this.#levels.get(priority) ?? this.#open(priority);
-		const line = level.get(call.request) ?? new Line<Entry<C>>();
+		const line = level.get(call.request) ?? new LinkedQueue<Entry<C>>();
 		level.set(call.request, line);
 		this.#entries.set(call, line.push({ call, at: this.#added }));
 		this.#added += 1;

@@ -1,5 +1,5 @@
 /** A `JoinSet` with a key for each task. */
-import { Line, type Place } from "@skein/kernel";
+import { LinkedQueue, type QueueNode } from "@skein/kernel";
 import { rememberUndo, type Waiting, WaitQueue, within } from "../wait-queue.js";
 import { LocalTask, type Work } from "./local-task.js";
 
@@ -13,8 +13,8 @@ interface Finished<K, T> {
 export class JoinMap<K, T> implements AsyncDisposable {
 	/** Running tasks, and finished ones whose results were not taken. */
 	readonly #tasks = new Map<K, LocalTask<T>>();
-	readonly #finished = new Line<Finished<K, T>>();
-	readonly #places = new Map<K, Place<Finished<K, T>>>();
+	readonly #finished = new LinkedQueue<Finished<K, T>>();
+	readonly #places = new Map<K, QueueNode<Finished<K, T>>>();
 	readonly #waiting = new WaitQueue();
 
 	/** Starts `work`. If another task has the key, that task is aborted and its result is dropped. */

@@ -1,5 +1,5 @@
 /** A set of tasks whose results are taken in the order in which the tasks finish. */
-import { Line, SkeinError } from "@skein/kernel";
+import { LinkedQueue, SkeinError } from "@skein/kernel";
 import { rememberUndo, type Waiting, WaitQueue, within } from "../wait-queue.js";
 import { LocalTask, type Work } from "./local-task.js";
 
@@ -14,7 +14,7 @@ interface End<T> {
  */
 export class JoinSet<T> implements AsyncDisposable, AsyncIterable<T> {
 	readonly #running = new Set<LocalTask<T>>();
-	readonly #finished = new Line<End<T>>();
+	readonly #finished = new LinkedQueue<End<T>>();
 	readonly #waiting = new WaitQueue();
 
 	/** Starts `work`. The returned task can be aborted, but its result belongs to the set. */

@@ -1,16 +1,16 @@
-/** Values that wait in a line. Each method costs the same, however many values there are. */
+/** A FIFO queue as a doubly linked list. Each method takes constant time. */
 
-/** The place of one value in its line. */
-export interface Place<T> {
+/** The node of one value in its queue. */
+export interface QueueNode<T> {
 	readonly value: T;
-	before: Place<T> | undefined;
-	behind: Place<T> | undefined;
+	before: QueueNode<T> | undefined;
+	behind: QueueNode<T> | undefined;
 	hasLeft: boolean;
 }
 
-export class Line<T> implements Iterable<T> {
-	#first: Place<T> | undefined;
-	#last: Place<T> | undefined;
+export class LinkedQueue<T> implements Iterable<T> {
+	#first: QueueNode<T> | undefined;
+	#last: QueueNode<T> | undefined;
 	#size = 0;
 
 	get size(): number {
@@ -25,8 +25,8 @@ export class Line<T> implements Iterable<T> {
 		return this.#last?.value;
 	}
 
-	push(value: T): Place<T> {
-		const place: Place<T> = { value, before: this.#last, behind: undefined, hasLeft: false };
+	push(value: T): QueueNode<T> {
+		const place: QueueNode<T> = { value, before: this.#last, behind: undefined, hasLeft: false };
 		if (this.#last === undefined) this.#first = place;
 		else this.#last.behind = place;
 		this.#last = place;
@@ -35,8 +35,8 @@ export class Line<T> implements Iterable<T> {
 	}
 
 	/** Puts a value before all others. */
-	unshift(value: T): Place<T> {
-		const place: Place<T> = { value, before: undefined, behind: this.#first, hasLeft: false };
+	unshift(value: T): QueueNode<T> {
+		const place: QueueNode<T> = { value, before: undefined, behind: this.#first, hasLeft: false };
 		if (this.#first === undefined) this.#last = place;
 		else this.#first.before = place;
 		this.#first = place;
@@ -44,15 +44,15 @@ export class Line<T> implements Iterable<T> {
 		return place;
 	}
 
-	/** Removes the first value and returns it. The result is undefined if the line is empty. */
+	/** Removes the first value and returns it. Returns undefined if the line is empty. */
 	shift(): T | undefined {
 		const first = this.#first;
 		if (first !== undefined) this.remove(first);
 		return first?.value;
 	}
 
-	/** Returns false if the value is no longer in the line. */
-	remove(place: Place<T>): boolean {
+	/** Returns false if the value is no longer in the queue. */
+	remove(place: QueueNode<T>): boolean {
 		if (place.hasLeft) return false;
 		place.hasLeft = true;
 		const { before, behind } = place;
