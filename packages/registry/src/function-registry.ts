@@ -11,7 +11,7 @@
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { CodecFactory } from "@skein/codec/typed";
-import { checkOptions, type DistributedOptions, SkeinError } from "@skein/kernel";
+import { checkOptions, type DistributedOptions, globalSlot, SkeinError } from "@skein/kernel";
 import { type CapturedStack, readCallSite } from "./call-site.js";
 import { type AnyFunction, describeMember, type RegisteredFunction, Registration } from "./registration.js";
 
@@ -60,9 +60,7 @@ export interface Declaration {
 	readonly site: CapturedStack | undefined;
 }
 
-const KEY = Symbol.for("skein.functions");
-const realm = globalThis as unknown as Record<symbol, Table | undefined>;
-realm[KEY] ??= {
+const table: Table = globalSlot("skein.functions", () => ({
 	byId: new Map(),
 	shared: new Set(),
 	byFunction: new Map(),
@@ -71,8 +69,7 @@ realm[KEY] ??= {
 	declared: new WeakMap(),
 	unnamed: new Set(),
 	services: new Map(),
-};
-const table: Table = realm[KEY];
+}));
 
 /**
  * Registers a function under its id and returns it unchanged. The macro generates this call; programs use

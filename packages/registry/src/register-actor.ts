@@ -6,7 +6,7 @@
  * `useActorHost` says how to load the code that runs actors. This happens with the first call.
  */
 import { type CodecFactory, createFunctionCodec, type FunctionCodec, type GeneratedCodec } from "@skein/codec/typed";
-import { SkeinError } from "@skein/kernel";
+import { globalSlot, SkeinError } from "@skein/kernel";
 import { findFunctionById, type RegistrationInfo, registerFunction } from "./function-registry.js";
 import type { AnyFunction } from "./registration.js";
 
@@ -52,16 +52,13 @@ interface Table {
 	host: ActorHost | undefined;
 }
 
-const KEY = Symbol.for("skein.actors");
-const realm = globalThis as unknown as Record<symbol, Table | undefined>;
-realm[KEY] ??= {
+const table: Table = globalSlot("skein.actors", () => ({
 	byClass: new WeakMap(),
 	late: new WeakMap(),
 	options: new WeakMap(),
 	load: undefined,
 	host: undefined,
-};
-const table: Table = realm[KEY];
+}));
 
 /** Creates the function through which one method of an actor class is called. The macro generates this call. */
 export function actorEntry(of: ActorClass): AnyFunction {

@@ -1,5 +1,5 @@
 /** Finds the registration of a function. If there is none, it throws an error that says how to register the function. */
-import { SkeinError } from "@skein/kernel";
+import { findGlobalFlag, SkeinError, setGlobalFlag } from "@skein/kernel";
 import { type CallSite, readCallSite } from "./call-site.js";
 import { findDeclaration, findFunction, listUnnamed, registerFunction } from "./function-registry.js";
 import { type FunctionTable, realmFunctions } from "./function-table.js";
@@ -54,9 +54,6 @@ export type NameFinder = (unnamed: readonly UnnamedFunction[]) => readonly (Foun
 const refusals = new WeakMap<AnyFunction, SkeinError>();
 let find: NameFinder | undefined;
 let prepare: (() => Promise<void>) | undefined;
-/** Copies of this package share this. A tool that turns modules into CommonJS can load one copy for each kind. */
-const FOUND = Symbol.for("skein.found-names");
-const realm = globalThis as unknown as Record<symbol, boolean | undefined>;
 
 /** @param load loads what the finder needs. Without this, the finder loads it when it is called. */
 export function useNameFinder(finder: NameFinder, load?: () => Promise<void>): void {
@@ -73,7 +70,7 @@ export async function prepareNames(): Promise<void> {
 }
 
 /** Whether some functions of this program got their ids from the source text. Threads then need the macro, too. */
-export const hasFoundNames = (): boolean => realm[FOUND] === true;
+export const hasFoundNames = (): boolean => findGlobalFlag("skein.found-names") === true;
 
 /**
  * Gives ids to functions that `distributed()` got and that no macro has named. The ids come from the positions of the
@@ -98,7 +95,7 @@ export function nameFunctions(): void {
 		if (name instanceof SkeinError) refusals.set(fn, name);
 		// Threads load the module through the macro, which inserts the checkpoints.
 		else registerFunction(fn, { ...name, hasCheckpoints: true });
-		realm[FOUND] = true;
+		setGlobalFlag("skein.found-names", true);
 	}
 }
 

@@ -5,7 +5,7 @@
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type AnyClass, classTable, findHiddenState, isBuiltInPrototype, registerErrorClass } from "@skein/codec";
-import { CLASS_KIND, SkeinError } from "@skein/kernel";
+import { CLASS_KIND, globalSlot, SkeinError } from "@skein/kernel";
 import { captureCallSite, readCallSite } from "./call-site.js";
 
 /** The options of `sendable`: the id of the class, and optionally a custom serialization. */
@@ -41,10 +41,12 @@ interface Registrations {
 	readonly recent: Set<string>;
 }
 
-const KEY = Symbol.for("skein.sendable-modules");
-const realm = globalThis as unknown as Record<symbol, Registrations | undefined>;
-realm[KEY] ??= { modules: new Set(), named: new Set(), files: new Map(), recent: new Set() };
-const registrations: Registrations = realm[KEY];
+const registrations: Registrations = globalSlot("skein.sendable-modules", () => ({
+	modules: new Set(),
+	named: new Set(),
+	files: new Map(),
+	recent: new Set(),
+}));
 
 /**
  * Lets instances of a class be arguments, results, values of streams, saved states and results of steps. Call it at the top

@@ -1,5 +1,5 @@
 /** The history of each actor in an explored run: its messages and its responses. */
-import { isSkeinError, type WatchedMessage } from "@skein/kernel";
+import { errorMessage, isSkeinError, type WatchedMessage } from "@skein/kernel";
 import { type Deadlocks, idOf } from "./deadlocks.js";
 import { currentInitiator, type Initiator, isAlive, type ProgramCalls, shortName } from "./program-calls.js";
 
@@ -118,7 +118,7 @@ export class ActorHistories {
 			if (cell.timers > 0) this.#timed.add(cell.id);
 		};
 		const gave = (value: unknown): void => end(copyOf(value));
-		const threw = (error: unknown): void => end({ error: textOf(error) });
+		const threw = (error: unknown): void => end({ error: errorMessage(error) });
 		try {
 			const result = run();
 			if (result instanceof Promise) result.then(gave, threw);
@@ -136,8 +136,6 @@ const isOrdinary = ({ kind, isReentrant }: WatchedMessage): boolean => kind !== 
 /** Whether the caller has got what the method has returned or thrown. */
 const isOwnOutcome = ({ status, value }: { readonly status: string; readonly value: unknown }): boolean =>
 	status === "ok" || (status === "threw" && !isSkeinError(value));
-
-export const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** Undefined if it cannot be copied. */
 export function copyOf<T>(value: T): { readonly value: T } | undefined {

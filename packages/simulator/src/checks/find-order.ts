@@ -6,8 +6,8 @@
  * L1  a class whose responses depend on more than its messages cannot be a model. Then nothing is reported.
  */
 import { inspect, isDeepStrictEqual } from "node:util";
-import { exploreWatch, isSkeinError } from "@skein/kernel";
-import { type Answer, copyOf, type History, type Operation, textOf } from "./actor-histories.js";
+import { errorMessage, exploreWatch, isSkeinError } from "@skein/kernel";
+import { type Answer, copyOf, type History, type Operation } from "./actor-histories.js";
 
 /** The search gives up after this many method calls. */
 const MAX_CALLS = 20_000;
@@ -103,7 +103,7 @@ class Search {
 			if (this.#calls <= MAX_CALLS) answer = copyOf(await instance[method]!(...structuredClone(args)));
 		} catch (error) {
 			// A SkeinError means that the method needs a real actor.
-			if (!isSkeinError(error)) answer = { error: textOf(error) };
+			if (!isSkeinError(error)) answer = { error: errorMessage(error) };
 		}
 		if (answer === undefined) throw new Undecided();
 		return answer;

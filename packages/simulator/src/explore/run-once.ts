@@ -1,5 +1,6 @@
 /** One explored run: a new cluster, the user's program on it, and the faults of its seed. */
 import { stepWatch } from "@skein/durable/service";
+import { errorMessage } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { createSeededRandom } from "@skein/testkit";
 import { type Checks, RunChecks } from "../checks/run-checks.js";
@@ -54,7 +55,7 @@ export const kindOf = (result: RunResult): string | undefined => endOf(result)?.
 /** How the program has ended. Undefined if it succeeded. */
 export function endOf({ failure }: RunResult): string | undefined {
 	if (failure === undefined) return undefined;
-	return failure.error instanceof Error ? failure.error.message : String(failure.error);
+	return errorMessage(failure.error);
 }
 
 export interface Surroundings {

@@ -1,7 +1,6 @@
 /** Lets a command take a CPU profile of all threads of this node's process. Nothing is prepared before it asks. */
 import { on } from "node:events";
-import { Worker } from "node:worker_threads";
-import { SkeinError } from "@skein/kernel";
+import { SkeinError, startServiceThread } from "@skein/kernel";
 import { currentTask, distributed, type NodeService, serviceFunctions } from "@skein/runtime/seam";
 import type { ProfilerOptions, ThreadReport } from "./profiler-thread.js";
 
@@ -48,9 +47,7 @@ export const profileProcess = distributed(
 async function* runProfiler(durationMs: number, signal: AbortSignal): AsyncGenerator<ThreadReport, void> {
 	const isConnected = new Int32Array(new SharedArrayBuffer(4));
 	const workerData: ProfilerOptions = { durationMs, isConnected, hasCoverage: Boolean(process.env.NODE_V8_COVERAGE) };
-	// The thread needs neither the loaders nor the flags of the program.
-	const options = { workerData, execArgv: [], env: {}, name: "skein-profiler" };
-	const worker = new Worker(new URL("./profiler-thread.js", import.meta.url), options);
+	const worker = startServiceThread(new URL("./profiler-thread.js", import.meta.url), "skein-profiler", workerData);
 	// With an open session, Node would print "Waiting for the debugger to disconnect...".
 	const disconnect = (): void => {
 		worker.postMessage("cancel");
