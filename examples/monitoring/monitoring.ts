@@ -16,7 +16,7 @@ type Report = readonly [node: string, state: State];
 const NODES = ["node-1", "node-2", "node-3"];
 const MEGABYTE = 1_000_000;
 /** In megabytes. */
-const MOST_MEMORY = 500;
+const MAX_MEMORY_MB = 500;
 
 const held: Buffer[] = [];
 export const takeMemory = distributed((megabytes: number): void => {
@@ -29,7 +29,7 @@ export const endNode = distributed((): void => void process.kill(process.pid, "S
 export const look = distributed(async (node: string): Promise<Report[]> => {
 	try {
 		const used = await place().onNode(node).withTimeout("30s").spawnFn(usedMemory);
-		return [[node, used > MOST_MEMORY ? "too much memory" : "fine"]];
+		return [[node, used > MAX_MEMORY_MB ? "too much memory" : "fine"]];
 	} catch {
 		return [[node, "no answer"]];
 	}
@@ -64,6 +64,6 @@ async function repair(): Promise<void> {
 
 console.log(`${await check()} alerts`);
 const repaired = repair();
-await place().onNode("node-2").spawnFn(takeMemory, MOST_MEMORY);
+await place().onNode("node-2").spawnFn(takeMemory, MAX_MEMORY_MB);
 while ((await check()) > 0) await setTimeout(100);
 await repaired;

@@ -3,15 +3,15 @@ import type { Caller } from "./contestant.js";
 import type { Round } from "./measurement.js";
 
 /** The highest number of samples that a round keeps. A round of one second has fewer calls. */
-const MOST_SAMPLES = 1_000_000;
+const MAX_SAMPLES = 1_000_000;
 
-const samples = new Float64Array(MOST_SAMPLES);
+const samples = new Float64Array(MAX_SAMPLES);
 
 export async function measureLatency(caller: Caller, milliseconds: number): Promise<Round> {
 	let calls = 0;
 	await caller.rest?.();
 	const end = performance.now() + milliseconds;
-	for (let before = performance.now(); before < end && calls < MOST_SAMPLES; calls += 1) {
+	for (let before = performance.now(); before < end && calls < MAX_SAMPLES; calls += 1) {
 		const answer = await caller.call();
 		const after = performance.now();
 		if (!caller.accepts(answer)) throw new Error(`a wrong answer: ${String(answer)}`);

@@ -22,9 +22,9 @@ const warmUpOf = (measure: Measure): number =>
 	(measure.kind === "work" ? undefined : measure.warmUp) ?? WARM_UP[measure.kind];
 
 const FOREIGN_LIMIT = 0.06;
-/** The milliseconds before the first repetition. Each further pause is twice as long, up to LONGEST_PAUSE. */
+/** The milliseconds before the first repetition. Each further pause is twice as long, up to MAX_DELAY_MS. */
 const FIRST_PAUSE = 250;
-const LONGEST_PAUSE = 8_000;
+const MAX_DELAY_MS = 8_000;
 
 export interface RoundsOptions {
 	readonly rounds: number;
@@ -62,7 +62,7 @@ export async function runRounds(
 		for (let turn = 0; turn < contestants.length; turn += 1) {
 			const who = (round + turn) % contestants.length;
 			let best = await takeTurn(contestants[who]!, measure, length);
-			for (let wait = FIRST_PAUSE; best.foreign > FOREIGN_LIMIT && left > 0; wait = Math.min(LONGEST_PAUSE, wait * 2)) {
+			for (let wait = FIRST_PAUSE; best.foreign > FOREIGN_LIMIT && left > 0; wait = Math.min(MAX_DELAY_MS, wait * 2)) {
 				await pause(wait);
 				const again = await takeTurn(contestants[who]!, measure, length);
 				if (again.foreign < best.foreign) best = again;

@@ -12,7 +12,7 @@ import type { Row } from "../harness/report.js";
 import type { RoundsOptions } from "../harness/run-rounds.js";
 import { runSubject } from "../harness/run-subject.js";
 import type { Entrant } from "../harness/subject.js";
-import { SHORTEST_MS, unevenCosts } from "./uneven-costs.js";
+import { MIN_TIME_MS, unevenCosts } from "./uneven-costs.js";
 import { FILES } from "./uneven-work.js";
 
 export type Cells = readonly [what: string, ours: string, against: string, theirs: string, ratio: string];
@@ -93,8 +93,8 @@ export async function unevenItems(options: MapOptions): Promise<Cells[]> {
 				`${whole(length)} items of uneven cost${file}, ${order}, ${where}`,
 				`${whole(median(times).median)} ms`,
 				setting.reads ? "the shortest possible time without the reads" : "the shortest possible time",
-				`${whole(SHORTEST_MS)} ms`,
-				bold(median(times.map((time) => time / SHORTEST_MS))) + noise(row),
+				`${whole(MIN_TIME_MS)} ms`,
+				bold(median(times.map((time) => time / MIN_TIME_MS))) + noise(row),
 			]);
 			for (const { name, median: rate, rounds } of row.against) {
 				const ratio = median(rounds.map((perSecond, at) => times[at]! / milliseconds(perSecond)));

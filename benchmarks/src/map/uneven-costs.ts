@@ -10,7 +10,7 @@ const KINDS = [
 const RISING: readonly number[] = KINDS.flatMap(([count, cost]) => Array<number>(count).fill(cost));
 
 /** The costs can be split evenly, so two threads need exactly half of their sum. */
-export const SHORTEST_MS: number = RISING.reduce((sum, cost) => sum + cost, 0) / 2;
+export const MIN_TIME_MS: number = RISING.reduce((sum, cost) => sum + cost, 0) / 2;
 
 /** With `rising`, chunks have grown large on cheap items when the first expensive ones come. */
 export function unevenCosts(order: "shuffled" | "rising"): readonly number[] {

@@ -24,9 +24,9 @@ const EMPTY = new Set(
 		" ",
 	),
 );
-const MOST_TERMS = 40;
-const SHORTEST_TERM = 4;
-const LONGEST_TERM = 40;
+const MAX_TERMS = 40;
+const MIN_TERM_LENGTH = 4;
+const MAX_TERM_LENGTH = 40;
 
 export const readDocuments = distributed(
 	{ idempotent: true, retries: 5 },
@@ -50,11 +50,11 @@ export const readDocuments = distributed(
 function mostOften(words: readonly string[]): DocumentTerm[] {
 	const counts = new Map<string, number>();
 	for (const word of words) {
-		if (word.length < SHORTEST_TERM || word.length > LONGEST_TERM || EMPTY.has(word) || /^\d/.test(word)) continue;
+		if (word.length < MIN_TERM_LENGTH || word.length > MAX_TERM_LENGTH || EMPTY.has(word) || /^\d/.test(word)) continue;
 		counts.set(word, (counts.get(word) ?? 0) + 1);
 	}
 	return [...counts]
 		.map(([word, count]) => ({ word, count }))
 		.sort((a, b) => b.count - a.count || (a.word < b.word ? -1 : 1))
-		.slice(0, MOST_TERMS);
+		.slice(0, MAX_TERMS);
 }

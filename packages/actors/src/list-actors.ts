@@ -28,7 +28,7 @@ export interface ActorList {
 }
 
 /** How many actors each thread names, and how many supervisors the node names. */
-const MOST = 100;
+const MAX_ENTRIES = 100;
 /** How many milliseconds a thread has for its answer. */
 const ANSWER_TIME = 1_000;
 
@@ -43,7 +43,7 @@ export const listActors = distributed(
 			count: lists.reduce((sum, list) => sum + (list?.count ?? 0), 0),
 			actors: lists.flatMap((list, at) => list?.busiest.map((one) => ({ ...one, thread: threads[at]! })) ?? []),
 			silent: threads.filter((_, at) => lists[at] === undefined),
-			supervisors: ownHome?.supervisors().slice(0, MOST) ?? [],
+			supervisors: ownHome?.supervisors().slice(0, MAX_ENTRIES) ?? [],
 		};
 	},
 );
@@ -52,7 +52,7 @@ export const listActors = distributed(
 function ask({ asked }: HostedStays, node: string, key: number): Promise<CellList> {
 	const open = asked.get(key);
 	if (open !== undefined) return open;
-	const answer = callAt({ node, key }, { background: true }).spawnFn(describeCells, MOST).outcome();
+	const answer = callAt({ node, key }, { background: true }).spawnFn(describeCells, MAX_ENTRIES).outcome();
 	const list = answer
 		// A thread that has ended has no actors.
 		.then((outcome) => (outcome.status === "ok" ? outcome.value : { count: 0, busiest: [] }))

@@ -9,7 +9,7 @@ const CALL_TIME = 30_000;
 /** The milliseconds that a method has to stop if its class does not say how many. */
 const STOP_TIME = 5_000;
 /** Longer times do not fit into one timer of Node, which would fire at once. */
-const LONGEST = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** The options of a class that say how long its messages may take. */
 export interface LimitOptions {
@@ -71,7 +71,7 @@ export function readLimits(
 	{ timeout, runTimeout, stopGrace }: LimitOptions,
 ): Readonly<Record<"timeout" | "runTimeout" | "stopGrace", number | undefined>> {
 	const read = (time: Duration | undefined, what: string): number | undefined =>
-		time === undefined ? undefined : Math.min(LONGEST, parseDuration(time, `${name}: ${what}`));
+		time === undefined ? undefined : Math.min(MAX_TIMER_MS, parseDuration(time, `${name}: ${what}`));
 	return {
 		timeout: read(timeout, "timeout"),
 		runTimeout: read(runTimeout, "runTimeout"),
@@ -119,7 +119,7 @@ interface CallOptions {
 
 /** The same limits always give the same object, because a plan is compiled once for each. */
 const shared = new Map<string, CallOptions>();
-const MOST_SHARED = 64;
+const MAX_SHARED = 64;
 
 function share(timeout: number, stopGrace: number | undefined, countsWaiting = false, runTimeout = 0): CallOptions {
 	const key = `${timeout} ${stopGrace} ${countsWaiting} ${runTimeout}`;
@@ -131,7 +131,7 @@ function share(timeout: number, stopGrace: number | undefined, countsWaiting = f
 			...(countsWaiting && { countsWaiting }),
 			...(stopGrace === undefined ? {} : { stopGrace }),
 		};
-		if (shared.size >= MOST_SHARED) shared.clear();
+		if (shared.size >= MAX_SHARED) shared.clear();
 		shared.set(key, options);
 	}
 	return options;

@@ -29,7 +29,7 @@ interface Host extends NodeService {
 
 /** All nodes that list their actors offer this function. */
 export const PAGE = "skein/actors/page";
-const MOST = 1_000;
+const MAX_ENTRIES = 1_000;
 const service = { module: import.meta.url, service: "actors" };
 
 const order = (one: ListedActor, other: ListedActor): number => (one.id < other.id ? -1 : 1);
@@ -51,7 +51,7 @@ export const pageOfActors = distributed(
 		return lists
 			.flatMap((list) => (list.status === "ok" ? list.value : []))
 			.sort(order)
-			.slice(0, MOST);
+			.slice(0, MAX_ENTRIES);
 	},
 );
 
@@ -63,5 +63,5 @@ const pageOfCells = distributed(
 			.filter(({ name, id }) => name === entry && id > after)
 			.map(({ id, messages, generation, stay: { key, home } }) => ({ id, waiting: messages, key, home, generation }))
 			.sort(order)
-			.slice(0, MOST),
+			.slice(0, MAX_ENTRIES),
 );

@@ -12,21 +12,21 @@ import { fromHalf } from "../src/message/elements.js";
 const ARRAYS = { f32: Float32Array, f16: Uint16Array, i8: Int8Array } as const;
 type Type = keyof typeof ARRAYS;
 const PAIRS = (["f32", "f16", "i8"] as const).flatMap((from, _, all) => all.map((to) => [from, to] as const));
-const LONGEST = 4_200;
+const MAX_LENGTH = 4_200;
 const runs = { numRuns: 50 };
 
 /** Each of them is used again, and is filled with the numbers of the next case. */
 const memories: Readonly<Record<string, ArrayBufferLike>> = {
-	ring: allocateShared(16 * LONGEST),
-	second: allocateShared(16 * LONGEST),
-	other: new ArrayBuffer(16 * LONGEST),
+	ring: allocateShared(16 * MAX_LENGTH),
+	second: allocateShared(16 * MAX_LENGTH),
+	other: new ArrayBuffer(16 * MAX_LENGTH),
 };
 
 const cases = fc.record({
 	memory: fc.constantFrom("ring", "other"),
 	/** Where the results are. It can be another memory. */
 	results: fc.constantFrom("ring", "second", "other"),
-	length: fc.oneof(fc.nat({ max: 100 }), fc.integer({ min: 4_000, max: LONGEST })),
+	length: fc.oneof(fc.nat({ max: 100 }), fc.integer({ min: 4_000, max: MAX_LENGTH })),
 	/** The numbers begin so many elements behind the beginning of the memory. */
 	start: fc.nat({ max: 17 }),
 	/** Any bits are numbers of these types. They include NaN, infinity, -0 and the smallest numbers. */
@@ -62,7 +62,7 @@ it.each(PAIRS)("converts from %s to %s as the loop does", (from, to) => {
 			const data = numbersOf(from, one);
 			const expected = new ARRAYS[to](one.length);
 			convertInLoop(data, expected, one.factor);
-			const result = arrayIn(one.results, to, one, 8 * LONGEST);
+			const result = arrayIn(one.results, to, one, 8 * MAX_LENGTH);
 			convert(data, result, one.factor);
 			expectSame(result, expected);
 			if (from !== to) return;
@@ -96,7 +96,7 @@ it("has the checksum of zlib", () => {
 		}),
 		runs,
 	);
-	const most = new Uint8Array(LONGEST * 3).fill(255);
+	const most = new Uint8Array(MAX_LENGTH * 3).fill(255);
 	expect(checksum(most)).toBe(checksumInLoop(most));
 });
 

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { bytes, type Channel, type ChannelOptions, channel } from "@skein/channels";
 import { afterEach, expect, it } from "vitest";
 
-const LONGEST = 100_000;
+const MAX_LENGTH = 100_000;
 const SIZE = 2 ** 20;
-const of = bytes(LONGEST);
+const of = bytes(MAX_LENGTH);
 const opened: { close(): void }[] = [];
 afterEach(() => {
 	for (const one of opened.splice(0)) one.close();
@@ -91,7 +91,7 @@ it.each([true, false])("compress: %s, with messages of many lengths", async (com
 			from.on("error", () => undefined).pipe(to);
 		}
 	});
-	const lengths = [0, 1, 63, 64, 65, 1000, LONGEST - 1, LONGEST, 2, 0, 70_000];
+	const lengths = [0, 1, 63, 64, 65, 1000, MAX_LENGTH - 1, MAX_LENGTH, 2, 0, 70_000];
 	const there = open(address, { compress });
 	for (const [at, length] of lengths.entries()) await there.send(new Uint8Array(length).fill(at));
 	const receiveAll = async (one: Channel<Uint8Array>): Promise<void> => {

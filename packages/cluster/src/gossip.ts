@@ -9,7 +9,7 @@
  * G5  Nodes older than 0.2.0 are told only about nodes that live, because they want a link to each node that they
  *     know.
  */
-import { type Clock, type Link, MAX_NAME, type MemberNews, MOST_MEMBERS, type Random, type Timer } from "@skein/kernel";
+import { type Clock, type Link, MAX_MEMBERS, MAX_NAME, type MemberNews, type Random, type Timer } from "@skein/kernel";
 import { Exchange } from "./exchange.js";
 import { isSilence, LostLinks } from "./lost-links.js";
 import type { Member } from "./member.js";
@@ -133,7 +133,7 @@ export class Gossip {
 			if (digest !== undefined) this.#exchange.hear(link, digest, members.length === 0);
 		}
 		// A full message is followed by a further one.
-		if (members.length < MOST_MEMBERS) this.#answered(peer);
+		if (members.length < MAX_MEMBERS) this.#answered(peer);
 		this.#watch();
 	}
 
@@ -308,7 +308,7 @@ function tell(link: Link, news: readonly MemberNews[], isGreeting: boolean, dige
 	for (const one of news) {
 		const more = lengthOf(one);
 		if (one.address.length > MAX_NAME || more > room) continue;
-		if (members.length === MOST_MEMBERS || length + more > room) {
+		if (members.length === MAX_MEMBERS || length + more > room) {
 			link.control({ kind: "members", members });
 			members = [];
 			length = 0;

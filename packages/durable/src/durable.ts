@@ -23,7 +23,7 @@ import { runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";
 
 /** The greatest limit. The server has a record of that many starts, which each start replaces. */
-const MOST_LIMITED = 1_000;
+const MAX_LIMITED_STARTS = 1_000;
 
 /** The options of `durable`: idempotency key, retries, delay, priority, limits and schedule. */
 export interface DurableOptions {
@@ -210,8 +210,9 @@ function checkedLimit({ key, concurrency, rate, per = "1s" }: DurableLimit): Lim
 	const isCount = (count: number | undefined, most: number): boolean =>
 		count === undefined || (Number.isInteger(count) && count >= 1 && count <= most);
 	if (!isKey(key)) throw refusal("limit.key", "a non-empty string or a number", key);
-	if (!isCount(concurrency, MOST_LIMITED)) throw refusal("limit.concurrency", `from 1 to ${MOST_LIMITED}`, concurrency);
-	if (!isCount(rate, MOST_LIMITED)) throw refusal("limit.rate", `from 1 to ${MOST_LIMITED}`, rate);
+	if (!isCount(concurrency, MAX_LIMITED_STARTS))
+		throw refusal("limit.concurrency", `from 1 to ${MAX_LIMITED_STARTS}`, concurrency);
+	if (!isCount(rate, MAX_LIMITED_STARTS)) throw refusal("limit.rate", `from 1 to ${MAX_LIMITED_STARTS}`, rate);
 	if (concurrency === undefined && rate === undefined)
 		throw refusal("limit", "an object with concurrency or rate", "one without either");
 	return {

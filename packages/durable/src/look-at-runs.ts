@@ -36,7 +36,7 @@ export interface RunList {
 }
 
 /** How many runs of each kind are listed, the oldest first. */
-const MOST = 50;
+const MAX_ENTRIES = 50;
 
 const service = { module: import.meta.url, service: "durable" };
 const ask = <T>(question: (queue: RunQueue) => Promise<T>): Promise<T> => currentService<HasQueue>().ask(question);
@@ -47,7 +47,7 @@ export const listRuns = distributed(
 	(): Promise<RunList> =>
 		ask(async (queue) => {
 			const lists = await Promise.all(
-				(["runs", "waits", "failed"] as const).map((place) => runControl.list(queue, place, MOST)),
+				(["runs", "waits", "failed"] as const).map((place) => runControl.list(queue, place, MAX_ENTRIES)),
 			);
 			const runs = lists
 				.flat()

@@ -6,7 +6,7 @@ import { type Clock, errorMessage, isSkeinError, type Random, reconnectBackoff, 
 import type { RunQueue } from "./run-queue.js";
 
 /** Milliseconds. */
-const LONGEST_PAUSE = 1_000;
+const MAX_DELAY_MS = 1_000;
 /** The error code of a cluster of servers that has no leader yet. */
 const NO_LEADER = 10_008;
 /** In milliseconds. So long, a node that ends waits for answers. */
@@ -61,7 +61,7 @@ export class QueueServer {
 				if (clock.now() - since > patience) throw unreachable(error);
 				if (clock.now() - since > SILENCE) this.#tell(error);
 			}
-			const pause = reconnectBackoff(failures, LONGEST_PAUSE, random);
+			const pause = reconnectBackoff(failures, MAX_DELAY_MS, random);
 			await wait(clock, pause);
 		}
 	}

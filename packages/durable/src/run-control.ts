@@ -205,7 +205,7 @@ async function look(queue: RunQueue, id: string): Promise<FoundRun | undefined> 
 }
 
 /** In milliseconds. Runs that wait only for others have a later time. */
-const LONGEST_SHOWN = 367 * 24 * 3_600_000;
+const MAX_SHOWN_MS = 367 * 24 * 3_600_000;
 const HOLDS = { completed: "result", failed: "error", cancelled: "nothing" } as const;
 
 /** @param isTaken says of the number of a record whether a node has the run */
@@ -219,7 +219,7 @@ function view(
 	const known = { id, since, body };
 	if (stream === "ends") return { ...head, ...known, status: head.status!, holds: HOLDS[head.status!] };
 	const { claim, hasOwnKey: _, hasJournal, needsNode, lost, due, ...others } = head;
-	const shown = due === undefined || due > realDate() + LONGEST_SHOWN ? others : { ...others, due };
+	const shown = due === undefined || due > realDate() + MAX_SHOWN_MS ? others : { ...others, due };
 	const isAsleep = claim === undefined && (rankOf(head) === undefined || (head.due ?? 0) > realDate());
 	const status = {
 		runs: isTaken(sequence) ? "running" : "waiting",

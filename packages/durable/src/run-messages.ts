@@ -1,5 +1,5 @@
 /** What others tell a run, and what it tells them: signals, and reports of its progress. */
-import { LONGEST_POLL, type RunQueue } from "./run-queue.js";
+import { MAX_POLL_MS, type RunQueue } from "./run-queue.js";
 import { readRecord, valueBytes, writeRecord } from "./stored-record.js";
 
 export interface Signal {
@@ -18,7 +18,7 @@ export const runSignals = {
 	/** The signals that are later than `after`. Empty if there are none for a while. */
 	async next(queue: RunQueue, run: string, after: number): Promise<readonly Signal[]> {
 		// Hearing begins first, because something may happen while the stream is read.
-		const heard = queue.hear("signals", run, LONGEST_POLL);
+		const heard = queue.hear("signals", run, MAX_POLL_MS);
 		try {
 			const known = await runSignals.list(queue, run, after);
 			if (known.length > 0) return known;
@@ -67,7 +67,7 @@ export const runProgress = {
 	/** The latest report if it is later than `after`, or `"ended"`. Undefined if neither is known after a while. */
 	async next(queue: RunQueue, id: string, after: number): Promise<Report | "ended" | undefined> {
 		// Hearing begins first, because something may happen while the streams are read.
-		const heard = (["progress", "ends"] as const).map((stream) => queue.hear(stream, id, LONGEST_POLL));
+		const heard = (["progress", "ends"] as const).map((stream) => queue.hear(stream, id, MAX_POLL_MS));
 		try {
 			// The last report is stored before the end.
 			const end = await queue.find("ends", id);

@@ -11,7 +11,7 @@ import type { Rank } from "./run-records.js";
 import type { TakenRun } from "./taken-run.js";
 
 /** After this many milliseconds, a node asks again for work, and whoever waits for the end of a run checks again. */
-export const LONGEST_POLL = 10_000;
+export const MAX_POLL_MS = 10_000;
 
 /**
  * What nodes tell each other: a run was cancelled, a group of runs may start another one, or people have drained the

@@ -131,7 +131,7 @@ export const rankHeader = {
 };
 
 const FIRST_PAUSE = 1_000;
-const LONGEST_PAUSE = 300_000;
+const MAX_DELAY_MS = 300_000;
 
 /**
  * How long a run sleeps after an error. It begins with half a second and doubles each time, up to five minutes. Up to
@@ -139,4 +139,4 @@ const LONGEST_PAUSE = 300_000;
  * @param errors the number of errors so far, 1 or more
  */
 export const retryPause = (errors: number, random: Random): number =>
-	withJitter(backoff(errors - 1, FIRST_PAUSE, LONGEST_PAUSE), random);
+	withJitter(backoff(errors - 1, FIRST_PAUSE, MAX_DELAY_MS), random);

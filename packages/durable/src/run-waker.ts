@@ -13,7 +13,7 @@ import { readRecord, writeRecord } from "./stored-record.js";
 /** After this many milliseconds the list is read again, whatever changes were reported. */
 const LOOK_AGAIN = 600_000;
 /** Timers cannot wait for more than 24 days. */
-const LONGEST_TIMER = 24 * 3_600_000;
+const MAX_TIMER_MS = 24 * 3_600_000;
 /** Nodes wait for different times up to this many milliseconds, so that they do not all wake the same run at once. */
 const APART = 50;
 /** In milliseconds. So often, a node looks whether it has the function of a run by now. */
@@ -81,10 +81,10 @@ export class RunWaker {
 		this.#timers.get(id)?.timer.cancel();
 		if (rank !== undefined) ranked.remove({ id, rank });
 		const left = due - realDate();
-		const wait = left > LONGEST_TIMER ? LONGEST_TIMER : Math.max(0, left) + random.next() * APART;
+		const wait = left > MAX_TIMER_MS ? MAX_TIMER_MS : Math.max(0, left) + random.next() * APART;
 		const timer = clock.schedule(wait, () => {
 			this.#timers.delete(id);
-			if (left > LONGEST_TIMER) this.#sleeps(run);
+			if (left > MAX_TIMER_MS) this.#sleeps(run);
 			else if (rank?.needs !== undefined && !this.#options.hasFunction(rank.needs))
 				this.#sleeps({ ...run, due: realDate() + MISSING });
 			else if (rank !== undefined) ranked.add({ id, sequence, rank });

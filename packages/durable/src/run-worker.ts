@@ -41,7 +41,7 @@ const CHANGED = 60_000;
 /** After this many milliseconds more than its time limit, a function that blocks its thread is aborted. */
 const BLOCKED = 30_000;
 /** A run that has ended its thread or node this many times is not started again. */
-const MOST_LOST = 10;
+const MAX_LOSSES = 10;
 /** How many errors of a run are kept, and how many characters of each. */
 const ERRORS = 20;
 const ERROR_TEXT = 1_000;
@@ -122,7 +122,7 @@ export class RunWorker {
 		if (!isFirst(work) && (await this.#isOver(work))) return taken.done();
 		// The node may have begun to drain while it waited for a run.
 		if (this.#isStopping || isKeptFree(this.#options)) return this.#next.sleep(work, 0);
-		if (lost >= MOST_LOST) return this.#next.failed(work, lostTooOften());
+		if (lost >= MAX_LOSSES) return this.#next.failed(work, lostTooOften());
 		const entry = this.functions.find(head);
 		if (typeof entry === "string") {
 			const needsNode = this.functions.has(head.function) ? {} : { needsNode: true as const };
@@ -284,4 +284,4 @@ const isFirst = ({ taken, head, attempt }: Work): boolean =>
 const wasEvicted = (failure: unknown): boolean =>
 	isSkeinError(failure, "SKEIN_TASK_LOST") && isSkeinError(failure.cause, "SKEIN_TASK_EVICTED");
 const lostTooOften = (): SkeinError =>
-	new SkeinError("SKEIN_TASK_LOST", `the run crashed its thread or node ${MOST_LOST} times`);
+	new SkeinError("SKEIN_TASK_LOST", `the run crashed its thread or node ${MAX_LOSSES} times`);

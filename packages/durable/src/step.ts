@@ -14,9 +14,9 @@ import { TaskJournal } from "./journal/task-journal.js";
 import { retryPause } from "./run-records.js";
 
 /** In milliseconds. What a run has waited for is kept for a little longer than a year. */
-const LONGEST_SLEEP = 366 * 24 * 3_600_000;
+const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
 /** Timers cannot wait for more than 24 days. */
-const LONGEST_TIMER = 24 * 3_600_000;
+const MAX_TIMER_MS = 24 * 3_600_000;
 
 /** The retry policy and timeout of a step. Both apply within one attempt of the run. */
 export interface StepOptions {
@@ -91,14 +91,14 @@ export const sleepUntil = (time: Date | number): Promise<void> => OwnWork.apart(
 
 async function sleepTo(time: Date | number): Promise<void> {
 	const until = Number(time);
-	if (!Number.isFinite(until) || until - realDate() > LONGEST_SLEEP)
+	if (!Number.isFinite(until) || until - realDate() > MAX_SLEEP_MS)
 		throw refusal("sleepUntil(): the time must be within a year, as a Date or in milliseconds since 1970", time);
 	const journal = TaskJournal.find();
 	if (journal !== undefined) return journal.sleepUntil(until);
 	const alive = new KeepAlive();
 	alive.hold();
 	for (let left = until - realDate(); left > 0; left = until - realDate())
-		await wait(realClock, Math.min(left, LONGEST_TIMER));
+		await wait(realClock, Math.min(left, MAX_TIMER_MS));
 	alive.close();
 }
 

@@ -34,7 +34,7 @@ interface Use extends Omit<FileView, "ago" | "read" | "written"> {
 const LATELY = 300_000;
 const PAUSE = 1_000;
 /** The most files that a thread remembers, and that a node lists. */
-const MOST = 200;
+const MAX_FILES = 200;
 const NAME = "skein.files";
 
 const own = new Map<string, Use>();
@@ -58,8 +58,8 @@ export function noteUse(address: string, what: "read" | "written", bytes: number
 }
 
 function begin(address: string): Use {
-	if (own.size >= MOST) {
-		const oldest = [...own].sort(([, one], [, other]) => one.at - other.at).slice(0, MOST / 2);
+	if (own.size >= MAX_FILES) {
+		const oldest = [...own].sort(([, one], [, other]) => one.at - other.at).slice(0, MAX_FILES / 2);
 		for (const [key] of oldest) own.delete(key);
 	}
 	const node = findCurrentTask()?.node;
@@ -118,7 +118,7 @@ export const listFiles = distributed(
 		return [...own.values(), ...[...told.values()].flat()]
 			.filter(isLate)
 			.sort((one, other) => other.at - one.at)
-			.slice(0, MOST)
+			.slice(0, MAX_FILES)
 			.map(({ at, ...use }) => ({ ...use, ago: Math.max(0, now - at) }));
 	},
 );

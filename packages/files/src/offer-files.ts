@@ -21,7 +21,7 @@ import type { LocalWriting } from "./source/local-writing.js";
 type Offered = string | { readonly folder: string; readonly write?: boolean };
 
 /** The most bytes of one answer. */
-const MOST = 16 * 1024 * 1024;
+const MAX_BYTES = 16 * 1024 * 1024;
 
 export class FilesService implements NodeService {
 	readonly name = "files";
@@ -120,8 +120,8 @@ export const hashOffered = distributed(
 
 async function readHere(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
 	const isWhole = [offset, length].every((number) => Number.isSafeInteger(number) && number >= 0);
-	if (!isWhole || length > MOST)
-		throw fileError("EINVAL", `a read must have between 0 and ${MOST} bytes, not ${length}`);
+	if (!isWhole || length > MAX_BYTES)
+		throw fileError("EINVAL", `a read must have between 0 and ${MAX_BYTES} bytes, not ${length}`);
 	const [folder, inner] = currentService<FilesService>().find(path);
 	return folder.read(inner, { version, offset, length });
 }
@@ -203,6 +203,7 @@ export const changeOffered = distributed(
 
 function checked(part: DraftPart): DraftPart {
 	const { offset, bytes } = part;
-	if (Number.isSafeInteger(offset) && offset >= 0 && bytes instanceof Uint8Array && bytes.length <= MOST) return part;
-	throw fileError("EINVAL", `a write must have at most ${MOST} bytes and a position of 0 or more`);
+	if (Number.isSafeInteger(offset) && offset >= 0 && bytes instanceof Uint8Array && bytes.length <= MAX_BYTES)
+		return part;
+	throw fileError("EINVAL", `a write must have at most ${MAX_BYTES} bytes and a position of 0 or more`);
 }

@@ -20,7 +20,7 @@ export interface WaitLimit {
 }
 
 /** Milliseconds between two attempts, at most. */
-const LONGEST_PAUSE = 5_000;
+const MAX_DELAY_MS = 5_000;
 
 /** @throws the last error of the source, or ETIMEDOUT if it has said nothing */
 export async function withinLimit<T>(limit: WaitLimit, work: (patience: Patience) => Promise<T>): Promise<T> {
@@ -72,7 +72,7 @@ async function persist<T>(
 			if (passing === undefined || (passing.isAway === true && !isKnown) || patience.signal.aborted) throw error;
 			onTrouble(error as Error);
 			since ??= clock.now();
-			const pause = Math.max(passing.retryIn, reconnectBackoff(failures, LONGEST_PAUSE, realRandom));
+			const pause = Math.max(passing.retryIn, reconnectBackoff(failures, MAX_DELAY_MS, realRandom));
 			if (clock.now() + pause - since >= timeout) throw error;
 			const alive = new KeepAlive();
 			if (!inBackground) alive.hold();

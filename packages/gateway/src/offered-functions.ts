@@ -136,14 +136,14 @@ function offer(one: ManifestFunction, place: () => Placer, timeout: number): Off
 				);
 			const entry = realmFunctions.findById(id)!;
 			const left = timeLeft(id, deadline);
-			const own = left < Math.min(ownTimeout(entry), LONGEST_TIMER) ? place().withTimeout(left) : place();
+			const own = left < Math.min(ownTimeout(entry), MAX_TIMER_MS) ? place().withTimeout(left) : place();
 			return inTrace(trace, () => own.spawnStream(entry.fn, ...args));
 		},
 	};
 }
 
 /** In milliseconds, about 24 days. */
-const LONGEST_TIMER = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 const ownTimeout = ({ id, options: { timeout } }: RegisteredFunction): number =>
 	timeout === undefined ? Number.POSITIVE_INFINITY : parseDuration(timeout, `${id}: timeout`);

@@ -75,8 +75,8 @@ export {
 	findTextProblem,
 	MAX_EXPLANATION,
 	MAX_FUNCTIONS,
+	MAX_MEMBERS,
 	MAX_NAME,
-	MOST_MEMBERS,
 } from "./contract/wire-text.js";
 export { decodeText, isUtf8, TextPieces, textEncodingOf } from "./decode-text.js";
 export { type ErrorCode, errorCodes } from "./error-codes.js";

@@ -157,7 +157,7 @@ export class SimulatedCalls {
 		if (task === "stream") void call.readAll();
 		writer.bytes.set(section, HEADER_BYTES);
 		writer.position = HEADER_BYTES + section.length;
-		encodeArguments(writer, [call.number, "x".repeat(task === "large" ? LARGE : (call.number * 97) % LONGEST)]);
+		encodeArguments(writer, [call.number, "x".repeat(task === "large" ? LARGE : (call.number * 97) % MAX_LENGTH)]);
 		const fields = { kind: FrameKind.call, target: call.target, sections: section.length };
 		writeHeader(writer.view, 0, fields, writer.position - HEADER_BYTES);
 		this.pool.submit(call, { ...frameIn(writer.bytes), end: writer.position });
@@ -186,7 +186,7 @@ let run: SimulatedCalls;
  * The most bytes that calls carry besides their arguments. Their lengths differ, so that they reach the end of a small
  * ring in many ways.
  */
-const LONGEST = 700;
+const MAX_LENGTH = 700;
 
 /** In characters. This is more than what goes through a ring. */
 const LARGE = LARGE_FRAME + 1;
@@ -200,7 +200,7 @@ export const VALUES = 20;
 const WINDOW = { items: 6, bytes: 1_000 };
 
 async function* valuesOf(number: number, count: number): AsyncGenerator<unknown, number> {
-	for (let i = 0; i < count; i += 1) yield [i, "y".repeat((number * 89 + i * 53) % LONGEST)];
+	for (let i = 0; i < count; i += 1) yield [i, "y".repeat((number * 89 + i * 53) % MAX_LENGTH)];
 	return 2 * number;
 }
 

@@ -5,7 +5,7 @@
 import type { ClusterEvent } from "@skein/cluster";
 
 /** The most events that are kept for a reader who does not read. The oldest ones are dropped. */
-const MOST_UNREAD = 10_000;
+const MAX_UNREAD_VALUES = 10_000;
 
 export class ClusterEvents {
 	readonly #readers = new Set<EventReader>();
@@ -49,7 +49,7 @@ class EventReader implements AsyncIterableIterator<ClusterEvent> {
 	take(event: ClusterEvent): void {
 		const next = this.#waiting.shift();
 		if (next !== undefined) next({ done: false, value: event });
-		else if (this.#unread.push(event) > MOST_UNREAD) this.#unread.shift();
+		else if (this.#unread.push(event) > MAX_UNREAD_VALUES) this.#unread.shift();
 	}
 
 	end(): void {

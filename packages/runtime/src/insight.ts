@@ -69,7 +69,7 @@ export interface InsideNode {
 }
 
 /** The most entries of each list. */
-const MOST = 100;
+const MAX_ENTRIES = 100;
 
 export class Insight {
 	readonly #engine: Engine;
@@ -111,12 +111,12 @@ export class Insight {
 		const weigh = ({ waiting, failed, open, ended }: FunctionState): number =>
 			(waiting?.count ?? 0) * 1e6 + failed * 1e3 + open + ended / 1e6;
 		return {
-			functions: states.sort((one, other) => weigh(other) - weigh(one)).slice(0, MOST),
+			functions: states.sort((one, other) => weigh(other) - weigh(one)).slice(0, MAX_ENTRIES),
 			threads: this.threads(),
 			failures: groupFailures(
 				log.recent.filter((call) => this.#isListed(call.function)),
 				now,
-			).slice(0, MOST),
+			).slice(0, MAX_ENTRIES),
 		};
 	}
 
@@ -127,7 +127,7 @@ export class Insight {
 		const recent = log.recent.filter((call) => call.function === id);
 		const known = this.#engine.log.figures.remembered.find(({ entry }) => entry.id === id);
 		const nodes = groupBy(own.filter(isRunning), ({ node }) => node!);
-		const { tasks, ended } = listTasks({ ...this.#listed, calls: own, log: { recent } }, { most: MOST });
+		const { tasks, ended } = listTasks({ ...this.#listed, calls: own, log: { recent } }, { most: MAX_ENTRIES });
 		return {
 			...(known && { history: known.history.read(now, own.map(timesOf(now))) }),
 			nodes: Object.fromEntries([...nodes].map(([node, there]) => [node, there.length])),
@@ -188,7 +188,7 @@ export class Insight {
 					longest: clock.now() - some.reduce((first, { since }) => Math.min(first, since), clock.now()),
 				}))
 				.sort((one, other) => other.count - one.count)
-				.slice(0, MOST);
+				.slice(0, MAX_ENTRIES);
 		return {
 			threads: node.description.threads,
 			queued: count(own.filter(isQueued)),

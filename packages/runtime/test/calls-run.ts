@@ -9,7 +9,7 @@ import type { Outcome } from "../src/call/task-handle.js";
 import type { CountedCall, SimulatedCluster } from "./simulated-cluster.js";
 
 /** After everything was moved this many times, a call that still has no outcome will never get one. */
-const MOST_ROUNDS = 500;
+const MAX_ROUNDS = 500;
 export const RETRIES = 2;
 /** Every fifth call throws an error. */
 export const FAILS = 5;
@@ -132,7 +132,7 @@ export class CallsRun {
 	async finish(): Promise<void> {
 		const { cluster } = this;
 		const isAtRest = (): boolean => this.#open().length === 0 && cluster.nodes.every(({ pool }) => pool.isIdle);
-		for (let round = 0; round < MOST_ROUNDS && !isAtRest(); round += 1) {
+		for (let round = 0; round < MAX_ROUNDS && !isAtRest(); round += 1) {
 			for (const link of [...this.#links()]) {
 				link.to(100);
 				link.fro(100);

@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { ControlDesk } from "../src/engine/control-desk.js";
 
 /** How many questions may wait for an answer. */
-const MOST = 1_000;
+const MAX_PENDING_QUERIES = 1_000;
 
 function setUp(others: number) {
 	const told: ControlMessage[] = [];
@@ -32,18 +32,18 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 
 it("has so many questions wait for an answer and no more: others are answered at once, with nothing (W49)", async () => {
 	const { clock, told, answers, ask } = setUp(1);
-	for (let request = 1; request <= MOST + 5; request += 1) ask(request);
+	for (let request = 1; request <= MAX_PENDING_QUERIES + 5; request += 1) ask(request);
 	await turn();
-	expect(told).toHaveLength(MOST);
+	expect(told).toHaveLength(MAX_PENDING_QUERIES);
 	expect(answers).toEqual(
-		Array.from({ length: 5 }, (_, i) => ({ kind: "explained", request: MOST + 1 + i, text: "" })),
+		Array.from({ length: 5 }, (_, i) => ({ kind: "explained", request: MAX_PENDING_QUERIES + 1 + i, text: "" })),
 	);
 	clock.advance(2_000);
 	await turn();
-	expect(answers).toHaveLength(MOST + 5);
+	expect(answers).toHaveLength(MAX_PENDING_QUERIES + 5);
 	ask(1);
 	await turn();
-	expect(told).toHaveLength(MOST + 1);
+	expect(told).toHaveLength(MAX_PENDING_QUERIES + 1);
 });
 
 it("hands on the first answer that is one, and hears late ones no more (W49)", async () => {

@@ -5,8 +5,8 @@
 import { byId, drawing, show } from "/elements.mjs";
 
 /** The most lines that people can still distinguish. The busiest nodes get them. */
-const MOST_LINES = 12;
-const MOST_NAMES = 50;
+const MAX_LINES = 12;
+const MAX_NAMES = 50;
 
 let nodes = [];
 /** The name of the selected node. */
@@ -58,7 +58,7 @@ function draw() {
 		const { left, top, width, height } = (element.querySelector(".cell") ?? element).getBoundingClientRect();
 		return [left - box.left + body.scrollLeft + width / 2, top - box.top + body.scrollTop + height / 2];
 	};
-	show(lines, isDrawn && ends.slice(0, MOST_LINES).map(({ name }) => line(centre(start), centre(squares.get(name)))));
+	show(lines, isDrawn && ends.slice(0, MAX_LINES).map(({ name }) => line(centre(start), centre(squares.get(name)))));
 }
 
 /** Draws a slightly curved line, so that lines along one row do not hide each other. */
@@ -71,6 +71,6 @@ function textOf(names) {
 	if (from === undefined) return "Hover over a node to see its links.";
 	if (linked === undefined) return `Loading the links of ${from} …`;
 	if (names.length === 0) return `${from} has no links.`;
-	const more = names.length > MOST_NAMES ? ` and ${names.length - MOST_NAMES} more` : "";
-	return `${from} has links to ${names.sort().slice(0, MOST_NAMES).join(", ")}${more}.`;
+	const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : "";
+	return `${from} has links to ${names.sort().slice(0, MAX_NAMES).join(", ")}${more}.`;
 }

@@ -6,7 +6,7 @@ import { byId, drawing, html, keep, send, show, whole } from "/elements.mjs";
 
 /** With more nodes than this, only the table shows them. */
 const MAX_DRAWN_NODES = 60;
-const MOST_ROWS = 500;
+const MAX_ROWS = 500;
 const [CENTRE, RADIUS, SIDE] = [[360, 160], [270, 128], 22];
 
 /** How many pieces each node has given to each neighbour, by `from` and `to`. */
@@ -32,7 +32,7 @@ export async function drawMesh() {
 	const most = Math.max(1, ...nodes.map(({ level }) => level));
 	keep(
 		byId("levels"),
-		nodes.slice(0, MOST_ROWS),
+		nodes.slice(0, MAX_ROWS),
 		({ name }) => name,
 		(node) => row(node, most),
 	);

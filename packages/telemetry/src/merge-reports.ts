@@ -77,7 +77,7 @@ export interface Failure extends Omit<FailureGroup, "nodes"> {
 }
 
 /** The maximum number of entries in the list. */
-const MOST_FAILURES = 100;
+const MAX_FAILURES = 100;
 
 /**
  * Merges the programs' reports of failed calls, so that each distinct error is listed once, with the versions that have it.
@@ -106,5 +106,5 @@ export function mergeFailures(reports: readonly Answer<Report>[]): readonly Fail
 			};
 		})
 		.sort((one, other) => one.last - other.last)
-		.slice(0, MOST_FAILURES);
+		.slice(0, MAX_FAILURES);
 }

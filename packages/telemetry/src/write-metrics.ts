@@ -112,7 +112,7 @@ type Sample = readonly [suffix: string, labels: Labels, value: number];
 /**
  * The number of functions that have their own series. All others share one, so that the number of series stays limited.
  */
-const MOST_FUNCTIONS = 100;
+const MAX_FUNCTIONS = 100;
 const OUTCOMES = ["ok", "threw", "cancelled", "lost"] as const;
 
 /**
@@ -200,8 +200,8 @@ function write(name: string, type: string, help: string, samples: readonly Sampl
 const escaped = (sign: string): string => (sign === "\n" ? "\\n" : `\\${sign}`);
 
 function byFunction(functions: readonly FunctionFigures[]): Sample[] {
-	const others = functions.slice(MOST_FUNCTIONS);
-	const shown = functions.slice(0, MOST_FUNCTIONS);
+	const others = functions.slice(MAX_FUNCTIONS);
+	const shown = functions.slice(0, MAX_FUNCTIONS);
 	const sum = (key: (typeof OUTCOMES)[number]): number => others.reduce((all, one) => all + one[key], 0);
 	const rest = { function: "", ok: sum("ok"), threw: sum("threw"), cancelled: sum("cancelled"), lost: sum("lost") };
 	return [...shown, ...(others.length === 0 ? [] : [rest])].flatMap((one) =>

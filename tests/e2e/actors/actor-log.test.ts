@@ -55,7 +55,7 @@ it("events make the value, and all of them are there after a restart", async () 
 		expect(history[249]!.at).toEqual(new Date(250));
 		await ann.clear();
 		expect([await ann.balance(), await ann.history(), store.states.size]).toEqual([0, [], 1]);
-		await expect(spawnActor(Account).book(1)).rejects.toThrow("only actors by identity can save events");
+		await expect(spawnActor(Account).book(1)).rejects.toThrow("only keyed actors can save events");
 	});
 });
 

@@ -30,7 +30,7 @@ import { NodeNames, ownersAmong, UnmetNodes } from "./node-names.js";
 
 /** How many times the owner or the host may be gone or see other nodes than this one does, and the longest pause in between in milliseconds. */
 const ATTEMPTS = 20;
-const LONGEST_PAUSE = 500;
+const MAX_DELAY_MS = 500;
 /** How many milliseconds an actor has for its end when its node is cut off. */
 const TIME_TO_END = 1_000;
 /** The milliseconds between two checks whether this node has met another one. */
@@ -65,7 +65,7 @@ export class Identities implements IdentityAnswers {
 		this.#clock = clock;
 		this.#nodes = new NodeNames(runtime, FIND);
 		this.#unmet = new UnmetNodes(runtime, clock);
-		this.#cut = new CutNetwork(runtime, "it hosts no actors by identity");
+		this.#cut = new CutNetwork(runtime, "it hosts no keyed actors");
 		this.#directory = new Directory({
 			self: this.#nodes.self,
 			members: () => this.#nodes.members(),
@@ -104,7 +104,7 @@ export class Identities implements IdentityAnswers {
 				if (attempt >= ATTEMPTS || this.#nodes.members().includes(owner)) throw error;
 			}
 			if (attempt >= ATTEMPTS) throw unseen(wanted.id);
-			await wait(this.#clock, backoff(attempt, 1, LONGEST_PAUSE));
+			await wait(this.#clock, backoff(attempt, 1, MAX_DELAY_MS));
 		}
 	}
 

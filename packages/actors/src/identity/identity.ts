@@ -10,15 +10,15 @@ export interface Identity {
 	readonly key: string;
 }
 
-const LONGEST_KEY = 1_024;
+const MAX_KEY_LENGTH = 1_024;
 
 /** @throws SKEIN_ACTOR_KEY */
 export function idOf({ entry, key }: Identity): string {
-	if (typeof key === "string" && key.length <= LONGEST_KEY) return `${entry}\n${key}`;
+	if (typeof key === "string" && key.length <= MAX_KEY_LENGTH) return `${entry}\n${key}`;
 	const what = typeof key === "string" ? `a string of ${key.length} characters` : `a value of type ${typeof key}`;
 	throw new SkeinError(
 		"SKEIN_ACTOR_KEY",
-		`the key of an actor must be a string of at most ${LONGEST_KEY} characters, not ${what}`,
+		`the key of an actor must be a string of at most ${MAX_KEY_LENGTH} characters, not ${what}`,
 	);
 }
 

@@ -29,7 +29,7 @@ const LOOK_AGAIN = 20_000;
 const RETRY = 5_000;
 /** The pause after the first error of a method, in milliseconds. It is four times as long after each further one: 6 hours together. */
 const PAUSE = 1_000;
-const MOST_FAILURES = 8;
+const MAX_FAILURES = 8;
 /** Milliseconds until the table is read again when a method has ended and others still run. */
 const SOON = 50;
 /** How many methods of one table are called at the same time. */
@@ -213,7 +213,7 @@ export class ReminderWaker implements Waker {
 			return undefined;
 		} catch (error) {
 			if (isSkeinError(error) && NOT_REACHED.test(error.code)) return again(RETRY, 0);
-			const isLast = failures >= MOST_FAILURES;
+			const isLast = failures >= MAX_FAILURES;
 			const why = errorMessage(error);
 			const then = isLast ? "it will not be retried" : "it will be retried later";
 			process.emitWarning(`${entry} ${JSON.stringify(key)}: the reminder for ${method} failed: ${why}; ${then}`, {

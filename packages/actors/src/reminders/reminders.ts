@@ -65,5 +65,5 @@ const readable = ({ actor, method, number, due, args }: StoredReminder): Reminde
 
 function checkIdentity(id: string): void {
 	if (identityOf(id) === undefined)
-		throw refusal("only actors by identity can have reminders; get one with actorOf(Class, key)");
+		throw refusal("only keyed actors can have reminders; get one with actorOf(Class, key)");
 }

@@ -28,8 +28,8 @@ export interface ActorLog<T, E> {
 export type Reduce<T, E> = (value: T, event: E) => T | undefined;
 
 /** When so many events are stored beside the value, or so many bytes of them, they go into a record of their own. */
-const MOST_EVENTS = 100;
-const MOST_BYTES = 65_536;
+const MAX_EVENTS = 100;
+const MAX_BYTES = 65_536;
 const VERSION = 1;
 
 /** What is stored. Everything in it is encoded already. */
@@ -138,7 +138,7 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 
 	#required(): Fields {
 		if (this.#fields !== undefined) return this.#fields;
-		throw refusal("only actors by identity can save events; get one with actorOf(Class, key)");
+		throw refusal("only keyed actors can save events; get one with actorOf(Class, key)");
 	}
 
 	#apply(event: Uint8Array): void {
@@ -150,7 +150,7 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 	async #makeRoom(): Promise<void> {
 		const { events, earlier } = this.#kept!;
 		const size = events.reduce((sum, { length }) => sum + length, 0);
-		if (events.length < MOST_EVENTS && size < MOST_BYTES) return;
+		if (events.length < MAX_EVENTS && size < MAX_BYTES) return;
 		const name = `events${randomUUID().replaceAll("-", "")}`;
 		await callHere().spawnFn(saveState, name, encodeState([VERSION, events]), 0);
 		this.#kept = { value: encodeState(this.#value), events: [], earlier: [...earlier, name] };

@@ -128,7 +128,7 @@ class UnsavedState<T> implements ActorState<T> {
 	}
 
 	save(): Promise<void> {
-		return Promise.reject(refusal("only actors by identity can save their state; get one with actorOf(Class, key)"));
+		return Promise.reject(refusal("only keyed actors can save their state; get one with actorOf(Class, key)"));
 	}
 
 	async clear(): Promise<void> {

@@ -13,7 +13,7 @@ import { NodeNames } from "../identity/node-names.js";
 import { HEAR, hearValue, subscribeTopic, type TopicNews } from "./topic-calls.js";
 
 /** How many values wait for a subscription. */
-const MOST_UNREAD = 10_000;
+const MAX_UNREAD_VALUES = 10_000;
 /** Milliseconds before a program chooses another node, because its own has gone. */
 const PAUSE = 100;
 
@@ -24,7 +24,7 @@ class Subscription {
 	#wake: () => void = () => undefined;
 
 	take(value: Uint8Array): void {
-		if (this.#values.push(value) > MOST_UNREAD) {
+		if (this.#values.push(value) > MAX_UNREAD_VALUES) {
 			this.#values.shift();
 			this.#dropped += 1;
 		}

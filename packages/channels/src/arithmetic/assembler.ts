@@ -145,7 +145,7 @@ const sized = (code: Code): Code => {
 const text = (value: string): Code => sized([...Buffer.from(value)]);
 const section = (id: number, items: readonly Code[]): Code => [id, sized(list(items))];
 
-const MOST_PAGES = 65_536;
+const MAX_PAGES = 65_536;
 
 /** Returns the bytes of a module that imports shared memory, as `memory` of `ring`, and exports the functions. */
 export function assemble(functions: Readonly<Record<string, FunctionSource>>): Uint8Array {
@@ -160,7 +160,7 @@ export function assemble(functions: Readonly<Record<string, FunctionSource>>): U
 		bytesOf([
 			[0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
 			section(1, types),
-			section(2, [[text("ring"), text("memory"), 2, 3, 0, count(MOST_PAGES)]]),
+			section(2, [[text("ring"), text("memory"), 2, 3, 0, count(MAX_PAGES)]]),
 			section(
 				3,
 				all.map((_, index) => count(index)),

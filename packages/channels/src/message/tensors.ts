@@ -91,8 +91,8 @@ export interface Shaped<A> {
 }
 
 /** The message begins with the number of dimensions and the dimensions, as 32-bit numbers. */
-const MOST_DIMENSIONS = 7;
-const HEAD = 4 * (1 + MOST_DIMENSIONS);
+const MAX_DIMENSIONS = 7;
+const HEAD = 4 * (1 + MAX_DIMENSIONS);
 
 /**
  * A message type for tensors of any shape with at most `most` elements.
@@ -116,7 +116,7 @@ export function shaped<E extends Exclude<ElementType, "f16">>(
 		}
 
 		get shape(): readonly number[] {
-			return [...this.#head.subarray(1, 1 + Math.min(this.#head[0]!, MOST_DIMENSIONS))];
+			return [...this.#head.subarray(1, 1 + Math.min(this.#head[0]!, MAX_DIMENSIONS))];
 		}
 
 		set shape(shape: readonly number[]) {
@@ -153,8 +153,8 @@ const product = (shape: readonly number[]): number => shape.reduce((count, lengt
 /** @throws SKEIN_CHANNEL_MESSAGE */
 function countIn(shape: readonly number[], most: number): number {
 	const count = product(shape);
-	const isShape = shape.length <= MOST_DIMENSIONS && shape.every((length) => Number.isInteger(length) && length >= 0);
+	const isShape = shape.length <= MAX_DIMENSIONS && shape.every((length) => Number.isInteger(length) && length >= 0);
 	if (isShape && count <= most) return count;
-	const message = `the shape of a message can have at most ${MOST_DIMENSIONS} dimensions and ${most} elements, but is [${shape.join(", ")}]`;
+	const message = `the shape of a message can have at most ${MAX_DIMENSIONS} dimensions and ${most} elements, but is [${shape.join(", ")}]`;
 	throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 }

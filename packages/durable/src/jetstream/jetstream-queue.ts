@@ -15,7 +15,7 @@ import {
 	CONSUMER,
 	type Heard,
 	type Listed,
-	LONGEST_POLL,
+	MAX_POLL_MS,
 	type News,
 	type PutOptions,
 	type QueueCounts,
@@ -72,7 +72,7 @@ export class JetStreamQueue extends RunQueue {
 		// In a cluster any copy answers a direct request, also one that lacks the last write. The leader has all of them.
 		this.#reader = connection.info?.cluster === undefined ? manager.direct : manager.streams;
 		this.clock = options.clock;
-		this.#work = new WorkRequests(connection, { clock: options.clock, patience: LONGEST_POLL });
+		this.#work = new WorkRequests(connection, { clock: options.clock, patience: MAX_POLL_MS });
 		void connection.closed().then((error) => {
 			for (const fail of this.#listening) fail(error ?? new Error("the connection was closed"));
 		});

@@ -10,7 +10,7 @@ const QUIET = 1_000;
  * In milliseconds. An attempt with a time limit that has waited for so long in all is parked at its next wait. Its node cannot
  * tell waiting from a thread that is blocked, and would end it 30 s after the limit.
  */
-const MOST_WAITED = 20_000;
+const MAX_WAITED_MS = 20_000;
 
 export interface WaitOptions {
 	readonly clock: Clock;
@@ -78,7 +78,7 @@ export class RunWait {
 	#begin(parks: boolean): void {
 		const time = this.#options.workTime?.();
 		if (time !== undefined) this.#ends.push(time.pause());
-		const [short, quiet] = (time?.waited ?? 0) > MOST_WAITED ? [0, 0] : [SHORT, QUIET];
+		const [short, quiet] = (time?.waited ?? 0) > MAX_WAITED_MS ? [0, 0] : [SHORT, QUIET];
 		this.#after(short, () => {
 			this.#rest();
 			if (parks) this.#after(quiet - short, () => this.#park());

@@ -14,7 +14,7 @@ import { stepWatch } from "./step-watch.js";
 import { linkStep, type NewEntry, type Parked } from "./stored-journal.js";
 
 /** Timers cannot wait for more than 24 days. */
-const LONGEST_TIMER = 24 * 3_600_000;
+const MAX_TIMER_MS = 24 * 3_600_000;
 
 const journals = new WeakMap<RunningTask, TaskJournal>();
 /** The step to which the running code belongs. */
@@ -184,7 +184,7 @@ export class TaskJournal {
 			const left = until - realDate();
 			// A signal was faster.
 			if (!this.#times.has(name)) return;
-			if (left > 0) return void this.#task.clock.schedule(Math.min(left, LONGEST_TIMER), look);
+			if (left > 0) return void this.#task.clock.schedule(Math.min(left, MAX_TIMER_MS), look);
 			this.#times.delete(name);
 			const open = this.#signals.findIndex(({ wait }) => wait === name);
 			if (open >= 0) this.#signals.splice(open, 1);

@@ -4,7 +4,7 @@ import type { StreamName } from "../run-queue.js";
 import {
 	type Heard,
 	type Listed,
-	LONGEST_POLL,
+	MAX_POLL_MS,
 	type News,
 	type PutOptions,
 	type QueueCounts,
@@ -123,7 +123,7 @@ export class SqliteQueue extends RunQueue {
 				settle();
 				this.#send();
 			};
-			const timer = this.clock.schedule(LONGEST_POLL, stop);
+			const timer = this.clock.schedule(MAX_POLL_MS, stop);
 			if (signal.aborted || this.#isClosed) return settle();
 			signal.addEventListener("abort", stop, { once: true });
 			this.#takers.add(settle);

@@ -8,7 +8,7 @@
 import type { BlockFolder } from "./kept-blocks.js";
 
 /** How many blocks may be on their way to the folder. Readers then wait, because more blocks would fill the memory. */
-const MOST_WRITES = 16;
+const MAX_WRITES = 16;
 
 interface Memory {
 	readonly blocks: Map<string, Uint8Array>;
@@ -119,7 +119,7 @@ export class BlockCache {
 	async #write(write: Promise<void>): Promise<void> {
 		this.#writes.add(write);
 		void write.then(() => this.#writes.delete(write));
-		if (this.#writes.size > MOST_WRITES) await Promise.race(this.#writes);
+		if (this.#writes.size > MAX_WRITES) await Promise.race(this.#writes);
 	}
 
 	#keep(key: string, block: Uint8Array): void {

@@ -103,7 +103,7 @@ const areHashes = (hashes: unknown, count: number): boolean =>
 	Array.isArray(hashes) && hashes.length === count && hashes.every((hash) => /^[0-9a-f]{64}$/.test(String(hash)));
 
 /** In bytes. This is enough for a file of 3 TiB with the default size of blocks. */
-const MOST = 256 * 1024 * 1024;
+const MAX_BYTES = 256 * 1024 * 1024;
 
 export interface FetchOptions {
 	readonly address: string;
@@ -119,7 +119,8 @@ export async function fetchManifest(
 	file: OpenedFile,
 	{ address, signer }: FetchOptions,
 ): Promise<Manifest | FolderManifest> {
-	if (file.size > MOST) throw fileError("EFBIG", `${address} has ${file.size} bytes; a manifest has at most ${MOST}`);
+	if (file.size > MAX_BYTES)
+		throw fileError("EFBIG", `${address} has ${file.size} bytes; a manifest has at most ${MAX_BYTES}`);
 	const text = decodeText(await file.read(0, file.size));
 	return parseManifest(text, { address, signer: signer === undefined ? undefined : await readPublicKey(signer) });
 }

@@ -39,7 +39,7 @@ const ATTRIBUTES = 88;
 const VALID = 1n;
 
 /** The most bytes of one write. */
-export const LONGEST_WRITE = 1024 * 1024;
+export const MAX_WRITE_BYTES = 1024 * 1024;
 
 export interface ShownState extends FileState {
 	/** Whether the file has changes that are not stored yet. They may be lost, so the kernel must not rely on them. */
@@ -99,7 +99,7 @@ export function initAnswer(body: Buffer): Buffer {
 	answer.writeUInt32LE((body.readUInt32LE(12) & FLAGS) >>> 0, 12);
 	answer.writeUInt16LE(32, 16);
 	answer.writeUInt16LE(24, 18);
-	answer.writeUInt32LE(LONGEST_WRITE, 20);
+	answer.writeUInt32LE(MAX_WRITE_BYTES, 20);
 	answer.writeUInt32LE(1, 24);
 	// The pages of one read: 1 MiB.
 	answer.writeUInt16LE(256, 28);

@@ -5,10 +5,10 @@
 import { existsSync, readSync, writeSync } from "node:fs";
 import { constants } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
-import { answerHeader, LONGEST_WRITE, numberAt, Op, readRequest } from "./fuse-protocol.js";
+import { answerHeader, MAX_WRITE_BYTES, numberAt, Op, readRequest } from "./fuse-protocol.js";
 
 /** The kernel needs room for the longest request that it could send, and refuses to read into less. */
-const ROOM = LONGEST_WRITE + 8 * 1024;
+const ROOM = MAX_WRITE_BYTES + 8 * 1024;
 
 /** `ending` becomes 1 when this thread is to end. */
 const { device, ending } = workerData as { readonly device: number; readonly ending: Int32Array };

@@ -6,7 +6,7 @@ import { TextPieces } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 
 /** The longest line in characters. A file with longer lines is hardly text, and would fill the memory. */
-const LONGEST = 64 * 1024 * 1024;
+const MAX_LENGTH = 64 * 1024 * 1024;
 
 /** Searching for a fixed text is many times faster than searching for a pattern. */
 const split = (text: string): string[] =>
@@ -28,8 +28,8 @@ export async function* readLines(
 		lines[0] = rest + lines[0];
 		rest = lines.pop() as string;
 		yield* lines;
-		if (rest.length > LONGEST)
-			throw fileError("EINVAL", `a line has more than ${LONGEST} characters; is this a text file?`);
+		if (rest.length > MAX_LENGTH)
+			throw fileError("EINVAL", `a line has more than ${MAX_LENGTH} characters; is this a text file?`);
 	}
 	const lines = split(rest + half + decoder.end());
 	// Text after the last line end is a line only if it is not empty.

@@ -5,7 +5,7 @@
 import { type Clock, wait } from "@skein/kernel";
 
 /** The most blocks that are under way at the same time. */
-const MOST = 8;
+const MAX_BLOCKS = 8;
 
 /**
  * In milliseconds. As many blocks are fetched in advance as arrive in this time. So over a slow connection, nobody
@@ -14,7 +14,7 @@ const MOST = 8;
 const AHEAD = 1_000;
 
 /** The most bytes of one request, unless a block has more. */
-const LONGEST = 4 * 1024 * 1024;
+const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
 
 export class ReadAhead {
 	readonly #near: number;
@@ -36,7 +36,7 @@ export class ReadAhead {
 	/** Tells how long a block took. */
 	took(milliseconds: number): void {
 		this.#pace = Math.max(1, milliseconds);
-		if (milliseconds < AHEAD / 2 && this.range * 2 <= LONGEST) this.range *= 2;
+		if (milliseconds < AHEAD / 2 && this.range * 2 <= MAX_REQUEST_BYTES) this.range *= 2;
 		else if (milliseconds > 2 * AHEAD && this.range > this.#near) this.range /= 2;
 	}
 
@@ -52,7 +52,7 @@ export class ReadAhead {
 	/** The same for a read that follows the one before. */
 	next(): number {
 		this.#inARow += 1;
-		return Math.max(1, Math.min(MOST, 2 ** this.#inARow, Math.floor(AHEAD / this.#pace)));
+		return Math.max(1, Math.min(MAX_BLOCKS, 2 ** this.#inARow, Math.floor(AHEAD / this.#pace)));
 	}
 }
 

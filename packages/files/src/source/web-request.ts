@@ -19,7 +19,7 @@ export interface WebRequest extends Omit<RequestInit, "headers" | "signal"> {
 	readonly signal: AbortSignal;
 }
 
-const MOST_REDIRECTS = 20;
+const MAX_REDIRECTS = 20;
 
 let isDirect = false;
 
@@ -34,7 +34,7 @@ const mayHaveSettings = (): boolean =>
 export async function sendRequest(url: string, request: WebRequest): Promise<WebAnswer> {
 	if (!isDirect || request.headers.range === undefined) return fetch(url, request);
 	let { headers } = request;
-	for (let at = new URL(url), count = 0; count <= MOST_REDIRECTS; count += 1) {
+	for (let at = new URL(url), count = 0; count <= MAX_REDIRECTS; count += 1) {
 		const answer = await getAsItIs(at.href, { ...request, headers });
 		const isRedirect = /^30[12378]$/.test(String(answer.status)) && request.redirect !== "manual";
 		const named = isRedirect ? answer.headers.get("location") : null;
@@ -46,7 +46,7 @@ export async function sendRequest(url: string, request: WebRequest): Promise<Web
 		if (next.origin !== at.origin) headers = others;
 		at = next;
 	}
-	throw new Error(`it redirects more than ${MOST_REDIRECTS} times`);
+	throw new Error(`it redirects more than ${MAX_REDIRECTS} times`);
 }
 
 /** Follows no redirect, and unpacks nothing. `fetch` cannot be told to leave a packed answer as it is. */

@@ -14,7 +14,7 @@ import { listBucket, stateOfObject, textIn, versionOf } from "./list-bucket.js";
 const MARK = "x-amz-meta-skein-write";
 
 /** The most bytes that a store copies with one request. */
-const MOST_COPIED = 5 * 2 ** 30;
+const MAX_COPY_BYTES = 5 * 2 ** 30;
 
 const EMPTY_FILE: StoreOrder = { method: "PUT", body: new Uint8Array() };
 
@@ -65,7 +65,7 @@ export class StoreWriting implements FileWriting {
 	async rename(path: string, to: string, patience: Patience): Promise<void> {
 		const { bucket, key } = this.#at(path);
 		const { kind, size } = await this.#source.stat(path, patience);
-		if (kind !== "file" || size > MOST_COPIED)
+		if (kind !== "file" || size > MAX_COPY_BYTES)
 			throw fileError(
 				"EXDEV",
 				`s3://${bucket}/${key}: an object store can only rename files of up to 5 GiB; copy it instead`,

@@ -26,7 +26,7 @@ const UNKNOWN = 2;
 
 /** Many clients take 8 KiB of trailers, and lose the whole status if there are more. Names and others need the rest. */
 const USUAL = 7_600;
-const MOST = 2 ** 20;
+const MAX_BYTES = 2 ** 20;
 /** The characters of all problems that are kept. The last one is kept whatever its length. */
 const KEPT = 2 ** 24;
 
@@ -38,7 +38,7 @@ export class ErrorStatuses {
 	/** @param wanted how many bytes of trailers the client takes, if it has said so */
 	statusOf(error: unknown, metadata: Metadata, wanted: number): StatusObject {
 		const problem = error instanceof KeptProblem ? error.problem : problemOf(error);
-		const room = wanted > USUAL ? Math.min(wanted, MOST) : USUAL;
+		const room = wanted > USUAL ? Math.min(wanted, MAX_BYTES) : USUAL;
 		const other = problem.type === "about:blank" ? UNKNOWN : INTERNAL;
 		// Clients with a policy for retries wait so long.
 		if (problem.retryable === true) metadata.set("grpc-retry-pushback-ms", "1000");

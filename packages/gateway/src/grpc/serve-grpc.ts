@@ -20,7 +20,7 @@ const HEALTH = "grpc.health.v1.Health";
 /** Older and newer tools use different names for this service, but the same messages. */
 const REFLECTION = ["grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection"];
 
-const MOST_PEERS = 1_000;
+const MAX_PEERS = 1_000;
 /** The states of a service in the health service. */
 const [SERVING, NOT_SERVING, SERVICE_UNKNOWN] = [1, 2, 3] as const;
 
@@ -82,7 +82,7 @@ export async function serveGrpc(options: GrpcOptions): Promise<GrpcGateway> {
 			[`/${name}/ServerReflectionInfo`, ServerReflectionRequest, ServerReflectionResponse],
 			({ send }: Answers<ServerReflectionResponse>, _client, peer) => ({
 				async receive(request: ServerReflectionRequest) {
-					if (informed.size >= MOST_PEERS) informed.delete(informed.values().next().value!);
+					if (informed.size >= MAX_PEERS) informed.delete(informed.values().next().value!);
 					if (request.messageRequest?.$case !== "listServices") informed.add(peer);
 					send(files.answer(request));
 				},

@@ -1,7 +1,7 @@
 /** `POST /mcp` takes one message of an agent and returns the answer. If progress comes first, all are server-sent events. */
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type AgentDesk, MOST_UNREAD } from "../mcp/agent-desk.js";
+import { type AgentDesk, MAX_UNREAD_BYTES } from "../mcp/agent-desk.js";
 import { GREETING } from "../mcp/versions.js";
 import type { CallLimits } from "./call-limits.js";
 import { decodeText, readBody } from "./read-body.js";
@@ -32,7 +32,7 @@ export async function answerAgent(
 		const name = String((hasSession && request.headers["mcp-session-id"]) || randomUUID());
 		const own = hasSession ? { ...headers, "mcp-session-id": name } : headers;
 		const tell = (message: string): void => {
-			if (!accept.includes(EVENTS) || response.writableLength > MOST_UNREAD) return;
+			if (!accept.includes(EVENTS) || response.writableLength > MAX_UNREAD_BYTES) return;
 			// The second header keeps nginx from collecting the events.
 			if (!response.headersSent) response.writeHead(200, { ...own, "content-type": EVENTS, "x-accel-buffering": "no" });
 			response.write(eventOf(message));

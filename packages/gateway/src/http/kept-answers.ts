@@ -91,7 +91,7 @@ export class KeptAnswers {
 	}
 }
 
-export const LONGEST_KEY = 255;
+export const MAX_KEY_LENGTH = 255;
 
 export interface OnceRequest {
 	/** The id of the function. */
@@ -134,8 +134,8 @@ export function answerOnce(
 	{ id, client, key, type, body, call }: OnceRequest,
 	answer: (result: unknown) => Answer,
 ): Promise<Answer> {
-	if (key === "" || key.length > LONGEST_KEY)
-		throw new SkeinError("SKEIN_GATEWAY_KEY", `an idempotency key must have 1 to ${LONGEST_KEY} characters`);
+	if (key === "" || key.length > MAX_KEY_LENGTH)
+		throw new SkeinError("SKEIN_GATEWAY_KEY", `an idempotency key must have 1 to ${MAX_KEY_LENGTH} characters`);
 	const input = createHash("sha256").update(`${type}\n`).update(body).digest("base64");
 	const run = async (): Promise<{ answer: Answer; hasBegun: boolean }> => {
 		let handle: JoinHandle<unknown> | undefined;

@@ -1,7 +1,7 @@
 /** Describes the functions as an OpenAPI document (3.1), whose schemas are JSON Schema. */
 import { type JsonSchema, jsonSchema } from "@skein/macros/types";
 import type { OfferedFunction } from "../offered-functions.js";
-import { LONGEST_KEY } from "./kept-answers.js";
+import { MAX_KEY_LENGTH } from "./kept-answers.js";
 import { BYTES_TYPE, plainBytes } from "./read-body.js";
 
 const PROBLEM = {
@@ -26,7 +26,7 @@ const KEY = {
 	name: "idempotency-key",
 	in: "header",
 	description: "Repeated requests with the same key get the same response, and the function runs once.",
-	schema: { type: "string", minLength: 1, maxLength: LONGEST_KEY },
+	schema: { type: "string", minLength: 1, maxLength: MAX_KEY_LENGTH },
 };
 
 export function openApi(functions: readonly OfferedFunction[], needsKey = false): object {

@@ -8,7 +8,7 @@
 
 import { nearestName } from "@skein/kernel";
 import { type ObjectModel, type TupleModel, type TypeModel, templatePattern, typeText } from "@skein/macros/types";
-import { LongInteger, MOST_DIGITS, readBigint, withNumber } from "./parse-json.js";
+import { LongInteger, MAX_DIGITS, readBigint, withNumber } from "./parse-json.js";
 import { builtInForms, numbersOf } from "./read-built-in.js";
 import { MISFIT, type Misfit, type Reading } from "./reading.js";
 import { findBuffer } from "./write-json.js";
@@ -18,8 +18,8 @@ export type Reader = (json: unknown, reading: Reading) => unknown;
 /** The recursive types around a part, the innermost first. */
 type Around = readonly { reader: Reader }[];
 
-const LONGEST_NAME = 100;
-const SHORTER = `bigint of at most ${MOST_DIGITS} digits`;
+const MAX_NAME_LENGTH = 100;
+const SHORTER = `bigint of at most ${MAX_DIGITS} digits`;
 
 export function compileReader(type: TypeModel, around: Around = []): Reader {
 	const name = nameOf(type);
@@ -82,7 +82,7 @@ export function compileReader(type: TypeModel, around: Around = []): Reader {
 
 function nameOf(type: TypeModel): string {
 	const text = typeText(type);
-	return text.length <= LONGEST_NAME ? text : type.kind === "union" ? "one of several types" : type.kind;
+	return text.length <= MAX_NAME_LENGTH ? text : type.kind === "union" ? "one of several types" : type.kind;
 }
 
 function readPart(read: Reader, json: unknown, step: string | number, reading: Reading): unknown {
@@ -152,7 +152,7 @@ function readTupleOf(readers: readonly Reader[], required: number, rest: Reader 
 }
 
 const isLong = (json: unknown): boolean =>
-	json instanceof LongInteger || (typeof json === "string" && json.length > MOST_DIGITS);
+	json instanceof LongInteger || (typeof json === "string" && json.length > MAX_DIGITS);
 
 const numberIn = (json: unknown): number | undefined => (json instanceof LongInteger ? json.number : undefined);
 

@@ -20,7 +20,7 @@ export class LongInteger {
 export const withNumber = (json: unknown): unknown => (json instanceof LongInteger ? (json.number ?? json) : json);
 
 /** The time that a whole number takes to read and to write grows faster than its length. */
-export const MOST_DIGITS = 100_000;
+export const MAX_DIGITS = 100_000;
 
 /** Reads a whole number, written as a number or as text. */
 export function readBigint(json: unknown): bigint | undefined {
@@ -32,7 +32,7 @@ export function readBigint(json: unknown): bigint | undefined {
 	}
 	const text = json instanceof LongInteger ? json.digits : json;
 	if (typeof text !== "string" || !/^-?\d+$/.test(text)) return undefined;
-	return text.replace("-", "").length <= MOST_DIGITS ? BigInt(text) : undefined;
+	return text.replace("-", "").length <= MAX_DIGITS ? BigInt(text) : undefined;
 }
 
 /** @throws SyntaxError */

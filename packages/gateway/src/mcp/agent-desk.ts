@@ -18,7 +18,7 @@ const CAPABILITIES = { tools: {} };
 const KEPT_FOR = { ttlMs: 60_000, cacheScope: "private" };
 
 /** An agent is told no progress while it has not read so many bytes. */
-export const MOST_UNREAD = 2 ** 20;
+export const MAX_UNREAD_BYTES = 2 ** 20;
 
 export interface Agent {
 	/** Distinguishes agents that use the same numbers for their requests. */
@@ -153,7 +153,7 @@ export async function serveAgent(client: Client, input: Readable, output: Writab
 	const desk = new AgentDesk(client);
 	const gone = new AbortController();
 	const tell = (text: string): void => {
-		if (output.writableLength < MOST_UNREAD) output.write(`${text}\n`);
+		if (output.writableLength < MAX_UNREAD_BYTES) output.write(`${text}\n`);
 	};
 	const agent = { name: "", signal: gone.signal, headers: undefined, tell };
 	// An agent that has left reads nothing.

@@ -26,16 +26,16 @@ export interface Tool {
 	order(given: unknown): unknown[];
 }
 
-const LONGEST_NAME = 64;
+const MAX_NAME_LENGTH = 64;
 
 export function toolsOf(functions: readonly OfferedFunction[]): ReadonlyMap<string, Tool> {
 	const tools = new Map<string, Tool>();
 	for (const fn of functions) {
 		const plain = fn.id.replace(/[^A-Za-z0-9_-]+/g, "_").replace(/^[_-]+/, "");
-		let name = plain.slice(-LONGEST_NAME);
+		let name = plain.slice(-MAX_NAME_LENGTH);
 		for (let number = 2; tools.has(name); number += 1) {
 			const end = `_${number}`;
-			name = plain.slice(-(LONGEST_NAME - end.length)) + end;
+			name = plain.slice(-(MAX_NAME_LENGTH - end.length)) + end;
 		}
 		tools.set(name, toolOf(fn, name));
 	}
@@ -87,9 +87,9 @@ const nameOf = (name: string | undefined, at: number): string =>
 	name === undefined || !/^[A-Za-z$][\w$]*$/.test(name) ? `argument${at + 1}` : name;
 
 /** The result has at most so many values of a stream. */
-const MOST_VALUES = 1_000;
+const MAX_VALUES = 1_000;
 /** No agent would write longer arguments, in characters. */
-const LONGEST = 1_000_000;
+const MAX_LENGTH = 1_000_000;
 
 export interface Progress {
 	readonly progress: number;
@@ -112,7 +112,7 @@ export interface ToolCall {
  */
 export async function callTool({ fn, order }: Tool, given: unknown, asked: ToolCall): Promise<string[]> {
 	const { client, terms, signal, tell } = asked;
-	const args = fn.read(order(given), LONGEST);
+	const args = fn.read(order(given), MAX_LENGTH);
 	const write = (value: unknown): string => (typeof value === "string" ? value : writeJson(value, fn.isPlain));
 	signal.throwIfAborted();
 	if (fn.result.kind === "stream") {
@@ -123,8 +123,8 @@ export async function callTool({ fn, order }: Tool, given: unknown, asked: ToolC
 			const message = write(value);
 			texts.push(message);
 			tell?.({ progress: texts.length, message });
-			if (texts.length === MOST_VALUES)
-				return [...texts, `The stream was truncated: these are its first ${MOST_VALUES} values.`];
+			if (texts.length === MAX_VALUES)
+				return [...texts, `The stream was truncated: these are its first ${MAX_VALUES} values.`];
 		}
 		return texts;
 	}

@@ -7,7 +7,7 @@ export const MAX_NAME = 1_024;
 /** The longest explanation that a node answers with, in characters of JSON. */
 export const MAX_EXPLANATION: number = 32 * 1024;
 /** The maximum number of nodes in one message. */
-export const MOST_MEMBERS = 1_000;
+export const MAX_MEMBERS = 1_000;
 /** Keys with a special meaning for JavaScript objects. */
 const FORBIDDEN: ReadonlySet<string> = new Set(["__proto__", "constructor", "prototype"]);
 

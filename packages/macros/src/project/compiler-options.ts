@@ -25,7 +25,7 @@ export interface CompilerOptions {
 export type CompilerOptionsCache = Map<string, CompilerOptions>;
 
 /** No real project has such a long chain, so a longer one must be circular. */
-const LONGEST_CHAIN = 20;
+const MAX_CHAIN_LENGTH = 20;
 
 /** @throws SKEIN_MACRO_PROJECT */
 export function compilerOptionsFor(file: string, cache: CompilerOptionsCache = new Map()): CompilerOptions {
@@ -47,7 +47,8 @@ function readConfig(path: string, depth = 0): CompilerOptions {
 		| { extends?: unknown; compilerOptions?: CompilerOptions }
 		| undefined;
 	const parents = [config?.extends ?? []].flat().filter((one): one is string => typeof one === "string");
-	const inherited = depth < LONGEST_CHAIN ? parents.map((name) => readConfig(parentPath(name, path), depth + 1)) : [];
+	const inherited =
+		depth < MAX_CHAIN_LENGTH ? parents.map((name) => readConfig(parentPath(name, path), depth + 1)) : [];
 	return Object.assign({}, ...inherited, config?.compilerOptions);
 }
 

@@ -48,7 +48,7 @@ export class LaneFailures<L extends { readonly since: number }> {
 
 /** Both in milliseconds. */
 const FIRST_PAUSE = 50;
-const LONGEST_PAUSE = 1_000;
+const MAX_DELAY_MS = 1_000;
 
 interface Failure {
 	readonly reply: Frame;
@@ -85,7 +85,7 @@ class FailedImports {
 		const at = this.#clock.now();
 		const again = before !== undefined && started >= before.since;
 		// The pause is at least as long as the attempt took. Otherwise a slow machine would do little else.
-		const next = again ? Math.min(LONGEST_PAUSE, Math.max(FIRST_PAUSE, 2 * before.pause, at - before.at)) : 0;
+		const next = again ? Math.min(MAX_DELAY_MS, Math.max(FIRST_PAUSE, 2 * before.pause, at - before.at)) : 0;
 		const pause = Math.max(next, before?.pause ?? 0);
 		this.#failures.set(target, { reply: copyOf(reply), since: before?.since ?? at, at, pause });
 		this.size = this.#failures.size;

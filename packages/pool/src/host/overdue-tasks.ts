@@ -26,7 +26,7 @@ import type { AskThreads } from "./ask-threads.js";
 /** Milliseconds between two looks at a thread. If it has not read anything in between, its event loop does not turn. */
 const SIGN = 100;
 /** While nothing changes, the pauses between looks grow up to this many milliseconds. */
-const LONGEST_PAUSE = 2_000;
+const MAX_DELAY_MS = 2_000;
 /** A task whose call was answered before its function had ended may block its thread for this many milliseconds. */
 const LEFT_GRACE = 10_000;
 
@@ -138,7 +138,7 @@ export class OverdueTasks<L extends OverdueLane> {
 		this.#pulses = new Map(suspects.map((lane) => [lane, lane.ring.pulse]));
 		for (const lane of suspects) lane.nudge();
 		const isNew = suspects.some((lane) => !seen.has(lane));
-		this.#pause = isNew ? SIGN : Math.min(2 * this.#pause, LONGEST_PAUSE);
+		this.#pause = isNew ? SIGN : Math.min(2 * this.#pause, MAX_DELAY_MS);
 		if (blocked.length > 0) await this.#judge(blocked);
 		this.#timer = undefined;
 		this.#armedFor = Number.POSITIVE_INFINITY;

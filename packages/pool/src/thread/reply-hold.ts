@@ -2,15 +2,15 @@
  * Decides how long finished replies may wait for further ones before the node is woken. Waking it costs both sides as
  * much as twenty small calls.
  *
- * H1  no reply waits longer than LEAST, or than a quarter of the time that calls currently wait for this thread if that
- *     is more. It never waits longer than MOST.
+ * H1  no reply waits longer than MIN_HOLD_MS, or than a quarter of the time that calls currently wait for this thread if that
+ *     is more. It never waits longer than MAX_HOLD_MS.
  * H2  no reply waits for a call that is expected to take longer than that.
  */
 
 /** In milliseconds. */
-const LEAST = 0.25;
+const MIN_HOLD_MS = 0.25;
 /** In milliseconds. */
-const MOST = 2.5;
+const MAX_HOLD_MS = 2.5;
 /** The share of the time that calls wait. */
 const SHARE = 1 / 4;
 
@@ -18,7 +18,7 @@ const SHARE = 1 / 4;
  * The expected microseconds of a call that has never run. The number is so high that finished replies are always sent
  * first.
  */
-export const UNKNOWN_WORK: number = 2 * MOST * 1000;
+export const UNKNOWN_WORK: number = 2 * MAX_HOLD_MS * 1000;
 
 export class ReplyHold {
 	/**
@@ -28,7 +28,7 @@ export class ReplyHold {
 	#since = 0;
 	/** Whether `#since` is the time of a reply. */
 	#waits = false;
-	#most = LEAST;
+	#most = MIN_HOLD_MS;
 	/** The position in the queue of calls whose waiting time is being measured. -1 if none is. */
 	#mark = -1;
 	#markedAt = 0;
@@ -44,7 +44,7 @@ export class ReplyHold {
 	reached(position: number, now: number): void {
 		if (position !== this.#mark) return;
 		this.#mark = -1;
-		this.#most = Math.min(Math.max(LEAST, (now - this.#markedAt) * SHARE), MOST);
+		this.#most = Math.min(Math.max(MIN_HOLD_MS, (now - this.#markedAt) * SHARE), MAX_HOLD_MS);
 	}
 
 	/** Called when a call starts that takes about this many microseconds. Returns true if the node must be woken first. */
@@ -77,6 +77,6 @@ export class ReplyHold {
 	/** Called when no call waits, so that the next one finds no queue. */
 	sleeps(): void {
 		this.#mark = -1;
-		this.#most = LEAST;
+		this.#most = MIN_HOLD_MS;
 	}
 }

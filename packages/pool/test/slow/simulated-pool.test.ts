@@ -45,7 +45,7 @@ vi.mock("../../src/host/thread-host.js", () => ({
 const SEED = 20_261_121;
 const RUNS = 200;
 /** After everything was delivered this many times, a call that still has no answer will never get one. */
-const MOST_ROUNDS = 1_000;
+const MAX_ROUNDS = 1_000;
 
 type Step =
 	| { readonly kind: "spawn"; readonly task: Task; readonly times: number }
@@ -102,7 +102,7 @@ async function take(run: SimulatedCalls, step: Step): Promise<void> {
 }
 
 async function finish(run: SimulatedCalls): Promise<void> {
-	for (let round = 0; round < MOST_ROUNDS && run.open().length > 0; round += 1) {
+	for (let round = 0; round < MAX_ROUNDS && run.open().length > 0; round += 1) {
 		run.threads.mourn();
 		for (const { there, here } of [...run.threads.threads]) {
 			there.deliver();

@@ -7,7 +7,7 @@
 const STEP = 10_000;
 const STEPS = 180;
 /** The numbers that are kept of each step. The first one is the step's own number, from 1. */
-const [NUMBER, MADE, TAKEN, ENDED, FAILED, RAN, LONGEST, COLUMNS] = [0, 1, 2, 3, 4, 5, 6, 7];
+const [NUMBER, MADE, TAKEN, ENDED, FAILED, RAN, MAX_RAN, COLUMNS] = [0, 1, 2, 3, 4, 5, 6, 7];
 /** What belongs to earlier steps is written there, and nobody reads it. */
 const SPARE = STEPS * COLUMNS;
 
@@ -48,7 +48,7 @@ export class CallHistory {
 		rows[this.#rowOf(taken ?? ended) + TAKEN]! += calls;
 		if (taken === undefined) return;
 		rows[row + RAN]! += (ended - taken) * calls;
-		if (ended - taken > rows[row + LONGEST]!) rows[row + LONGEST] = ended - taken;
+		if (ended - taken > rows[row + MAX_RAN]!) rows[row + MAX_RAN] = ended - taken;
 	}
 
 	/** @param open the calls without an outcome */
@@ -82,7 +82,7 @@ export class CallHistory {
 			waiting,
 			running,
 			ran: columns[RAN]!,
-			longest: columns[LONGEST]!,
+			longest: columns[MAX_RAN]!,
 		};
 	}
 

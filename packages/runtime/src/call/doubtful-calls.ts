@@ -55,7 +55,7 @@ const ROUND_TRIP = 50;
 /** Calls wait for so many times the limit of silence. */
 const PATIENCE = 3;
 /** They never wait for more milliseconds. Nodes remember for twice as long how many calls they have read. */
-const LONGEST_PATIENCE = 300_000;
+const MAX_TIMEOUT_MS = 300_000;
 /** Nodes older than 0.2.0 do not have these functions, or have only the first one. */
 const QUESTION = "$skein/callsRead";
 const SECOND_QUESTION = "$skein/callsUnbegun";
@@ -85,7 +85,7 @@ export class DoubtfulCalls {
 		if (peer.offer(QUESTION) === undefined) return false;
 		let doubt = this.#doubts.get(link);
 		if (doubt === undefined) {
-			const patience = Math.min(LONGEST_PATIENCE, PATIENCE * idleTimeout);
+			const patience = Math.min(MAX_TIMEOUT_MS, PATIENCE * idleTimeout);
 			const timer = clock.schedule(patience, () => this.#settle(link));
 			doubt = { peer, first, cause, calls: [], keys: new Set(), later: [], behind: undefined, timer };
 			this.#doubts.set(link, doubt);

@@ -30,10 +30,10 @@ export interface EndedCall {
 	readonly shown: ShownBytes | undefined;
 }
 
-const MOST_BYTES = 16 * 1024 * 1024;
-const MOST_OF_CALL = 4_096;
+const MAX_BYTES = 16 * 1024 * 1024;
+const MAX_CALL_BYTES = 4_096;
 /** The most characters that people get. */
-const MOST_TEXT = 8_192;
+const MAX_TEXT_LENGTH = 8_192;
 
 export interface ShownBytes {
 	readonly entry: RegisteredFunction;
@@ -46,8 +46,8 @@ export interface ShownBytes {
  * Keeps the encoded arguments of calls, so that people can look at them. It exists only if the configuration has
  * `showArguments`, and decodes arguments only when somebody asks for them.
  *
- * S1  the arguments of calls without an outcome take at most `MOST_BYTES` together, and those of one call at most
- *     `MOST_OF_CALL`. Larger ones are not kept.
+ * S1  the arguments of calls without an outcome take at most `MAX_BYTES` together, and those of one call at most
+ *     `MAX_CALL_BYTES`. Larger ones are not kept.
  */
 export class ShownArguments {
 	readonly #open = new Map<OutgoingCall, ShownBytes>();
@@ -56,7 +56,7 @@ export class ShownArguments {
 	keep(call: OutgoingCall, frame: Frame): void {
 		if (frame.attachments !== undefined || this.#open.has(call)) return;
 		const { bytes, start, end } = findPayload(frame);
-		if (end - start > MOST_OF_CALL || this.#bytes + end - start > MOST_BYTES) return;
+		if (end - start > MAX_CALL_BYTES || this.#bytes + end - start > MAX_BYTES) return;
 		this.#bytes += end - start;
 		const isTyped = frameTyped(frame.view, frame.start);
 		this.#open.set(call, { entry: call.entry, bytes: copyBytes(bytes, start, end), isTyped });
@@ -84,7 +84,7 @@ export function writeArguments({ entry, bytes, isTyped }: ShownBytes): string {
 		return args
 			.map((one) => inspect(one, { depth: 4, maxArrayLength: 50, maxStringLength: 1_000 }))
 			.join(",\n")
-			.slice(0, MOST_TEXT);
+			.slice(0, MAX_TEXT_LENGTH);
 	} catch (error) {
 		return `They cannot be shown: ${(error as Error).message}`;
 	}

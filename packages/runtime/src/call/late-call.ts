@@ -6,7 +6,7 @@ import { delayUntil } from "./pending-calls.js";
 import type { SpawnedCall } from "./spawned-call.js";
 
 /** A receiver may end its thread at each start. So a call that was lost so often before it began is not made again. */
-const MOST_LOSSES = 20;
+const MAX_LOSSES = 20;
 
 const TOO_LATE: CallFailure = {
 	kind: "cancelled",
@@ -35,7 +35,7 @@ export class LateCall implements Follower {
 	follows(error: unknown, hasBegun: boolean): boolean {
 		const call = this.#call;
 		if (isSkeinError(error, "SKEIN_TASK_LOST") && !hasBegun) this.#losses += 1;
-		if (this.#losses >= MOST_LOSSES) return false;
+		if (this.#losses >= MAX_LOSSES) return false;
 		if (call.to === undefined || !this.#to.isLeft(call.to, error, hasBegun, call.sequence)) return false;
 		call.retreat();
 		call.to = undefined;

@@ -37,7 +37,7 @@ export function hopeless(
 }
 
 /** An error lists at most this many names of nodes. */
-const MOST_NAMES = 20;
+const MAX_NAMES = 20;
 
 /** Says that the only node which the call may use is not there. @param others the nodes that are there */
 export function noNode(
@@ -48,7 +48,7 @@ export function noNode(
 ): SkeinError {
 	// Links come up in any order. The names are sorted, so that the same cluster always gives the same message.
 	const sorted = others.toSorted((one, other) => one.localeCompare(other, "en", { numeric: true }));
-	const known = [...sorted.slice(0, MOST_NAMES), ...(others.length > MOST_NAMES ? ["…"] : [])].join(", ");
+	const known = [...sorted.slice(0, MAX_NAMES), ...(others.length > MAX_NAMES ? ["…"] : [])].join(", ");
 	const message = `${id}: there is no node ${name}, or it is gone; available nodes: ${known || "none"}${notReached(missing)}`;
 	return new SkeinError("SKEIN_UNSCHEDULABLE", message, { details: { node: name } });
 }

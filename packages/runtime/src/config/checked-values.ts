@@ -132,7 +132,7 @@ export interface GpuDescription {
 const deviceTable = { index: whole(), model: text(), memory: bytes(), island: text() };
 
 /** Other nodes accept no more than this number. */
-const MOST = 1_000;
+const MAX_DEVICES = 1_000;
 
 /** The GPUs of a node as a user describes them, and as devices with unique indexes. */
 export const gpuDevices: Setting<readonly GpuDescription[], readonly GpuDevice[] | undefined> = {
@@ -152,7 +152,7 @@ export const gpuDevices: Setting<readonly GpuDescription[], readonly GpuDevice[]
 	},
 	resolve(written, source, key) {
 		if (written.length === 0) return undefined;
-		if (written.length > MOST) throw invalid(source, key, `at most ${MOST} devices`, written.length);
+		if (written.length > MAX_DEVICES) throw invalid(source, key, `at most ${MAX_DEVICES} devices`, written.length);
 		const devices = written.map((device, index) => {
 			const where = `${key}[${index}]`;
 			checkShape(device, deviceTable, source, where);

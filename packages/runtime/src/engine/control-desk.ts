@@ -25,7 +25,7 @@ const ANSWER_TIME = 2_000;
 /** The same for a node that may have to ask others first. */
 const SEARCH_TIME = 5_000;
 /** The highest number of questions that wait for an answer. Further ones get an empty answer at once. */
-const MOST_QUESTIONS = 1_000;
+const MAX_PENDING_QUERIES = 1_000;
 
 export interface DeskOptions {
 	readonly clock: Clock;
@@ -163,7 +163,7 @@ export class ControlDesk {
 	 * @throws SKEIN_ACCESS_DENIED if this node asks for itself, no node knows the task, and some node may not tell
 	 */
 	#askAll(task: string, relayed: boolean, peers: readonly Member[]): Promise<string> {
-		if (peers.length === 0 || this.#questions.size + peers.length > MOST_QUESTIONS) return Promise.resolve("");
+		if (peers.length === 0 || this.#questions.size + peers.length > MAX_PENDING_QUERIES) return Promise.resolve("");
 		const requests: number[] = [];
 		const names = [this.#options.name ?? "", ...peers.map(({ name }) => name)];
 		return new Promise<string>((resolve, reject) => {

@@ -21,12 +21,12 @@ const TYPE = "skein";
 const ANSWER_TIME = 500;
 /** The milliseconds between the first two questions. Each pause is three times as long as the last one, up to the longest. */
 const FIRST_PAUSE = 1_000;
-const LONGEST_PAUSE = 30_000;
+const MAX_DELAY_MS = 30_000;
 
 /** The beginning of a long name is enough, because a record has room for 255 bytes. */
-const MOST_LETTERS = 60;
+const MAX_NAME_LENGTH = 60;
 /** The most offers on one network card. */
-const MOST_OFFERS = 1_000;
+const MAX_OFFERS = 1_000;
 
 /** What a node does on one network card. */
 interface Card {
@@ -41,7 +41,7 @@ interface Card {
  */
 export async function discoverOnLan(cluster: string, { own, onFound }: Discovery, clock: Clock): Promise<() => void> {
 	const { default: Bonjour } = await import("bonjour-service");
-	const txt = { cluster: cluster.slice(0, MOST_LETTERS) };
+	const txt = { cluster: cluster.slice(0, MAX_NAME_LENGTH) };
 	const offer = findOffer(own);
 	const cards = new Map<string, Card>();
 	const find = ({ name, referer, port, txt: said }: Service): void => {
@@ -50,7 +50,7 @@ export async function discoverOnLan(cluster: string, { own, onFound }: Discovery
 	};
 	const ask = (bonjour: Bonjour): Browser => {
 		const browser = bonjour.find({ type: TYPE }, (service) => {
-			if (browser.services.length <= MOST_OFFERS) find(service);
+			if (browser.services.length <= MAX_OFFERS) find(service);
 			else browser.stop();
 		});
 		return browser;
@@ -98,7 +98,7 @@ export async function discoverOnLan(cluster: string, { own, onFound }: Discovery
 		timer = clock.schedule(pause, async () => {
 			await look();
 			if (isOver) closeAll();
-			else lookAfter(Math.min(pause * 3, LONGEST_PAUSE));
+			else lookAfter(Math.min(pause * 3, MAX_DELAY_MS));
 		});
 	};
 	lookAfter(FIRST_PAUSE);

@@ -60,7 +60,7 @@ async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise
 }
 
 /** The most kinds of calls that are named. */
-const MOST_NAMED = 20;
+const MAX_NAMED_KINDS = 20;
 
 /** Such as `3 calls (2 of my-app/resize for batch-1, 1 of my-app/index for web)`. */
 function nameCalls({ functionOf }: Pick<Engine, "functionOf">, calls: readonly AdmittedCall[]): string {
@@ -69,7 +69,7 @@ function nameCalls({ functionOf }: Pick<Engine, "functionOf">, calls: readonly A
 		const what = `${functionOf(target)}${sink.caller === undefined ? "" : ` for ${sink.caller}`}`;
 		counts.set(what, (counts.get(what) ?? 0) + 1);
 	}
-	const named = [...counts].slice(0, MOST_NAMED).map(([what, count]) => `${count} of ${what}`);
-	if (counts.size > MOST_NAMED) named.push("and others");
+	const named = [...counts].slice(0, MAX_NAMED_KINDS).map(([what, count]) => `${count} of ${what}`);
+	if (counts.size > MAX_NAMED_KINDS) named.push("and others");
 	return `${calls.length} ${calls.length === 1 ? "call" : "calls"} (${named.join(", ")})`;
 }

@@ -1,7 +1,7 @@
 /**
  * Keeps the calls of a peer that does not read its answers. They wait in their order until it does.
  *
- * W1  The waiting calls have at most `MOST_BYTES` in all. Further calls are refused. The peer does not read these
+ * W1  The waiting calls have at most `MAX_BYTES` in all. Further calls are refused. The peer does not read these
  *     answers either.
  * W2  The number of answers to refused and aborted calls is limited by the number of calls that an honest peer has
  *     under way. If a peer goes on after that, its link ends.
@@ -9,7 +9,7 @@
  */
 import { type Frame, frameCall, keepFrame, LinkedQueue, type QueueNode, SkeinError } from "@skein/kernel";
 
-const MOST_BYTES = 256 * 1024 * 1024;
+const MAX_BYTES = 256 * 1024 * 1024;
 /** The bytes that keeping a call costs in addition to its own. */
 const OVERHEAD = 512;
 
@@ -48,7 +48,7 @@ export class HeldCalls {
 		const call = frameCall(frame.view, frame.start);
 		if (this.#calls.has(call)) throw new SkeinError("SKEIN_LINK_FRAME", `two calls have the number ${call}`);
 		const bytes = costOf(frame);
-		if (this.#bytes + bytes > MOST_BYTES) return false;
+		if (this.#bytes + bytes > MAX_BYTES) return false;
 		this.#bytes += bytes;
 		this.#calls.set(call, this.#line.push({ call, frame: keepFrame(frame), detached: false, isKept: false }));
 		return true;

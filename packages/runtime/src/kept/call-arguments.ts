@@ -114,7 +114,7 @@ export class CallInputs {
 const waitsInPlace = ({ to, plan }: OutgoingCall): boolean => to !== undefined || plan.gang;
 
 /** Larger arguments are not kept. Values in the memory of nodes do not count, because only their addresses are sent. */
-const MOST = 1024 * 1024;
+const MAX_BYTES = 1024 * 1024;
 
 /** Shared values by the ids of the objects that were sent for them. */
 export type SentValues = ReadonlyMap<string, SharedValue>;
@@ -138,7 +138,7 @@ export class SentArguments {
 		if (attachments?.some((part) => !(part instanceof ArrayBuffer))) return undefined;
 		const byteLength = attachments?.reduce((sum, part) => sum + part.byteLength, end - start) ?? end - start;
 		// A buffer of just this size is still kept, although the frame has some more bytes.
-		if (byteLength > MOST + 4096) return undefined;
+		if (byteLength > MAX_BYTES + 4096) return undefined;
 		const buffers = attachments?.map((part) => part.slice(0));
 		return new SentArguments(frameIn(copyBytes(bytes, start, end), buffers), byteLength);
 	}

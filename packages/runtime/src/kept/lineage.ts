@@ -4,14 +4,14 @@
  * L1  it keeps no value in the memory of any node. Of an argument that is a kept result, it has the lineage. If that
  *     argument was freed, it is computed again too, once for all that need it, and is freed when they are done.
  * L2  a loop in which each result is made from the one before does not fill the caller's memory: a chain of lineages
- *     ends when it has MOST bytes.
+ *     ends when it has MAX_BYTES bytes.
  */
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { SentArguments, SentValues } from "./call-arguments.js";
 import { type KeptValue, type Making, type Recipe, SharedValue } from "./shared-value.js";
 
-const MOST = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 /** About what a lineage takes besides the arguments, in bytes. */
 const OWN_BYTES = 2048;
 /** How often the call is made if it is lost each time, whatever its `retries` are. */
@@ -63,7 +63,7 @@ export class Lineage implements Recipe {
 		let before = 0;
 		this.#inputs = Array.from(values, ([id, value]) => {
 			const { recipe } = value;
-			const lineage = recipe instanceof Lineage && recipe.#bytes < MOST ? recipe : undefined;
+			const lineage = recipe instanceof Lineage && recipe.#bytes < MAX_BYTES ? recipe : undefined;
 			if (lineage !== undefined) before = Math.max(before, lineage.#bytes);
 			return { id, value: new WeakRef(value), lineage };
 		});

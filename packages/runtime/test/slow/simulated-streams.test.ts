@@ -9,7 +9,7 @@ import { SimulatedCluster } from "../simulated-cluster.js";
 
 const SEED = 20_261_121;
 const RUNS = 150;
-const MOST_ROUNDS = 500;
+const MAX_ROUNDS = 500;
 const WINDOW = { items: 4, bytes: 300 };
 /** Every fifth task throws an error after its values. */
 const FAILS = 5;
@@ -104,7 +104,7 @@ class Run {
 		const isAtRest = (): boolean =>
 			this.streams.every(({ isLeft, ends, handle }) => handle.isFinished() && (isLeft || ends.length > 0)) &&
 			cluster.nodes.every(({ pool }) => pool.isIdle);
-		for (let round = 0; round < MOST_ROUNDS && !isAtRest(); round += 1) {
+		for (let round = 0; round < MAX_ROUNDS && !isAtRest(); round += 1) {
 			for (const link of [...cluster.links]) {
 				link.other.deliver(100);
 				link.deliver(100);

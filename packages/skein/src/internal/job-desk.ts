@@ -14,8 +14,8 @@ export async function listDurable(runtime: Runtime): Promise<object> {
 }
 
 /** The most lines of a journal that a page gets, and the most characters of a value. */
-const MOST_LINES = 500;
-const MOST_TEXT = 500;
+const MAX_LINES = 500;
+const MAX_TEXT_LENGTH = 500;
 
 /**
  * The last lines of the journal of a run. Its values may be as secret as arguments, and the secret of a link is never shown.
@@ -28,8 +28,11 @@ export async function describeJournal(runtime: Runtime, id: string, showsValues:
 	]);
 	const journal = await runtime.run(() => durableRun(id).journal());
 	const write = (value: unknown): string =>
-		(value instanceof Error ? `${value.name}: ${value.message}` : inspect(value, { depth: 4 })).slice(0, MOST_TEXT);
-	const lines = journal.slice(-MOST_LINES).map(({ at, what, name, ...outcome }) => {
+		(value instanceof Error ? `${value.name}: ${value.message}` : inspect(value, { depth: 4 })).slice(
+			0,
+			MAX_TEXT_LENGTH,
+		);
+	const lines = journal.slice(-MAX_LINES).map(({ at, what, name, ...outcome }) => {
 		if ("error" in outcome) return { at, what, name, error: write(outcome.error) };
 		const isShown = showsValues && "value" in outcome && !name.startsWith(linkStep(""));
 		return { at, what, name, ...(isShown && { value: write(outcome.value) }) };
@@ -71,7 +74,7 @@ export async function changeDurable(runtime: Runtime, asked: URLSearchParams): P
 }
 
 /** How many of the words are sent to the page. */
-const MOST_WORDS = 20;
+const MAX_WORDS = 20;
 
 interface Counted {
 	/** How many different words there are. */
@@ -86,5 +89,5 @@ export async function countWords(runtime: Runtime, asked: URLSearchParams): Prom
 	const options = { energy: Number(asked.get("energy") ?? 8), replicas: Number(asked.get("replicas") ?? 1) };
 	const counts = await runtime.run(() => diffuse(wordCount, asked.get("path") ?? "", options));
 	const sorted = [...counts].sort(([, one], [, other]) => other - one);
-	return { count: counts.size, words: sorted.slice(0, MOST_WORDS) };
+	return { count: counts.size, words: sorted.slice(0, MAX_WORDS) };
 }

@@ -3,9 +3,9 @@ import {
 	type ControlMessage,
 	errorMessage,
 	MAX_EXPLANATION,
+	MAX_MEMBERS,
 	type MemberNews,
 	type MemberStatus,
-	MOST_MEMBERS,
 	type NodeChange,
 	SkeinError,
 } from "@skein/kernel";
@@ -37,7 +37,7 @@ import {
 
 /** The keys of these rules are the field numbers of `link.proto`. */
 const memberRule: FieldRule = {
-	max: MOST_MEMBERS,
+	max: MAX_MEMBERS,
 	fields: { 1: scalar, 2: scalar, 3: scalar, 4: scalar, 5: scalar, 6: nodeRule, 7: scalar, 8: scalar },
 };
 
