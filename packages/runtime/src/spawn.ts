@@ -77,7 +77,8 @@ export function spawnStream<A extends unknown[], T, R>(
 /**
  * Runs a distributed function, or a closure, for each item of an array, an iterable or an async iterable, on all threads
  * and nodes. Short items travel in chunks. The input is pulled lazily, so a slow reader slows the map down, and an
- * endless input needs bounded memory. An item must not be changed until its result has arrived.
+ * endless input needs bounded memory. An item of an iterator is copied when it is pulled. An item of an array, a `Set` or a
+ * `Map` must not be changed until its result has arrived.
  *
  * `await` gives the results as an array, `for await` one by one, and `outcomes()` together with the errors. Timeouts,
  * retries and resources apply to each item. A lost item of an `idempotent` function is retried twice, unless `retries` is set.

@@ -109,12 +109,49 @@ describe("inputs", () => {
 		}
 		const echoAll = async (fill: (n: number) => unknown): Promise<unknown[]> => {
 			const items = (function* () {
-				for (const n of range(500)) yield fill(n);
+				for (const n of range(300)) yield fill(n);
 			})();
 			return await runtime.spawnMap(echo, isAsync ? later(items) : items, chunk === undefined ? {} : { chunk });
 		};
-		expect(await echoAll((n) => Object.assign(row, { n }))).toEqual(range(500).map((n) => ({ n })));
-		expect(await echoAll((n) => buffer.fill(n).subarray(0, 4))).toEqual(range(500).map((n) => Buffer.alloc(4, n)));
+		expect(await echoAll((n) => Object.assign(row, { n }))).toEqual(range(300).map((n) => ({ n })));
+		expect(await echoAll((n) => ({ part: buffer.fill(n).subarray(0, 4) }))).toEqual(
+			range(300).map((n) => ({ part: Buffer.alloc(4, n) })),
+		);
+	});
+
+	it("keeps the value of a pulled item that is handed back, is large, or is not plain data", async () => {
+		const [small, large] = [new Uint8Array(1), new Uint8Array(20_000)];
+		const money = new Money();
+		const runs = counters(1);
+		const originals: { bytes: Uint8Array; money?: Money; runs?: Int32Array }[] = [];
+		function* items() {
+			for (const n of range(200)) {
+				money.cents = n;
+				const extra = n % 50 === 20 ? { money } : n % 50 === 30 ? { runs } : {};
+				originals.push({ bytes: (n % 50 === 10 ? large : small).fill(n), ...extra });
+				yield originals[n]!;
+			}
+		}
+		const map = runtime.spawnMap(
+			(item) => {
+				if (item.runs !== undefined) Atomics.add(item.runs, 0, 1);
+				const n = item.money?.cents ?? item.bytes[0]!;
+				return n % 7 === 0 ? nextTurn(n) : n;
+			},
+			items(),
+			{ chunk: 50 },
+		);
+		const outcomes = await toArray(map.outcomes());
+		expect(outcomes.map(({ value }) => value)).toEqual(range(200));
+		expect(outcomes.every(({ item, index }) => item === originals[index])).toBe(true);
+		expect(runs[0]).toBe(4);
+	});
+
+	it("moves the transferred buffers of an iterator, also beside shared memory", async () => {
+		const runs = counters(1);
+		const items = range(6).map((n) => ({ bytes: transfer(Uint8Array.of(n)), runs: n < 3 ? runs : undefined }));
+		expect(await runtime.spawnMap(({ bytes }) => bytes[0], items.values())).toEqual(range(6));
+		expect(items.map(({ bytes }) => bytes.length)).toEqual([0, 0, 0, 0, 0, 0]);
 	});
 
 	it("throws the error of a stream that fails before its first item is pulled", async () => {

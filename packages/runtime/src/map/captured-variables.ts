@@ -96,7 +96,7 @@ const isSmall = (value: unknown): boolean =>
 	typeof value === "string" ? value.length < 64 : value == null || ["number", "boolean"].includes(typeof value);
 
 /** Shared values, actors, channels and shared memory decide where a call runs, and must live as long as it does. */
-function hasReference(value: unknown): boolean {
+export function hasReference(value: unknown): boolean {
 	if (typeof value === "function") return findValueKind(value) !== undefined;
 	for (const object of objectsIn(value)) {
 		const prototype: unknown = Object.getPrototypeOf(object);

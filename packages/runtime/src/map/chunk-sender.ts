@@ -12,10 +12,10 @@ import { copyArguments } from "../kept/call-arguments.js";
 import { findArgumentStreams } from "../stream/streamed-call.js";
 import { asArguments, type CapturedVariables, decodeCaptured, encodeCaptured } from "./captured-variables.js";
 import { ChunkCall } from "./chunk-call.js";
+import type { ItemRange } from "./item-range.js";
 import type { MapPacer } from "./map-pacer.js";
+import { MAX_PACKED_BYTES } from "./pulled-items.js";
 
-/** The most bytes of the further items of a chunk. A larger frame could not move between threads. */
-const MAX_PACKED_BYTES = 12 * 1024;
 /** How often a lost item of an idempotent function is retried, if `retries` is not set. */
 const DEFAULT_RETRIES = 2;
 /** A task asks its node for the number of threads at most this often. */
@@ -35,6 +35,14 @@ export interface MapHost {
 	statedRetries(): number | undefined;
 	/** Makes an ordinary call. */
 	spawn(overrides: PlanOverrides | undefined, args: unknown[]): JoinHandle<unknown>;
+}
+
+/** Items that can share a call. */
+export interface PackedItems {
+	readonly count: number;
+	readonly first: unknown;
+	/** The further items. */
+	readonly packed: Uint8Array;
 }
 
 export interface SentChunk {
@@ -92,27 +100,31 @@ export class ChunkSender {
 		this.#isSupported = false;
 	}
 
-	/** Returns how many of the first items can share a call, at least 1. `send` must follow. */
-	pack(items: readonly unknown[]): number {
-		this.#packer?.clear();
-		if (items.length === 1) return 1;
+	/** Packs as many of the first items as can share a call, at least one. The result is valid until the next use. */
+	pack({ from, items: given, copies }: ItemRange): PackedItems {
+		if (copies?.count === given.length && !this.#omitsItem) return copies;
+		const items = copies?.values(from, given.length) ?? given;
+		if (items.length === 1) return { count: 1, first: items[0], packed: NO_BYTES };
 		this.#packer ??= new ValuePacker(MAX_PACKED_BYTES);
 		const packer = this.#packer;
+		packer.clear();
 		// Only plain data is certain not to fail the others, and to be there if it has to be sent again.
 		const isPlain = this.#omitsItem || packer.add(items[0]);
 		packer.clear();
 		for (let at = 1; isPlain && at < items.length && packer.add(this.#omitsItem ? undefined : items[at]); ) at += 1;
-		return 1 + packer.count;
+		return { count: 1 + packer.count, first: items[0], packed: packer.bytes() };
 	}
 
 	/** @throws what `spawnFn` throws for the first item, before anything is sent */
-	send(first: unknown, attempts: number, onMessage: (message: ChunkMessage) => void): SentChunk {
+	send(chunk: PackedItems, { attempts, copies }: ItemRange, onMessage: (message: ChunkMessage) => void): SentChunk {
+		const { count, first, packed: items } = chunk;
 		const { caller, site } = this.#host;
 		if (!this.#isSupported && this.#captured.part.length > 0) {
 			this.#captured = asArguments(this.#allVariables());
 			this.#entry = this.#measuredEntry();
 		}
-		const items = this.#packer?.bytes() ?? NO_BYTES;
+		// A node of 0.3.0 refuses captured variables. The copy is then sent again, so it must keep its buffers.
+		if (copies !== undefined && this.#captured.part.length > 0) unmark(first);
 		const overrides = this.#overridesFor(items.length > 0 ? undefined : attempts);
 		const { budget } = this.#pacer;
 		const asksThreads = caller.threads === undefined && this.#isTimeToAsk();
@@ -124,7 +136,7 @@ export class ChunkSender {
 		const args = [...this.#captured.args, ...item];
 		try {
 			caller.start(call, args);
-			this.#pacer.sentBytes((this.#argumentBytes + items.length) / (1 + (this.#packer?.count ?? 0)));
+			this.#pacer.sentBytes((this.#argumentBytes + items.length) / count);
 		} catch (error) {
 			if (ValueNotReady.in(error) !== undefined) caller.begin!(call as never, copyArguments(args));
 			else if (findArgumentStreams(item) !== undefined) {

@@ -19,15 +19,8 @@ import {
 import { failedEnd } from "../stream/streamed-call.js";
 import type { ChunkCall } from "./chunk-call.js";
 import { ChunkSender, type MapHost, type SentChunk } from "./chunk-sender.js";
+import { type ItemRange, sliceRange } from "./item-range.js";
 import type { MapPacer } from "./map-pacer.js";
-
-/** Items with consecutive indexes. */
-export interface ItemRange {
-	readonly from: number;
-	readonly items: readonly unknown[];
-	/** How often they were lost. */
-	readonly attempts: number;
-}
 
 export interface ItemFailure {
 	readonly status: "threw" | "cancelled" | "lost";
@@ -86,14 +79,15 @@ export class ChunksInFlight {
 
 	/** Sends as many of the first items as can share a call, and hands back the others. */
 	send(all: ItemRange): void {
-		const count = this.sender.pack(all.items);
+		const packed = this.sender.pack(all);
+		const { count } = packed;
 		if (count < all.items.length) this.#pacer.cut(count);
 		const range = this.#keepFirst(all, count);
 		const chunk: Chunk = { range, isShared: count > 1, sentAt: this.#host.caller.clock.now() };
 		try {
-			chunk.sent = this.sender.send(range.items[0], range.attempts, (message) => this.#receive(chunk, message));
+			chunk.sent = this.sender.send(packed, range, (message) => this.#receive(chunk, message));
 		} catch (error) {
-			this.#owner.ended({ ...this.#keepFirst(range, 1), failure: { status: "threw", error } });
+			this.#failAll(this.#keepFirst(range, 1), { status: "threw", error });
 			return;
 		}
 		this.#chunks.add(chunk);
@@ -132,7 +126,7 @@ export class ChunksInFlight {
 	}
 
 	#report(chunk: Chunk, { news, number, bytes }: ChunkMessage): void {
-		const { from, items, attempts } = chunk.range;
+		const { from, items } = chunk.range;
 		let values: unknown[];
 		try {
 			values = unpackValues(bytes);
@@ -144,7 +138,7 @@ export class ChunksInFlight {
 		}
 		const done = values.length;
 		chunk.report = news;
-		chunk.range = this.#keepFirst({ from: from + done, items: items.slice(done), attempts }, 1);
+		chunk.range = this.#keepFirst(sliceRange(chunk.range, done), 1);
 		this.items -= items.length - 1;
 		if (news === ChunkNews.waits) {
 			this.waiting += 1;
@@ -177,7 +171,7 @@ export class ChunksInFlight {
 			this.#pacer.tookTime(this.#host.caller.clock.now() - chunk.sentAt);
 		} else if (report === undefined && sent!.call.milliseconds > 0) this.#pacer.ran(1, sent!.call.milliseconds);
 		if (failure !== undefined) this.#fail(chunk, failure);
-		else if (range.items.length === 1) this.#owner.ended({ ...range, values: values! });
+		else if (range.items.length === 1) this.#owner.ended({ from: range.from, items: range.items, values: values! });
 		else this.#fail(chunk, { status: "threw", error: new SkeinError("SKEIN_LINK_FRAME", "a chunk has no report") });
 		this.#owner.changed();
 	}
@@ -192,8 +186,12 @@ export class ChunksInFlight {
 		} else {
 			// The thread has refused the first item, so it has not started the others.
 			const failed = isSkeinError(error, "SKEIN_CONTRACT_VIOLATION") ? this.#keepFirst(range, 1) : range;
-			this.#owner.ended({ ...failed, failure });
+			this.#failAll(failed, failure);
 		}
+	}
+
+	#failAll({ from, items }: ItemRange, failure: ItemFailure): void {
+		this.#owner.ended({ from, items, failure });
 	}
 
 	/** The rule of the dispatcher for the first loss of a call. An eviction needs no retry. */
@@ -203,10 +201,9 @@ export class ChunksInFlight {
 	}
 
 	#keepFirst(range: ItemRange, count: number): ItemRange {
-		const { from, items, attempts } = range;
-		if (count === items.length) return range;
-		this.#owner.handedBack({ from: from + count, items: items.slice(count), attempts });
-		return { from, items: items.slice(0, count), attempts };
+		if (count === range.items.length) return range;
+		this.#owner.handedBack(sliceRange(range, count));
+		return sliceRange(range, 0, count);
 	}
 
 	#remove(chunk: Chunk): boolean {

@@ -10,7 +10,8 @@ import { AsyncResource } from "node:async_hooks";
 import { atTurnEnd, isSkeinError, KeepAlive } from "@skein/kernel";
 import { findCurrentTask } from "@skein/pool/thread";
 import type { MapHost } from "./chunk-sender.js";
-import { ChunksInFlight, type EndedItems, type ItemRange } from "./chunks-in-flight.js";
+import { ChunksInFlight, type EndedItems } from "./chunks-in-flight.js";
+import { type ItemRange, sliceRange } from "./item-range.js";
 import { MapPacer } from "./map-pacer.js";
 import { type MapSource, openSource } from "./map-source.js";
 import type { MapOptions } from "./map-types.js";
@@ -72,7 +73,8 @@ export class MapRun {
 
 	/** Pulls the rest of an input that is an array. */
 	pullRest(): ItemRange {
-		const range = { from: this.pulled, items: this.source.take(this.source.total! - this.pulled), attempts: 0 };
+		const items = this.source.take(this.source.total! - this.pulled)?.items ?? [];
+		const range = { from: this.pulled, items, attempts: 0 };
 		this.pulled += range.items.length;
 		return range;
 	}
@@ -141,18 +143,19 @@ export class MapRun {
 		if (queued !== undefined) return this.#takeFirst(queued, queued.attempts > 0 ? 1 : size);
 		const count = Math.min(size, this.#owner.pullLimit() - this.pulled);
 		if (count <= 0 || source.isEnded || this.#closing !== undefined) return undefined;
-		const range = { from: this.pulled, items: source.take(count), attempts: 0 };
+		const batch = source.take(count);
 		// The input may have aborted the map.
-		if (range.items.length === 0 || this.#closing !== undefined) return undefined;
+		if (batch === undefined || this.#closing !== undefined) return undefined;
+		const range = { from: this.pulled, items: batch.items, copies: batch.copies, attempts: 0 };
 		this.pulled += range.items.length;
-		return range;
+		// A batch that was pulled for a larger chunk is sent whole if there is room, so that it is not encoded again.
+		return this.#takeFirst(range, pacer.allowsChunks ? room : 1);
 	}
 
 	#takeFirst(range: ItemRange, count: number): ItemRange {
-		const { from, items, attempts } = range;
-		if (items.length <= count) return range;
-		this.#queue.push({ from: from + count, items: items.slice(count), attempts });
-		return { from, items: items.slice(0, count), attempts };
+		if (range.items.length <= count) return range;
+		this.#queue.push(sliceRange(range, count));
+		return sliceRange(range, 0, count);
 	}
 
 	#handedBack(range: ItemRange): void {

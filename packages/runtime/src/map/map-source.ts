@@ -1,7 +1,7 @@
 /** Pulls the items of a map from its input, no more than were asked for. */
 import { afterMicrotasks, type Clock, nextTurn } from "@skein/kernel";
 import { openAsyncInput } from "./async-input.js";
-import { ReusedItems } from "./reused-items.js";
+import { type Batch, PulledItems } from "./pulled-items.js";
 
 /** After this time the event loop gets a turn, so that a slow iterator does not hold up chunks, replies and heartbeats. */
 const PULL_BUDGET_MS = 2;
@@ -20,8 +20,8 @@ export abstract class MapSource {
 		this.total = total;
 	}
 
-	/** Returns up to `count` items, and none if they are not there yet. */
-	abstract take(count: number): unknown[];
+	/** Pulls up to `count` items. It may return more, which were pulled before. Undefined if none is there yet. */
+	abstract take(count: number): Batch | undefined;
 	/** Tells an input that has not ended that no more is read. Rejects with the error of its `return`. */
 	abstract close(): Promise<void>;
 }
@@ -73,12 +73,12 @@ class ArraySource extends MapSource {
 		this.isEnded = items.length === 0;
 	}
 
-	take(count: number): unknown[] {
+	take(count: number): Batch | undefined {
 		const items = this.#items.slice(this.#taken, this.#taken + count);
 		this.#taken += items.length;
 		this.isEnded = this.#taken === this.total;
 		if (this.isEnded) this.#items = [];
-		return items;
+		return items.length === 0 ? undefined : { items };
 	}
 
 	async close(): Promise<void> {
@@ -88,8 +88,9 @@ class ArraySource extends MapSource {
 
 class IteratorSource extends MapSource {
 	readonly #iterator: Iterator<unknown>;
-	readonly #reused = new ReusedItems();
+	readonly #pulled = new PulledItems();
 	readonly #budget: PullBudget;
+	#isDone = false;
 
 	constructor(input: Iterable<unknown>, budget: PullBudget) {
 		super(ArrayBuffer.isView(input) ? (input as { readonly length?: number }).length : undefined);
@@ -97,31 +98,33 @@ class IteratorSource extends MapSource {
 		this.#budget = budget;
 	}
 
-	take(count: number): unknown[] {
-		const items: unknown[] = [];
+	take(count: number): Batch | undefined {
+		const pulled = this.#pulled;
 		const budget = this.#budget;
 		budget.start();
 		try {
-			while (items.length < count && !budget.isPaused) {
+			while (pulled.count < count && !pulled.isFull && !budget.isPaused && !this.#isDone) {
 				const step = this.#iterator.next();
 				if (step.done) {
-					this.isEnded = true;
+					this.#isDone = true;
 					break;
 				}
-				budget.count(items.push(this.#reused.keep(step.value)));
-				if (this.#reused.isProbing) break;
+				pulled.add(step.value);
+				budget.count(pulled.count);
 			}
 		} catch (error) {
-			this.isEnded = true;
+			this.#isDone = true;
 			this.failure = { error };
 		}
-		return items;
+		const batch = pulled.take();
+		this.isEnded = this.#isDone && pulled.isEmpty;
+		return batch;
 	}
 
 	async close(): Promise<void> {
 		// The generator itself may have aborted the map, and cannot be closed while it runs.
 		await undefined;
-		if (!this.isEnded) this.#iterator.return?.();
+		if (!this.#isDone) this.#iterator.return?.();
 	}
 }
 
@@ -129,8 +132,7 @@ class AsyncSource extends MapSource {
 	readonly #iterator: AsyncIterator<unknown>;
 	readonly #budget: PullBudget;
 	readonly #onItems: () => void;
-	readonly #reused = new ReusedItems();
-	readonly #pulled: unknown[] = [];
+	readonly #pulled = new PulledItems();
 	#wanted = 0;
 	#isPulling = false;
 	#isDone = false;
@@ -143,12 +145,12 @@ class AsyncSource extends MapSource {
 		this.#onItems = onItems;
 	}
 
-	take(count: number): unknown[] {
-		const items = this.#pulled.splice(0, count);
-		this.isEnded = this.#isDone && this.#pulled.length === 0;
-		this.#wanted = items.length === 0 ? count : 0;
+	take(count: number): Batch | undefined {
+		const batch = this.#pulled.take();
+		this.isEnded = this.#isDone && this.#pulled.isEmpty;
+		this.#wanted = batch === undefined ? count : 0;
 		if (this.#wanted > 0 && !this.#isPulling && !this.#isDone) void this.#pull();
-		return items;
+		return batch;
 	}
 
 	async close(): Promise<void> {
@@ -162,19 +164,20 @@ class AsyncSource extends MapSource {
 	}
 
 	async #pull(): Promise<void> {
+		const pulled = this.#pulled;
 		this.#isPulling = true;
 		this.#budget.start();
 		try {
-			while (this.#pulled.length < this.#wanted && !this.#budget.isPaused) {
+			while (pulled.count < this.#wanted && !pulled.isFull && !this.#budget.isPaused) {
 				const step = await this.#iterator.next();
 				if (step.done) {
 					this.#isDone = true;
 					break;
 				}
 				// By then the input has given all that it has without waiting.
-				if (this.#pulled.push(this.#reused.keep(step.value)) === 1) afterMicrotasks(this.#onItems);
-				this.#budget.count(this.#pulled.length);
-				if (this.#reused.isProbing) break;
+				if (pulled.isEmpty) afterMicrotasks(this.#onItems);
+				pulled.add(step.value);
+				this.#budget.count(pulled.count);
 			}
 		} catch (error) {
 			this.#isDone = true;

@@ -1,0 +1,15 @@
+/** Items of a map with consecutive indexes, on their way between the input and a call. */
+import type { Batch } from "./pulled-items.js";
+
+export interface ItemRange extends Batch {
+	readonly from: number;
+	/** How often they were lost. */
+	readonly attempts: number;
+}
+
+/** Like `slice` of an array. */
+export const sliceRange = (range: ItemRange, start: number, end?: number): ItemRange => ({
+	...range,
+	from: range.from + start,
+	items: range.items.slice(start, end),
+});
