@@ -507,6 +507,12 @@ describe("closures", () => {
 		expect(runs[0]).toBe(2_000);
 	});
 
+	it("copies each result at once, also in chunks that have waited for the captured variables", async () => {
+		const table = range(1_000);
+		const results = await runtime.spawnMap((n) => Object.assign(scratch, { n: table[n]! }), range(8), { chunk: 1 });
+		expect(results).toEqual(range(8).map((n) => ({ n })));
+	});
+
 	it("waits for a captured result that is kept, and reads it beside other variables", async () => {
 		const table = range(5_000);
 		const kept = runtime.spawnFn(echo, range(50_000)).keep() as unknown as number[];

@@ -13,6 +13,7 @@ import {
 	FrameKind,
 	frameKind,
 	NO_BYTES,
+	nextTurn,
 	payloadStart,
 	readChunkFrame,
 	type Timer,
@@ -80,9 +81,10 @@ class CapturedCache {
 			return task.enter(body);
 		};
 		if (other !== undefined) {
+			// Each task resumes in a callback of its own, so that its reply is encoded before the next one can change the result.
+			const ownTurn = (): Promise<void> => new Promise((resolve) => nextTurn(resolve));
 			// If the other task fails, for example because it was aborted, this one tries by itself.
-			const again = (): unknown => resume(() => this.use(asker, part, run));
-			return other.then(again, again);
+			return other.then(ownTurn, ownTurn).then(() => resume(() => this.use(asker, part, run)));
 		}
 		const loading = loaded.then((captured) => this.#keep(key, captured)).finally(() => this.#loading.delete(key));
 		this.#loading.set(key, loading);
