@@ -99,6 +99,19 @@ for await (const { index, status, value } of spawnMap(crash, Array.from({ length
 	expect(stdout).toBe("150 lost\n");
 });
 
+it("loses only the item that ends its thread, also beside items that are waiting", async () => {
+	const { stdout } = await run(`import { setTimeout as sleep } from "node:timers/promises";
+import { createRuntime, distributed } from "skein";
+const crash = distributed({ idempotent: true, retries: 1, tasks: 8 }, async (n: number) => {
+	if (n === 3) process.exit(1);
+	return await sleep(50, n);
+});
+await using runtime = await createRuntime({ pool: { threads: 1 } });
+for await (const { index, status, value } of runtime.spawnMap(crash, [0, 1, 2, 3, 4, 5]).outcomes())
+	if (value !== index) console.log(index, status);`);
+	expect(stdout).toBe("3 lost\n");
+});
+
 it("holds a bounded number of items and results of a long input", async () => {
 	using project = userProject({
 		"app.ts": `import { distributed, spawnMap } from "skein";

@@ -1,5 +1,5 @@
 /** Turns items of a map into a call: it packs those that can travel together, and chooses the plan. */
-import { unmark, ValueNotReady, ValuePacker } from "@skein/codec";
+import { hasMarked, unmark, ValueNotReady, ValuePacker } from "@skein/codec";
 import { type FunctionCodec, genericCodec } from "@skein/codec/typed";
 import { type ChunkMessage, exploreWatch, NO_BYTES } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
@@ -49,6 +49,8 @@ export interface SentChunk {
 	readonly handle: JoinHandle<unknown>;
 	/** Undefined for an ordinary call. */
 	readonly call: ChunkCall | undefined;
+	/** How often the items have been lost if the call is lost. Undefined if the dispatcher makes all their retries. */
+	readonly losses: number | undefined;
 }
 
 export class ChunkSender {
@@ -123,9 +125,13 @@ export class ChunkSender {
 			this.#captured = asArguments(this.#allVariables());
 			this.#entry = this.#measuredEntry();
 		}
-		// A node of 0.3.0 refuses captured variables. The copy is then sent again, so it must keep its buffers.
-		if (copies !== undefined && this.#captured.part.length > 0) unmark(first);
-		const overrides = this.#overridesFor(items.length > 0 ? undefined : attempts);
+		const retries = Math.max(0, this.retries - attempts);
+		// A copy that may be sent again must keep its buffers. A node of 0.3.0 refuses captured variables.
+		if (copies !== undefined && (retries > 0 || this.#captured.part.length > 0)) unmark(first);
+		// The map makes the last retry itself, so that it can isolate the item.
+		const keepsRetry = count === 1 && retries > 0 && (copies !== undefined || !hasMarked(first));
+		const losses = count > 1 ? 1 : keepsRetry ? this.retries : undefined;
+		const overrides = this.#overridesFor(count > 1 ? undefined : retries - Number(keepsRetry));
 		const { budget } = this.#pacer;
 		const asksThreads = caller.threads === undefined && this.#isTimeToAsk();
 		const section = { attempts, budget, omitsItem: this.#omitsItem, asksThreads, captured: this.#captured.part, items };
@@ -140,14 +146,15 @@ export class ChunkSender {
 		} catch (error) {
 			if (ValueNotReady.in(error) !== undefined) caller.begin!(call as never, copyArguments(args));
 			else if (findArgumentStreams(item) !== undefined) {
-				return { handle: this.#host.spawn(overrides, [...this.#allVariables(), first]), call: undefined };
+				const streamed = this.#host.spawn(this.#overridesFor(retries), [...this.#allVariables(), first]);
+				return { handle: streamed, call: undefined, losses: undefined };
 			} else {
 				unmark(item);
 				throw joinStacks(error, site, this.#entry.id);
 			}
 		}
 		exploreWatch.spawned?.(call);
-		return { handle, call };
+		return { handle, call, losses };
 	}
 
 	get #plan(): CallPlan {
@@ -168,16 +175,15 @@ export class ChunkSender {
 
 	/**
 	 * The dispatcher retries a single item. It must not repeat several, because some of them may have been handed back.
-	 * @param attempts undefined for several items
+	 * @param retries undefined for several items
 	 */
-	#overridesFor(attempts: number | undefined): PlanOverrides | undefined {
+	#overridesFor(retries: number | undefined): PlanOverrides | undefined {
 		const { overrides } = this.#host;
 		if (!this.isIdempotent) return overrides;
-		const key = attempts ?? -1;
+		const key = retries ?? -1;
 		let own = this.#overrides.get(key);
 		if (own === undefined) {
-			const retries = attempts === undefined ? 0 : Math.max(0, this.retries - attempts);
-			own = { ...overrides, retries, idempotent: attempts !== undefined };
+			own = { ...overrides, retries: retries ?? 0, idempotent: retries !== undefined };
 			this.#overrides.set(key, own);
 		}
 		return own;

@@ -45,8 +45,6 @@ export interface ChunksOwner {
 interface Chunk {
 	/** The items that have no outcome and were not handed back. */
 	range: ItemRange;
-	/** True if the dispatcher does not retry the call. */
-	readonly isShared: boolean;
 	readonly sentAt: number;
 	sent?: SentChunk;
 	report?: number;
@@ -83,7 +81,7 @@ export class ChunksInFlight {
 		const { count } = packed;
 		if (count < all.items.length) this.#pacer.cut(count);
 		const range = this.#keepFirst(all, count);
-		const chunk: Chunk = { range, isShared: count > 1, sentAt: this.#host.caller.clock.now() };
+		const chunk: Chunk = { range, sentAt: this.#host.caller.clock.now() };
 		try {
 			chunk.sent = this.sender.send(packed, range, (message) => this.#receive(chunk, message));
 		} catch (error) {
@@ -176,13 +174,16 @@ export class ChunksInFlight {
 		this.#owner.changed();
 	}
 
-	#fail({ range, isShared, sent }: Chunk, failure: ItemFailure): void {
+	#fail({ range, sent }: Chunk, failure: ItemFailure): void {
 		const { status, error } = failure;
-		if (sent!.call?.isUnsupported === true) {
+		const { call, losses } = sent!;
+		if (call?.isUnsupported === true) {
 			this.sender.sendSingly();
 			this.#owner.handedBack(range);
-		} else if (status === "lost" && isShared && this.#mayRetry(error as JoinError)) {
-			this.#owner.handedBack({ ...range, attempts: 1 });
+		} else if (status === "lost" && losses !== undefined && this.#mayRetry(error as JoinError)) {
+			// A node that is lost once has most likely failed for another reason than an item.
+			const mayBeCause = losses > 1 || isSkeinError((error as JoinError).cause, "SKEIN_TASK_LOST");
+			this.#owner.handedBack({ ...range, attempts: losses, isSuspect: mayBeCause && losses === this.sender.retries });
 		} else {
 			// The thread has refused the first item, so it has not started the others.
 			const failed = isSkeinError(error, "SKEIN_CONTRACT_VIOLATION") ? this.#keepFirst(range, 1) : range;

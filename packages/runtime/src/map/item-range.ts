@@ -5,6 +5,8 @@ export interface ItemRange extends Batch {
 	readonly from: number;
 	/** How often they were lost. */
 	readonly attempts: number;
+	/** True if one of them may be what ends their thread, and each has only one attempt left (see `isolation.ts`). */
+	readonly isSuspect?: boolean;
 }
 
 /** Like `slice` of an array. */

@@ -63,6 +63,11 @@ export class MapPacer {
 		this.budget = chunk === undefined ? BUDGET_MS : BUDGET_OF_FIXED_CHUNK_MS;
 	}
 
+	/** How long a call usually takes. 0 until one has ended. */
+	get latencyMs(): number {
+		return this.#latencyMs ?? 0;
+	}
+
 	/** @param left how many items have not been sent, if that is known */
 	chunkSize(left = Number.POSITIVE_INFINITY): number {
 		if (!this.allowsChunks) return 1;

@@ -5,12 +5,14 @@
  *     may be waiting for them.
  * R2  all calls are made, and all items pulled, in the async context in which the map was started: its task, trace and
  *     `AsyncLocalStorage` values.
+ * R3  while the map isolates suspect items, it sends only these, each when no other item is in flight.
  */
 import { AsyncResource } from "node:async_hooks";
 import { atTurnEnd, isSkeinError, KeepAlive } from "@skein/kernel";
 import { findCurrentTask } from "@skein/pool/thread";
 import type { MapHost } from "./chunk-sender.js";
 import { ChunksInFlight, type EndedItems } from "./chunks-in-flight.js";
+import { Isolation } from "./isolation.js";
 import { type ItemRange, sliceRange } from "./item-range.js";
 import { MapPacer } from "./map-pacer.js";
 import { type MapSource, openSource } from "./map-source.js";
@@ -34,6 +36,7 @@ export class MapRun {
 	readonly #host: MapHost;
 	readonly #owner: RunOwner;
 	readonly #chunks: ChunksInFlight;
+	readonly #isolation: Isolation;
 	readonly #context = new AsyncResource("skein.map");
 	readonly #parent = findCurrentTask();
 	/** Holds the process until the runtime has started. After that the calls do. */
@@ -49,6 +52,7 @@ export class MapRun {
 		this.#host = host;
 		this.#owner = owner;
 		this.pacer = new MapPacer(options);
+		this.#isolation = new Isolation(host.caller.clock, this.pacer, this.pump);
 		this.#chunks = new ChunksInFlight(host, this.pacer, {
 			ended: (items) => this.#ended(items),
 			handedBack: (range) => this.#handedBack(range),
@@ -105,6 +109,7 @@ export class MapRun {
 	/** Called when nothing more is pulled. */
 	release(): void {
 		this.#host.caller.threadWatchers?.delete(this.pump);
+		this.#isolation.end();
 		this.#alive?.close();
 	}
 
@@ -132,6 +137,7 @@ export class MapRun {
 
 	/** The items of the next chunk. Undefined if there are none, or if there is no room for them. */
 	#next(): ItemRange | undefined {
+		if (this.#isolation.isActive) return this.#chunks.calls === 0 ? this.#nextSuspect() : undefined;
 		const { source, pacer } = this;
 		const handedBack = this.#queue.at(-1)?.items.length ?? 0;
 		const left = source.total === undefined ? undefined : source.total - this.pulled + handedBack;
@@ -139,7 +145,7 @@ export class MapRun {
 		if (room <= 0) return undefined;
 		const queued = this.#queue.pop();
 		const size = Math.min(pacer.chunkSize(left), room);
-		// Lost items are retried one by one, so that an item that ends its thread does not use up the retries of others.
+		// Lost items get a call each, so that an item that ends its thread does not lose the results of others.
 		if (queued !== undefined) return this.#takeFirst(queued, queued.attempts > 0 ? 1 : size);
 		const count = Math.min(size, this.#owner.pullLimit() - this.pulled);
 		if (count <= 0 || source.isEnded || this.#closing !== undefined) return undefined;
@@ -152,6 +158,18 @@ export class MapRun {
 		return this.#takeFirst(range, pacer.allowsChunks ? room : 1);
 	}
 
+	/** If there is none, the isolation ends, and this gives the next chunk. */
+	#nextSuspect(): ItemRange | undefined {
+		const at = this.#queue.findLastIndex(({ isSuspect }) => isSuspect === true);
+		if (at < 0) {
+			this.#isolation.end();
+			return this.#next();
+		}
+		const range = this.#queue[at]!;
+		this.#queue.splice(at, 1, ...(range.items.length > 1 ? [sliceRange(range, 1)] : []));
+		return sliceRange(range, 0, 1);
+	}
+
 	#takeFirst(range: ItemRange, count: number): ItemRange {
 		if (range.items.length <= count) return range;
 		this.#queue.push(sliceRange(range, count));
@@ -160,11 +178,13 @@ export class MapRun {
 
 	#handedBack(range: ItemRange): void {
 		if (range.from >= this.#end) return;
+		if (range.isSuspect === true) this.#isolation.extend();
 		this.#queue.splice(this.#queue.findLastIndex(({ from }) => from > range.from) + 1, 0, range);
 	}
 
 	#ended(items: EndedItems): void {
 		if (items.from >= this.#end) return;
+		if (this.#isolation.isActive) this.#isolation.extend();
 		this.#owner.ended(items);
 		if (items.failure?.status !== "cancelled") return;
 		const { error } = items.failure;
