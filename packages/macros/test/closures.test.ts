@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createProgram } from "./program-fixture.js";
 
-const HEAD = 'import { place, spawnBlocking, spawnFn, spawnStream } from "skein";\n';
+const HEAD = 'import { place, spawnBlocking, spawnFn, spawnMap, spawnStream } from "skein";\n';
 
 const transform = (code: string, slice?: boolean) =>
 	transformSource({ code: HEAD + code, file: "/p/src/a.ts", packageName: "my-app", slice });
@@ -28,6 +28,19 @@ function refusal(marked: string): { marked: string; message: string } {
 	}
 	throw new Error("it was accepted");
 }
+
+describe("the closure of a map", () => {
+	it.each([
+		"spawnMap((item, «index») => item + index, [1]);",
+		"place().spawnMap(function (this: void, item, «index = 0», all) { return item + index; }, [1]);",
+	])("may not expect an index: %s", (code) => {
+		expect(refusal(code)).toEqual({ marked: code, message: expect.stringContaining("items.entries()") });
+	});
+
+	it("may take an entry apart", () => {
+		expect(idsOf("spawnMap(function (this: void, [index, item]) { return item + index; }, [1].entries());")).toHaveLength(1);
+	});
+});
 
 describe("a function that is written where it is spawned gets as arguments", () => {
 	it.each<[string, string, string[]]>([

@@ -34,6 +34,7 @@ export function findClosures(module: ParsedModule): FoundFunction[] {
 		.filter(isClosure)
 		.map((spawn, at): FoundFunction => {
 			const node = spawn.spawned as ClosureNode;
+			if (spawn.spawner === "spawnMap") refuseIndex(module, node);
 			const captures = findClosureCaptures(module, node, spawn.ancestors);
 			const name = closureName(node, captures, spawn.ancestors);
 			// The same code in the same function is the same distributed function. Each occurrence only has a line of
@@ -62,6 +63,16 @@ export function findClosures(module: ParsedModule): FoundFunction[] {
 
 const takesArguments = (node: ClosureNode, { call }: SpawnCall): boolean =>
 	call.arguments.length > 1 || node.type === "FunctionExpression" || node.params.length > 0;
+
+/** Those who know `Array.prototype.map` expect an index there, and would compute with `undefined`. */
+function refuseIndex(module: ParsedModule, closure: ClosureNode): void {
+	const second = (closure.params as SyntaxNode[]).filter((one) => field(one, "name") !== "this")[1];
+	if (second === undefined) return;
+	throw refuse(
+		{ module, node: second },
+		"spawnMap passes only the item, so this parameter would get no value; for the index, map over entries: `spawnMap(([index, item]) => …, items.entries())`",
+	);
+}
 
 const HASH_DIGITS = 8;
 
