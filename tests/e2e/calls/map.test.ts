@@ -356,6 +356,21 @@ describe("reading", () => {
 		expect([left!.destroyed, failing!.destroyed]).toEqual([true, true]);
 	});
 
+	it.each([
+		["an array", (items: AsyncIterable<unknown>[]) => items],
+		["a Set", (items: AsyncIterable<unknown>[]) => new Set(items)],
+	])("closes the items of %s that are streams when it is aborted", async (_, input) => {
+		const read = vi.fn();
+		const cancel = vi.fn();
+		const streams = range(2).map(() => new Readable({ objectMode: true, read }));
+		const items = input([...streams, new ReadableStream({ cancel })]);
+		const map = runtime.spawnMap(async (values) => (await toArray(values)).length, items, { concurrency: 1 });
+		await vi.waitFor(() => expect(read).toHaveBeenCalled(), 30_000);
+		await map[Symbol.asyncDispose]();
+		expect(streams.map(({ destroyed }) => destroyed)).toEqual([true, true]);
+		expect(cancel).toHaveBeenCalledOnce();
+	});
+
 	it("cancels an idle web stream when the loop is left, and unlocks one that has ended", async () => {
 		const cancel = vi.fn();
 		const idle = new ReadableStream<number>({ start: (controller) => controller.enqueue(1), cancel });

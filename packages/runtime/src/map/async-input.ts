@@ -20,7 +20,7 @@ export function openAsyncInput(input: AsyncIterable<unknown>): AsyncIterator<unk
 }
 
 /** Destroying the request of a server would close its socket before the response is sent. */
-function isDestroyable(input: object): input is Readable {
+export function isDestroyable(input: object): input is Readable {
 	const { pipe, destroy, httpVersion, method } = input as Record<string, unknown>;
 	const isServerRequest = httpVersion !== undefined && typeof method === "string";
 	return typeof pipe === "function" && typeof destroy === "function" && !isServerRequest;

@@ -12,6 +12,7 @@ import { atTurnEnd, isSkeinError, KeepAlive } from "@skein/kernel";
 import { findCurrentTask } from "@skein/pool/thread";
 import type { MapHost } from "./chunk-sender.js";
 import { ChunksInFlight, type EndedItems } from "./chunks-in-flight.js";
+import { closeItems } from "./close-items.js";
 import { Isolation } from "./isolation.js";
 import { type ItemRange, sliceRange } from "./item-range.js";
 import { MapPacer } from "./map-pacer.js";
@@ -75,11 +76,12 @@ export class MapRun {
 		atTurnEnd(this.#pumpInContext);
 	};
 
-	/** Pulls the rest of an input that is an array. */
+	/** Pulls the rest of an input that is an array, and gives it up. */
 	pullRest(): ItemRange {
 		const items = this.source.take(this.source.total! - this.pulled)?.items ?? [];
 		const range = { from: this.pulled, items, attempts: 0 };
-		this.pulled += range.items.length;
+		this.pulled += items.length;
+		closeItems(items);
 		return range;
 	}
 
@@ -94,7 +96,9 @@ export class MapRun {
 		}
 		const queued = this.#queue.filter(({ from }) => from >= index);
 		this.#queue = this.#queue.filter(({ from }) => from < index);
-		return [...this.#chunks.abortFrom(index), ...queued];
+		const givenUp = [...this.#chunks.abortFrom(index), ...queued];
+		for (const { items } of givenUp) closeItems(items);
+		return givenUp;
 	}
 
 	/** Rejects with the error of the input's `return`. */
@@ -150,8 +154,12 @@ export class MapRun {
 		const count = Math.min(size, this.#owner.pullLimit() - this.pulled);
 		if (count <= 0 || source.isEnded || this.#closing !== undefined) return undefined;
 		const batch = source.take(count);
+		if (batch === undefined) return undefined;
 		// The input may have aborted the map.
-		if (batch === undefined || this.#closing !== undefined) return undefined;
+		if (this.#closing !== undefined) {
+			closeItems(batch.items);
+			return undefined;
+		}
 		const range = { from: this.pulled, items: batch.items, copies: batch.copies, attempts: 0 };
 		this.pulled += range.items.length;
 		// A batch that was pulled for a larger chunk is sent whole if there is room, so that it is not encoded again.

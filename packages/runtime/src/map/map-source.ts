@@ -1,6 +1,7 @@
 /** Pulls the items of a map from its input, no more than were asked for. */
 import { afterMicrotasks, type Clock, nextTurn } from "@skein/kernel";
 import { openAsyncInput } from "./async-input.js";
+import { closeItems } from "./close-items.js";
 import { type Batch, PulledItems } from "./pulled-items.js";
 
 /** After this time the event loop gets a turn, so that a slow iterator does not hold up chunks, replies and heartbeats. */
@@ -22,7 +23,7 @@ export abstract class MapSource {
 
 	/** Pulls up to `count` items. It may return more, which were pulled before. Undefined if none is there yet. */
 	abstract take(count: number): Batch | undefined;
-	/** Tells an input that has not ended that no more is read. Rejects with the error of its `return`. */
+	/** Tells an input that has not ended that no more is read, and closes the items that were not taken. Rejects with the error of its `return`. */
 	abstract close(): Promise<void>;
 }
 
@@ -82,6 +83,7 @@ class ArraySource extends MapSource {
 	}
 
 	async close(): Promise<void> {
+		closeItems(this.#items.slice(this.#taken));
 		this.#items = [];
 	}
 }
@@ -124,6 +126,7 @@ class IteratorSource extends MapSource {
 	async close(): Promise<void> {
 		// The generator itself may have aborted the map, and cannot be closed while it runs.
 		await undefined;
+		closeItems(this.#pulled.drain());
 		if (!this.#isDone) this.#iterator.return?.();
 	}
 }
@@ -155,6 +158,7 @@ class AsyncSource extends MapSource {
 
 	async close(): Promise<void> {
 		this.#wanted = 0;
+		closeItems(this.#pulled.drain());
 		if (this.#isDone) return;
 		this.#isClosed = true;
 		const closed = this.#iterator.return?.();
@@ -172,6 +176,10 @@ class AsyncSource extends MapSource {
 				const step = await this.#iterator.next();
 				if (step.done) {
 					this.#isDone = true;
+					break;
+				}
+				if (this.#isClosed) {
+					closeItems([step.value]);
 					break;
 				}
 				// By then the input has given all that it has without waiting.

@@ -91,6 +91,12 @@ export class PulledItems {
 		return this.#closed.shift();
 	}
 
+	/** Removes all items, and returns them. */
+	drain(): unknown[] {
+		if (this.#items.length > 0) this.#close();
+		return this.#closed.splice(0).flatMap(({ items }) => items);
+	}
+
 	#close(): void {
 		const items = this.#items;
 		this.#closed.push({ items, copies: new ItemCopies(this.#from, this.#first, this.#packer) });
