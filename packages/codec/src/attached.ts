@@ -139,7 +139,8 @@ export function unmark(refused: unknown): void {
 /** Whether sending the value would detach a buffer in it. */
 export function hasMarked(value: unknown): boolean {
 	try {
-		for (const one of objectsIn(value)) if (isMarked((ArrayBuffer.isView(one) ? one.buffer : one) as ArrayBuffer)) return true;
+		for (const one of objectsIn(value))
+			if (isMarked((ArrayBuffer.isView(one) ? one.buffer : one) as ArrayBuffer)) return true;
 	} catch {
 		// As in `unmark`, the value is refused when it is sent.
 	}

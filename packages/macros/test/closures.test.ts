@@ -38,7 +38,9 @@ describe("the closure of a map", () => {
 	});
 
 	it("may take an entry apart", () => {
-		expect(idsOf("spawnMap(function (this: void, [index, item]) { return item + index; }, [1].entries());")).toHaveLength(1);
+		expect(
+			idsOf("spawnMap(function (this: void, [index, item]) { return item + index; }, [1].entries());"),
+		).toHaveLength(1);
 	});
 });
 
