@@ -40,6 +40,13 @@ export const workFor = distributed(async (seconds: number) => {
 export const attemptOf = distributed({ idempotent: true, retries: 1 }, (n: number) =>
 	note(n) === 40 ? currentTask().attempt : -1,
 );
+/** In their third attempt, its two items wait for each other. */
+export const meet = distributed({ idempotent: true }, async (n: number) => {
+	if (currentTask().attempt < 2) await new Promise(() => log.push("waits"));
+	started.push(n);
+	while (started.length < 2) await sleep(1_000);
+	return n;
+});
 export const mapInTask = distributed({ tasks: 1 }, async (seconds: number[]) => await spawnMap(workFor, seconds));
 export const endlessInTask = distributed(async () => {
 	try {
@@ -156,6 +163,19 @@ describe("in a cluster", () => {
 		expect(all).toEqual(range(300));
 		// A copy for each call would be 18 MB.
 		expect(cluster.program.metrics().traffic.sent - sent).toBeLessThan(1_000_000);
+	});
+
+	it("runs items that were lost twice one at a time, until they turn out to wait for each other", async () => {
+		await cluster.advance("1s");
+		const map = cluster.program.place().onNode("node-2").waitForNodes().spawnMap(meet, [0, 1]);
+		for (const waiting of [2, 4]) {
+			await cluster.advance("6s");
+			expect(log).toHaveLength(waiting);
+			cluster.restart("node-2");
+		}
+		await cluster.advance("6s");
+		expect(started).toHaveLength(1);
+		expect(await map).toEqual([0, 1]);
 	});
 
 	describe("when a node is lost in the middle of a chunk", () => {
