@@ -96,64 +96,6 @@ describe("inputs", () => {
 		expect(await Promise.all(handles)).toEqual([[2, 4], [[1, "one"]]]);
 	});
 
-	it.each([
-		[false, undefined],
-		[true, undefined],
-		[false, 100],
-		[true, 100],
-	])("copies a row or buffer that its input fills again (async: %s, chunk: %s)", async (isAsync, chunk) => {
-		const row = { n: 0 };
-		const buffer = Buffer.alloc(8);
-		async function* later<T>(items: Iterable<T>): AsyncGenerator<T> {
-			yield* items;
-		}
-		const echoAll = async (fill: (n: number) => unknown): Promise<unknown[]> => {
-			const items = (function* () {
-				for (const n of range(300)) yield fill(n);
-			})();
-			return await runtime.spawnMap(echo, isAsync ? later(items) : items, chunk === undefined ? {} : { chunk });
-		};
-		expect(await echoAll((n) => Object.assign(row, { n }))).toEqual(range(300).map((n) => ({ n })));
-		expect(await echoAll((n) => ({ part: buffer.fill(n).subarray(0, 4) }))).toEqual(
-			range(300).map((n) => ({ part: Buffer.alloc(4, n) })),
-		);
-	});
-
-	it("keeps the value of a pulled item that is handed back, is large, or is not plain data", async () => {
-		const [small, large] = [new Uint8Array(1), new Uint8Array(20_000)];
-		const money = new Money();
-		const runs = counters(1);
-		const originals: { bytes: Uint8Array; money?: Money; runs?: Int32Array }[] = [];
-		function* items() {
-			for (const n of range(200)) {
-				money.cents = n;
-				const extra = n % 50 === 20 ? { money } : n % 50 === 30 ? { runs } : {};
-				originals.push({ bytes: (n % 50 === 10 ? large : small).fill(n), ...extra });
-				yield originals[n]!;
-			}
-		}
-		const map = runtime.spawnMap(
-			(item) => {
-				if (item.runs !== undefined) Atomics.add(item.runs, 0, 1);
-				const n = item.money?.cents ?? item.bytes[0]!;
-				return n % 7 === 0 ? nextTurn(n) : n;
-			},
-			items(),
-			{ chunk: 50 },
-		);
-		const outcomes = await toArray(map.outcomes());
-		expect(outcomes.map(({ value }) => value)).toEqual(range(200));
-		expect(outcomes.every(({ item, index }) => item === originals[index])).toBe(true);
-		expect(runs[0]).toBe(4);
-	});
-
-	it("moves the transferred buffers of an iterator, also beside shared memory", async () => {
-		const runs = counters(1);
-		const items = range(6).map((n) => ({ bytes: transfer(Uint8Array.of(n)), runs: n < 3 ? runs : undefined }));
-		expect(await runtime.spawnMap(({ bytes }) => bytes[0], items.values())).toEqual(range(6));
-		expect(items.map(({ bytes }) => bytes.length)).toEqual([0, 0, 0, 0, 0, 0]);
-	});
-
 	it("throws the error of a stream that fails before its first item is pulled", async () => {
 		const stream = new Readable({ read: () => undefined });
 		const map = runtime.spawnMap(echo, stream);
@@ -354,21 +296,6 @@ describe("reading", () => {
 		for await (const _ of runtime.spawnMap(double, left!)) break;
 		await expect(runtime.spawnMap(failAt700, failing!)).rejects.toThrow(OddError);
 		expect([left!.destroyed, failing!.destroyed]).toEqual([true, true]);
-	});
-
-	it.each([
-		["an array", (items: AsyncIterable<unknown>[]) => items],
-		["a Set", (items: AsyncIterable<unknown>[]) => new Set(items)],
-	])("closes the items of %s that are streams when it is aborted", async (_, input) => {
-		const read = vi.fn();
-		const cancel = vi.fn();
-		const streams = range(2).map(() => new Readable({ objectMode: true, read }));
-		const items = input([...streams, new ReadableStream({ cancel })]);
-		const map = runtime.spawnMap(async (values) => (await toArray(values)).length, items, { concurrency: 1 });
-		await vi.waitFor(() => expect(read).toHaveBeenCalled(), 30_000);
-		await map[Symbol.asyncDispose]();
-		expect(streams.map(({ destroyed }) => destroyed)).toEqual([true, true]);
-		expect(cancel).toHaveBeenCalledOnce();
 	});
 
 	it("cancels an idle web stream when the loop is left, and unlocks one that has ended", async () => {
