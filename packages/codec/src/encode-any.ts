@@ -1,7 +1,6 @@
 /** Encodes one value of a message: the recursion over its containers, and the choice of an encoder for each kind. */
 
 import { types } from "node:util";
-import { arrayChecks, warnOfArrayFields } from "./array-fields.js";
 import { writeSharedMemory } from "./attached.js";
 import { isMatch, writeBigInt, writeDate, writeMap, writeMatch, writeRegExp, writeSet, writeUrl } from "./built-ins.js";
 import { classTable, type SendableClass } from "./class-table.js";
@@ -206,6 +205,30 @@ function encodeFieldValues(encoding: Encoding, object: Record<string, unknown>, 
 		throw Refusal.within(error, { kind: "property", key: keys[read]! });
 	}
 	if (read !== keys.length) throw new Refusal("SKEIN_CODEC_UNSENDABLE", "it was modified while it was being encoded");
+}
+
+/** `left` is how many more members of arrays this thread examines for named fields. */
+const arrayChecks = { left: 100_000 };
+
+/** What an array counts for besides its members, so that at most a thousand are examined. */
+const PER_ARRAY = 100;
+
+/**
+ * Warns that the named fields of an array are not sent. JavaScript can list them only together with all indexes, which takes
+ * longer than encoding the array. So each thread examines only its first arrays, and later ones cost nothing.
+ */
+function warnOfArrayFields(array: readonly unknown[]): void {
+	const fits = array.length <= arrayChecks.left;
+	arrayChecks.left -= PER_ARRAY + (fits ? array.length : 0);
+	if (!fits || isMatch(array)) return;
+	// Indexes come first.
+	const name = Object.keys(array).at(-1);
+	if (name === undefined || /^\d+$/.test(name)) return;
+	arrayChecks.left = 0;
+	process.emitWarning(
+		`the field ${JSON.stringify(name)} of an array is not sent, because an array arrives with its members only; send an object with both: { items, ${name}: items.${name} }`,
+		{ type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" },
+	);
 }
 
 /** Plain objects, arrays and built-ins of another realm (`node:vm`) have prototypes that the table above cannot contain. */

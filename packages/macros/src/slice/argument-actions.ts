@@ -8,9 +8,8 @@
  */
 import type { CallExpression, Expression } from "oxc-parser";
 import { field, forEachChild, isNode, type SyntaxNode, syntaxText, unwrapExpression } from "../source/syntax-node.js";
-import { calledMember, isOnce } from "./calls.js";
+import { type CalledMember, calledMember, isOnce } from "./calls.js";
 import { DESCRIBES } from "./choose-units.js";
-import { isHarmless } from "./harmless-calls.js";
 import { keyOf } from "./process-reads.js";
 import { isInert, type SliceUnit } from "./slice-unit.js";
 import { ArgumentValues, FILLS } from "./without-arguments.js";
@@ -242,3 +241,28 @@ const isDeclaration = (node: unknown): node is SyntaxNode => isNode(node) && nod
 const breaks = (node: SyntaxNode): boolean =>
 	node.type === "BreakStatement" ||
 	(node.type === "BlockStatement" && (field(node, "body") as SyntaxNode[]).some(breaks));
+
+const HARMLESS_METHODS = [
+	// These set up an object of the thread.
+	/^(?:on|once|add(?:Event)?Listener|unref|connect|config(?:ure)?|extend|use|set[A-Z]\w*|pragma|validate)$/,
+	/^(?:log|silly|trace|debug|verbose|info|warn|error|fatal)$/,
+	// These describe a command line, or print its help.
+	/^(?:action|command|demand(?:Command|Option)|strict\w*|wrap|epilog(?:ue)?|example|help|(?:show|output)Help)$/,
+];
+
+const HARMLESS_CALLS = [
+	FILLS,
+	/^(?:read(?:File|dir|Json)|l?stat|access|realpath|loadEnvFile)(?:Sync)?$/,
+	// The program has made the directory already.
+	/^(?:mkdirp?|ensureDir)(?:Sync)?$/,
+];
+
+/** Recognises by their names the calls that do no harm if each thread repeats them with the program's arguments. */
+function isHarmless({ root, name }: CalledMember): boolean {
+	const matches = (names: RegExp): boolean => names.test(name);
+	return (
+		/^(?:assert|invariant|debug|createDebug)$/.test(root) ||
+		HARMLESS_CALLS.some(matches) ||
+		(root !== name && HARMLESS_METHODS.some(matches))
+	);
+}
