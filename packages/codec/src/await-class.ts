@@ -1,6 +1,13 @@
 /** Errors that arrived before their class was registered, and get it at the first `instanceof`. */
 import { warnOfHiddenState } from "./class-table.js";
-import { type ErrorClass, findErrorClass, isSkeinPrototype, nameInId, registerErrorClass } from "./error-classes.js";
+import {
+	type ErrorClass,
+	findErrorClass,
+	isSkeinPrototype,
+	nameInId,
+	registerErrorClass,
+	warnOfName,
+} from "./error-classes.js";
 
 /** For errors whose nearest class is not known here: the ids of their classes, the nearest first. */
 const unclaimed = new WeakMap<object, readonly string[]>();
@@ -31,17 +38,12 @@ export const findUnclaimedIds = (error: Error): readonly string[] | undefined =>
 function hasInstance(this: ErrorClass, value: unknown): boolean {
 	if (isInstance.call(this, value) || (unclaimed.has(value as object) && claim(this, value as Error))) return true;
 	const other = claimed.get(this.name);
-	if (other !== undefined && isInstance.call(other, value)) warnOfName(this.name);
+	if (other !== undefined && isInstance.call(other, value)) {
+		// Nothing but its name tells which class an error had, so the first one that was asked may be the wrong one.
+		claimed.delete(this.name);
+		warnOfName(this.name, "tested first with instanceof");
+	}
 	return false;
-}
-
-/** Nothing but its name tells which class an error had, so the first one that was asked may be the wrong one. */
-function warnOfName(name: string): void {
-	claimed.delete(name);
-	process.emitWarning(
-		`two error classes are named ${name}, and errors of both arrive as the one that was tested first with instanceof; give each an id after its declaration: registerErrorClass("my-app/users/${name}", ${name})`,
-		{ type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" },
-	);
 }
 
 function claim(asked: ErrorClass, error: Error): boolean {

@@ -67,6 +67,37 @@ export function registerErrorClass(id: string, errorClass: ErrorClass): void {
 	table().set(id, errorClass);
 }
 
+/** For each id from the macro, its classes by their full ids. */
+const declared = new Map<string, Map<string, ErrorClass>>();
+/** The ids that stand for several classes, and of which no warning has told yet. */
+const ambiguous = new Set<string>();
+
+/**
+ * Registers an error class for the macro, which gives classes of one name and package the same id.
+ * @param fullId has the path of the file, too. It is used only once a second file has declared the name
+ * @throws SKEIN_CONFIG_INVALID for an id of a built-in class, an empty id, or a class that is not an error class
+ */
+export function registerDeclaredErrorClass(id: string, errorClass: ErrorClass, fullId?: string): void {
+	registerErrorClass(id, errorClass);
+	if (fullId === undefined) return;
+	const classes = (declared.get(id) ?? new Map<string, ErrorClass>()).set(fullId, errorClass);
+	declared.set(id, classes);
+	if (classes.size === 1) return;
+	ambiguous.add(id);
+	for (const [one, of] of classes) registerErrorClass(one, of);
+}
+
+/** Called with the first id of an arriving error. A sender that has loaded only one of the classes does not say which. */
+export function warnIfAmbiguous(id: string): void {
+	if (ambiguous.delete(id)) warnOfName(nameInId(id), "loaded last");
+}
+
+export const warnOfName = (name: string, chosen: string): void =>
+	process.emitWarning(
+		`two error classes are named ${name}, and errors of both may arrive as the one that was ${chosen}; give each an id after its declaration: registerErrorClass("my-app/users/${name}", ${name})`,
+		{ type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" },
+	);
+
 /** The class registered under an id. */
 export function findErrorClass(id: string): ErrorClass | undefined {
 	return table().get(id);

@@ -15,7 +15,7 @@ import { awaitClass, findUnclaimedIds } from "./await-class.js";
 import { warnOfHiddenState } from "./class-table.js";
 import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
-import { errorClassIds, findErrorClass, isSkeinPrototype } from "./error-classes.js";
+import { errorClassIds, findErrorClass, isSkeinPrototype, warnIfAmbiguous } from "./error-classes.js";
 import { type ExtraField, hiddenFields, isExtras, readExtras, writeExtras } from "./error-extras.js";
 import { readCount, writeCount } from "./numbers.js";
 import { Refusal } from "./refusal.js";
@@ -227,7 +227,9 @@ function reviveError(parts: ErrorParts, ownName: "inherited" | "hidden" | "enume
 	if (isSkeinPrototype(prototype)) brand(error, fields);
 	for (const [key, value] of fields) define(error, key, value, true);
 	const [nearest] = parts.ids;
-	if (nearest !== undefined && findErrorClass(nearest) === undefined) awaitClass(error, parts.ids);
+	if (nearest === undefined) return error;
+	if (findErrorClass(nearest) === undefined) awaitClass(error, parts.ids);
+	else warnIfAmbiguous(nearest);
 	return error;
 }
 

@@ -7,7 +7,7 @@ export { decodeArguments, decodeValue } from "./decode-value.js";
 export type { AttachedBytes } from "./decoding.js";
 export { isBuiltInPrototype } from "./encode-any.js";
 export { encodeArguments, encodeValue } from "./encode-value.js";
-export { type ErrorClass, findErrorClass, registerErrorClass } from "./error-classes.js";
+export { type ErrorClass, findErrorClass, registerDeclaredErrorClass, registerErrorClass } from "./error-classes.js";
 export { graphCount } from "./graph.js";
 export { findUnreadableClass } from "./instances.js";
 export {

@@ -6,6 +6,7 @@ import {
 	defaultCodecLimits,
 	encodeError,
 	encodeValue,
+	registerDeclaredErrorClass,
 	registerErrorClass,
 } from "@skein/codec";
 import { isSkeinError, SkeinError } from "@skein/kernel";
@@ -382,4 +383,30 @@ it("ids of their own tell two classes apart, although the macro has given both t
 	// Only the receiver has loaded the other class.
 	declare("shop/users/Missing");
 	expect(Object.getPrototypeOf(decodeError(writer.bytes, 0, writer.position))).toBe(OfFiles.prototype);
+});
+
+describe("two classes that the macro has given one id", () => {
+	const declare = (name: string, file: string) => {
+		class Declared extends Error {}
+		registerDeclaredErrorClass(`shop/${name}`, Declared, `shop/${file}/${name}`);
+		return Declared;
+	};
+
+	it("arrive as themselves if the sender has loaded both", () => {
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		for (const Class of [declare("Gone", "users"), declare("Gone", "files")]) {
+			expect(Object.getPrototypeOf(thrown(new Class()))).toBe(Class.prototype);
+		}
+		expect(warn).not.toHaveBeenCalled();
+	});
+
+	it("get one warning otherwise, which a reloaded module does not cause", () => {
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		declare("Lost", "files");
+		thrown(new (declare("Lost", "files"))());
+		expect(warn).not.toHaveBeenCalled();
+		declare("Lost", "users");
+		for (const _ of [1, 2]) decodeError(writer.bytes, 0, writer.position);
+		expect(warn.mock.calls).toEqual([[expect.stringContaining("two error classes are named Lost"), expect.anything()]]);
+	});
 });

@@ -1,5 +1,5 @@
 /** Finds the distributed functions of one file and gives them their ids. Every pass over a file begins with this. */
-import { relative } from "node:path";
+import { dirname, relative } from "node:path";
 import type { CallExpression } from "oxc-parser";
 import { findFunctions, findOwnRegistrations } from "./find/find-functions.js";
 import { findSendables } from "./find/find-sendables.js";
@@ -44,7 +44,7 @@ export interface ScannedSource {
 	/** `found` has every declaration, and `functions` those with a known id. */
 	readonly found: readonly FoundFunction[];
 	readonly functions: readonly NamedFunction[];
-	readonly errorClasses: readonly FoundErrorClass[];
+	readonly errorClasses: readonly (FoundErrorClass & { readonly fullId: string })[];
 	/** The calls of `sendable` that run when the module is loaded. */
 	readonly sendables: readonly CallExpression[];
 	/** The imported names that register functions, in a module that was transformed before. */
@@ -79,7 +79,10 @@ export function scanSource(input: ScanInput): ScannedSource | undefined {
 	const registering = registeringNames(module, registerImport);
 	const isTransformed = registering.size > 0;
 	const found = isTransformed ? findOwnRegistrations(module) : findFunctions(module, input.leavesStrays);
-	const errorClasses = isTransformed ? [] : findErrorClasses(module.program);
+	const errorClasses = (isTransformed ? [] : findErrorClasses(module.program)).map((one) => ({
+		...one,
+		fullId: `${input.packageName}/${placeOf(file, input.packageFolder ?? dirname(file))}/${one.name}`,
+	}));
 	const sendables = findSendables(module.program);
 	if (!always && found.length + errorClasses.length + sendables.length === 0) return undefined;
 	const defaults = defaultNames(module.program);

@@ -8,8 +8,7 @@
 import type MagicString from "magic-string";
 import { wantsCheckpoints } from "../find/distributed-options.js";
 import type { ActorRegistration, FoundFunction, MethodRegistration } from "../find/found-function.js";
-import type { FoundErrorClass } from "../find/top-level.js";
-import type { NamedFunction } from "../scan-source.js";
+import type { NamedFunction, ScannedSource } from "../scan-source.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import type { Span } from "../source/position.js";
 import { forEachChild, type SyntaxNode, statementStart } from "../source/syntax-node.js";
@@ -42,7 +41,7 @@ export interface Emission {
 	readonly text: MagicString;
 	/** The functions that were found, with their ids. */
 	readonly functions: readonly (FoundFunction & Pick<NamedFunction, "id" | "fullId" | "line">)[];
-	readonly errorClasses: readonly FoundErrorClass[];
+	readonly errorClasses: ScannedSource["errorClasses"];
 	/** Whether the module calls `sendable`, so that threads must import it. */
 	readonly hasSendables: boolean;
 	readonly packageName: string;
@@ -70,8 +69,9 @@ export function emitRegistrations(emission: Emission): string {
 	const { module, text, errorClasses, packageName } = emission;
 	const codecs = new Codecs(emission.importOf);
 	const first = emission.functions.flatMap((found) => emitFunction(emission, found, codecs));
-	for (const { name, end } of errorClasses) {
-		text.appendLeft(end, `;${REGISTER_ERROR_CLASS}(${JSON.stringify(`${packageName}/${name}`)}, ${name});`);
+	for (const { name, end, fullId } of errorClasses) {
+		const id = JSON.stringify(`${packageName}/${name}`);
+		text.appendLeft(end, `;${REGISTER_ERROR_CLASS}(${id}, ${name}, ${JSON.stringify(fullId)});`);
 	}
 	const statements = [...importsOf(emission, codecs, module.isScript), ...classesOf(emission), ...first];
 	if (statements.length > 0) text.appendRight(prologueEnd(module), `${statements.join("; ")}; `);
