@@ -89,7 +89,10 @@ export interface ProgramEnd {
 	 * `{ isRaw }` sets the mode of a terminal.
 	 */
 	readonly input: MessagePort;
-	/** One 32-bit word for all threads of the program, or the descriptor of a file to which a node appends a line of JSON. */
+	/**
+	 * Two 32-bit words for all threads of the program: the new code, and how often the program has reset its own. For a node it
+	 * is the descriptor of a file, to which both append lines of JSON.
+	 */
 	readonly exitCode: SharedArrayBuffer | number;
 }
 

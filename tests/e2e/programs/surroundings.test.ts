@@ -176,6 +176,21 @@ if (process.env.EXIT) process.exit();
 		expect(await run(`echo hi | ${command}`, { OWN: "1" })).toMatchObject({ code: 0, stdout: "3\n" });
 	});
 
+	it.each([
+		["on a thread", ["app.js"]],
+		["on a node of `skein run`", [CLI, "run", "app.js", "--nodes", "1"]],
+	])("can set the same code again after the program has reset it, %s", async (_, command) => {
+		using project = userProject({
+			"app.js": `import { distributed, spawnFn } from "skein";
+export const check = distributed((isBad) => isBad ? (process.exitCode = 3) : (process.exitCode ?? 0));
+for (const isBad of [true, true, false, true]) {
+	console.log(await spawnFn(check, isBad), await spawnFn(check, false), process.exitCode);
+	process.exitCode = 0;
+}`,
+		});
+		expect(await project.node(...command)).toMatchObject({ stdout: "3 3 3\n3 3 3\n0 0 0\n3 3 3\n", stderr: "" });
+	});
+
 	it("lets the program end when it stops reading an input that stays open", async () => {
 		const script = 'mkfifo in; exec 3<>in; echo yes >&3; "$NODE" app.js <in';
 		expect(await run(script, { ASK: "1" })).toMatchObject({ code: 0, stdout: "yes\n", stderr: "" });

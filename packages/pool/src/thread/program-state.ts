@@ -2,7 +2,7 @@
  * Connects `process.exitCode` and `process.stdin` of a worker thread to its program. A node that also runs the calls of others
  * has no such program, and warns once in each thread.
  */
-import { appendFileSync } from "node:fs";
+import { appendFileSync, fstatSync, readSync } from "node:fs";
 import { Readable } from "node:stream";
 import { isMainThread, type MessagePort } from "node:worker_threads";
 import { warnAtOnce } from "../disposal.js";
@@ -11,14 +11,18 @@ import type { ProgramEnd } from "../lane-messages.js";
 const CODE = "SKEIN_NODE_SURROUNDINGS";
 
 let program: ProgramEnd | undefined;
-let reported = 0;
+/** The last exit code that this thread has reported. */
+export let reportedExitCode = 0;
+/** The program's count of resets at that report, or the size of its file. */
+let reportedAt = 0;
 
 /** Called before a task is answered if `process.exitCode` is set, because the program may end right afterwards. Node.js allows no setter for this property. */
 export function reportExitCode(id: string): void {
 	const exitCode = Number(process.exitCode);
-	if (isMainThread || exitCode === reported) return;
-	reported = exitCode;
+	if (isMainThread || exitCode === reportedExitCode) return;
+	reportedExitCode = exitCode;
 	const target = program?.exitCode;
+	if (target !== undefined) reportedAt = versionOf(target);
 	if (typeof target === "number") appendFileSync(target, `${JSON.stringify({ exitCode })}\n`);
 	else if (target !== undefined) Atomics.store(new Int32Array(target), 0, exitCode);
 	else if (exitCode !== 0) {
@@ -26,6 +30,26 @@ export function reportExitCode(id: string): void {
 		warnAtOnce(CODE, `${what}, which has no effect on a node of a cluster. Return the code, or throw an error`);
 	}
 }
+
+/** Called before a task starts. If the program has reset its code, so does this thread, or the same code could not be set again. */
+export function followExitCodeReset(): void {
+	const target = program?.exitCode;
+	if (target === undefined) return;
+	const since = reportedAt;
+	reportedAt = versionOf(target);
+	if (reportedAt === since) return;
+	if (typeof target === "number") {
+		const records = Buffer.alloc(reportedAt - since);
+		readSync(target, records, 0, records.length, since);
+		if (!/^\{"exitCodeReset":/m.test(records.toString())) return;
+	}
+	// A running task may have set another code, which it has yet to report.
+	if (Number(process.exitCode) === reportedExitCode) process.exitCode = undefined;
+	reportedExitCode = 0;
+}
+
+const versionOf = (target: ProgramEnd["exitCode"]): number =>
+	typeof target === "number" ? fstatSync(target).size : Atomics.load(new Int32Array(target), 1);
 
 /** @param isInTask whether the running code belongs to a task */
 export function connectProgram(end: ProgramEnd | undefined, isInTask: () => boolean): void {

@@ -27,7 +27,7 @@ import type { Output } from "../stream/task-logs.js";
 import { TaskTelling } from "../stream/task-logs.js";
 import { hasContext, inContext } from "./call-context.js";
 import type { LocalValues } from "./local-values.js";
-import { reportExitCode } from "./program-state.js";
+import { followExitCodeReset, reportExitCode, reportedExitCode } from "./program-state.js";
 import type { RunTimer } from "./run-timer.js";
 import type { TaskPrograms } from "./task-programs.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
@@ -167,6 +167,7 @@ export class RunningTask implements CurrentTask {
 	constructor(host: TaskHost, identity: TaskIdentity) {
 		this.#identity = identity;
 		this.#host = host;
+		if (reportedExitCode !== 0) followExitCodeReset();
 	}
 
 	get node(): string {

@@ -34,6 +34,9 @@ export const delayUntil = (time: number, clock: Clock): number => Math.max(0, Ma
 const PAUSE = 5;
 const NEVER = Number.POSITIVE_INFINITY;
 
+/** `added` is called before each call is sent. It is set only while the exit code of a task is the program's. */
+export const callWatch: { added: (() => void) | undefined } = { added: undefined };
+
 export class PendingCalls {
 	readonly #table = new SlotTable<OutgoingCall>();
 	readonly #clock: Clock;
@@ -60,6 +63,7 @@ export class PendingCalls {
 
 	/** @param since when the call was made, if not now */
 	add(call: OutgoingCall, since?: number): void {
+		callWatch.added?.();
 		call.call = this.#table.add(call);
 		if (!call.plan.background) {
 			this.#awaited += 1;

@@ -4,7 +4,7 @@
  *
  * The processes share an open file that has no name, so secrets never stay on disk. Each line is a JSON record, and the last one
  * counts. The program appends one after its first turn, and one when each of its runtimes starts. The threads of the nodes
- * append records of another kind, with the exit code that a task has set.
+ * append records of another kind, with the exit code that a task has set, and the program appends one when it has reset that code.
  */
 import { appendFileSync, fstatSync, openSync, readSync, unlinkSync } from "node:fs";
 import { findGlobalFlag } from "@skein/kernel";
@@ -82,6 +82,8 @@ export function followExitCodes(file: number): () => number | undefined {
 		return (findLast(lines, "exitCode") as { exitCode: number } | undefined)?.exitCode;
 	};
 }
+
+export const publishExitCodeReset = (file: number): void => appendFileSync(file, '{"exitCodeReset":true}\n');
 
 function readLines(file: number, position: number): Buffer {
 	const bytes = Buffer.alloc(fstatSync(file).size - position);

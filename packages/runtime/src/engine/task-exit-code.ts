@@ -1,6 +1,7 @@
 /** Makes the `process.exitCode` that a task sets the program's, before the program sees the outcome of that task. */
+import { callWatch } from "../call/pending-calls.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
-import { findSurroundings, followExitCodes } from "../config/run-surroundings.js";
+import { findSurroundings, followExitCodes, publishExitCodeReset } from "../config/run-surroundings.js";
 
 /** What the word holds while no thread has a new code. */
 const NONE = -(2 ** 31);
@@ -21,16 +22,26 @@ export function taskExitCodes({ program, listen, discovery }: ResolvedConfig): T
 	const file = findSurroundings("writeSurroundings");
 	const addresses = [listen ?? [], discovery.static, discovery.dns ?? [], discovery.lan ?? []].flat();
 	if (file === undefined && !addresses.every((address) => address.startsWith("memory:"))) return {};
-	ofProgram ??= watchCodes(file === undefined ? undefined : followExitCodes(file));
+	ofProgram ??= watchCodes(file);
 	return ofProgram;
 }
 
-function watchCodes(ofNodes: (() => number | undefined) | undefined): TaskExitCodes {
-	const word = new Int32Array(new SharedArrayBuffer(4)).fill(NONE);
+function watchCodes(file: number | undefined): TaskExitCodes {
+	const ofNodes = file === undefined ? undefined : followExitCodes(file);
+	const word = new Int32Array(new SharedArrayBuffer(8)).fill(NONE, 0, 1);
 	const ofThreads = (): number | undefined => (word[0] === NONE ? undefined : Atomics.exchange(word, 0, NONE));
+	// Node.js allows no setter for the property, so each call looks at it until it has been reset.
+	const publishReset = (): void => {
+		if (Number(process.exitCode ?? 0) !== 0) return;
+		callWatch.added = undefined;
+		Atomics.add(word, 1, 1);
+		if (file !== undefined) publishExitCodeReset(file);
+	};
 	const adopt = (take: () => number | undefined) => (): void => {
 		const code = take();
-		if (code !== undefined) process.exitCode = code;
+		if (code === undefined) return;
+		process.exitCode = code;
+		callWatch.added = publishReset;
 	};
 	// The program may end before it has read a reply. This comes first, so that other listeners find the code.
 	process.prependListener("exit", () => {
