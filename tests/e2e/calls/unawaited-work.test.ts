@@ -60,6 +60,9 @@ const batch = threadLocal(() => [], async (rows) => {
 export const log = distributed(() => {
 	const buffered = pino(pino.destination({ dest: "buffered.log", sync: false }));
 	for (let line = 0; line < 5_000; line++) buffered.info({ line });
+	const batched = pino(pino.destination({ dest: "batched.log", minLength: 4096 }));
+	for (let line = 0; line < 300; line++) batched.info({ line });
+	pino(pino.destination({ dest: "short.log", minLength: 4096 })).info("only");
 	pino({ transport: { target: "pino/file", options: { destination: "transport.log" } } }).info("done");
 });
 export const collect = distributed(async () => void (await batch.get()).push("row"));
@@ -79,6 +82,8 @@ await runtime.spawnFn(nothing);`,
 		using project = userProject(calling("log"));
 		expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: "" });
 		expect(project.lines("buffered.log")).toHaveLength(5_000);
+		expect(project.lines("batched.log").map((line) => JSON.parse(line).line)).toEqual([...Array(300).keys()]);
+		expect(project.lines("short.log")).toEqual([expect.stringContaining('"only"')]);
 		expect(project.lines("transport.log")).toEqual([expect.stringContaining('"done"')]);
 	});
 

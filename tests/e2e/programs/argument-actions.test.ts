@@ -113,3 +113,27 @@ await program.parseAsync();`,
 	writeFileSync(join(project.folder, "jobs.js"), jobs.replace("program.opts()", "options"));
 	expect(await project.node("app.js", ...ARGS)).toMatchObject({ stdout: "true\n", stderr: "" });
 });
+
+it("a read of commander's options that the syntax does not show is named when it happens", async () => {
+	using project = userProject({
+		"app.js": `import { program } from "commander"; import { distributed, spawnFn } from "skein";
+export const tidy = distributed(async () => (await import("commander")).program.opts().dryRun);
+program.option("--dry-run").command("migrate").action(() => spawnFn(tidy));
+await program.parseAsync();`,
+	});
+	install(project, "commander");
+	const { stderr } = await project.node("app.js", ...ARGS);
+	expect(stderr).toMatch(/opts\(\) of commander at .*app\.js:2:\d+ has no flags.*spawnFn\(fn, options\)/);
+});
+
+it("an installed package that acts on the arguments does so once if the entry removes them before its first call", async () => {
+	using project = userProject({
+		"node_modules/db/index.js": 'if (process.argv.includes("migrate")) console.log("migrated");',
+		"jobs.js":
+			'import "db"; import { distributed } from "skein"; export const count = distributed((args) => args.length);',
+		"app.js": `import { spawnFn } from "skein"; import { count } from "./jobs.js";
+const args = process.argv.splice(2);
+console.log(await spawnFn(count, args));`,
+	});
+	expect(await project.node("app.js", "migrate")).toMatchObject({ stdout: "migrated\n1\n", stderr: "" });
+});

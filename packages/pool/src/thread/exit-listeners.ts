@@ -4,7 +4,9 @@
  * X1  the `exit` listeners of Skein and of pino are called, because they only write out what this thread has buffered.
  * X2  no other listener is called. A module adds its listener in every thread, and one that overwrites a report or removes a
  *     directory would undo the program's work. A listener in the program's own code gets a warning.
+ * X3  the buffers of `pino.destination` are flushed. Pino adds a listener for that only on the main thread.
  */
+import { type EventEmitter, errorMonitor, once } from "node:events";
 import { inspect } from "node:util";
 import { type CallSite, captureCallSite, readCallSite } from "@skein/registry";
 import { warnAtOnce } from "../disposal.js";
@@ -25,7 +27,7 @@ export function watchExitListeners(word: Int32Array): void {
 	process.on("newListener", (event: string | symbol, listener: Listener) => {
 		const site = event === "exit" || event === "beforeExit" ? findAdder() : undefined;
 		if (site === undefined) return;
-		const place = site.told ?? `${site.file}:${site.line}:${site.column}`;
+		const place = placeOf(site);
 		if (site.file.startsWith(SKEIN) || PINO.test(place)) {
 			if (event !== "exit" || hasListeners === undefined) return;
 			listeners.add(listener);
@@ -34,7 +36,7 @@ export function watchExitListeners(word: Int32Array): void {
 			hasWarned = true;
 			warnAtOnce(
 				"SKEIN_NODE_SURROUNDINGS",
-				`the "${String(event)}" listener at ${place.replace(/\?skein=\w+/, "")} is not called when a worker thread ends. Do the thread's last work in the second function of a threadLocal, or add the listener only if isMainThread`,
+				`the "${String(event)}" listener at ${place} is not called when a worker thread ends. Do the thread's last work in the second function of a threadLocal, or add the listener only if isMainThread`,
 			);
 		}
 	});
@@ -43,21 +45,66 @@ export function watchExitListeners(word: Int32Array): void {
 	});
 }
 
-/** Called when the thread is about to end. */
-export function callExitListeners(): void {
+/** What is used of sonic-boom, the writer behind `pino.destination`. */
+interface Destination extends EventEmitter {
+	minLength: number;
+	/** The length of what is buffered. */
+	readonly _len: number;
+	write(data: unknown): boolean;
+	flush(): void;
+}
+
+/** Those that may have data. The others can be garbage-collected. */
+const buffering = new Set<Destination>();
+
+export const flushedAtExit = (SonicBoom: new () => Destination): unknown =>
+	new Proxy(SonicBoom, {
+		construct(target, args, subclass) {
+			const destination: Destination = Reflect.construct(target, args, subclass);
+			const { write } = destination;
+			destination.write = (data) => {
+				buffering.add(destination);
+				if (hasListeners !== undefined) Atomics.store(hasListeners, 0, 1);
+				return write.call(destination, data);
+			};
+			const forget = (): boolean => buffering.delete(destination);
+			return destination
+				.on("drain", () => destination._len === 0 && forget())
+				.on("close", forget)
+				.on(errorMonitor, forget);
+		},
+	});
+
+async function flush(destination: Destination): Promise<void> {
+	if (destination._len === 0) return;
+	destination.flush();
+	// Otherwise a rest below this length would stay behind.
+	destination.minLength = 0;
+	if (destination._len > 0) await Promise.race([once(destination, "drain"), once(destination, "close")]);
+}
+
+const warnOfOutput = (error: unknown): void =>
+	warnAtOnce("SKEIN_TASK_UNAWAITED", "a worker thread ends without writing all of its output", inspect(error));
+
+/** Called when the thread is about to end. Never rejects. */
+export async function callExitListeners(): Promise<void> {
 	const word = hasListeners;
 	if (word === undefined) return;
 	hasListeners = undefined;
+	await Promise.all([...buffering].map((destination) => flush(destination).catch(warnOfOutput)));
 	for (const listener of [...listeners]) {
 		try {
 			listener(0);
 		} catch (error) {
-			warnAtOnce("SKEIN_TASK_UNAWAITED", "a worker thread ends without writing all of its output", inspect(error));
+			warnOfOutput(error);
 		}
 	}
 	Atomics.store(word, 0, 0);
 	Atomics.notify(word, 0);
 }
+
+export const placeOf = ({ told, file, line, column }: CallSite): string =>
+	(told ?? `${file}:${line}:${column}`).replace(/\?skein=\w+/, "");
 
 /** `once` calls `on`, so it is tried first. */
 function findAdder(): CallSite | undefined {
