@@ -7,6 +7,7 @@
  * T4  an error counts only while the lease is valid. Otherwise the run belongs to another node.
  * T5  a run gives back its place when its function has returned, so the request for the next run goes with the storing of its end.
  */
+import { inspect } from "node:util";
 import {
 	type Clock,
 	errorMessage,
@@ -239,7 +240,7 @@ export class RunWorker {
 		const { lost, problem, needsNode, ...head } = work.head;
 		const hasSteps = this.#running.get(work.taken.id)?.hasSteps === true;
 		const said = {
-			message: errorMessage(error).slice(0, ERROR_TEXT),
+			message: describeThrown(error).slice(0, ERROR_TEXT),
 			at: new Date(realDate()).toISOString(),
 			node: node ?? "",
 		};
@@ -285,3 +286,9 @@ const wasEvicted = (failure: unknown): boolean =>
 	isSkeinError(failure, "SKEIN_TASK_LOST") && isSkeinError(failure.cause, "SKEIN_TASK_EVICTED");
 const lostTooOften = (): SkeinError =>
 	new SkeinError("SKEIN_TASK_LOST", `the run crashed its thread or node ${MAX_LOSSES} times`);
+
+/** An error with `write` and `read` is only its class name and its data in the main thread of a node. */
+const describeThrown = (thrown: unknown): string =>
+	typeof thrown === "object" && !(thrown instanceof Error)
+		? inspect(thrown, { breakLength: Number.POSITIVE_INFINITY })
+		: errorMessage(thrown);

@@ -1,5 +1,6 @@
-// Tests how `skein durable show` prints the errors in a journal.
+// Tests how `skein durable show` prints the errors in a journal, and `skein call` a result.
 import { expect, it, vi } from "vitest";
+import { printResult } from "../src/cli/call-command.js";
 import { writeJournalLine } from "../src/cli/stored-runs.js";
 import { printJsonWithNotes } from "../src/cli/terminal.js";
 
@@ -21,4 +22,12 @@ it("a message of several lines stays on the line of its step", () => {
 	expect(writeJournalLine({ at: "now", what: "step", name: "check", error })).toBe(
 		"now  step check failed with Error: [ invalid ]",
 	);
+});
+
+it("a result in JSON comes with a warning for each kind of value that it has lost", () => {
+	using log = vi.spyOn(console, "log").mockReturnValue();
+	using error = vi.spyOn(console, "error").mockReturnValue();
+	printResult([Float64Array.of(Number.NaN, Number.NaN), new Blob(["a"]), new TextEncoder().encode("a").buffer], true);
+	expect(log.mock.calls.flat()).toEqual(['[[null,null],{},"YQ=="]']);
+	expect(error.mock.calls.flat()).toEqual([expect.stringContaining("no NaN"), expect.stringContaining("no Blob")]);
 });

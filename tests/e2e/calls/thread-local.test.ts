@@ -156,6 +156,22 @@ describe("when the program ends, values are disposed of, the newest first", () =
 		expect(stderr).not.toContain("killing a node");
 	});
 
+	it("also if that takes a node of `skein cluster` several seconds, and `stop` prints the warnings", async () => {
+		using project = userProject({
+			"jobs.js": `
+				import { setTimeout } from "node:timers/promises";
+				import { distributed, threadLocal } from "skein";
+				const rows = threadLocal(() => 0, () => setTimeout(3_100).then(() => Promise.reject(new Error("the disk is full"))));
+				export const collect = distributed(() => rows.get());`,
+		});
+		await project.skein("cluster", "start", "--nodes", "1", "--entry", "jobs.js");
+		const [{ address }] = JSON.parse((await project.skein("cluster", "status", "--json")).stdout);
+		await project.skein("call", "my-app/collect", "--seed", address);
+		expect((await project.skein("cluster", "stop")).stderr).toMatch(
+			/THREAD_LOCAL_DISPOSE.*failed\nError: the disk is full/,
+		);
+	});
+
 	it("also after one that fails and one that never finishes, which warnings name", async () => {
 		using project = userProject({ "app.js": PROGRAM });
 		const { code, stdout, stderr } = await project.node("app.js", "faults");

@@ -45,6 +45,16 @@ it("a program makes durable calls without a server or a setting, and gets the sa
 	expect((await project.skein("durable", "show", "17")).stdout).toContain("sold 17");
 });
 
+it("the list of runs shows the fields of a thrown value that is not an Error", async () => {
+	using project = userProject({
+		"app.js": `import { distributed } from "skein"; import { durable } from "skein/durable";
+export const load = distributed({ idempotent: true }, () => { throw { status: 404 }; });
+await (await durable({ retries: 0 }).spawnFn(load)).result().catch(() => undefined);`,
+	});
+	await project.node("app.js");
+	expect((await project.skein("durable", "list")).stdout).toContain("{ status: 404 }");
+});
+
 it("a program without durable calls makes no folder, and a look at the runs makes none either", async () => {
 	using project = userProject(FILES);
 	expect((await project.skein("run", "hello.ts")).stdout).toBe("hello\n");

@@ -1,6 +1,6 @@
 /** Makes a worker thread look like the program's main thread to the code that it loads: its arguments and its terminal. */
 import { fileURLToPath } from "node:url";
-import { readCallSite, takeCallSite } from "@skein/registry";
+import { captureCallSite, readCallSite } from "@skein/registry";
 import { warnAtOnce } from "../disposal.js";
 import type { LaneOpening, TerminalSize } from "../lane-messages.js";
 import { flushedAtExit, placeOf, watchExitListeners } from "./exit-listeners.js";
@@ -61,7 +61,7 @@ function warnOfUnparsedReads(prototype: Record<string, (...args: unknown[]) => u
 		prototype[name] = function read(this: Command, ...args) {
 			if (!hasWarned && process.argv.length > 2 && !isParsed(this) && currentTaskStore.getStore() !== undefined) {
 				hasWarned = true;
-				const site = readCallSite(takeCallSite(read));
+				const site = readCallSite(captureCallSite(read));
 				warnAtOnce(
 					"SKEIN_NODE_SURROUNDINGS",
 					`${name}() of commander${site === undefined ? "" : ` at ${placeOf(site)}`} has no flags, because this worker thread has not parsed the command line. Read the options in the handler of the command, and pass them to the function: spawnFn(fn, options)`,

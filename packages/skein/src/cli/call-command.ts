@@ -87,5 +87,7 @@ async function readTypedArguments(
 	return readArguments(typed, texts);
 }
 
-export const printResult = (result: unknown, asJson: boolean): void =>
-	asJson ? printJson(result) : printValue(result);
+export function printResult(result: unknown, asJson: boolean): void {
+	if (asJson) printJson(result, undefined, { warnsOfLosses: true });
+	else printValue(result);
+}

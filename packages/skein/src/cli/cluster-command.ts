@@ -4,8 +4,9 @@
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
+import { closeSync, createReadStream, fstatSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { text } from "node:stream/consumers";
 import { KeepAlive, parseDuration, realClock, realRandom, wait } from "@skein/kernel";
 import { Runtime } from "@skein/runtime";
 import { loadConfig } from "@skein/runtime/config";
@@ -16,7 +17,7 @@ import { clusterLog, findCluster, isAlive, removeClusterFiles, requireCluster } 
 import { keepCluster } from "./local-cluster.js";
 import { type FlagValues, parseFlags, UsageError, unknownWord, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
-import { print, printJson } from "./terminal.js";
+import { print, printError, printJson } from "./terminal.js";
 import { toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
@@ -230,10 +231,15 @@ async function chaos(_: readonly string[], flags: FlagValues): Promise<void> {
 
 async function stop(): Promise<void> {
 	const { keeper, nodes } = requireCluster();
+	// The keeper removes the log, so nobody else would see the warnings of nodes that stop.
+	const log = openSync(clusterLog(), "a+");
+	const { size } = fstatSync(log);
 	process.kill(keeper, "SIGTERM");
 	const alive = new KeepAlive();
 	alive.hold();
 	while (isAlive(keeper)) await wait(realClock, LOOK);
 	alive.close();
+	const output = (await text(createReadStream("", { fd: log, start: size }))).trimEnd();
+	if (output !== "") printError(output);
 	print(`${nodes.length} nodes stopped`);
 }

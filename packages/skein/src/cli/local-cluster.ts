@@ -209,7 +209,7 @@ async function keepNode(name: string, launch: (address?: string) => ChildProcess
 		stop: async () => {
 			isStopping = true;
 			next?.cancel();
-			await end(child);
+			await end(name, child);
 		},
 	};
 }
@@ -218,23 +218,25 @@ const causeOf = (code: number | null, signal: NodeJS.Signals | null): string =>
 	signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
 
 /** For a node whose threads have values to dispose of, or profiles to write. It covers their own timeout, after which they warn. */
-const KILL_DISPOSING_AFTER_MS = LOCAL_GRACE_MS + 8_000;
+const DISPOSAL_MS = 8_000;
 
 /** Asks the process to end, and kills it if it does not. */
-async function end(child: ChildProcess): Promise<void> {
+async function end(name: string, child: ChildProcess): Promise<void> {
 	if (child.exitCode !== null || child.signalCode !== null) return;
 	const exited = once(child, "exit");
 	child.kill("SIGTERM");
-	let insist = realClock.schedule(LOCAL_GRACE_MS, () => child.kill("SIGKILL"));
-	child.on("message", ({ needsTime }: { needsTime?: boolean }) => {
+	let loss: string | undefined = "does not respond, so it cannot dispose of its threadLocal values";
+	const kill = (): void => {
+		if (loss !== undefined) printError(`skein: killing a node that ${loss}: ${name}`);
+		child.kill("SIGKILL");
+	};
+	let insist = realClock.schedule(LOCAL_GRACE_MS, kill);
+	child.on("message", ({ needsTime, grace = 0 }: { needsTime?: boolean; grace?: number }) => {
+		if (needsTime === false) loss = undefined;
 		if (needsTime !== true || child.exitCode !== null || child.signalCode !== null) return;
+		loss = "has not finished disposing of its threadLocal values or writing its files";
 		insist.cancel();
-		insist = realClock.schedule(KILL_DISPOSING_AFTER_MS, () => {
-			printError(
-				"skein: killing a node that has not finished disposing of its threadLocal values or writing its files",
-			);
-			child.kill("SIGKILL");
-		});
+		insist = realClock.schedule(grace + DISPOSAL_MS, kill);
 	});
 	await exited;
 	insist.cancel();

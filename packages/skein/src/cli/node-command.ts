@@ -87,17 +87,18 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	process.send?.({ ready: runtime.address });
 	alive.hold();
 	const told = await stop;
-	// `skein run` then waits longer before it kills the node. Running calls must not use up that time.
-	const needsTime =
-		programArgs !== undefined && process.connected && (threadsNeedTime() || process.execArgv.includes("--cpu-prof"));
-	if (needsTime) process.send?.({ needsTime }, () => undefined);
+	// `skein run` and `skein cluster` then wait longer before they kill the node. Running calls must not use up that time.
+	const needsTime = process.connected && (threadsNeedTime() || process.execArgv.includes("--cpu-prof"));
+	const callGrace = needsTime && programArgs !== undefined ? LOCAL_GRACE_MS : grace;
+	const isLocal = programArgs !== undefined || flags.faults !== undefined;
+	if (isLocal && process.connected) process.send?.({ needsTime, grace: callGrace }, () => undefined);
 	const heard = manager.stopping();
 	const why = told === "disconnect" ? "its parent process exited" : `it received ${told}`;
 	sayInLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
 	alive.close();
 	const chaosGrace = typeof flags.faults === "string" ? findStopGrace(flags.faults, name) : undefined;
 	// If the process that started this one has ended, nobody waits for the running calls.
-	await runtime.shutdown({ grace: told === "disconnect" ? 0 : (chaosGrace ?? (needsTime ? LOCAL_GRACE_MS : grace)) });
+	await runtime.shutdown({ grace: told === "disconnect" ? 0 : (chaosGrace ?? callGrace) });
 	await heard;
 	return chaosGrace === undefined ? 0 : START_AGAIN;
 }

@@ -17,9 +17,21 @@ export const printError = (text: string): void => console.error(escapeLines(text
  * Prints a value as JSON, in the forms that the gateway uses: a `bigint` is a string, a `Map` or a `Set` an array.
  * @throws UsageError if the value has a cycle
  */
-export function printJson(value: unknown, indent?: number | string): void {
+export function printJson(value: unknown, indent?: number | string, { warnsOfLosses = false } = {}): void {
+	const losses = new Set<string>();
+	function withLosses(this: Readonly<Record<string, unknown>>, key: string, written: unknown): unknown {
+		if (typeof written === "number" && !Number.isFinite(written)) {
+			losses.add(`JSON has no ${written}, so it is printed as null; leave out --json to see it`);
+		} else if (written instanceof Blob) {
+			losses.add(
+				"JSON has no Blob, so it is printed without its content; return await blob.arrayBuffer() to get base64",
+			);
+		}
+		return toJsonForm.call(this, key, written);
+	}
 	try {
-		print(JSON.stringify(value, toJsonForm, indent) ?? "null");
+		print(JSON.stringify(value, withLosses, indent) ?? "null");
+		if (warnsOfLosses) for (const loss of losses) printError(`skein: ${loss}`);
 	} catch (cause) {
 		// A cycle through a `Map` or a `Set` overflows the stack, because their forms are new arrays.
 		if (!(cause instanceof Error && /circular|call stack/.test(cause.message))) throw cause;
