@@ -4,7 +4,7 @@
  * tree of the current directory, including untracked files: `node tools/check-words.mjs [baseline]`.
  *
  * A term is not new if the baseline commit has it between the same words, in any file. So text can be moved, indented
- * and quoted. A name is not new if the baseline has the same name.
+ * and quoted. A name is not new if the baseline has the same name. Retired constants are reported in any line.
  */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -63,8 +63,8 @@ const oldNames = new Set(oldLines.flatMap((line) => line.match(/[\w$]+/g) ?? [])
 
 const problems = grep("--untracked", "--line-number", "--null").flatMap((found) => {
 	const [path = "", number = "", line = ""] = found.split("\0");
-	if (oldLineSet.has(line.trim())) return [];
-	return newTerms(line, proseOf(path, Number(number))).map((problem) => `${path}:${number}: ${problem}`);
+	const terms = oldLineSet.has(line.trim()) ? [] : newTerms(line, proseOf(path, Number(number)));
+	return [...new Set([...retiredConstants(line), ...terms])].map((problem) => `${path}:${number}: ${problem}`);
 });
 
 for (const problem of problems) console.error(problem);
@@ -81,11 +81,13 @@ function newTerms(line, prose) {
 	const inProse = prose
 		.flatMap((text) => termsIn(words(withoutNames(text))))
 		.filter(({ phrase }) => !oldPhrases.includes(` ${phrase} `));
-	const found = [
-		...names.filter((name) => RETIRED_CONSTANT.test(name)).map((name) => advice(name, "MAX_…, with a unit")),
-		...[...inNames, ...inProse].map(({ term, standard }) => advice(term, standard)),
-	];
-	return [...new Set(found)];
+	return [...inNames, ...inProse].map(({ term, standard }) => advice(term, standard));
+}
+
+/** @param {string} line */
+function retiredConstants(line) {
+	const names = (line.match(/[\w$]+/g) ?? []).filter((name) => RETIRED_CONSTANT.test(name));
+	return names.map((name) => advice(name, "MAX_…, with a unit"));
 }
 
 /** @param {string} term @param {string} standard */

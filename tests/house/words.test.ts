@@ -9,7 +9,6 @@ const OLD = {
 	"src/old.ts": [
 		"// The calls that are under way end with the link.",
 		'export { ServiceDesk } from "./service-desk.js";',
-		"export const MOST_BYTES = 1;",
 		"export const wait = (patience: number) => fail(`the path is no folder, so it cannot be listed`);",
 	].join("\n"),
 };
@@ -70,13 +69,21 @@ describe("the check for retired terms", () => {
 			"src/old.ts": "",
 			"lib/moved.ts": OLD["src/old.ts"].replace(/^/gm, "\t\t"),
 			"lib/edited.ts": "run(); // All calls that are under way end with the node.",
-			"lib/uses.ts": 'import { ServiceDesk } from "./service-desk.js";\nwait(patience + MOST_BYTES);',
+			"lib/uses.ts": 'import { ServiceDesk } from "./service-desk.js";\nwait(patience);',
 			"lib/quotes.test.ts": 'expect(message).toContain("path is no folder");',
 			"page.html": '<p id="desk">Handlers</p>',
 			"docs/names.md": "Pass `patience` to the ServiceDesk. There is no file on the desktop. At most ALMOST_ALL.",
 		});
 		expect(output).toContain("words: 0 retired terms");
 		expect(code).toBe(0);
+	});
+
+	it("fails for a retired constant even if the baseline has it", () => {
+		const root = oldRepository();
+		commit(root, { "src/limits.ts": "const MOST_BYTES = 1;" });
+		const { code, output } = runScript(root, "tools/check-words.mjs");
+		expect(output).toContain('src/limits.ts:1: "MOST_BYTES" is retired');
+		expect(code).toBe(1);
 	});
 
 	it("fails for each term that is bold in the word list", () => {

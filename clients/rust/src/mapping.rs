@@ -1,6 +1,6 @@
 //! Finds the memory of a channel through its socket, and lets threads sleep until a word in it changes.
 
-use crate::ring::{MOST_PEERS, PEERS};
+use crate::ring::{MAX_PEERS, PEERS};
 use std::fs::{File, OpenOptions};
 use std::io::{ErrorKind, Read, Write};
 use std::os::raw::{c_int, c_long, c_void};
@@ -29,7 +29,7 @@ const WAKE: c_long = 1;
 const READ_AND_WRITE: c_int = 3;
 const SHARED: c_int = 1;
 const NEVER_BLOCKS: c_int = 0o4000;
-const LONGEST_ANSWER: usize = 64 * 1024;
+const MAX_HANDSHAKE_BYTES: usize = 64 * 1024;
 
 /// How often this program has opened a channel.
 static OPENED: AtomicU32 = AtomicU32::new(0);
@@ -88,14 +88,14 @@ impl Mapping {
         let number = loop {
             let own = OPENED.fetch_add(1, SeqCst) % (1 << 9);
             let number = ((1 << 20) + std::process::id() % (1 << 21) * (1 << 9) + own) as i32;
-            if (1..MOST_PEERS).all(|peer| self.word(PEERS + peer).load(SeqCst) != number + 1) {
+            if (1..MAX_PEERS).all(|peer| self.word(PEERS + peer).load(SeqCst) != number + 1) {
                 break number;
             }
         };
         self.connection = greet(path, "share", number)?.0;
         self.connection.set_nonblocking(true)?;
         let takes = |peer: &usize| self.word(PEERS + peer).compare_exchange(0, number + 1, SeqCst, SeqCst).is_ok();
-        self.peer = (1..MOST_PEERS).find(takes).unwrap_or(MOST_PEERS) as i32;
+        self.peer = (1..MAX_PEERS).find(takes).unwrap_or(MAX_PEERS) as i32;
         Ok(())
     }
 
@@ -161,7 +161,7 @@ fn greet(path: &str, does: &str, number: i32) -> Result<(UnixStream, String), Fa
     connection.write_all(&[&(greeting.len() as u32).to_le_bytes(), greeting.as_bytes()].concat())?;
     let mut length = [0; 4];
     connection.read_exact(&mut length)?;
-    let mut answer = vec![0; (u32::from_le_bytes(length) as usize).min(LONGEST_ANSWER)];
+    let mut answer = vec![0; (u32::from_le_bytes(length) as usize).min(MAX_HANDSHAKE_BYTES)];
     connection.read_exact(&mut answer)?;
     let answer = String::from_utf8(answer)?;
     if answer.contains("\"refused\":") {

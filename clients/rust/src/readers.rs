@@ -8,7 +8,7 @@ const HEARD: usize = 40;
 const JOINS: usize = 41;
 const PLACES: usize = 42;
 pub const PLACE_WORDS: usize = 16;
-pub const MOST_READERS: usize = 128;
+pub const MAX_READERS: usize = 128;
 
 const OWNER: usize = 0;
 const NEXT: usize = 1;
@@ -77,7 +77,7 @@ impl Ring {
 
     fn join(&self, places: usize) -> Option<usize> {
         let peer = self.mapping.peer;
-        let i = (0..MOST_READERS).find(|i| self.swap(places + i * PLACE_WORDS + OWNER, 0, -peer))?;
+        let i = (0..MAX_READERS).find(|i| self.swap(places + i * PLACE_WORDS + OWNER, 0, -peer))?;
         let place = places + i * PLACE_WORDS;
         self.mapping.word(PLACES).fetch_max(i as i32 + 1, SeqCst);
         self.store(place + NEXT, self.load(HEAD));

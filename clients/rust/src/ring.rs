@@ -1,7 +1,7 @@
 //! The steps by which slots are claimed, committed, taken and released. `docs/RING.md` names the words.
 
 use crate::mapping::Mapping;
-use crate::readers::{MOST_READERS, PLACE_WORDS};
+use crate::readers::{MAX_READERS, PLACE_WORDS};
 use crate::Error;
 use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
@@ -18,7 +18,7 @@ const FEWEST: usize = 39;
 pub const ITEMS: usize = 48;
 pub const ROOM: usize = 64;
 pub const PEERS: usize = 80;
-pub const MOST_PEERS: usize = 255;
+pub const MAX_PEERS: usize = 255;
 const SLOTS: usize = 336;
 
 const NOBODY: i32 = 256;
@@ -74,7 +74,7 @@ impl Ring {
         };
         let parts = 1 + (0..).take_while(|i| fewest << i < slots).count();
         let is_for_all = mapping.word(READER).load(SeqCst) == ALL;
-        let behind = mapping.words - if is_for_all { PLACE_WORDS * MOST_READERS } else { 32 * (parts - 1) };
+        let behind = mapping.words - if is_for_all { PLACE_WORDS * MAX_READERS } else { 32 * (parts - 1) };
         let stride = (behind - SLOTS) / slots as usize;
         let index_bits = 32 - (slots - 1).leading_zeros();
         Ring {
