@@ -451,8 +451,11 @@ describe("closures", () => {
 
 	it("copies each result at once, also in chunks that have waited for the captured variables", async () => {
 		const table = range(1_000);
-		const results = await runtime.spawnMap((n) => Object.assign(scratch, { n: table[n]! }), range(8), { chunk: 1 });
-		expect(results).toEqual(range(8).map((n) => ({ n })));
+		// In the first round, a thread may get the chunks one by one.
+		for (const _ of range(5)) {
+			const results = await runtime.spawnMap((n) => Object.assign(scratch, { n: table[n]! }), range(8), { chunk: 1 });
+			expect(results).toEqual(range(8).map((n) => ({ n })));
+		}
 	});
 
 	it("waits for a captured result that is kept, and reads it beside other variables", async () => {
