@@ -5,6 +5,7 @@ import {
 	findErrorClass,
 	isSkeinPrototype,
 	nameInId,
+	nameOfErrorClass,
 	registerErrorClass,
 	warnOfName,
 } from "./error-classes.js";
@@ -48,14 +49,15 @@ function hasInstance(this: ErrorClass, value: unknown): boolean {
 
 function claim(asked: ErrorClass, error: Error): boolean {
 	const ids = unclaimed.get(error)!;
-	const at = ids.findIndex((id) => findErrorClass(id) === undefined && nameInId(id) === asked.name);
+	const name = nameOfErrorClass(asked);
+	const at = ids.findIndex((id) => findErrorClass(id) === undefined && nameInId(id) === name);
 	const known = Object.getPrototypeOf(error);
 	const { prototype } = asked;
 	if (at < 0 || !isInstance.call(known.constructor, prototype)) return false;
 	// Only an error that came with the marks of a SkeinError can be one.
 	if (isSkeinPrototype(prototype) && !isSkeinPrototype(known)) return false;
 	registerErrorClass(ids[at]!, asked);
-	claimed.set(asked.name, asked);
+	claimed.set(name, asked);
 	Object.setPrototypeOf(error, prototype);
 	warnOfHiddenState(error);
 	if (at === 0) unclaimed.delete(error);

@@ -123,6 +123,25 @@ export function warnOfHiddenState(error: Error): void {
 	);
 }
 
+/** The first own enumerable field whose key is a symbol. Such fields are not sent. */
+export const findSymbolField = (value: object): symbol | undefined =>
+	Object.getOwnPropertySymbols(value).find((key) => Object.prototype.propertyIsEnumerable.call(value, key));
+
+const examined = new WeakSet<SendableClass>();
+
+/** Examines the first instance of each class, so that the others pay almost nothing. */
+export function warnOfSymbolFields(known: SendableClass, value: object): void {
+	if (examined.has(known)) return;
+	examined.add(known);
+	const key = findSymbolField(value);
+	if (key === undefined) return;
+	const { name } = known.of;
+	process.emitWarning(
+		`instances of class ${name} arrive without their field ${String(key)}, because symbol keys are not sent; say what to send: sendable(${name}, { write: (value) => …, read: (data) => … })`,
+		{ type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" },
+	);
+}
+
 /** A private member of instances is used after a dot, and declared without one and without `static`. */
 function findPrivateMember(source: string): string | undefined {
 	const used = new Set(Array.from(source.matchAll(/\.(#[\p{ID_Continue}$]+)/gu), ([, name]) => name));

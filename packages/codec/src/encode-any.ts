@@ -3,7 +3,7 @@
 import { types } from "node:util";
 import { writeSharedMemory } from "./attached.js";
 import { isMatch, writeBigInt, writeDate, writeMap, writeMatch, writeRegExp, writeSet, writeUrl } from "./built-ins.js";
-import { classTable, type SendableClass } from "./class-table.js";
+import { classTable, type SendableClass, warnOfSymbolFields } from "./class-table.js";
 import type { Encoding } from "./encoding.js";
 import { writeError } from "./error-parts.js";
 import { CUSTOM_FORM, OWN_CONSTRUCTOR_FORM } from "./instances.js";
@@ -118,6 +118,7 @@ function encodeSendable(encoding: Encoding, value: object, known: SendableClass)
 		writeParts(encoding, value, { tag: known.tag, parts: [known.custom.write(value), CUSTOM_FORM] });
 		return;
 	}
+	warnOfSymbolFields(known, value);
 	const fields: Record<string, unknown> = { ...value };
 	const hasOwnConstructor =
 		known.hasOwnConstructor ?? (Object.hasOwn(fields, "constructor") && value.constructor === known.of);

@@ -117,12 +117,23 @@ export function errorClassIds(error: object): string[] {
 			.map(([one]) => one)
 			.reverse();
 		if (id === Error.name) break;
-		const name: unknown = Object.hasOwn(at, "constructor") ? at.constructor?.name : undefined;
+		const name = Object.hasOwn(at, "constructor") ? nameOfErrorClass(at.constructor) : "";
 		if (id !== undefined) ids.push(id, ...earlier);
-		else if (typeof name === "string" && name !== "" && isErrorPrototype(at)) ids.push(`/${name}`);
+		else if (name !== "" && isErrorPrototype(at)) ids.push(`/${name}`);
 	}
 	if (isSkeinError(error) && !ids.includes(SKEIN_ERROR)) ids.push(SKEIN_ERROR);
 	return ids;
+}
+
+/**
+ * Empty if it has none. An anonymous class, such as that of Joi, goes by the `name` of its prototype. Parentheses keep it
+ * apart from a class that is declared with that name.
+ */
+export function nameOfErrorClass(errorClass: object | undefined): string {
+	const { name, prototype } = (errorClass ?? {}) as { readonly name?: unknown; readonly prototype?: object };
+	if (typeof name === "string" && name !== "") return name;
+	const given: unknown = Object.getOwnPropertyDescriptor(prototype ?? {}, "name")?.value;
+	return typeof given === "string" && given !== "" ? `(${given})` : "";
 }
 
 /** The name of the class in the id that the macro gives it: `my-app/PaymentError`. */

@@ -11,6 +11,7 @@ import { ByteWriter } from "./byte-writer.js";
 import { findPrivateUses } from "./class-table.js";
 import { Decoding } from "./decoding.js";
 import { Encoding } from "./encoding.js";
+import { isBuiltInError } from "./error-classes.js";
 import { readGraph, writeGraph } from "./graph.js";
 import { findUnreadableClass } from "./instances.js";
 import { GRAPH } from "./tags.js";
@@ -41,7 +42,7 @@ const SMALL_FIELD_BYTES = 256;
 /** What a large field counts for although it is left out. Otherwise each of many errors would try the same one at length. */
 const FAILED_TRIAL_BYTES = 2048;
 
-/** The other non-enumerable own fields of an error, as far as they can be sent. */
+/** The other non-enumerable own fields of an error, and the constants of its class, as far as they can be sent. */
 export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
 	const fields: ExtraField[] = [];
 	if (encoding.isTrial) {
@@ -68,6 +69,25 @@ export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
 			fields.push({ key, value, enumerable: false });
 		} catch {
 			// The receiver warns of the getter.
+		}
+	}
+	return [...fields, ...inheritedFields(error)];
+}
+
+/**
+ * Libraries put constants on the prototypes of their errors, such as the `status` of http-errors. The receiver may never
+ * learn the class, so they are sent as fields.
+ */
+function inheritedFields(error: Error): ExtraField[] {
+	const fields: ExtraField[] = [];
+	const seen = new Set(STANDARD);
+	let prototype: object | null = Object.getPrototypeOf(error);
+	for (; prototype !== null && !isBuiltInError({ prototype }); prototype = Object.getPrototypeOf(prototype)) {
+		for (const [key, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+			const isSmall =
+				typeof value === "string" ? value.length <= SMALL_FIELD_BYTES : /^(?:number|boolean)$/.test(typeof value);
+			if (isSmall && !seen.has(key) && !Object.hasOwn(error, key)) fields.push({ key, value, enumerable: false });
+			seen.add(key);
 		}
 	}
 	return fields;

@@ -7,7 +7,7 @@
 
 import { types } from "node:util";
 import { type ErrorCode, isSkeinError, platformForms, SkeinError, sendableAdvice } from "@skein/kernel";
-import { findHiddenState } from "./class-table.js";
+import { findHiddenState, findSymbolField } from "./class-table.js";
 import { ValueNotReady } from "./late-values.js";
 
 export type Step =
@@ -165,7 +165,7 @@ function describeObject(value: object): Unsendable {
 	const hasFunctions = Object.entries(Object.getOwnPropertyDescriptors(value)).some(
 		([key, field]) => key !== "constructor" && field.enumerable === true && typeof field.value === "function",
 	);
-	const isCustom = hasFunctions || findHiddenState(value.constructor) !== undefined;
+	const isCustom = hasFunctions || (findSymbolField(value) ?? findHiddenState(value.constructor)) !== undefined;
 	return instanceOf(
 		name,
 		sendableAdvice(name, isCustom, (method) => hasOwnMethod(value, method)),

@@ -154,6 +154,23 @@ describe("an error that is thrown", () => {
 		class LeafError extends SkeinError {}
 		expect(thrownError(new (class LeafError extends Error {})("z"))).not.toBeInstanceOf(LeafError);
 	});
+	it("keeps the constants of its prototypes, as http-errors has them, although nobody asks for its class", () => {
+		class ClientError extends Error {}
+		class Missing extends ClientError {}
+		Object.assign(ClientError.prototype, { status: 400, expose: true, hint: "ask", topic: "shop" });
+		Object.assign(Missing.prototype, { status: 404, hint: undefined });
+		const error = thrownError(Object.assign(new Missing("x"), { topic: "order" }));
+		expect([error.status, error.expose, error.hint, error.topic]).toEqual([404, true, undefined, "order"]);
+		expect(Object.keys(error)).toEqual(["topic"]);
+		expect(thrownError(error).status).toBe(404);
+	});
+	it("gets an anonymous class, as Joi has it, and not a class that is declared with its name", () => {
+		const Anonymous = (() => class extends Error {})();
+		Anonymous.prototype.name = "Invalid";
+		class Invalid extends Error {}
+		const error = thrownError(new Anonymous("x"));
+		expect([error instanceof Invalid, error instanceof Anonymous, error.name]).toEqual([false, true, "Invalid"]);
+	});
 	it("keeps a name of its own, as enumerable as it was", () => {
 		const error = thrownError(new NamedError("x"));
 		expect([error.name, Object.keys(error)]).toEqual(["Custom", ["name"]]);

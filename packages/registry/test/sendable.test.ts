@@ -255,3 +255,17 @@ describe("sendable", () => {
 		expect([...classModules].map((url) => url.replace(/\?.*/, ""))).toEqual([import.meta.url]);
 	});
 });
+
+it("state under a symbol key, as in fs.Dirent, is named in one warning, and the refusal asks for write and read", () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const TYPE = Symbol("type");
+	class Entry {
+		readonly [TYPE] = 1;
+	}
+	expect(() => sent(new Entry())).toThrow("sendable(Entry, { write:");
+	sendable(Entry);
+	sent([new Entry(), new Entry(), new Money(1)]);
+	expect(warn.mock.calls.map(([message]) => message)).toEqual([
+		expect.stringContaining("class Entry arrive without their field Symbol(type)"),
+	]);
+});
