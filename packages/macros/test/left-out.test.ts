@@ -27,6 +27,7 @@ class Unused extends Error {}
 STATEMENT
 export const other = distributed(() => 1);
 export const f = distributed(async () => {
+	show([globalThis.dryRun, region]);
 	chargeCard(Failure, Declined, discount, orders, process.env.HOME);
 	show([fs, fse, moment, dayjs, proj4("a", "b", [1, 2]), format(".2"), settings, sharp, cache, logger, limit, rows]);
 	return [await axios.get("http://localhost"), appendFileSync, spawnFn(other)];
@@ -53,6 +54,9 @@ describe("a statement that threads leave out", () => {
 		["await settings.load();", "settings"],
 		['cache.set("a", 1);', "cache"],
 		["limit++;", "limit"],
+		["globalThis.dryRun = true;", "dryRun"],
+		["global.region ??= 'eu';", "region"],
+		["Object.assign(globalThis, { unread: 1, region: 'eu' });", "region"],
 		["Object.assign(settings, { a: 1 });", "settings"],
 		["logger.on('error', show);", "logger"],
 		["util.inherits(Failure, Error);", "Failure"],
@@ -98,4 +102,8 @@ describe("a statement that threads leave out", () => {
 	])("is not reported if it does the program's own work: %s", (statement) => {
 		expect(changed(statement)).toEqual([]);
 	});
+});
+
+it("a global variable that no function uses gets no warning", () => {
+	expect(changed("globalThis.unread = 1; globalThis.cache = 1;")).toEqual([]);
 });

@@ -12,6 +12,7 @@ import { field, forEachChild, type SyntaxNode, unwrapExpression } from "../sourc
 import { calledMember, prototypeOwner } from "./calls.js";
 import { chooseUnits, type SliceChoice } from "./choose-units.js";
 import { findCommandLine } from "./command-line.js";
+import { assignedGlobals, usedGlobals } from "./globals.js";
 import { type GuardedUnits, guardArguments } from "./guard-arguments.js";
 import { importSource, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
@@ -68,7 +69,7 @@ function usedNames(
 	}
 	const mentioned = new Set([...kept].flatMap(({ needs }) => [...needs]));
 	const declared = new Set([...kept].flatMap(({ kind, names }) => (kind === "import" ? [] : [...names])));
-	return { state, libraries, fixed, mentioned, declared };
+	return { state, libraries, fixed, mentioned, declared, globals: usedGlobals(kept, units) };
 }
 
 const isFunctionUnit = ({ node }: SliceUnit): boolean => /Function/.test(node.type);
@@ -154,6 +155,8 @@ export interface UsedNames {
 	readonly mentioned: ReadonlySet<string>;
 	/** The declarations that threads run. Functions and error classes are among them, whose prototypes are their only state. */
 	readonly declared: ReadonlySet<string>;
+	/** The global variables that the functions use. */
+	readonly globals: ReadonlySet<string>;
 }
 
 /** These change their object, also if the program waits for them. */
@@ -179,8 +182,11 @@ const CHANGES_NOTHING = new RegExp(
  *     method's name says that it does something else: it prints, sends or writes, for example.
  * C3  a call that is awaited is the program's work, unless the method's name says that it changes its object.
  * C4  `inherits`, and what assigns to a prototype, change the constructor.
+ * C5  an assignment to a member of the global object changes that global variable.
  */
 function changedName(node: SyntaxNode, used: UsedNames): string | undefined {
+	const global = assignedGlobals(node).find((name) => used.globals.has(name));
+	if (global !== undefined) return global;
 	const owner = prototypeOwner(node);
 	if (owner !== undefined && used.declared.has(owner) && used.mentioned.has(owner)) return owner;
 	if (node.type === "AssignmentExpression") return changedTarget(field(node, "left") as SyntaxNode, used);
