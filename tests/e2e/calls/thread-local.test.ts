@@ -7,7 +7,7 @@ import { createRuntime, distributed, place, threadLocal } from "skein";
 import { createTestCluster } from "skein/testing";
 import { afterAll, describe, expect, it, vi } from "vitest";
 import { userProject } from "../../support/user-project.js";
-import { currentThread, useFaulty, useFlaky, useHelper, useLibrary } from "../fixtures/thread-locals.js";
+import { currentThread, useFaulty, useFlaky, useHelper, useLibrary, writeLate } from "../fixtures/thread-locals.js";
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -95,6 +95,15 @@ describe("a helper process that a library starts at its first use", () => {
 		await first.outcome();
 		await until(async () => (await runtime.spawnFn(currentThread)) !== threadId);
 		expect(await runtime.spawnFn(useLibrary, library)).toMatchObject({ text: "let a;" });
+	});
+
+	it("has its thread replaced, too, if the abort comes before the library's first write", async () => {
+		await using runtime = await oneThread();
+		const first = runtime.spawnFn(writeLate);
+		const { value: threadId } = await first.progress.next();
+		first.abort();
+		await first.outcome();
+		await until(async () => (await runtime.spawnFn(currentThread)) !== threadId);
 	});
 });
 

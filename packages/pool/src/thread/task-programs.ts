@@ -9,6 +9,7 @@
  *     belongs to no task as soon as it is `unref`ed, or another task writes to it.
  * G6  if an abort ends a program that may still have been such a helper, another thread replaces this one, in which the library
  *     starts a new helper. That is a program which is `unref`ed, or whose input was written to and is still open.
+ * G7  an abort may come before the library's first write. The thread is then replaced at the first write to the ended program.
  */
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
@@ -25,6 +26,8 @@ export class TaskPrograms {
 	readonly #running = new Map<number, () => boolean>();
 	/** Those that have got SIGTERM, with all that they had started by then. */
 	#stopped: readonly Program[] = [];
+	/** Those that the abort has ended without replacing the thread (G7). */
+	readonly #ended = new Set<number>();
 
 	add(program: number, mayBeShared: () => boolean): void {
 		this.#running.set(program, mayBeShared);
@@ -45,8 +48,13 @@ export class TaskPrograms {
 		this.#stopped = [];
 	}
 
+	onWrite(program: number): void {
+		if (this.#ended.delete(program)) parentPort?.postMessage(LEAVES);
+	}
+
 	#findEnding(): Program[] {
 		if ([...this.#running.values()].some((mayBeShared) => mayBeShared())) parentPort?.postMessage(LEAVES);
+		else for (const program of this.#running.keys()) this.#ended.add(program);
 		return programTree([...this.#running.keys()]);
 	}
 }
@@ -101,6 +109,7 @@ function started(child: ChildProcess, pid: number, { current, tell }: Watch): vo
 		};
 		const isOtherTask = (): boolean => (current() ?? owner) !== owner;
 		programs.add(pid, watchSharing(child, isOtherTask, release));
+		beforeWrite(child, () => programs.onWrite(pid));
 		// A library calls `unref` right after it has started its helper.
 		if (owner.isOver) queueMicrotask(() => programs.kill());
 	}
@@ -121,13 +130,17 @@ function watchSharing(child: ChildProcess, isOtherTask: () => boolean, onShared:
 		isWritten = true;
 		if (isOtherTask()) onShared();
 	};
-	callBefore(child.stdin, "write", onWrite);
-	callBefore(child, "send", onWrite);
+	beforeWrite(child, onWrite);
 	callBefore(child, "unref", () => {
 		isUnrefed = true;
 		if (hasInput()) onShared();
 	});
 	return () => isUnrefed || (isWritten && hasInput());
+}
+
+function beforeWrite(child: ChildProcess, listener: () => void): void {
+	callBefore(child.stdin, "write", listener);
+	callBefore(child, "send", listener);
 }
 
 function callBefore<T extends object>(owner: T | null, name: keyof T, listener: () => void): void {
