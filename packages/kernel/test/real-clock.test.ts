@@ -17,3 +17,10 @@ it("a timer of 60 days fires on time, and can be cancelled at any point", async 
 	vi.advanceTimersByTime(1);
 	expect(fired).toEqual(["kept"]);
 });
+
+it("a deadline that has passed gives Node.js no negative delay to warn of", async () => {
+	using set = vi.spyOn(globalThis, "setTimeout");
+	const { realClock } = await import("../src/real-world.js");
+	realClock.schedule(-322, () => undefined).cancel();
+	expect(set.mock.calls.map(([, delay]) => delay)).toEqual([0]);
+});
