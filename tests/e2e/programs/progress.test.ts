@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, vi } from "vitest";
 import { type OpenTerminal, openTerminal, type TerminalOptions } from "../../support/open-terminal.js";
+import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { type UserProject, userProject } from "../../support/user-project.js";
 
@@ -131,4 +132,16 @@ await spawnMap(resize, TEN, { progress: true });
 	expect((await terminal.ended).output).not.toContain("\x1b");
 	const lines = new RegExp(`^(resize: \\d+ of 10 items .*\n)*${DONE}\n$`);
 	expect(await app.node("app.js")).toMatchObject({ code: 0, stdout: "", stderr: expect.stringMatching(lines) });
+});
+
+it("goes on when stderr is a full disk, with lines and with a bar", async () => {
+	using app = project(`for (const isTTY of [false, true]) {
+	process.stderr.isTTY = isTTY;
+	for (const _ of TEN) await spawnMap(resize, [0, 1], { progress: true });
+}
+console.log("finished");
+`);
+	const options = { cwd: app.folder, env: { SKEIN_POOL_THREADS: "1", TERM: "xterm" } };
+	const result = await runCommand("sh", ["-c", '"$0" app.js 2>/dev/full', process.execPath], options);
+	expect(result).toMatchObject({ code: 0, stdout: "finished\n" });
 });

@@ -5,6 +5,7 @@
  */
 import { type Clock, formatTaskId, realClock } from "@skein/kernel";
 import { canDrawBar } from "./progress-bars.js";
+import { ignoringWriteErrors } from "./progress-output.js";
 import { type MapState, ProgressRecord } from "./progress-record.js";
 import { formatLine } from "./progress-text.js";
 
@@ -87,5 +88,5 @@ export function printLines(map: ProgressRecord, clock: Clock): () => void {
 	return () => timer.cancel();
 }
 
-/** With `console`, the line of a task goes to the logs of its node or caller, and a closed pipe is not an error. */
-const printLine = (map: ProgressRecord): void => console.error(formatLine(map.read()));
+/** With `console`, the line of a task goes to the logs of its node or caller. */
+const printLine = (map: ProgressRecord): void => ignoringWriteErrors(() => console.error(formatLine(map.read())));

@@ -8,6 +8,7 @@
  */
 import { realClock, type Timer } from "@skein/kernel";
 import { ERASE_BELOW, isNodeOfRun, setBarFlag } from "./progress-flag.js";
+import { ignoringWriteErrors } from "./progress-output.js";
 import type { ProgressRecord } from "./progress-record.js";
 import { formatBar } from "./progress-text.js";
 
@@ -22,6 +23,8 @@ const LEAVE = "\x1b[?7h\x1b8";
 
 /** The nodes of `skein run` share the terminal with their program, and would draw over its bars. */
 export const canDrawBar = (): boolean => process.stderr.isTTY === true && process.env.TERM !== "dumb" && !isNodeOfRun();
+
+const writeToTerminal = (text: string): void => ignoringWriteErrors(() => process.stderr.write(text));
 
 /** Undefined while there are no bars. */
 let screen: BarScreen | undefined;
@@ -77,7 +80,7 @@ class BarScreen {
 		if (shown < height) lines.push(`and ${this.maps.size - shown} more maps`.slice(0, width));
 		const makeRoom = `${INDEX.repeat(lines.length)}\x1b[${lines.length}A`;
 		this.#isDrawn = false;
-		process.stderr.write(`${ERASE_BELOW}${makeRoom}${ENTER}\r\n${lines.join("\r\n")}${LEAVE}`);
+		writeToTerminal(`${ERASE_BELOW}${makeRoom}${ENTER}\r\n${lines.join("\r\n")}${LEAVE}`);
 		this.#isDrawn = true;
 		this.#timer = realClock.schedule(FRAME_MS, this.draw);
 	};
@@ -85,7 +88,7 @@ class BarScreen {
 	erase(): void {
 		if (!this.#isDrawn) return;
 		this.#isDrawn = false;
-		process.stderr.write(ERASE_BELOW);
+		writeToTerminal(ERASE_BELOW);
 	}
 
 	close(): void {
