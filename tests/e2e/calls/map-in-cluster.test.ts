@@ -146,6 +146,16 @@ describe("in a cluster", () => {
 		expect(log.length).toBeLessThan(30);
 	});
 
+	it("names no item after a shutdown, because a loop has not got all results before it", async () => {
+		const results = cluster.program.spawnMap(workFor, [1, 1, 600], { concurrency: 3 })[Symbol.asyncIterator]();
+		await results.next();
+		await cluster.advance("3s");
+		await Promise.all([cluster.program.shutdown(), cluster.advance("10s")]);
+		const error = await results.next().catch((thrown: unknown) => thrown);
+		expect(error).toMatchObject({ code: "SKEIN_TASK_CANCELLED", cause: { code: "SKEIN_RUNTIME_CLOSED" } });
+		expect(error).not.toHaveProperty("itemIndex");
+	});
+
 	it("uses all nodes from inside a task", async () => {
 		await cluster.program.spawnFn(mapInTask, new Array(30).fill(1));
 		expect(new Set(log.map((line) => line.split(" on ")[1])).size).toBe(3);

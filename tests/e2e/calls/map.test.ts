@@ -334,6 +334,14 @@ describe("reading", () => {
 		expect(() => map.outcomes()).toThrow("is read with await, so outcomes() cannot read it");
 	});
 
+	it("refuses a second loop, which would get only a part of the results", async () => {
+		const map = runtime.spawnMap(double, range(50));
+		const first = runtime.spawnMap(double, map);
+		expect(() => runtime.spawnMap(echo, map)).toThrow("is read with for await already");
+		expect(await first).toHaveLength(50);
+		await expect(toArray(map)).rejects.toMatchObject({ code: "SKEIN_MAP_INVALID" });
+	});
+
 	it("pulls its input in the async context of its start", async () => {
 		const storage = new AsyncLocalStorage<string>();
 		function* stores(): Generator<unknown> {

@@ -11,7 +11,6 @@ const STATUS = { running: "running", done: "ok", failed: "threw", aborted: "canc
 class Handle<T, R> implements MapHandle<T, R> {
 	readonly #results: MapResults;
 	#array: Promise<R[]> | undefined;
-	#iterator: MapIterator<unknown> | undefined;
 
 	constructor(results: MapResults) {
 		this.#results = results;
@@ -44,14 +43,12 @@ class Handle<T, R> implements MapHandle<T, R> {
 
 	[Symbol.asyncIterator](): AsyncIterableIterator<R> {
 		this.#results.claim("values");
-		this.#iterator ??= new MapIterator(this.#results, ({ values }, at) => values![at]);
-		return this.#iterator as AsyncIterableIterator<R>;
+		return new MapIterator(this.#results, ({ values }, at) => values![at] as R);
 	}
 
 	outcomes(): AsyncIterableIterator<MapOutcome<T, R>> {
 		this.#results.claim("outcomes");
-		this.#iterator ??= new MapIterator(this.#results, outcomeOf);
-		return this.#iterator as AsyncIterableIterator<MapOutcome<T, R>>;
+		return new MapIterator(this.#results, outcomeOf) as AsyncIterableIterator<MapOutcome<T, R>>;
 	}
 
 	abort(reason?: unknown): void {

@@ -58,9 +58,12 @@ export class MapResults implements RunOwner {
 		return this.tracker.record.state !== "running";
 	}
 
-	/** @throws SKEIN_MAP_INVALID if the map is read in another way already */
+	/** @throws SKEIN_MAP_INVALID if the map has a reader already */
 	claim(reader: Reader): void {
-		if (this.#reader === reader) return;
+		// Two loops would each get only a part of the results.
+		if (this.#reader === reader) {
+			throw invalidMap(`this map is read with ${READERS[reader]} already; to use results twice, await the map instead`);
+		}
 		if (this.#reader !== undefined) {
 			throw invalidMap(`this map is read with ${READERS[this.#reader]}, so ${READERS[reader]} cannot read it, too`);
 		}
@@ -127,7 +130,7 @@ export class MapResults implements RunOwner {
 		const { length } = items.items;
 		this.tracker.count(length, items.failure === undefined ? 0 : length);
 		this.#queue.add(items);
-		if (items.failure === undefined || this.#reader === "outcomes") return;
+		if (items.failure === undefined || this.#reader === "outcomes" || this.#isAborted) return;
 		if (this.#failed !== undefined && this.#failed.from < items.from) return;
 		this.#failed = items;
 		if (this.#reader !== undefined) this.#failAt(items);

@@ -193,12 +193,17 @@ export class MapRun {
 	#ended(items: EndedItems): void {
 		if (items.from >= this.#end) return;
 		if (this.#isolation.isActive) this.#isolation.extend();
+		const { failure } = items;
+		// This comes first, so that the error names no item: a loop has not got all results before it.
+		if (failure?.status === "cancelled" && this.#endsMap(failure.error)) this.#owner.cancelled(failure.error);
 		this.#owner.ended(items);
-		if (items.failure?.status !== "cancelled") return;
-		const { error } = items.failure;
+	}
+
+	/** True if what has cancelled an item applies to all of them. */
+	#endsMap(error: unknown): boolean {
 		const parent = this.#parent;
 		const isParentOver =
 			parent !== undefined && (parent.aborted || (!parent.isOver && parent.left(parent.clock.now()) <= 0));
-		if (isParentOver || isSkeinError((error as Error).cause, "SKEIN_RUNTIME_CLOSED")) this.#owner.cancelled(error);
+		return isParentOver || isSkeinError((error as Error).cause, "SKEIN_RUNTIME_CLOSED");
 	}
 }

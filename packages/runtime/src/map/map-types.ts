@@ -67,7 +67,7 @@ export type MapOutcome<T, R> = {
 
 /**
  * A running map. Read it in one of three ways: `await` gives an array, `for await` the results one by one, and
- * `outcomes()` results and errors. Mixing them fails with SKEIN_MAP_INVALID.
+ * `outcomes()` results and errors. Mixing them, or starting a second loop, fails with SKEIN_MAP_INVALID.
  *
  * With the first two, the first error aborts the other items and is thrown. Its message names the item, and its
  * `itemIndex` is the index. Leaving a loop early aborts the map, closes its input, and waits until its tasks have stopped.
