@@ -28,6 +28,7 @@ import { objectsIn } from "./members.js";
 import { isNewKey, writeShape } from "./shapes.js";
 import { BARE } from "./tags.js";
 import { writeText } from "./text.js";
+import { findValueKind } from "./value-kinds.js";
 
 /** How many characters are kept of a message or stack that is too large to send whole. */
 const KEPT_TEXT = 4096;
@@ -80,7 +81,8 @@ export function decodeError(bytes: Uint8Array, start: number, end: number, limit
  * Errors and plain objects carry in their extras what 0.3.0 has no form for (error-extras.ts). Any other value keeps its
  * notes, because 0.3.0 must be able to read it, unless the program has opted in to a new form with `sendable`.
  */
-function encodeWhole(encoding: Encoding, thrown: unknown): void {
+function encodeWhole(encoding: Encoding, given: unknown): void {
+	const thrown = isUnknownInstance(given) ? { ...given } : given;
 	encodeAny(encoding, thrown);
 	if (encoding.losses === 0 || !encoding.repairsLosses) return;
 	const isInstance = findClassOf(thrown as object) !== undefined;
@@ -92,6 +94,17 @@ function encodeWhole(encoding: Encoding, thrown: unknown): void {
 		encoding.rewind(encoding.start, 0);
 		writeGraphMessage(encoding, thrown);
 	}
+}
+
+/**
+ * Libraries throw instances of classes that do not extend `Error`. One that is not `sendable` is sent as a plain object with its
+ * fields, because a note would lose the message and the code.
+ */
+function isUnknownInstance(thrown: unknown): thrown is object {
+	if (Object.prototype.toString.call(thrown) !== "[object Object]" || thrown instanceof Error) return false;
+	const prototype: unknown = Object.getPrototypeOf(thrown);
+	if (prototype === null || prototype === Object.prototype || Object.keys(thrown as object).length === 0) return false;
+	return findClassOf(thrown as object) === undefined && findValueKind(thrown) === undefined;
 }
 
 function encodeWithExtras(encoding: Encoding, thrown: Record<string, unknown>): void {

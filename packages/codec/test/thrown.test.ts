@@ -243,6 +243,15 @@ describe("a thrown value with what cannot be sent", () => {
 			socket: "[instance of Socket]",
 		});
 	});
+	it("keeps the fields of an instance whose class is neither an error nor sendable", () => {
+		class Declined {
+			message = "no funds";
+			code = 402;
+			retry = (): void => undefined;
+		}
+		expect(thrown(new Declined())).toStrictEqual({ message: "no funds", code: 402, retry: "[function retry]" });
+		expect(thrown(new (class Empty {})())).toBe("[instance of Empty]");
+	});
 	it("has a note for a field whose getter throws, and keeps the fields after it", () => {
 		const original = new Error("x");
 		Object.defineProperty(original, "bad", {
