@@ -10,7 +10,7 @@ import fs, { appendFileSync } from "node:fs";
 import fse from "fs-extra";
 import moment from "moment";
 import * as orders from "./orders.js";
-import { chargeCard, discount } from "./payments.js";
+import { chargeCard, discount, initPayments, loadRate } from "./payments.js";
 import process from "node:process";
 import proj4 from "proj4";
 import { distributed, spawnFn } from "skein";
@@ -25,7 +25,7 @@ function Failure() {}
 class Declined extends Error {}
 class Unused extends Error {}
 STATEMENT
-export const other = distributed(() => 1);
+export const other = distributed(() => fetch(loadRate()));
 export const f = distributed(async () => {
 	show([globalThis.dryRun, region]);
 	chargeCard(Failure, Declined, discount, orders, process.env.HOME);
@@ -52,6 +52,8 @@ describe("a statement that threads leave out", () => {
 		["delete settings.limit;", "settings"],
 		["settings.tune(3);", "settings"],
 		["await settings.load();", "settings"],
+		["await initPayments({ rate: 5 });", "initPayments"],
+		["undici.setGlobalDispatcher(proxy);", "fetch"],
 		['cache.set("a", 1);', "cache"],
 		["limit++;", "limit"],
 		["globalThis.dryRun = true;", "dryRun"],
@@ -86,6 +88,7 @@ describe("a statement that threads leave out", () => {
 		"axios('http://localhost').then(show);",
 		"await axios.post('http://localhost', settings);",
 		"console.log(cache, settings, limit);",
+		"await loadRate();",
 		"logger.info('started', settings);",
 		"fs.mkdirSync('out'); appendFileSync('log', 'a'); fs.appendFileSync('log', 'a');",
 		"fse.outputFileSync('a', 'b'); await fse.ensureDir('out');",

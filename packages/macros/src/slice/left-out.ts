@@ -203,7 +203,9 @@ function changedByCall(whole: Expression, used: UsedNames): string | undefined {
 	const isWaiting = expression.type === "AwaitExpression" || expression.type === "UnaryExpression";
 	const call = isWaiting ? unwrapExpression(expression.argument) : expression;
 	if (call.type !== "CallExpression") return undefined;
-	return changedByName(call, used) ?? (isWaiting ? undefined : changedByEffect(call, used));
+	return (
+		changedByName(call, used) ?? changedBySetUp(call, used) ?? (isWaiting ? undefined : changedByEffect(call, used))
+	);
 }
 
 function changedTarget(target: SyntaxNode, { state }: UsedNames): string | undefined {
@@ -218,6 +220,20 @@ function changedByName({ callee, arguments: [first] }: CallExpression, used: Use
 	const changesFirst = called.root === "Object" || called.root === called.name;
 	const changed = changesFirst ? first && calledMember(first as Expression)?.root : called.root;
 	return changed !== undefined && used.state.has(changed) ? changed : undefined;
+}
+
+const SETS_UP = /^(?:init(?:iali[sz]e)?|setup|set|config(?:ure)?|register|load|connect)(?![a-z])/;
+
+/**
+ * An imported function with such a name changes its module, unless the functions call it themselves.
+ * Examples: `await initDatabase()`, `setGlobalDispatcher(proxy)`
+ */
+function changedBySetUp({ callee }: CallExpression, used: UsedNames): string | undefined {
+	const called = calledMember(callee);
+	if (called?.name === "setGlobalDispatcher" && used.mentioned.has("fetch")) return "fetch";
+	if (called === undefined || called.root !== called.name || !SETS_UP.test(called.name)) return undefined;
+	const { name } = called;
+	return used.state.has(name) && !used.fixed.has(name) && !used.mentioned.has(name) ? name : undefined;
 }
 
 /** Examples: `proj4.defs("EPSG:28992", …)`, `formatDefaultLocale({ … })`, `axiosRetry(axios)` */
