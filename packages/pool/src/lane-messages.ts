@@ -56,6 +56,8 @@ export interface LaneOpening {
 	readonly isOwnThread?: boolean;
 	readonly surroundings?: ThreadSurroundings;
 	readonly barFlag?: BarFlag;
+	/** A word for stdout and one for stderr, which all worker threads of the process share. */
+	readonly outputLocks?: Int32Array;
 	/** Absent if the node also runs the calls of others. */
 	readonly program?: ProgramEnd | undefined;
 	/** For a worker thread. */
@@ -71,8 +73,11 @@ export interface ThreadSurroundings {
 	readonly stderr: TerminalSize | undefined;
 	/** Under `node --eval`, `process.argv[1]` is not a file but the first argument, if there is one. */
 	readonly firstArgument?: readonly string[];
-	/** The names in the program's environment. A thread reads `--env-file` again, and would get back those that the program has deleted. */
-	readonly variables?: readonly string[];
+	/**
+	 * The program's environment, if Node.js would give the thread another. A thread reads `--env-file` again, and it does not get
+	 * an object that the program has assigned to `process.env`.
+	 */
+	readonly variables?: ReadonlyMap<string, string>;
 }
 
 /** Where a thread reads whether progress bars are on the terminal. */

@@ -27,6 +27,8 @@ import { describeSurroundings, withWorkerOptions } from "./worker-options.js";
 /** How long `close` waits for terminated threads. Native code may hold one for any time. */
 const CLOSE_TIMEOUT_MS = 2_000;
 
+const outputLocks = new Int32Array(new SharedArrayBuffer(8));
+
 export interface ThreadHostOptions {
 	readonly threads: number;
 	/** How many tasks may be under way in one thread. Default: see the pool. */
@@ -177,6 +179,7 @@ function startThreads<L extends HostedLane>(
 			...loader,
 			...lane.ends,
 			surroundings,
+			outputLocks,
 			disposal: disposal.end,
 		};
 		const transferList = [opening.port, disposal.end.port, ...(program === undefined ? [] : [program.input])];

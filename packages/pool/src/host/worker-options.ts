@@ -48,10 +48,15 @@ function stackLimit(): ResourceLimits {
 export function describeSurroundings(): ThreadSurroundings {
 	const sizeOf = ({ isTTY, columns, rows }: NodeJS.WriteStream) => (isTTY ? { columns, rows } : undefined);
 	const isEval = process.execArgv.some((flag) => /^(?:-e|-p|-pe|--eval|--print)(?:=|$)/.test(flag));
+	const isReplaced = Object.getPrototypeOf(process.env) === Object.prototype;
+	const hasEnvFile = process.execArgv.some((flag) => flag.startsWith("--env-file"));
+	const variables = Object.entries(process.env).filter(([, value]) => value !== undefined);
 	return {
 		stdout: sizeOf(process.stdout),
 		stderr: sizeOf(process.stderr),
-		...(process.execArgv.some((flag) => flag.startsWith("--env-file")) ? { variables: Object.keys(process.env) } : {}),
+		...(isReplaced || hasEnvFile
+			? { variables: new Map(variables.map(([name, value]) => [name, String(value)])) }
+			: {}),
 		...(isEval ? { firstArgument: process.argv.slice(1, 2) } : {}),
 	};
 }

@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { captureCallSite, readCallSite } from "@skein/registry";
 import { warnAtOnce } from "../disposal.js";
 import type { LaneOpening, TerminalSize } from "../lane-messages.js";
+import { warnOfEmptiedFiles } from "./emptied-files.js";
 import { flushedAtExit, placeOf, watchExitListeners } from "./exit-listeners.js";
 import { countWrites } from "./pending-writes.js";
 import { connectProgram } from "./program-state.js";
@@ -16,19 +17,21 @@ export function adoptSurroundings({ surroundings, logs, disposal, program }: Lan
 	// exists, and whose name no file of a program has. Piscina's is called `worker.js`.
 	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
 	watchCommonJs();
+	warnOfEmptiedFiles();
 	connectProgram(program, () => currentTaskStore.getStore() !== undefined);
 	if (disposal !== undefined) {
 		countWrites(new Int32Array(disposal.writes));
 		watchExitListeners(new Int32Array(disposal.listeners));
 	}
-	if (surroundings?.variables !== undefined) keepVariables(new Set(surroundings.variables));
+	if (surroundings?.variables !== undefined) adoptVariables(surroundings.variables);
 	if (logs === "json") return;
 	if (surroundings?.stdout !== undefined) actAsTerminal("stdout", surroundings.stdout);
 	if (surroundings?.stderr !== undefined) actAsTerminal("stderr", surroundings.stderr);
 }
 
-function keepVariables(names: ReadonlySet<string>): void {
-	for (const name of Object.keys(process.env)) if (!names.has(name)) delete process.env[name];
+function adoptVariables(variables: ReadonlyMap<string, string>): void {
+	for (const name of Object.keys(process.env)) if (!variables.has(name)) delete process.env[name];
+	for (const [name, value] of variables) process.env[name] = value;
 }
 
 function watchCommonJs(): void {

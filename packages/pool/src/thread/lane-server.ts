@@ -32,6 +32,7 @@ import { type Definition, decodeDefinition, decodeJsonFrame, encodeJsonFrame } f
 import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
+import { enteredStores, resetEnteredStores } from "./entered-stores.js";
 import { FunctionLoader } from "./function-loader.js";
 import { endThread } from "./outlive-errors.js";
 import { prepareWorker } from "./prepare-worker.js";
@@ -222,6 +223,7 @@ class Server implements LaneServer {
 				const frame = posted ? this.#postedCalls.get(at)! : this.#frames.lend(at);
 				if (posted) this.#postedCalls.delete(at);
 				if (mine) this.#tasks.start(fn, target, frame);
+				if (enteredStores.size > 0) resetEnteredStores();
 				if (kindLoading !== undefined) this.#waitFor(kindLoading);
 				if (mine && fn instanceof SkeinError && fn.code === "SKEIN_FUNCTION_LOAD") {
 					this.#failed = target;

@@ -55,6 +55,8 @@ const IMPORT_GRACE_MS = 3_000;
 /** Gets the errors of no task while the thread imports a module. */
 let importing: ((error: unknown) => void) | undefined;
 
+export const isImporting = (): boolean => importing !== undefined;
+
 /**
  * Rejects if an error of no task occurs and the import does not finish soon. Until then the thread is not replaced: its call
  * would go to the next thread, where the same would happen.

@@ -37,7 +37,12 @@ export function countWrites(pending: Int32Array): void {
 
 type Call = (args: unknown[]) => unknown;
 
-function wrap(owner: object, name: string, around: (call: Call, args: unknown[], self: unknown) => unknown): void {
+/** Replaces a method with one that calls `around`. */
+export function wrap(
+	owner: object,
+	name: string,
+	around: (call: Call, args: unknown[], self: unknown) => unknown,
+): void {
 	const methods = owner as Record<string, Method>;
 	const original = methods[name]!;
 	const wrapped: Method = function (...args) {

@@ -34,15 +34,21 @@ const STAYS_OPEN = {
  * Normally the main thread writes it: a thread posts its first text, and keeps the following ones until its own event
  * loop turns. So the output of a long task came late, and what the program had not read when it ended was lost.
  * @param prefix returns the text that precedes a write to that output
+ * @param locks a word for each output, shared by the threads. A pipe takes a long line in parts, and without the lock another
+ *   thread's text would come between them.
  */
-export function printAtOnce(prefix: (output: "stdout" | "stderr") => string): void {
+export function printAtOnce(
+	prefix: (output: "stdout" | "stderr") => string,
+	locks: Int32Array = new Int32Array(new SharedArrayBuffer(8)),
+): void {
 	for (const [output, descriptor] of OUTPUTS) {
+		const lock = locks.subarray(descriptor - 1, descriptor);
 		const write: WriteMany = (pieces, done) => {
 			for (const { chunk, encoding } of pieces) {
 				const bytes = typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk;
 				const before = prefix(output);
 				// One write, so that no other thread comes between the two.
-				writeAll(descriptor, before === "" ? bytes : Buffer.concat([Buffer.from(before), bytes]));
+				writeAll(descriptor, before === "" ? bytes : Buffer.concat([Buffer.from(before), bytes]), lock);
 			}
 			done();
 		};
@@ -72,13 +78,31 @@ export function outliveOutput(): void {
 const PAUSE = 1;
 const clock = new Int32Array(new SharedArrayBuffer(4));
 
-function writeAll(descriptor: number, bytes: Uint8Array): void {
+function writeAll(descriptor: number, bytes: Uint8Array, lock: Int32Array): void {
+	acquire(lock);
 	for (let written = 0; written < bytes.length; ) {
 		try {
 			written += writeSync(descriptor, bytes, written);
 		} catch (error) {
-			if ((error as NodeJS.ErrnoException).code !== "EAGAIN") return;
+			if ((error as NodeJS.ErrnoException).code !== "EAGAIN") break;
 			Atomics.wait(clock, 0, 0, PAUSE);
 		}
+		// A heartbeat, for the threads that wait.
+		Atomics.add(lock, 0, 1);
+	}
+	Atomics.store(lock, 0, FREE);
+	Atomics.notify(lock, 0, 1);
+}
+
+const FREE = 0;
+/** A thread may be terminated while it holds the lock. After this long without a heartbeat, another takes it over. */
+const LOCK_TIMEOUT_MS = 2_000;
+
+function acquire(lock: Int32Array): void {
+	for (;;) {
+		const seen = Atomics.compareExchange(lock, 0, FREE, 1);
+		if (seen === FREE) return;
+		const isSilent = Atomics.wait(lock, 0, seen, LOCK_TIMEOUT_MS) === "timed-out";
+		if (isSilent && Atomics.compareExchange(lock, 0, seen, seen + 1) === seen) return;
 	}
 }

@@ -19,7 +19,7 @@ import { ThreadCaller } from "./thread-caller.js";
 /** The pool calls this once. It returns the thread's id. */
 export function openLane(opening: LaneOpening): number {
 	const eraseBars = adoptBarFlag(opening.barFlag);
-	printAtOnce((output) => (opening.surroundings?.[output] === undefined ? "" : eraseBars()));
+	printAtOnce((output) => (opening.surroundings?.[output] === undefined ? "" : eraseBars()), opening.outputLocks);
 	adoptSurroundings(opening);
 	if (opening.disposal !== undefined) threadValues.serve(opening.disposal);
 	openTracing();
