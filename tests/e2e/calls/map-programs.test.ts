@@ -126,3 +126,17 @@ console.log(heap[1] - heap[0]);`,
 	// 300,000 items and results take 30 MB.
 	expect(Number.parseInt(stdout, 10)).toBeLessThan(10_000_000);
 });
+
+it("loses nothing that its input emits while the runtime starts", async () => {
+	const { stdout } = await run(`import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
+import { distributed, spawnMap } from "skein";
+const double = distributed((n: number) => 2 * n);
+async function* numbers(lines: AsyncIterable<string>) { for await (const line of lines) yield Number(line); }
+async function main() {
+	const lines = createInterface({ input: Readable.from(["1\\n2\\n3\\n"]) });
+	console.log(await spawnMap(double, numbers(lines)));
+}
+await main();`);
+	expect(stdout).toBe("[ 2, 4, 6 ]\n");
+});

@@ -8,7 +8,7 @@ export function openAsyncInput(input: AsyncIterable<unknown>): AsyncIterator<unk
 	if (typeof (input as Partial<ReadableStream>).getReader === "function") return openWebStream(input as ReadableStream);
 	const iterator = input[Symbol.asyncIterator]();
 	if (!isDestroyable(input)) return iterator;
-	// The iterator listens only from its first `next`, which waits for the runtime. It then throws an earlier error, too.
+	// The iterator listens only from its first `next`, at the end of this turn. It then throws an earlier error, too.
 	input.on("error", () => undefined);
 	return {
 		next: () => iterator.next(),

@@ -127,7 +127,11 @@ export class MapRun {
 		const threads = caller.threads === undefined ? this.pacer.threads : caller.threads();
 		if (threads === undefined) {
 			// The configuration may set options of the function, which decide how its items are sent.
-			if (this.#closing === undefined && !this.source.isEnded) this.#alive ??= new KeepAlive();
+			if (this.#closing === undefined && !this.source.isEnded) {
+				this.#alive ??= new KeepAlive();
+				// Until the first `next`, `readline` drops its lines, and a child process that ends drops its output.
+				this.source.listen();
+			}
 			this.#alive?.hold();
 		} else {
 			this.#alive?.close();

@@ -25,6 +25,9 @@ export abstract class MapSource {
 	abstract take(count: number): Batch | undefined;
 	/** Tells an input that has not ended that no more is read, and closes the items that were not taken. Rejects with the error of its `return`. */
 	abstract close(): Promise<void>;
+
+	/** Begins to wait for the first item, if the input has to be listened to. */
+	listen(): void {}
 }
 
 /** @param onItems called when an iterator has more to take, or has ended */
@@ -154,6 +157,10 @@ class AsyncSource extends MapSource {
 		this.#wanted = batch === undefined ? count : 0;
 		if (this.#wanted > 0 && !this.#isPulling && !this.#isDone) void this.#pull();
 		return batch;
+	}
+
+	override listen(): void {
+		if (this.#pulled.isEmpty) this.take(1);
 	}
 
 	async close(): Promise<void> {
