@@ -81,7 +81,8 @@ describe("items of an iterator", () => {
 	it("moves the transferred buffers of an iterator, also beside shared memory", async () => {
 		const runs = counters(1);
 		const items = range(6).map((n) => ({ bytes: transfer(Uint8Array.of(n)), runs: n < 3 ? runs : undefined }));
-		expect(await runtime.spawnMap(({ bytes }) => bytes[0], items.values())).toEqual(range(6));
+		const lazily = { [Symbol.iterator]: () => items.values() };
+		expect(await runtime.spawnMap(({ bytes }) => bytes[0], lazily)).toEqual(range(6));
 		expect(items.map(({ bytes }) => bytes.length)).toEqual([0, 0, 0, 0, 0, 0]);
 	});
 });
@@ -100,5 +101,23 @@ describe("items that are streams", () => {
 		await map[Symbol.asyncDispose]();
 		expect(streams.map(({ destroyed }) => destroyed)).toEqual([true, true]);
 		expect(cancel).toHaveBeenCalledOnce();
+	});
+});
+
+describe("items of a collection", () => {
+	it("maps the items that a typed array or the iterator of a collection had at the call", async () => {
+		const [floats, bytes, array, byName] = [Float64Array.of(1.5), Buffer.of(2), ["a"], new Map([["b", 3]])];
+		const inputs: Iterable<unknown>[] = [floats, bytes, array.entries(), byName.values()];
+		const maps = inputs.map((input) => runtime.spawnMap(echo, input));
+		floats.fill(0);
+		bytes.fill(0);
+		array.length = 0;
+		byName.clear();
+		expect(await Promise.all(maps)).toEqual([[1.5], [2], [[0, "a"]], [3]]);
+	});
+
+	it("maps all keys of a very long array", async () => {
+		const all = await runtime.spawnMap(echo, Array(1_000_002).keys());
+		expect(all.slice(999_999)).toEqual([999_999, 1_000_000, 1_000_001]);
 	});
 });

@@ -67,7 +67,7 @@ describe("inputs", () => {
 		["an array", () => range(5_000)],
 		["a Set", () => new Set(range(5_000))],
 		["a typed array", () => Int32Array.from(range(5_000))],
-		["an iterator", () => range(5_000).values()],
+		["an iterator", () => ({ [Symbol.iterator]: () => range(5_000).values() })],
 		["a stream", () => Readable.from(range(5_000)) as AsyncIterable<number>],
 	])("maps %s in order", async (_, input) => {
 		expect(await runtime.spawnMap(double, input())).toEqual(doubled(5_000));

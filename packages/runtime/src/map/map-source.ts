@@ -1,4 +1,5 @@
 /** Pulls the items of a map from its input, no more than were asked for. */
+import { isTypedArray } from "node:util/types";
 import { afterMicrotasks, type Clock, nextTurn } from "@skein/kernel";
 import { openAsyncInput } from "./async-input.js";
 import { closeItems } from "./close-items.js";
@@ -8,6 +9,10 @@ import { type Batch, PulledItems } from "./pulled-items.js";
 const PULL_BUDGET_MS = 2;
 /** Past this many items the clock is read only once for as many, because that costs more than a fast iterator. */
 const ITEMS_PER_CLOCK_READ = 16;
+/** What `entries()`, `keys()` and `values()` of a collection return. */
+const COLLECTION_ITERATOR = /^\[object (Array|Map|Set) Iterator]$/;
+/** The rest of such an iterator is pulled lazily, because `Array(n).keys()` may stand for more numbers than fit in memory. */
+const MAX_READ_AT_START = 1_000_000;
 
 export abstract class MapSource {
 	/** The number of items, if it is known in advance. */
@@ -35,8 +40,29 @@ export function openSource(input: object, clock: Clock, onItems: () => void): Ma
 	// The program may reuse its collection while the map runs.
 	if (Array.isArray(input) || input instanceof Set || input instanceof Map) return new ArraySource([...input]);
 	const budget = new PullBudget(clock, onItems);
+	if (isTypedArray(input)) return new IteratorSource(Uint8Array.prototype.slice.call(input), budget);
+	if (COLLECTION_ITERATOR.test(Object.prototype.toString.call(input))) {
+		const rest = input as IterableIterator<unknown>;
+		const first = takeFirst(rest, MAX_READ_AT_START);
+		return first.length < MAX_READ_AT_START ? new ArraySource(first) : new IteratorSource(concat(first, rest), budget);
+	}
 	if (Symbol.asyncIterator in input) return new AsyncSource(input as AsyncIterable<unknown>, budget, onItems);
 	return new IteratorSource(input as Iterable<unknown>, budget);
+}
+
+function takeFirst(iterator: Iterator<unknown>, count: number): unknown[] {
+	const items: unknown[] = [];
+	while (items.length < count) {
+		const step = iterator.next();
+		if (step.done) break;
+		items.push(step.value);
+	}
+	return items;
+}
+
+function* concat(first: unknown[], rest: Iterable<unknown>): Generator<unknown> {
+	yield* first.splice(0);
+	yield* rest;
 }
 
 class PullBudget {
