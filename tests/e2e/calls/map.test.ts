@@ -38,6 +38,11 @@ const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
 const doubled = (length: number): number[] => range(length).map((n) => 2 * n);
 const counters = (length: number): Int32Array => new Int32Array(new SharedArrayBuffer(4 * length));
 
+function largeFrom3(n: number, ran: Int32Array): Uint8Array {
+	Atomics.add(ran, 0, 1);
+	return new Uint8Array(n < 3 ? 0 : 2 ** 20);
+}
+
 async function toArray<T>(values: AsyncIterable<T>): Promise<T[]> {
 	const all: T[] = [];
 	for await (const value of values) all.push(value);
@@ -285,6 +290,18 @@ describe("reading", () => {
 		expect(state.pulled).toBeLessThan(5_000);
 		expect(state.isClosed).toBe(true);
 		expect(map.status).toBe("cancelled");
+	});
+
+	it("stops ahead of a slow reader when its results become large, although their items were pulled", async () => {
+		const ran = counters(1);
+		const map = runtime.spawnMap((n) => largeFrom3(n, ran), range(300), { chunk: 300 });
+		const results = map[Symbol.asyncIterator]();
+		await results.next();
+		await vi.waitFor(() => expect([ran[0]! > 50, runtime.metrics().pending]).toEqual([true, 0]), 30_000);
+		expect(ran[0]).toBeLessThan(250);
+		let rest = 0;
+		for await (const _ of results) rest += 1;
+		expect(rest).toBe(299);
 	});
 
 	it("destroys an idle stream when the loop is left or an item fails", async () => {

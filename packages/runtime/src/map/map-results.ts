@@ -126,6 +126,12 @@ export class MapResults implements RunOwner {
 		return this.read + this.run.pacer.ahead(state, this.read);
 	}
 
+	startLimit(): number {
+		const isLoop = this.#reader === "values" || this.#reader === "outcomes";
+		if (!isLoop || this.#failed !== undefined) return Number.POSITIVE_INFINITY;
+		return this.read + this.run.pacer.ahead("ofWaitingReader", this.read);
+	}
+
 	ended(items: EndedItems): void {
 		const { length } = items.items;
 		this.tracker.count(length, items.failure === undefined ? 0 : length);

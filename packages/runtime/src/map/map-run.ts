@@ -1,8 +1,8 @@
 /**
  * Moves the items of a map from its input into chunks, as fast as the threads and the reader take them.
  *
- * R1  items that were handed back go first, in the order of their indexes, however far the reader is. An ordered reader
- *     may be waiting for them.
+ * R1  items that were handed back go first, in the order of their indexes. An ordered reader may be waiting for them.
+ *     Those far ahead of the reader wait, because results may have become much larger since they were pulled.
  * R2  all calls are made, and all items pulled, in the async context in which the map was started: its task, trace and
  *     `AsyncLocalStorage` values.
  * R3  while the map isolates suspect items, it sends only these, each when no other item is in flight.
@@ -22,6 +22,8 @@ import type { MapOptions } from "./map-types.js";
 export interface RunOwner {
 	/** How many items may have been pulled in all, by now. */
 	pullLimit(): number;
+	/** Items that were handed back wait from this index on. It is never less than `pullLimit`. */
+	startLimit(): number;
 	ended(items: EndedItems): void;
 	/** Called when no further item can run, because the runtime was shut down or the task that runs the map has to end. */
 	cancelled(error: unknown): void;
@@ -151,10 +153,15 @@ export class MapRun {
 		const left = source.total === undefined ? undefined : source.total - this.pulled + handedBack;
 		const room = pacer.room(this.#chunks, left);
 		if (room <= 0) return undefined;
-		const queued = this.#queue.pop();
+		const queued = this.#queue.at(-1);
 		const size = Math.min(pacer.chunkSize(left), room);
-		// Lost items get a call each, so that an item that ends its thread does not lose the results of others.
-		if (queued !== undefined) return this.#takeFirst(queued, queued.attempts > 0 ? 1 : size);
+		if (queued !== undefined) {
+			const allowed = this.#owner.startLimit() - queued.from;
+			if (allowed <= 0) return undefined;
+			this.#queue.pop();
+			// Lost items get a call each, so that an item that ends its thread does not lose the results of others.
+			return this.#takeFirst(queued, queued.attempts > 0 ? 1 : Math.min(size, allowed));
+		}
 		const count = Math.min(size, this.#owner.pullLimit() - this.pulled);
 		if (count <= 0 || source.isEnded || this.#closing !== undefined) return undefined;
 		const batch = source.take(count);
