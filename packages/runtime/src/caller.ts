@@ -14,7 +14,9 @@ export interface Caller extends HandleOwner {
 	readonly maps: MapListener;
 	/** The number of threads in the cluster, or undefined while the runtime starts. Absent in tasks, which do not know it. */
 	threads?(): number | undefined;
-	/** These are called when that number may have changed. */
+	/** True once the runtime has shut down. Absent in tasks. */
+	readonly isClosed?: boolean;
+	/** These are called when that number may have changed, and when the runtime has shut down. */
 	readonly threadWatchers?: Set<() => void>;
 	/**
 	 * Encodes and sends the call, which gets its outcome later, exactly once.

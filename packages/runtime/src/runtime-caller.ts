@@ -48,6 +48,7 @@ export class RuntimeCaller implements Caller {
 	placer: HandleOwner["placer"] = undefined;
 	begin: HandleOwner["begin"] = undefined;
 	readonly threadWatchers = new Set<() => void>();
+	isClosed = false;
 	readonly #encoder: CallEncoder;
 	#engine: Engine | undefined;
 	#failure: Error | undefined;
@@ -117,6 +118,11 @@ export class RuntimeCaller implements Caller {
 		this.onThreadsChanged();
 		this.#alive.close();
 		for (const [call] of this.#takeEarly()) call.settleFailure({ kind: "unplaced", error });
+	}
+
+	close(): void {
+		this.isClosed = true;
+		this.onThreadsChanged();
 	}
 
 	recycle(attachments: readonly Attachment[]): void {

@@ -406,6 +406,7 @@ export class Runtime implements AsyncDisposable {
 		const engine = this.#engine;
 		if (engine === undefined) return;
 		await closeEngine(engine, grace, this.#caller.clock);
+		this.#caller.close();
 		await Promise.all([this.#servers?.close(), ...this.#locals.map((local) => local.shutdown())]);
 	}
 }

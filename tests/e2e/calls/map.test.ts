@@ -32,6 +32,14 @@ export const sumOfMap = distributed(async (count: number) => {
 	const all = await spawnMap((n) => n * step.by, range(count));
 	return all.reduce((sum, n) => sum + n, 0);
 });
+/** The state is 1 while the map waits, and 2 after it has ended. */
+export const mapIdleStream = distributed(async (state: Int32Array) => {
+	try {
+		await spawnMap(echo, new Readable({ read: () => void Atomics.store(state, 0, 1) }));
+	} finally {
+		Atomics.store(state, 0, 2);
+	}
+});
 const seen = new WeakSet<object>();
 
 const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
@@ -313,6 +321,24 @@ describe("reading", () => {
 		for await (const _ of runtime.spawnMap(double, left!)) break;
 		await expect(runtime.spawnMap(failAt700, failing!)).rejects.toThrow(OddError);
 		expect([left!.destroyed, failing!.destroyed]).toEqual([true, true]);
+	});
+
+	it("ends with its task while its input is idle", async () => {
+		const state = counters(1);
+		const task = runtime.spawnFn(mapIdleStream, state);
+		await vi.waitFor(() => expect(Atomics.load(state, 0)).toBe(1), 30_000);
+		task.abort();
+		await task.outcome();
+		expect(Atomics.load(state, 0)).toBe(2);
+	}, 60_000);
+
+	it("ends with its runtime while its input is idle", async () => {
+		const own = await createRuntime({ pool: { threads: 0 } });
+		const idle = new Readable({ read() {} });
+		const error = own.spawnMap(echo, idle).catch((error: unknown) => error);
+		await own.shutdown();
+		expect(await error).toMatchObject({ code: "SKEIN_TASK_CANCELLED", cause: { code: "SKEIN_RUNTIME_CLOSED" } });
+		expect(idle.destroyed).toBe(true);
 	});
 
 	it("cancels an idle web stream when the loop is left, and unlocks one that has ended", async () => {

@@ -8,7 +8,7 @@
  * R3  while the map isolates suspect items, it sends only these, each when no other item is in flight.
  */
 import { AsyncResource } from "node:async_hooks";
-import { atTurnEnd, isSkeinError, KeepAlive } from "@skein/kernel";
+import { atTurnEnd, isSkeinError, KeepAlive, SkeinError } from "@skein/kernel";
 import { findCurrentTask } from "@skein/pool/thread";
 import type { MapHost } from "./chunk-sender.js";
 import { ChunksInFlight, type EndedItems } from "./chunks-in-flight.js";
@@ -27,6 +27,7 @@ export interface RunOwner {
 	ended(items: EndedItems): void;
 	/** Called when no further item can run, because the runtime was shut down or the task that runs the map has to end. */
 	cancelled(error: unknown): void;
+	abort(reason: unknown): void;
 	/** Called after each attempt to send more. */
 	pumped(): void;
 }
@@ -141,6 +142,10 @@ export class MapRun {
 			this.pacer.allowsChunks = this.#chunks.sender.allowsChunks;
 			this.pacer.timeout = this.#host.planWith(this.#host.overrides).timeout;
 			for (let range = this.#next(); range !== undefined; range = this.#next()) this.#chunks.send(range);
+		}
+		// No call is in flight whose end would tell of it.
+		if (caller.isClosed === true && this.isIdle && this.source.isWaiting) {
+			this.#owner.abort(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
 		}
 		this.#owner.pumped();
 	}

@@ -31,6 +31,11 @@ export abstract class MapSource {
 	/** Tells an input that has not ended that no more is read, and closes the items that were not taken. Rejects with the error of its `return`. */
 	abstract close(): Promise<void>;
 
+	/** True if `take` has nothing, and the input has not answered yet. */
+	get isWaiting(): boolean {
+		return false;
+	}
+
 	/** Begins to wait for the first item, if the input has to be listened to. */
 	listen(): void {}
 }
@@ -183,6 +188,10 @@ class AsyncSource extends MapSource {
 		this.#wanted = batch === undefined ? count : 0;
 		if (this.#wanted > 0 && !this.#isPulling && !this.#isDone) void this.#pull();
 		return batch;
+	}
+
+	override get isWaiting(): boolean {
+		return this.#isPulling && this.#pulled.isEmpty;
 	}
 
 	override listen(): void {

@@ -1,10 +1,12 @@
 /** Starts a map: checks the arguments of `spawnMap`, and binds its function to a spawner. */
+import { findCurrentTask, isAsyncIterable } from "@skein/pool/thread";
 import { type AnyFunction, requireFunction } from "@skein/registry";
 import type { CallPlan } from "../call/call-plan.js";
 import type { KnownPlans } from "../call/known-plans.js";
 import { mergeOptions, type PlanOverrides } from "../call/merge-options.js";
 import type { JoinHandle } from "../call/task-handle.js";
 import type { Caller } from "../caller.js";
+import { stoppedBy } from "../place/stopped-by.js";
 import { checkInput, checkMapOptions, invalidMap, unwrapClosure } from "./check-map.js";
 import type { MapHost } from "./chunk-sender.js";
 import { createMapHandle } from "./map-handle.js";
@@ -44,5 +46,22 @@ export function startMap<T, R>(
 		spawn: (own, args) => spawner.spawn(own, fn, args),
 	};
 	Error.captureStackTrace(host.site, startMap);
-	return createMapHandle(new MapResults(host, input as object, checkMapOptions(options)));
+	const results = new MapResults(host, input as object, checkMapOptions(options));
+	if (isAsyncIterable(input)) abortWithTask(results);
+	return createMapHandle(results);
+}
+
+/** A map that is waiting for its input has no call that would be cancelled with the task. */
+function abortWithTask(results: MapResults): void {
+	const task = findCurrentTask();
+	if (task === undefined || task.signal.aborted) return;
+	stoppedBy(task.signal)({
+		get status() {
+			return results.isOver ? "ok" : "running";
+		},
+		abort() {
+			// The signal also fires when the node begins to shut down. The task may still finish then.
+			if (task.aborted) results.abort(task.signal.reason);
+		},
+	});
 }

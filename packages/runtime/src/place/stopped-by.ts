@@ -2,7 +2,7 @@
 import { SkeinError } from "@skein/kernel";
 import type { AbortHandle, TaskStatus } from "../call/task-handle.js";
 
-interface Call extends AbortHandle {
+interface Call extends Pick<AbortHandle, "abort"> {
 	readonly status: TaskStatus;
 }
 
