@@ -2,14 +2,13 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { buildCommit } from "./harness/earlier-commit.js";
-import { formatMeasure, formatRatio } from "./harness/format-figure.js";
+import { formatRatio, titleOf } from "./harness/format-figure.js";
 import { describeMachine } from "./harness/machine.js";
 import { toMarkdown } from "./harness/markdown.js";
-import { pasteBlock } from "./harness/paste-block.js";
+import { pastePage } from "./harness/page.js";
 import { peerVersions } from "./harness/peer-versions.js";
 import type { Failure, Report, Row, Skip } from "./harness/report.js";
 import { runSubject } from "./harness/run-subject.js";
-import type { Subject } from "./harness/subject.js";
 import { toSvg } from "./harness/svg-plot.js";
 import { notMeasured } from "./not-measured.js";
 import { type Options, parseOptions, usage } from "./parse-options.js";
@@ -17,6 +16,7 @@ import { subjects } from "./subjects.js";
 
 const options = readOptions();
 if (options?.help === true) console.log(usage);
+else if (options?.from !== undefined) write(options, JSON.parse(readFileSync(options.from, "utf8")));
 else if (options !== undefined) await main(options);
 
 function readOptions(): Options | undefined {
@@ -66,18 +66,13 @@ async function main(options: Options): Promise<void> {
 }
 
 function write({ json, svg, docs }: Options, report: Report): void {
-	const block = toMarkdown(report);
-	console.log(block);
+	console.log(toMarkdown(report));
 	if (json !== undefined) writeTo(json, `${JSON.stringify(report, null, "\t")}\n`);
 	if (svg !== undefined) writeTo(svg, toSvg(report));
-	if (docs !== undefined) writeTo(docs, pasteBlock(readFileSync(docs, "utf8"), block));
+	if (docs !== undefined) writeTo(docs, pastePage(readFileSync(docs, "utf8"), report));
 }
 
 function writeTo(file: string, text: string): void {
 	mkdirSync(dirname(file), { recursive: true });
 	writeFileSync(file, text);
-}
-
-function titleOf({ title, measure }: Subject): string {
-	return `${title}, ${formatMeasure(measure)}`;
 }

@@ -10,9 +10,10 @@ export const usage = `usage: node benchmarks/dist/main.js [options]
   --rounds n      rounds of each contestant; default 5, with --quick 3
   --quick         rounds of 0.25 s instead of 0.75 s: for orientation only
   --patience s    seconds that each row may spend on repeating turns beside busy neighbours; default 30, with --quick 0
+  --from file     measure nothing, and take the results from a file that --json wrote
   --json file     write everything that was measured
   --svg file      write a plot of the ratios
-  --docs file     put the table between the bench markers of a Markdown file
+  --docs file     put the rows that harness/page.ts chooses between the markers of a Markdown file; needs a whole run
   --profile dir   write CPU profiles of the contestants, their threads and nodes`;
 
 export interface Options {
@@ -26,6 +27,7 @@ export interface Options {
 	readonly patience: number;
 	readonly quick: boolean;
 	readonly help: boolean;
+	readonly from: string | undefined;
 	readonly json: string | undefined;
 	readonly svg: string | undefined;
 	readonly docs: string | undefined;
@@ -44,13 +46,14 @@ export function parseOptions(args: string[]): Options {
 			patience: { type: "string" },
 			quick: { type: "boolean", default: false },
 			help: { type: "boolean", default: false },
+			from: { type: "string" },
 			json: { type: "string" },
 			svg: { type: "string" },
 			docs: { type: "string" },
 			profile: { type: "string" },
 		},
 	});
-	const { only, match, against, quick, help, json, svg, docs, profile } = values;
+	const { only, match, against, quick, help, from, json, svg, docs, profile } = values;
 	return {
 		areas: only === undefined ? areas : only.map(toArea),
 		match,
@@ -60,6 +63,7 @@ export function parseOptions(args: string[]): Options {
 		patience: toPatience(values.patience ?? (quick ? "0" : "30")),
 		quick,
 		help,
+		from,
 		json,
 		svg,
 		docs,

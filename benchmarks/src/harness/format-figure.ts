@@ -22,6 +22,10 @@ export function formatMeasure(measure: Measure): string {
 	return `${measure.inFlight.toLocaleString("en")} in flight`;
 }
 
+/** Returns the title of a subject or a row, as tables show it. */
+export const titleOf = ({ title, measure }: { readonly title: string; readonly measure: Measure }): string =>
+	`${title}, ${formatMeasure(measure)}`;
+
 function digits(value: number): string {
 	if (value >= 100) return Math.round(value).toLocaleString("en");
 	if (value >= 10) return value.toFixed(1);

@@ -12,7 +12,7 @@ const USAGE = `usage: npm run bench:map -- [options]
   --only part   ${Object.keys(PARTS).join(", ")}; several allowed
   --quick       one short round with few items: only shows that the rows work
   --earlier dir a project in which 0.3.0 is installed; default: it is built once from the git history
-  --docs file   put the table between the map markers of a Markdown file`;
+  --docs file   put the table between the map markers of a Markdown file, without the row against 0.3.0`;
 
 const { values } = parseArgs({
 	options: {
@@ -32,25 +32,33 @@ if (help || only.some((part) => !Object.hasOwn(PARTS, part))) {
 const options: MapOptions = quick
 	? { quick, earlier, rounds: 1, length: 100, patience: 0 }
 	: { quick, earlier, rounds: 5, length: 750, patience: 5_000 };
-const lines: string[] = [];
+const measured: { part: string; line: string }[] = [];
 for (const part of only) {
 	const rows: Cells[] = await PARTS[part as keyof typeof PARTS](options);
-	lines.push(...rows.map((cells) => `| ${cells.join(" | ")} |`));
-	console.error(lines.slice(-rows.length).join("\n"));
+	const lines = rows.map((cells) => `| ${cells.join(" | ")} |`);
+	measured.push(...lines.map((line) => ({ part, line })));
+	console.error(lines.join("\n"));
 }
 
-const { cores, cpu, node } = describeMachine();
-const block = [
-	`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, Node ${node}; piscina ${versionOf("piscina")}, p-map ${versionOf("p-map")}.` +
-		(quick ? " **A quick run: its figures mean nothing.**" : ""),
-	"",
-	"| what | Skein | against | its figure | ratio (least–most) |",
-	"|---|---|---|---|---|",
-	...lines,
-	...(lines.some((line) => line.includes("†"))
-		? ["", "† Other processes were busy in more than a third of the rounds."]
-		: []),
-	"",
-].join("\n");
-console.log(block);
-if (docs !== undefined) writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), block, "map"));
+console.log(toBlock(measured.map(({ line }) => line)));
+if (docs !== undefined) {
+	// The page describes this release alone, and allocation is compared with an earlier one.
+	const shown = measured.filter(({ part }) => part !== "allocation").map(({ line }) => line);
+	writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), toBlock(shown), "map"));
+}
+
+function toBlock(lines: readonly string[]): string {
+	const { cores, cpu, node } = describeMachine();
+	return [
+		`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, Node ${node}; piscina ${versionOf("piscina")}, p-map ${versionOf("p-map")}.` +
+			(quick ? " **A quick run: its figures mean nothing.**" : ""),
+		"",
+		"| what | Skein | against | its figure | ratio (least–most) |",
+		"|---|---|---|---|---|",
+		...lines,
+		...(lines.some((line) => line.includes("†"))
+			? ["", "† Other processes were busy in more than a third of the rounds."]
+			: []),
+		"",
+	].join("\n");
+}

@@ -1,8 +1,11 @@
 // Runs `npm run bench` on a machine without some of the programs. Their rows must say so, and the other rows must still
 // be measured.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { beforeAll, describe, expect, it } from "vitest";
 import { type CommandResult, runCommand } from "../../support/run-command.js";
+import { userProject } from "../../support/user-project.js";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const WITHOUT = new URL("../fixtures/without-nats-server.mjs", import.meta.url).href;
@@ -31,6 +34,16 @@ describe("the benchmarks", () => {
 		expect(said).toEqual(Array(3).fill("skipped: nats-server is not installed"));
 		expect(result.stderr).toContain("over NATS, one thread, 1 in flight, p50: skipped: nats-server is not installed");
 		expect(result.code).toBe(0);
+	});
+
+	it("print all stored rows, and write those of docs/BENCHMARKS.md as they are", async () => {
+		const page = readFileSync(join(ROOT, "docs/BENCHMARKS.md"), "utf8");
+		using project = userProject({ "page.md": page.replace(/(<!-- (?!map)\w+:begin -->)[\s\S]*?(?=<!--)/g, "$1") });
+		const copy = join(project.folder, "page.md");
+		const args = ["benchmarks/dist/main.js", "--from", "benchmarks/results/latest.json", "--docs", copy];
+		const result = await runCommand(process.execPath, args, { cwd: ROOT });
+		expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining("| placing a call on 3 nodes") });
+		expect(readFileSync(copy, "utf8")).toBe(page);
 	});
 
 	it("name a commit that does not exist", async () => {
