@@ -5,17 +5,21 @@ import { runCommand } from "../../support/run-command.js";
 const cwd = inject("installed");
 const CLI = "node_modules/skein/bin/skein.js";
 const hello = "examples/hello/hello.ts";
+// Items go to whichever node is free, so timing decides how many of the three take part. It never decides whether an
+// item ran in a node process or in the program, whose name ends with its process id and a random part.
+const ON_NODES = /^9592 primes, found on node-[123](, node-[123])*\n$/;
+const IN_PROGRAM = /^9592 primes, found on \S+-\d+-[\da-f]+\n$/;
 
 it.each([
-	["on its own threads", [CLI, "run", hello], 1],
-	["on three nodes", [CLI, "run", hello, "--nodes", "3"], 3],
-	["with the loader alone", ["--import", "skein/register", hello], 1],
+	["on its own threads", [CLI, "run", hello], IN_PROGRAM],
+	["on three nodes", [CLI, "run", hello, "--nodes", "3"], ON_NODES],
+	["with the loader alone", ["--import", "skein/register", hello], IN_PROGRAM],
 ])(
 	"the README's program runs %s",
-	async (_, args, nodes) => {
+	async (_, args, output) => {
 		const result = await runCommand(process.execPath, args, { cwd });
 		expect(result.stderr).toBe("");
-		expect(result.stdout).toBe(`41538 primes below 500000, counted on ${nodes} node(s)\n`);
+		expect(result.stdout).toMatch(output);
 		expect(result.code).toBe(0);
 	},
 	60_000,
@@ -24,7 +28,7 @@ it.each([
 it("the README's program runs on three nodes with npx in this repository", async () => {
 	const root = fileURLToPath(new URL("../../..", import.meta.url));
 	const result = await runCommand("npx", ["--no", "skein", "run", hello, "--nodes", "3"], { cwd: root });
-	expect(result).toMatchObject({ code: 0, stdout: "41538 primes below 500000, counted on 3 node(s)\n" });
+	expect(result).toMatchObject({ code: 0, stdout: expect.stringMatching(ON_NODES) });
 });
 
 it.each([
