@@ -109,7 +109,9 @@ export class MapResults implements RunOwner {
 		this.#isAborted = true;
 		if (this.#unawaited !== undefined) this.#unawaited.awaited = true;
 		if (this.#reader !== undefined && this.#reader !== "outcomes") this.#queue.drain();
-		this.failure ??= { error };
+		// The error of an item would tell an ordered loop that it has got all results before that item.
+		if (this.#reader === "values" && this.#isOrdered) this.failure = { error };
+		else this.failure ??= { error };
 		this.#finish("aborted");
 	}
 
