@@ -2,9 +2,9 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { freePort } from "./free-port.js";
 
 export interface DatabaseServer {
 	/** An address with a login, as people write it. */
@@ -112,14 +112,6 @@ function userOf(name: string): { readonly uid: number; readonly gid: number } {
 		.find((one) => one.startsWith(`${name}:`));
 	const [, , uid, gid] = line!.split(":");
 	return { uid: Number(uid), gid: Number(gid) };
-}
-
-async function freePort(): Promise<number> {
-	const server = createServer().listen(0, "127.0.0.1");
-	await once(server, "listening");
-	const { port } = server.address() as { readonly port: number };
-	await new Promise((closed) => server.close(closed));
-	return port;
 }
 
 function absent(missing: string): DatabaseServer {

@@ -6,6 +6,7 @@ export {
 	sourceConformance,
 } from "./extension/source-conformance.js";
 export { type StateStoreSuiteOptions, stateStoreConformance } from "./extension/state-store-conformance.js";
+export { freePort } from "./free-port.js";
 export { type CorpusEntry, createMutator, type FuzzRounds, type Mutator, readCorpus, readFuzzRounds } from "./fuzz.js";
 export { heldBytes } from "./held-bytes.js";
 export { condaProgram, installDebianPackages, installFromCondaForge } from "./install-programs.js";

@@ -2,9 +2,9 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
+import { freePort } from "./free-port.js";
 import { PROGRAM_CACHE } from "./install-programs.js";
 
 export interface NatsServer {
@@ -73,10 +73,7 @@ export async function startNatsServer(options: NatsServerOptions = {}): Promise<
 
 /** Three servers, called `s0`, `s1` and `s2`, that form a cluster. They choose a leader some moments later. */
 export async function startNatsCluster(program?: string): Promise<NatsServer[]> {
-	const listeners = [0, 1, 2].map(() => createServer().listen(0, "127.0.0.1"));
-	await Promise.all(listeners.map((one) => once(one, "listening")));
-	const addresses = listeners.map((one) => `127.0.0.1:${(one.address() as AddressInfo).port}`);
-	await Promise.all(listeners.map((one) => new Promise((closed) => one.close(closed))));
+	const addresses = await Promise.all([0, 1, 2].map(async () => `127.0.0.1:${await freePort()}`));
 	const routes = addresses.map((address) => `"nats://${address}"`).join(", ");
 	return Promise.all(
 		addresses.map((address, at) => {

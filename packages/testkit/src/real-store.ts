@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { createHash, createHmac } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { realClock, wait } from "@skein/kernel";
+import { freePort } from "./free-port.js";
 import { condaProgram } from "./install-programs.js";
 
 export interface RealStore {
@@ -66,14 +66,6 @@ async function start(attempts = 3): Promise<{ url: string; stop(): Promise<void>
 	// Somebody else may have taken the port.
 	if (attempts > 1) return start(attempts - 1);
 	throw new Error(`${PROGRAM} ended with ${child.exitCode}`);
-}
-
-async function freePort(): Promise<number> {
-	const server = createServer().listen(0, "127.0.0.1");
-	await once(server, "listening");
-	const { port } = server.address() as AddressInfo;
-	await once(server.close(), "close");
-	return port;
 }
 
 /** Signature Version 4, without the code that is tested. */

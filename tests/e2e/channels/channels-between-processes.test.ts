@@ -1,9 +1,9 @@
 // Tests channels over sockets, between threads and between programs.
-import { once } from "node:events";
+
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePort } from "@skein/testkit";
 import { createRuntime, type Runtime } from "skein";
 import { type Channel, channel, value, vector } from "skein/channels";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -62,14 +62,6 @@ describe("programs that open the same address", () => {
 	const of = vector("f64", 1);
 	const sendNumbers = (...args: string[]) =>
 		runCommand(process.execPath, ["--import", REGISTER, fixture("send-numbers.ts"), ...args]);
-
-	async function freePort(): Promise<number> {
-		const server = createServer().listen(0, "127.0.0.1");
-		await once(server, "listening");
-		const { port } = server.address() as AddressInfo;
-		await once(server.close(), "close");
-		return port;
-	}
 
 	async function readAll(numbers: Channel<Float64Array>): Promise<number[]> {
 		const read: number[] = [];

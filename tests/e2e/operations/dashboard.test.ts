@@ -57,7 +57,7 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 	await page.getByLabel("Selected task").getByText("greets ann").waitFor();
 	await page.keyboard.press("Escape");
 	await page.keyboard.press("j");
-	await page.getByText("zone=mars").first().waitFor();
+	await page.getByLabel("Selected task").getByText("zone=mars").first().waitFor();
 	expect(await page.getByLabel("Selected task").textContent()).toMatch(/Why it is waiting0\/3 nodes fit/);
 	waits.abort();
 	await rows.filter({ hasText: "cancelled" }).waitFor();
