@@ -1,7 +1,8 @@
 // What `spawnMap` does with its items: it copies those of an iterator, and closes streams that it gives up.
+import { once } from "node:events";
 import { Readable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { createRuntime, distributed, type Runtime, sendable, transfer } from "skein";
+import { createRuntime, currentTask, distributed, type Runtime, sendable, transfer } from "skein";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 
 export class Price {
@@ -10,6 +11,10 @@ export class Price {
 sendable(Price);
 
 export const echo = distributed((value: unknown) => value);
+export const waitOrFail = distributed(async (n: number) => {
+	if (n > 0) throw new Error(`bad ${n}`);
+	await once(currentTask().signal, "abort");
+});
 
 const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
 const counters = (length: number): Int32Array => new Int32Array(new SharedArrayBuffer(4 * length));
@@ -120,4 +125,14 @@ describe("items of a collection", () => {
 		const all = await runtime.spawnMap(echo, Array(1_000_002).keys());
 		expect(all.slice(999_999)).toEqual([999_999, 1_000_000, 1_000_001]);
 	});
+});
+
+it("a map names no item if it is aborted before an ordered loop has got the results before the failed one", async () => {
+	const input = new Readable({ objectMode: true, read: () => undefined });
+	for (const n of [0, 1]) input.push(n);
+	const map = runtime.spawnMap(waitOrFail, input);
+	const read = toArray(map).catch((error: unknown) => error);
+	await vi.waitFor(() => expect(input.destroyed).toBe(true), 30_000);
+	map.abort();
+	expect(await read).toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
 });

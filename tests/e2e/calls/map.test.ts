@@ -1,6 +1,5 @@
 // `spawnMap` on two real threads: inputs, ways to read, errors, and values that cannot share a chunk.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { once } from "node:events";
 import { Readable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { threadId } from "node:worker_threads";
@@ -25,10 +24,6 @@ export const failAt700 = distributed(function failAt700(n: number) {
 export const failEvery100 = distributed((n: number) => {
 	if (n % 100 === 99) throw new Error(`bad ${n}`);
 	return n;
-});
-export const waitOrFail = distributed(async (n: number) => {
-	if (n > 0) throw new Error(`bad ${n}`);
-	await once(currentTask().signal, "abort");
 });
 const scratch = { n: 0 };
 export const reuseResult = distributed((n: number) => Object.assign(scratch, { n }));
@@ -420,16 +415,6 @@ describe("errors", () => {
 		};
 		await expect(read()).rejects.toMatchObject({ itemIndex: 99 });
 		expect(results).toEqual(range(99));
-	});
-
-	it("names no item if it is aborted before an ordered loop has got the results before the failed one", async () => {
-		const input = new Readable({ objectMode: true, read: () => undefined });
-		for (const n of [0, 1]) input.push(n);
-		const map = runtime.spawnMap(waitOrFail, input);
-		const read = toArray(map).catch((error: unknown) => error);
-		await vi.waitFor(() => expect(input.destroyed).toBe(true), 30_000);
-		map.abort();
-		expect(await read).toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
 	});
 
 	it("goes on after errors with outcomes(), also if it is called after the first one", async () => {
