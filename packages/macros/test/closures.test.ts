@@ -331,7 +331,7 @@ await main([1, 2]);
 `;
 	const FILES = {
 		"node_modules/skein/index.js": `export const spawnFn = (fn, ...args) => (globalThis.registered.some((one) => one.name === fn.name || one.fn === fn.name) ? Promise.resolve(fn(...args)).then((value) => (console.log(JSON.stringify([fn.name, value])), value)) : Promise.reject(new Error("not registered")));
-export const spawnBlocking = spawnFn; export const spawnStream = spawnFn; export const place = () => ({ spawnFn });`,
+export const spawnBlocking = spawnFn; export const spawnMap = spawnFn; export const spawnStream = spawnFn; export const place = () => ({ spawnFn });`,
 		"render.js":
 			'export const render = (scene, frame) => { if (frame === 2) console.log(JSON.stringify(new Error().stack.split("\\n").slice(1, 4).map((line) => /[^/]+$/.exec(line)[0]))); return scene.name + frame; };',
 	};
