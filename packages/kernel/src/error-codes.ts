@@ -115,7 +115,7 @@ export const errorCodes = {
 	SKEIN_MEMORY_BOUNDS: final("the position is out of bounds of the remote memory"),
 	SKEIN_MEMORY_FULL: again("the node cannot allocate that much memory"),
 	SKEIN_MEMORY_GONE: final("the remote memory was freed, or was lost with its node"),
-	SKEIN_MAP_INVALID: final("`spawnMap` got an invalid input or option, or a map was read in two ways"),
+	SKEIN_MAP_INVALID: final("`spawnMap` got an invalid input or option, or a map was read in two ways or by two loops"),
 	SKEIN_MAP_ITEM: final("an item of a map threw a value that is not an error"),
 	SKEIN_MESH_FAILED: final("a function of a mesh job threw an error"),
 	SKEIN_MESH_INVALID: final("the mesh job has no pieces, or its definition is invalid"),
