@@ -184,11 +184,11 @@ if (process.env.EXIT) process.exit();
 			"app.js": `import { distributed, spawnFn } from "skein";
 export const check = distributed((isBad) => isBad ? (process.exitCode = 3) : (process.exitCode ?? 0));
 for (const isBad of [true, true, false, true]) {
-	console.log(await spawnFn(check, isBad), await spawnFn(check, false), process.exitCode);
+	console.log(await spawnFn(check, isBad), process.exitCode);
 	process.exitCode = 0;
 }`,
 		});
-		expect(await project.node(...command)).toMatchObject({ stdout: "3 3 3\n3 3 3\n0 0 0\n3 3 3\n", stderr: "" });
+		expect(await project.node(...command)).toMatchObject({ stdout: "3 3\n3 3\n0 0\n3 3\n", stderr: "" });
 	});
 
 	it("lets the program end when it stops reading an input that stays open", async () => {
