@@ -7,7 +7,7 @@ COPY package*.json *.tgz ./
 RUN npm ci
 COPY . .
 # Actors and durable calls keep their data here, unless the configuration names a server for them.
-RUN mkdir -p .skein && chown 1000 .skein
+RUN mkdir -p .skein/state && chown -R 1000 .skein
 USER 1000
 ENV SKEIN_TRANSPORT=tcp://0.0.0.0:7420 SKEIN_HEALTH=0.0.0.0:7401 SKEIN_LOGS=json
 EXPOSE 7420 7401

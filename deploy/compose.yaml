@@ -1,4 +1,5 @@
-# Three nodes on one machine: `SKEIN_SECRET=$(openssl rand -hex 32) docker compose up --build`
+# Three nodes on one machine: `docker compose up --build`. Every command of Compose needs the secret, so put it into a file first:
+#   (umask 077; echo "SKEIN_SECRET=$(openssl rand -hex 32)" >> .env)
 services:
   skein:
     build: .
@@ -7,8 +8,14 @@ services:
     deploy:
       replicas: 3
     environment:
-      SKEIN_SECRET: ${SKEIN_SECRET:?set it to a random text that all nodes share}
+      SKEIN_SECRET: ${SKEIN_SECRET:?set it in .env to a random text that all nodes share}
       # The name of the service leads to all its containers.
       SKEIN_DISCOVERY_DNS: skein:7420
+      # Actors save their states in the volume, which all containers share and which outlives them.
+      SKEIN_ACTORS_STORE: file:/app/.skein/state
+    volumes:
+      - actor-states:/app/.skein/state
     stop_grace_period: 40s
     restart: unless-stopped
+volumes:
+  actor-states:

@@ -1,5 +1,5 @@
-# Three nodes that find each other: `kubectl apply -f skein.yaml`. Before that, make the secret that they share:
-#   kubectl create secret generic skein --from-literal=secret=$(openssl rand -hex 32)
+# Three nodes that find each other: `kubectl apply -f skein.yaml`. Before that, make the secret that they share, with the store of their actors:
+#   kubectl create secret generic skein --from-literal=secret=$(openssl rand -hex 32) --from-literal=actors-store=postgres://…
 apiVersion: v1
 kind: Service
 metadata:
@@ -31,6 +31,8 @@ spec:
     spec:
       # Kubernetes would set SKEIN_PORT and other variables that look like settings.
       enableServiceLinks: false
+      # The Pod's pause container becomes process 1, and reaps the processes that tasks have left behind.
+      shareProcessNamespace: true
       # The time to drain, 60 s, and then that of `--grace`.
       terminationGracePeriodSeconds: 100
       topologySpreadConstraints:
@@ -47,6 +49,9 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: SKEIN_SECRET
               valueFrom: { secretKeyRef: { name: skein, key: secret } }
+            # A Pod's files go with it, so actors need a server: postgres://…, redis://… or nats://…. If no actor saves, use an empty value.
+            - name: SKEIN_ACTORS_STORE
+              valueFrom: { secretKeyRef: { name: skein, key: actors-store } }
             - { name: SKEIN_TRANSPORT, value: "tcp://0.0.0.0:7420" }
             - { name: SKEIN_DISCOVERY_DNS, value: "skein:7420" }
             - { name: SKEIN_HEALTH, value: "0.0.0.0:7401" }

@@ -114,9 +114,9 @@ describe("the manifests for Kubernetes", () => {
 		const [{ env, ports, readinessProbe, livenessProbe, lifecycle }] = spec.containers;
 		const settingsOf = (pod: string) =>
 			Object.fromEntries(
-				env.map(({ name, value, valueFrom }: { name: string; value?: string; valueFrom?: object }) => [
+				env.map(({ name, value }: { name: string; value?: string }) => [
 					name,
-					value ?? (JSON.stringify(valueFrom).includes("metadata.name") ? pod : SECRET),
+					value ?? { SKEIN_NODE_NAME: pod, SKEIN_SECRET: SECRET, SKEIN_ACTORS_STORE: "memory:" }[name],
 				]),
 			);
 		const hosts = makeMachines();
@@ -138,13 +138,17 @@ describe("the manifests for Kubernetes", () => {
 	});
 });
 
-it("the compose file starts the image with settings that lead the containers to each other", () => {
-	const { environment, build } = parse(read("compose.yaml")).services.skein;
+it("the compose file starts the image with settings that lead the containers to each other and to one store", () => {
+	const { services, volumes } = parse(read("compose.yaml"));
+	const { environment, build } = services.skein;
+	const [volume, directory] = services.skein.volumes[0].split(":");
+	expect(volumes).toHaveProperty(volume);
 	expect(build).toBe(".");
 	expect(environment).toEqual({
 		SKEIN_SECRET: expect.stringMatching(/^\$\{SKEIN_SECRET:\?/),
 		// The name of the service.
 		SKEIN_DISCOVERY_DNS: "skein:7420",
+		SKEIN_ACTORS_STORE: `file:${directory}`,
 	});
 });
 
