@@ -1,5 +1,5 @@
 /** Opens SQLite files. Node's own SQLite is used where it can be imported without a flag, and the package `libsql` elsewhere. Both use the same files. */
-import { statfsSync } from "node:fs";
+import { statfsSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
 
 /** What both have. Values come back as numbers, strings, bytes and null. */
@@ -10,6 +10,8 @@ export interface Database {
 		get(...values: readonly unknown[]): unknown;
 		run(...values: readonly unknown[]): { readonly lastInsertRowid: number | bigint };
 	};
+	/** Copies a large write-ahead log into the database. Absent if SQLite does that by itself. */
+	checkpoint?(): void;
 	close(): void;
 }
 
@@ -26,6 +28,10 @@ const REMOTE = new Map([
 
 /** How long a statement waits for another process that writes. */
 const BUSY_TIMEOUT_MS = 10_000;
+/** About the size at which SQLite itself runs a checkpoint. */
+const MAX_WAL_BYTES = 4 * 1024 * 1024;
+/** 3.51.3 is the first version without the WAL-reset bug. */
+const REPAIRED_VERSION = 3_051_003;
 
 export interface SqliteOptions {
 	/** `full` also keeps the last commits when the machine loses power. */
@@ -34,8 +40,48 @@ export interface SqliteOptions {
 	readonly missing: (cause: unknown) => Error;
 }
 
-/** Opens a file that several processes use. @throws what `missing` returns */
-export function openSqlite(file: string, { sync, missing }: SqliteOptions): Database {
+/** Opens a file that several processes use. Write to it with `inOneCommit`. @throws what `missing` returns */
+export function openSqlite(file: string, options: SqliteOptions): Database {
+	const database = connect(file, options);
+	const [{ version }] = database.prepare("SELECT sqlite_version() AS version").all() as [{ readonly version: string }];
+	const number = version.split(".", 3).reduce((sum, part) => sum * 1_000 + Number(part), 0);
+	return number >= REPAIRED_VERSION ? database : withLockedCheckpoints(database, options);
+}
+
+/**
+ * In older versions of SQLite, such as that of `libsql`, a checkpoint can lose commits if another process resets the write-ahead log at the same
+ * moment (sqlite.org/wal.html, "The WAL-Reset Bug"). Only a writer resets the log, so checkpoints run here while the write lock is held. A
+ * connection cannot run one inside its own transaction, so a second connection does.
+ */
+function withLockedCheckpoints(database: Database, options: SqliteOptions): Database {
+	database.exec("PRAGMA wal_autocheckpoint = 0");
+	// A reset shrinks the file to this size, so a larger file means that a checkpoint is due.
+	database.exec(`PRAGMA journal_size_limit = ${MAX_WAL_BYTES}`);
+	// The log is next to the target of a symbolic link.
+	const [{ file: path }] = database.prepare("PRAGMA database_list").all() as [{ readonly file: string }];
+	let second: Database | undefined;
+	return {
+		exec: (sql) => database.exec(sql),
+		prepare: (sql) => database.prepare(sql),
+		checkpoint() {
+			if ((statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) <= MAX_WAL_BYTES) return;
+			database.exec("BEGIN IMMEDIATE");
+			try {
+				second ??= connect(path, options);
+				second.exec("PRAGMA wal_checkpoint(PASSIVE)");
+			} catch {
+				// As with SQLite's own checkpoints, the log keeps the data, and the next transaction tries again. It may be the one that frees a full disk.
+			}
+			database.exec("ROLLBACK");
+		},
+		close() {
+			second?.close();
+			database.close();
+		},
+	};
+}
+
+function connect(file: string, { sync, missing }: SqliteOptions): Database {
 	const database = open(file, missing);
 	database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
 	database.exec("PRAGMA journal_mode = WAL");
@@ -44,7 +90,8 @@ export function openSqlite(file: string, { sync, missing }: SqliteOptions): Data
 }
 
 /** Runs `change` in a transaction. */
-export function inOneCommit<T>(database: Pick<Database, "exec">, change: () => T): T {
+export function inOneCommit<T>(database: Pick<Database, "exec" | "checkpoint">, change: () => T): T {
+	database.checkpoint?.();
 	database.exec("BEGIN IMMEDIATE");
 	try {
 		const result = change();

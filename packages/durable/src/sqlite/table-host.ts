@@ -42,7 +42,7 @@ export interface Told {
 const READS: ReadonlySet<Operation> = new Set<Operation>(["find", "list", "taken", "count", "sleeping"]);
 
 export interface TableHostOptions {
-	readonly database: Pick<Database, "exec">;
+	readonly database: Pick<Database, "exec" | "checkpoint">;
 	readonly table: Records;
 	/** Milliseconds. */
 	readonly lease: number;
