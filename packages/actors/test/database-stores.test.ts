@@ -1,6 +1,6 @@
 // All stores in databases have to pass the suite of stores, on real servers.
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -105,6 +105,8 @@ interface ServerProxy {
 	silence(): Promise<unknown>;
 	/** Sends new connections to another server. */
 	redirect(uri: string): void;
+	/** Lets the open connections answer the next request with this text. */
+	respond(text: string): void;
 }
 
 async function proxyOf(uri: string): Promise<ServerProxy> {
@@ -126,6 +128,9 @@ async function proxyOf(uri: string): Promise<ServerProxy> {
 	return {
 		uri: url.href,
 		silence: () => Promise.race(pairs.map(([near]) => once(near.unpipe().resume(), "data"))),
+		respond(text) {
+			for (const [near] of pairs) near.unpipe().once("data", () => near.write(text)).resume();
+		},
 		redirect(other) {
 			port = Number(new URL(other).port);
 		},
@@ -166,5 +171,59 @@ it("Redis: after a failover that leaves the connection open, states are saved on
 	const names = ["failover 1", "failover 2", "failover 3"];
 	const revisions = await Promise.all(names.map((name) => store.save(name, Buffer.from(name), 0)));
 	for (const [at, name] of names.entries()) expect(await textIn(store, name)).toEqual([name, revisions[at]]);
+	await store.close();
+});
+
+it("Redis: a server that evicts keys is named in a warning, and a cluster in an error", async (context) => {
+	if (redis.missing) context.skip(redis.missing);
+	const { createClient } = await import("redis" as string);
+	const admin = await createClient({ url: redis.uri }).connect();
+	const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	onTestFinished(() => warn.mockRestore());
+	for (const [policy, maxmemory, count] of [
+		["allkeys-lru", "0", 0],
+		["allkeys-lru", "1gb", 1],
+		["volatile-lru", "1gb", 1],
+	] as const) {
+		await admin.configSet("maxmemory-policy", policy);
+		await admin.configSet("maxmemory", maxmemory);
+		await (await openRedisStore(redis.uri)).close();
+		expect(warn).toHaveBeenCalledTimes(count);
+	}
+	await admin.close();
+	expect(warn.mock.lastCall![0]).toMatch(/at redis:\/\/127\S+ has the maxmemory-policy allkeys-lru, so Redis evicts/);
+
+	const proxy = await proxyOf(redis.uri);
+	const store = await openRedisStore(proxy.uri);
+	proxy.respond("-MOVED 14842 127.0.0.1:7002\r\n");
+	await expect(store.load("elsewhere")).rejects.toThrow("is a Redis Cluster, which is not supported");
+	await store.close();
+});
+
+it("PostgreSQL: a connection that is cut during the first query fails the opening, and not the process", async () => {
+	const authenticatedAndReady = "R\0\0\0\x08\0\0\0\0Z\0\0\0\x05I";
+	const server = createServer((socket) => {
+		socket.once("data", () => socket.once("data", () => socket.destroy()).write(authenticatedAndReady));
+	});
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	onTestFinished(() => void server.close());
+	const address = `postgres://ann@127.0.0.1:${(server.address() as AddressInfo).port}/shop`;
+	await expect(openDatabaseStore(address)).rejects.toThrow("is not responding: Connection terminated");
+});
+
+it("PostgreSQL: the rights that the manual names are enough", async (context) => {
+	if (postgres.missing) context.skip(postgres.missing);
+	await (await openDatabaseStore(postgres.uri)).close();
+	const manual = await readFile(new URL("../../../docs/ACTORS.md", import.meta.url), "utf8");
+	const { default: pg } = await import("pg" as string);
+	const admin = new pg.Client(postgres.uri);
+	await admin.connect();
+	await admin.query(`CREATE USER app PASSWORD 'secret'; ${manual.match(/^GRANT .*;$/gm)!.join("")}`);
+	await admin.end();
+	const store = await openDatabaseStore(Object.assign(new URL(postgres.uri), { username: "app", password: "secret" }).href);
+	const first = await store.save("rights", Buffer.from("one"), 0);
+	const second = await store.save("rights", Buffer.from("two"), first!);
+	expect(await textIn(store, "rights")).toEqual(["two", second]);
+	expect(await store.delete("rights", second!)).toBe(true);
 	await store.close();
 });

@@ -1,10 +1,16 @@
 // All stores have to pass these tests.
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { syncDirectory } from "@skein/kernel";
 import { startNatsServer, stateStoreConformance } from "@skein/testkit";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, vi } from "vitest";
 import { openStore } from "../src/state/open-store.js";
+
+vi.mock("@skein/kernel", async (importOriginal) => {
+	const kernel = await importOriginal<typeof import("@skein/kernel")>();
+	return { ...kernel, syncDirectory: vi.fn(kernel.syncDirectory) };
+});
 
 const folder = await mkdtemp(join(tmpdir(), "skein-state-"));
 const nats = await startNatsServer();
@@ -28,4 +34,24 @@ it("a file of a state is alone in its folder, whatever became of its writers", a
 	const first = await store.save("a", text("one"), 0);
 	await Promise.all([store.save("a", text("two"), first!), store.save("a", text("three"), first!)]);
 	expect(await readdir(join(folder, "alone/a"))).toEqual(["2"]);
+});
+
+it("F3: each directory in which a name is added or removed is synced", async () => {
+	const store = await openStore({ store: `file:${folder}/new/root`, login: {} });
+	const syncedBy = async (change: () => Promise<unknown>): Promise<string[]> => {
+		const { mock } = vi.mocked(syncDirectory).mockClear();
+		await change();
+		return mock.calls.map(([directory]) => directory.slice(folder.length)).sort();
+	};
+	expect(await syncedBy(() => store.save("a", text("one"), 0))).toEqual(["", "/new", "/new/root", "/new/root/a"]);
+	expect(await syncedBy(() => store.save("a", text("two"), 1))).toEqual(["/new/root/a"]);
+	expect(await syncedBy(() => store.delete("a", 2))).toEqual(["/new/root/a"]);
+});
+
+it("a revision that a killed writer has left does not come back after a delete", async () => {
+	const store = await openStore({ store: `file:${folder}/left`, login: {} });
+	await store.save("a", text("one"), 0);
+	await writeFile(join(folder, "left/a/2"), "two");
+	expect(await store.delete("a", 2)).toBe(true);
+	expect(await store.load("a")).toBeUndefined();
 });

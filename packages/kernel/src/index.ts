@@ -261,3 +261,4 @@ export {
 	type WatchedPermit,
 	waitWatch,
 } from "./watches.js";
+export { syncDirectory } from "./sync-directory.js";

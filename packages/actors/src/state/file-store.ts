@@ -1,14 +1,15 @@
 /**
- * Keeps states as files. Each name has a folder with one file, whose name is the revision.
+ * Keeps states as files. Each name has a directory with one file, whose name is the revision.
  *
- * F1  a state is written beside, and then gets its name in one step, which fails when another process has given that revision: what is there
- *     is always whole, and of two writers one learns that it has lost.
- * F2  the revision before is removed behind that. Of several that are there, after a process was killed, the last one counts.
+ * F1  a state is written to a temporary file, and then linked under its revision, which fails if another process has taken that revision. So a
+ *     file is always complete, and one of two writers learns that it has lost.
+ * F2  the previous revision is removed afterwards. If a killed process has left several, the last one counts.
+ * F3  a save or delete resolves only when the file and its name are on the disk.
  */
 import { randomUUID } from "node:crypto";
 import { link, mkdir, open, readdir, readFile, rm, rmdir, unlink } from "node:fs/promises";
-import { join } from "node:path";
-import type { StateStore, StoredState } from "@skein/kernel";
+import { dirname, join } from "node:path";
+import { type StateStore, type StoredState, syncDirectory } from "@skein/kernel";
 
 const isCode = (error: unknown, ...codes: string[]): boolean =>
 	codes.includes((error as NodeJS.ErrnoException).code ?? "");
@@ -19,9 +20,12 @@ export function openFileStore(root: string): StateStore {
 		save: (name, bytes, revision) => save(join(root, name), bytes, revision),
 		async delete(name, revision) {
 			const folder = join(root, name);
-			if ((await revisionsIn(folder)).at(-1) !== revision) return revision === 0;
-			await unlink(join(folder, String(revision)));
-			// This fails if another process writes into the folder just now.
+			const revisions = await revisionsIn(folder);
+			if (revisions.at(-1) !== revision) return revision === 0;
+			// The oldest goes first, so that it never becomes the current state again.
+			for (const one of revisions) await rm(join(folder, String(one)), { force: true });
+			await syncDirectory(folder);
+			// This fails if another process writes into the directory just now.
 			await rmdir(folder).catch(() => undefined);
 			return true;
 		},
@@ -44,15 +48,15 @@ async function load(folder: string): Promise<StoredState | undefined> {
 
 async function save(folder: string, bytes: Uint8Array, revision: number): Promise<number | undefined> {
 	const next = revision + 1;
-	const [beside, target] = [join(folder, `new-${randomUUID()}`), join(folder, String(next))];
-	await writeWhole(folder, beside, bytes);
+	const [temporary, target] = [join(folder, `new-${randomUUID()}`), join(folder, String(next))];
+	await writeWhole(folder, temporary, bytes);
 	try {
-		await link(beside, target);
+		await link(temporary, target);
 	} catch (error) {
 		if (isCode(error, "EEXIST")) return undefined;
 		throw error;
 	} finally {
-		await unlink(beside);
+		await unlink(temporary);
 	}
 	const there = await revisionsIn(folder);
 	// A writer that knew an older revision than the last one must not overwrite it.
@@ -60,6 +64,7 @@ async function save(folder: string, bytes: Uint8Array, revision: number): Promis
 		await unlink(target).catch(() => undefined);
 		return undefined;
 	}
+	await Promise.all([syncDirectory(folder), revision === 0 && syncDirectory(dirname(folder))]);
 	for (const older of there) if (older < next) await rm(join(folder, String(older)), { force: true });
 	return next;
 }
@@ -69,7 +74,7 @@ async function writeWhole(folder: string, path: string, bytes: Uint8Array): Prom
 	const create = () => open(path, "wx");
 	const file = await create().catch(async (error: unknown) => {
 		if (!isCode(error, "ENOENT")) throw error;
-		await mkdir(folder, { recursive: true });
+		await createDirectory(folder);
 		return create();
 	});
 	try {
@@ -78,6 +83,13 @@ async function writeWhole(folder: string, path: string, bytes: Uint8Array): Prom
 	} finally {
 		await file.close();
 	}
+}
+
+/** Also creates the store's own directory and its parents, and syncs their names. */
+async function createDirectory(folder: string): Promise<void> {
+	const first = (await mkdir(folder, { recursive: true })) ?? folder;
+	for (let created = dirname(folder); created.length >= first.length; created = dirname(created))
+		await syncDirectory(dirname(created));
 }
 
 /** Resolves with the revisions in the folder, from the first to the last. */

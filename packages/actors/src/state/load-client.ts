@@ -6,6 +6,10 @@ import { errorMessage, SkeinError, withoutLogin, withoutStack } from "@skein/ker
  * closed, and the next request opens another. This is less than the default timeout of an actor's call.
  */
 export const RESPONSE_TIMEOUT = 20_000;
+/** In milliseconds. */
+export const CONNECT_TIMEOUT = 5_000;
+/** Idle milliseconds before TCP keep-alive probes start. They keep a NAT's entry alive, and find a server that is gone. */
+export const KEEP_ALIVE_DELAY = 5_000;
 
 /** @throws SKEIN_CONFIG_INVALID that names the package if it is missing */
 export async function loadClient<T>(name: string, address: string): Promise<T> {

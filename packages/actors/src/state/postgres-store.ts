@@ -1,15 +1,13 @@
 /** Keeps states in a table of a PostgreSQL database, with the client `pg`. */
 import type { StateStore } from "@skein/kernel";
-import { loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
+import { CONNECT_TIMEOUT, KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
 
 /** What is used of `pg`. */
 interface Client {
-	query(text: string, values?: readonly unknown[]): Promise<{ readonly rows: readonly Row[] }>;
-	release(): void;
-}
-interface Pool extends Pick<Client, "query"> {
-	connect(): Promise<Client>;
 	on(event: "error", listener: () => void): void;
+}
+interface Pool extends Client {
+	query(text: string, values?: readonly unknown[]): Promise<{ readonly rows: readonly Row[] }>;
 	end(): Promise<void>;
 }
 interface Row {
@@ -18,11 +16,9 @@ interface Row {
 	readonly bytes: string;
 }
 interface Postgres {
-	readonly default: { readonly Pool: new (options: object) => Pool };
+	readonly default: { readonly Pool: new (options: object) => Pool; readonly Client: new (options: object) => Client };
 }
 
-/** In milliseconds. */
-const CONNECT_TIMEOUT = 5_000;
 /** Two nodes that start together must not both create the table. The number is the lock's, and has no meaning. */
 const CREATE = `
 BEGIN;
@@ -37,21 +33,11 @@ COMMIT;`;
 
 /** The revisions of all states are counted together, so that a state which was deleted and made again gets a new one. */
 export async function openPostgresStore(address: string): Promise<StateStore> {
-	const { default: postgres } = await loadClient<Postgres>("pg", address);
-	const pool = new postgres.Pool({
-		connectionString: address,
-		connectionTimeoutMillis: CONNECT_TIMEOUT,
-		query_timeout: RESPONSE_TIMEOUT,
-		// An idle connection does not keep a program running.
-		allowExitOnIdle: true,
-		// The type parsers and the binary mode of `pg` are global, and the application may have changed them. So every
-		// column is selected as text, and stays a string.
-		types: { getTypeParser: () => String },
-	});
-	// The next question opens another connection.
-	pool.on("error", () => undefined);
+	const pool = await createPool(address);
 	try {
-		await createTable(pool);
+		// A user who may not create tables can still use one that exists.
+		const { rows } = await pool.query("SELECT 1 WHERE to_regclass('skein_states') IS NOT NULL");
+		if (rows.length === 0) await pool.query(CREATE);
 	} catch (error) {
 		await pool.end();
 		throw error instanceof Error && "severity" in error ? error : unreachable(address, error);
@@ -86,13 +72,31 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 	};
 }
 
-/** Who may not create tables can still use one that is there. */
-async function createTable(pool: Pool): Promise<void> {
-	const client = await pool.connect();
-	try {
-		const { rows } = await client.query("SELECT 1 WHERE to_regclass('skein_states') IS NOT NULL");
-		if (rows.length === 0) await client.query(CREATE);
-	} finally {
-		client.release();
+/** The pool drops a connection after any error, so the next query opens another. */
+async function createPool(address: string): Promise<Pool> {
+	const { default: postgres } = await loadClient<Postgres>("pg", address);
+	class Connection extends postgres.Client {
+		constructor(options: object) {
+			super({ ...options, connectionTimeoutMillis: CONNECT_TIMEOUT });
+			// The query in flight gets the error. Without a listener, a cut connection would end the process.
+			this.on("error", () => undefined);
+		}
 	}
+	const pool = new postgres.Pool({
+		Client: Connection,
+		connectionString: address,
+		// In the pool, this limits the wait for a free connection.
+		connectionTimeoutMillis: RESPONSE_TIMEOUT,
+		query_timeout: RESPONSE_TIMEOUT,
+		keepAlive: true,
+		keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY,
+		// An idle connection does not keep a program running.
+		allowExitOnIdle: true,
+		// The type parsers and the binary mode of `pg` are global, and the application may have changed them. So every
+		// column is selected as text, and stays a string.
+		types: { getTypeParser: () => String },
+	});
+	// An idle connection has ended, and no query has failed.
+	pool.on("error", () => undefined);
+	return pool;
 }

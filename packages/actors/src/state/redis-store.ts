@@ -1,6 +1,6 @@
 /** Keeps states in a Redis or Valkey server, with the client `redis`. Each state is a hash with its revision and its bytes. */
 import { type Clock, nextTurn, realClock, SkeinError, type StateStore, withoutLogin } from "@skein/kernel";
-import { loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
+import { CONNECT_TIMEOUT, KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
 
 /** What is used of `redis`. */
 interface Client {
@@ -17,8 +17,12 @@ interface Redis {
 	createClient(options: object): Client;
 }
 
-/** In milliseconds. */
-const CONNECT_TIMEOUT = 5_000;
+const SOCKET = {
+	connectTimeout: CONNECT_TIMEOUT,
+	keepAlive: true,
+	keepAliveInitialDelay: KEEP_ALIVE_DELAY,
+	reconnectStrategy: false,
+};
 /**
  * With this, strings that the server sends (type `$`, 36) arrive as bytes. It is passed with each command, because
  * `sendCommand` of redis 5 ignores `withTypeMapping`.
@@ -56,6 +60,30 @@ const outdatedClient = (address: string): SkeinError =>
 const isFromReplica = (error: unknown): boolean =>
 	error instanceof Error && /\b(?:READONLY|MASTERDOWN) /.test(error.message);
 
+/** A cluster with one shard never redirects, and works like a single server. */
+const isFromCluster = (error: unknown): boolean =>
+	error instanceof Error && /^(?:MOVED|ASK|CLUSTERDOWN) /.test(error.message);
+
+const unsupportedCluster = (address: string, cause: unknown): SkeinError =>
+	new SkeinError(
+		"SKEIN_CONFIG_INVALID",
+		`the actor store at ${withoutLogin(address)} is a Redis Cluster, which is not supported; use a server without cluster mode, or a proxy that hides the shards`,
+		{ cause, details: { key: "actors.store" } },
+	);
+
+/**
+ * States have no expiry, so only the `allkeys-` policies evict them, and only if memory is limited.
+ * @param memory the response to `INFO memory`
+ */
+function warnOfEviction(address: string, memory: string): void {
+	const policy = /^maxmemory_policy:(allkeys-\w+)/m.exec(memory)?.[1];
+	if (policy === undefined || /^maxmemory:0\s/m.test(memory)) return;
+	process.emitWarning(
+		`the actor store at ${withoutLogin(address)} has the maxmemory-policy ${policy}, so Redis evicts saved states when its memory is full; set the policy to noeviction, or use another server`,
+		{ type: "SkeinWarning" },
+	);
+}
+
 /** The store connects again when the connection has ended or gone silent, or its server has become a replica. */
 export async function openRedisStore(address: string, clock: Clock = realClock): Promise<StateStore> {
 	const { createClient } = await loadClient<Redis>("redis", address);
@@ -75,8 +103,7 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 			});
 		});
 	const connect = async (): Promise<Client> => {
-		const socket = { connectTimeout: CONNECT_TIMEOUT, reconnectStrategy: false };
-		const client = createClient({ url: address, disableOfflineQueue: true, socket });
+		const client = createClient({ url: address, disableOfflineQueue: true, socket: SOCKET });
 		// redis 4 would save states, and return them as strings that cannot be decoded.
 		if (typeof client.destroy !== "function") throw outdatedClient(address);
 		// Whoever waits for an answer gets the error.
@@ -102,6 +129,7 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 		try {
 			return await inTime(client, client.sendCommand(words, AS_BYTES));
 		} catch (error) {
+			if (isFromCluster(error)) throw unsupportedCluster(address, error);
 			if (isRetry || !isFromReplica(error)) throw error;
 			if (opened === used) {
 				opened = connect();
@@ -111,6 +139,8 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 			return send(words, true);
 		}
 	};
+	// An ACL may forbid `INFO`, which the store does not need. Any other fault shows in the next command.
+	warnOfEviction(address, String(await send(["INFO", "memory"]).catch(() => "")));
 	const change = async (name: string, ...values: readonly (string | Uint8Array)[]): Promise<number | undefined> => {
 		const revision = await send(["EVAL", CHANGE, "1", keyOf(name), ...values]);
 		return revision === null ? undefined : Number(String(revision));

@@ -9,7 +9,14 @@
 import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
 import { dirname, join, parse, relative } from "node:path";
-import type { DraftPart, FileDraft, FileState, FileWriting, Patience } from "@skein/kernel";
+import {
+	type DraftPart,
+	type FileDraft,
+	type FileState,
+	type FileWriting,
+	type Patience,
+	syncDirectory,
+} from "@skein/kernel";
 import { asWriteError, fileError, nameBelow, writtenMeanwhile } from "../file-error.js";
 import {
 	createDraft,
@@ -108,7 +115,7 @@ export class LocalWriting implements FileWriting {
 				if (ticket.mode !== undefined) await fs.chmod(target, ticket.mode & 0o777).catch(unless("EPERM", "ENOTSUP"));
 				return statOf(target);
 			});
-			await syncFolder(dirname(target));
+			await syncDirectory(dirname(target));
 			return stateOf(stored);
 		});
 	}
@@ -187,7 +194,7 @@ export class LocalWriting implements FileWriting {
 				await (moved.isFile() && replaced !== undefined ? renameWithOwner(from, replaced, rename) : rename());
 				if (own !== undefined) noteRenamed(from, own);
 			});
-			await syncFolder(dirname(target));
+			await syncDirectory(dirname(target));
 		});
 	}
 
@@ -252,15 +259,6 @@ export class LocalWriting implements FileWriting {
 async function changeMode(path: string, mode: number): Promise<void> {
 	const found = await fs.stat(path);
 	await fs.chmod(path, (mode & 0o777) | (found.isDirectory() ? found.mode & 0o7000 : 0));
-}
-
-/** Puts the names of a folder on the disk. Some systems cannot be asked for that. */
-async function syncFolder(folder: string): Promise<void> {
-	const opened = await fs.open(folder, "r").catch(unless("EISDIR", "EACCES", "EPERM"));
-	await opened
-		?.sync()
-		.catch(unless("EINVAL", "EPERM", "ENOTSUP"))
-		.finally(() => opened.close());
 }
 
 const turns = new Map<string, Promise<unknown>>();
