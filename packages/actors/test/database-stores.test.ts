@@ -129,7 +129,11 @@ async function proxyOf(uri: string): Promise<ServerProxy> {
 		uri: url.href,
 		silence: () => Promise.race(pairs.map(([near]) => once(near.unpipe().resume(), "data"))),
 		respond(text) {
-			for (const [near] of pairs) near.unpipe().once("data", () => near.write(text)).resume();
+			for (const [near] of pairs)
+				near
+					.unpipe()
+					.once("data", () => near.write(text))
+					.resume();
 		},
 		redirect(other) {
 			port = Number(new URL(other).port);
@@ -220,10 +224,29 @@ it("PostgreSQL: the rights that the manual names are enough", async (context) =>
 	await admin.connect();
 	await admin.query(`CREATE USER app PASSWORD 'secret'; ${manual.match(/^GRANT .*;$/gm)!.join("")}`);
 	await admin.end();
-	const store = await openDatabaseStore(Object.assign(new URL(postgres.uri), { username: "app", password: "secret" }).href);
+	const store = await openDatabaseStore(
+		Object.assign(new URL(postgres.uri), { username: "app", password: "secret" }).href,
+	);
 	const first = await store.save("rights", Buffer.from("one"), 0);
 	const second = await store.save("rights", Buffer.from("two"), first!);
 	expect(await textIn(store, "rights")).toEqual(["two", second]);
-	expect(await store.delete("rights", second!)).toBe(true);
+	const [third] = await store.saveMany!([{ name: "rights", bytes: Buffer.from("three"), revision: second! }]);
+	expect(await store.delete("rights", third!)).toBe(true);
+	await store.close();
+});
+
+it("PostgreSQL: of batches with the same names in opposite orders, one wins each name", async (context) => {
+	if (postgres.missing) context.skip(postgres.missing);
+	const store = await openDatabaseStore(postgres.uri);
+	const names = Array.from({ length: 300 }, (_, at) => `race ${at}`);
+	let revisions = names.map(() => 0);
+	for (let round = 0; round < 5; round += 1) {
+		const writes = names.map((name, at) => ({ name, bytes: Buffer.from(name), revision: revisions[at]! }));
+		const [up, down] = await Promise.all([store.saveMany!(writes), store.saveMany!(writes.toReversed())]);
+		const winners = names.map((_, at) => [up[at], down.at(-1 - at)].filter((revision) => revision !== undefined));
+		expect(winners.filter(({ length }) => length !== 1)).toEqual([]);
+		revisions = winners.flat();
+	}
+	expect(await textIn(store, "race 299")).toEqual(["race 299", revisions[299]]);
 	await store.close();
 });

@@ -55,7 +55,7 @@ export type {
 	PoolStats,
 	UpcallOrigin,
 } from "./contract/pool.js";
-export type { StateStore, StateStoreKind, StoredState } from "./contract/state-store.js";
+export type { StateStore, StateStoreKind, StateWrite, StoredState } from "./contract/state-store.js";
 export type {
 	Discovery,
 	Link,
@@ -236,6 +236,7 @@ export {
 	withoutStack,
 } from "./skein-error.js";
 export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";
+export { syncDirectory } from "./sync-directory.js";
 export { findSystemCalls } from "./system-calls.js";
 export { TimerHeap } from "./timer-heap.js";
 export { afterMicrotasks, atTurnEnd, nextTurn } from "./turns.js";
@@ -261,4 +262,3 @@ export {
 	type WatchedPermit,
 	waitWatch,
 } from "./watches.js";
-export { syncDirectory } from "./sync-directory.js";

@@ -27,6 +27,7 @@ export type {
 	ReadOrder,
 	StateStore,
 	StateStoreKind,
+	StateWrite,
 	StoredState,
 } from "@skein/kernel";
 export {

@@ -26,12 +26,17 @@ interface Start {
 	readonly user?: { readonly uid: number; readonly gid: number } | undefined;
 }
 
-export async function startPostgres(): Promise<DatabaseServer> {
+/** Returns the path of the server's program, or undefined if it is not installed. */
+export function findPostgres(): string | undefined {
 	const folders = existsSync("/usr/lib/postgresql") ? readdirSync("/usr/lib/postgresql") : [];
-	const program = find(
+	return find(
 		"postgres",
 		folders.map((version) => `/usr/lib/postgresql/${version}/bin`),
 	);
+}
+
+export async function startPostgres(): Promise<DatabaseServer> {
+	const program = findPostgres();
 	if (program === undefined) return absent("missing postgres: not installed");
 	const folder = mkdtempSync(join(tmpdir(), "skein-postgres-"));
 	// The server refuses to run as root.

@@ -1,4 +1,4 @@
-export { type DatabaseServer, startPostgres, startRedis } from "./database-server.js";
+export { type DatabaseServer, findPostgres, startPostgres, startRedis } from "./database-server.js";
 export {
 	patient,
 	type SourceSuiteOptions,

@@ -1,12 +1,16 @@
 /** Opens the store that a configuration names: one of those here, or one that `defineStateStore` has added. */
 import type { StateStore, StateStoreKind, StoredState } from "@skein/kernel";
 import { type ServiceSettings, stateStores } from "@skein/runtime/seam";
+import { batchSaves } from "./batch-saves.js";
 import { folderOf } from "./file-folder.js";
 import { openFileStore } from "./file-store.js";
 
 type ActorSettings = NonNullable<ServiceSettings["actors"]>;
 
-export async function openStore({ store, login }: ActorSettings): Promise<StateStore> {
+export const openStore = async (settings: ActorSettings): Promise<StateStore> =>
+	batchSaves(await openBackend(settings));
+
+async function openBackend({ store, login }: ActorSettings): Promise<StateStore> {
 	if (typeof store !== "string") return store;
 	const kind = stateStores.find(store) ?? ownKinds(login).find(({ scheme }) => store.startsWith(`${scheme}:`));
 	return kind!.open(store);

@@ -1,5 +1,5 @@
 /** Keeps states in a table of a PostgreSQL database, with the client `pg`. */
-import type { StateStore } from "@skein/kernel";
+import type { StateStore, StateWrite } from "@skein/kernel";
 import { CONNECT_TIMEOUT, KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
 
 /** What is used of `pg`. */
@@ -11,6 +11,7 @@ interface Pool extends Client {
 	end(): Promise<void>;
 }
 interface Row {
+	readonly name: string;
 	readonly revision: string;
 	/** In base64. */
 	readonly bytes: string;
@@ -30,6 +31,22 @@ CREATE TABLE IF NOT EXISTS skein_states (
 	bytes bytea NOT NULL
 );
 COMMIT;`;
+
+/** The rows of a batch. Their bytes come in one parameter, because `pg` sends an array as text, at twice the size. */
+const WRITES = `
+SELECT name, revision, substring($5::bytea FROM start FOR size) AS bytes
+FROM unnest($1::text[], $2::bigint[], $3::int[], $4::int[]) AS w (name, revision, start, size)`;
+/** Both statements take their locks in the order of the names, so that the batches of two nodes cannot deadlock. */
+const INSERT_MANY = `
+INSERT INTO skein_states (name, bytes) SELECT name, bytes FROM (${WRITES}) AS w ORDER BY name
+ON CONFLICT DO NOTHING RETURNING name, revision::text`;
+const UPDATE_MANY = `
+WITH locked AS (
+	SELECT s.name, w.bytes FROM skein_states AS s JOIN (${WRITES}) AS w USING (name, revision)
+	WHERE s.name = ANY($1) ORDER BY s.name FOR UPDATE OF s
+)
+UPDATE skein_states AS s SET bytes = locked.bytes, revision = nextval('skein_revisions')
+FROM locked WHERE s.name = locked.name AND s.name = ANY($1) RETURNING s.name, s.revision::text`;
 
 /** The revisions of all states are counted together, so that a state which was deleted and made again gets a new one. */
 export async function openPostgresStore(address: string): Promise<StateStore> {
@@ -62,6 +79,13 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 						"UPDATE skein_states SET bytes = $2, revision = nextval('skein_revisions') WHERE name = $1 AND revision = $3 RETURNING revision::text",
 						[name, bytes, revision],
 					),
+		async saveMany(writes) {
+			const inserts = writes.filter(({ revision }) => revision === 0);
+			const updates = writes.filter(({ revision }) => revision !== 0);
+			const rows = [...(await writeAll(pool, INSERT_MANY, inserts)), ...(await writeAll(pool, UPDATE_MANY, updates))];
+			const revisions = new Map(rows.map(({ name, revision }) => [name, Number(revision)]));
+			return writes.map(({ name }) => revisions.get(name));
+		},
 		async delete(name, revision) {
 			if (revision === 0)
 				return (await revisionOf("SELECT revision::text FROM skein_states WHERE name = $1", [name])) === undefined;
@@ -70,6 +94,17 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 		},
 		close: () => pool.end(),
 	};
+}
+
+/** Resolves with the rows that were written. */
+async function writeAll(pool: Pool, statement: string, writes: readonly StateWrite[]): Promise<readonly Row[]> {
+	if (writes.length === 0) return [];
+	const sizes = writes.map(({ bytes }) => bytes.length);
+	const starts = [1];
+	for (const size of sizes.slice(0, -1)) starts.push(starts.at(-1)! + size);
+	const [names, revisions] = [writes.map(({ name }) => name), writes.map(({ revision }) => revision)];
+	const bytes = Buffer.concat(writes.map((write) => write.bytes));
+	return (await pool.query(statement, [names, revisions, starts, sizes, bytes])).rows;
 }
 
 /** The pool drops a connection after any error, so the next query opens another. */

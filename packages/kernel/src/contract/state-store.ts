@@ -8,6 +8,16 @@ export interface StoredState {
 	readonly revision: number;
 }
 
+/** One save in a batch: the arguments of `StateStore.save`. */
+export interface StateWrite {
+	/** The name of the state. No name occurs twice in a batch. */
+	readonly name: string;
+	/** The encoded state, which is opaque to the store. */
+	readonly bytes: Uint8Array;
+	/** The revision that the store must have, or 0 if it must have nothing under the name. */
+	readonly revision: number;
+}
+
 /** A backend for the persisted state of actors: a key-value store with compare-and-swap on revisions. */
 export interface StateStore {
 	/** Resolves with undefined if nothing is saved under the name, which has only letters and digits. */
@@ -17,6 +27,13 @@ export interface StateStore {
 	 * @returns the new revision, or undefined after a conflict
 	 */
 	save(name: string, bytes: Uint8Array, revision: number): Promise<number | undefined>;
+	/**
+	 * Optional: does several saves in one round trip. Each is a compare-and-swap of its own, so a conflict does not affect the others. If
+	 * this rejects, all of them fail, and any may have been written. A batch has up to 500 saves and 1 MiB, and a node has up to ten in
+	 * flight. A save that is alone or larger goes to `save`.
+	 * @returns the result of `save` for each write, in the same order
+	 */
+	saveMany?(writes: readonly StateWrite[]): Promise<readonly (number | undefined)[]>;
 	/** Deletes only if the stored revision equals `revision`. Resolves with false after a conflict. */
 	delete(name: string, revision: number): Promise<boolean>;
 	/** Called when the node that uses the store stops. */

@@ -57,6 +57,27 @@ const cases: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
 		assert.equal(await other.save(name, bytesOf("old"), known), undefined, "this revision is long gone");
 		assert.deepEqual([await textIn(other, name), (await other.load(name))?.revision], ["later", last]);
 	},
+	async "are saved or refused one by one in a batch, if the store has saveMany"({ store, other, name }) {
+		const [fresh, current, stale, taken, absent] = [`${name}e`, `${name}d`, `${name}c`, `${name}b`, `${name}a`];
+		const known = await save(other, current, "old", 0);
+		const outdated = await save(other, stale, "older", 0);
+		await Promise.all([save(other, stale, "old", outdated), save(other, taken, "old", 0)]);
+		const expected = [
+			[fresh, 0],
+			[stale, outdated],
+			[current, known],
+			[taken, 0],
+			[absent, known],
+		] as const;
+		const writes = expected.map(([key, revision], at) => ({ name: key, revision, bytes: bytesOf(`new ${10 ** at}`) }));
+		const results = await (store.saveMany?.(writes) ??
+			Promise.all(writes.map((one) => store.save(one.name, one.bytes, one.revision))));
+		const texts = await Promise.all(writes.map((one) => textIn(other, one.name)));
+		assert.deepEqual(texts, ["new 1", "old", "new 100", "old", undefined]);
+		const [first, third] = await Promise.all([other.load(fresh), other.load(current)]);
+		assert.deepEqual(results, [first?.revision, undefined, third?.revision, undefined, undefined]);
+		assert.ok(third!.revision > known, `revision ${third!.revision} follows ${known}`);
+	},
 	async "are gone when they are deleted, unless another has written"({ store, other, name }) {
 		const first = await save(store, name, "one", 0);
 		const second = await save(other, name, "two", first);
