@@ -20,6 +20,7 @@ import { ReplacedActors } from "./replaced-actors.js";
 import { DEFAULT_STORE } from "./state/file-folder.js";
 import { openStore } from "./state/open-store.js";
 import "./state/state-calls.js";
+import { StoreMonitor } from "./state/store-monitor.js";
 
 export { countRemains, type Remains, vacateNode } from "./identity/identity-calls.js";
 export { type ActorList, type ActorView, listActors } from "./list-actors.js";
@@ -36,6 +37,7 @@ export class ActorService implements NodeService {
 	readonly reminders = new StoredReminders(() => this.store());
 	#runtime: Runtime | undefined;
 	#waker: ReminderWaker | undefined;
+	#monitor: StoreMonitor | undefined;
 	#topics: Topics | undefined;
 	#home: ActorHome | undefined;
 	#identities: Identities | undefined;
@@ -49,6 +51,7 @@ export class ActorService implements NodeService {
 
 	start(runtime: Runtime): void {
 		this.#runtime = runtime;
+		this.#monitor = new StoreMonitor(() => this.store(), runtime.clock);
 		this.#waker = new ReminderWaker(runtime, this.reminders, () => this.#isOpen);
 	}
 
@@ -100,7 +103,9 @@ export class ActorService implements NodeService {
 
 	async #openStore(): Promise<StateStore> {
 		try {
-			const store = await openStore(this.#settings);
+			const opening = openStore(this.#settings);
+			this.#monitor?.noteOpening(opening);
+			const store = await opening;
 			void this.#waker?.lookAtAll();
 			return store;
 		} catch (error) {
@@ -108,6 +113,11 @@ export class ActorService implements NodeService {
 			this.#store = undefined;
 			throw error;
 		}
+	}
+
+	findProblem(): string | undefined {
+		const problem = this.#monitor?.findProblem();
+		return problem && `The node cannot reach its actor store: ${problem}`;
 	}
 
 	countDeadLetter(): void {

@@ -73,6 +73,12 @@ export class DurableService implements NodeService {
 		return this.#counter?.counts ?? {};
 	}
 
+	findProblem(): string | undefined {
+		// Without the periodic count, nothing would notice that the outage is over.
+		const outage = this.#counter && this.#server?.outage;
+		return outage && `The node cannot reach its workflow store: ${outage}`;
+	}
+
 	/** Returns the id of the run, which is that of an earlier one with its key. */
 	store(id: string, head: RunHead, body: Uint8Array, { delay, aliases }: StoreOptions): Promise<string> {
 		// After an outage, the first request may have stored it. A run makes its calls again under the same ids.

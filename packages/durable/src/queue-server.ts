@@ -35,6 +35,7 @@ export class QueueServer {
 	#isEnded = false;
 	/** True after the outage was reported. */
 	#isTold = false;
+	#outage: string | undefined;
 
 	constructor(options: QueueServerOptions) {
 		this.#options = options;
@@ -55,7 +56,9 @@ export class QueueServer {
 		const since = clock.now();
 		for (let failures = 0; ; failures += 1) {
 			try {
-				return await this.#untilEnd(this.#open().then(ask));
+				const response = await this.#untilEnd(this.#open().then(ask));
+				this.#outage = undefined;
+				return response;
 			} catch (error) {
 				if (signal?.aborted || !this.#waitsForServer || !isOutage(error)) throw error;
 				if (clock.now() - since > patience) throw unreachable(error);
@@ -64,6 +67,11 @@ export class QueueServer {
 			const pause = reconnectBackoff(failures, MAX_DELAY_MS, random);
 			await wait(clock, pause);
 		}
+	}
+
+	/** Why requests have been failing for some seconds. Undefined once the server responds again. */
+	get outage(): string | undefined {
+		return this.#outage;
 	}
 
 	/** True while nodes must take no runs. */
@@ -102,9 +110,10 @@ export class QueueServer {
 
 	/** Reports each outage once, however many requests wait for its end. */
 	#tell(error: unknown): void {
+		const { message, code } = unreachable(error);
+		this.#outage = message;
 		if (this.#isTold) return;
 		this.#isTold = true;
-		const { message, code } = unreachable(error);
 		process.emitWarning(`workflows are waiting for their server: ${message}`, { type: "SkeinWarning", code });
 	}
 

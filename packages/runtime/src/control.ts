@@ -16,6 +16,8 @@ export interface ObservedRuntime {
 	cluster(): ClusterTable;
 	events(): AsyncIterable<ClusterEvent>;
 	metrics(): RuntimeMetrics;
+	/** @internal Why services of the node cannot work now. */
+	serviceProblems?(): readonly string[];
 	tasks(filter?: number | TaskFilter): TaskList;
 	explainTask(id: string): Promise<TaskExplanation | undefined>;
 }

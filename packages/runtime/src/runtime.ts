@@ -317,6 +317,11 @@ export class Runtime implements AsyncDisposable {
 		this.#deadLetters += 1;
 	}
 
+	/** @internal Why services of this node cannot work now. */
+	serviceProblems(): readonly string[] {
+		return this.#engine?.serviceProblems() ?? [];
+	}
+
 	/** Returns a snapshot of this runtime's counters and gauges. */
 	metrics(): RuntimeMetrics {
 		return readMetrics(this.#engine, this.#deadLetters);

@@ -10,6 +10,9 @@ import { writeCallMetrics, writeMetrics } from "./write-metrics.js";
 export type Answer = readonly [status: number, body: string, headers?: Readonly<Record<string, string>>];
 
 const METRICS = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
+const CUT_OFF =
+	"The node is cut off from the surviving side of a network partition (cluster.split), so it hosts no keyed actors and grants no locks. " +
+	"If the other nodes are gone for good, restart it.";
 
 export class ProbeResponses {
 	readonly #runtime: ObservedRuntime;
@@ -41,8 +44,10 @@ export class ProbeResponses {
 	}
 
 	#readiness(): Answer {
-		if (this.#runtime.nodes()[0]?.draining === true) return [503, "The node is not accepting new calls."];
-		const problem = this.#runtime.cluster().apart ?? this.#findProblem?.();
+		const [self] = this.#runtime.nodes();
+		if (self?.draining === true) return [503, "The node is not accepting new calls."];
+		if (self?.standing === "cut-off") return [503, CUT_OFF];
+		const problem = this.#runtime.cluster().apart ?? this.#runtime.serviceProblems?.()[0] ?? this.#findProblem?.();
 		if (problem !== undefined) return [503, problem];
 		return this.#isReady ? [200, "ready"] : [503, "The node has not joined the cluster yet."];
 	}

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { request } from "node:http";
 import { createRuntime, provideControl, type Runtime } from "@skein/runtime";
 import { serveControl, serveHealth } from "@skein/telemetry";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 
 let runtime: Runtime;
 beforeAll(async () => {
@@ -28,6 +28,16 @@ it("the health address responds to any client, under any host name", async () =>
 	expect(await ask("/health")).toBe("200 ok\n");
 	expect(await ask("/ready?verbose")).toBe("200 ready\n");
 	expect(await ask("/metrics")).toMatch(/^200 # HELP skein_.*\nskein_threads 0\n.*[^\n]\n$/s);
+});
+
+it("a node that is cut off is not ready", async () => {
+	const nodes = vi.spyOn(runtime, "nodes");
+	const [self] = runtime.nodes();
+	nodes.mockReturnValue([{ ...self!, standing: "cut-off" }]);
+	expect(await ask("/ready")).toMatch(/^503 The node is cut off from the surviving side of a network partition/);
+	nodes.mockReturnValue([{ ...self!, standing: "unsure" }]);
+	expect(await ask("/ready")).toBe("200 ready\n");
+	nodes.mockRestore();
 });
 
 it("the health address has nothing else, and changes nothing", async () => {

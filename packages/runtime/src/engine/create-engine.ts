@@ -32,6 +32,7 @@ export interface Engine {
 	/** Starts the threads, and loads the functions at these indexes of the node's table in each. */
 	warmUp(targets: readonly number[]): Promise<void>;
 	serviceMetrics(): RuntimeMetrics["services"];
+	serviceProblems(): readonly string[];
 	certificateEnds(): RuntimeMetrics["certificateEnds"];
 	/**
 	 * Listens, and begins to dial the configured addresses. If this fails, everything that was opened is closed again.
@@ -126,6 +127,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		stats: () => here.pool.stats(),
 		warmUp: async (targets) => here.pool.warmUp?.(targets),
 		serviceMetrics: () => here.hosts?.services.metrics() ?? {},
+		serviceProblems: () => here.hosts?.services.problems() ?? [],
 		certificateEnds: () => environment.certificateEnds?.(),
 		async open() {
 			try {

@@ -94,6 +94,11 @@ export class ServiceDesk {
 		return Object.fromEntries(counts.flatMap(([name, numbers]) => (numbers === undefined ? [] : [[name, numbers]])));
 	}
 
+	/** Why started services cannot work now. */
+	problems(): readonly string[] {
+		return [...this.#desks.values()].flatMap(({ running }) => running?.findProblem?.() ?? []);
+	}
+
 	/** Resolves when no started service is needed any longer. */
 	async drain(): Promise<void> {
 		await Promise.all((await this.#started()).map((service) => service.drain()));
