@@ -196,6 +196,7 @@ export { type FramePayload, findPayload, splitTail } from "./frame/tail.js";
 export { findGlobalFlag, globalSlot, setGlobalFlag } from "./global-slots.js";
 export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
+export { lazyImport, lazyImports } from "./lazy-import.js";
 export { LinkedQueue, type QueueNode } from "./linked-queue.js";
 export { isBelow, LOG_CHANNEL, LOG_LEVELS, type LogLevel, type LogLine } from "./log-line.js";
 export { type Database, inOneCommit, networkOf, openSqlite } from "./open-sqlite.js";

@@ -13,6 +13,7 @@ import {
 	callClock,
 	type Duration,
 	keepAliveUntil,
+	lazyImport,
 	type NodeChange,
 	type NodeView,
 	parseDuration,
@@ -50,6 +51,9 @@ import { withProvided } from "./service/provided-services.js";
 import { Spawner } from "./spawner.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
 import { openTracing } from "./trace/open-tracing.js";
+
+const loadNodeControl = lazyImport(() => import("./engine/node-control.js"));
+const loadEngine = lazyImport(() => import("./engine/create-engine.js"));
 
 /** This is entered only by `run`, because on older versions of Node a single use slows down every promise of the process. */
 const entered = new AsyncLocalStorage<Runtime>();
@@ -347,10 +351,10 @@ export class Runtime implements AsyncDisposable {
 			useContext((await config).context);
 			this.#servers = await openServers(this, await config);
 			const own = await this.#startLocals(await config, given);
-			const { NodeControl, questionsTo } = await import("./engine/node-control.js");
+			const { NodeControl, questionsTo } = await loadNodeControl();
 			const desk = new NodeControl(() => this.#engine!.desk);
 			const resolved = { ...own, services: [desk, ...withProvided(own.services, own)] };
-			const { createEngine } = await import("./engine/create-engine.js");
+			const { createEngine } = await loadEngine();
 			const environment = given ?? (await import("./engine/machine-environment.js")).machineEnvironment(resolved);
 			const engine = createEngine(resolved, environment, {
 				runtime: this,

@@ -7,7 +7,7 @@
  * T3  an instant at which nothing is sent to a thread takes one turn of the event loop. Most instants are such.
  */
 import { AsyncResource } from "node:async_hooks";
-import type { Clock, Timer } from "@skein/kernel";
+import { type Clock, lazyImports, type Timer } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 
 /**
@@ -84,6 +84,7 @@ export class SimulatedTime implements Clock {
 		for (;;) {
 			await new Promise<void>((resolve) => whenQuiet(resolve));
 			if (this.#isOver) break;
+			if (lazyImports.pending > 0) continue;
 			if (this.#clock.next - this.now() > NEGLIGIBLE_MS && this.#isHeld()) continue;
 			const [goal] = this.#goals;
 			if (goal === undefined) {

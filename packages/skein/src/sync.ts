@@ -1,3 +1,4 @@
+import { lazyImport } from "@skein/kernel";
 import { useClusterPermits } from "@skein/sync";
 
 export {
@@ -57,4 +58,5 @@ export {
 } from "@skein/sync";
 
 // Locks without a name do not load the runtime.
-useClusterPermits(async (wanted) => (await import("@skein/sync-nodes")).acquirePermits(wanted));
+const loadSyncNodes = lazyImport(() => import("@skein/sync-nodes"));
+useClusterPermits(async (wanted) => (await loadSyncNodes()).acquirePermits(wanted));

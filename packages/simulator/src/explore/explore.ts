@@ -1,5 +1,5 @@
 /** Runs a program repeatedly in simulated time, each time with other schedules, delays and faults, until it fails. */
-import { SkeinError } from "@skein/kernel";
+import { lazyImports, SkeinError } from "@skein/kernel";
 import { unawaitedFailures } from "@skein/runtime/environment";
 import { createSeededRandom } from "@skein/testkit";
 import { LeakCheck } from "../checks/leak-check.js";
@@ -60,7 +60,11 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 		const memory = checks.memory === false ? undefined : new LeakCheck();
 		const run = (next: RunSeed): Promise<RunResult> => runOnce(program, next, surroundings);
 		for (const [index, next] of [NO_FAULTS, ...seeds].entries()) {
-			const result = await run(next);
+			const { started } = lazyImports;
+			let result = await run(next);
+			// An import takes real time, so this was not the run that the seed gives from now on.
+			if (lazyImports.started > started && (next !== NO_FAULTS || result.failure !== undefined))
+				result = await run(next);
 			if (result.failure === undefined) {
 				const kept = await memory?.after(index + 1, () => run(next));
 				if (kept === undefined) continue;

@@ -3,11 +3,12 @@
  * them before the first one is sent.
  */
 import { copyWith } from "@skein/codec";
+import { lazyImport } from "@skein/kernel";
 import { type AddressedSpawns, registerValueKind, ValueNotReady, type WaitingCall } from "@skein/runtime/seam";
 import type * as SyncNodes from "@skein/sync-nodes";
 
 const END = Symbol.for("skein.end");
-const load = (): Promise<typeof SyncNodes> => import("@skein/sync-nodes");
+const load = lazyImport(() => import("@skein/sync-nodes"));
 
 type GivenEnd = Parameters<typeof SyncNodes.closeEnds>[0][number];
 

@@ -1,6 +1,7 @@
 /** The services that every node has, each loaded with its first call, and the value kinds that every program knows. */
 import { existsSync, unwatchFile, watchFile } from "node:fs";
 import { mayHaveReminders } from "@skein/actors";
+import { lazyImport } from "@skein/kernel";
 import type { AllocateOptions } from "@skein/objects";
 import {
 	addPlaceVerb,
@@ -15,11 +16,26 @@ import {
 import "./ends-on-demand.js";
 import "./process-service.js";
 
+const modules = {
+	actorService: lazyImport(() => import("@skein/actors/service")),
+	channels: lazyImport(() => import("@skein/channels")),
+	channelService: lazyImport(() => import("@skein/channels/service")),
+	durableService: lazyImport(() => import("@skein/durable/service")),
+	files: lazyImport(() => import("@skein/files")),
+	gpus: lazyImport(() => import("@skein/process/gpus")),
+	introspection: lazyImport(() => import("@skein/telemetry/introspection")),
+	meshService: lazyImport(() => import("@skein/mesh/service")),
+	objects: lazyImport(() => import("@skein/objects")),
+	profile: lazyImport(() => import("@skein/telemetry/profile")),
+	syncNodes: lazyImport(() => import("@skein/sync-nodes")),
+	wordService: lazyImport(() => import("@skein/mesh/word-service")),
+};
+
 /** The default folder of durable runs. */
 const folderOf = ({ store }: { readonly store: string }): string => store.slice("file:".length);
 
 addPlaceVerb("allocate", async (placer, size: number | string | AllocateOptions) =>
-	(await import("@skein/objects")).allocateBy(placer, size),
+	(await modules.objects()).allocateBy(placer, size),
 );
 explainPlaceVerb("spawnProcess", "skein/process");
 
@@ -34,7 +50,7 @@ provideService({
 		if (mayHaveReminders(actors)) start();
 		return () => undefined;
 	},
-	load: async ({ actors }) => new (await import("@skein/actors/service")).ActorService(actors),
+	load: async ({ actors }) => new (await modules.actorService()).ActorService(actors),
 });
 
 /** Stores for the states of actors. One that the program has added itself stays. */
@@ -42,7 +58,7 @@ for (const scheme of ["postgres", "postgresql", "redis", "rediss", "sqlite"])
 	if (stateStores.find(`${scheme}:`) === undefined)
 		stateStores.define({
 			scheme,
-			open: async (address) => (await import("@skein/actors/service")).openDatabaseStore(address),
+			open: async (address) => (await modules.actorService()).openDatabaseStore(address),
 		});
 
 provideService({
@@ -51,35 +67,35 @@ provideService({
 	hasParts: true,
 	module: import.meta.url,
 	isOffered: ({ files = {} }) => Object.keys(files).length > 0,
-	load: async ({ files = {} }) => new (await import("@skein/files")).FilesService(files),
+	load: async ({ files = {} }) => new (await modules.files()).FilesService(files),
 });
 
 provideService({
 	name: "files-in-use",
 	functions: serviceFunctions["files-in-use"],
 	module: import.meta.url,
-	load: async () => new (await import("@skein/files")).FileUseService(),
+	load: async () => new (await modules.files()).FileUseService(),
 });
 
 provideService({
 	name: "objects",
 	functions: serviceFunctions.objects,
 	module: import.meta.url,
-	load: async ({ objects }) => new (await import("@skein/objects")).ObjectService(objects),
+	load: async ({ objects }) => new (await modules.objects()).ObjectService(objects),
 });
 
 provideService({
 	name: "memory",
 	functions: serviceFunctions.memory,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/objects")).MemoryService(),
+	load: async () => new (await modules.objects()).MemoryService(),
 });
 
-provideValueKind("skein.channel", () => import("@skein/channels"));
-provideValueKind("skein.object", () => import("@skein/objects"));
-provideResultKeeper(async () => (await import("@skein/objects")).keepResult);
+provideValueKind("skein.channel", modules.channels);
+provideValueKind("skein.object", modules.objects);
+provideResultKeeper(async () => (await modules.objects()).keepResult);
 provideObjectStore(async () => {
-	const { storeObject, takeResult } = await import("@skein/objects");
+	const { storeObject, takeResult } = await modules.objects();
 	return { store: storeObject, take: takeResult };
 });
 
@@ -87,14 +103,14 @@ provideService({
 	name: "channels",
 	functions: serviceFunctions.channels,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/channels/service")).ChannelService(),
+	load: async () => new (await modules.channelService()).ChannelService(),
 });
 
 provideService({
 	name: "ends",
 	functions: serviceFunctions.ends,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/sync-nodes")).EndService(),
+	load: async () => new (await modules.syncNodes()).EndService(),
 });
 
 provideService({
@@ -116,49 +132,49 @@ provideService({
 		watchFile(folder, { persistent: false, interval: 1_000 }, look);
 		return stop;
 	},
-	load: async (settings) => new (await import("@skein/durable/service")).DurableService(settings),
+	load: async (settings) => new (await modules.durableService()).DurableService(settings),
 });
 
 provideService({
 	name: "gpus",
 	functions: serviceFunctions.gpus,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/process/gpus")).GpuService(),
+	load: async () => new (await modules.gpus()).GpuService(),
 });
 
 provideService({
 	name: "locks",
 	functions: serviceFunctions.locks,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/sync-nodes")).LockService(),
+	load: async () => new (await modules.syncNodes()).LockService(),
 });
 
 provideService({
 	name: "mesh",
 	functions: serviceFunctions.mesh,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/mesh/service")).MeshService(),
+	load: async () => new (await modules.meshService()).MeshService(),
 });
 
 provideService({
 	name: "words",
 	functions: serviceFunctions.words,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/mesh/word-service")).WordService(),
+	load: async () => new (await modules.wordService()).WordService(),
 });
 
 provideService({
 	name: "sight",
 	functions: serviceFunctions.sight,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/telemetry/introspection")).IntrospectionService(),
+	load: async () => new (await modules.introspection()).IntrospectionService(),
 });
 
 provideService({
 	name: "profile",
 	functions: serviceFunctions.profile,
 	module: import.meta.url,
-	load: async () => new (await import("@skein/telemetry/profile")).ProfileService(),
+	load: async () => new (await modules.profile()).ProfileService(),
 });
 
 provideService({
@@ -167,5 +183,5 @@ provideService({
 	module: import.meta.url,
 	// It keeps lines from the start.
 	isEager: ({ logs }) => logs !== undefined,
-	load: async ({ logs, log }) => new (await import("@skein/telemetry/introspection")).LogService(logs, log),
+	load: async ({ logs, log }) => new (await modules.introspection()).LogService(logs, log),
 });
