@@ -8,6 +8,12 @@ import type { TaskExplanation, TaskFilter, TaskList } from "./call/list-tasks.js
 import type { ResolvedConfig } from "./config/resolved-config.js";
 import type { RuntimeMetrics } from "./runtime-metrics.js";
 
+/** What probes and scrapes ask of a node's services. */
+export interface ServiceChecks {
+	/** Why services cannot work now. */
+	problems(): readonly string[];
+}
+
 /** What the server reads from a runtime. */
 export interface ObservedRuntime {
 	readonly ready: Promise<void>;
@@ -16,8 +22,8 @@ export interface ObservedRuntime {
 	cluster(): ClusterTable;
 	events(): AsyncIterable<ClusterEvent>;
 	metrics(): RuntimeMetrics;
-	/** @internal Why services of the node cannot work now. */
-	serviceProblems?(): readonly string[];
+	/** @internal */
+	readonly serviceChecks?: ServiceChecks | undefined;
 	tasks(filter?: number | TaskFilter): TaskList;
 	explainTask(id: string): Promise<TaskExplanation | undefined>;
 }

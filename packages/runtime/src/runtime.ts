@@ -13,7 +13,6 @@ import {
 	callClock,
 	type Duration,
 	keepAliveUntil,
-	lazyImport,
 	type NodeChange,
 	type NodeView,
 	parseDuration,
@@ -33,7 +32,7 @@ import {
 import type { JoinHandle } from "./call/task-handle.js";
 import { ClusterEvents } from "./cluster-events.js";
 import type { ResolvedConfig } from "./config/resolved-config.js";
-import { type OpenServers, openServers } from "./control.js";
+import { type OpenServers, openServers, type ServiceChecks } from "./control.js";
 import type { Joining } from "./engine/cluster-warnings.js";
 import type { Engine } from "./engine/create-engine.js";
 import { closeEngine } from "./engine/drain-within.js";
@@ -43,17 +42,14 @@ import { Insight } from "./insight.js";
 import type { MapHandle, MapInput, MapOptions, Mappable } from "./map/map-types.js";
 import type { AddressedSpawns, GivesValue, Placer, Spawnable, Streamable } from "./place/placer.js";
 import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
+import { prepareEngine } from "./prepare-engine.js";
 import { readMetrics } from "./read-metrics.js";
 import { RuntimeCaller } from "./runtime-caller.js";
 import type { RuntimeMetrics } from "./runtime-metrics.js";
 import { findServed } from "./service/current-service.js";
-import { withProvided } from "./service/provided-services.js";
 import { Spawner } from "./spawner.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
 import { openTracing } from "./trace/open-tracing.js";
-
-const loadNodeControl = lazyImport(() => import("./engine/node-control.js"));
-const loadEngine = lazyImport(() => import("./engine/create-engine.js"));
 
 /** This is entered only by `run`, because on older versions of Node a single use slows down every promise of the process. */
 const entered = new AsyncLocalStorage<Runtime>();
@@ -321,9 +317,9 @@ export class Runtime implements AsyncDisposable {
 		this.#deadLetters += 1;
 	}
 
-	/** @internal Why services of this node cannot work now. */
-	serviceProblems(): readonly string[] {
-		return this.#engine?.serviceProblems() ?? [];
+	/** @internal What probes and scrapes ask of this node's services. Undefined while it starts. */
+	get serviceChecks(): ServiceChecks | undefined {
+		return this.#engine?.serviceChecks();
 	}
 
 	/** Returns a snapshot of this runtime's counters and gauges. */
@@ -351,11 +347,8 @@ export class Runtime implements AsyncDisposable {
 			useContext((await config).context);
 			this.#servers = await openServers(this, await config);
 			const own = await this.#startLocals(await config, given);
-			const { NodeControl, questionsTo } = await loadNodeControl();
-			const desk = new NodeControl(() => this.#engine!.desk);
-			const resolved = { ...own, services: [desk, ...withProvided(own.services, own)] };
-			const { createEngine } = await loadEngine();
-			const environment = given ?? (await import("./engine/machine-environment.js")).machineEnvironment(resolved);
+			const getEngine = (): Engine => this.#engine!;
+			const { createEngine, questionsTo, resolved, environment } = await prepareEngine(own, given, getEngine);
 			const engine = createEngine(resolved, environment, {
 				runtime: this,
 				questions: (node) => questionsTo(this.#spawner.at(new Address({ node }), { timeout: "5s" })),

@@ -47,7 +47,8 @@ export class ProbeResponses {
 		const [self] = this.#runtime.nodes();
 		if (self?.draining === true) return [503, "The node is not accepting new calls."];
 		if (self?.standing === "cut-off") return [503, CUT_OFF];
-		const problem = this.#runtime.cluster().apart ?? this.#runtime.serviceProblems?.()[0] ?? this.#findProblem?.();
+		const problem =
+			this.#runtime.cluster().apart ?? this.#runtime.serviceChecks?.problems()[0] ?? this.#findProblem?.();
 		if (problem !== undefined) return [503, problem];
 		return this.#isReady ? [200, "ready"] : [503, "The node has not joined the cluster yet."];
 	}

@@ -10,6 +10,7 @@ import type { CallLog } from "../call/call-log.js";
 import type { Dispatcher } from "../call/dispatcher.js";
 import { explainTask } from "../call/list-tasks.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
+import type { ServiceChecks } from "../control.js";
 import type { RuntimeMetrics } from "../runtime-metrics.js";
 import { createCallerPart, type EngineOwner } from "./caller-part.js";
 import { createClusterPart } from "./cluster-part.js";
@@ -32,7 +33,7 @@ export interface Engine {
 	/** Starts the threads, and loads the functions at these indexes of the node's table in each. */
 	warmUp(targets: readonly number[]): Promise<void>;
 	serviceMetrics(): RuntimeMetrics["services"];
-	serviceProblems(): readonly string[];
+	serviceChecks(): ServiceChecks | undefined;
 	certificateEnds(): RuntimeMetrics["certificateEnds"];
 	/**
 	 * Listens, and begins to dial the configured addresses. If this fails, everything that was opened is closed again.
@@ -127,7 +128,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		stats: () => here.pool.stats(),
 		warmUp: async (targets) => here.pool.warmUp?.(targets),
 		serviceMetrics: () => here.hosts?.services.metrics() ?? {},
-		serviceProblems: () => here.hosts?.services.problems() ?? [],
+		serviceChecks: () => here.hosts?.services,
 		certificateEnds: () => environment.certificateEnds?.(),
 		async open() {
 			try {

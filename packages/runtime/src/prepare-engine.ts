@@ -1,0 +1,31 @@
+/** Loads the engine when a runtime starts. Worker threads import the runtime, too, and never need it. */
+import { lazyImport } from "@skein/kernel";
+import type { ResolvedConfig } from "./config/resolved-config.js";
+import type { Engine } from "./engine/create-engine.js";
+import type { Environment } from "./engine/environment.js";
+import { withProvided } from "./service/provided-services.js";
+
+const loadNodeControl = lazyImport(() => import("./engine/node-control.js"));
+const loadEngine = lazyImport(() => import("./engine/create-engine.js"));
+
+export interface PreparedEngine {
+	readonly createEngine: typeof import("./engine/create-engine.js").createEngine;
+	readonly questionsTo: typeof import("./engine/node-control.js").questionsTo;
+	/** The configuration with all services of the node. */
+	readonly resolved: ResolvedConfig;
+	readonly environment: Environment;
+}
+
+/** @param given replaces the environment of this machine */
+export async function prepareEngine(
+	config: ResolvedConfig,
+	given: Environment | undefined,
+	getEngine: () => Engine,
+): Promise<PreparedEngine> {
+	const { NodeControl, questionsTo } = await loadNodeControl();
+	const control = new NodeControl(() => getEngine().desk);
+	const resolved = { ...config, services: [control, ...withProvided(config.services, config)] };
+	const { createEngine } = await loadEngine();
+	const environment = given ?? (await import("./engine/machine-environment.js")).machineEnvironment(resolved);
+	return { createEngine, questionsTo, resolved, environment };
+}
