@@ -9,7 +9,14 @@ import { ActorTimer } from "./actor-timer.js";
 import { IdentityActor } from "./identity/actor-of.js";
 import { identityOf } from "./identity/identity.js";
 import { callLimits } from "./message-limits.js";
-import { type RemindArguments, type Reminder, type RemindMethod, remind, remindersOf } from "./reminders/reminders.js";
+import {
+	type RemindArguments,
+	type Reminder,
+	type ReminderSchedule,
+	type RemindMethod,
+	remind,
+	remindersOf,
+} from "./reminders/reminders.js";
 import { type ActorState, findState } from "./state/actor-state.js";
 
 /** The context of a running actor: its reference, key, timers and reminders. `currentActor()` returns it. */
@@ -36,10 +43,16 @@ export interface CurrentActor<T = unknown> {
 	 * when the reminder is persisted. It replaces an earlier reminder for the same method. Only keyed actors have
 	 * reminders.
 	 *
-	 * @throws SKEIN_ACTOR_STATE, SKEIN_ACTOR_METHOD, SKEIN_CODEC_UNSENDABLE
+	 * @param when a delay, or a schedule by which the call repeats until the reminder is cancelled
+	 * @throws SKEIN_CONFIG_INVALID, SKEIN_FUNCTION_OPTIONS for an invalid `cron` or `timeZone`, SKEIN_ACTOR_STATE, SKEIN_ACTOR_METHOD, SKEIN_CODEC_UNSENDABLE
 	 * @example await currentActor().remind("renew", "30d", "basic");
+	 * @example await currentActor().remind("tidy", { every: "1d" });
 	 */
-	remind<M extends RemindMethod<T>>(method: M, delay: Duration, ...args: RemindArguments<T, M>): Promise<Reminder>;
+	remind<M extends RemindMethod<T>>(
+		method: M,
+		when: Duration | ReminderSchedule,
+		...args: RemindArguments<T, M>
+	): Promise<Reminder>;
 	/** Resolves with this actor's reminders whose methods have not finished, the earliest first. */
 	reminders(): Promise<readonly Reminder[]>;
 }
@@ -76,7 +89,7 @@ export function currentActor<T = unknown>(): CurrentActor<T> {
 		},
 		every: (period, run) => start(period, "every", true, run),
 		after: (delay, run) => start(delay, "after", false, run),
-		remind: (method, delay, ...args) => remind(cell, method, parseDuration(delay, "remind"), args),
+		remind: (method, when, ...args) => remind(cell, method, when, args),
 		reminders: () => remindersOf(cell),
 	};
 }

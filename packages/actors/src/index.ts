@@ -12,7 +12,7 @@ export { actorsOf, type LivingActor } from "./actors-of.js";
 export { type CurrentActor, currentActor } from "./current-actor.js";
 export { actorOf, type IdentityClass } from "./identity/actor-of.js";
 export { mayHaveReminders } from "./reminders/reminder-record.js";
-export type { RemindArguments, Reminder, RemindMethod } from "./reminders/reminders.js";
+export type { RemindArguments, Reminder, ReminderSchedule, RemindMethod } from "./reminders/reminders.js";
 export type { RestartRule } from "./restart-budget.js";
 export { runActor } from "./run-actor.js";
 export { killActor, spawnActor, stopActor, tell, watchActor } from "./spawn-actor.js";

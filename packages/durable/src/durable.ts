@@ -4,6 +4,7 @@
  */
 import { createHash, randomUUID } from "node:crypto";
 import { type Duration, parseDuration, SkeinError } from "@skein/kernel";
+import { nextTick } from "@skein/kernel/next-tick";
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
 import {
 	type ArgumentsOf,
@@ -17,7 +18,6 @@ import { durableCalls } from "./durable-calls.js";
 import { type DurableRun, storedRun } from "./durable-run.js";
 import { OwnWork } from "./journal/own-work.js";
 import { TaskJournal } from "./journal/task-journal.js";
-import { nextTick } from "./next-tick.js";
 import type { CronRule, LimitRule, RunHead } from "./run-records.js";
 import { runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";

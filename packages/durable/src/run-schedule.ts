@@ -5,7 +5,7 @@
  * S1  the key of a scheduled run is its time, so that it runs once, however many nodes wake the schedule.
  */
 import { realDate } from "@skein/kernel";
-import { nextTick } from "./next-tick.js";
+import { nextTick } from "@skein/kernel/next-tick";
 import type { RunQueue, Stored } from "./run-queue.js";
 import type { RunHead } from "./run-records.js";
 import { rankOf, runId } from "./run-records.js";

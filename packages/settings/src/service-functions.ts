@@ -16,7 +16,7 @@ export const serviceFunctions = {
 			"move release count members vacate remains",
 			"load-state save-state delete-state",
 			"publish hear-topic subscribe hosts page",
-			"remind reminders cancel-reminder look-at-reminders",
+			"remind reminders cancel-reminder look-at-reminders look-at-reminder-bucket",
 		),
 		"$skein/actors",
 	],

@@ -21,6 +21,7 @@ export {
 	killActor,
 	type LivingActor,
 	type Reminder,
+	type ReminderSchedule,
 	type RestartRule,
 	type Subscription,
 	type SupervisorOptions,

@@ -1,5 +1,5 @@
 // Tests reminders of actors, in simulated time.
-import { actor, actorOf, currentActor } from "skein";
+import { actor, actorOf, currentActor, type ReminderSchedule } from "skein";
 import { createTestCluster, type TestCluster } from "skein/testing";
 import { expect, it, vi } from "vitest";
 
@@ -12,7 +12,7 @@ class Subscription {
 	constructor(key: string) {
 		this.key = key;
 	}
-	async start(delay: string, plan: string): Promise<void> {
+	async start(delay: string | ReminderSchedule, plan: string): Promise<void> {
 		await currentActor<Subscription>().remind("renew", delay, plan);
 	}
 	async list(): Promise<string[]> {
@@ -24,6 +24,7 @@ class Subscription {
 	async renew(plan: string): Promise<void> {
 		renewed.push(`${this.key} ${plan}`);
 		if (plan === "refused" && renewed.length === 1) throw new Error("the bank is away");
+		if (plan === "broken") throw new Error("always");
 		if (plan === "slow") await new Promise((resolve) => setTimeout(resolve, 20_000));
 	}
 }
@@ -83,4 +84,42 @@ it("a method that throws an error is called again, and so is one whose node dies
 	await cluster.advance("90s");
 	expect(renewed.slice(2)).toEqual(["bob slow", "bob slow"]);
 	warned.mockRestore();
+});
+
+it("a repeating reminder keeps its times across restarts and errors, makes up for missed ones once, and can be cancelled", async () => {
+	renewed = [];
+	const warned = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = createTestCluster({ nodes: 1, seed: 8 });
+	const { program } = cluster;
+	const count = (key: string): number => renewed.filter((one) => one.startsWith(key)).length;
+	await program.run(async () => {
+		await actorOf(Subscription, "ann").start({ every: "10s" }, "basic");
+		await actorOf(Subscription, "bob").start({ every: "10s" }, "broken");
+		// Simulated time starts at midnight in UTC.
+		await actorOf(Subscription, "eve").start({ cron: "0 9 * * *", timeZone: "Europe/Berlin" }, "daily");
+	});
+	await cluster.advance("32s");
+	// Bob's calls are at 10, 11, 15, 20, 21, 25, 30 and 31 s.
+	expect([count("ann"), count("bob"), count("eve")]).toEqual([3, 8, 0]);
+	await program.run(() => actorOf(Subscription, "bob").cancel());
+	cluster.kill("node-1");
+	cluster.skew("node-1", "8h");
+	cluster.restart("node-1");
+	await cluster.advance("5s");
+	expect([count("ann"), count("bob"), count("eve")]).toEqual([4, 8, 1]);
+	await cluster.advance("5s");
+	expect([count("ann"), count("eve")]).toEqual([5, 1]);
+	warned.mockRestore();
+});
+
+it("an invalid schedule is rejected with the reason", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(async () => {
+		const start = (when: unknown) => actorOf(Subscription, "ann").start(when as ReminderSchedule, "basic");
+		await expect(start({ every: 0 })).rejects.toThrow("every must be at least 1 ms");
+		await expect(start({ every: "1h", cron: "* * * * *" })).rejects.toThrow("is not a duration or a schedule");
+		await expect(start({ cron: "0 25 * * *" })).rejects.toThrow('"25" is not a valid hour');
+		await expect(start({ cron: "0 9 * * *", timeZone: "Mars" })).rejects.toThrow('unknown time zone "Mars"');
+		expect(await actorOf(Subscription, "ann").list()).toEqual([]);
+	});
 });

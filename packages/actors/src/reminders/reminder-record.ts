@@ -1,8 +1,8 @@
 /**
- * The form in which the store has reminders. They stand in `TABLES` tables, by their actors, so that the nodes can share the work. A table
- * begins with a line of JSON, and the encoded arguments follow in the same order.
+ * The stored form of reminders. A page holds the reminders of some actors: a line of JSON, followed by the encoded arguments in the same order.
  *
- * This is version 1. A table of a later version is refused.
+ * Version 1, which 0.3.0 reads, has one page for each of `SHARDS` shards. Version 2 divides a shard into buckets, each with a page, and has an
+ * index that says when each bucket is due. Later versions are rejected.
  */
 
 import { existsSync } from "node:fs";
@@ -12,57 +12,97 @@ import type { ServiceSettings } from "@skein/runtime/seam";
 import type { CallLimits } from "../message-limits.js";
 import { DEFAULT_STORE, folderOf } from "../state/file-folder.js";
 
+/** `every` is in milliseconds, and counts from the time `from`. */
+export type Repetition =
+	| { readonly every: number; readonly from: number }
+	| { readonly cron: string; readonly timeZone: string };
+
 export interface StoredReminder {
-	/** The id of the actor, which has an identity. */
+	/** The id of the keyed actor. */
 	readonly actor: string;
 	readonly method: string;
-	/** Another reminder for the same method has another number. */
+	/** A reminder that replaces this one has another number. */
 	readonly number: string;
 	/** In milliseconds since 1970. */
 	readonly due: number;
-	/** The module that declares the class. */
+	/** Only in version 2. */
+	readonly repeat?: Repetition | undefined;
+	/** The URL of the module that declares the class. In version 2 it is relative to the working directory of the node. */
 	readonly module?: string | undefined;
 	readonly limits?: CallLimits | undefined;
-	/** How many times the method has thrown an error. */
+	/** How many times in a row the method has thrown. */
 	readonly failures?: number;
-	/** While a node calls the method, no other one does. The time is in milliseconds since 1970. */
+	/** The lease of the node that is calling the method. The time is in milliseconds since 1970. */
 	readonly call?: { readonly by: string; readonly until: number } | undefined;
 	/** In the generic encoding. */
 	readonly args: Uint8Array;
 }
 
-const VERSION = 1;
+/** Where reminders are stored. Without a bucket, it is the shard's page of version 1. */
+export interface Page {
+	readonly shard: number;
+	readonly bucket?: number;
+}
+
+/** Says for the buckets of one shard when they must be read. */
+export interface ShardIndex {
+	/** The last stamp that an entry got. */
+	readonly stamp: number;
+	/** No reminder of a bucket is due before `due`. Whoever is about to store an earlier one changes `stamp`. */
+	readonly entries: readonly (readonly [bucket: number, due: number, stamp: number])[];
+}
+
 const LINE_END = 10;
 
-export const TABLES = 64;
+/** Nodes share the work by shards. */
+export const SHARDS = 64;
+/** Of all shards together. With a million reminders, a bucket has about 60. */
+const BUCKETS = SHARDS * 256;
 /** This record exists as soon as there was a reminder. So a cluster without any reads nothing else. */
 export const MARK = "reminders";
 
-export const tableOf = (actor: string): number => mixHash(hashText(actor)) % TABLES;
-export const nameOfTable = (table: number): string => `${MARK}${table}`;
+export function pageOf(actor: string): Required<Page> {
+	const bucket = mixHash(hashText(actor)) % BUCKETS;
+	return { shard: bucket % SHARDS, bucket };
+}
 
-export function writeReminders(all: readonly StoredReminder[]): Uint8Array {
+export const nameOfPage = ({ shard, bucket }: Page): string =>
+	bucket === undefined ? `${MARK}${shard}` : `${MARK}bucket${bucket}`;
+export const nameOfIndex = (shard: number): string => `${MARK}index${shard}`;
+
+/** Infinity if there is no reminder. */
+export const earliestOf = (all: readonly StoredReminder[]): number =>
+	all.reduce((earliest, { due }) => Math.min(earliest, due), Number.POSITIVE_INFINITY);
+
+export function writeReminders(all: readonly StoredReminder[], version: 1 | 2): Uint8Array {
 	const reminders = all.map(({ args, ...head }) => ({ ...head, length: args.length }));
-	const line = `${JSON.stringify({ version: VERSION, reminders })}\n`;
+	const line = `${JSON.stringify({ version, reminders })}\n`;
 	return Buffer.concat([Buffer.from(line), ...all.map(({ args }) => args)]);
 }
 
 /** @throws SKEIN_ACTOR_STATE_FORMAT */
 export function readReminders(bytes: Uint8Array): StoredReminder[] {
 	const end = bytes.indexOf(LINE_END);
-	const head = JSON.parse(Buffer.from(bytes.subarray(0, end)).toString("utf8")) as {
-		readonly version: number;
-		readonly reminders: readonly (Omit<StoredReminder, "args"> & { readonly length: number })[];
-	};
-	if (head.version !== VERSION) {
-		const message = `the store has reminders of version ${head.version}; this release reads version ${VERSION}`;
-		throw new SkeinError("SKEIN_ACTOR_STATE_FORMAT", message);
-	}
+	type Head = Omit<StoredReminder, "args"> & { readonly length: number };
+	const { reminders } = readJson<{ readonly reminders: readonly Head[] }>(bytes.subarray(0, end));
 	let at = end + 1;
-	return head.reminders.map(({ length, ...reminder }) => {
+	return reminders.map(({ length, ...reminder }) => {
 		at += length;
 		return { ...reminder, args: bytes.subarray(at - length, at) };
 	});
+}
+
+export const writeIndex = ({ stamp, entries }: ShardIndex): Uint8Array =>
+	Buffer.from(JSON.stringify({ version: 2, stamp, entries }));
+
+/** @throws SKEIN_ACTOR_STATE_FORMAT */
+export const readIndex = (bytes: Uint8Array): ShardIndex => readJson(bytes);
+
+function readJson<T>(bytes: Uint8Array): T {
+	const json = JSON.parse(Buffer.from(bytes).toString("utf8")) as T & { readonly version: number };
+	if (json.version === 1 || json.version === 2) return json;
+	const message = `the store has reminders of version ${json.version}; this release reads versions 1 and 2`;
+	throw new SkeinError("SKEIN_ACTOR_STATE_FORMAT", message);
 }
 
 /**

@@ -1,6 +1,6 @@
 /** What an actor does with its reminders: `currentActor().remind(…)` and `reminders()`. */
 import { randomUUID } from "node:crypto";
-import { realDate } from "@skein/kernel";
+import { type Duration, parseDuration, realDate, SkeinError } from "@skein/kernel";
 import { findFunction, requireActor } from "@skein/registry";
 import { callHere } from "@skein/runtime/seam";
 import type { ActorCell } from "../actor-cell.js";
@@ -10,7 +10,20 @@ import { callLimits } from "../message-limits.js";
 import { refusal } from "../state/saved-fields.js";
 import { decodeState, encodeState } from "../state/state-record.js";
 import { cancelReminder, listReminders, setReminder } from "./reminder-calls.js";
-import type { StoredReminder } from "./reminder-record.js";
+import type { Repetition, StoredReminder } from "./reminder-record.js";
+
+/** When a reminder repeats: at a fixed interval, or by a cron expression. */
+export type ReminderSchedule =
+	| {
+			/** The interval. The first call is due one interval from now. */
+			readonly every: Duration;
+	  }
+	| {
+			/** Minute, hour, day of the month, month and day of the week, such as `"0 9 * * mon-fri"`. */
+			readonly cron: string;
+			/** The time zone of `cron`, such as `"Europe/Berlin"`. Default `"UTC"`. */
+			readonly timeZone?: string;
+	  };
 
 /** A persisted call of an actor's method at a later time. `currentActor().remind()` creates it. */
 export interface Reminder {
@@ -18,6 +31,8 @@ export interface Reminder {
 	readonly method: string;
 	/** When the method is due to be called. */
 	readonly due: Date;
+	/** How it repeats, with `every` in milliseconds. Absent if it is called once. */
+	readonly schedule?: ReminderSchedule;
 	/** The arguments that the method gets. */
 	readonly args: readonly unknown[];
 	/** Removes the reminder. A method that is already running continues. */
@@ -33,7 +48,19 @@ export type RemindArguments<T, M extends string> = T extends { readonly [_ in M]
 	? A
 	: unknown[];
 
-export async function remind(cell: ActorCell, method: string, delay: number, args: unknown[]): Promise<Reminder> {
+/** @throws SKEIN_CONFIG_INVALID at once, if `when` is neither a duration nor a schedule */
+export function remind(
+	cell: ActorCell,
+	method: string,
+	when: Duration | ReminderSchedule,
+	args: unknown[],
+): Promise<Reminder> {
+	return store(cell, method, timingOf(when, realDate()), args);
+}
+
+type Timing = Pick<StoredReminder, "due" | "repeat">;
+
+async function store(cell: ActorCell, method: string, timing: Timing, args: unknown[]): Promise<Reminder> {
 	const { id, of } = cell;
 	checkIdentity(id);
 	findMethod(of, method);
@@ -41,14 +68,31 @@ export async function remind(cell: ActorCell, method: string, delay: number, arg
 		actor: id,
 		method,
 		number: randomUUID(),
-		due: realDate() + delay,
+		...timing,
 		module: findFunction(requireActor(of).entry)?.module,
 		limits: callLimits(of),
 		args: encodeState(args),
 	};
-	await callHere().spawnFn(setReminder, stored);
-	return readable(stored);
+	return readable({ ...stored, due: await callHere().spawnFn(setReminder, stored) });
 }
+
+function timingOf(when: Duration | ReminderSchedule, now: number): Timing {
+	if (typeof when !== "object" || when === null) return { due: now + parseDuration(when, "remind") };
+	const { every, cron, timeZone, ...others } = when as Readonly<Record<string, unknown>>;
+	const isPlain = Object.keys(others).length === 0;
+	if (isPlain && every !== undefined && cron === undefined && timeZone === undefined) {
+		const interval = Math.round(parseDuration(every as Duration, "remind: every"));
+		if (interval === 0) throw new SkeinError("SKEIN_CONFIG_INVALID", "remind: every must be at least 1 ms");
+		return { due: now, repeat: { every: interval, from: now } };
+	}
+	const zone = timeZone ?? "UTC";
+	if (isPlain && every === undefined && typeof cron === "string" && typeof zone === "string")
+		return { due: now, repeat: { cron, timeZone: zone } };
+	const message = `remind: ${JSON.stringify(when)} is not a duration or a schedule; use "1h", { every: "1h" } or { cron: "0 9 * * *", timeZone: "Europe/Berlin" }`;
+	throw new SkeinError("SKEIN_CONFIG_INVALID", message);
+}
+
+const scheduleOf = (repeat: Repetition): ReminderSchedule => ("every" in repeat ? { every: repeat.every } : repeat);
 
 export async function remindersOf({ id }: ActorCell): Promise<readonly Reminder[]> {
 	checkIdentity(id);
@@ -56,9 +100,10 @@ export async function remindersOf({ id }: ActorCell): Promise<readonly Reminder[
 	return all.sort((one, other) => one.due - other.due).map(readable);
 }
 
-const readable = ({ actor, method, number, due, args }: StoredReminder): Reminder => ({
+const readable = ({ actor, method, number, due, repeat, args }: StoredReminder): Reminder => ({
 	method,
 	due: new Date(due),
+	...(repeat && { schedule: scheduleOf(repeat) }),
 	args: decodeState(args) as unknown[],
 	cancel: async () => void (await callHere().spawnFn(cancelReminder, actor, number)),
 });

@@ -1,28 +1,59 @@
 /**
- * Reads and changes the tables of reminders in the store of the actors. Any node may change any table.
+ * The reminders in the actor store. An operation touches one bucket and at most one index, however many reminders there are.
  *
- * A change is made again if another node has written the table meanwhile, so none is lost. Changes that come while one is written go
- * together, in the next write.
+ * The store has no transactions, and a node may die between any two writes. Still, an index never has a later time than its bucket:
+ *
+ * S1  whoever makes a bucket due earlier first reads the bucket, then lowers and stamps its entry, and then writes the bucket.
+ * S2  whoever raises an entry first reads its stamp, then rewrites the bucket, and raises the entry only if the stamp is unchanged. So a
+ *     concurrent writer either has changed the stamp, or gets a conflict and starts over.
+ * S3  buckets and indexes are never deleted, because a revision or stamp could then occur twice.
  */
 import type { StateStore } from "@skein/kernel";
-import { MARK, nameOfTable, readReminders, type StoredReminder, writeReminders } from "./reminder-record.js";
+import {
+	earliestOf,
+	MARK,
+	nameOfIndex,
+	nameOfPage,
+	type Page,
+	pageOf,
+	readIndex,
+	readReminders,
+	type ShardIndex,
+	type StoredReminder,
+	writeIndex,
+	writeReminders,
+} from "./reminder-record.js";
+import { SharedRecords } from "./shared-records.js";
 
-type Change = (all: readonly StoredReminder[]) => readonly StoredReminder[];
-
-interface Waiting {
-	readonly change: Change;
-	resolve(after: readonly StoredReminder[]): void;
-	reject(error: unknown): void;
-}
+type Reminders = readonly StoredReminder[];
 
 export class StoredReminders {
+	readonly pages: SharedRecords<Page, Reminders>;
+	readonly #indexes: SharedRecords<number, ShardIndex>;
 	readonly #store: () => Promise<StateStore>;
-	/** The changes that wait for the next write of each table. */
-	readonly #waiting = new Map<number, Waiting[]>();
 	#isMarked = false;
 
 	constructor(store: () => Promise<StateStore>) {
 		this.#store = store;
+		this.#indexes = new SharedRecords<number, ShardIndex>(store, {
+			empty: { stamp: 0, entries: [] },
+			nameOf: nameOfIndex,
+			decode: readIndex,
+			encode: writeIndex,
+		});
+		this.pages = new SharedRecords<Page, Reminders>(store, {
+			empty: [],
+			nameOf: nameOfPage,
+			decode: readReminders,
+			encode(all, { bucket }) {
+				if (bucket !== undefined) return writeReminders(all, 2);
+				return all.length === 0 ? undefined : writeReminders(all, 1);
+			},
+			prepare: async ({ shard, bucket }, before, after) => {
+				const due = earliestOf(after);
+				if (bucket !== undefined && due < earliestOf(before)) await this.#lower({ shard, bucket }, due);
+			},
+		});
 	}
 
 	/** Resolves with true if anybody has stored a reminder yet. */
@@ -31,58 +62,64 @@ export class StoredReminders {
 		return this.#isMarked;
 	}
 
-	/** Called before the first reminder is stored. */
-	async mark(): Promise<void> {
-		if (!(await this.areThere())) await (await this.#store()).save(MARK, writeReminders([]), 0);
+	/** Stores the reminder in that version, and removes an earlier one for the same method in either version. */
+	async set(reminder: StoredReminder, version: 1 | 2): Promise<void> {
+		if (!(await this.areThere())) await (await this.#store()).save(MARK, writeReminders([], 1), 0);
 		this.#isMarked = true;
+		const isReplaced = ({ actor, method }: StoredReminder): boolean =>
+			actor === reminder.actor && method === reminder.method;
+		const [first, second] = pagesOf(reminder.actor);
+		const [page, other] = version === 1 ? [first, second] : [second, first];
+		await this.pages.change(page, (all) => [...without(all, isReplaced), reminder]);
+		await this.pages.change(other, (all) => without(all, isReplaced));
 	}
 
-	async read(table: number): Promise<readonly StoredReminder[]> {
-		const saved = await (await this.#store()).load(nameOfTable(table));
-		return saved === undefined ? [] : readReminders(saved.bytes);
+	/** Removes the actor's reminder with that number, or all of them. */
+	async cancel(actor: string, number?: string): Promise<void> {
+		const isCancelled = (one: StoredReminder): boolean => one.actor === actor && one.number === (number ?? one.number);
+		await Promise.all(pagesOf(actor).map((page) => this.pages.change(page, (all) => without(all, isCancelled))));
 	}
 
-	/** @returns the table after the change */
-	change(table: number, change: Change): Promise<readonly StoredReminder[]> {
-		return new Promise((resolve, reject) => {
-			const one = { change, resolve, reject };
-			const waiting = this.#waiting.get(table);
-			if (waiting !== undefined) waiting.push(one);
-			else {
-				this.#waiting.set(table, [one]);
-				void this.#writeAll(table);
-			}
+	async list(actor: string): Promise<StoredReminder[]> {
+		const pages = await Promise.all(pagesOf(actor).map((page) => this.pages.read(page)));
+		return pages.flat().filter((one) => one.actor === actor);
+	}
+
+	async index(shard: number): Promise<ShardIndex["entries"]> {
+		return (await this.#indexes.read(shard)).entries;
+	}
+
+	/**
+	 * Moves the entry of a bucket to its earliest reminder, or removes it. Resolves with that time.
+	 * @param stamp that of the entry, as it was read before this call
+	 */
+	async raise(page: Required<Page>, stamp: number): Promise<number> {
+		const due = earliestOf(await this.pages.change(page, (all) => [...all]));
+		await this.#indexes.change(page.shard, (index) => {
+			const entries = without(index.entries, (entry) => entry[0] === page.bucket && entry[2] === stamp);
+			if (entries === index.entries) return index;
+			if (!Number.isFinite(due)) return { stamp: index.stamp, entries };
+			return { stamp: index.stamp + 1, entries: [...entries, [page.bucket, due, index.stamp + 1]] };
+		});
+		return due;
+	}
+
+	async #lower({ shard, bucket }: Required<Page>, due: number): Promise<void> {
+		await this.#indexes.change(shard, (index) => {
+			const stamp = index.stamp + 1;
+			const [, known = due] = index.entries.find((entry) => entry[0] === bucket) ?? [];
+			const others = index.entries.filter((entry) => entry[0] !== bucket);
+			return { stamp, entries: [...others, [bucket, Math.min(known, due), stamp]] };
 		});
 	}
-
-	async #writeAll(table: number): Promise<void> {
-		const waiting = this.#waiting.get(table)!;
-		while (waiting.length > 0) {
-			const batch = waiting.splice(0);
-			try {
-				const after = await this.#write(table, (all) => batch.reduce((before, { change }) => change(before), all));
-				for (const { resolve } of batch) resolve(after);
-			} catch (error) {
-				for (const { reject } of batch) reject(error);
-			}
-		}
-		this.#waiting.delete(table);
-	}
-
-	async #write(table: number, change: Change): Promise<readonly StoredReminder[]> {
-		const store = await this.#store();
-		const name = nameOfTable(table);
-		for (;;) {
-			const saved = await store.load(name);
-			const revision = saved?.revision ?? 0;
-			const before = saved === undefined ? [] : readReminders(saved.bytes);
-			const after = change(before);
-			const isWritten =
-				after === before ||
-				(after.length === 0
-					? await store.delete(name, revision)
-					: (await store.save(name, writeReminders(after), revision)) !== undefined);
-			if (isWritten) return after;
-		}
-	}
 }
+
+/** The pages of versions 1 and 2 that may have reminders of the actor. */
+function pagesOf(actor: string): readonly [Page, Page] {
+	const page = pageOf(actor);
+	return [{ shard: page.shard }, page];
+}
+
+/** Returns the same array if nothing matches. */
+const without = <T>(all: readonly T[], matches: (one: T) => boolean): readonly T[] =>
+	all.some(matches) ? all.filter((one) => !matches(one)) : all;

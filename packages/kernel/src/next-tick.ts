@@ -5,7 +5,7 @@
  * Z2  a time that exists twice, because the clocks go back in autumn, counts once. If the expression names every hour,
  *     both hours count.
  */
-import { SkeinError } from "@skein/kernel";
+import { SkeinError } from "./skein-error.js";
 
 const MINUTE = 60_000;
 const DAY = 1_440 * MINUTE;
@@ -67,7 +67,7 @@ function offsetIn(zone: string): (at: number) => number {
 }
 
 const refusal = (why: string): SkeinError =>
-	new SkeinError("SKEIN_FUNCTION_OPTIONS", `durable(): ${why}`, { details: { option: "cron" } });
+	new SkeinError("SKEIN_FUNCTION_OPTIONS", why, { details: { option: "cron" } });
 
 /** Parses the five fields of a cron expression: minute, hour, day of the month, month, day of the week. */
 export interface CronFields {
@@ -139,6 +139,6 @@ function numberOf(text: string, { names = [], from }: Field): number {
 const refusedCron = (expression: string, why: string): SkeinError =>
 	new SkeinError(
 		"SKEIN_FUNCTION_OPTIONS",
-		`durable(): cron ${JSON.stringify(expression)}: ${why}; write minute, hour, day of the month, month and day of the week, such as "0 9 * * mon-fri"`,
+		`cron ${JSON.stringify(expression)}: ${why}; write minute, hour, day of the month, month and day of the week, such as "0 9 * * mon-fri"`,
 		{ details: { option: "cron" } },
 	);
