@@ -3,6 +3,7 @@ import type { Clock, StateStore } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions } from "@skein/runtime/seam";
 import { ActorHome } from "./actor-home.js";
+import { ActorMetrics } from "./actor-metrics.js";
 import "./home-calls.js";
 import "./host-actor.js";
 import { HostedStays } from "./host-actor.js";
@@ -38,6 +39,7 @@ export class ActorService implements NodeService {
 	#runtime: Runtime | undefined;
 	#waker: ReminderWaker | undefined;
 	#monitor: StoreMonitor | undefined;
+	#metrics: ActorMetrics | undefined;
 	#topics: Topics | undefined;
 	#home: ActorHome | undefined;
 	#identities: Identities | undefined;
@@ -51,6 +53,7 @@ export class ActorService implements NodeService {
 
 	start(runtime: Runtime): void {
 		this.#runtime = runtime;
+		this.#metrics = new ActorMetrics(runtime);
 		this.#monitor = new StoreMonitor(() => this.store(), runtime.clock);
 		this.#waker = new ReminderWaker(runtime, this.reminders, () => this.#isOpen);
 	}
@@ -85,6 +88,7 @@ export class ActorService implements NodeService {
 			home: this.home(task),
 			clock: task.clock,
 			store: () => this.store(),
+			onActivation: (activation) => this.#metrics!.countActivation(activation),
 			onMoved: (node, reason) => this.replaced.add({ node, reason, hasMoved: true }),
 		});
 		return this.#identities;
@@ -113,6 +117,27 @@ export class ActorService implements NodeService {
 			this.#store = undefined;
 			throw error;
 		}
+	}
+
+	countSave(save: Promise<number | undefined>): Promise<number | undefined> {
+		return this.#metrics!.countSave(save);
+	}
+
+	async measure(): Promise<void> {
+		this.findProblem();
+		await this.#metrics!.measureMailboxes(this.hosted.size > 0);
+	}
+
+	metrics(): Readonly<Record<string, number>> {
+		const { attempts, failures, lateSeconds } = this.waker.delivery.counts;
+		return {
+			active: this.#identities?.count ?? 0,
+			...this.#metrics!.counts,
+			storeUp: this.#monitor!.isUp ? 1 : 0,
+			reminderCallsTotal: attempts,
+			reminderFailuresTotal: failures,
+			reminderDelaySecondsTotal: lateSeconds,
+		};
 	}
 
 	findProblem(): string | undefined {

@@ -21,6 +21,8 @@ export interface CellView {
 
 export interface CellList {
 	readonly count: number;
+	/** The running and queued messages of all actors. */
+	readonly messages: number;
 	/** The actors with the most messages, from the busiest on. */
 	readonly busiest: readonly CellView[];
 }
@@ -51,7 +53,8 @@ export const describeCells = distributed(
 	(most: number): CellList => {
 		const cells = [...cellsOn(findCurrentTask()!).values()];
 		const busiest = cells.sort((one, other) => other.messages - one.messages).slice(0, most);
-		return { count: cells.length, busiest: busiest.map(describe) };
+		const messages = cells.reduce((sum, cell) => sum + cell.messages, 0);
+		return { count: cells.length, messages, busiest: busiest.map(describe) };
 	},
 );
 

@@ -19,6 +19,8 @@ export interface ActorView extends CellView {
 
 export interface ActorList {
 	readonly count: number;
+	/** The running and queued messages of all actors. Nodes of 0.3.0 do not send it. */
+	readonly messages: number;
 	/** The actors with the most messages of each thread. */
 	readonly actors: readonly ActorView[];
 	/** The numbers of the threads that do not answer, because something keeps them busy. */
@@ -41,6 +43,7 @@ export const listActors = distributed(
 		const lists = await Promise.all(threads.map((key) => inTime(ask(hosted, node, key), clock)));
 		return {
 			count: lists.reduce((sum, list) => sum + (list?.count ?? 0), 0),
+			messages: lists.reduce((sum, list) => sum + (list?.messages ?? 0), 0),
 			actors: lists.flatMap((list, at) => list?.busiest.map((one) => ({ ...one, thread: threads[at]! })) ?? []),
 			silent: threads.filter((_, at) => lists[at] === undefined),
 			supervisors: ownHome?.supervisors().slice(0, MAX_ENTRIES) ?? [],
@@ -55,7 +58,7 @@ function ask({ asked }: HostedStays, node: string, key: number): Promise<CellLis
 	const answer = callAt({ node, key }, { background: true }).spawnFn(describeCells, MAX_ENTRIES).outcome();
 	const list = answer
 		// A thread that has ended has no actors.
-		.then((outcome) => (outcome.status === "ok" ? outcome.value : { count: 0, busiest: [] }))
+		.then((outcome) => (outcome.status === "ok" ? outcome.value : { count: 0, messages: 0, busiest: [] }))
 		.finally(() => asked.delete(key));
 	asked.set(key, list);
 	return list;

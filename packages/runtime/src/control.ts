@@ -12,6 +12,8 @@ import type { RuntimeMetrics } from "./runtime-metrics.js";
 export interface ServiceChecks {
 	/** Why services cannot work now. */
 	problems(): readonly string[];
+	/** Refreshes their numbers in `metrics()`. */
+	measure(): Promise<void>;
 }
 
 /** What the server reads from a runtime. */

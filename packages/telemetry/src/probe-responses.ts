@@ -32,10 +32,11 @@ export class ProbeResponses {
 	}
 
 	/** Undefined for any other path. */
-	answer(path: string): Answer | undefined {
+	async answer(path: string): Promise<Answer | undefined> {
 		if (path === "/health") return [200, "ok"];
 		if (path === "/ready") return this.#readiness();
 		if (path !== "/metrics") return undefined;
+		await this.#runtime.serviceChecks?.measure();
 		return [200, writeMetrics(this.#runtime) + writeCallMetrics(this.#runtime, this.#delay), METRICS];
 	}
 
@@ -67,10 +68,10 @@ export async function serveHealth(
 ): Promise<HealthServer> {
 	const place = parseHttpAddress("health", address);
 	const answers = new ProbeResponses(runtime, findProblem);
-	const server = createServer(({ method, url = "" }, response) => {
+	const server = createServer(async ({ method, url = "" }, response) => {
 		const isRead = method === "GET" || method === "HEAD";
 		const [status, body, headers] = isRead
-			? (answers.answer(url.split("?", 1)[0]!) ?? [404, "This address serves /health, /ready and /metrics."])
+			? ((await answers.answer(url.split("?", 1)[0]!)) ?? [404, "This address serves /health, /ready and /metrics."])
 			: [405, "Only GET is allowed.", { allow: "GET, HEAD" }];
 		response.writeHead(status, { ...pageHeaders, "content-type": "text/plain; charset=utf-8", ...headers });
 		response.end(status === 200 && body.endsWith("\n") ? body : `${body}\n`);

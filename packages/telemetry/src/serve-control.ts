@@ -81,7 +81,7 @@ export async function serveControl(
 			return change === undefined ? "call" : answered(change(asked));
 		}
 		if (method !== "GET" && method !== "HEAD") return [405, "Only GET is allowed.", { allow: "GET, HEAD" }];
-		const told = machines.answer(path);
+		const told = await machines.answer(path);
 		if (told !== undefined) return told;
 		if (path === "/" && token.matches(asked.get("token") ?? ""))
 			return [303, "The dashboard is at /", { location: "/", "set-cookie": token.setCookie }];

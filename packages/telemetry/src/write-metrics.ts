@@ -2,6 +2,7 @@
 import { realDate } from "@skein/kernel";
 import type { Durations, FunctionFigures, KnownState, ObservedRuntime } from "@skein/runtime";
 import type { LoopDelay } from "./loop-delay.js";
+import { SERVICE_HELP } from "./service-help.js";
 import { version } from "./version.js";
 
 type Row = readonly [name: string, type: "gauge" | "counter", help: string, value: number];
@@ -11,7 +12,7 @@ export function writeMetrics(runtime: ObservedRuntime): string {
 	const nodes = runtime.nodes();
 	const known = runtime.cluster().nodes;
 	const count = (wanted: KnownState): number => known.filter(({ state }) => state === wanted).length;
-	const { capacity = {}, free = {} } = nodes[0] ?? {};
+	const { capacity = {}, free = {}, standing } = nodes[0] ?? {};
 	const reserved = (name: string): number => (capacity[name] ?? 0) - (free[name] ?? 0);
 	const { user, system } = process.cpuUsage();
 	const rows: Row[] = [
@@ -82,6 +83,12 @@ export function writeMetrics(runtime: ObservedRuntime): string {
 			"Linked nodes that are draining.",
 			nodes.filter(({ draining }) => draining).length,
 		],
+		[
+			"skein_node_cut_off",
+			"gauge",
+			"1 if this node is on the losing side of a network partition.",
+			standing === "cut-off" ? 1 : 0,
+		],
 		["skein_nodes_known", "gauge", "Other live nodes, linked or not.", known.length - count("lost") - count("left")],
 		["skein_nodes_lost", "gauge", "Nodes that were lost in the last hour and have not rejoined.", count("lost")],
 		[
@@ -96,8 +103,12 @@ export function writeMetrics(runtime: ObservedRuntime): string {
 		rows.push(["skein_certificate_remaining_seconds", "gauge", "Seconds until this node's certificate expires.", left]);
 	}
 	for (const [service, numbers] of Object.entries(metrics.services)) {
-		for (const [name, value] of Object.entries(numbers))
-			rows.push([`skein_${service}_${snakeCase(name)}`, "gauge", `A metric of the ${service} service.`, value]);
+		for (const [key, value] of Object.entries(numbers)) {
+			const name = `skein_${service}_${snakeCase(key)}`;
+			const help = SERVICE_HELP[name];
+			const type = help !== undefined && name.endsWith("_total") ? "counter" : "gauge";
+			rows.push([name, type, help ?? `A metric of the ${service} service.`, value]);
+		}
 	}
 	return rows
 		.map(([name, type, help, value]) => `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${name} ${value}\n`)

@@ -5,16 +5,39 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createRuntime, type Runtime } from "skein";
+import { actor, actorOf, actorState, createRuntime, currentActor, type Runtime, tell } from "skein";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { add, throwText } from "../fixtures/functions.js";
+
+@actor({ reentrant: ["release"] })
+class Meter {
+	readonly count = actorState(0);
+	#release = (): void => undefined;
+	readonly #released = new Promise<void>((resolve) => {
+		this.#release = resolve;
+	});
+	constructor(key: string) {
+		if (key === "broken") throw new Error("broken");
+	}
+	async start(): Promise<void> {
+		await this.count.update((count) => count + 1);
+		await currentActor<Meter>().remind("ring", 1);
+	}
+	ring(): void {}
+	hold(): Promise<void> {
+		return this.#released;
+	}
+	release(): void {
+		this.#release();
+	}
+}
 
 const PROMETHEUS = "/usr/bin/prometheus";
 const folder = mkdtempSync(join(tmpdir(), "skein-metrics-"));
 let runtime: Runtime;
 let control: string;
 beforeAll(async () => {
-	runtime = await createRuntime({ control: "127.0.0.1:0", pool: { threads: 1 } });
+	runtime = await createRuntime({ control: "127.0.0.1:0", pool: { threads: 1 }, actors: { store: "memory:metrics" } });
 	control = new URL(runtime.dashboard).host;
 	await Promise.all([
 		runtime.spawnFn(add, 1, 2),
@@ -92,6 +115,34 @@ it("scrapes a node and answers how often and how long functions ran, and all tha
 		server.kill();
 		await once(server, "exit");
 	}
+});
+
+it("counts activations, saves, reminders and mailboxes", async () => {
+	const scrape = async (): Promise<Record<string, number>> => {
+		const text = await (await fetch(`http://${control}/metrics`)).text();
+		return Object.fromEntries(
+			Array.from(text.matchAll(/^skein_actors_(\w+) (.*)$/gm), ([, name, value]) => [name, Number(value)]),
+		);
+	};
+	const shows = (numbers: object) => expect.poll(scrape, { timeout: 30_000 }).toMatchObject(numbers);
+	await runtime.run(async () => {
+		const [ann, bob] = [actorOf(Meter, "ann"), actorOf(Meter, "bob")];
+		await ann.start();
+		await shows({
+			active: 1,
+			activations_total: 1,
+			saves_total: 1,
+			save_failures_total: 0,
+			reminder_calls_total: 1,
+			store_up: 1,
+		});
+		for (const meter of [ann, ann, ann, bob]) tell(meter).hold();
+		await shows({ mailbox_messages: 4, mailbox_max_messages: 3 });
+		await Promise.all([ann.release(), bob.release()]);
+		await shows({ mailbox_messages: 0, mailbox_max_messages: 0, reminder_failures_total: 0 });
+		await expect(actorOf(Meter, "broken").ring()).rejects.toThrow("broken");
+		await shows({ activations_total: 2, activation_failures_total: 1 });
+	});
 });
 
 /**

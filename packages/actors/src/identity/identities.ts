@@ -41,6 +41,8 @@ export interface IdentitiesOptions {
 	readonly home: ActorHome;
 	readonly clock: Clock;
 	readonly store: () => Promise<StateStore>;
+	/** Called when an actor starts to activate here. */
+	readonly onActivation: (activation: Promise<unknown>) => void;
 	/** Called when an actor has moved from here to that node. */
 	readonly onMoved: (node: string, reason: string) => void;
 }
@@ -51,6 +53,7 @@ export class Identities implements IdentityAnswers {
 	readonly #home: ActorHome;
 	readonly #clock: Clock;
 	readonly #store: IdentitiesOptions["store"];
+	readonly #onActivation: IdentitiesOptions["onActivation"];
 	readonly #nodes: NodeNames;
 	readonly #unmet: UnmetNodes;
 	readonly #directory: Directory;
@@ -58,10 +61,11 @@ export class Identities implements IdentityAnswers {
 	/** The actors that live here or begin to, with the numbers of their threads. */
 	readonly #living = new Map<string, Promise<number>>();
 
-	constructor(runtime: Runtime, { home, clock, store, onMoved }: IdentitiesOptions) {
+	constructor(runtime: Runtime, { home, clock, store, onActivation, onMoved }: IdentitiesOptions) {
 		this.#runtime = runtime;
 		this.#store = store;
 		this.#home = home;
+		this.#onActivation = onActivation;
 		this.#clock = clock;
 		this.#nodes = new NodeNames(runtime, FIND);
 		this.#unmet = new UnmetNodes(runtime, clock);
@@ -130,6 +134,7 @@ export class Identities implements IdentityAnswers {
 		if (living === undefined) {
 			living = this.#make(id, module);
 			this.#living.set(id, living);
+			this.#onActivation(living);
 			living.catch(() => this.#living.delete(id));
 		}
 		return living;

@@ -6,6 +6,7 @@ import { currentCaller, currentService, type NodeService } from "@skein/runtime/
 
 interface HasStore extends NodeService {
 	store(): Promise<StateStore>;
+	countSave(save: Promise<number | undefined>): Promise<number | undefined>;
 }
 
 const service = { module: import.meta.url, service: "actors" };
@@ -25,7 +26,7 @@ export const loadState = distributed(
 export const saveState = distributed(
 	{ id: "skein/actors/save-state", ...service },
 	async (name: string, bytes: Uint8Array, revision: number): Promise<number | undefined> =>
-		(await store()).save(name, bytes, revision),
+		currentService<HasStore>().countSave(store().then((opened) => opened.save(name, bytes, revision))),
 );
 
 /** Resolves like `saveState`. */

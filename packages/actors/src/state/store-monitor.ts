@@ -32,6 +32,10 @@ export class StoreMonitor {
 		});
 	}
 
+	get isUp(): boolean {
+		return this.#failure === undefined;
+	}
+
 	/** Why the store was unreachable at the last check. Starts the next check. */
 	findProblem(): string | undefined {
 		if (this.#checkedAt === undefined) return undefined;

@@ -42,9 +42,11 @@ export interface ServiceOf<R> {
 	close(): Promise<void>;
 	/** Numbers for `metrics()` of the runtime, by their names. */
 	metrics?(): Readonly<Record<string, number>>;
+	/** Called before each scrape of `/metrics`, to refresh numbers that take a request. It must resolve within about a second. */
+	measure?(): Promise<void>;
 	/**
 	 * Says why the service cannot work now, such as a store that is unreachable. `/ready` then responds with 503 and this
-	 * text, without authentication. It is called for each probe and each scrape, and may start a check for the next one.
+	 * text, without authentication. It is called for each probe, and may start a check for the next one.
 	 */
 	findProblem?(): string | undefined;
 }

@@ -94,6 +94,10 @@ export class ServiceDesk {
 		return Object.fromEntries(counts.flatMap(([name, numbers]) => (numbers === undefined ? [] : [[name, numbers]])));
 	}
 
+	async measure(): Promise<void> {
+		await Promise.allSettled([...this.#desks.values()].map(async ({ running }) => running?.measure?.()));
+	}
+
 	/** Why started services cannot work now. */
 	problems(): readonly string[] {
 		return [...this.#desks.values()].flatMap(({ running }) => running?.findProblem?.() ?? []);
