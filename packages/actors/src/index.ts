@@ -18,6 +18,7 @@ export { runActor } from "./run-actor.js";
 export { killActor, spawnActor, stopActor, tell, watchActor } from "./spawn-actor.js";
 export { type ActorLog, actorLog } from "./state/actor-log.js";
 export { type ActorState, actorState } from "./state/actor-state.js";
+export type { ActorStateOptions } from "./state/state-version.js";
 export {
 	type Child,
 	type ChildOptions,

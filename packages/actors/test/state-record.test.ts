@@ -29,12 +29,30 @@ describe("a saved state", () => {
 		]);
 	});
 
+	it("of version 3 is read, with the versions of its values", () => {
+		const identity = { entry: "my-app/Cart", key: "ann" };
+		const read = (head: string) =>
+			readRecord(identity, Buffer.from(`{"version":3,"actor":"my-app/Cart","key":"ann",${head}}\nabc`));
+		expect(read('"versions":[2]')).toEqual({ only: Buffer.from("abc"), named: new Map(), versions: [2] });
+		const { named, versions } = read('"fields":[["items",1],["total",2]],"versions":[1,7]');
+		expect([[...named].join(" "), versions]).toEqual(["items,a total,bc", [1, 7]]);
+	});
+
+	it("keeps the format that earlier releases read while all its values have version 1", () => {
+		const write = (versions: number[]) =>
+			Buffer.from(
+				writeRecord({ entry: "x", key: "k" }, { only: Buffer.from("abc"), named: new Map(), versions }),
+			).toString();
+		expect(write([1])).toBe('{"version":1,"actor":"x","key":"k"}\nabc');
+		expect(write([2])).toBe('{"version":3,"actor":"x","key":"k","versions":[2]}\nabc');
+	});
+
 	it("of a later version, or that is none, is refused", () => {
 		const identity = { entry: "my-app/Cart", key: "ann" };
 		const text = Buffer.from(writeRecord(identity, { only: encodeState(5), named: new Map() })).toString("latin1");
-		const later = Buffer.from(text.replace('"version":1', '"version":3'), "latin1");
+		const later = Buffer.from(text.replace('"version":1', '"version":4'), "latin1");
 		expect(() => readRecord(identity, later)).toThrow(
-			/a state of version 3 for the actor my-app\/Cart "ann"; this release reads versions 1 and 2/,
+			/a state of version 4 for the actor my-app\/Cart "ann"; this release reads versions 1 to 3/,
 		);
 		for (const none of ["", "hello", "null\n", "{}\n"])
 			expect(() => readRecord(identity, Buffer.from(none))).toThrow(/data that is not a saved state/);

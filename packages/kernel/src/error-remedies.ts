@@ -17,7 +17,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_ACTOR_STATE:
 		"Only actors obtained with `actorOf` have saved state. Put each state in its own instance field, whose name does not start with `#`.",
 	SKEIN_ACTOR_STATE_CONFLICT: "Call the method again. It then starts from the saved state.",
-	SKEIN_ACTOR_STATE_FORMAT: "Upgrade this node to the release that wrote the state.",
+	SKEIN_ACTOR_STATE_FORMAT:
+		"Upgrade this node to the release that wrote the state. If the state is older than the program, convert it in `migrate`.",
 	SKEIN_CHANNEL_BLOCKING:
 		"Use the asynchronous methods on the main thread, or move the work into a distributed function.",
 	SKEIN_CHANNEL_CLOSED: "Send before `close()`, or open the channel again.",

@@ -10,6 +10,7 @@ export {
 	type ActorOptions,
 	type ActorRef,
 	type ActorState,
+	type ActorStateOptions,
 	type ActorTimer,
 	actor,
 	actorLog,

@@ -3,6 +3,7 @@ import type { ActorCell } from "../actor-cell.js";
 import { type Fields, findFields } from "./find-fields.js";
 import { fieldsOf, refusal, type SavedField } from "./saved-fields.js";
 import { decodeState, encodeState } from "./state-record.js";
+import { type ActorStateOptions, checkVersion } from "./state-version.js";
 
 /** The persisted state of a keyed actor. `actorState` creates it. */
 export interface ActorState<T> {
@@ -32,8 +33,9 @@ export const findState = (cell: ActorCell): ActorState<unknown> | undefined =>
 /**
  * Declares persisted state as a field of a keyed actor (`actorOf`). It holds the last saved value, or `initial`.
  * Several states are saved together, by their field names. In other actors it is a plain value that cannot be saved.
+ * When the shape of the value changes, raise `options.version` and convert stored values in `options.migrate`.
  *
- * @throws SKEIN_ACTOR_STATE if it is not a field, SKEIN_ACTOR_STATE_FORMAT, SKEIN_CODEC_UNSENDABLE
+ * @throws SKEIN_ACTOR_STATE if it is not a field, SKEIN_ACTOR_STATE_FORMAT, SKEIN_CODEC_UNSENDABLE, SKEIN_CONFIG_INVALID
  * @example
  * class Cart {
  *   readonly items = actorState<string[]>([]);
@@ -42,12 +44,14 @@ export const findState = (cell: ActorCell): ActorState<unknown> | undefined =>
  *   }
  * }
  */
-export function actorState<T>(initial: T): ActorState<T> {
+export function actorState<T>(initial: T, options?: ActorStateOptions<NoInfer<T>>): ActorState<T> {
+	if (options !== undefined) checkVersion(options);
 	const fields = findFields();
-	return fields === undefined ? new UnsavedState(initial) : new SavedState(initial, fields);
+	return fields === undefined ? new UnsavedState(initial) : new SavedState(initial, fields, options);
 }
 
 class SavedState<T> implements ActorState<T>, SavedField {
+	readonly shape: ActorStateOptions<unknown> | undefined;
 	readonly #fields: Fields;
 	readonly #number: number;
 	/** It is kept encoded, so that the actor cannot change it through the object that it gave. */
@@ -55,7 +59,8 @@ class SavedState<T> implements ActorState<T>, SavedField {
 	#value: T | undefined = undefined;
 	#hasValue = false;
 
-	constructor(initial: T, fields: Fields) {
+	constructor(initial: T, fields: Fields, shape: ActorStateOptions<unknown> | undefined) {
+		this.shape = shape;
 		this.#initial = encodeState(initial);
 		this.#fields = fields;
 		this.#number = fields.add(this);

@@ -5,6 +5,8 @@
  * S2  if `update` fails, all fields have the values that are in the store. What was to be saved with a change that was undone is refused, too.
  * S3  values of fields that the class does not have stay in the store until all is cleared, because nodes with another release of the program
  *     may need them.
+ * S4  a stored value is migrated once, before its field sees it, so a rollback restores the current shape. If it has a later version than
+ *     the field, the activation fails and writes nothing.
  */
 import { SkeinError, type StoredState } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
@@ -13,8 +15,11 @@ import { ActorCell, ActorTurn } from "../actor-cell.js";
 import { type Identity, identityOf } from "../identity/identity.js";
 import { deleteState, loadState, saveState } from "./state-calls.js";
 import { nameOf, readRecord, type SavedParts, writeRecord } from "./state-record.js";
+import { type ActorStateOptions, migrateValue, type VersionedValue } from "./state-version.js";
 
 export interface SavedField {
+	/** Undefined means version 1. */
+	readonly shape?: ActorStateOptions<unknown> | undefined;
 	/** Returns what is to be stored for the value as it is now. */
 	encode(): Uint8Array;
 	/** Takes the value from the store, unless the constructor of the actor has used the field already. */
@@ -29,6 +34,7 @@ export interface SavedField {
 type Values = readonly (Uint8Array | undefined)[];
 
 const NONE: SavedParts = { named: new Map() };
+const NO_OTHERS = [] as const;
 const all = new WeakMap<ActorCell, SavedFields>();
 /** The names of the fields that the actors of a class save, in their order. */
 const known = new WeakMap<ActorClass, readonly string[]>();
@@ -50,14 +56,14 @@ export class SavedFields {
 	readonly #identity: Identity;
 	readonly #fields: SavedField[] = [];
 	#revision: number;
-	/** The state that was in the store when the actor began. */
-	readonly #found: SavedParts;
+	/** The record that the activation loaded. It is dropped when the fields have their values. */
+	#found: SavedParts;
 	/** The values of fields that the class does not have. */
-	#others: SavedParts["named"] = NONE.named;
+	#others: readonly (readonly [name: string, value: VersionedValue])[] = NO_OTHERS;
 	#names: readonly string[] = [];
 	#hasBegun = false;
-	/** The values that are in the store now. Undefined before the fields have their names. */
-	#stored: Values | undefined;
+	/** The values that are in the store now, migrated. During construction it has only those of the fields that were read. */
+	#stored: (Uint8Array | undefined)[] = [];
 	/** The number of changes that `update` has made or undone. */
 	#changes = 0;
 	/** Set when a change was undone. */
@@ -77,7 +83,10 @@ export class SavedFields {
 
 	/** Returns the number of the field. A method may make the only state of an actor, which needs no name. */
 	add(field: SavedField): number {
-		if (this.#hasBegun && (this.#fields.length > 0 || this.#found.named.size > 0)) throw this.#unnamed();
+		if (this.#hasBegun) {
+			if (this.#fields.length > 0 || this.#found.named.size > 0) throw this.#unnamed();
+			this.#stored = [this.#load(field, 0, undefined)];
+		}
 		return this.#fields.push(field) - 1;
 	}
 
@@ -86,24 +95,37 @@ export class SavedFields {
 		this.#hasBegun = true;
 		if (this.#fields.length === 0) return;
 		const names = this.#fields.map((field) => nameIn(instance, field));
-		const { only, named } = this.#found;
+		const { named } = this.#found;
 		if (names.every((name) => name !== undefined)) known.set(this.#cell.of, names);
 		else if (names.length > 1 || named.size > 0) throw this.#unnamed();
 		this.#names = names as string[];
+		this.#stored = this.#fields.map((field, at) => this.#stored[at] ?? this.#load(field, at, names[at]));
 		for (const field of this.#fields) field.begin();
-		this.#stored = this.#names.map((name, at) => (at === 0 && only !== undefined ? only : named.get(name)));
-		this.#others = new Map([...named].filter(([name]) => !this.#names.includes(name)));
+		const others = [...named.keys()].filter((name) => !names.includes(name));
+		if (others.length > 0) this.#others = others.map((name) => [name, findValue(this.#found, name)!]);
+		this.#found = NONE;
 	}
 
 	/** Returns the saved value of a field. */
 	find(at: number): Uint8Array | undefined {
-		if (this.#stored !== undefined) return this.#stored[at];
-		const { only, named } = this.#found;
-		if (named.size === 0) return at === 0 ? only : undefined;
+		if (!this.#hasBegun) this.#stored[at] ??= this.#load(this.#fields[at]!, at, this.#earlyName(at));
+		return this.#stored[at];
+	}
+
+	/** Returns the name of a field during construction, or undefined if the record has no names. */
+	#earlyName(at: number): string | undefined {
+		if (this.#found.named.size === 0) return undefined;
 		if (!known.has(this.#cell.of)) learnNames(this.#cell);
 		const names = known.get(this.#cell.of);
 		if (names === undefined) throw this.#unnamed();
-		return named.get(names[at]!);
+		return names[at];
+	}
+
+	/** Returns the value of a field from the loaded record, in the field's version. */
+	#load({ shape = {} }: SavedField, at: number, name: string | undefined): Uint8Array | undefined {
+		const found = at > 0 && this.#found.only !== undefined ? undefined : findValue(this.#found, name);
+		const { entry, key } = this.#identity;
+		return found && migrateValue(found, shape, `${entry} "${key}": the state${name === undefined ? "" : ` ${name}`}`);
 	}
 
 	/** Saves the values as they are now. */
@@ -182,15 +204,18 @@ export class SavedFields {
 			);
 		}
 		this.#revision = revision;
-		this.#stored = values;
+		this.#stored = [...values];
 	}
 
 	#recordOf(values: Values): Uint8Array {
-		const others = this.#others;
-		if (values.length === 1 && others.size === 0)
-			return writeRecord(this.#identity, { only: values[0], named: others });
-		const own = values.flatMap((bytes, at) => (bytes === undefined ? [] : [[this.#names[at]!, bytes] as const]));
-		return writeRecord(this.#identity, { named: new Map([...own, ...others]) });
+		const own = values.flatMap((bytes, at) =>
+			bytes === undefined ? [] : [[this.#names[at]!, { bytes, version: this.#fields[at]!.shape?.version ?? 1 }] as const],
+		);
+		const parts = [...own, ...this.#others];
+		const versions = parts.map(([, { version }]) => version);
+		if (values.length === 1 && this.#others.length === 0)
+			return writeRecord(this.#identity, { only: values[0], named: NONE.named, versions });
+		return writeRecord(this.#identity, { named: new Map(parts.map(([name, { bytes }]) => [name, bytes])), versions });
 	}
 
 	#undo(why: unknown): void {
@@ -210,6 +235,13 @@ export class SavedFields {
 			`${this.#cell.name}: an actor with several states saves them under their field names, so each must be an instance field that is set during construction and does not start with #`,
 		);
 	}
+}
+
+/** Returns the value with this name, or the only value of a record without names. */
+function findValue({ only, named, versions }: SavedParts, name: string | undefined): VersionedValue | undefined {
+	if (only !== undefined) return { bytes: only, version: versions?.[0] ?? 1 };
+	const bytes = named.get(name!);
+	return bytes && { bytes, version: versions?.[[...named.keys()].indexOf(name!)] ?? 1 };
 }
 
 const nameIn = (instance: object, field: SavedField): string | undefined =>

@@ -1,7 +1,8 @@
 /**
  * The form of what the store has for an actor. It begins with a line of JSON that says whose state it is. The values follow in the generic encoding.
  *
- * Version 1 has one value without a name. Version 2 has several, and the line has their names and lengths. A record of a later version is refused.
+ * Version 1 has one value without a name. Version 2 has several, and the line has their names and lengths. Version 3 is either of these with
+ * the version of each value's shape. It is written only if one of those is above 1, and releases that ignore shapes then refuse the record.
  */
 import { createHash } from "node:crypto";
 import { ByteWriter, decodeValue, encodeValue } from "@skein/codec";
@@ -14,11 +15,14 @@ export interface SavedParts {
 	readonly only?: Uint8Array | undefined;
 	/** The values of version 2 by the names of their fields, in the order of the class. */
 	readonly named: ReadonlyMap<string, Uint8Array>;
+	/** The version of each value's shape, in the order of the values. Undefined means that all have version 1. */
+	readonly versions?: readonly number[] | undefined;
 }
 
 interface Head {
 	readonly version: number;
 	readonly fields?: readonly (readonly [name: string, length: number])[];
+	readonly versions?: readonly number[];
 }
 
 const LINE_END = 10;
@@ -38,12 +42,13 @@ export function encodeState(value: unknown): Uint8Array {
 
 export const decodeState = (bytes: Uint8Array): unknown => decodeValue(bytes, 0, bytes.length);
 
-export function writeRecord({ entry, key }: Identity, { only, named }: SavedParts): Uint8Array {
+export function writeRecord({ entry, key }: Identity, { only, named, versions }: SavedParts): Uint8Array {
 	const whose = { actor: entry, key };
-	const head =
+	const plain =
 		only === undefined
 			? { version: 2, ...whose, fields: Array.from(named, ([name, { length }]) => [name, length]) }
 			: { version: 1, ...whose };
+	const head = versions?.some((version) => version > 1) ? { ...plain, version: 3, versions } : plain;
 	return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), ...(only === undefined ? named.values() : [only])]);
 }
 
@@ -51,20 +56,21 @@ export function writeRecord({ entry, key }: Identity, { only, named }: SavedPart
 export function readRecord({ entry, key }: Identity, bytes: Uint8Array): SavedParts {
 	const end = bytes.indexOf(LINE_END);
 	const head = readHead(Buffer.from(bytes.subarray(0, Math.max(0, end))).toString("utf8"));
-	if (head?.version === 1) return { only: bytes.subarray(end + 1), named: new Map() };
-	if (head?.version === 2) {
+	if (head?.version === 1 || head?.version === 2 || head?.version === 3) {
+		const { fields, versions } = head;
 		const named = new Map<string, Uint8Array>();
 		let at = end + 1;
-		for (const [name, length] of head.fields!) {
+		if (fields === undefined) return { only: bytes.subarray(at), named, versions };
+		for (const [name, length] of fields) {
 			named.set(name, bytes.subarray(at, at + length));
 			at += length;
 		}
-		return { named };
+		return { named, versions };
 	}
 	const what = head?.version === undefined ? "data that is not a saved state" : `a state of version ${head.version}`;
 	throw new SkeinError(
 		"SKEIN_ACTOR_STATE_FORMAT",
-		`the store has ${what} for the actor ${entry} "${key}"; this release reads versions 1 and 2`,
+		`the store has ${what} for the actor ${entry} "${key}"; this release reads versions 1 to 3`,
 	);
 }
 
