@@ -9,58 +9,26 @@
  *     what ran, also beside the messages, are told at once.
  * A5  a message that was asked to stop and still runs after its grace period keeps no others waiting, if another instance may follow this
  *     one. This one ends, and those that wait go over to the next cell, where they begin in their order when its instance is there.
+ * A6  the disposer has the time limits of the class. If it exceeds them, the actor ends without it, and it can no longer save.
  */
-import { errorMessage, isThenable, SkeinError } from "@skein/kernel";
+import { setMaxListeners } from "node:events";
+import { isThenable, SkeinError } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
-import type { Heir, RunningTask } from "@skein/runtime/seam";
-import type { ActorEnd, CallChain } from "./actor-call.js";
+import type { RunningTask } from "@skein/runtime/seam";
+import type { ActorEnd } from "./actor-call.js";
 import { deadlockOf } from "./actor-call.js";
+import { calledByOwnDisposer, describeActor, describeOverdue, endedDuringCall, mailboxFull } from "./cell-errors.js";
 import { BesideTasks, MessageQueue } from "./cell-messages.js";
+import { dispose } from "./dispose-actor.js";
 import { identityOf } from "./identity/identity.js";
 import type { IdleWatch } from "./identity/idle-watch.js";
-import { classLimits, describeLate, runWithin, toPromise } from "./message-limits.js";
+import { classLimits } from "./message-limits.js";
+import { type ActorMethod, Turn } from "./turn.js";
 
-/** How many messages may wait for one actor. */
-const MAILBOX = 10_000;
-/** The number of messages that all actors of this thread have got. */
-let messages = 0;
+export type { ActorMethod };
 
-export type ActorMethod = (...args: unknown[]) => unknown;
-
-/** One message. The task that runs it refers to this object, so that an error which comes later finds its actor. */
-export class ActorTurn implements Heir {
-	cell: ActorCell;
-	readonly task: RunningTask;
-	readonly chain: CallChain | undefined;
-	readonly number: number;
-	/** The name of the method. Undefined for the function of a timer. */
-	method: string | undefined = undefined;
-	/** The milliseconds that a message without a caller may take. 0 if there is no limit. A caller knows its own limit. */
-	limit = 0;
-
-	constructor(cell: ActorCell, task: RunningTask, chain?: CallChain) {
-		this.cell = cell;
-		this.task = task;
-		this.chain = chain;
-		messages += 1;
-		this.number = messages;
-		task.heir = this;
-	}
-
-	inherit(error: unknown): void {
-		this.cell.end({ reason: "crashed", error });
-	}
-
-	stopping(): void {
-		this.cell.stopping(this);
-	}
-
-	run(method: ActorMethod, args: unknown[]): unknown {
-		const body = (): unknown => toPromise(method.apply(this.cell.instance, args));
-		this.task.runTimer?.start();
-		return this.limit === 0 ? body() : runWithin(this.task, this.limit, body);
-	}
-}
+/** One message of an actor. */
+export class ActorTurn extends Turn<ActorCell> {}
 
 interface Message {
 	readonly turn: ActorTurn;
@@ -117,7 +85,7 @@ export class ActorCell {
 	timers = 0;
 	/** Set only while the constructor of an actor by identity runs. */
 	birth: { isUnwanted: boolean } | undefined = undefined;
-	/** True while messages wait for the instance. */
+	/** True until the home knows that the instance has started. */
 	isStarting = false;
 	/** Only actors by identity have one. */
 	idle: IdleWatch | undefined = undefined;
@@ -125,7 +93,10 @@ export class ActorCell {
 	#running: ActorTurn | undefined;
 	#beside: BesideTasks | undefined;
 	#stopping: Promise<void> | undefined;
-	#isOver = false;
+	/** `onStart` or the disposer, while it runs. */
+	#hook: ActorTurn | undefined;
+	/** How the instance has ended. Undefined while it lives. */
+	outcome: ActorEnd | undefined = undefined;
 	/** True if the grace period of the running message is over. */
 	#isOverdue = false;
 	/** True if somebody waits for the next instance of an actor that stops. */
@@ -146,14 +117,26 @@ export class ActorCell {
 
 	/** This signal fires when the instance has ended. */
 	get signal(): AbortSignal {
-		this.#controller ??= new AbortController();
+		if (this.#controller === undefined) {
+			this.#controller = new AbortController();
+			// Each timer and subscription listens.
+			setMaxListeners(0, this.#controller.signal);
+		}
 		if (this.#isOver) this.#controller.abort();
 		return this.#controller.signal;
+	}
+
+	get #isOver(): boolean {
+		return this.outcome !== undefined;
 	}
 
 	/** True if the actor takes messages. */
 	get isOpen(): boolean {
 		return this.#stopping === undefined && !this.#isOver;
+	}
+
+	get isStopping(): boolean {
+		return this.#stopping !== undefined;
 	}
 
 	/** True if nothing runs, not even beside the messages. */
@@ -171,29 +154,21 @@ export class ActorCell {
 		return (this.#running === undefined ? 0 : 1) + (this.#waiting?.size ?? 0);
 	}
 
+	/** True if a call or a `tell` waits in the mailbox. */
+	get hasCallers(): boolean {
+		return this.#waiting?.messages().some(({ turn }) => turn.method !== undefined) === true;
+	}
+
 	/** Runs the method when all earlier messages are done. */
 	send(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
-		if (!this.isOpen) throw this.#missed();
-		if (this.#running === undefined) return this.#begin(turn, method, args);
-		if (turn.chain !== undefined) {
-			const deadlock = deadlockOf(turn.chain, this, this.#running.number);
-			if (deadlock !== undefined) throw deadlock;
-		}
-		this.#waiting ??= new MessageQueue();
-		if (this.#waiting.size >= MAILBOX)
-			throw new SkeinError(
-				"SKEIN_ACTOR_MAILBOX_FULL",
-				`the mailbox of the actor ${this.name} is full (${MAILBOX} messages)`,
-			);
-		const answer = this.#waiting.push({ turn, method, args });
-		if (this.#isOverdue) this.#giveWay();
-		return answer;
+		if (!this.isOpen) throw this.#missed(turn);
+		return this.#running === undefined ? this.#begin(turn, method, args) : this.#enqueue({ turn, method, args });
 	}
 
 	/** Runs the method beside the messages. */
 	beside(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
-		if (!this.isOpen) throw this.#missed();
-		if (this.isStarting) return this.#waiting!.push({ turn, method, args, isBeside: true });
+		if (!this.isOpen) throw this.#missed(turn);
+		if (this.isStarting || this.#hook !== undefined) return this.#enqueue({ turn, method, args, isBeside: true });
 		const result = turn.run(method, args);
 		this.#beside ??= new BesideTasks();
 		this.#beside.add(turn.task, result);
@@ -213,7 +188,7 @@ export class ActorCell {
 
 	/** Called when a message was asked to stop: its time is over, or its caller has given up. */
 	stopping(turn: ActorTurn): void {
-		if (turn !== this.#running) return;
+		if (turn !== this.#running || turn === this.#hook) return;
 		turn.task.clock.schedule(classLimits(this.of).stopGrace, () => {
 			if (turn !== this.#running || this.#isOver) return;
 			this.#isOverdue = true;
@@ -221,21 +196,34 @@ export class ActorCell {
 		});
 	}
 
-	/** Called when the instance is there for which messages wait. */
-	started(generation: number): void {
-		this.generation = generation;
+	/** Makes all messages wait for `onStart`, which runs in this turn, until `started` or `failStart`. */
+	hold(turn: ActorTurn): void {
+		this.#running = turn;
+		this.#hook = turn;
+	}
+
+	/** Called when the instance is ready for the messages that wait. */
+	started(): void {
 		this.isStarting = false;
+		this.#hook = undefined;
 		this.#next();
+	}
+
+	/** Ends an instance whose `onStart` has failed. The messages that wait get the error. */
+	failStart(error: unknown): void {
+		this.#waiting?.refuse(() => error);
+		this.isReplaced = true;
+		this.end({ reason: "crashed", error });
 	}
 
 	/** Ends the actor at once. The instance is abandoned, and its clean-up does not run. */
 	end(end: ActorEnd, next?: NextCell): void {
 		if (this.#isOver) return;
-		this.#isOver = true;
+		this.outcome = end;
 		this.#waiting?.refuse(() => this.gone());
 		this.#waiting?.release();
-		this.#running?.task.fail(this.#goneWhileItRan(end));
-		this.#beside?.fail(this.#goneWhileItRan(end));
+		this.#running?.task.fail(endedDuringCall(this, end));
+		this.#beside?.fail(endedDuringCall(this, end));
 		this.#controller?.abort();
 		this.stay.ended(this, this.isStarting ? undefined : end, next);
 	}
@@ -246,9 +234,24 @@ export class ActorCell {
 		return new SkeinError("SKEIN_ACTOR_GONE", `the actor ${this.name} has ended`, { details });
 	}
 
-	/** Callers of an actor by identity wait until the next instance is there. */
-	#missed(): SkeinError {
+	#enqueue(message: Message): Promise<unknown> {
+		const { chain, method } = message.turn;
+		const deadlock = chain && deadlockOf(chain, this, this.#running!.number);
+		if (deadlock !== undefined) throw deadlock;
+		this.#waiting ??= new MessageQueue();
+		const { mailbox } = classLimits(this.of);
+		// Timers and moves must work under any load, and each of them queues only one message.
+		if (this.#waiting.size >= mailbox && method !== undefined) throw mailboxFull(this, mailbox);
+		const answer = this.#waiting.push(message);
+		if (this.#isOverdue) this.#giveWay();
+		return answer;
+	}
+
+	/** Callers of a keyed actor wait for its next activation, which its own disposer must not do. */
+	#missed(turn?: ActorTurn): SkeinError {
 		this.#isMissed = identityOf(this.id) !== undefined;
+		const isOwn = this.#hook && turn?.chain && deadlockOf(turn.chain, this, this.#hook.number);
+		if (this.#isMissed && isOwn) return this.#running === undefined ? calledByOwnDisposer(this) : isOwn;
 		if (this.#isOverdue) this.#giveWay();
 		return this.gone();
 	}
@@ -260,7 +263,7 @@ export class ActorCell {
 		// For this message it is not done or said again.
 		this.#isOverdue = false;
 		const { task, method } = this.#running!;
-		const { who, why } = describeLate(this, method);
+		const [who, why] = [describeActor(this), describeOverdue(method, classLimits(this.of).stopGrace)];
 		if (this.#isReplaceable) {
 			this.isReplaced = true;
 			// An actor that is being stopped is not replaced. If it is an actor by identity, the next call makes it again.
@@ -283,29 +286,14 @@ export class ActorCell {
 		return next;
 	}
 
-	#goneWhileItRan({ reason, error }: ActorEnd): SkeinError {
-		const how = reason === "killed" ? "was killed" : reason;
-		const why = error === undefined ? "" : `: ${errorMessage(error)}`;
-		return new SkeinError("SKEIN_ACTOR_GONE", `the actor ${this.name} ${how} while it was handling the call${why}`, {
-			cause: error,
-		});
-	}
-
 	async #stop(task: RunningTask): Promise<void> {
 		if (this.#running !== undefined) {
 			this.#waiting ??= new MessageQueue();
 			await this.#waiting.emptied();
 		}
-		await this.#beside?.settled();
 		if (this.#isOver) return;
-		const { instance } = this as { instance: Partial<AsyncDisposable & Disposable> };
-		new ActorTurn(this, task);
-		try {
-			await task.enter(() => (instance[Symbol.asyncDispose] ?? instance[Symbol.dispose])?.call(instance));
-			this.end({ reason: "stopped" });
-		} catch (error) {
-			this.end({ reason: "crashed", error });
-		}
+		this.#hook = new ActorTurn(this, task);
+		this.end(await dispose(this, task, this.#beside));
 	}
 
 	#begin(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {

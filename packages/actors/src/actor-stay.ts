@@ -3,6 +3,7 @@ import { isSkeinError } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd, ActorNews, WayToLeave } from "./actor-call.js";
 import { type ActorCell, ActorTurn, type CellOwner, type NextCell } from "./actor-cell.js";
+import { logCrash } from "./cell-errors.js";
 import { cellsOn } from "./describe-cells.js";
 import { identityOf } from "./identity/identity.js";
 import { fieldsOf } from "./state/saved-fields.js";
@@ -13,14 +14,16 @@ export class ActorStay implements CellOwner {
 	/** All actors of this node that live in the thread, by their ids. */
 	readonly #all: Map<string, ActorCell>;
 	readonly #cells = new Set<ActorCell>();
+	readonly #task: RunningTask;
 	#news: ActorNews[] = [];
 	#wake: () => void = () => undefined;
 	#leaves = false;
 
-	constructor(home: string, key: number, all: Map<string, ActorCell>) {
+	constructor(home: string, key: number, task: RunningTask) {
 		this.home = home;
 		this.key = key;
-		this.#all = all;
+		this.#all = cellsOn(task);
+		this.#task = task;
 	}
 
 	add(cell: ActorCell): void {
@@ -32,6 +35,8 @@ export class ActorStay implements CellOwner {
 		if (this.#all.get(cell.id) === cell) this.#all.delete(cell.id);
 		this.#cells.delete(cell);
 		if (next !== undefined) this.add(next.cell);
+		// A replacement is logged as an event of the node. The error of a first start goes to the callers.
+		if (next === undefined && (end !== undefined || cell.generation > 1)) logCrash(cell, this.#task);
 		if (end === undefined) return;
 		const more = { ...(this.#leaves && { leaves: true }), ...(next !== undefined && { replaced: next.why }) };
 		this.#news.push({ actor: cell.id, end, ...more });

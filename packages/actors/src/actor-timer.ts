@@ -26,6 +26,7 @@ export class ActorTimer implements Disposable {
 	readonly #clock: Clock;
 	#timer: Timer | undefined;
 	#isOver = false;
+	readonly #onEnd = (): void => this.cancel();
 
 	/**
 	 * @internal `currentActor()` makes them
@@ -35,7 +36,7 @@ export class ActorTimer implements Disposable {
 		this.#options = options;
 		this.#clock = options.task.clock;
 		options.cell.timers += 1;
-		options.cell.signal.addEventListener("abort", () => this.cancel(), { once: true });
+		options.cell.signal.addEventListener("abort", this.#onEnd, { once: true });
 		this.#wait();
 	}
 
@@ -45,6 +46,7 @@ export class ActorTimer implements Disposable {
 		if (this.#isOver) return;
 		this.#isOver = true;
 		this.#options.cell.timers -= 1;
+		this.#options.cell.signal.removeEventListener("abort", this.#onEnd);
 	}
 
 	/** Cancels the timer at the end of a `using` block. */

@@ -4,7 +4,7 @@ import { type ActorClass, describeActor, registerActor } from "@skein/registry";
 import { type LimitOptions, readLimits } from "./message-limits.js";
 import type { RestartRule } from "./restart-budget.js";
 
-/** The options of an actor class: restarts, idle timeout and message timeouts. */
+/** The options of an actor class: restarts, idle timeout, message timeouts and mailbox size. */
 export interface ActorOptions extends LimitOptions {
 	/**
 	 * Restarts the actor after a crash, with the same reference and fresh state, at most `limit` times within `within`.

@@ -44,7 +44,7 @@ export class MessageQueue<M> {
 		for (const resolve of this.#onEmpty.splice(0)) resolve();
 	}
 
-	refuse(why: () => Error): void {
+	refuse(why: () => unknown): void {
 		for (let next = this.#messages.shift(); next !== undefined; next = this.#messages.shift()) next.reject(why());
 	}
 }

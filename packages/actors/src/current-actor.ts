@@ -17,6 +17,7 @@ import {
 	remind,
 	remindersOf,
 } from "./reminders/reminders.js";
+import { onStart } from "./start-hooks.js";
 import { type ActorState, findState } from "./state/actor-state.js";
 
 /** The context of a running actor: its reference, key, timers and reminders. `currentActor()` returns it. */
@@ -29,6 +30,15 @@ export interface CurrentActor<T = unknown> {
 	readonly state: ActorState<unknown> | undefined;
 	/** This signal fires when the instance has ended. */
 	readonly signal: AbortSignal;
+	/**
+	 * Registers asynchronous initialization. Call it in the constructor. `run` starts after the constructor, and all
+	 * messages and timers wait until it has finished. If it throws, the actor fails to start, as if its constructor had
+	 * thrown. It has the `timeout` (default 30 s) and `stopGrace` of the class. Several callbacks run in order.
+	 *
+	 * @throws SKEIN_CONFIG_INVALID outside of the constructor
+	 * @example currentActor().onStart(async () => { this.db = await connect(); });
+	 */
+	onStart(run: () => unknown): void;
 	/**
 	 * Runs `run` periodically as a message of the actor, so never concurrently with another message. Each period starts
 	 * when the previous run has ended. The timer is not persisted.
@@ -87,6 +97,7 @@ export function currentActor<T = unknown>(): CurrentActor<T> {
 		get signal() {
 			return cell.signal;
 		},
+		onStart: (run) => onStart(cell, run),
 		every: (period, run) => start(period, "every", true, run),
 		after: (delay, run) => start(delay, "after", false, run),
 		remind: (method, when, ...args) => remind(cell, method, when, args),

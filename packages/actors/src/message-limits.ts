@@ -1,21 +1,22 @@
 /** How long the messages of an actor may take: what its class says, and what each reference has to know of that. */
-import { type Duration, isThenable, parseDuration } from "@skein/kernel";
+import { type Duration, isThenable, parseDuration, SkeinError } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
-import { identityOf } from "./identity/identity.js";
 
 /** Calls of ordinary methods end by then, so that actors that wait for each other do not wait for ever. In milliseconds. */
 const CALL_TIME = 30_000;
 /** The milliseconds that a method has to stop if its class does not say how many. */
 const STOP_TIME = 5_000;
+const DEFAULT_MAILBOX = 10_000;
 /** Longer times do not fit into one timer of Node, which would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** The options of a class that say how long its messages may take. */
+/** The options of a class that limit its messages. */
 export interface LimitOptions {
 	/**
 	 * A call fails after this time, and `currentTask().signal` fires. Default: 30 s. 0 means no limit. An explicit value
-	 * also applies to `tell`, timers, streams and `reentrant` methods, which otherwise have no limit.
+	 * also applies to `tell`, timers, streams and `reentrant` methods, which otherwise have no limit. It limits `onStart` and
+	 * the disposer, too; the default applies to the disposer only in keyed actors.
 	 */
 	readonly timeout?: Duration;
 	/**
@@ -30,13 +31,21 @@ export interface LimitOptions {
 	readonly stopGrace?: Duration;
 	/** The names of methods that bypass the mailbox and run concurrently with other messages. Default: none. */
 	readonly reentrant?: readonly string[];
+	/**
+	 * How many messages may wait while another one runs, at least 1. Further calls fail with SKEIN_ACTOR_MAILBOX_FULL, and
+	 * further `tell`s are dropped and counted in `metrics().deadLetters`. Default: 10,000.
+	 */
+	readonly mailbox?: number;
 }
 
-/** The time limits that the class of an actor sets for its messages, in milliseconds. */
+/** The limits that the class of an actor sets for its messages. Times are in milliseconds. */
 export interface ClassLimits {
 	/** For messages without a caller: the shorter of `timeout` and `runTimeout`. 0 if the class sets neither. */
 	readonly timeout: number;
+	/** For `onStart` and the disposer: the same, but the default of calls if the class sets neither. */
+	readonly hookTimeout: number;
 	readonly stopGrace: number;
+	readonly mailbox: number;
 }
 
 /** The limits that a reference needs for its calls. A field is absent if its default holds. Times are in milliseconds. */
@@ -58,18 +67,23 @@ const known = new WeakMap<ActorClass, ClassLimits>();
 export function classLimits(of: ActorClass): ClassLimits {
 	let limits = known.get(of);
 	if (limits === undefined) {
-		const { timeout = 0, runTimeout = 0, stopGrace } = readLimits(of.name, requireActor(of).options as LimitOptions);
-		limits = { timeout: Math.min(timeout, runTimeout) || timeout || runTimeout, stopGrace: stopGrace ?? STOP_TIME };
+		const options = requireActor(of).options as LimitOptions;
+		const { timeout: given, runTimeout = 0, stopGrace = STOP_TIME } = readLimits(of.name, options);
+		const timeout = Math.min(given ?? 0, runTimeout) || given || runTimeout;
+		const hookTimeout = timeout || (given ?? CALL_TIME);
+		limits = { timeout, hookTimeout, stopGrace, mailbox: options.mailbox ?? DEFAULT_MAILBOX };
 		known.set(of, limits);
 	}
 	return limits;
 }
 
-/** @throws SKEIN_CONFIG_INVALID for a text that is no time */
+/** @throws SKEIN_CONFIG_INVALID for an invalid duration or mailbox size */
 export function readLimits(
 	name: string,
-	{ timeout, runTimeout, stopGrace }: LimitOptions,
+	{ timeout, runTimeout, stopGrace, mailbox = DEFAULT_MAILBOX }: LimitOptions,
 ): Readonly<Record<"timeout" | "runTimeout" | "stopGrace", number | undefined>> {
+	if (!(mailbox >= 1 && (Number.isInteger(mailbox) || mailbox === Number.POSITIVE_INFINITY)))
+		throw new SkeinError("SKEIN_CONFIG_INVALID", `${name}: mailbox must be an integer from 1, but is ${mailbox}`);
 	const read = (time: Duration | undefined, what: string): number | undefined =>
 		time === undefined ? undefined : Math.min(MAX_TIMER_MS, parseDuration(time, `${name}: ${what}`));
 	return {
@@ -169,19 +183,6 @@ export function runWithin(task: RunningTask, limit: number, body: () => unknown)
 	if (isThenable(result)) result.then(over, over);
 	else over();
 	return result;
-}
-
-/** For people. @param method undefined for the function of a timer */
-export function describeLate(
-	{ id, name, of }: { readonly id: string; readonly name: string; readonly of: ActorClass },
-	method: string | undefined,
-): { readonly who: string; readonly why: string } {
-	const key = identityOf(id)?.key;
-	const what = method === undefined ? "a timer callback" : `the method ${method}`;
-	return {
-		who: key === undefined ? name : `${name} ${JSON.stringify(key)}`,
-		why: `${what} is still running ${classLimits(of).stopGrace} ms after it was asked to stop`,
-	};
 }
 
 /** Several parts wait for a method's result, and a query builder runs its query at each call of `then`. Other values stay as they are. */

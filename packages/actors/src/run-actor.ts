@@ -11,6 +11,7 @@ import { countDeadLetter } from "./home-calls.js";
 import { beginIdentity } from "./identity/begin-identity.js";
 import { identityOf } from "./identity/identity.js";
 import { classLimits } from "./message-limits.js";
+import { construct, runStartHooks } from "./start-hooks.js";
 import { fieldsOf } from "./state/saved-fields.js";
 
 type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
@@ -116,6 +117,7 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Given
 	} catch (error) {
 		// The caller looks for the actor elsewhere.
 		if (isGone(error, head[1])) throw error;
+		if (isSkeinError(error, "SKEIN_ACTOR_MAILBOX_FULL")) void callHere().spawnFn(countDeadLetter).outcome();
 		sayFailed(of, task, head, error);
 	}
 }
@@ -129,7 +131,7 @@ function make(
 	task: RunningTask,
 	[, id, name, generation, mayRestart = false]: HeadOf<"make">,
 	args: unknown[],
-) {
+): Promise<void> | undefined {
 	const stay = staysOf(task).get(name);
 	if (stay === undefined) throw actorGone(id);
 	const isIdentity = identityOf(id) !== undefined;
@@ -138,19 +140,23 @@ function make(
 	const cell =
 		awaited?.isStarting === true ? awaited : new ActorCell({ ...options, isReplaceable: isIdentity || mayRestart });
 	new ActorTurn(cell, task);
+	cell.generation = generation;
 	try {
-		cell.instance = isIdentity ? beginIdentity(of, cell, args as never) : new of(...args);
+		const hooks = construct(cell, () => (isIdentity ? beginIdentity(of, cell, args as never) : new of(...args)));
+		stay.add(cell);
+		if (hooks.length > 0) return runStartHooks(cell, task, hooks);
 	} catch (error) {
-		// Messages that wait for the instance look for the actor again.
-		if (cell === awaited) cell.end({ reason: "crashed", error });
+		// This also ends the timers of the constructor. Messages that wait for the instance look for the actor again.
+		cell.isStarting = true;
+		cell.end({ reason: "crashed", error });
 		throw error;
 	}
-	if (cell === awaited) cell.started(generation);
-	else stay.add(cell);
+	if (cell === awaited) cell.started();
+	return undefined;
 }
 
 async function* stay(task: RunningTask, [, name, home, key]: HeadOf<"stay">): ReturnType<ActorStay["news"]> {
-	const made = new ActorStay(home, key, cellsOn(task));
+	const made = new ActorStay(home, key, task);
 	staysOf(task).set(name, made);
 	try {
 		yield* made.news(task);

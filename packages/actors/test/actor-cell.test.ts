@@ -1,8 +1,12 @@
 // Facts about actors, by their number in docs/ACTORS.md.
 import type { RunningTask } from "@skein/runtime/seam";
 import { describe, expect, it } from "vitest";
+import { actor } from "../src/actor.js";
 import type { ActorEnd } from "../src/actor-call.js";
 import { ActorCell, type ActorMethod, ActorTurn } from "../src/actor-cell.js";
+
+class Room {}
+actor(Room, { id: "test/Room", module: import.meta.url, timeout: 0 });
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -10,11 +14,11 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 function createActor(instance: object = {}) {
 	const ends: ActorEnd[] = [];
 	const stay = { home: "a", key: 0, ended: (_: ActorCell, end: ActorEnd) => void ends.push(end) };
-	const cell = new ActorCell({ id: "1", name: "Room", node: "a", generation: 1, of: Object, stay });
+	const cell = new ActorCell({ id: "1", name: "Room", node: "a", generation: 1, of: Room, stay });
 	cell.instance = instance;
 	const createTurn = (task: Partial<RunningTask> = {}): ActorTurn => {
 		const whole = { aborted: false, enter: (body: () => unknown) => body(), fail: () => true, ...task };
-		return new ActorTurn(cell, whole as RunningTask);
+		return Object.assign(new ActorTurn(cell, whole as RunningTask), { method: "say" });
 	};
 	const send = (method: ActorMethod, task?: Partial<RunningTask>): unknown => cell.send(createTurn(task), method, []);
 	const beside = (method: ActorMethod, task?: Partial<RunningTask>): unknown =>

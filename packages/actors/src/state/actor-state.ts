@@ -13,6 +13,7 @@ export interface ActorState<T> {
 	 * Changes the value and saves it, or does neither. `change` returns the new value, or mutates its argument and
 	 * returns nothing. If this rejects, all states of the actor are reset to their stored values.
 	 *
+	 * @throws SKEIN_ACTOR_DEADLOCK if `change` waits for another `update`, `save` or `clear` of the same actor
 	 * @example await this.items.update((items) => [...items, "pear"]);
 	 */
 	update(change: (value: T) => T | undefined | Promise<T | undefined>): Promise<void>;

@@ -13,6 +13,7 @@ import type { ActorClass } from "@skein/registry";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
 import { ActorCell, ActorTurn } from "../actor-cell.js";
 import { type Identity, identityOf } from "../identity/identity.js";
+import { queueUnlessNested, runChange } from "./nested-writes.js";
 import { deleteState, loadState, saveState } from "./state-calls.js";
 import { nameOf, readRecord, type SavedParts, writeRecord } from "./state-record.js";
 import { type ActorStateOptions, migrateValue, type VersionedValue } from "./state-version.js";
@@ -151,7 +152,7 @@ export class SavedFields {
 			this.#changes += 1;
 			let values: Values;
 			try {
-				await change();
+				await runChange(this, change);
 				values = this.#encode();
 			} catch (error) {
 				this.#undo(error);
@@ -181,8 +182,10 @@ export class SavedFields {
 	}
 
 	#inTurn(write: () => Promise<void>): Promise<void> {
-		this.#written = this.#written.catch(() => undefined).then(write);
-		return this.#written;
+		return queueUnlessNested(this, write, (next) => {
+			this.#written = this.#written.catch(() => undefined).then(next);
+			return this.#written;
+		});
 	}
 
 	async #write(values: Values): Promise<void> {
@@ -209,7 +212,9 @@ export class SavedFields {
 
 	#recordOf(values: Values): Uint8Array {
 		const own = values.flatMap((bytes, at) =>
-			bytes === undefined ? [] : [[this.#names[at]!, { bytes, version: this.#fields[at]!.shape?.version ?? 1 }] as const],
+			bytes === undefined
+				? []
+				: [[this.#names[at]!, { bytes, version: this.#fields[at]!.shape?.version ?? 1 }] as const],
 		);
 		const parts = [...own, ...this.#others];
 		const versions = parts.map(([, { version }]) => version);

@@ -1,0 +1,55 @@
+/** The errors and log lines that describe what happened to an actor in its thread. */
+import { errorMessage, SkeinError } from "@skein/kernel";
+import type { RunningTask } from "@skein/runtime/seam";
+import type { ActorEnd } from "./actor-call.js";
+import { identityOf } from "./identity/identity.js";
+
+interface Named {
+	readonly id: string;
+	/** The id of the actor's class. */
+	readonly name: string;
+}
+
+interface Ended extends Named {
+	readonly outcome: ActorEnd | undefined;
+	readonly isStopping: boolean;
+}
+
+/** Names an actor for people: its class, and its key if it has one. */
+export function describeActor({ id, name }: Named): string {
+	const key = identityOf(id)?.key;
+	return key === undefined ? name : `${name} ${JSON.stringify(key)}`;
+}
+
+/** Prints the error of an actor that has crashed or failed to stop, with its stack. */
+export function logCrash(actor: Ended, task: RunningTask): void {
+	if (actor.outcome?.reason !== "crashed") return;
+	const { error } = actor.outcome;
+	const what = actor.isStopping ? "did not stop cleanly" : "crashed";
+	task.enter(() => console.error("skein: the actor %s %s:", describeActor(actor), what, error));
+}
+
+/** @param method undefined for a timer callback */
+export const describeOverdue = (method: string | undefined, stopGrace: number): string =>
+	`${method === undefined ? "a timer callback" : `the method ${method}`} is still running ${stopGrace} ms after it was asked to stop`;
+
+export const mailboxFull = ({ name }: Named, capacity: number): SkeinError =>
+	new SkeinError(
+		"SKEIN_ACTOR_MAILBOX_FULL",
+		`the mailbox of the actor ${name} is full (${capacity} ${capacity === 1 ? "message" : "messages"})`,
+	);
+
+/** The error for a call that was running when its actor ended. */
+export function endedDuringCall({ name }: Named, { reason, error }: ActorEnd): SkeinError {
+	const how = reason === "killed" ? "was killed" : reason;
+	const why = error === undefined ? "" : `: ${errorMessage(error)}`;
+	return new SkeinError("SKEIN_ACTOR_GONE", `the actor ${name} ${how} while it was handling the call${why}`, {
+		cause: error,
+	});
+}
+
+export const calledByOwnDisposer = (actor: Named): SkeinError =>
+	new SkeinError(
+		"SKEIN_ACTOR_DEADLOCK",
+		`deadlock: the disposer of ${describeActor(actor)} waits for a call to the same actor, whose next activation starts only after the disposer; call the method on \`this\`, or use tell()`,
+	);

@@ -1,0 +1,80 @@
+/**
+ * Runs the callbacks of `currentActor().onStart()` between the constructor and the first message.
+ *
+ * O1  the callbacks run in the order of their registration. Messages, streams and timers wait for all of them.
+ * O2  a callback that fails or exceeds the limits of the class fails the start, as a constructor does. Waiting calls get its error.
+ * O3  the home learns that a spawned actor has started only afterwards, so a supervisor starts its next child then.
+ * O4  a keyed actor counts as active at once, because nodes do not hand over their directory during an activation.
+ */
+import { SkeinError, untilAborted, wait } from "@skein/kernel";
+import type { RunningTask } from "@skein/runtime/seam";
+import { type ActorCell, ActorTurn } from "./actor-cell.js";
+import { runHook } from "./hook-limits.js";
+import { identityOf } from "./identity/identity.js";
+import { classLimits } from "./message-limits.js";
+
+type StartHook = () => unknown;
+
+/** How often, and how many times, a keyed actor that failed to start looks for a caller to give the error to. */
+const CALLER_POLL_MS = 100;
+const MAX_CALLER_POLLS = 20;
+
+/** The actor whose constructor is running. */
+let constructing: { readonly cell: ActorCell; readonly hooks: StartHook[] } | undefined;
+
+/** @throws SKEIN_CONFIG_INVALID */
+export function onStart(cell: ActorCell, hook: StartHook): void {
+	const invalid = (why: string) => new SkeinError("SKEIN_CONFIG_INVALID", `${cell.name}: onStart() ${why}`);
+	if (typeof hook !== "function") throw invalid("expects a function");
+	if (constructing === undefined) throw invalid("can only be called while the actor's constructor runs");
+	// Another cell holds an unused instance, which only reveals the names of the state fields.
+	if (constructing.cell === cell) constructing.hooks.push(hook);
+}
+
+/** Creates the instance of the cell, and returns the callbacks that its constructor registered. */
+export function construct(cell: ActorCell, create: () => object): readonly StartHook[] {
+	const hooks: StartHook[] = [];
+	constructing = { cell, hooks };
+	try {
+		cell.instance = create();
+	} finally {
+		constructing = undefined;
+	}
+	return hooks;
+}
+
+/**
+ * Settles when the home may give callers the address of the actor.
+ * @param task the call by which the home creates the actor
+ */
+export async function runStartHooks(cell: ActorCell, task: RunningTask, hooks: readonly StartHook[]): Promise<void> {
+	const own = task.successor();
+	const { hookTimeout: timeout, stopGrace } = classLimits(cell.of);
+	const isKeyed = identityOf(cell.id) !== undefined;
+	cell.isStarting = !isKeyed;
+	cell.hold(new ActorTurn(cell, own));
+	const finished = runHook(own, { what: "onStart", timeout, stopGrace }, async () => {
+		for (const hook of hooks) if (cell.outcome === undefined) await hook();
+	});
+	if (isKeyed) {
+		finished.then(
+			() => cell.started(),
+			(error: unknown) => failActivation(cell, own, error),
+		);
+		return;
+	}
+	await Promise.race([finished.catch((error: unknown) => cell.failStart(error)), untilAborted(cell.signal)]);
+	// An uncaught error from the constructor has failed the call, so the home has given up on this instance.
+	if (task.isOver) cell.end({ reason: "lost" });
+	if (cell.outcome === undefined) return cell.started();
+	throw cell.outcome.error ?? new SkeinError("SKEIN_ACTOR_GONE", `the actor ${cell.name} ended while it was starting`);
+}
+
+/** The first messages may still be in flight. If they found no actor, their callers would activate it again and never see the error. */
+async function failActivation(cell: ActorCell, { clock }: RunningTask, error: unknown): Promise<void> {
+	for (let poll = 0; poll < MAX_CALLER_POLLS && cell.isOpen; poll += 1) {
+		await wait(clock, CALLER_POLL_MS);
+		if (cell.hasCallers) break;
+	}
+	cell.failStart(error);
+}

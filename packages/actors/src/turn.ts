@@ -1,0 +1,50 @@
+/** One message of an actor. The task that runs it refers to this object, so that an error which comes later finds its actor. */
+import type { Heir, RunningTask } from "@skein/runtime/seam";
+import type { ActorEnd, CallChain } from "./actor-call.js";
+import { runWithin, toPromise } from "./message-limits.js";
+
+/** The number of messages that all actors of this thread have got. */
+let messages = 0;
+
+export type ActorMethod = (...args: unknown[]) => unknown;
+
+/** What a message needs from its actor. */
+interface TurnOwner<T> {
+	readonly instance: object;
+	end(end: ActorEnd): void;
+	stopping(turn: T): void;
+}
+
+export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
+	cell: Cell;
+	readonly task: RunningTask;
+	readonly chain: CallChain | undefined;
+	readonly number: number;
+	/** The name of the method. Undefined for a timer callback, a hook, or a message of the runtime. */
+	method: string | undefined = undefined;
+	/** The milliseconds that a message without a caller may take. 0 if there is no limit. A caller knows its own limit. */
+	limit = 0;
+
+	constructor(cell: Cell, task: RunningTask, chain?: CallChain) {
+		this.cell = cell;
+		this.task = task;
+		this.chain = chain;
+		messages += 1;
+		this.number = messages;
+		task.heir = this;
+	}
+
+	inherit(error: unknown): void {
+		this.cell.end({ reason: "crashed", error });
+	}
+
+	stopping(): void {
+		this.cell.stopping(this);
+	}
+
+	run(method: ActorMethod, args: unknown[]): unknown {
+		const body = (): unknown => toPromise(method.apply(this.cell.instance, args));
+		this.task.runTimer?.start();
+		return this.limit === 0 ? body() : runWithin(this.task, this.limit, body);
+	}
+}
