@@ -17,6 +17,7 @@ export const serviceFunctions = {
 			"load-state save-state delete-state",
 			"publish hear-topic subscribe hosts page",
 			"remind reminders cancel-reminder look-at-reminders look-at-reminder-bucket",
+			"open-feed follow-topic unfollow-topic",
 		),
 		"$skein/actors",
 	],

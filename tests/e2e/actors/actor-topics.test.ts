@@ -61,6 +61,36 @@ it("each subscription gets each value once, wherever it is", async () => {
 	});
 });
 
+it("a program has more subscriptions than a link has streams, to one topic and to many", async () => {
+	await using cluster = createTestCluster({ nodes: 2 });
+	await cluster.program.run(async () => {
+		const names = Array.from({ length: 1_100 }, (_, at) => (at < 50 ? "prices" : `visitor ${at}`));
+		const all = names.map((name) => topic<number>(name).subscribe());
+		await prices.publish(1);
+		await topic<number>("visitor 1099").publish(2);
+		const first = await Promise.all([...all.slice(0, 50), all[1_099]!].map((one) => one.next()));
+		expect(first.map(({ value }) => value)).toEqual([...Array(50).fill(1), 2]);
+		await all[0]!.return();
+		await prices.publish(3);
+		expect((await all[1]!.next()).value).toBe(3);
+	});
+});
+
+it("a subscription outlasts a time without any node", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(async () => {
+		const ticks = prices.subscribe();
+		await ticks.ready;
+		cluster.kill("node-1");
+		await cluster.advance("40s");
+		await prices.publish(1);
+		cluster.restart("node-1");
+		await cluster.advance("40s");
+		await actorOf(Watcher, "ann").publish(2);
+		expect([(await ticks.next()).value, (await ticks.next()).value]).toEqual([1, 2]);
+	});
+});
+
 it("who does not read loses the oldest values, learns how many, and gets the next ones", async () => {
 	const runtime = await createRuntime({ pool: { threads: 1 } });
 	await runtime.run(async () => {

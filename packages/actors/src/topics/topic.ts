@@ -21,7 +21,7 @@ export interface Topic<T> {
 
 /** The values of a topic, to read with `for await`. It buffers 10,000 values, and then drops the oldest. */
 export interface Subscription<T> extends AsyncIterableIterator<T> {
-	/** Resolves when the subscription also receives what other programs publish. */
+	/** Resolves when the subscription also receives what other programs publish. Rejects if a node refuses it. */
 	readonly ready: Promise<void>;
 	/** How many values were dropped because the buffer was full. */
 	readonly dropped: number;
@@ -54,6 +54,8 @@ class TopicReader<T> implements Subscription<T> {
 	#values: readonly Uint8Array[] = [];
 	#read = 0;
 	#isOver = false;
+	readonly #actorEnd: AbortSignal | undefined;
+	readonly #onActorEnd = (): void => void this.return();
 
 	constructor(name: string) {
 		const task = findCurrentTask();
@@ -65,7 +67,8 @@ class TopicReader<T> implements Subscription<T> {
 		this.#news = turn instanceof ActorTurn ? task!.successor().enter(subscribe) : subscribe();
 		this.ready = this.#next().then(() => undefined);
 		this.ready.catch(() => undefined);
-		if (turn instanceof ActorTurn) turn.cell.signal.addEventListener("abort", () => void this.return(), { once: true });
+		if (turn instanceof ActorTurn) this.#actorEnd = turn.cell.signal;
+		this.#actorEnd?.addEventListener("abort", this.#onActorEnd, { once: true });
 	}
 
 	async next(): Promise<IteratorResult<T>> {
@@ -78,6 +81,7 @@ class TopicReader<T> implements Subscription<T> {
 	async return(): Promise<IteratorResult<T>> {
 		this.#isOver = true;
 		this.#news.abort();
+		this.#actorEnd?.removeEventListener("abort", this.#onActorEnd);
 		return END;
 	}
 

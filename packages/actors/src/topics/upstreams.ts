@@ -1,0 +1,108 @@
+/** The two ways in which a program receives topics from a node: over one feed, or from a node of 0.3.0 over a stream per subscription. */
+import { isSkeinError } from "@skein/kernel";
+import { Subscribers, type Subscription } from "./subscriptions.js";
+import type { FeedItem, TopicNews } from "./topic-calls.js";
+
+type Stream<T> = AsyncIterableIterator<T> & { abort(): void };
+
+/** The calls of a program to one node, for one feed. */
+export interface TopicNode {
+	openFeed(): Stream<readonly FeedItem[]>;
+	follow(topic: string, subscription: number): PromiseLike<void>;
+	/** Never rejects. */
+	unfollow(topic: string, subscription: number): unknown;
+	subscribe(topic: string): Stream<TopicNews>;
+}
+
+export interface Upstream {
+	/** Resolves when the connection has ended. Its subscriptions then need another one. */
+	readonly closed: Promise<void>;
+	add(subscription: Subscription): void;
+	delete(subscription: Subscription): void;
+	close(): void;
+}
+
+/** True for an error that a retry would only repeat. All others mean that the node has gone or is stopping. */
+const isRefusal = (error: unknown): boolean =>
+	isSkeinError(error) && /^SKEIN_(ACCESS_DENIED|NODE_OVERLOADED|CODEC_\w+)$/.test(error.code);
+
+export function openFeedUpstream(node: TopicNode): Upstream {
+	const ids = new Map<Subscription, { readonly id: number; readonly followed: Promise<unknown> }>();
+	const pending = new Map<number, Subscription>();
+	const receiving = new Subscribers();
+	const stream = node.openFeed();
+	const opened = stream.next();
+	let lastId = 0;
+	const receive = (item: FeedItem): void => {
+		if (typeof item !== "number") {
+			const [topic, values, dropped] = item;
+			for (const [at, value] of values.entries()) receiving.deliver(topic, value, at === 0 ? dropped : 0);
+			return;
+		}
+		const subscription = pending.get(item);
+		if (subscription === undefined) return;
+		pending.delete(item);
+		receiving.add(subscription.topic, subscription);
+		subscription.begin();
+	};
+	const read = async (): Promise<void> => {
+		await opened;
+		for await (const batch of stream) for (const item of batch) receive(item);
+	};
+	return {
+		closed: read().catch((error: unknown) => {
+			if (isRefusal(error)) for (const subscription of ids.keys()) subscription.end(error);
+		}),
+		add(subscription) {
+			const id = ++lastId;
+			pending.set(id, subscription);
+			const followed = opened
+				.then(() => node.follow(subscription.topic, id))
+				.catch((error: unknown) => (isRefusal(error) ? subscription.end(error) : stream.abort()));
+			ids.set(subscription, { id, followed });
+		},
+		delete(subscription) {
+			const { id, followed } = ids.get(subscription)!;
+			ids.delete(subscription);
+			pending.delete(id);
+			receiving.delete(subscription.topic, subscription);
+			// If this fails, the feed has ended. The end of the last subscription closes it anyway.
+			if (ids.size > 0) void followed.then(() => node.unfollow(subscription.topic, id));
+		},
+		close: () => stream.abort(),
+	};
+}
+
+/** Subscriptions beyond the node's `limits.maxStreams` fail with SKEIN_NODE_OVERLOADED. */
+export function openStreamsUpstream(node: TopicNode): Upstream {
+	const streams = new Map<Subscription, { abort(): void }>();
+	let onClosed: () => void = () => undefined;
+	const close = (): void => {
+		for (const stream of streams.values()) stream.abort();
+		onClosed();
+	};
+	const read = async (subscription: Subscription): Promise<void> => {
+		const stream = node.subscribe(subscription.topic);
+		streams.set(subscription, stream);
+		try {
+			for await (const [values, dropped] of stream) {
+				subscription.begin();
+				for (const [at, value] of values.entries()) subscription.push(value, at === 0 ? dropped : 0);
+			}
+		} catch (error) {
+			if (isRefusal(error)) return subscription.end(error);
+		}
+		if (streams.has(subscription)) onClosed();
+	};
+	return {
+		closed: new Promise((resolve) => {
+			onClosed = resolve;
+		}),
+		add: (subscription) => void read(subscription),
+		delete(subscription) {
+			streams.get(subscription)?.abort();
+			streams.delete(subscription);
+		},
+		close,
+	};
+}

@@ -1,0 +1,76 @@
+// Tests how a program receives topics from a node. The node's functions are called directly.
+import { SkeinError } from "@skein/kernel";
+import { expect, it } from "vitest";
+import { Feed } from "../src/topics/feed.js";
+import { Subscribers, Subscription } from "../src/topics/subscriptions.js";
+import { openFeedUpstream, openStreamsUpstream, type TopicNode } from "../src/topics/upstreams.js";
+
+const value = (first: number, length = 1): Uint8Array => new Uint8Array(length).fill(first);
+const abortable = (stream: AsyncGenerator) => Object.assign(stream, { abort: () => undefined });
+
+it("a feed sends each value once, and marks where a subscription begins", async () => {
+	const node = new Subscribers();
+	const feed = new Feed(node);
+	const batches = feed.read(new AbortController().signal);
+	await batches.next();
+	feed.follow("a", 1);
+	node.deliver("a", value(1));
+	feed.follow("a", 2);
+	node.deliver("a", value(2));
+	node.deliver("b", value(3));
+	feed.unfollow("a", 1);
+	node.deliver("a", value(4));
+	feed.unfollow("a", 2);
+	node.deliver("a", value(5));
+	expect((await batches.next()).value).toEqual([1, ["a", [value(1)], 0], 2, ["a", [value(2), value(4)], 0]]);
+});
+
+it("a feed that is not read drops the oldest values, and sends the rest in bounded batches", async () => {
+	const node = new Subscribers();
+	const feed = new Feed(node);
+	const batches = feed.read(new AbortController().signal);
+	await batches.next();
+	feed.follow("a", 1);
+	await batches.next();
+	const kilobyte = value(1, 1_024);
+	for (let sent = 0; sent < 10_003; sent += 1) node.deliver("a", kilobyte);
+	const next = async () =>
+		((await batches.next()).value as [string, unknown[], number][]).map(([, { length }, dropped]) => [length, dropped]);
+	expect([await next(), await next()]).toEqual([[[256, 3]], [[256, 0]]]);
+});
+
+it("a topic that the node denies fails only its own subscription", async () => {
+	const feed = new Feed(new Subscribers());
+	const node = {
+		openFeed: () => abortable(feed.read(new AbortController().signal)),
+		async follow(topic: string, id: number) {
+			if (topic === "secret") throw new SkeinError("SKEIN_ACCESS_DENIED", "no access to topic/secret");
+			feed.follow(topic, id);
+		},
+	};
+	const upstream = openFeedUpstream(node as unknown as TopicNode);
+	const [denied, allowed] = [new Subscription("secret"), new Subscription("prices")];
+	upstream.add(denied);
+	upstream.add(allowed);
+	await expect(denied.read().next()).rejects.toThrow("no access to topic/secret");
+	expect(await allowed.read().next()).toEqual({ done: false, value: [[], 0] });
+});
+
+it("a node without feeds serves subscriptions up to its limit of streams, and the next one fails", async () => {
+	let streams = 0;
+	async function* subscribe(): AsyncGenerator {
+		if (++streams > 1) throw new SkeinError("SKEIN_NODE_OVERLOADED", "the limit for one link");
+		yield [[], 0];
+		yield [[value(7)], 2];
+		throw new SkeinError("SKEIN_TASK_LOST", "the node has gone");
+	}
+	const upstream = openStreamsUpstream({ subscribe: () => abortable(subscribe()) } as unknown as TopicNode);
+	const [first, second] = [new Subscription("a"), new Subscription("a")];
+	upstream.add(first);
+	upstream.add(second);
+	await expect(second.read().next()).rejects.toThrow("the limit for one link");
+	await upstream.closed;
+	const batches = first.read();
+	await batches.next();
+	expect((await batches.next()).value).toEqual([[value(7)], 2]);
+});
