@@ -21,6 +21,8 @@ import { ReplacedActors } from "./replaced-actors.js";
 import { DEFAULT_STORE } from "./state/file-folder.js";
 import { openStore } from "./state/open-store.js";
 import "./state/state-calls.js";
+import { StoreCheck } from "./state/store-check.js";
+import { StoreIdentity } from "./state/store-identity.js";
 import { StoreMonitor } from "./state/store-monitor.js";
 
 export { countRemains, type Remains, vacateNode } from "./identity/identity-calls.js";
@@ -35,7 +37,7 @@ export class ActorService implements NodeService {
 	readonly module = import.meta.url;
 	readonly hosted = new HostedStays();
 	readonly replaced = new ReplacedActors(() => this.#runtime!);
-	readonly reminders = new StoredReminders(() => this.store());
+	readonly reminders = new StoredReminders(async () => (await this.#open()).reminders);
 	#runtime: Runtime | undefined;
 	#waker: ReminderWaker | undefined;
 	#monitor: StoreMonitor | undefined;
@@ -44,10 +46,13 @@ export class ActorService implements NodeService {
 	#home: ActorHome | undefined;
 	#identities: Identities | undefined;
 	readonly #settings: NonNullable<ServiceSettings["actors"]>;
-	#store: Promise<StateStore> | undefined;
+	readonly #cluster: string | undefined;
+	#store: Promise<StoreIdentity> | undefined;
+	#storeCheck: StoreCheck | undefined;
 
 	/** @param settings where actors save their states; default: in files */
-	constructor(settings: ServiceSettings["actors"] = { store: DEFAULT_STORE, login: {} }) {
+	constructor(settings: ServiceSettings["actors"] = { store: DEFAULT_STORE, login: {} }, cluster?: string) {
+		this.#cluster = cluster;
 		this.#settings = settings;
 	}
 
@@ -60,6 +65,11 @@ export class ActorService implements NodeService {
 
 	get waker(): ReminderWaker {
 		return this.#waker!;
+	}
+
+	get storeCheck(): StoreCheck {
+		this.#storeCheck ??= new StoreCheck(this.#runtime!, async () => (await this.#open()).claim());
+		return this.#storeCheck;
 	}
 
 	get topics(): Topics {
@@ -89,13 +99,18 @@ export class ActorService implements NodeService {
 			clock: task.clock,
 			store: () => this.store(),
 			onActivation: (activation) => this.#metrics!.countActivation(activation),
+			storeCheck: this.storeCheck,
 			onMoved: (node, reason) => this.replaced.add({ node, reason, hasMoved: true }),
 		});
 		return this.#identities;
 	}
 
 	/** The store is opened when the first actor by identity begins. */
-	store(): Promise<StateStore> {
+	async store(): Promise<StateStore> {
+		return (await this.#open()).states;
+	}
+
+	#open(): Promise<StoreIdentity> {
 		this.#store ??= this.#openStore();
 		return this.#store;
 	}
@@ -105,13 +120,14 @@ export class ActorService implements NodeService {
 		return this.#store !== undefined || String(this.#settings.store).startsWith("file:");
 	}
 
-	async #openStore(): Promise<StateStore> {
+	async #openStore(): Promise<StoreIdentity> {
 		try {
 			const opening = openStore(this.#settings);
 			this.#monitor?.noteOpening(opening);
 			const store = await opening;
 			void this.#waker?.lookAtAll();
-			return store;
+			const listens = (): boolean => this.#runtime!.address !== "";
+			return new StoreIdentity(store, { cluster: this.#cluster, namespace: this.#settings.namespace, listens });
 		} catch (error) {
 			// The next actor tries again.
 			this.#store = undefined;
@@ -163,6 +179,6 @@ export class ActorService implements NodeService {
 	async close(): Promise<void> {
 		this.#waker?.close();
 		this.#home?.close();
-		await (await this.#store?.catch(() => undefined))?.close();
+		await (await this.#store?.catch(() => undefined))?.states.close();
 	}
 }

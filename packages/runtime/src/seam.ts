@@ -20,7 +20,7 @@ export {
 	type RunningTask,
 } from "@skein/pool/thread";
 export { distributed } from "@skein/registry";
-export { fileSources, serviceFunctions, stateStores } from "@skein/settings";
+export { DEFAULT_ACTOR_STORE, fileSources, serviceFunctions, stateStores } from "@skein/settings";
 export { type AddressFinder, LateAddress } from "./call/address.js";
 export { DurationTally } from "./call/call-figures.js";
 export { noteDefinition } from "./config/extensions.js";

@@ -10,6 +10,7 @@ import { folders } from "./paths.js";
 import {
 	type ActorSettings,
 	actorTable,
+	DEFAULT_ACTOR_STORE,
 	type DurableSettings,
 	durableTable,
 	objectTable,
@@ -88,7 +89,9 @@ export function resolveCapabilities(config: CapabilityConfig, source: string, lo
 	const written = Object.entries(others).filter(([name]) => config[name as keyof Tables] !== undefined);
 	return {
 		...Object.fromEntries(written),
-		...(actors?.store === undefined ? {} : { actors: { store: actors.store, login } }),
+		...(Object.values(actors ?? {}).some((value) => value !== undefined) && {
+			actors: { ...actors, store: actors?.store ?? DEFAULT_ACTOR_STORE, login },
+		}),
 		durable: resolveDurable(durable, login),
 	};
 }

@@ -27,7 +27,7 @@ export {
 	yesNo,
 } from "./kinds.js";
 export { anchorFile, checkOwnFolder, checkPath, path, paths } from "./paths.js";
-export { stateStores } from "./sections.js";
+export { DEFAULT_ACTOR_STORE, stateStores } from "./sections.js";
 export { serviceFunctions } from "./service-functions.js";
 export {
 	checkShape,

@@ -8,9 +8,13 @@ import { invalid, type Setting, type Values } from "./setting.js";
 
 export interface ActorSettings {
 	readonly store: string | StateStore;
+	readonly namespace?: string | undefined;
 	/** The login, besides the part in the address. */
 	readonly login: NatsOptions;
 }
+
+/** The store of nodes whose configuration names none. */
+export const DEFAULT_ACTOR_STORE = "file:./.skein/state";
 
 /** The stores that were added to those of Skein. */
 export const stateStores = new SchemeTable<StateStoreKind>({
@@ -47,6 +51,11 @@ export const actorTable = {
 	 * node then owns and closes.
 	 */
 	store: stateStore,
+	/**
+	 * Separates the states and reminders of this cluster from all others in the same store, such as `"staging"`. All its nodes
+	 * need the same one. A new namespace starts empty. Default: none.
+	 */
+	namespace: text({ removes: true }),
 };
 
 /** The message does not show the object, which may hold a password. */

@@ -14,7 +14,7 @@ export const serviceFunctions = {
 			"host end-thread make find end ended-ago watch supervise dead-letter replaced",
 			"identity seek own activate has-left end-double forget give",
 			"move release count members vacate remains",
-			"load-state save-state delete-state",
+			"load-state save-state delete-state compare-stores",
 			"publish hear-topic subscribe hosts page",
 			"remind reminders cancel-reminder look-at-reminders look-at-reminder-bucket",
 			"open-feed follow-topic unfollow-topic",

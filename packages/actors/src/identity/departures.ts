@@ -21,6 +21,8 @@ export interface DeparturesOptions {
 	readonly here: Pick<IdentityAnswers, "find" | "move">;
 	/** The actors that live here or begin to, with the numbers of their threads. */
 	readonly living: ReadonlyMap<string, Promise<number>>;
+	/** False if that member has another actor store, to which no state would follow. */
+	readonly sharesStore: (member: string) => boolean;
 	readonly ownerOf: (id: string) => string;
 	/** Called when an actor has moved from here to that node. */
 	readonly onMoved: (node: string, reason: string) => void;
@@ -42,7 +44,7 @@ export class Departures {
 		this.mover = new ActorMover({
 			clock,
 			self: nodes.self,
-			members: () => nodes.members(),
+			members: () => nodes.members().filter(options.sharesStore),
 			living: () => living.keys(),
 			count: (member) => nodes.at(member).spawnFn(countIdentities),
 			move: (id, to) => this.#give(id, to),
@@ -56,10 +58,12 @@ export class Departures {
 
 	/** The node stays, and takes no new calls. Resolves when those of the actors live on other nodes that one of them takes. */
 	async vacate(ids: readonly string[]): Promise<void> {
-		const { nodes } = this.#options;
+		const { nodes, sharesStore } = this.#options;
+		const unfit = nodes.members().filter((member) => member === nodes.self || !sharesStore(member));
+		const exclude = [...unfit.map((member) => nodes.nameOf(member)!), ...nodes.others()];
 		const taken = new Set<string>();
 		for (const entry of new Set(ids.map((id) => identityOf(id)!.entry))) {
-			if (await this.#fits(entry, [nodes.nameOf(nodes.self)!, ...nodes.others()])) taken.add(entry);
+			if (await this.#fits(entry, exclude)) taken.add(entry);
 		}
 		await this.#leave(
 			ids.filter((id) => taken.has(identityOf(id)!.entry)),

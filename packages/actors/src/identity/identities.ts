@@ -3,15 +3,17 @@
  */
 import { backoff, type Clock, isSkeinError, SkeinError, type StateStore, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { CutNetwork, withOptions } from "@skein/runtime/seam";
+import { CutNetwork, type PlacerWords, withOptions } from "@skein/runtime/seam";
 import type { ActorEntry } from "../actor-call.js";
 import { learnClass } from "../actor-call.js";
 import type { ActorHome } from "../actor-home.js";
 import type { ActorAddress } from "../home-actor.js";
 import { nameOf } from "../state/state-record.js";
+import type { StoreCheck } from "../state/store-check.js";
+import { refuserOf } from "../state/store-refusals.js";
 import { Departures } from "./departures.js";
 import { type Answer, Directory, type Entry, type Spot } from "./directory.js";
-import { entryOf, identityOf } from "./identity.js";
+import { entryOf, identityOf, unseen } from "./identity.js";
 import {
 	askOwner,
 	endIdentity,
@@ -43,6 +45,7 @@ export interface IdentitiesOptions {
 	readonly store: () => Promise<StateStore>;
 	/** Called when an actor starts to activate here. */
 	readonly onActivation: (activation: Promise<unknown>) => void;
+	readonly storeCheck: StoreCheck;
 	/** Called when an actor has moved from here to that node. */
 	readonly onMoved: (node: string, reason: string) => void;
 }
@@ -54,6 +57,7 @@ export class Identities implements IdentityAnswers {
 	readonly #clock: Clock;
 	readonly #store: IdentitiesOptions["store"];
 	readonly #onActivation: IdentitiesOptions["onActivation"];
+	readonly #storeCheck: StoreCheck;
 	readonly #nodes: NodeNames;
 	readonly #unmet: UnmetNodes;
 	readonly #directory: Directory;
@@ -61,13 +65,14 @@ export class Identities implements IdentityAnswers {
 	/** The actors that live here or begin to, with the numbers of their threads. */
 	readonly #living = new Map<string, Promise<number>>();
 
-	constructor(runtime: Runtime, { home, clock, store, onActivation, onMoved }: IdentitiesOptions) {
+	constructor(runtime: Runtime, { home, clock, store, storeCheck, onActivation, onMoved }: IdentitiesOptions) {
 		this.#runtime = runtime;
 		this.#store = store;
 		this.#home = home;
 		this.#onActivation = onActivation;
 		this.#clock = clock;
 		this.#nodes = new NodeNames(runtime, FIND);
+		this.#storeCheck = storeCheck;
 		this.#unmet = new UnmetNodes(runtime, clock);
 		this.#cut = new CutNetwork(runtime, "it hosts no keyed actors");
 		this.#directory = new Directory({
@@ -86,6 +91,7 @@ export class Identities implements IdentityAnswers {
 			onMoved,
 			nodes: this.#nodes,
 			here: this,
+			sharesStore: (member) => storeCheck.isSharedWith(member),
 			living: this.#living,
 			ownerOf: (id) => this.#directory.ownerOf(id),
 		});
@@ -154,7 +160,7 @@ export class Identities implements IdentityAnswers {
 			try {
 				return { host: to, key: await this.#nodes.at(to).spawnFn(hostIdentity, id, module) };
 			} catch (error) {
-				if (!this.#isLeaving(to, error)) throw error;
+				if (!this.#isLeaving(to, error) && refuserOf(error) === undefined) throw error;
 				return this.#activate({ id, module, isMissed: false });
 			}
 		});
@@ -220,13 +226,16 @@ export class Identities implements IdentityAnswers {
 	}
 
 	/** Makes the actor where the scheduler places it. */
-	async #activate({ id, module }: Wanted): Promise<Spot> {
+	#activate(wanted: Wanted): Promise<Spot> {
+		return this.#storeCheck.refusals.avoid(identityOf(wanted.id)!.entry, (words) => this.#place(wanted, words));
+	}
+
+	async #place({ id, module }: Wanted, words: PlacerWords): Promise<Spot> {
 		const { entry } = identityOf(id)!;
 		const { fn } = learnClass(entry, module);
 		for (let attempt = 1; ; attempt += 1) {
-			const located = withOptions(this.#runtime.place(), { exclude: this.#nodes.others() }).spawnFn(fn as ActorEntry, [
-				"locate",
-			]);
+			const exclude = [...this.#nodes.others(), ...(words.exclude ?? [])];
+			const located = withOptions(this.#runtime.place(), { ...words, exclude }).spawnFn(fn as ActorEntry, ["locate"]);
 			await located;
 			const host = this.#nodes.instanceOf(located.node!);
 			try {
@@ -240,7 +249,8 @@ export class Identities implements IdentityAnswers {
 	async #make(id: string, module: string | undefined): Promise<number> {
 		const { entry, key } = identityOf(id)!;
 		const request = { id, entry, module, words: { local: true }, restart: undefined };
-		const load = async () => [key, await (await this.#store()).load(nameOf({ entry, key }))];
+		const read = async () => (await this.#store()).load(nameOf({ entry, key }));
+		const load = () => this.#storeCheck.admit(entry).then(async (refusal) => [key, await read(), refusal]);
 		const saved = await load();
 		this.#cut.check();
 		const { name, draining } = this.#runtime.nodes()[0]!;
@@ -283,12 +293,4 @@ export class Identities implements IdentityAnswers {
 			this.#clock.schedule(TIME_TO_END, () => this.#home.kill(id));
 		}
 	}
-}
-
-function unseen(id: string): SkeinError {
-	const { entry, key } = identityOf(id)!;
-	return new SkeinError(
-		"SKEIN_UNSCHEDULABLE",
-		`the actor ${entry} "${key}" is on a node to which this node has no link`,
-	);
 }

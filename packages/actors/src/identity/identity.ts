@@ -30,3 +30,12 @@ export function identityOf(id: string): Identity | undefined {
 
 /** Returns the function by which threads answer for the actor with that identity. */
 export const entryOf = (id: string): ActorEntry => learnClass(identityOf(id)!.entry).fn as ActorEntry;
+
+/** The error for an actor that lives on a node without a link. */
+export function unseen(id: string): SkeinError {
+	const { entry, key } = identityOf(id)!;
+	return new SkeinError(
+		"SKEIN_UNSCHEDULABLE",
+		`the actor ${entry} "${key}" is on a node to which this node has no link`,
+	);
+}

@@ -11,6 +11,7 @@ import { hashText, mixHash, SkeinError } from "@skein/kernel";
 import type { ServiceSettings } from "@skein/runtime/seam";
 import type { CallLimits } from "../message-limits.js";
 import { DEFAULT_STORE, folderOf } from "../state/file-folder.js";
+import { prefixOf } from "../state/namespace.js";
 
 /** `every` is in milliseconds, and counts from the time `from`. */
 export type Repetition =
@@ -111,5 +112,9 @@ function readJson<T>(bytes: Uint8Array): T {
  */
 export function mayHaveReminders(settings: ServiceSettings["actors"]): boolean {
 	const { store } = settings ?? { store: DEFAULT_STORE };
-	return typeof store !== "string" || !store.startsWith("file:") || existsSync(join(folderOf(store), MARK));
+	return (
+		typeof store !== "string" ||
+		!store.startsWith("file:") ||
+		existsSync(join(folderOf(store), prefixOf(settings?.namespace) + MARK))
+	);
 }

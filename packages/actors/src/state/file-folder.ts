@@ -2,8 +2,7 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** The store of nodes whose configuration names none. */
-export const DEFAULT_STORE = "file:./.skein/state";
+export { DEFAULT_ACTOR_STORE as DEFAULT_STORE } from "@skein/runtime/seam";
 
 /** @param address `file:` and a path, or a URL */
 export const folderOf = (address: string): string =>

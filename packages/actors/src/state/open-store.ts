@@ -4,11 +4,12 @@ import { type ServiceSettings, stateStores } from "@skein/runtime/seam";
 import { batchSaves } from "./batch-saves.js";
 import { folderOf } from "./file-folder.js";
 import { openFileStore } from "./file-store.js";
+import { inNamespace } from "./namespace.js";
 
 type ActorSettings = NonNullable<ServiceSettings["actors"]>;
 
 export const openStore = async (settings: ActorSettings): Promise<StateStore> =>
-	batchSaves(await openBackend(settings));
+	inNamespace(batchSaves(await openBackend(settings)), settings.namespace);
 
 async function openBackend({ store, login }: ActorSettings): Promise<StateStore> {
 	if (typeof store !== "string") return store;

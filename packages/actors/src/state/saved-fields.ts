@@ -17,6 +17,7 @@ import { queueUnlessNested, runChange } from "./nested-writes.js";
 import { deleteState, loadState, saveState } from "./state-calls.js";
 import { nameOf, readRecord, type SavedParts, writeRecord } from "./state-record.js";
 import { type ActorStateOptions, migrateValue, type VersionedValue } from "./state-version.js";
+import { type Refusal, refusalError } from "./store-refusals.js";
 
 export interface SavedField {
 	/** Undefined means version 1. */
@@ -44,8 +45,13 @@ const known = new WeakMap<ActorClass, readonly string[]>();
 export const fieldsOf = (cell: ActorCell): SavedFields | undefined => all.get(cell);
 
 /** Makes the instance of an actor by identity. Its fields find their saved values meanwhile. */
-export function withStored<T extends object>(cell: ActorCell, saved: StoredState | undefined, make: () => T): T {
-	const fields = new SavedFields(cell, saved);
+export function withStored<T extends object>(
+	cell: ActorCell,
+	saved: StoredState | undefined,
+	make: () => T,
+	refused?: Refusal,
+): T {
+	const fields = new SavedFields(cell, saved, refused);
 	all.set(cell, fields);
 	const instance = make();
 	fields.begin(instance);
@@ -56,6 +62,8 @@ export class SavedFields {
 	readonly #cell: ActorCell;
 	readonly #identity: Identity;
 	readonly #fields: SavedField[] = [];
+	/** Set on a node that does not have the cluster's store. */
+	readonly #refused: Refusal | undefined;
 	#revision: number;
 	/** The record that the activation loaded. It is dropped when the fields have their values. */
 	#found: SavedParts;
@@ -71,7 +79,8 @@ export class SavedFields {
 	#undone: { readonly why: unknown } | undefined;
 	#written: Promise<void> = Promise.resolve();
 
-	constructor(cell: ActorCell, saved: StoredState | undefined) {
+	constructor(cell: ActorCell, saved: StoredState | undefined, refused?: Refusal) {
+		this.#refused = refused;
 		this.#cell = cell;
 		this.#identity = identityOf(cell.id)!;
 		this.#revision = saved?.revision ?? 0;
@@ -84,6 +93,7 @@ export class SavedFields {
 
 	/** Returns the number of the field. A method may make the only state of an actor, which needs no name. */
 	add(field: SavedField): number {
+		if (this.#refused !== undefined) throw refusalError(this.#refused);
 		if (this.#hasBegun) {
 			if (this.#fields.length > 0 || this.#found.named.size > 0) throw this.#unnamed();
 			this.#stored = [this.#load(field, 0, undefined)];

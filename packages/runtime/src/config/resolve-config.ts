@@ -48,7 +48,8 @@ export function resolveConfig(given: SkeinConfig, source: string): ResolvedConfi
 		leavesMachine: leavesMachine({ listen, discovery: { ...places, ...lan } }),
 		...logsOf(config, source),
 		...resolveTrust(config, values, source),
-		...(split === undefined ? {} : { split, clusterName: cluster.name }),
+		...(split === undefined ? {} : { split }),
+		...(cluster.name === undefined ? {} : { clusterName: cluster.name }),
 		discovery: { ...places, ...lan },
 		...resolveCapabilities(config, source, nats),
 		node: {

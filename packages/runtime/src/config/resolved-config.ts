@@ -46,8 +46,6 @@ export interface ResolvedConfig extends ServiceSettings, TrustSettings {
 	};
 	/** If absent, each side of a cut network continues. */
 	readonly split?: SplitSettings;
-	/** The name of the cluster, if the configuration has one. */
-	readonly clusterName?: string | undefined;
 	readonly nats: NatsOptions;
 	readonly node: Omit<NodeDescription, "threads"> & {
 		readonly maxCalls: number;

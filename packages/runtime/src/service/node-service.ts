@@ -66,6 +66,8 @@ export interface ServiceSettings extends CapabilitySettings {
 	readonly logs?: "text" | "json" | undefined;
 	/** The level, file and rotation of the node's log. */
 	readonly log?: LogSettings | undefined;
+	/** The name of the cluster, if the configuration has one. */
+	readonly clusterName?: string | undefined;
 	/** Whether the node may have links to other machines. */
 	readonly leavesMachine?: boolean;
 }

@@ -50,7 +50,7 @@ provideService({
 		if (mayHaveReminders(actors)) start();
 		return () => undefined;
 	},
-	load: async ({ actors }) => new (await modules.actorService()).ActorService(actors),
+	load: async ({ actors, clusterName }) => new (await modules.actorService()).ActorService(actors, clusterName),
 });
 
 /** Stores for the states of actors. One that the program has added itself stays. */

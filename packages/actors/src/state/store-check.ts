@@ -1,0 +1,190 @@
+/**
+ * Checks that the nodes of a cluster share their actor store, by comparing its id, and keeps actors that save away from nodes with another one.
+ *
+ * K1  the cluster's store is the one that a member already uses for keyed actors. If none or several are in use, it is the oldest.
+ * K2  a node compares before its first activation. Once it uses the cluster's store, its activations never wait for other nodes.
+ * K3  a node with another store warns, and refuses an actor that saves if a node with the cluster's store offers its class.
+ */
+import { distributed } from "@skein/registry";
+import type { Runtime } from "@skein/runtime";
+import { callAt, currentService, type NodeService } from "@skein/runtime/seam";
+import { NodeNames } from "../identity/node-names.js";
+import type { StoreRecord } from "./store-identity.js";
+import { type Refusal, StoreRefusals } from "./store-refusals.js";
+
+/** What a node says about its store. */
+interface StoreView extends Pick<StoreRecord, "id" | "createdAt"> {
+	readonly isInUse: boolean;
+}
+
+interface Comparison {
+	readonly members: string;
+	/** Resolves with true if no answer is missing that could change the result. */
+	readonly done: Promise<boolean>;
+	/** Set if one is missing. */
+	expiresAt?: number;
+}
+
+const COMPARE = "skein/actors/compare-stores";
+/** How long a node has to answer, and how long a comparison holds if one did not. */
+const TIMEOUT_MS = 5_000;
+
+const compareStores = distributed(
+	{ id: COMPARE, module: import.meta.url, service: "actors" },
+	(from: string, view: StoreView): Promise<StoreView> =>
+		currentService<NodeService & { readonly storeCheck: StoreCheck }>().storeCheck.answer(from, view),
+);
+
+export class StoreCheck {
+	readonly refusals: StoreRefusals;
+	readonly #runtime: Runtime;
+	readonly #claim: () => Promise<StoreRecord>;
+	/** Nodes of 0.3.0 do not take part. */
+	readonly #nodes: NodeNames;
+	/** By instance. */
+	readonly #views = new Map<string, StoreView>();
+	#comparison: Comparison | undefined;
+	#ownId: string | undefined;
+	/** The id of the cluster's store, while this node has another. */
+	#otherId: string | undefined;
+	#isInUse = false;
+	#isWatching = false;
+
+	constructor(runtime: Runtime, claim: () => Promise<StoreRecord>) {
+		this.#runtime = runtime;
+		this.#claim = claim;
+		this.#nodes = new NodeNames(runtime, COMPARE);
+		this.refusals = new StoreRefusals(this.#nodes);
+	}
+
+	/** Called before an activation on this node. Resolves with a refusal if the actor must not save here. */
+	async admit(entry: string): Promise<Refusal | undefined> {
+		if (this.#isInUse) return undefined;
+		const isCertain = await this.#compare();
+		if (this.#otherId === undefined) {
+			this.#isInUse ||= isCertain;
+			void this.#watch();
+			return undefined;
+		}
+		const [self, ...others] = this.#runtime.nodes();
+		const host = others.find(
+			({ instance = "", threads, functions }) =>
+				this.#views.get(instance)?.id === this.#otherId && threads > 0 && (functions?.has(entry) ?? true),
+		);
+		return host && { message: describe(self!.name, host.name), refusedBy: this.#nodes.self };
+	}
+
+	/** False if that member is known to have another store than this node. */
+	isSharedWith(member: string): boolean {
+		const view = this.#views.get(member);
+		return view === undefined || view.id === this.#ownId;
+	}
+
+	async answer(from: string, view: StoreView): Promise<StoreView> {
+		const own = await this.#ownView();
+		this.#learn(from, view);
+		return own;
+	}
+
+	/** A program, or a node that is cut off, has none. */
+	#peers(): readonly string[] {
+		const { self } = this.#nodes;
+		const members = this.#nodes.members();
+		return members.includes(self) ? members.filter((member) => member !== self) : [];
+	}
+
+	async #ownView(): Promise<StoreView> {
+		const { id, createdAt } = await this.#claim();
+		// The store was emptied, so the others may have a new id, too.
+		if (this.#ownId !== undefined && this.#ownId !== id) this.#views.clear();
+		this.#ownId = id;
+		return { id, createdAt, isInUse: this.#isInUse };
+	}
+
+	/** Resolves with undefined if that node does not answer in time, or cannot reach its store. */
+	async #ask(peer: string, own: StoreView): Promise<StoreView | undefined> {
+		const node = this.#nodes.nameOf(peer);
+		if (node === undefined) return undefined;
+		const at = callAt({ node }, { timeout: TIMEOUT_MS, background: true }, this.#runtime.place());
+		const outcome = await at.spawnFn(compareStores, this.#nodes.self, own).outcome();
+		return outcome.status === "ok" ? outcome.value : undefined;
+	}
+
+	#learn(peer: string, view: StoreView): void {
+		this.#views.set(peer, view);
+		if (view.id !== this.#ownId) void this.#compare();
+	}
+
+	/** Compares once for each set of members. */
+	#compare(): Promise<boolean> {
+		const { clock } = this.#runtime;
+		const members = this.#nodes.members().sort().join();
+		const last = this.#comparison;
+		if (last?.members === members && clock.now() < (last.expiresAt ?? Number.POSITIVE_INFINITY)) return last.done;
+		// If the store fails, the actor's own load or save reports that.
+		const done = this.#decide().catch(() => false);
+		const comparison: Comparison = { members, done };
+		this.#comparison = comparison;
+		void done.then((isCertain) => {
+			if (!isCertain) comparison.expiresAt = clock.now() + TIMEOUT_MS;
+		});
+		return done;
+	}
+
+	async #decide(): Promise<boolean> {
+		const peers = this.#peers();
+		if (peers.length === 0) {
+			this.#otherId = undefined;
+			return true;
+		}
+		const own = await this.#ownView();
+		const isCertain = await new Promise<boolean>((resolve, reject) => {
+			const answers = peers.map(async (peer) => {
+				const view = await this.#ask(peer, own);
+				if (view !== undefined) this.#views.set(peer, view);
+				// A node that joins the store in use need not wait for the others.
+				if (!own.isInUse && view?.isInUse && view.id === own.id) resolve(true);
+				return view !== undefined;
+			});
+			Promise.all(answers).then((all) => resolve(!all.includes(false)), reject);
+		});
+		const views = this.#peers().flatMap((peer) => (this.#views.has(peer) ? [{ ...this.#views.get(peer)!, peer }] : []));
+		const [first] = [{ ...own, peer: this.#nodes.self }, ...views].sort(byPrecedence);
+		const otherId = first!.id === own.id ? undefined : first!.id;
+		if (otherId !== undefined && otherId !== this.#otherId) {
+			this.#isInUse = false;
+			const message = describe(this.#runtime.nodes()[0]!.name, this.#nodes.nameOf(first!.peer)!);
+			process.emitWarning(message, { type: "SkeinWarning" });
+		}
+		this.#otherId = otherId;
+		return isCertain;
+	}
+
+	/** Compares with each node that joins, so that it warns before it is given an actor, and so that no actor moves there. */
+	async #watch(): Promise<void> {
+		if (this.#isWatching) return;
+		this.#isWatching = true;
+		const asked = new Set(this.#views.keys());
+		for await (const _ of this.#runtime.events()) {
+			const peers = new Set(this.#peers());
+			for (const known of [asked, this.#views])
+				for (const peer of known.keys()) if (!peers.has(peer)) known.delete(peer);
+			for (const peer of peers) if (!asked.has(peer)) void this.#greet(peer, asked);
+		}
+	}
+
+	async #greet(peer: string, asked: Set<string>): Promise<void> {
+		asked.add(peer);
+		const own = await this.#ownView().catch(() => undefined);
+		const view = own && (await this.#ask(peer, own));
+		// Without an answer, the next event tries again, and that node compares before its first activation.
+		if (view === undefined) asked.delete(peer);
+		else this.#learn(peer, view);
+	}
+}
+
+const byPrecedence = (one: StoreView, other: StoreView): number =>
+	Number(other.isInUse) - Number(one.isInUse) || one.createdAt - other.createdAt || (one.id < other.id ? -1 : 1);
+
+const describe = (self: string, other: string): string =>
+	`node ${self} has another actor store than node ${other}, so it takes no keyed actors that save their state; give all nodes the same actors.store and actors.namespace`;

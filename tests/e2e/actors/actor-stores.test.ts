@@ -1,0 +1,88 @@
+// Tests nodes that do not share their actor store, and clusters that share one.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { actor, actorOf, actorState, createRuntime, currentActor, currentTask, type SkeinConfig } from "skein";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI } from "../../support/start-node.js";
+
+@actor()
+class Cart {
+	readonly items = actorState<string[]>([]);
+	async add(item: string): Promise<string> {
+		await this.items.update((items) => [...items, item]);
+		return `${currentTask().node}: ${this.items.value}`;
+	}
+	async plan(): Promise<number> {
+		await currentActor<Cart>().remind("add", "1h", "tea");
+		return (await currentActor().reminders()).length;
+	}
+}
+
+@actor()
+class Visitor {
+	node(): string {
+		return currentTask().node;
+	}
+}
+
+const KEYS = Array.from({ length: 8 }, (_, at) => `key ${at}`);
+
+async function setUp() {
+	const folder = await mkdtemp(join(tmpdir(), "skein-stores-"));
+	const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	onTestFinished(async () => {
+		warn.mockRestore();
+		await rm(folder, { recursive: true });
+	});
+	async function start(name: string, config: SkeinConfig) {
+		const own = { transport: `unix://${folder}/${name}.sock`, node: { name }, pool: { threads: 1 } };
+		const runtime = await createRuntime({ ...own, ...config });
+		onTestFinished(() => runtime.shutdown());
+		return runtime;
+	}
+	const warnings = (): string[] => warn.mock.calls.map(([text]) => String(text)).filter((text) => /store/.test(text));
+	return { folder, start, warnings };
+}
+
+it("K1, K3: a node that joins with another store warns, and takes only actors that do not save", async () => {
+	const { folder, start, warnings } = await setUp();
+	// The store in use wins, although the other is older.
+	const other = { store: `file:${folder}/other` };
+	const earlier = await start("earlier", { actors: other });
+	await earlier.run(() => actorOf(Cart, KEYS[0]!).add("plum"));
+	await earlier.shutdown();
+	const a = await start("a", { actors: { store: `file:${folder}/states` } });
+	await a.run(() => actorOf(Cart, "first").add("pear"));
+	const b = await start("b", { actors: other, discovery: { static: [a.address] } });
+	await expect.poll(warnings, { timeout: 60_000 }).toHaveLength(1);
+
+	const carts = await b.run(() => Promise.all(KEYS.map((key) => actorOf(Cart, key).add("pear"))));
+	expect(carts).toEqual(KEYS.map(() => "a: pear"));
+	let visitors = 0;
+	const visit = () => b.run(() => Promise.all(KEYS.map(() => actorOf(Visitor, String(visitors++)).node())));
+	await expect.poll(visit, { timeout: 60_000 }).toContain("b");
+	expect(warnings()).toEqual([
+		expect.stringMatching(/^node b has another actor store than node a, so it takes no keyed/),
+	]);
+
+	const drained = await runCommand(process.execPath, [CLI, "drain", "a", "--seed", a.address]);
+	expect(drained.stdout).toMatch(/still has \d+ actors that no other node can take/);
+	await a.shutdown();
+	await expect.poll(() => b.nodes(), { timeout: 60_000 }).toHaveLength(1);
+	expect(await b.run(() => actorOf(Cart, "last").add("tea"))).toBe("b: tea");
+});
+
+it("a second cluster cannot set reminders in a store, until it has its own namespace", async () => {
+	const { folder, start, warnings } = await setUp();
+	const store = `file:${folder}/states`;
+	const production = await start("production", { actors: { store }, cluster: { name: "production" } });
+	await production.run(() => Promise.all([actorOf(Cart, "ann").plan(), actorOf(Cart, "ann").add("pear")]));
+	const staging = await start("staging", { actors: { store }, cluster: { name: "staging" } });
+	await expect(staging.run(() => actorOf(Cart, "ann").plan())).rejects.toThrow('belongs to the cluster "production"');
+	const apart = await start("apart", { actors: { store, namespace: "staging" }, cluster: { name: "staging" } });
+	const ann = apart.run(() => actorOf(Cart, "ann"));
+	expect([await ann.plan(), await ann.add("plum")]).toEqual([1, "apart: plum"]);
+	expect(warnings()).toEqual([expect.stringContaining("Give this cluster its own actors.namespace")]);
+});
