@@ -203,7 +203,8 @@ export class ActorCell {
 	}
 
 	/** Called when the instance is ready for the messages that wait. */
-	started(): void {
+	started(generation: number): void {
+		this.generation = generation;
 		this.isStarting = false;
 		this.#hook = undefined;
 		this.#next();

@@ -151,7 +151,7 @@ function make(
 		cell.end({ reason: "crashed", error });
 		throw error;
 	}
-	if (cell === awaited) cell.started();
+	if (cell === awaited) cell.started(generation);
 	return undefined;
 }
 

@@ -58,7 +58,7 @@ export async function runStartHooks(cell: ActorCell, task: RunningTask, hooks: r
 	});
 	if (isKeyed) {
 		finished.then(
-			() => cell.started(),
+			() => cell.started(cell.generation),
 			(error: unknown) => failActivation(cell, own, error),
 		);
 		return;
@@ -66,7 +66,7 @@ export async function runStartHooks(cell: ActorCell, task: RunningTask, hooks: r
 	await Promise.race([finished.catch((error: unknown) => cell.failStart(error)), untilAborted(cell.signal)]);
 	// An uncaught error from the constructor has failed the call, so the home has given up on this instance.
 	if (task.isOver) cell.end({ reason: "lost" });
-	if (cell.outcome === undefined) return cell.started();
+	if (cell.outcome === undefined) return cell.started(cell.generation);
 	throw cell.outcome.error ?? new SkeinError("SKEIN_ACTOR_GONE", `the actor ${cell.name} ended while it was starting`);
 }
 
