@@ -18,6 +18,7 @@ import {
 	pageOf,
 	readIndex,
 	readReminders,
+	SHARDS,
 	type ShardIndex,
 	type StoredReminder,
 	writeIndex,
@@ -83,6 +84,15 @@ export class StoredReminders {
 	async list(actor: string): Promise<StoredReminder[]> {
 		const pages = await Promise.all(pagesOf(actor).map((page) => this.pages.read(page)));
 		return pages.flat().filter((one) => one.actor === actor);
+	}
+
+	/** Reads all reminders, a page at a time. */
+	async *all(): AsyncIterable<StoredReminder> {
+		if (!(await this.areThere())) return;
+		for (let shard = 0; shard < SHARDS; shard += 1) {
+			yield* await this.pages.read({ shard });
+			for (const [bucket] of await this.index(shard)) yield* await this.pages.read({ shard, bucket });
+		}
 	}
 
 	async index(shard: number): Promise<ShardIndex["entries"]> {

@@ -8,6 +8,7 @@ import { randomUUID } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import { callHere } from "@skein/runtime/seam";
 import { type Fields, findFields } from "./find-fields.js";
+import { type Kept, VERSION } from "./log-record.js";
 import { refusal, type SavedField } from "./saved-fields.js";
 import { deleteState, loadState, saveState } from "./state-calls.js";
 import { decodeState, encodeState } from "./state-record.js";
@@ -30,16 +31,6 @@ export type Reduce<T, E> = (value: T, event: E) => T | undefined;
 /** When so many events are stored beside the value, or so many bytes of them, they go into a record of their own. */
 const MAX_EVENTS = 100;
 const MAX_BYTES = 65_536;
-const VERSION = 1;
-
-/** What is stored. Everything in it is encoded already. */
-interface Kept {
-	/** The value before `events`. Undefined if it is the initial one. */
-	readonly value: Uint8Array | undefined;
-	readonly events: readonly Uint8Array[];
-	/** The names of the records with earlier events. */
-	readonly earlier: readonly string[];
-}
 
 const NOTHING: Kept = { value: undefined, events: [], earlier: [] };
 

@@ -26,6 +26,7 @@ export function batchSaves(store: StateStore, clock: Pick<Clock, "now"> = realCl
 		load: (name) => store.load(name),
 		save: (name, bytes, revision) => queue.save(name, bytes, revision),
 		delete: (name, revision) => store.delete(name, revision),
+		...(store.names && { names: () => store.names!() }),
 		close() {
 			queue.close();
 			return store.close();

@@ -29,6 +29,13 @@ export function openFileStore(root: string): StateStore {
 			await rmdir(folder).catch(() => undefined);
 			return true;
 		},
+		async *names() {
+			const entries = await readdir(root, { withFileTypes: true }).catch((error: unknown) => {
+				if (isCode(error, "ENOENT")) return [];
+				throw error;
+			});
+			for (const entry of entries) if (entry.isDirectory()) yield entry.name;
+		},
 		close: async () => undefined,
 	};
 }

@@ -13,6 +13,11 @@ export function inNamespace(store: StateStore, namespace: string | undefined): S
 		load: (name) => store.load(prefix + name),
 		save: (name, bytes, revision) => store.save(prefix + name, bytes, revision),
 		delete: (name, revision) => store.delete(prefix + name, revision),
+		...(store.names && { names: () => namesWith(prefix, store.names!()) }),
 		close: () => store.close(),
 	};
+}
+
+async function* namesWith(prefix: string, names: AsyncIterable<string>): AsyncIterable<string> {
+	for await (const name of names) if (name.startsWith(prefix)) yield name.slice(prefix.length);
 }

@@ -47,6 +47,15 @@ class NatsStore implements StateStore {
 		return (await this.#write((states) => states.delete(name, { previousSeq: revision }).then(() => true))) ?? false;
 	}
 
+	async *names(): AsyncIterable<string> {
+		// The client buffers what the server pushes, and the reader may be slow, so all are read at once.
+		yield* await this.#ask(async (states) => {
+			const names: string[] = [];
+			for await (const name of await states.keys()) names.push(name);
+			return names;
+		});
+	}
+
 	async close(): Promise<void> {
 		this.#isClosed = true;
 		await (await this.#connection?.catch(() => undefined))?.close();

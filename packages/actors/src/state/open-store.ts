@@ -67,6 +67,9 @@ export function openMemoryStore(address: string): StateStore {
 			states.delete(name);
 			return true;
 		},
+		async *names() {
+			yield* [...states.keys()];
+		},
 		close: async () => undefined,
 	};
 }

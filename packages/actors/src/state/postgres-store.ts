@@ -92,6 +92,14 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 			const text = "DELETE FROM skein_states WHERE name = $1 AND revision = $2 RETURNING revision::text";
 			return (await revisionOf(text, [name, revision])) !== undefined;
 		},
+		async *names() {
+			const text = "SELECT name FROM skein_states WHERE name > $1 ORDER BY name LIMIT 1000";
+			for (let last: string | undefined = ""; last !== undefined; ) {
+				const names: string[] = (await pool.query(text, [last])).rows.map(({ name }) => name);
+				yield* names;
+				last = names.at(-1);
+			}
+		},
 		close: () => pool.end(),
 	};
 }

@@ -153,6 +153,14 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 		save: (name, { buffer, byteOffset, length }, revision) =>
 			change(name, String(revision), Buffer.from(buffer, byteOffset, length)),
 		delete: async (name, revision) => (await change(name, String(revision))) !== undefined,
+		async *names() {
+			let cursor = "0";
+			do {
+				const [next, keys] = (await send(["SCAN", cursor, "MATCH", keyOf("*"), "COUNT", "1000"])) as [Buffer, Buffer[]];
+				yield* keys.map((key) => String(key).slice(keyOf("").length));
+				cursor = String(next);
+			} while (cursor !== "0");
+		},
 		async close() {
 			const client = await opened.catch(() => undefined);
 			if (client?.isReady) await client.close();

@@ -49,6 +49,13 @@ export async function openSqliteStore(address: string): Promise<StateStore> {
 		load: (name) => ask<StoredState | undefined>({ name }),
 		save: (name, bytes, revision) => ask<number | undefined>({ name, bytes, revision }),
 		delete: async (name, revision) => (await ask({ name, revision })) !== undefined,
+		async *names() {
+			for (let last: string | undefined = ""; last !== undefined; ) {
+				const names: string[] = await ask<string[]>({ name: last, listsLater: true });
+				yield* names;
+				last = names.at(-1);
+			}
+		},
 		async close() {
 			worker.postMessage("close");
 			await closed;

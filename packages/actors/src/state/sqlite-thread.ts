@@ -10,6 +10,8 @@ import { type Database, inOneCommit, networkOf, openSqlite } from "@skein/kernel
 export interface Question {
 	readonly number: number;
 	readonly name: string;
+	/** True to ask for the next names after `name`. */
+	readonly listsLater?: boolean;
 	readonly revision?: number;
 	/** With a revision and without bytes, the state is deleted. */
 	readonly bytes?: Uint8Array;
@@ -51,7 +53,9 @@ function serve(database: Database): void {
 	const find = database.prepare("SELECT revision, bytes FROM skein_states WHERE name = ?");
 	const remove = database.prepare("DELETE FROM skein_states WHERE name = ? AND revision = ? RETURNING revision");
 	const add = database.prepare("INSERT INTO skein_states (name, bytes) VALUES (?, ?) RETURNING revision");
-	const answer = ({ name, revision, bytes }: Question): unknown => {
+	const list = database.prepare("SELECT name FROM skein_states WHERE name > ? ORDER BY name LIMIT 1000");
+	const answer = ({ name, listsLater, revision, bytes }: Question): unknown => {
+		if (listsLater === true) return (list.all(name) as { readonly name: string }[]).map((row) => row.name);
 		const [found] = find.all(name) as { readonly revision: number; readonly bytes: ArrayBufferLike }[];
 		// `libsql` gives an ArrayBuffer.
 		if (revision === undefined) return found && { ...found, bytes: new Uint8Array(found.bytes) };

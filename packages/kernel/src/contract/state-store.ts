@@ -36,6 +36,11 @@ export interface StateStore {
 	saveMany?(writes: readonly StateWrite[]): Promise<readonly (number | undefined)[]>;
 	/** Deletes only if the stored revision equals `revision`. Resolves with false after a conflict. */
 	delete(name: string, revision: number): Promise<boolean>;
+	/**
+	 * Optional: lists the names of all records, in any order. `skein actors export` needs it. A name may occur twice, and one that is added or
+	 * deleted meanwhile may or may not occur.
+	 */
+	names?(): AsyncIterable<string>;
 	/** Called when the node that uses the store stops. */
 	close(): Promise<void>;
 }

@@ -15,7 +15,7 @@ const ACTORS_FLAGS = {
 	watch: { type: "boolean", help: "refresh every second until Ctrl+C; with --json, print one line per second" },
 	...CLUSTER_FLAGS,
 } as const;
-const ACTORS_USAGE = "usage: skein actors [options]";
+const ACTORS_USAGE = "usage: skein actors [options]\n       skein actors show|export|import|delete --help";
 
 interface ActorRow extends ActorView {
 	readonly node: string;

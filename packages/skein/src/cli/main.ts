@@ -70,8 +70,11 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Command>>>> = {
 			help: ["[--seconds 10] [--node a]", "write a CPU profile of the cluster's threads"],
 		},
 		actors: {
-			run: async (args) => (await import("./inventory-commands.js")).actorsCommand(args),
-			help: ["[--class Cart]", "list active actors and their mailboxes"],
+			run: async (args) =>
+				args[0] === undefined || args[0].startsWith("-")
+					? (await import("./inventory-commands.js")).actorsCommand(args)
+					: (await import("./stored-actors-command.js")).storedActorsCommand(args),
+			help: ["[show|export|import|delete]", "list active actors, or manage stored states"],
 		},
 		channels: {
 			run: async (args) => (await import("./inventory-commands.js")).channelsCommand(args),

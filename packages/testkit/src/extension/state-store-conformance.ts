@@ -40,6 +40,10 @@ const cases: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
 		const second = await save(store, name, "two", first);
 		assert.deepEqual([await textIn(other, name), (await other.load(name))?.revision], ["two", second]);
 		assert.equal(await store.load(`${name}0`), undefined);
+		if (other.names === undefined) return;
+		const names: string[] = [];
+		for await (const one of other.names()) names.push(one);
+		assert.ok(names.includes(name), "names() lacks a state that was saved");
 	},
 	async "keep every byte"({ store, other, name }) {
 		const bytes = Uint8Array.from({ length: 100_000 }, (_, index) => index % 256);
