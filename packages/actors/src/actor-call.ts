@@ -15,15 +15,55 @@ export type ActorHead =
 	| readonly ["holds", actor: string]
 	| readonly ["stop", actor: string, drain: boolean]
 	| readonly ["kill", actor: string]
-	/** Ends the actor between two messages, with its states saved, unless something would be lost with it and it may stay. */
-	| readonly ["move", actor: string, mustLeave?: boolean]
+	/** Ends the actor between two messages, with its states saved, unless something would be lost with it. */
+	| readonly ["move", actor: string]
+	/** The node drains: these actors end with their states saved, or stay if that fails. The answer is a `Vacated`. */
+	| readonly ["vacate", actors: readonly string[], options: EvacuationOptions]
+	/** Waits until the tells that were sent from the thread have arrived. */
+	| readonly ["flush"]
+	/** For so many milliseconds, and once after that, the actors of the stay or one of them check their revisions before a message. */
+	| readonly ["doubt", stay: string, duration: number, actor?: string | undefined]
+	/** Asks what would be lost if the node stopped now. The answer is an `Unsaved`. */
+	| readonly ["unsaved", stay: string]
 	/** Asks whether a program that is over may end those actors. */
 	| readonly ["rests", stay: string]
 	/** The node or the program stops: all actors of the stay work off what waits, and end. */
-	| readonly ["leave", stay: string, way?: WayToLeave | undefined];
+	| readonly ["leave", stay: string, way?: WayToLeave | undefined, concurrency?: number];
 
 /** `short`: nobody waits for actors that are busy · `moving`: those with saved states save them, because they go on elsewhere. */
 export type WayToLeave = "short" | "moving";
+
+/** How many actors of a node save and dispose at the same time when it drains or stops. */
+export const MAX_CONCURRENT_MOVES = 1_000;
+
+export interface EvacuationOptions {
+	/** How many idle actors move at the same time. */
+	readonly concurrency: number;
+	/** For how many milliseconds failed saves are retried, after which those actors stay. Undefined if the node stops, so that none can stay. */
+	readonly retryFor?: number | undefined;
+	/** True if actors that are still busy after `retryFor` are not waited for. They move when they are done. */
+	readonly leavesBusy?: boolean;
+}
+
+/** The changed states that are not in the store. */
+export interface Unsaved {
+	readonly states: number;
+	/** The error of the last save that failed. Undefined if there was only too little time. */
+	readonly reason?: string | undefined;
+}
+
+export interface Vacated extends Unsaved {
+	/** True if all the actors have ended. */
+	readonly isComplete: boolean;
+}
+
+export const sumUnsaved = (all: readonly (Unsaved | undefined)[]): Unsaved => ({
+	states: all.reduce((sum, one) => sum + (one?.states ?? 0), 0),
+	reason: all.find((one) => one !== undefined && one.states > 0 && one.reason !== undefined)?.reason,
+});
+
+export const describeUnsaved = ({ states, reason = "there was not enough time" }: Unsaved): string =>
+	`the changed state of ${states} ${states === 1 ? "actor" : "actors"} could not be saved: ${reason}`;
 
 /** Stands before a call of which the thread has yet to read some arguments. The promise gives all of them, with the head. It is never sent. */
 export type LateHead = readonly ["late", head: ActorHead, whole: Promise<readonly unknown[]>];

@@ -159,6 +159,10 @@ export class ActorCell {
 		return this.#waiting?.messages().some(({ turn }) => turn.method !== undefined) === true;
 	}
 
+	get hasQueuedTells(): boolean {
+		return this.#waiting?.messages().some(({ turn }) => turn.isTell) === true;
+	}
+
 	/** Runs the method when all earlier messages are done. */
 	send(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
 		if (!this.isOpen) throw this.#missed(turn);
@@ -179,10 +183,11 @@ export class ActorCell {
 	 * Ends the actor after the running message, with `drain` after all that wait. Further ones are refused at once. Who stops an actor that is
 	 * drained does not wait for the rest.
 	 * @param task the clean-up runs in a successor of it
+	 * @param beforeDispose runs after the last message, and must not reject
 	 */
-	stop(drain: boolean, task: RunningTask): Promise<void> {
+	stop(drain: boolean, task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
 		if (!drain) this.#waiting?.refuse(() => this.#missed());
-		this.#stopping ??= this.#isOver ? Promise.resolve() : this.#stop(task.successor());
+		this.#stopping ??= this.#isOver ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
 		return this.#stopping;
 	}
 
@@ -287,14 +292,14 @@ export class ActorCell {
 		return next;
 	}
 
-	async #stop(task: RunningTask): Promise<void> {
+	async #stop(task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
 		if (this.#running !== undefined) {
 			this.#waiting ??= new MessageQueue();
 			await this.#waiting.emptied();
 		}
 		if (this.#isOver) return;
 		this.#hook = new ActorTurn(this, task);
-		this.end(await dispose(this, task, this.#beside));
+		this.end(await dispose(this, task, { beside: this.#beside, beforeDispose }));
 	}
 
 	#begin(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {

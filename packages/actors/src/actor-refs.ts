@@ -100,23 +100,28 @@ export class RemoteActor implements AddressFinder {
 		);
 	}
 
+	/** The reference through which the current caller has to send its next message to keep the order. */
+	get sender(): RemoteActor {
+		return this;
+	}
+
 	/** Makes calls that end by the time limit. */
 	get calls(): AddressedSpawns {
-		this.#calls ??= callAt(this.address, ordinaryCalls(this.limits), this.#caller);
+		this.#calls ??= callAt(this.address, ordinaryCalls(this.limits), this.caller);
 		this.seek();
 		return this.#calls;
 	}
 
 	/** Makes calls that have a time limit only if the class of the actor names one. */
 	get others(): AddressedSpawns {
-		this.#others ??= callAt(this.address, otherCalls(this.limits), this.#caller);
+		this.#others ??= callAt(this.address, otherCalls(this.limits), this.caller);
 		this.seek();
 		return this.#others;
 	}
 
 	/** Sends messages that get no answer. */
 	get tells(): AddressedSpawns {
-		this.#tells ??= callAt(this.address, toldMessages(this.limits), this.#caller);
+		this.#tells ??= callAt(this.address, toldMessages(this.limits), this.caller);
 		this.seek();
 		return this.#tells;
 	}
@@ -133,7 +138,7 @@ export class RemoteActor implements AddressFinder {
 	}
 
 	/** It is kept from the first call on, because nothing says later who made a call that has to be made again. */
-	get #caller(): Placer {
+	protected get caller(): Placer {
 		this.by ??= place();
 		return this.by;
 	}
@@ -208,7 +213,11 @@ export function createRef<T>(remote: RemoteActor, members: object = {}): ActorRe
 		const head = encodeTexts(["call", remote.id, method] as const);
 		const isBeside = remote.limits?.reentrant?.includes(method) === true;
 		return (...args: unknown[]) =>
-			(isBeside ? remote.others : remote.calls).spawnFn(typed, withChain(head, "call", remote.id, method), ...args);
+			(isBeside ? remote.others : remote.sender.calls).spawnFn(
+				typed,
+				withChain(head, "call", remote.id, method),
+				...args,
+			);
 	});
 	behind.set(ref, remote);
 	return ref as ActorRef<T>;

@@ -2,6 +2,7 @@
 import type { Clock, StateStore } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions } from "@skein/runtime/seam";
+import { describeUnsaved } from "./actor-call.js";
 import { ActorHome } from "./actor-home.js";
 import { ActorMetrics } from "./actor-metrics.js";
 import "./home-calls.js";
@@ -25,6 +26,7 @@ import { StoreCheck } from "./state/store-check.js";
 import { StoreIdentity } from "./state/store-identity.js";
 import { StoreMonitor } from "./state/store-monitor.js";
 
+export { describeUnsaved, type Unsaved } from "./actor-call.js";
 export { countRemains, type Remains, vacateNode } from "./identity/identity-calls.js";
 export { type ActorList, type ActorView, listActors } from "./list-actors.js";
 export { forgetMemoryStore, openDatabaseStore } from "./state/open-store.js";
@@ -100,6 +102,7 @@ export class ActorService implements NodeService {
 			store: () => this.store(),
 			onActivation: (activation) => this.#metrics!.countActivation(activation),
 			storeCheck: this.storeCheck,
+			doubt: (duration, id) => this.hosted.doubt(duration, id),
 			onMoved: (node, reason) => this.replaced.add({ node, reason, hasMoved: true }),
 		});
 		return this.#identities;
@@ -169,7 +172,16 @@ export class ActorService implements NodeService {
 		this.#home?.rest();
 		const others = this.hosts().length - 1;
 		const moved = others > 0 ? this.#identities?.departures.follow() : undefined;
-		await Promise.all([this.#waker?.drain(), this.hosted.leave(others > 0 ? "moving" : undefined), moved]);
+		// The last node saves, too, because its actors go on when a node starts again. Those of a program without nodes end with it.
+		const way = others > 0 || this.#runtime!.address !== "" ? "moving" : undefined;
+		await Promise.all([this.#waker?.drain(), this.hosted.leave(way), moved]);
+	}
+
+	async losses(): Promise<string | undefined> {
+		const unsaved = await this.hosted.countUnsaved(this.#runtime!.clock);
+		if (unsaved !== undefined) return unsaved.states === 0 ? undefined : describeUnsaved(unsaved);
+		const left = this.#identities?.count ?? 0;
+		return left === 0 ? undefined : `the states of up to ${left} of its actors were not saved: a thread is blocked`;
 	}
 
 	async cleanUp(): Promise<void> {

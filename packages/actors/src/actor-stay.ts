@@ -1,12 +1,20 @@
 /** Has the actors of one home in one thread. It tells the home of their ends, and ends them when the home is gone. */
-import { isSkeinError } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
-import type { ActorEnd, ActorNews, WayToLeave } from "./actor-call.js";
-import { type ActorCell, ActorTurn, type CellOwner, type NextCell } from "./actor-cell.js";
+import {
+	type ActorEnd,
+	type ActorNews,
+	type EvacuationOptions,
+	MAX_CONCURRENT_MOVES,
+	type Unsaved,
+	type Vacated,
+	type WayToLeave,
+} from "./actor-call.js";
+import type { ActorCell, CellOwner, NextCell } from "./actor-cell.js";
 import { logCrash } from "./cell-errors.js";
 import { cellsOn } from "./describe-cells.js";
 import { identityOf } from "./identity/identity.js";
-import { fieldsOf } from "./state/saved-fields.js";
+import { Evacuation, hasUnsavedState, mayHaveStates } from "./identity/move-out.js";
+import { doubt } from "./identity/revision-check.js";
 
 export class ActorStay implements CellOwner {
 	readonly home: string;
@@ -18,6 +26,9 @@ export class ActorStay implements CellOwner {
 	#news: ActorNews[] = [];
 	#wake: () => void = () => undefined;
 	#leaves = false;
+	/** Set when the node stops and the actors save their states. */
+	#evacuation: Evacuation | undefined;
+	#idleMoved: Promise<void> | undefined;
 
 	constructor(home: string, key: number, task: RunningTask) {
 		this.home = home;
@@ -46,10 +57,16 @@ export class ActorStay implements CellOwner {
 	/** Yields the ends of the actors until `task` is aborted. The first list is empty and says that the stay has begun. */
 	async *news(task: RunningTask): AsyncGenerator<readonly ActorNews[], void, undefined> {
 		const { signal } = task;
-		signal.addEventListener("abort", () => this.#wake(), { once: true });
+		const onAbort = (): void => {
+			if (!task.aborted) this.#hurry(task);
+			this.#wake();
+		};
+		signal.addEventListener("abort", onAbort, { once: true });
+		// The signal also fires when a stopping node has a quarter of its grace period left. That time is for the remaining saves.
+		const isSaving = (): boolean => !task.aborted && this.#evacuation !== undefined && this.#cells.size > 0;
 		try {
 			yield [];
-			while (!signal.aborted) {
+			while (!signal.aborted || isSaving()) {
 				if (this.#news.length === 0) {
 					await new Promise<void>((resolve) => {
 						this.#wake = resolve;
@@ -76,55 +93,56 @@ export class ActorStay implements CellOwner {
 		return process.getActiveResourcesInfo().every((kind) => kind === "MessagePort");
 	}
 
-	/** Resolves when all actors have answered the messages that wait, and have ended. */
-	async leave(task: RunningTask, way?: WayToLeave): Promise<void> {
+	/** @param id undefined means all actors */
+	doubt(until: number, id: string | undefined): void {
+		for (const cell of id === undefined ? this.#cells : [this.#all.get(id)])
+			if (cell !== undefined && mayHaveStates(cell)) doubt(cell, until);
+	}
+
+	get unsaved(): Unsaved {
+		const { lost = 0, reason } = this.#evacuation ?? {};
+		return { states: lost + [...this.#cells].filter(hasUnsavedState).length, reason };
+	}
+
+	/**
+	 * Resolves when all actors have answered the messages that wait, and have ended.
+	 * @param concurrency how many idle actors save at the same time
+	 */
+	async leave(task: RunningTask, way?: WayToLeave, concurrency = MAX_CONCURRENT_MOVES): Promise<Unsaved | undefined> {
 		this.#leaves = true;
-		const cells = [...this.#cells].filter(({ isIdle }) => way !== "short" || isIdle);
-		await Promise.all(cells.map((cell) => (way === "moving" ? endToLeave(cell, task) : cell.stop(true, task))));
+		const cells = [...this.#cells];
+		if (way === "moving") {
+			const evacuation = new Evacuation(task);
+			this.#evacuation = evacuation;
+			let onIdleMoved: (() => void) | undefined;
+			this.#idleMoved = new Promise((resolve) => {
+				onIdleMoved = resolve;
+			});
+			const ids = cells.map(({ id }) => id);
+			await evacuation.run(ids, { concurrency }, onIdleMoved);
+			return { states: evacuation.lost, reason: evacuation.reason };
+		}
+		const isStopped = (cell: ActorCell): boolean =>
+			way !== "short" || (cell.isIdle && !(this.#evacuation !== undefined && mayHaveStates(cell)));
+		await Promise.all([this.#idleMoved, ...cells.filter(isStopped).map((cell) => cell.stop(true, task))]);
+		return undefined;
+	}
+
+	/** No actor works off its mailbox any longer. */
+	#hurry(task: RunningTask): void {
+		if (this.#evacuation === undefined) return;
+		for (const cell of this.#cells) {
+			if (cell.isStarting) cell.end({ reason: "lost" });
+			else if (!mayHaveStates(cell)) void cell.stop(false, task);
+			else if (cell.messages > 1) this.#evacuation.cutShort(cell);
+		}
 	}
 }
 
-/** Ends an actor that cannot stay, because its node drains. One without saved states first handles the messages that wait. */
-export async function endToLeave(cell: ActorCell | undefined, task: RunningTask): Promise<void> {
-	if (cell === undefined) return;
-	try {
-		if (await endToMove(cell, task, true)) return;
-	} catch (error) {
-		task.log(`${cell.name}: the actor's state could not be saved before the node shut down: ${error}`);
-	}
-	// Another instance may have replaced it meanwhile.
-	await cellsOn(task).get(cell.id)?.stop(true, task);
-}
-
-/**
- * Ends an actor by identity in its thread, so that it can live on another node.
- * Resolves with true when the actor has ended, with its states saved. Messages that wait are refused, and their callers find the next instance.
- * Resolves with false if the actor has to stay, because it has no saved states, or has timers or streams that are read. The same
- * holds if it has ended in another way meanwhile.
- * @throws the error of the store
- */
-export async function endToMove(cell: ActorCell | undefined, task: RunningTask, isForced = false): Promise<boolean> {
-	const mayMove = (now: ActorCell): boolean => {
-		// Only its instance can tell whether an actor by identity has saved states.
-		const mayHaveStates = now.isStarting ? identityOf(now.id) !== undefined : (fieldsOf(now)?.all.length ?? 0) > 0;
-		return mayHaveStates && now.isOpen && (isForced || (!now.isRead && now.timers === 0));
-	};
-	if (cell === undefined || !mayMove(cell)) return false;
-	const own = task.successor();
-	// If the instance is replaced while this message waits, the message goes to the next one, and `turn.cell` changes.
-	const turn = new ActorTurn(cell, own);
-	let ended: Promise<void> | undefined;
-	// No other message may change the states after they were saved.
-	const end = async (): Promise<void> => {
-		await fieldsOf(turn.cell)?.saveChanges();
-		if (mayMove(turn.cell)) ended = turn.cell.stop(false, task);
-	};
-	try {
-		await own.enter(() => cell.send(turn, end, []));
-	} catch (error) {
-		// The message was refused. No instance is left whose states could be saved.
-		if (!isSkeinError(error, "SKEIN_ACTOR_GONE")) throw error;
-	}
-	await ended;
-	return ended !== undefined;
+/** Resolves when each of these actors has ended, or has to stay. */
+export async function vacate(ids: readonly string[], options: EvacuationOptions, task: RunningTask): Promise<Vacated> {
+	const evacuation = new Evacuation(task);
+	const left = (await evacuation.run(ids, options)).flatMap((id) => cellsOn(task).get(id) ?? []);
+	const states = left.filter(hasUnsavedState).length + evacuation.lost;
+	return { states, reason: evacuation.reason, isComplete: left.length === 0 };
 }

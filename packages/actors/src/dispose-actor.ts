@@ -18,11 +18,25 @@ interface StoppingActor {
 	isReplaced: boolean;
 }
 
+interface LastWork {
+	readonly beside: BesideTasks | undefined;
+	/** Runs after the reentrant methods, also if they have timed out. It has no time limit. */
+	readonly beforeDispose: (() => Promise<void>) | undefined;
+}
+
 /** Resolves with how the actor has ended. */
-export async function dispose(actor: StoppingActor, task: RunningTask, beside?: BesideTasks): Promise<ActorEnd> {
+export async function dispose(
+	actor: StoppingActor,
+	task: RunningTask,
+	{ beside, beforeDispose }: LastWork,
+): Promise<ActorEnd> {
 	const { timeout, stopGrace } = classLimits(actor.of);
 	try {
-		await (beside && waitWithin(task, { what: "a reentrant method", timeout, stopGrace }, beside.settled()));
+		try {
+			await (beside && waitWithin(task, { what: "a reentrant method", timeout, stopGrace }, beside.settled()));
+		} finally {
+			if (beforeDispose !== undefined) await task.successor().enter(beforeDispose);
+		}
 		if (actor.outcome === undefined) await runDisposer(actor, task);
 		return { reason: "stopped" };
 	} catch (error) {

@@ -4,13 +4,16 @@ import { type ActorClass, requireActor } from "@skein/registry";
 import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { type ActorHead, actorGone, type LateHead, type MessageHead } from "./actor-call.js";
 import { ActorCell, type ActorMethod, ActorTurn } from "./actor-cell.js";
-import { ActorStay, endToLeave, endToMove } from "./actor-stay.js";
+import { ActorStay, vacate } from "./actor-stay.js";
 import { cellsOn } from "./describe-cells.js";
 import { findMethod } from "./find-method.js";
 import { countDeadLetter } from "./home-calls.js";
 import { beginIdentity } from "./identity/begin-identity.js";
 import { identityOf } from "./identity/identity.js";
+import { moveOut } from "./identity/move-out.js";
+import { withRevisionCheck } from "./identity/revision-check.js";
 import { classLimits } from "./message-limits.js";
+import { flushTells } from "./pending-tells.js";
 import { construct, runStartHooks } from "./start-hooks.js";
 import { fieldsOf } from "./state/saved-fields.js";
 
@@ -44,13 +47,23 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 		case "kill":
 			return cellsOn(task).get(head[1])?.end({ reason: "killed" });
 		case "move":
-			return (head[2] === true ? endToLeave : endToMove)(cellsOn(task).get(head[1]), task);
+			return moveOut(cellsOn(task).get(head[1]), task);
+		case "vacate":
+			return vacate(head[1], head[2], task);
+		case "flush":
+			return flushTells(task);
+		case "doubt":
+			return staysOf(task)
+				.get(head[1])
+				?.doubt(task.clock.now() + head[2], head[3]);
+		case "unsaved":
+			return staysOf(task).get(head[1])?.unsaved;
 		case "stay":
 			return stay(task, head);
 		case "rests":
 			return staysOf(task).get(head[1])?.rests;
 		case "leave":
-			return staysOf(task).get(head[1])?.leave(task, head[2]);
+			return staysOf(task).get(head[1])?.leave(task, head[2], head[3]);
 		case "late":
 			return runLate(of, task, head);
 	}
@@ -98,7 +111,9 @@ function answer(of: ActorClass, task: RunningTask, [kind, id, name, chain]: Mess
 	}
 	const turn = new ActorTurn(cell, task, chain);
 	turn.method = name;
-	if (kind === "tell") turn.limit = classLimits(of).timeout;
+	method = withRevisionCheck(turn, method);
+	turn.isTell = kind === "tell";
+	if (turn.isTell) turn.limit = classLimits(of).timeout;
 	cell.idle?.called();
 	if (isBeside || kind === "stream") return cell.beside(turn, method, args);
 	return cell.send(turn, method, args);

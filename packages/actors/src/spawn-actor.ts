@@ -16,8 +16,9 @@ import {
 	streamsOf,
 	type ToldActor,
 } from "./actor-refs.js";
-import { awaitEnd, countDeadLetter, endActor, makeActor, type WayToEnd } from "./home-calls.js";
+import { awaitEnd, endActor, makeActor, type WayToEnd } from "./home-calls.js";
 import { callLimits } from "./message-limits.js";
+import { trackTell } from "./pending-tells.js";
 
 declare module "@skein/runtime/verbs" {
 	interface PlaceVerbs {
@@ -79,12 +80,10 @@ export function tell<T>(ref: ActorRef<T>): ToldActor<T> {
 	remote.told ??= createMethods({}, (method) => {
 		// The names are not encoded in advance, because the check of the arguments reads them.
 		const head = ["tell", remote.id, method] as const;
-		return (...args: unknown[]): void => void remote.tells.spawnFn(remote.entry, head, ...args).then(undefined, drop);
+		return (...args: unknown[]): void => trackTell(remote.sender.tells.spawnFn(remote.entry, head, ...args));
 	});
 	return remote.told as ToldActor<T>;
 }
-
-const drop = (): void => void callHere().spawnFn(countDeadLetter).outcome();
 
 /**
  * Stops an actor gracefully after its current message, and resolves when its `[Symbol.asyncDispose]()` has finished.
@@ -100,7 +99,7 @@ export async function stopActor(
 	const turn = findCurrentTask()?.heir;
 	const isItself = turn instanceof ActorTurn && turn.cell.id === remote.id;
 	if (isItself && turn.cell.birth !== undefined) turn.cell.birth.isUnwanted = true;
-	else await end(remote, isItself ? "leave" : drain ? "drain" : "stop", drain);
+	else await end(isItself ? remote : remote.sender, isItself ? "leave" : drain ? "drain" : "stop", drain);
 }
 
 /**

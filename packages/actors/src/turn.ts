@@ -24,6 +24,8 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
 	method: string | undefined = undefined;
 	/** The milliseconds that a message without a caller may take. 0 if there is no limit. A caller knows its own limit. */
 	limit = 0;
+	/** True for a `tell`, whose sender does not send it again once it is in the mailbox. */
+	isTell = false;
 
 	constructor(cell: Cell, task: RunningTask, chain?: CallChain) {
 		this.cell = cell;

@@ -75,6 +75,8 @@ const MACHINE = { clock: callClock, random: realRandom, functions: realmFunction
  * An idle runtime does not keep the process alive.
  */
 export class Runtime implements AsyncDisposable {
+	/** @internal True if `shutdown` has warned of data that was lost. */
+	hasLostData = false;
 	/**
 	 * Returns the runtime that was entered with `run`, or else the default one, which reads the configuration and starts
 	 * at its first use. Inside a task, it returns a runtime that can only make calls, through the task's node.
@@ -407,7 +409,7 @@ export class Runtime implements AsyncDisposable {
 		await this.#opened.catch(() => undefined);
 		const engine = this.#engine;
 		if (engine === undefined) return;
-		await closeEngine(engine, grace, this.#caller.clock);
+		this.hasLostData = !(await closeEngine(engine, grace, this.#caller.clock));
 		this.#caller.close();
 		await Promise.all([this.#servers?.close(), ...this.#locals.map((local) => local.shutdown())]);
 	}

@@ -183,6 +183,7 @@ export class Spawner {
 		const { open } = to;
 		if (open !== undefined) this.#begin(call, args, open);
 		else to.use(inTime(call, clock, begin));
+		call.late?.made();
 	}
 
 	/**
@@ -228,6 +229,7 @@ export class Spawner {
 		if (to === undefined || to instanceof Address)
 			void this.#beginAt(to, call, args)?.then(() => this.#beginWhenReady(call, args, to));
 		else to.use(inTime(call, this.#caller.clock, (address) => this.#beginAt(address, call, args)));
+		call.late?.made();
 	}
 
 	#waiting(call: SpawnedCall): WaitingCall<AddressedSpawns> {

@@ -1,5 +1,5 @@
 // Tests actors by identity on real nodes, which keep their states in files.
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ActorRef, actorOf, actorsOf, createRuntime } from "skein";
@@ -121,4 +121,40 @@ it("stays where it is if no other node takes it, and `skein drain` waits only fo
 		expect(await drain("--grace", "1h")).toMatchObject({ code: 0, stdout });
 		expect(await Promise.all(carts.map((cart) => cart.add("plum")))).toEqual([2, 2]);
 	});
+});
+
+it("stays if its state cannot be saved, and `skein drain` and the stopping node exit with 1 and name the count", async () => {
+	const folder = await mkdtemp(join(tmpdir(), "skein-carts-"));
+	onTestFinished(() => rm(folder, { recursive: true }));
+	const store = `file:${folder}`;
+	vi.stubEnv("SKEIN_ACTORS_STORE", store);
+	const flags = ["--entry", fixture("carts.ts"), "--grace", "1s"];
+	await using node = await startNode("first", "tcp://127.0.0.1:0", ...flags).finally(() => vi.unstubAllEnvs());
+	const discovery = { static: [node.address] };
+	await using program = await createRuntime({ pool: { threads: 0 }, discovery });
+	const cart = program.run(() => actorOf(Cart, "ann"));
+	await cart.read();
+	// A file in place of the directory makes every save fail.
+	await rm(folder, { recursive: true });
+	await writeFile(folder, "");
+	await expect(cart.add("pear")).rejects.toThrow();
+	await using _ = await createRuntime({
+		transport: "tcp://127.0.0.1:0",
+		pool: { threads: 1 },
+		actors: { store },
+		discovery,
+	});
+	const count = "the changed state of 1 actor could not be saved";
+	const drained = await runCommand(process.execPath, [
+		CLI,
+		"drain",
+		"first",
+		"--seed",
+		node.address,
+		"--grace",
+		"100ms",
+	]);
+	expect(drained).toMatchObject({ code: 1, stderr: expect.stringContaining(`first is not drained, because ${count}`) });
+	expect([await cart.node(), await cart.read()]).toEqual(["first", ["pear"]]);
+	expect(await node.stop()).toBe(1);
 });

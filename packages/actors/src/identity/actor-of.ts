@@ -1,7 +1,8 @@
 /** `actorOf` finds the actor of a class and a key, wherever it lives. */
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
-import { type AddressedSpawns, type CallAddress, callHere, place } from "@skein/runtime/seam";
+import { type AddressedSpawns, type CallAddress, callHere, findCurrentTask, place } from "@skein/runtime/seam";
+import { ActorTurn } from "../actor-cell.js";
 import type { ActorRef } from "../actor-refs.js";
 import { createRef, RemoteActor, type RemoteOptions, streamsOf } from "../actor-refs.js";
 import type { ActorAddress } from "../home-actor.js";
@@ -46,11 +47,50 @@ export function actorOf<C extends IdentityClass>(of: C, key: string): ActorRef<I
 	return createRef(new IdentityActor({ id: idOf({ entry, key }), ...options }));
 }
 
-/** A reference to an actor by identity. It finds the actor by its id, so it stays valid for ever. */
+/** The references that have messages in flight, by their caller and the id of their actor. */
+const busyRefs = new WeakMap<object, Map<string, IdentityActor>>();
+
+/**
+ * A reference to a keyed actor. It finds the actor by its id, so it stays valid for ever.
+ *
+ * Each reference keeps its own messages in order, also when the actor moves. While it has some in flight, the caller's other references to
+ * that actor send through it, so that `actorOf(…)` can be written again for each message.
+ */
 export class IdentityActor extends RemoteActor {
+	#inFlight = 0;
+	/** The caller under which this is in `busyRefs`. */
+	#busyFor: object | undefined;
+
 	constructor(options: RemoteOptions) {
 		super(options);
 		this.settle(NOWHERE);
+	}
+
+	override get sender(): RemoteActor {
+		const busy = this.#inFlight > 0 ? undefined : busyRefs.get(this.#findCaller())?.get(this.id);
+		return busy?.by === this.caller ? busy : this;
+	}
+
+	countCall(change: 1 | -1): void {
+		this.#inFlight += change;
+		if (this.#inFlight === 1 && change === 1) {
+			const caller = this.#findCaller();
+			const refs = busyRefs.get(caller) ?? new Map<string, IdentityActor>();
+			if (refs.has(this.id)) return;
+			busyRefs.set(caller, refs.set(this.id, this));
+			this.#busyFor = caller;
+		} else if (this.#inFlight === 0 && this.#busyFor !== undefined) {
+			const refs = busyRefs.get(this.#busyFor)!;
+			refs.delete(this.id);
+			if (refs.size === 0) busyRefs.delete(this.#busyFor);
+			this.#busyFor = undefined;
+		}
+	}
+
+	/** A caller is an actor, a task, or else the main thread of a runtime. */
+	#findCaller(): object {
+		const task = findCurrentTask();
+		return task?.heir instanceof ActorTurn ? task.heir.cell : (task ?? this.caller);
 	}
 
 	/** Stopping or watching an actor does not make one. */

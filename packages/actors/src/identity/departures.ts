@@ -3,15 +3,24 @@
  *
  * D1  an actor of a node that drains begins elsewhere when it has ended here, and only a few begin at the same time.
  * D2  the node does not wait for actors that no other node takes. They begin with their next call.
+ * D3  an actor whose state cannot be saved stays, and is counted.
  */
 import { type Clock, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { withOptions } from "@skein/runtime/seam";
-import { type ActorEntry, learnClass } from "../actor-call.js";
+import {
+	type ActorEntry,
+	learnClass,
+	MAX_CONCURRENT_MOVES,
+	sumUnsaved,
+	type Unsaved,
+	type Vacated,
+} from "../actor-call.js";
 import type { ActorHome } from "../actor-home.js";
 import { entryOf, identityOf } from "./identity.js";
 import { countIdentities, type IdentityAnswers, moveIdentity, type Remains } from "./identity-calls.js";
-import { type NodeNames, planMoves } from "./node-names.js";
+import type { NodeNames } from "./node-names.js";
+import { Rebalancer } from "./rebalancer.js";
 
 export interface DeparturesOptions {
 	readonly runtime: Runtime;
@@ -29,19 +38,21 @@ export interface DeparturesOptions {
 }
 
 const AT_ONCE = 32;
+/** For how long `skein drain` retries failed saves if it has no grace period. */
+const DEFAULT_RETRY_MS = 30_000;
 /** The milliseconds between two checks whether another node is still there. */
 const LOOK = 100;
 /** If no node has taken an actor after so many milliseconds, this one no longer waits for those of its class. */
 const TIME_TO_BEGIN = 2_000;
 
 export class Departures {
-	readonly mover: ActorMover;
+	readonly mover: Rebalancer;
 	readonly #options: DeparturesOptions;
 
 	constructor(options: DeparturesOptions) {
 		const { clock, nodes, living } = options;
 		this.#options = options;
-		this.mover = new ActorMover({
+		this.mover = new Rebalancer({
 			clock,
 			self: nodes.self,
 			members: () => nodes.members().filter(options.sharesStore),
@@ -52,12 +63,16 @@ export class Departures {
 	}
 
 	/** The node ends, and its actors do. Resolves when they live on other nodes. */
-	follow(): Promise<void> {
-		return this.#leave([...this.#options.living.keys()], () => undefined);
+	async follow(): Promise<void> {
+		const ids = [...(await this.#byThread([...this.#options.living.keys()])).values()].flat();
+		await this.#activateElsewhere(ids);
 	}
 
-	/** The node stays, and takes no new calls. Resolves when those of the actors live on other nodes that one of them takes. */
-	async vacate(ids: readonly string[]): Promise<void> {
+	/**
+	 * The node stays, and takes no new calls. Resolves when those of the actors live on other nodes that one of them takes.
+	 * @param grace for how many milliseconds failed saves are retried, and busy actors are waited for
+	 */
+	async vacate(ids: readonly string[], grace?: number): Promise<Unsaved> {
 		const { nodes, sharesStore } = this.#options;
 		const unfit = nodes.members().filter((member) => member === nodes.self || !sharesStore(member));
 		const exclude = [...unfit.map((member) => nodes.nameOf(member)!), ...nodes.others()];
@@ -65,30 +80,59 @@ export class Departures {
 		for (const entry of new Set(ids.map((id) => identityOf(id)!.entry))) {
 			if (await this.#fits(entry, exclude)) taken.add(entry);
 		}
-		await this.#leave(
-			ids.filter((id) => taken.has(identityOf(id)!.entry)),
-			(id, key) => nodes.thread(key).spawnFn(entryOf(id), ["move", id, true]).outcome(),
+		const threads = await this.#byThread(ids.filter((id) => taken.has(identityOf(id)!.entry)));
+		const options = {
+			concurrency: Math.ceil(MAX_CONCURRENT_MOVES / threads.size),
+			retryFor: grace ?? DEFAULT_RETRY_MS,
+			leavesBusy: grace !== undefined,
+		};
+		const ended = Promise.all(
+			[...threads].map(([key, here]) => nodes.thread(key).spawnFn(entryOf(here[0]!), ["vacate", here, options])),
+		) as Promise<Vacated[]>;
+		// If some actors stay, those whose ends are reported later are activated by their next call.
+		const givenUp = ended.then((all) =>
+			all.every(({ isComplete }) => isComplete) ? new Promise(() => undefined) : undefined,
 		);
+		await this.#activateElsewhere([...threads.values()].flat(), givenUp);
+		return sumUnsaved(await ended);
 	}
 
 	get remains(): Remains {
 		const { runtime, home, living } = this.#options;
-		return { actors: living.size, calls: runtime.nodes()[0]!.running - home.identityStays };
+		return { actors: living.size, calls: runtime.nodes()[0]!.running - home.identityStays, honorsGrace: true };
 	}
 
-	/** @param end ends an actor in its thread */
-	async #leave(ids: readonly string[], end: (id: string, key: number) => unknown): Promise<void> {
-		const { home } = this.#options;
+	/** Groups those of the actors that live here by the numbers of their threads. */
+	async #byThread(ids: readonly string[]): Promise<Map<number, string[]>> {
+		const threads = new Map<number, string[]>();
+		for (const id of ids) {
+			const key = await this.#threadOf(id);
+			if (key !== undefined && threads.get(key)?.push(id) === undefined) threads.set(key, [id]);
+		}
+		return threads;
+	}
+
+	/** Activates each actor on another node when it has ended here. Once `givenUp` settles, it waits for no further ends. */
+	async #activateElsewhere(ids: readonly string[], givenUp?: Promise<unknown>): Promise<void> {
 		const late = new Set<string>();
 		const queues = Array.from({ length: AT_ONCE }, () => Promise.resolve());
-		await Promise.all(
-			ids.map(async (id, at) => {
-				const key = await this.#threadOf(id);
-				if (key === undefined) return;
-				await Promise.all([new Promise((told) => home.watch(id, told)), end(id, key)]);
-				queues[at % AT_ONCE] = queues[at % AT_ONCE]!.then(() => this.#begin(id, late));
-			}),
-		);
+		let unwatch: (() => void)[] = [];
+		const allEnded = new Promise<void>((resolve) => {
+			let left = ids.length;
+			if (left === 0) resolve();
+			unwatch = ids.map((id) =>
+				this.#options.home.watch(id, () => {
+					left -= 1;
+					queues[left % AT_ONCE] = queues[left % AT_ONCE]!.then(() => this.#begin(id, late));
+					if (left === 0) resolve();
+				}),
+			);
+		});
+		try {
+			await Promise.race([allEnded, givenUp ?? allEnded]);
+		} finally {
+			for (const stop of unwatch) stop();
+		}
 		await Promise.all(queues);
 	}
 
@@ -113,7 +157,7 @@ export class Departures {
 	async #give(id: string, to: string): Promise<boolean> {
 		const { runtime, nodes, here, ownerOf } = this.#options;
 		const key = await this.#threadOf(id);
-		if (key === undefined) return false;
+		if (key === undefined || nodes.isLeaving(nodes.self) || nodes.isLeaving(to)) return false;
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
 		const exclude = runtime.nodes().flatMap(({ name }) => (name === nodes.nameOf(to) ? [] : [name]));
 		if (!(await this.#fits(entry, exclude))) return false;
@@ -125,7 +169,8 @@ export class Departures {
 
 	/** Whether the scheduler would place an actor of the class on a node without one of these names. */
 	async #fits(entry: string, exclude: readonly string[]): Promise<boolean> {
-		const by = withOptions(this.#options.runtime.place(), { exclude, timeout: TIME_TO_BEGIN });
+		// A node that accepts the call may still have to start a thread and load the class.
+		const by = withOptions(this.#options.runtime.place(), { exclude, pendingTimeout: TIME_TO_BEGIN, timeout: "30s" });
 		return (await by.spawnFn(learnClass(entry).fn as ActorEntry, ["locate"]).outcome()).status === "ok";
 	}
 
@@ -138,72 +183,5 @@ export class Departures {
 		const { entry, key } = identityOf(id)!;
 		this.#options.onMoved(node, `${entry} ${JSON.stringify(key)} has moved to this node`);
 		return true;
-	}
-}
-
-export interface MoverOptions {
-	readonly clock: Clock;
-	/** Returns the instances of the nodes on which such actors live, this one among them. */
-	readonly members: () => readonly string[];
-	readonly self: string;
-	/** Returns the ids of the actors that live here. */
-	readonly living: () => Iterable<string>;
-	/** Resolves with the number of actors on that node. */
-	readonly count: (member: string) => PromiseLike<number>;
-	/** Resolves with true if the actor has moved. */
-	readonly move: (id: string, to: string) => PromiseLike<boolean>;
-}
-
-/** Several nodes often join together. In milliseconds. */
-const SETTLING = 2_000;
-const MOVES_AT_ONCE = 4;
-
-/**
- * Gives actors of this node to nodes that have joined, until all have about the same number.
- *
- * V1  an actor moves between two messages. Its states are saved before, and those who call it meanwhile wait.
- * V2  only a few move at the same time, and none whose state would be lost: one without saved states, with timers, or with streams that are read.
- */
-class ActorMover {
-	readonly #options: MoverOptions;
-	#members: ReadonlySet<string>;
-	#isPlanned = false;
-
-	constructor(options: MoverOptions) {
-		this.#options = options;
-		this.#members = new Set(options.members());
-	}
-
-	/** Called when nodes have come or gone. */
-	look(): void {
-		const { members, clock } = this.#options;
-		const before = this.#members;
-		this.#members = new Set(members());
-		const hasJoined = [...this.#members].some((member) => !before.has(member));
-		if (!hasJoined || this.#isPlanned) return;
-		this.#isPlanned = true;
-		clock.schedule(SETTLING, () => void this.#even());
-	}
-
-	async #even(): Promise<void> {
-		this.#isPlanned = false;
-		const { members, count, self, living, move } = this.#options;
-		try {
-			const counts = await Promise.all(members().map(async (member) => [member, await count(member)] as const));
-			const places = [...planMoves(new Map(counts), self)];
-			if (places.length === 0) return;
-			const ids = [...living()];
-			const moveSome = async (): Promise<void> => {
-				for (let id = ids.shift(); id !== undefined; id = ids.shift()) {
-					const to = places.shift();
-					if (to === undefined) return;
-					// Another actor may take the place.
-					if (!(await move(id, to))) places.unshift(to);
-				}
-			};
-			await Promise.all(Array.from({ length: MOVES_AT_ONCE }, moveSome));
-		} catch {
-			// A node has gone, or is of a release whose actors stay. The next node that joins is another occasion.
-		}
 	}
 }

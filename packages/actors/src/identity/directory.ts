@@ -77,7 +77,7 @@ export class Directory {
 	 */
 	async find(id: string, activate: (() => Promise<Spot>) | undefined, isMissed: boolean): Promise<Answer> {
 		await this.hear();
-		if (isMissed) await this.#check(id);
+		if (isMissed) await this.#check(id).then(() => this.hear());
 		if (this.ownerOf(id) !== this.#options.self) return { isOwner: false };
 		const known = this.#known.get(id) ?? (activate && this.#remember(id, activate()));
 		if (known === undefined) return { isOwner: true };
@@ -124,6 +124,17 @@ export class Directory {
 				);
 		}
 		return (await Promise.all(spots)).filter((entry) => entry !== undefined);
+	}
+
+	/** Returns a function that tells whether the nodes have been asked again since now. */
+	watchHearing(): () => boolean {
+		const hearing = this.#hearing;
+		return () => hearing !== this.#hearing;
+	}
+
+	/** Another node has acted as the owner of ids of this one. All nodes are asked again before the next answer. */
+	invalidate(): void {
+		this.#members = [];
 	}
 
 	/** Resolves when every node has told what lives there. */

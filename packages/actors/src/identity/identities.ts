@@ -1,42 +1,25 @@
 /**
  * The part that one node has in actors by identity. It finds them for callers on this node, owns a share of the directory, and has some of the actors.
  */
-import { backoff, type Clock, isSkeinError, SkeinError, type StateStore, wait } from "@skein/kernel";
+import { backoff, type Clock, SkeinError, type StateStore, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { CutNetwork, type PlacerWords, withOptions } from "@skein/runtime/seam";
-import type { ActorEntry } from "../actor-call.js";
-import { learnClass } from "../actor-call.js";
+import { CutNetwork } from "@skein/runtime/seam";
 import type { ActorHome } from "../actor-home.js";
 import type { ActorAddress } from "../home-actor.js";
 import { nameOf } from "../state/state-record.js";
 import type { StoreCheck } from "../state/store-check.js";
-import { refuserOf } from "../state/store-refusals.js";
 import { Departures } from "./departures.js";
-import { type Answer, Directory, type Entry, type Spot } from "./directory.js";
+import type { Answer, Directory, Entry, Spot } from "./directory.js";
+import { ATTEMPTS, DirectoryOwner, MAX_DELAY_MS } from "./directory-owner.js";
 import { entryOf, identityOf, unseen } from "./identity.js";
-import {
-	askOwner,
-	endIdentity,
-	FIND,
-	forgetIdentity,
-	giveEntries,
-	hasLeft,
-	hostIdentity,
-	type IdentityAnswers,
-	type Move,
-	nameMembers,
-	releaseIdentity,
-	type Wanted,
-} from "./identity-calls.js";
-import { NodeNames, ownersAmong, UnmetNodes } from "./node-names.js";
+import { askOwner, FIND, forgetIdentity, type IdentityAnswers, type Move, type Wanted } from "./identity-calls.js";
+import { NodeNames, ownersAmong } from "./node-names.js";
+import { OwnerClaims } from "./owner-claims.js";
 
-/** How many times the owner or the host may be gone or see other nodes than this one does, and the longest pause in between in milliseconds. */
-const ATTEMPTS = 20;
-const MAX_DELAY_MS = 500;
 /** How many milliseconds an actor has for its end when its node is cut off. */
 const TIME_TO_END = 1_000;
-/** The milliseconds between two checks whether this node has met another one. */
-const LOOK = 50;
+/** A node that joins may bring second activations. Within so many milliseconds the directory has ended one of each pair. */
+const DOUBT_MS = 5_000;
 
 export interface IdentitiesOptions {
 	/** The home that makes and supervises the actors of this node. */
@@ -46,6 +29,8 @@ export interface IdentitiesOptions {
 	/** Called when an actor starts to activate here. */
 	readonly onActivation: (activation: Promise<unknown>) => void;
 	readonly storeCheck: StoreCheck;
+	/** Makes the actors here, or one of them, check their revisions for so many milliseconds and once after that. */
+	readonly doubt: (duration: number, id?: string) => void;
 	/** Called when an actor has moved from here to that node. */
 	readonly onMoved: (node: string, reason: string) => void;
 }
@@ -59,13 +44,18 @@ export class Identities implements IdentityAnswers {
 	readonly #onActivation: IdentitiesOptions["onActivation"];
 	readonly #storeCheck: StoreCheck;
 	readonly #nodes: NodeNames;
-	readonly #unmet: UnmetNodes;
+	readonly #owner: DirectoryOwner;
 	readonly #directory: Directory;
 	readonly #cut: CutNetwork;
+	readonly #claims = new OwnerClaims();
+	readonly #doubt: IdentitiesOptions["doubt"];
+	/** How often the members have changed. */
+	#changes = 0;
 	/** The actors that live here or begin to, with the numbers of their threads. */
 	readonly #living = new Map<string, Promise<number>>();
 
-	constructor(runtime: Runtime, { home, clock, store, storeCheck, onActivation, onMoved }: IdentitiesOptions) {
+	constructor(runtime: Runtime, { home, clock, store, storeCheck, doubt, onActivation, onMoved }: IdentitiesOptions) {
+		this.#doubt = doubt;
 		this.#runtime = runtime;
 		this.#store = store;
 		this.#home = home;
@@ -73,17 +63,9 @@ export class Identities implements IdentityAnswers {
 		this.#clock = clock;
 		this.#nodes = new NodeNames(runtime, FIND);
 		this.#storeCheck = storeCheck;
-		this.#unmet = new UnmetNodes(runtime, clock);
 		this.#cut = new CutNetwork(runtime, "it hosts no keyed actors");
-		this.#directory = new Directory({
-			self: this.#nodes.self,
-			members: () => this.#nodes.members(),
-			ask: (member, members) => this.#hear(member, members),
-			hasLeft: async (id, { host, key }) =>
-				this.#nodes.nameOf(host) === undefined || (await this.#nodes.at(host).spawnFn(hasLeft, id, key)),
-			end: (id, { host }) => void this.#nodes.at(host).spawnFn(endIdentity, id).outcome(),
-			clock,
-		});
+		this.#owner = new DirectoryOwner(runtime, { clock, nodes: this.#nodes, cut: this.#cut, storeCheck });
+		this.#directory = this.#owner.directory;
 		this.departures = new Departures({
 			runtime,
 			clock,
@@ -111,31 +93,20 @@ export class Identities implements IdentityAnswers {
 				// The node of the actor is gone, and the entry may be older than that.
 				isMissed ||= spot !== undefined;
 			} catch (error) {
-				if (attempt >= ATTEMPTS || this.#nodes.members().includes(owner)) throw error;
+				const mayRetry = !this.#nodes.members().includes(owner) || this.#owner.wasInterrupted(owner, error);
+				if (attempt >= ATTEMPTS || !mayRetry) throw error;
 			}
 			if (attempt >= ATTEMPTS) throw unseen(wanted.id);
 			await wait(this.#clock, backoff(attempt, 1, MAX_DELAY_MS));
 		}
 	}
 
-	async own(wanted: Wanted): Promise<Answer> {
-		// Another node may have met this one before this one has met the others.
-		await this.#runtime.settled;
-		const { id, isSought = false } = wanted;
-		let { isMissed } = wanted;
-		const isEarly = this.#unmet.areAwaited(wanted.members);
-		if (isEarly || this.#cut.isUnsure || this.#cut.isCutOff) {
-			const known = await this.#directory.find(id, undefined, isMissed);
-			if (isSought || !known.isOwner || known.spot !== undefined) return known;
-			// The caller asks again after a pause.
-			if (isEarly) return { isOwner: false };
-			await this.#cut.over();
-			isMissed = false;
-		}
-		return this.#directory.find(id, isSought ? undefined : () => this.#activate(wanted), isMissed);
+	own(wanted: Wanted): Promise<Answer> {
+		return this.#owner.own(wanted);
 	}
 
-	host(id: string, module: string | undefined): Promise<number> {
+	async host(id: string, module: string | undefined, owner?: string): Promise<number> {
+		if (owner !== undefined) this.#claims.check(id, owner);
 		let living = this.#living.get(id);
 		if (living === undefined) {
 			living = this.#make(id, module);
@@ -154,16 +125,8 @@ export class Identities implements IdentityAnswers {
 		return true;
 	}
 
-	move({ id, module, from, to }: Move): Promise<boolean> {
-		return this.#directory.move(id, from, async () => {
-			if (!(await this.#nodes.at(from.host).spawnFn(releaseIdentity, id, from.key))) return from;
-			try {
-				return { host: to, key: await this.#nodes.at(to).spawnFn(hostIdentity, id, module) };
-			} catch (error) {
-				if (!this.#isLeaving(to, error) && refuserOf(error) === undefined) throw error;
-				return this.#activate({ id, module, isMissed: false });
-			}
-		});
+	move(move: Move): Promise<boolean> {
+		return this.#owner.move(move);
 	}
 
 	async release(id: string, key: number): Promise<boolean> {
@@ -194,6 +157,7 @@ export class Identities implements IdentityAnswers {
 
 	async give(owner: string, members: readonly string[]): Promise<Entry[]> {
 		const host = this.#nodes.self;
+		this.#claims.add(owner, members, (other) => this.#nodes.nameOf(other) !== undefined);
 		const entries = new Map(await this.#directory.give(owner, members));
 		const ownerAmong = ownersAmong(members);
 		for (const [id, living] of this.#living) {
@@ -209,53 +173,26 @@ export class Identities implements IdentityAnswers {
 		return this.#nodes.at(owner).spawnFn(askOwner, { ...wanted, members: this.members });
 	}
 
-	/** Asks a node what lives there. The nodes that it sees have to be asked, too, so this one waits until it has met them. */
-	async #hear(member: string, members: readonly string[]): Promise<Entry[]> {
-		for (;;) {
-			// Nodes older than 0.3.0 do not know this question.
-			const seen = await this.#nodes.at(member).spawnFn(nameMembers).outcome();
-			if (seen.status !== "ok" || !this.#unmet.areAwaited(seen.value)) break;
-			await wait(this.#clock, LOOK);
-		}
-		return this.#nodes.at(member).spawnFn(giveEntries, this.#nodes.self, members);
-	}
-
-	/** Whether the error means that the node which was chosen for an actor has gone since then, or has begun to drain. */
-	#isLeaving(host: string, error: unknown): boolean {
-		return this.#nodes.nameOf(host) === undefined || isSkeinError(error, "SKEIN_NODE_DRAINING");
-	}
-
-	/** Makes the actor where the scheduler places it. */
-	#activate(wanted: Wanted): Promise<Spot> {
-		return this.#storeCheck.refusals.avoid(identityOf(wanted.id)!.entry, (words) => this.#place(wanted, words));
-	}
-
-	async #place({ id, module }: Wanted, words: PlacerWords): Promise<Spot> {
-		const { entry } = identityOf(id)!;
-		const { fn } = learnClass(entry, module);
-		for (let attempt = 1; ; attempt += 1) {
-			const exclude = [...this.#nodes.others(), ...(words.exclude ?? [])];
-			const located = withOptions(this.#runtime.place(), { ...words, exclude }).spawnFn(fn as ActorEntry, ["locate"]);
-			await located;
-			const host = this.#nodes.instanceOf(located.node!);
-			try {
-				return { host, key: await this.#nodes.at(host).spawnFn(hostIdentity, id, module) };
-			} catch (error) {
-				if (attempt >= ATTEMPTS || !this.#isLeaving(host, error)) throw error;
-			}
-		}
-	}
-
 	async #make(id: string, module: string | undefined): Promise<number> {
 		const { entry, key } = identityOf(id)!;
 		const request = { id, entry, module, words: { local: true }, restart: undefined };
 		const read = async () => (await this.#store()).load(nameOf({ entry, key }));
 		const load = () => this.#storeCheck.admit(entry).then(async (refusal) => [key, await read(), refusal]);
+		const changes = this.#changes;
 		const saved = await load();
 		this.#cut.check();
-		const { name, draining } = this.#runtime.nodes()[0]!;
-		if (draining) throw new SkeinError("SKEIN_NODE_DRAINING", `node ${name} is draining and takes no new actors`);
-		const address = await this.#home.make(request, saved, load);
+		this.#refuseIfDraining();
+		const address = await this.#home.make(request, saved, load).catch((error: unknown) => {
+			this.#refuseIfDraining();
+			throw error;
+		});
+		if (this.#runtime.nodes()[0]!.draining) {
+			// The node began to stop meanwhile, and may have missed this actor.
+			await this.#nodes.thread(address.key).spawnFn(entryOf(id), ["vacate", [id], { concurrency: 1 }]);
+			await this.#home.stop(id, true);
+			this.#refuseIfDraining();
+		}
+		if (changes !== this.#changes) this.#doubt(DOUBT_MS, id);
 		const spot = { host: this.#nodes.self, key: address.key };
 		let hasEnded = false;
 		this.#home.watch(id, () => {
@@ -265,6 +202,11 @@ export class Identities implements IdentityAnswers {
 		// If it were made again, it would only end again.
 		if (hasEnded) throw new SkeinError("SKEIN_ACTOR_GONE", `the actor ${entry} "${key}" ended while it was starting`);
 		return address.key;
+	}
+
+	#refuseIfDraining(): void {
+		const { name, draining } = this.#runtime.nodes()[0]!;
+		if (draining) throw new SkeinError("SKEIN_NODE_DRAINING", `node ${name} is draining and takes no new actors`);
 	}
 
 	async #over(id: string, spot: Spot): Promise<void> {
@@ -277,13 +219,26 @@ export class Identities implements IdentityAnswers {
 
 	/** Entries move as soon as nodes come and go. */
 	async #watch(): Promise<void> {
+		let members = new Set(this.members);
 		for await (const { kind } of this.#runtime.events()) {
+			if (kind !== "replaced" && kind !== "moved") members = this.#compare(members);
 			if (this.#cut.isCutOff) this.#endAll();
 			if (kind !== "suspected" && kind !== "changed" && kind !== "replaced" && kind !== "moved") {
 				this.#directory.hear().catch(() => undefined);
 				this.departures.mover.look();
 			}
 		}
+	}
+
+	/** Puts the actors here in doubt if the members have changed. Returns the members of now. */
+	#compare(before: ReadonlySet<string>): Set<string> {
+		const { members } = this;
+		const hasJoined = members.some((member) => !before.has(member));
+		if (hasJoined || members.length !== before.size) {
+			this.#changes += 1;
+			this.#doubt(hasJoined ? DOUBT_MS : 0);
+		}
+		return new Set(members);
 	}
 
 	/** The part of the cluster that goes on may begin them anew soon. */

@@ -7,6 +7,7 @@ import {
 	type NodeService,
 	type RunningTask,
 } from "@skein/runtime/seam";
+import type { Unsaved } from "../actor-call.js";
 import type { ActorAddress } from "../home-actor.js";
 import type { Answer, Entry, Spot } from "./directory.js";
 import { identityOf } from "./identity.js";
@@ -39,6 +40,8 @@ export interface Remains {
 	readonly actors: number;
 	/** The number of running calls, without those that only keep these actors in their threads. */
 	readonly calls: number;
+	/** Nodes of 0.3.0 do not send it. They wait for a busy actor without a limit. */
+	readonly honorsGrace?: true;
 }
 
 /** The answers that each node gives. */
@@ -47,8 +50,11 @@ export interface IdentityAnswers {
 	find(wanted: Wanted): Promise<ActorAddress | undefined>;
 	/** Answers as the owner of the id. */
 	own(wanted: Wanted): Promise<Answer>;
-	/** Makes the actor here, unless it lives here already. Resolves with its thread. */
-	host(id: string, module: string | undefined): Promise<number>;
+	/**
+	 * Makes the actor here, unless it lives here already. Resolves with its thread.
+	 * @param owner the instance of the node that asks. Releases before 0.4.0 do not send it, and are not fenced
+	 */
+	host(id: string, module: string | undefined, owner?: string): Promise<number>;
 	/** Resolves with true if the actor does not live in that thread of this node. If its end has begun, this waits for the end. */
 	hasLeft(id: string, key: number): Promise<boolean>;
 	/** Ends the actor, because another one has the same identity. */
@@ -67,7 +73,7 @@ export interface IdentityAnswers {
 	readonly members: readonly string[];
 	readonly departures: {
 		/** Moves those of the actors to other nodes that one of them takes. */
-		vacate(ids: readonly string[]): Promise<void>;
+		vacate(ids: readonly string[], grace?: number): Promise<Unsaved>;
 		readonly remains: Remains;
 	};
 	/** Resolves with what this node knows of the ids that `owner` has among `members`. */
@@ -108,7 +114,7 @@ export const askOwner = distributed(
 
 export const hostIdentity = distributed(
 	{ id: "skein/actors/activate", ...service },
-	(id: string, module: string | undefined): Promise<number> => hereFor(id).host(id, module),
+	(id: string, module: string | undefined, owner?: string): Promise<number> => hereFor(id).host(id, module, owner),
 );
 
 export const hasLeft = distributed(
@@ -143,12 +149,15 @@ export const nameMembers = distributed(
 	(): readonly string[] => here().members,
 );
 
-/** `skein drain` calls this when the node takes no new calls any longer. */
-export const vacateNode = distributed({ id: "skein/actors/vacate", ...service }, (): Promise<void> => {
-	const { ids } = here();
-	for (const id of ids) hereFor(id);
-	return here().departures.vacate(ids);
-});
+/** `skein drain` calls this when the node takes no new calls any longer. Nodes of 0.3.0 ignore `grace` and answer with undefined. */
+export const vacateNode = distributed(
+	{ id: "skein/actors/vacate", ...service },
+	(grace?: number): Promise<Unsaved | undefined> => {
+		const { ids } = here();
+		for (const id of ids) hereFor(id);
+		return here().departures.vacate(ids, grace);
+	},
+);
 
 /** `skein drain` asks this after `vacateNode`, until no call runs. */
 export const countRemains = distributed(

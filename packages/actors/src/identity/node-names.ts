@@ -36,6 +36,11 @@ export class NodeNames {
 		return this.#nodes().find((node) => instanceOf(node) === instance)?.name;
 	}
 
+	/** Whether that node is gone or is shutting down. */
+	isLeaving(instance: string): boolean {
+		return this.#nodes().find((node) => instanceOf(node) === instance)?.draining ?? true;
+	}
+
 	/** Returns the instance of the node with that name. */
 	instanceOf(name: string): string {
 		return instanceOf(this.#nodes().find((node) => node.name === name));

@@ -150,6 +150,21 @@ export class SavedFields {
 		if (this.#fields.some((field, at) => field.isChanged(this.find(at)))) await this.save();
 	}
 
+	/** Whether the store has the revision that this activation has last seen. Undefined if the store does not answer. */
+	async isCurrent(): Promise<boolean | undefined> {
+		const compare = async (): Promise<boolean | undefined> => {
+			const found = await callHere().spawnFn(loadState, nameOf(this.#identity)).outcome();
+			return found.status === "ok" ? (found.value?.revision ?? 0) === this.#revision : undefined;
+		};
+		let isCurrent = await compare();
+		// The difference may come from a write of this activation, so it is confirmed between two writes.
+		if (isCurrent === false)
+			await this.#inTurn(async () => {
+				isCurrent = await compare();
+			});
+		return isCurrent;
+	}
+
 	/** Removes the saved value of a field. The others are saved if they were before. */
 	async clear(at: number): Promise<void> {
 		const isKept = (one: number): boolean => one !== at && this.find(one) !== undefined;

@@ -59,6 +59,8 @@ export interface AddressFinder {
 	 * and with undefined if no end is known.
 	 */
 	findEnd(): Promise<ReceiverEnd | undefined> | undefined;
+	/** Called with 1 for each call that is made for the address, and with -1 when it has ended. */
+	countCall?(change: 1 | -1): void;
 }
 
 export interface ReceiverEnd {

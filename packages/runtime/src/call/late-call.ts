@@ -21,6 +21,7 @@ export class LateCall implements Follower {
 	readonly #begin: Use;
 	readonly #made: number;
 	#losses = 0;
+	#isCounted = false;
 
 	/** @param begin makes the call at an address */
 	constructor(call: SpawnedCall, to: LateAddress, clock: Clock, begin: Use) {
@@ -29,6 +30,18 @@ export class LateCall implements Follower {
 		this.#clock = clock;
 		this.#begin = begin;
 		this.#made = clock.now();
+	}
+
+	/** Called when the call has been sent, or waits for its address. */
+	made(): void {
+		if (this.#isCounted || this.#call.state === "done") return;
+		this.#isCounted = true;
+		this.#to.finder?.countCall?.(1);
+	}
+
+	ended(): void {
+		if (this.#isCounted) this.#to.finder?.countCall?.(-1);
+		this.#isCounted = false;
 	}
 
 	/** Makes the call again if the receiver has moved to another address, and otherwise returns false. */
@@ -52,6 +65,7 @@ export class LateCall implements Follower {
 		const asked = call.extras.hasSpoken ? undefined : this.#to.finder?.findEnd();
 		if (asked === undefined) return false;
 		const { node } = call;
+		this.ended();
 		call.late = undefined;
 		call.retreat();
 		const fail = (failure: CallFailure): void => {

@@ -249,10 +249,12 @@ export type CallFailure =
 	| { readonly kind: "lost"; readonly mayHaveRun: boolean; readonly error: Error }
 	| { readonly kind: "unplaced"; readonly error: Error };
 
-/** A call to a late address asks this before it fails. Each method returns true if it has taken over the call. */
+/** A call to a late address asks this before it fails. The first two methods return true if it has taken over the call. */
 export interface Follower {
 	follows(error: unknown, hasBegun: boolean): boolean;
 	doubts(loss: CallFailure): boolean;
+	made(): void;
+	ended(): void;
 }
 
 /**

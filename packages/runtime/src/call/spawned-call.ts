@@ -235,6 +235,7 @@ export class SpawnedCall extends OutgoingCall {
 	#finish(status: TaskStatus, value: unknown): void {
 		stationWatch.pass?.("runtime");
 		this.finish();
+		this.late?.ended();
 		if (this.inputs !== undefined && status === "ok") this.kept?.made(this.inputs);
 		this.inputs = undefined;
 		this.#telling?.end();

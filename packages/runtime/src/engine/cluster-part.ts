@@ -162,8 +162,8 @@ export function createClusterPart(
 			beats.close();
 			warnings.close();
 			split?.close();
-			await listener?.close();
-			await membership.leave();
+			// The links close in this turn. A call that they read later would be lost without an answer.
+			await Promise.all([listener?.close(), membership.leave()]);
 		},
 	};
 }

@@ -54,6 +54,8 @@ export interface Engine {
 	drain(): Promise<void>;
 	/** Resolves when services have ended properly what no call keeps busy. */
 	cleanUp(): Promise<void>;
+	/** Describes the data that services lose if the node stops now. */
+	losses(): Promise<readonly string[]>;
 	/** Cancels the calls that have no outcome, with this error. */
 	close(error: SkeinError): Promise<void>;
 }
@@ -155,6 +157,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		async cleanUp() {
 			await here.hosts?.services.cleanUp();
 		},
+		losses: async () => (await here.hosts?.services.losses()) ?? [],
 		async drain() {
 			await Promise.all([here.node.drain(), here.hosts?.services.drain()]);
 		},

@@ -6,6 +6,7 @@
  * G2  a call of another node that does not finish all the same says so, and the node warns of it.
  * G3  without any time, what services have there still ends properly, unless a call keeps it busy. Calls end at once.
  * G4  the log of the node names the calls that were cut off, also when there is no time at all.
+ * G5  if data is lost with the node, such as states of actors, the node warns of it.
  */
 import { failureFrame } from "@skein/codec";
 import { type Clock, FrameKind, SkeinError, wait } from "@skein/kernel";
@@ -17,14 +18,26 @@ import type { Engine } from "./create-engine.js";
 const BEFORE_SIGNALS = 0.75;
 /** How many milliseconds services have for their end if there is no time for calls. */
 const CLEAN_UP = 5_000;
+/** How many milliseconds a drained node waits for a moment without calls, in which it closes its links. */
+const LAST_ANSWERS = 1_000;
 
-export async function closeEngine(engine: Engine, grace: number, clock: Clock): Promise<void> {
+/** Resolves with false if data was lost. */
+export async function closeEngine(engine: Engine, grace: number, clock: Clock): Promise<boolean> {
 	engine.membership.broadcast({ kind: "goodbye", reason: "the node is shutting down" });
-	await drainWithin(engine, grace, clock);
+	const isDrained = await drainWithin(engine, grace, clock);
+	const losses = await engine.losses();
+	for (const loss of losses) {
+		const message = `node ${engine.node.description.name} is shutting down, and ${loss}`;
+		process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_STATE_UNSAVED" });
+	}
+	// Calls with a key are still admitted, for example from a caller that has the old address of an actor. Their answers say where to go.
+	if (isDrained) await Promise.race([engine.node.drain(), wait(clock, LAST_ANSWERS)]);
 	await engine.close(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
+	return losses.length === 0;
 }
 
-async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise<void> {
+/** Resolves with true if everything has finished within the grace period. */
+async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise<boolean> {
 	let isDrained = false;
 	const drained = engine.drain().then(() => {
 		isDrained = true;
@@ -35,19 +48,19 @@ async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise
 		const message = `node ${name} is shutting down without a grace period, and aborts ${nameCalls(engine, cut)}`;
 		if (cut.length > 0) sayInLog({ node: name, level: "warn", message });
 		await Promise.race([engine.cleanUp(), wait(clock, CLEAN_UP)]);
-		return;
+		return false;
 	}
 	const waitPart = (part: number): Promise<void> => Promise.race([drained, wait(clock, part * grace)]);
 	await waitPart(BEFORE_SIGNALS);
-	if (isDrained) return;
+	if (isDrained) return true;
 	const message = `node ${name} is shutting down, and the task did not finish within the grace period of ${grace} ms`;
 	const error = new SkeinError("SKEIN_TASK_EVICTED", message);
 	engine.hurry(error);
 	await waitPart(1 - BEFORE_SIGNALS);
-	if (isDrained) return;
+	if (isDrained) return true;
 	const late = engine.node.calls();
 	// A service may still be needed although no call runs.
-	if (late.length === 0) return;
+	if (late.length === 0) return false;
 	process.emitWarning(
 		`node ${name} is shutting down, and ${nameCalls(engine, late)} did not finish within ${grace} ms`,
 		{
@@ -57,6 +70,7 @@ async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise
 	);
 	// The program's own calls are cancelled, as whoever ends a runtime expects.
 	for (const call of late) if (call.sink !== engine.dispatcher) call.onReply(failureFrame(FrameKind.lost, error));
+	return false;
 }
 
 /** The most kinds of calls that are named. */

@@ -38,6 +38,8 @@ export interface ServiceOf<R> {
 	 * resources. The node waits 5 s for that.
 	 */
 	cleanUp?(): Promise<void>;
+	/** @internal Called when the time for `drain` and `cleanUp` is over. Describes the data that is lost with the node, if there is any. */
+	losses?(): Promise<string | undefined>;
 	/** Called once, when the node stops. Calls that were still running have been aborted. */
 	close(): Promise<void>;
 	/** Numbers for `metrics()` of the runtime, by their names. */

@@ -113,6 +113,12 @@ export class ServiceDesk {
 		await Promise.all((await this.#started()).map((service) => service.cleanUp?.()));
 	}
 
+	/** Describes the data that the started services lose if the node stops now. */
+	async losses(): Promise<string[]> {
+		const all = await Promise.all((await this.#started()).map((service) => service.losses?.()));
+		return all.filter((loss) => loss !== undefined);
+	}
+
 	async close(): Promise<void> {
 		for (const stop of this.#waiting.splice(0)) stop();
 		await Promise.all([...this.#desks.values()].map(({ pool }) => pool.close()));

@@ -1,5 +1,5 @@
 /** `skein taint`, `label`, `cordon`, `uncordon` and `drain` change what a running node takes. */
-import { countRemains, type Remains, vacateNode } from "@skein/actors/service";
+import { countRemains, describeUnsaved, type Remains, type Unsaved, vacateNode } from "@skein/actors/service";
 import {
 	type NodeChange,
 	type NodeView,
@@ -100,6 +100,8 @@ const USAGE = "usage: skein drain <node> [options]";
 const LOOK = 100;
 /** Milliseconds that the node has to say what still runs there. */
 const ANSWER_TIME = 2_000;
+/** The same for an answer that is not asked for again. */
+const SLOW_ANSWER_TIME = 30_000;
 
 /** `skein drain <node>` lets no new calls go to the node, moves its actors by identity to others, and ends when nothing else runs there any more. */
 export async function drainCommand(args: string[]): Promise<number> {
@@ -117,9 +119,15 @@ export async function drainCommand(args: string[]): Promise<number> {
 		requireNode(name, nodes, silence);
 		await runtime.changeNode(name, { addTaints: [{ key: UNSCHEDULABLE, effect: "NoSchedule" }] });
 		const node = new DrainedNode(runtime, name);
-		const moved = node.moveActors();
-		if (await node.isIdle(grace)) await moved;
-		else {
+		const moved = node.moveActors(grace);
+		const isIdle = await node.isIdle(grace);
+		// The taint below would end the actors, so it waits for their saves.
+		const unsaved = isIdle || (await node.honorsGrace()) ? await moved : undefined;
+		if (unsaved !== undefined && unsaved.states > 0) {
+			printError(`${name} is not drained, because ${describeUnsaved(unsaved)}`);
+			return 1;
+		}
+		if (!isIdle) {
 			await runtime.changeNode(name, { addTaints: [{ key: UNSCHEDULABLE, effect: "NoExecute" }] });
 			await node.isIdle(undefined);
 		}
@@ -146,15 +154,23 @@ class DrainedNode {
 		this.#name = name;
 	}
 
-	async moveActors(): Promise<void> {
+	async moveActors(grace: number | undefined): Promise<Unsaved | undefined> {
 		// Nodes older than 0.3.0 cannot do this.
-		if (this.#view()?.functions?.has("skein/actors/vacate") === false) return;
+		if (this.#view()?.functions?.has("skein/actors/vacate") === false) return undefined;
 		try {
-			await this.#calls().spawnFn(vacateNode);
+			const unsaved = await this.#calls().spawnFn(vacateNode, grace);
 			this.#haveActorsMoved = true;
+			return unsaved;
 		} catch (error) {
 			printError(`could not move the actors of ${this.#name}, if it has any: ${(error as Error).message}`);
+			return undefined;
 		}
+	}
+
+	/** Whether `moveActors` stops waiting for busy actors when the grace period is over. */
+	async honorsGrace(): Promise<boolean> {
+		const answer = await this.#calls(SLOW_ANSWER_TIME).spawnFn(countRemains).outcome();
+		return answer.status === "ok" && answer.value.honorsGrace === true;
 	}
 
 	/** Whether the node stopped running calls, or left, within the time. */

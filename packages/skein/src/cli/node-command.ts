@@ -100,7 +100,8 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	// If the process that started this one has ended, nobody waits for the running calls.
 	await runtime.shutdown({ grace: told === "disconnect" ? 0 : (chaosGrace ?? callGrace) });
 	await heard;
-	return chaosGrace === undefined ? 0 : START_AGAIN;
+	if (chaosGrace !== undefined) return START_AGAIN;
+	return runtime.hasLostData ? 1 : 0;
 }
 
 /** With a terminal, SIGHUP says that it was closed, and ends the node. */

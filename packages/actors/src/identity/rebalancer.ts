@@ -1,0 +1,90 @@
+/**
+ * Gives actors of this node to nodes that have joined, until all have about the same number.
+ *
+ * V1  an actor moves between two messages. Its states are saved before, and those who call it meanwhile wait.
+ * V2  only a few move at the same time, and none that would lose something: one without saved states, with timers, or with open streams.
+ * V3  a round that leaves the nodes uneven is repeated with backoff, until several in a row have moved nothing.
+ */
+import { backoff, type Clock, type Timer } from "@skein/kernel";
+import { planMoves } from "./node-names.js";
+
+export interface MoverOptions {
+	readonly clock: Clock;
+	/** Returns the instances of the nodes on which such actors live, this one among them. */
+	readonly members: () => readonly string[];
+	readonly self: string;
+	/** Returns the ids of the actors that live here. */
+	readonly living: () => Iterable<string>;
+	/** Resolves with the number of actors on that node. */
+	readonly count: (member: string) => PromiseLike<number>;
+	/** Resolves with true if the actor has moved. */
+	readonly move: (id: string, to: string) => PromiseLike<boolean>;
+}
+
+/** Several nodes often join together. In milliseconds. */
+const SETTLING = 2_000;
+const MOVES_AT_ONCE = 4;
+/** The last of these rounds is about an hour after the first. The actors that are left then probably can never move. */
+const MAX_FRUITLESS_ROUNDS = 10;
+
+export class Rebalancer {
+	readonly #options: MoverOptions;
+	#members: ReadonlySet<string>;
+	#isPlanned = false;
+	#retry: Timer | undefined;
+	/** The number of rounds since a node joined or an actor moved. */
+	#fruitless = 0;
+
+	constructor(options: MoverOptions) {
+		this.#options = options;
+		this.#members = new Set(options.members());
+	}
+
+	/** Called when nodes have come or gone. */
+	look(): void {
+		const { members, clock } = this.#options;
+		const before = this.#members;
+		this.#members = new Set(members());
+		const hasJoined = [...this.#members].some((member) => !before.has(member));
+		if (!hasJoined) return;
+		this.#fruitless = 0;
+		// A retry that is far off must not delay this.
+		if (this.#retry === undefined && this.#isPlanned) return;
+		this.#retry?.cancel();
+		this.#retry = undefined;
+		this.#isPlanned = true;
+		clock.schedule(SETTLING, () => void this.#run());
+	}
+
+	async #run(): Promise<void> {
+		this.#isPlanned = false;
+		this.#retry = undefined;
+		// After an error, a node has gone or did not answer in time.
+		const isEven = await this.#round().catch(() => false);
+		this.#fruitless += 1;
+		if (isEven || this.#isPlanned || this.#fruitless > MAX_FRUITLESS_ROUNDS) return;
+		this.#isPlanned = true;
+		const delay = backoff(this.#fruitless, SETTLING, Number.POSITIVE_INFINITY);
+		this.#retry = this.#options.clock.schedule(delay, () => void this.#run());
+	}
+
+	/** Resolves with true if this node has given away its share. */
+	async #round(): Promise<boolean> {
+		const { members, count, self, living, move } = this.#options;
+		const counts = await Promise.all(members().map(async (member) => [member, await count(member)] as const));
+		const places = planMoves(new Map(counts), self).toReversed();
+		if (places.length === 0) return true;
+		const ids = [...living()].values();
+		const moveSome = async (): Promise<void> => {
+			for (const id of ids) {
+				const to = places.pop();
+				if (to === undefined) return;
+				if (await move(id, to)) this.#fruitless = 0;
+				// Another actor may take the place.
+				else places.push(to);
+			}
+		};
+		const results = await Promise.allSettled(Array.from({ length: MOVES_AT_ONCE }, moveSome));
+		return places.length === 0 && results.every(({ status }) => status === "fulfilled");
+	}
+}
