@@ -26,7 +26,15 @@ it("a process that takes a connection while it ends is asked again", async () =>
 	expect(await hasEnded(await open(server), realClock)).toBe(true);
 });
 
-it("nobody can know it of another machine, of a server, and of addresses of later releases", async () => {
+it("the refusal of an address other than loopback counts only if the link was broken off", async () => {
+	const server = createServer();
+	// This address leads to this machine, too.
+	const uri = (await open(server)).replace("127.0.0.1", "0.0.0.0");
+	await new Promise((resolve) => void server.close(resolve));
+	expect([await hasEnded(uri, realClock, false), await hasEnded(uri, realClock, true)]).toEqual([false, true]);
+});
+
+it("nobody can know it of another machine that fell silent, of a server, and of addresses of later releases", async () => {
 	for (const uri of ["tcp://node.example:7420", "nats://127.0.0.1:4222/a", "memory://a", "later://a"]) {
 		expect(await hasEnded(uri, realClock)).toBe(false);
 	}

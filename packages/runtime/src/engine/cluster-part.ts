@@ -2,7 +2,7 @@
  * The part of an engine that deals with other nodes: which nodes are in the cluster, the links to them, and what this
  * node tells about itself.
  */
-import { type ClusterEvent, createMembership, type Member, type Membership } from "@skein/cluster";
+import { type ClusterEvent, createMembership, isSilence, type Member, type Membership } from "@skein/cluster";
 import {
 	type ControlMessage,
 	errorMessage,
@@ -97,9 +97,13 @@ export function createClusterPart(
 	const warnings = new ClusterWarnings(() => membership.table(), clock);
 	const onEvent = (event: ClusterEvent): void => options.onEvent?.(event);
 	const split = watchSplit(config, { self, clock, onEvent, change: options.change });
+	/** How the latest link to each node ends. */
+	const lastLinks = new WeakMap<Member, Link["closed"]>();
 	/** A process that has ended is not on the other side of a cut. */
 	const noteEnd = async (lost: Member): Promise<void> => {
-		if (split !== undefined && (await hasEnded(lost.address, clock))) split.hear("left", lost);
+		if (split === undefined) return;
+		const { error } = (await lastLinks.get(lost)) ?? {};
+		if (await hasEnded(lost.address, clock, error !== undefined && !isSilence(error))) split.hear("left", lost);
 	};
 	const membership = createMembership({
 		self,
@@ -125,6 +129,7 @@ export function createClusterPart(
 			if (!uri.startsWith("memory:")) warnUnreachable(name, uri, error);
 		},
 		onLink(link, peer) {
+			lastLinks.set(peer, link.closed);
 			links.open(link, peer);
 			beats.onLink(link);
 			for (const message of introduction.sinceHello()) link.control(message);

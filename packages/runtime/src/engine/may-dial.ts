@@ -1,5 +1,5 @@
 /**
- * What an address says about a node: from where it can be reached, and whether a process of this machine still listens
+ * What an address says about a node: from where it can be reached, and whether a process still listens
  * there. On another machine, `127.0.0.1`, the path of a socket or a name within a process leads to another node, or to
  * none.
  */
@@ -70,12 +70,15 @@ const ATTEMPTS = 3;
 const KEPT = 1_000;
 
 /**
- * Finds out whether the process of a lost node on this machine has ended. If it has, nobody listens at its address any
- * more. There is no network between processes of one machine that could be cut.
- * @returns false if the node lives, and if it is on another machine, because nobody can know it there
+ * Finds out whether the process of a lost node has ended. If it has, nobody listens at its address any more.
+ *
+ * A firewall that cuts the network may refuse connections, too, but it usually leaves the open ones silent. So the refusal of an address other than
+ * loopback counts only if the link was broken off.
+ * @param wasBrokenOff true if the last link ended with an error other than silence
+ * @returns false if the node lives, or if nobody can know
  */
-export async function hasEnded(uri: string, clock: Clock): Promise<boolean> {
-	const target = placeOnMachine(uri);
+export async function hasEnded(uri: string, clock: Clock, wasBrokenOff = false): Promise<boolean> {
+	const target = findTarget(uri, wasBrokenOff);
 	if (target === undefined) return false;
 	for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
 		const answer = await knock(target, clock);
@@ -84,11 +87,11 @@ export async function hasEnded(uri: string, clock: Clock): Promise<boolean> {
 	return false;
 }
 
-function placeOnMachine(uri: string): NetConnectOpts | undefined {
+function findTarget(uri: string, mayBeRemote: boolean): NetConnectOpts | undefined {
 	if (uri.startsWith("unix:")) return { path: parseAddress(uri, "unix").path };
 	if (!uri.startsWith("tcp:")) return undefined;
 	const { host, port } = parseAddress(uri, "tcp");
-	return isLoopback(host) ? { host, port } : undefined;
+	return mayBeRemote || isLoopback(host) ? { host, port } : undefined;
 }
 
 function knock(target: NetConnectOpts, clock: Clock): Promise<"nobody" | "hung up" | "alive"> {
