@@ -83,6 +83,8 @@ export class ActorCell {
 	instance: object = {};
 	/** The number of its timers that still fire. */
 	timers = 0;
+	/** The number of its open subscriptions to topics. */
+	subscriptions = 0;
 	/** Set only while the constructor of an actor by identity runs. */
 	birth: { isUnwanted: boolean } | undefined = undefined;
 	/** True until the home knows that the instance has started. */

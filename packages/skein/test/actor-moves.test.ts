@@ -2,7 +2,7 @@
 import type { StoredState } from "@skein/kernel";
 import { stateStores } from "@skein/runtime/seam";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { actor, actorOf, actorState, currentTask, tell } from "../src/index.js";
+import { actor, actorOf, actorState, currentTask, tell, topic } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -43,6 +43,9 @@ class List {
 	}
 	save(item: number): Promise<void> {
 		return this.items.update((items) => [...items, item]);
+	}
+	async subscribe(): Promise<void> {
+		await topic("items").subscribe().ready;
 	}
 	read(): number[] {
 		return this.items.value;
@@ -216,19 +219,20 @@ describe("messages", () => {
 	});
 });
 
-it("rebalancing is repeated if the store was down", async () => {
+it("rebalancing is repeated if the store was down, and leaves actors with subscriptions in place", async () => {
 	await using cluster = await startCluster(2);
 	await stop(cluster, "node-2");
 	await cluster.program.run(async () => {
 		const lists = range(4).map((key) => actorOf(List, `${key}`));
 		await Promise.all(lists.map((list) => list.add(1)));
+		await Promise.all([lists[0]!.subscribe(), lists[1]!.subscribe()]);
 		store.isDown = true;
 		cluster.restart("node-2");
 		await cluster.advance("10s");
 		store.isDown = false;
 		await cluster.advance("20s");
 		const nodes = await Promise.all(lists.map((list) => list.node()));
-		expect(nodes.toSorted()).toEqual(["node-1", "node-1", "node-2", "node-2"]);
+		expect(nodes).toEqual(["node-1", "node-1", "node-2", "node-2"]);
 		expect(await Promise.all(lists.map((list) => list.read()))).toEqual(lists.map(() => [1]));
 	});
 });

@@ -29,7 +29,8 @@ export const mayHaveStates = (cell: ActorCell): boolean =>
  * @throws the error of the store
  */
 export async function moveOut(cell: ActorCell | undefined, task: RunningTask): Promise<boolean> {
-	const mayMove = (now: ActorCell): boolean => !now.isRead && now.timers === 0 && now.messages <= MAX_BACKLOG;
+	const mayMove = (now: ActorCell): boolean =>
+		!now.isRead && now.timers + now.subscriptions === 0 && now.messages <= MAX_BACKLOG;
 	return cell !== undefined && new Evacuation(task).end(cell, mayMove);
 }
 

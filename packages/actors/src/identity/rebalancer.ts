@@ -2,7 +2,7 @@
  * Gives actors of this node to nodes that have joined, until all have about the same number.
  *
  * V1  an actor moves between two messages. Its states are saved before, and those who call it meanwhile wait.
- * V2  only a few move at the same time, and none that would lose something: one without saved states, with timers, or with open streams.
+ * V2  only a few move at the same time, and none that would lose something: one without saved states, or with timers, subscriptions or open streams.
  * V3  a round that leaves the nodes uneven is repeated with backoff, until several in a row have moved nothing.
  */
 import { backoff, type Clock, type Timer } from "@skein/kernel";
@@ -76,9 +76,10 @@ export class Rebalancer {
 		if (places.length === 0) return true;
 		const ids = [...living()].values();
 		const moveSome = async (): Promise<void> => {
-			for (const id of ids) {
-				const to = places.pop();
-				if (to === undefined) return;
+			while (places.length > 0) {
+				const { value: id } = ids.next();
+				if (id === undefined) return;
+				const to = places.pop()!;
 				if (await move(id, to)) this.#fruitless = 0;
 				// Another actor may take the place.
 				else places.push(to);

@@ -1,7 +1,7 @@
 /** `topic()`: values for all who listen, on all nodes of the cluster. */
 import { isSkeinError } from "@skein/kernel";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
-import { ActorTurn } from "../actor-cell.js";
+import { type ActorCell, ActorTurn } from "../actor-cell.js";
 import { identityOf } from "../identity/identity.js";
 import { decodeState, encodeState } from "../state/state-record.js";
 import { publishValue, subscribeTopic, type TopicNews } from "./topic-calls.js";
@@ -53,6 +53,8 @@ class TopicReader<T> implements Subscription<T> {
 	readonly #news: AsyncIterableIterator<TopicNews> & { abort(): void };
 	#values: readonly Uint8Array[] = [];
 	#read = 0;
+	/** The actor that has this subscription, while it is open. */
+	#cell: ActorCell | undefined;
 	#isOver = false;
 	readonly #actorEnd: AbortSignal | undefined;
 	readonly #onActorEnd = (): void => void this.return();
@@ -60,6 +62,10 @@ class TopicReader<T> implements Subscription<T> {
 	constructor(name: string) {
 		const task = findCurrentTask();
 		const turn = task?.heir;
+		if (turn instanceof ActorTurn) {
+			this.#cell = turn.cell;
+			this.#cell.subscriptions += 1;
+		}
 		// An actor by identity does not keep its program running.
 		const background = turn instanceof ActorTurn && identityOf(turn.cell.id) !== undefined;
 		const subscribe = () => callHere(undefined, { background }).spawnStream(subscribeTopic, name);
@@ -79,6 +85,8 @@ class TopicReader<T> implements Subscription<T> {
 	}
 
 	async return(): Promise<IteratorResult<T>> {
+		if (this.#cell !== undefined) this.#cell.subscriptions -= 1;
+		this.#cell = undefined;
 		this.#isOver = true;
 		this.#news.abort();
 		this.#actorEnd?.removeEventListener("abort", this.#onActorEnd);
