@@ -77,6 +77,7 @@ const MACHINE = { clock: callClock, random: realRandom, functions: realmFunction
 export class Runtime implements AsyncDisposable {
 	/** @internal True if `shutdown` has warned of data that was lost. */
 	hasLostData = false;
+
 	/**
 	 * Returns the runtime that was entered with `run`, or else the default one, which reads the configuration and starts
 	 * at its first use. Inside a task, it returns a runtime that can only make calls, through the task's node.
@@ -407,9 +408,8 @@ export class Runtime implements AsyncDisposable {
 		// Other nodes must not count as lost because this one leaves.
 		this.#events.end();
 		await this.#opened.catch(() => undefined);
-		const engine = this.#engine;
-		if (engine === undefined) return;
-		this.hasLostData = !(await closeEngine(engine, grace, this.#caller.clock));
+		if (this.#engine === undefined) return;
+		this.hasLostData = !(await closeEngine(this.#engine, grace, this.#caller.clock));
 		this.#caller.close();
 		await Promise.all([this.#servers?.close(), ...this.#locals.map((local) => local.shutdown())]);
 	}

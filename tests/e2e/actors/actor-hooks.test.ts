@@ -247,7 +247,7 @@ it(
 		tell(ann).hello();
 		await Promise.all(accepted);
 		expect(log).toEqual(["hello", "hello", "hello", "timer"]);
-		expect(cluster.runtimeOf("node-1").metrics().deadLetters).toBe(1);
+		expect(cluster.runtimeOf("node-1")?.metrics().deadLetters).toBe(1);
 		for (const mailbox of [0, 1.5])
 			expect(() => actor(class Room {}, { mailbox })).toThrow("mailbox must be an integer from 1");
 	}),
