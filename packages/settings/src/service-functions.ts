@@ -17,7 +17,7 @@ export const serviceFunctions = {
 			"load-state save-state delete-state compare-stores",
 			"publish hear-topic subscribe hosts page",
 			"remind reminders cancel-reminder look-at-reminders look-at-reminder-bucket",
-			"open-feed follow-topic unfollow-topic",
+			"open-feed follow-topic unfollow-topic upgrade",
 		),
 		"$skein/actors",
 	],

@@ -1,5 +1,5 @@
 // Tests states whose shape changes between releases. `release` stands for the code that the simulated nodes have.
-import { type ActorStateOptions, actor, actorOf, actorState, stopActor } from "skein";
+import { type ActorStateOptions, actor, actorOf, actorState, currentTask, stopActor } from "skein";
 import { createTestCluster } from "skein/testing";
 import { expect, it } from "vitest";
 
@@ -112,4 +112,29 @@ it("a migration that is missing, fails or is asynchronous leaves the stored stat
 it("options that cannot work are rejected", () => {
 	for (const version of [0, 1.5, "2"]) expect(() => actorState(0, { version } as never)).toThrow("an integer from 1");
 	expect(() => actorState(0, { migrate: () => 1 })).toThrow("migrate would never run");
+});
+
+/** Only node-3 has the second release. */
+@actor()
+class Mixed {
+	readonly account = actorState<Account>(
+		{ balance: 0 },
+		release.version === 2 || currentTask().node === "node-3" ? SECOND : {},
+	);
+	async save(): Promise<string> {
+		await this.account.save();
+		return currentTask().node;
+	}
+}
+
+it("an actor with a later state is activated on the node that can read it", async () => {
+	await using cluster = createTestCluster({ nodes: 3 });
+	await cluster.program.run(async () => {
+		const all = ["a", "b", "c", "d", "e", "f"].map((key) => actorOf(Mixed, key));
+		release = SECOND;
+		expect(new Set(await Promise.all(all.map((one) => one.save()))).size).toBeGreaterThan(1);
+		await Promise.all(all.map((one) => stopActor(one)));
+		release = {};
+		expect(new Set(await Promise.all(all.map((one) => one.save())))).toEqual(new Set(["node-3"]));
+	});
 });

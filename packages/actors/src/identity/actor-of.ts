@@ -8,7 +8,7 @@ import { createRef, RemoteActor, type RemoteOptions, streamsOf } from "../actor-
 import type { ActorAddress } from "../home-actor.js";
 import { callLimits } from "../message-limits.js";
 import { idOf } from "./identity.js";
-import { findIdentity, seekIdentity } from "./identity-calls.js";
+import { findIdentity, seekIdentity, upgradeIdentity } from "./identity-calls.js";
 
 /** The address that a reference has before somebody looks for its actor. */
 const NOWHERE = { node: "", key: 0, home: "", generation: 0 } as const;
@@ -58,6 +58,8 @@ const busyRefs = new WeakMap<object, Map<string, IdentityActor>>();
  */
 export class IdentityActor extends RemoteActor {
 	#inFlight = 0;
+	/** The node that lacks a method, and from which the actor could not move. */
+	#stuckOn: string | undefined;
 	/** The caller under which this is in `busyRefs`. */
 	#busyFor: object | undefined;
 
@@ -101,8 +103,16 @@ export class IdentityActor extends RemoteActor {
 		return super.atHome();
 	}
 
+	/** A node of an earlier release may lack the method. The actor then moves, if it can. */
+	override isLeft(error: unknown, hasBegun: boolean): boolean {
+		if (hasBegun || !isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN")) return super.isLeft(error, hasBegun);
+		const { address } = this.address;
+		return address === undefined || (!(address instanceof Error) && address.node !== this.#stuckOn);
+	}
+
 	override async find(left: CallAddress, error: unknown): Promise<ActorAddress> {
 		const { node, key } = left;
+		if (isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN")) return this.#upgrade(left);
 		if (isSkeinError(error, "SKEIN_ACTOR_GONE")) await this.reached(left);
 		const found = await callHere(this.by).spawnFn(findIdentity, this.#wanted(node !== NOWHERE.node));
 		// After the end of an instance or of its thread, the next one may have the same address.
@@ -126,6 +136,15 @@ export class IdentityActor extends RemoteActor {
 		const { address } = this.address;
 		if (address !== undefined && !(address instanceof Error) && address.node === NOWHERE.node)
 			this.address.isLeft(address, NOT_SOUGHT, false);
+	}
+
+	/** Resolves even if the actor stays, so that only the calls of the missing method fail, when they are sent again. */
+	async #upgrade(left: CallAddress): Promise<ActorAddress> {
+		await this.reached(left);
+		await callHere(this.by).spawnFn(upgradeIdentity, this.#wanted(false)).outcome();
+		const found = await callHere(this.by).spawnFn(findIdentity, this.#wanted(true));
+		this.#stuckOn = found.node === left.node ? left.node : undefined;
+		return found;
 	}
 
 	#wanted(isMissed: boolean) {

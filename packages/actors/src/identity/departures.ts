@@ -7,7 +7,7 @@
  */
 import { type Clock, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { withOptions } from "@skein/runtime/seam";
+import { type PlacerWords, withOptions } from "@skein/runtime/seam";
 import {
 	type ActorEntry,
 	learnClass,
@@ -17,9 +17,11 @@ import {
 	type Vacated,
 } from "../actor-call.js";
 import type { ActorHome } from "../actor-home.js";
+import { activateOnNewest, moveToNewest } from "./choose-release.js";
 import { entryOf, identityOf } from "./identity.js";
-import { countIdentities, type IdentityAnswers, moveIdentity, type Remains } from "./identity-calls.js";
+import { countIdentities, type IdentityAnswers, moveIdentity, type Remains, type Wanted } from "./identity-calls.js";
 import type { NodeNames } from "./node-names.js";
+import { outdatedNodes } from "./outdated-nodes.js";
 import { Rebalancer } from "./rebalancer.js";
 
 export interface DeparturesOptions {
@@ -60,6 +62,15 @@ export class Departures {
 			count: (member) => nodes.at(member).spawnFn(countIdentities),
 			move: (id, to) => this.#give(id, to),
 		});
+	}
+
+	/** Calls `activate` with `words`, and with the nodes of earlier releases excluded. */
+	preferNewest<T>(wanted: Wanted, words: PlacerWords, activate: (words: PlacerWords) => Promise<T>): Promise<T> {
+		return activateOnNewest(this.#options, { wanted, words }, activate);
+	}
+
+	upgrade(wanted: Wanted): Promise<void> {
+		return moveToNewest(this.#options, wanted);
 	}
 
 	/** The node ends, and its actors do. Resolves when they live on other nodes. */
@@ -159,6 +170,7 @@ export class Departures {
 		const key = await this.#threadOf(id);
 		if (key === undefined || nodes.isLeaving(nodes.self) || nodes.isLeaving(to)) return false;
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
+		if (outdatedNodes(runtime.nodes(), entry).includes(nodes.nameOf(to)!)) return false;
 		const exclude = runtime.nodes().flatMap(({ name }) => (name === nodes.nameOf(to) ? [] : [name]));
 		if (!(await this.#fits(entry, exclude))) return false;
 		const move = { id, module, from: { host: nodes.self, key }, to };

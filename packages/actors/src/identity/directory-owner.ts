@@ -5,6 +5,7 @@ import { type AddressedSpawns, type CutNetwork, type PlacerWords, withOptions } 
 import { type ActorEntry, learnClass } from "../actor-call.js";
 import type { StoreCheck } from "../state/store-check.js";
 import { refuserOf } from "../state/store-refusals.js";
+import { activateOnNewest, findEarlierNode } from "./choose-release.js";
 import { type Answer, Directory, type Entry, type Spot } from "./directory.js";
 import { identityOf } from "./identity.js";
 import {
@@ -98,7 +99,7 @@ export class DirectoryOwner {
 			try {
 				return await this.#activateAt(to, id, module);
 			} catch (error) {
-				if (!this.#isLeaving(to, error) && refuserOf(error) === undefined) throw error;
+				if (!this.#isLeaving(to, error) && (refuserOf(error) ?? findEarlierNode(error)) === undefined) throw error;
 				return this.#activate({ id, module, isMissed: false });
 			}
 		});
@@ -158,7 +159,10 @@ export class DirectoryOwner {
 
 	/** Makes the actor where the scheduler places it. */
 	#activate(wanted: Wanted): Promise<Spot> {
-		return this.#storeCheck.refusals.avoid(identityOf(wanted.id)!.entry, (words) => this.#place(wanted, words));
+		const cluster = { runtime: this.#runtime, nodes: this.#nodes };
+		return this.#storeCheck.refusals.avoid(identityOf(wanted.id)!.entry, (words) =>
+			activateOnNewest(cluster, { wanted, words }, (narrowed) => this.#place(wanted, narrowed)),
+		);
 	}
 
 	async #place({ id, module }: Wanted, words: PlacerWords): Promise<Spot> {

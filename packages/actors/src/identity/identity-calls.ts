@@ -74,6 +74,8 @@ export interface IdentityAnswers {
 	readonly departures: {
 		/** Moves those of the actors to other nodes that one of them takes. */
 		vacate(ids: readonly string[], grace?: number): Promise<Unsaved>;
+		/** Moves the actor to a node with a later release of its class, if it is on an outdated one. */
+		upgrade(wanted: Wanted): Promise<void>;
 		readonly remains: Remains;
 	};
 	/** Resolves with what this node knows of the ids that `owner` has among `members`. */
@@ -105,6 +107,12 @@ export const findIdentity = distributed(
 export const seekIdentity = distributed(
 	{ id: "skein/actors/seek", ...service },
 	(wanted: Wanted): Promise<ActorAddress | undefined> => hereFor(wanted.id).find({ ...wanted, isSought: true }),
+);
+
+/** References call this function on their own node, when the node of their actor lacks a method. */
+export const upgradeIdentity = distributed(
+	{ id: "skein/actors/upgrade", ...service },
+	(wanted: Wanted): Promise<void> => hereFor(wanted.id).departures.upgrade(wanted),
 );
 
 export const askOwner = distributed(

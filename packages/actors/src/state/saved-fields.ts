@@ -136,7 +136,8 @@ export class SavedFields {
 	#load({ shape = {} }: SavedField, at: number, name: string | undefined): Uint8Array | undefined {
 		const found = at > 0 && this.#found.only !== undefined ? undefined : findValue(this.#found, name);
 		const { entry, key } = this.#identity;
-		return found && migrateValue(found, shape, `${entry} "${key}": the state${name === undefined ? "" : ` ${name}`}`);
+		const subject = `${entry} "${key}": the state${name === undefined ? "" : ` ${name}`}`;
+		return found && migrateValue(found, shape, { subject, node: this.#cell.node });
 	}
 
 	/** Saves the values as they are now. */

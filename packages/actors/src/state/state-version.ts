@@ -38,17 +38,18 @@ const invalid = (why: string): SkeinError => new SkeinError("SKEIN_CONFIG_INVALI
 /**
  * Returns a stored value in the current version of its state.
  * @param subject names the state in errors
+ * @param node is passed on in errors, so that the activation can be tried on the other nodes
  * @throws SKEIN_ACTOR_STATE_FORMAT
  */
 export function migrateValue(
 	{ bytes, version: from }: VersionedValue,
 	{ version = 1, migrate }: ActorStateOptions<unknown>,
-	subject: string,
+	{ subject, node }: { readonly subject: string; readonly node: string },
 ): Uint8Array {
 	if (from === version) return bytes;
 	const unreadable = (why: string, cause?: unknown): SkeinError =>
 		new SkeinError("SKEIN_ACTOR_STATE_FORMAT", `${subject} is stored with version ${from}, ${why}`, {
-			details: { stored: from, expected: version },
+			details: { stored: from, expected: version, node },
 			...(cause !== undefined && { cause }),
 		});
 	if (from > version) throw unreadable(`but this release of the program has version ${version}`);
