@@ -48,6 +48,13 @@ it("B1: saves leave in ten batches of 500 at a time, and each gets its own resul
 	expect(await Promise.all(saves)).toEqual(saves.map((_, at) => (at === 0 ? undefined : at + 1)));
 });
 
+it("B3: the 1,000 saves of a drain use all ten connections", async () => {
+	const { save, requests } = setUp();
+	for (let at = 0; at < 1_000; at += 1) void save(at);
+	await turn();
+	expect(requests.map(({ names }) => names.length)).toEqual(Array(10).fill(100));
+});
+
 it("a batch has no name twice, and at most 1 MiB", async () => {
 	const { save, requests } = setUp();
 	void [save("a"), save("b"), save("a"), save("c", 1, 600_000), save("d", 1, 600_000), save("e", 1, 2e6), save("f")];

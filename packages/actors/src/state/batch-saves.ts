@@ -3,12 +3,15 @@
  *
  * B1  saves start in the order in which they came, and each gets its own result. None is repeated.
  * B2  a queued save waits for as long as the store works. When a request fails, those that have waited too long fail with it, unwritten.
+ * B3  a burst is spread over the connections. One large batch could exceed the timeout of a slow store while the others are idle.
  */
 import { type Clock, nextTurn, realClock, SkeinError, type StateStore, type StateWrite } from "@skein/kernel";
 import { RESPONSE_TIMEOUT } from "./load-client.js";
 
 /** The contract of `saveMany` states these. A pool of `pg` has ten connections. */
 const BATCHED = { maxSaves: 500, maxInFlight: 10 };
+/** A burst of up to so many saves is not split. */
+const MIN_SPLIT = 100;
 const MAX_BATCH_BYTES = 1024 * 1024;
 /** Without `saveMany`. Redis and NATS pipeline these saves, and SQLite commits them together. */
 const UNBATCHED = { maxSaves: 1, maxInFlight: 256 };
@@ -42,6 +45,8 @@ class SaveQueue {
 	#first: QueuedSave | undefined;
 	#last: QueuedSave | undefined;
 	#inFlight = 0;
+	/** The number of saves that are queued or in flight. */
+	#pending = 0;
 	#isScheduled = false;
 
 	constructor(store: StateStore, clock: Pick<Clock, "now">) {
@@ -56,6 +61,7 @@ class SaveQueue {
 			if (this.#first === undefined) this.#first = save;
 			else this.#last!.next = save;
 			this.#last = save;
+			this.#pending += 1;
 			if (this.#limits === UNBATCHED) this.#flush();
 			else this.#flushInNextTurn();
 		});
@@ -85,8 +91,10 @@ class SaveQueue {
 
 	#takeBatch(): readonly QueuedSave[] {
 		const batch = new Map<string, QueuedSave>();
+		const { maxSaves, maxInFlight } = this.#limits;
+		const share = Math.min(maxSaves, Math.max(MIN_SPLIT, Math.ceil(this.#pending / maxInFlight)));
 		let size = 0;
-		while (this.#first !== undefined && batch.size < this.#limits.maxSaves && !batch.has(this.#first.name)) {
+		while (this.#first !== undefined && batch.size < share && !batch.has(this.#first.name)) {
 			size += this.#first.bytes.length;
 			if (size > MAX_BATCH_BYTES && batch.size > 0) break;
 			batch.set(this.#first.name, this.#shift());
@@ -110,8 +118,12 @@ class SaveQueue {
 		} catch (error) {
 			for (const { reject } of batch) reject(error);
 			const limit = this.#clock.now() - RESPONSE_TIMEOUT;
-			while (this.#first !== undefined && this.#first.queuedAt <= limit) this.#shift().reject(error);
+			while (this.#first !== undefined && this.#first.queuedAt <= limit) {
+				this.#shift().reject(error);
+				this.#pending -= 1;
+			}
 		}
+		this.#pending -= batch.length;
 		this.#inFlight -= 1;
 		this.#flush();
 	}
