@@ -256,7 +256,7 @@ it(
 it("a disposer on the last node learns at once that no other actor can be activated", async () => {
 	await cluster.program.run(() => actorOf(Visit, "ann").hello());
 	hooks.dispose = () => actorOf(Plain, "audit").hello();
-	const stopped = cluster.runtimeOf("node-1").shutdown({ grace: "1m" });
+	const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "1m" });
 	await cluster.advance("5s");
 	expect(errors).toEqual([expect.stringContaining("node node-1 is shutting down, and there is no other node")]);
 	await stopped;
