@@ -36,7 +36,7 @@ it("a suite fails for a store that does not look at the revision", async () => {
 	const collect = { describe: (_: string, all: () => void) => all(), it: Object.assign(define, { skip: () => {} }) };
 	stateStoreConformance(collect, "careless", { open: () => careless });
 	const ends = await Promise.allSettled(cases.map((run) => run()));
-	expect(ends.map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected", "rejected"]);
+	expect(ends.map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected", "rejected", "rejected"]);
 	expect(sourceConformance).toBeTypeOf("function");
 });
 
