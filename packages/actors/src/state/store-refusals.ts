@@ -32,6 +32,7 @@ export class StoreRefusals {
 
 	/** Repeats `activate` without the nodes that refuse the class. If no other node takes the actor, this rejects with a refusal. */
 	async avoid<T>(entry: string, activate: (words: PlacerWords) => Promise<T>): Promise<T> {
+		let isRefused = false;
 		for (;;) {
 			if (this.#byClass.size > 0) this.#refresh();
 			const [members, refusals] = [this.#members, new Map(this.#byClass.get(entry))];
@@ -42,12 +43,14 @@ export class StoreRefusals {
 				this.#refresh();
 				const refuser = refuserOf(error);
 				const isUnplaced = isSkeinError(error, "SKEIN_PENDING_TIMEOUT") || isSkeinError(error, "SKEIN_UNSCHEDULABLE");
-				if (refuser !== undefined && !refusals.has(refuser))
+				if (refuser !== undefined && !refusals.has(refuser)) {
+					isRefused = true;
 					this.#byClass.set(entry, new Map(this.#byClass.get(entry)).set(refuser, error));
-				else if (!isUnplaced || refusals.size === 0) throw error;
+				} else if (!isUnplaced || refusals.size === 0) throw error;
 				else if (members === this.#members) {
 					this.#byClass.delete(entry);
-					throw refusals.values().next().value;
+					// A refusal of an earlier activation may be outdated, so the node is asked again.
+					if (isRefused) throw refusals.values().next().value;
 				}
 			}
 		}
