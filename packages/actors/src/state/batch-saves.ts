@@ -5,7 +5,15 @@
  * B2  a queued save waits for as long as the store works. When a request fails, those that have waited too long fail with it, unwritten.
  * B3  a burst is spread over the connections. One large batch could exceed the timeout of a slow store while the others are idle.
  */
-import { type Clock, nextTurn, realClock, SkeinError, type StateStore, type StateWrite } from "@skein/kernel";
+import {
+	type Clock,
+	LinkedQueue,
+	nextTurn,
+	realClock,
+	SkeinError,
+	type StateStore,
+	type StateWrite,
+} from "@skein/kernel";
 import { RESPONSE_TIMEOUT } from "./load-client.js";
 
 /** The contract of `saveMany` states these. A pool of `pg` has ten connections. */
@@ -20,7 +28,6 @@ interface QueuedSave extends StateWrite {
 	readonly queuedAt: number;
 	resolve(revision: number | undefined): void;
 	reject(error: unknown): void;
-	next?: QueuedSave | undefined;
 }
 
 export function batchSaves(store: StateStore, clock: Pick<Clock, "now"> = realClock): StateStore {
@@ -42,8 +49,7 @@ class SaveQueue {
 	readonly #clock: Pick<Clock, "now">;
 	readonly #limits: typeof BATCHED;
 	/** A linked list, because a drain queues a save for each actor, and `shift` copies a long array. */
-	#first: QueuedSave | undefined;
-	#last: QueuedSave | undefined;
+	readonly #queue = new LinkedQueue<QueuedSave>();
 	#inFlight = 0;
 	/** The number of saves that are queued or in flight. */
 	#pending = 0;
@@ -57,10 +63,7 @@ class SaveQueue {
 
 	save(name: string, bytes: Uint8Array, revision: number): Promise<number | undefined> {
 		return new Promise((resolve, reject) => {
-			const save = { name, bytes, revision, resolve, reject, queuedAt: this.#clock.now(), next: undefined };
-			if (this.#first === undefined) this.#first = save;
-			else this.#last!.next = save;
-			this.#last = save;
+			this.#queue.push({ name, bytes, revision, resolve, reject, queuedAt: this.#clock.now() });
 			this.#pending += 1;
 			if (this.#limits === UNBATCHED) this.#flush();
 			else this.#flushInNextTurn();
@@ -73,7 +76,7 @@ class SaveQueue {
 			"SKEIN_RUNTIME_CLOSED",
 			"the node stopped before the actor store could save the state",
 		);
-		while (this.#first !== undefined) this.#shift().reject(error);
+		while (this.#queue.first !== undefined) this.#queue.shift()!.reject(error);
 	}
 
 	#flushInNextTurn(): void {
@@ -86,7 +89,8 @@ class SaveQueue {
 	}
 
 	#flush(): void {
-		while (this.#first !== undefined && this.#inFlight < this.#limits.maxInFlight) void this.#send(this.#takeBatch());
+		while (this.#queue.first !== undefined && this.#inFlight < this.#limits.maxInFlight)
+			void this.#send(this.#takeBatch());
 	}
 
 	#takeBatch(): readonly QueuedSave[] {
@@ -94,20 +98,12 @@ class SaveQueue {
 		const { maxSaves, maxInFlight } = this.#limits;
 		const share = Math.min(maxSaves, Math.max(MIN_SPLIT, Math.ceil(this.#pending / maxInFlight)));
 		let size = 0;
-		while (this.#first !== undefined && batch.size < share && !batch.has(this.#first.name)) {
-			size += this.#first.bytes.length;
+		while (this.#queue.first !== undefined && batch.size < share && !batch.has(this.#queue.first.name)) {
+			size += this.#queue.first.bytes.length;
 			if (size > MAX_BATCH_BYTES && batch.size > 0) break;
-			batch.set(this.#first.name, this.#shift());
+			batch.set(this.#queue.first.name, this.#queue.shift()!);
 		}
 		return [...batch.values()];
-	}
-
-	#shift(): QueuedSave {
-		const save = this.#first!;
-		this.#first = save.next;
-		save.next = undefined;
-		if (this.#first === undefined) this.#last = undefined;
-		return save;
 	}
 
 	async #send(batch: readonly QueuedSave[]): Promise<void> {
@@ -118,8 +114,8 @@ class SaveQueue {
 		} catch (error) {
 			for (const { reject } of batch) reject(error);
 			const limit = this.#clock.now() - RESPONSE_TIMEOUT;
-			while (this.#first !== undefined && this.#first.queuedAt <= limit) {
-				this.#shift().reject(error);
+			while (this.#queue.first !== undefined && this.#queue.first.queuedAt <= limit) {
+				this.#queue.shift()!.reject(error);
 				this.#pending -= 1;
 			}
 		}
