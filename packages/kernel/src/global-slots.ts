@@ -21,6 +21,7 @@ type StateKey =
 	| "skein.transferred"
 	| "skein.value-kinds"
 	// registry
+	| "skein.actor-classes"
 	| "skein.actors"
 	| "skein.functions"
 	| "skein.sendable-modules"

@@ -93,8 +93,8 @@ export {
 export {
 	CAPTURE_KEY_BYTES,
 	CHUNK_STREAM,
+	ChunkEvent,
 	type ChunkMessage,
-	ChunkNews,
 	type ChunkSection,
 	chunkFrame,
 	encodeChunk,
@@ -157,7 +157,7 @@ export {
 	setFrameSections,
 	setFrameTarget,
 	setFrameTyped,
-	TaskNews,
+	TaskEvent,
 	writeHeader,
 } from "./frame/frame-header.js";
 export {
@@ -237,6 +237,8 @@ export {
 	withoutStack,
 } from "./skein-error.js";
 export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";
+export { splitLines } from "./split-lines.js";
+export { receiveRequests, startSqliteThread } from "./sqlite-exit.js";
 export { syncDirectory } from "./sync-directory.js";
 export { findSystemCalls } from "./system-calls.js";
 export { TimerHeap } from "./timer-heap.js";

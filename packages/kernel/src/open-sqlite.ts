@@ -1,6 +1,7 @@
 /** Opens SQLite files. Node's own SQLite is used where it can be imported without a flag, and the package `libsql` elsewhere. Both use the same files. */
 import { statfsSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
+import { BUSY_TIMEOUT_MS, guardCall } from "./sqlite-exit.js";
 
 /** What both have. Values come back as numbers, strings, bytes and null. */
 export interface Database {
@@ -26,8 +27,6 @@ const REMOTE = new Map([
 	[0x0bd00bd0, "Lustre"],
 ]);
 
-/** How long a statement waits for another process that writes. */
-const BUSY_TIMEOUT_MS = 10_000;
 /** About the size at which SQLite itself runs a checkpoint. */
 const MAX_WAL_BYTES = 4 * 1024 * 1024;
 /** 3.51.3 is the first version without the WAL-reset bug. */
@@ -110,16 +109,30 @@ function open(file: string, missing: SqliteOptions["missing"]): Database {
 	const native = process.getBuiltinModule?.("node:sqlite") as
 		| { DatabaseSync: new (file: string) => Database }
 		| undefined;
-	if (native !== undefined) return new native.DatabaseSync(file);
+	// Its other calls need no guard. This one tells the parent that the thread is running.
+	if (native !== undefined) return guardCall(() => new native.DatabaseSync(file));
 	let Libsql: new (file: string) => Database;
 	try {
-		Libsql = createRequire(import.meta.url)("libsql");
+		Libsql = guardCall(() => createRequire(import.meta.url)("libsql"));
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code !== "MODULE_NOT_FOUND") throw error;
 		throw missing(error);
 	}
-	return new Libsql(file);
+	return guardCalls(guardCall(() => new Libsql(file)));
 }
+
+const guardCalls = (database: Database): Database => ({
+	exec: (sql) => guardCall(() => database.exec(sql)),
+	prepare(sql) {
+		const statement = guardCall(() => database.prepare(sql));
+		return {
+			all: (...values) => guardCall(() => statement.all(...values)),
+			get: (...values) => guardCall(() => statement.get(...values)),
+			run: (...values) => guardCall(() => statement.run(...values)),
+		};
+	},
+	close: () => guardCall(() => database.close()),
+});
 
 /** Returns the name of the network file system on which the directory is, or undefined. */
 export const networkOf = (folder: string): string | undefined =>

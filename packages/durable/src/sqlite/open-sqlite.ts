@@ -1,5 +1,5 @@
 /** Opens the embedded store in a folder of this machine. */
-import { type Clock, type ErrorCode, SkeinError, startServiceThread } from "@skein/kernel";
+import { type Clock, type ErrorCode, SkeinError, startSqliteThread } from "@skein/kernel";
 import { queueDrain } from "../queue-drain.js";
 import type { DatabaseOptions } from "./open-folder.js";
 import { type HostLink, SqliteQueue } from "./sqlite-queue.js";
@@ -17,14 +17,15 @@ export interface SqliteOptions extends DatabaseOptions {
 /** @throws SKEIN_DURABLE_FORMAT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_TRANSPORT_UNREACHABLE */
 export async function openSqlite(options: SqliteOptions): Promise<SqliteQueue> {
 	const { folder, clock, lease, keep, sync } = options;
-	const link = await startThread({ folder, lease, keep, sync });
-	const queue = new SqliteQueue({ link, clock, lease });
+	let queue: SqliteQueue | undefined;
+	const link = await startThread({ folder, lease, keep, sync }, () => queue?.flushAtExit());
+	queue = new SqliteQueue({ link, clock, lease });
 	await queueDrain.follow(queue);
 	return queue;
 }
 
-async function startThread(workerData: ThreadData): Promise<HostLink> {
-	const worker = startServiceThread(new URL("./store-thread.js", import.meta.url), "skein-durable", workerData);
+async function startThread(workerData: ThreadData, flush: () => void): Promise<HostLink> {
+	const worker = startSqliteThread(new URL("./store-thread.js", import.meta.url), "skein-durable", workerData, flush);
 	let fault: unknown;
 	worker.on("error", (error) => {
 		fault = error;

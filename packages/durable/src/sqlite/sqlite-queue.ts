@@ -204,6 +204,11 @@ export class SqliteQueue extends RunQueue {
 		await this.#link.close();
 	}
 
+	/** Sends what was waiting for the next turn, such as the removal of a run whose result the program has seen. It takes no more runs. */
+	flushAtExit(): void {
+		this.#flush(0);
+	}
+
 	async #bytesOf({ stream, id, end }: Change): Promise<Uint8Array | undefined> {
 		return end ? new Uint8Array(end) : (await this.find(stream as StreamName, id))?.bytes;
 	}
@@ -232,11 +237,11 @@ export class SqliteQueue extends RunQueue {
 		});
 	}
 
-	#flush(): void {
+	#flush(wanted = this.#takers.size): void {
 		this.#isSending = false;
 		const requests = this.#requests;
 		this.#requests = [];
-		if (!this.#isClosed) this.#link.send({ requests, wanted: this.#takers.size, node: this.#node });
+		if (!this.#isClosed) this.#link.send({ requests, wanted, node: this.#node });
 	}
 
 	#hear({ answers, runs, changes }: Told): void {

@@ -1,6 +1,6 @@
 /** The thread that has the file with the runs. */
 import { parentPort, workerData } from "node:worker_threads";
-import { realClock, realDate } from "@skein/kernel";
+import { realClock, realDate, receiveRequests } from "@skein/kernel";
 import { type DatabaseOptions, openBell, openDatabase } from "./open-folder.js";
 import { RunTable } from "./run-table.js";
 import { type Asked, TableHost, type Told, told } from "./table-host.js";
@@ -38,7 +38,7 @@ function serve(): void {
 			realClock.schedule(LOOK, lookAgain);
 		}
 	};
-	port.on("message", (asked: Asked | "close") => {
+	receiveRequests((asked: Asked | "close") => {
 		if (asked !== "close") return host.accept(asked);
 		bell.close();
 		database.close();

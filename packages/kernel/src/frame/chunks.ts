@@ -5,7 +5,7 @@
  * ```
  * section  u16 attempts, u8 budget, u8 flags, u32 bytes of the captured part, the captured part, the further items
  *          captured part: 16 bytes of key, then the encoded values unless the thread has to ask for them
- * message  the only value of an ITEMS frame on CHUNK_STREAM: u8 ChunkNews, f32 number, the results
+ * message  the only value of an ITEMS frame on CHUNK_STREAM: u8 ChunkEvent, f32 number, the results
  * ```
  * Items and results are encoded like the arguments of a call.
  */
@@ -25,7 +25,7 @@ export interface ChunkSection {
 	readonly budget: number;
 	/** True if the function has no parameter for the item. */
 	readonly omitsItem: boolean;
-	/** True if a task asks its node for `ChunkNews.threads`. */
+	/** True if a task asks its node for `ChunkEvent.threads`. */
 	readonly asksThreads: boolean;
 	/** Empty if the arguments include all captured variables. */
 	readonly captured: Uint8Array;
@@ -33,7 +33,7 @@ export interface ChunkSection {
 	readonly items: Uint8Array;
 }
 
-export const ChunkNews = {
+export const ChunkEvent = {
 	/** A report: all items have run, or the budget is used up. The number is the milliseconds so far. */
 	ran: 0,
 	/** A report: the last item needed the call for itself, so no further one has started. */
@@ -45,10 +45,10 @@ export const ChunkNews = {
 	/** From a node to its own thread. The number is that of the threads in the cluster. */
 	threads: 4,
 } as const;
-export type ChunkNews = (typeof ChunkNews)[keyof typeof ChunkNews];
+export type ChunkEvent = (typeof ChunkEvent)[keyof typeof ChunkEvent];
 
 export interface ChunkMessage {
-	readonly news: number;
+	readonly event: number;
 	readonly number: number;
 	readonly bytes: Uint8Array;
 }
@@ -95,13 +95,13 @@ export function readChunk(content: Uint8Array): ChunkSection {
 }
 
 /** @param kind ITEMS, towards the caller or the callee */
-export function chunkFrame(kind: FrameKind, call: number, { news, number, bytes }: ChunkMessage): Frame {
+export function chunkFrame(kind: FrameKind, call: number, { event, number, bytes }: ChunkMessage): Frame {
 	const length = MESSAGE_HEAD_BYTES + bytes.length;
 	const frame = frameIn(new Uint8Array(HEADER_BYTES + LENGTH_BYTES + length));
 	const at = HEADER_BYTES + LENGTH_BYTES;
 	writeHeader(frame.view, 0, { kind, call, target: CHUNK_STREAM, remaining: 1 }, LENGTH_BYTES + length);
 	frame.view.setUint32(HEADER_BYTES, length, true);
-	frame.view.setUint8(at, news);
+	frame.view.setUint8(at, event);
 	frame.view.setFloat32(at + 1, number, true);
 	frame.bytes.set(bytes, at + MESSAGE_HEAD_BYTES);
 	return frame;
@@ -113,7 +113,7 @@ export function readChunkFrame({ bytes, view, start, end }: Frame): ChunkMessage
 	if (end - at < MESSAGE_HEAD_BYTES) return undefined;
 	const number = view.getFloat32(at + 1, true);
 	return {
-		news: view.getUint8(at),
+		event: view.getUint8(at),
 		number: Math.max(number || 0, 0),
 		bytes: bytes.subarray(at + MESSAGE_HEAD_BYTES, end),
 	};

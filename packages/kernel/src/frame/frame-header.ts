@@ -93,7 +93,7 @@ export type CancelCause = (typeof CancelCause)[keyof typeof CancelCause];
  * its arguments or waits until its node has space for the result. With `runs`, `remaining` is what is left of the task's
  * `runTimeout`, or 0 if that time does not count now. `full` concerns no task: the thread has passed `pool.recycle.memory`.
  */
-export const TaskNews = {
+export const TaskEvent = {
 	begins: 0,
 	rests: 1,
 	goesOn: 2,
