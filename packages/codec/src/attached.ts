@@ -1,8 +1,8 @@
 /**
- * Buffers that travel beside the bytes of a message instead of in them: shared ones, ones that `transfer` marked, and
+ * Buffers that travel as attachments of a message instead of in its bytes: shared ones, ones that `transfer` marked, and
  * large ones, which are copied once and then only moved.
  *
- * A message refers to them by number. Between threads they stay separate buffers. On a link they stand behind the
+ * A message refers to them by number. Between threads they stay separate buffers. On a link they follow the
  * payload.
  *
  * A1  a decoder sees nothing outside the attachment that a message names, whatever the message says.
@@ -17,10 +17,10 @@ import { readCount, writeCount } from "./numbers.js";
 import { isDetached } from "./refusal.js";
 import { ATTACHED_BUFFER, ATTACHED_VIEW } from "./tags.js";
 
-/** A buffer of at least this many bytes travels beside its message. */
+/** A buffer of at least this many bytes is sent as an attachment. */
 export const ATTACH_FROM: number = 16 * 1024;
 
-/** Whether `bytes` bytes of this buffer travel beside the message. */
+/** Whether `bytes` bytes of this buffer are sent as attachments. */
 export function isAttached({ writer, lenient }: Encoding, buffer: ArrayBufferLike, bytes: number): boolean {
 	if (writer.attachments === undefined || lenient) return false;
 	return bytes >= ATTACH_FROM || buffer instanceof SharedArrayBuffer || isMarked(buffer);

@@ -19,9 +19,9 @@ let isAsked = false;
 
 /**
  * Gives an error its class when the program asks for it: `error instanceof PaymentError`. The macro registers error classes,
- * but in a program that runs without it, nobody knows the class before this question. From then on it is registered.
+ * but in a program that runs without it, nobody knows the class before this check. From then on it is registered.
  *
- * The question reaches `Error[Symbol.hasInstance]`, which every error class inherits. It is replaced only in a program that
+ * The check reaches `Error[Symbol.hasInstance]`, which every error class inherits. It is replaced only in a program that
  * gets an error of an unknown class.
  * @param ids of the error's classes. The first one is not registered
  */
@@ -33,14 +33,14 @@ export function awaitClass(error: Error, ids: readonly string[]): void {
 	Reflect.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, configurable: true, writable: true });
 }
 
-/** The ids with which an error arrived, if its class is not known here. Whoever forwards or stores the error sends these again. */
+/** The ids with which an error arrived, if its class is not known here. Code that forwards or stores the error sends these again. */
 export const findUnclaimedIds = (error: Error): readonly string[] | undefined => unclaimed.get(error);
 
 function hasInstance(this: ErrorClass, value: unknown): boolean {
 	if (isInstance.call(this, value) || (unclaimed.has(value as object) && claim(this, value as Error))) return true;
 	const other = claimed.get(this.name);
 	if (other !== undefined && isInstance.call(other, value)) {
-		// Nothing but its name tells which class an error had, so the first one that was asked may be the wrong one.
+		// Nothing but its name shows which class an error had, so the first one that was checked may be the wrong one.
 		claimed.delete(this.name);
 		warnOfName(this.name, "tested first with instanceof");
 	}

@@ -22,7 +22,7 @@ function forget(): void {
 function writeBytes(blob: Blob, out: PartWriter): void {
 	const bytes = bytesOf.get(blob);
 	if (bytes === undefined) {
-		// The message will be written again, so what stands before this file in it is needed again.
+		// The message will be written again, so what precedes this file in it is needed again.
 		written = [];
 		throw notReady(blob);
 	}

@@ -83,6 +83,7 @@ export function writeMap(encoding: Encoding, map: Map<unknown, unknown>): void {
 		for (const [key, value] of entriesOf.call(map)) {
 			if (++order > size) break;
 			step = { kind: "key", order };
+			if (typeof key === "object") encoding.hasObjectKeys = true;
 			encoding.encode(encoding, key);
 			step = { kind: "entry", key, order };
 			encoding.encode(encoding, value);
@@ -104,6 +105,7 @@ export function writeSet(encoding: Encoding, set: Set<unknown>): void {
 	try {
 		for (const member of membersOf.call(set)) {
 			if (++order > size) break;
+			if (typeof member === "object") encoding.hasObjectKeys = true;
 			encoding.encode(encoding, member);
 		}
 	} catch (error) {
@@ -186,7 +188,7 @@ export const isMatch = (array: readonly unknown[]): array is Match =>
 	typeof (array as Partial<Match>).index === "number" && Object.hasOwn(array, "groups");
 
 /**
- * Writes what stands before the array. The searched text is not sent, because each of a thousand matches would contain
+ * Writes what precedes the array. The searched string is not sent, because each of a thousand matches would contain
  * all of it.
  */
 export function writeMatch(encoding: Encoding, { index, groups }: Match): void {

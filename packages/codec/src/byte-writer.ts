@@ -2,13 +2,13 @@
 import { type Attachment, type Frame, frameIn, LARGE_FRAME, realClock, SkeinError } from "@skein/kernel";
 
 const INITIAL_BYTES = 4096;
-/** `reset` releases a buffer that is larger than this, so that one huge message does not hold its memory for good. */
-const KEPT_BYTES = 1024 * 1024;
-/** How many buffers are kept for further attachments, and the longest of them. */
-const SHELVED = 8;
-const SHELVED_BYTES = 8 * 1024 * 1024;
-/** After so many milliseconds in which nobody has brought or taken one, they are released. */
-const SHELF_TIME = 1_000;
+/** `reset` releases a buffer that is larger than this, so that one huge message does not hold its memory permanently. */
+const MAX_RETAINED_BYTES = 1024 * 1024;
+/** How many buffers are pooled for later attachments, and their maximum size. */
+const MAX_POOLED = 8;
+const MAX_POOLED_BYTES = 8 * 1024 * 1024;
+/** Pooled buffers are released after this long without use. */
+const POOL_IDLE_MS = 1_000;
 
 export class ByteWriter {
 	/** A larger buffer replaces this one as the message grows, so read the field again after every write. */
@@ -19,15 +19,15 @@ export class ByteWriter {
 	position = 0;
 	/** Buffers that the message refers to. If undefined, all bytes are written into the message. */
 	attachments: Attachment[] | undefined = undefined;
-	/** The encoder of the last message, kept for the next one. */
+	/** The encoder of the last message, cached for the next one. */
 	encoder: unknown = undefined;
 	/** True while a value is being encoded: a getter of that value must not write here. */
 	busy = false;
 	readonly #initialBytes: number;
-	#shelf: ArrayBuffer[] = [];
-	/** True if a buffer was put on the shelf since the timer last ran. Undefined while no timer runs. */
-	#isShelfUsed: boolean | undefined;
-	/** This object is used again for each small frame. It must not refer to large memory, which it would keep. */
+	#pool: ArrayBuffer[] = [];
+	/** True if a buffer was added to the pool since the timer last ran. Undefined while no timer runs. */
+	#isPoolUsed: boolean | undefined;
+	/** This object is reused for each small frame. It must not refer to large memory, which it would retain. */
 	readonly #lent: Frame = frameIn(new Uint8Array());
 
 	constructor(initialBytes: number = INITIAL_BYTES) {
@@ -36,7 +36,7 @@ export class ByteWriter {
 		this.view = new DataView(this.bytes.buffer);
 	}
 
-	/** Makes room for `count` more bytes. Throws SKEIN_CODEC_LIMIT if the machine does not have that much memory. */
+	/** Reserves `count` more bytes. Throws SKEIN_CODEC_LIMIT if the machine does not have that much memory. */
 	ensure(count: number): void {
 		if (this.bytes.length - this.position < count) this.#grow(this.position + count);
 	}
@@ -54,36 +54,36 @@ export class ByteWriter {
 	}
 
 	/**
-	 * Copies some bytes so that they can be attached. It uses memory that `recycle` brought back if a buffer of that
+	 * Copies some bytes so that they can be attached. It uses memory from the pool if a buffer of that
 	 * size is there.
 	 */
 	copyToAttach(buffer: ArrayBufferLike, start: number, length: number): ArrayBuffer {
-		const at = this.#shelf.findIndex((kept) => kept.byteLength === length);
+		const at = this.#pool.findIndex((kept) => kept.byteLength === length);
 		if (at < 0) return buffer.slice(start, start + length) as ArrayBuffer;
-		const copy = this.#shelf.splice(at, 1)[0]!;
+		const copy = this.#pool.splice(at, 1)[0]!;
 		new Uint8Array(copy).set(new Uint8Array(buffer, start, length));
 		return copy;
 	}
 
-	/** Takes back attachments that nobody reads any more, because new memory costs as much as copying into it. */
+	/** Returns unused attachments to the pool, because allocating memory costs as much as copying into it. */
 	recycle(attachments: readonly Attachment[]): void {
 		if (attachments.length === 0) return;
 		for (const attachment of attachments) {
-			if (attachment instanceof ArrayBuffer && attachment.byteLength <= SHELVED_BYTES) this.#shelf.push(attachment);
+			if (attachment instanceof ArrayBuffer && attachment.byteLength <= MAX_POOLED_BYTES) this.#pool.push(attachment);
 		}
-		if (this.#shelf.length > SHELVED) this.#shelf = this.#shelf.slice(-SHELVED);
-		if (this.#isShelfUsed === undefined && this.#shelf.length > 0) this.#lookLater();
-		this.#isShelfUsed = true;
+		if (this.#pool.length > MAX_POOLED) this.#pool = this.#pool.slice(-MAX_POOLED);
+		if (this.#isPoolUsed === undefined && this.#pool.length > 0) this.#scheduleRelease();
+		this.#isPoolUsed = true;
 	}
 
-	#lookLater(): void {
-		realClock.schedule(SHELF_TIME, () => {
-			if (this.#isShelfUsed === true) {
-				this.#isShelfUsed = false;
-				this.#lookLater();
+	#scheduleRelease(): void {
+		realClock.schedule(POOL_IDLE_MS, () => {
+			if (this.#isPoolUsed === true) {
+				this.#isPoolUsed = false;
+				this.#scheduleRelease();
 			} else {
-				this.#shelf = [];
-				this.#isShelfUsed = undefined;
+				this.#pool = [];
+				this.#isPoolUsed = undefined;
 			}
 		});
 	}
@@ -102,7 +102,7 @@ export class ByteWriter {
 		return lent;
 	}
 
-	/** Gives up the buffer: it belongs to whoever took `bytes`. */
+	/** Hands the buffer over to the code that took `bytes`. */
 	give(): void {
 		this.#use(this.#initialBytes);
 		this.position = 0;
@@ -112,7 +112,7 @@ export class ByteWriter {
 	reset(): void {
 		this.position = 0;
 		if (this.attachments !== undefined && this.attachments.length > 0) this.attachments = [];
-		if (this.bytes.length > KEPT_BYTES) this.#use(Math.min(this.#initialBytes, KEPT_BYTES));
+		if (this.bytes.length > MAX_RETAINED_BYTES) this.#use(Math.min(this.#initialBytes, MAX_RETAINED_BYTES));
 	}
 
 	#grow(needed: number): void {

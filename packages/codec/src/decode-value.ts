@@ -1,7 +1,7 @@
 /**
  * Decodes arguments and results from bytes that may come from anywhere.
  *
- * V1  Every input has an answer: any bytes give a value or a SkeinError, in time and memory proportional to their
+ * V1  Decoding is total: any bytes give a value or a SkeinError, in time and memory proportional to their
  *     number.
  * V2  No byte outside start..end is read, and every byte inside must be used.
  */
@@ -25,7 +25,7 @@ import { readKind } from "./value-kinds.js";
 
 /**
  * Decodes the value in `bytes` from `start` up to `end`. The value shares no memory with `bytes`, but it does share
- * memory with the attachments that came beside them.
+ * memory with the attachments.
  * @throws SKEIN_CODEC_MALFORMED, SKEIN_CODEC_LIMIT
  */
 export function decodeValue(

@@ -61,7 +61,7 @@ export class Decoding {
 		return this.bytes[this.position++]!;
 	}
 
-	/** Skips `size` bytes and returns the position where they begin. */
+	/** Skips `size` bytes and returns the position where they start. */
 	take(size: number): number {
 		const at = this.position;
 		if (size > this.end - at) this.fail(`unexpected end of input in a value of ${size} bytes`);
@@ -69,16 +69,16 @@ export class Decoding {
 		return at;
 	}
 
-	/** Enters a container of `count` members that take at least `least` bytes each. */
-	enter(count: number, least: number): void {
+	/** Enters a container of `count` members that take at least `minBytes` bytes each. */
+	enter(count: number, minBytes: number): void {
 		if (++this.depth > this.limits.maxDepth) this.exceed(`nesting deeper than ${this.limits.maxDepth}`);
-		this.expect(count, least);
+		this.expect(count, minBytes);
 	}
 
-	/** Checks `count` declared members of at least `least` bytes each against the limits and the bytes that remain. */
-	expect(count: number, least: number): void {
+	/** Checks `count` declared members of at least `minBytes` bytes each against the limits and the bytes that remain. */
+	expect(count: number, minBytes: number): void {
 		if (count > this.limits.maxCollection) this.exceed(`a collection of ${count} members`);
-		if (count * least > this.end - this.position) this.fail(`${count} members declared in too few bytes`);
+		if (count * minBytes > this.end - this.position) this.fail(`${count} members declared in too few bytes`);
 	}
 
 	leave(): void {

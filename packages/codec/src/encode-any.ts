@@ -18,7 +18,7 @@ import { writeKind, writeKindTag, writeParts } from "./value-kinds.js";
 
 type ObjectEncoder = (encoding: Encoding, value: never) => void;
 
-/** A text of at least this length is checked against the limits before it is written. */
+/** A string of at least this length is checked against the limits before it is written. */
 const LONG_TEXT = 65_536;
 
 /** While vitest or Jest fakes the time, `Date` is another class, `ClockDate`. */
@@ -142,7 +142,7 @@ function encodeArray(encoding: Encoding, array: readonly unknown[]): void {
 	const { length } = array;
 	if (!encoding.enter(array, length)) return;
 	if (arrayChecks.left > 0 && !encoding.lenient && !encoding.isTrial) warnOfArrayFields(array);
-	// The array of a regular expression's match begins with the text that it found.
+	// The array of a regular expression's match starts with the matched string.
 	if (typeof array[0] === "string" && isMatch(array)) writeMatch(encoding, array);
 	if (length <= SHORT_ARRAY_MAX) writeTag(encoding, SHORT_ARRAY + length);
 	else {

@@ -10,6 +10,7 @@ import { type CodecLimits, defaultCodecLimits } from "./limits.js";
 import { hasCycle } from "./members.js";
 import { writeCount } from "./numbers.js";
 import { Refusal } from "./refusal.js";
+import { warnOfSharedKeys } from "./shared-keys.js";
 
 /**
  * Appends `value` to the writer. `where` names it in errors: with `"result"`, `result, .items[3]: a symbol cannot cross
@@ -27,10 +28,7 @@ export function encodeValue(
 	const encoding = begin(writer, limits);
 	try {
 		encodeAny(encoding, value);
-		encoding.claim(0);
-		writer.busy = false;
-		// The writer keeps the encoding, which must not keep the value.
-		encoding.ancestors = undefined;
+		finish(encoding, value);
 	} catch (error) {
 		const refusal = retryAsGraph(encoding, Refusal.from(error), { root: value, isArguments: false });
 		if (refusal === undefined) return;
@@ -55,10 +53,7 @@ export function encodeArguments(
 	try {
 		writeCount(writer, args.length);
 		for (; index < args.length; index++) encodeAny(encoding, args[index]);
-		encoding.claim(0);
-		writer.busy = false;
-		// The writer keeps the encoding, which must not keep the value.
-		encoding.ancestors = undefined;
+		finish(encoding, args);
 	} catch (error) {
 		const first = Refusal.within(error, { kind: "index", index: Math.min(index, args.length - 1) });
 		const refusal = retryAsGraph(encoding, first, { root: args, isArguments: true });
@@ -83,6 +78,15 @@ function begin(writer: ByteWriter, limits: CodecLimits): Encoding {
 	const encoding = new Encoding(writer, { limits, lenient: false, encode: encodeAny });
 	writer.encoder = encoding;
 	return encoding;
+}
+
+function finish(encoding: Encoding, message: unknown): void {
+	const { writer } = encoding;
+	encoding.claim(0);
+	if (encoding.hasObjectKeys) warnOfSharedKeys(message, writer.position - encoding.start);
+	writer.busy = false;
+	// The writer retains the encoding, which must not retain the value.
+	encoding.ancestors = undefined;
 }
 
 /**

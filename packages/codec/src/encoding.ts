@@ -69,6 +69,8 @@ export class Encoding {
 	afterCycle: { visits: number; readonly seen: Set<object> } | undefined = undefined;
 	/** How many bytes the large non-enumerable fields of errors take so far. */
 	hiddenBytes = 0;
+	/** True once an object was written as a key of a Map or a member of a Set. */
+	hasObjectKeys = false;
 
 	constructor(writer: ByteWriter, options: EncodingOptions) {
 		this.writer = writer;
@@ -82,7 +84,7 @@ export class Encoding {
 	}
 
 	/**
-	 * Begins another message at the writer's position. This is cheaper than a new object, because most values leave
+	 * Starts another message at the writer's position. This is cheaper than a new object, because most values leave
 	 * nothing to clear.
 	 */
 	restart(): void {
@@ -91,6 +93,7 @@ export class Encoding {
 		this.shapes = undefined;
 		this.ancestors = undefined;
 		this.hiddenBytes = 0;
+		this.hasObjectKeys = false;
 	}
 
 	/** Enters a container of `count` members. Returns false if a note or a reference was written in its place. */
@@ -163,7 +166,7 @@ export class Encoding {
 		if (this.writer.position - this.start + bytes > this.limits.maxBytes) throw this.tooLarge();
 	}
 
-	/** Like `claim`, for a long text. Each lap through a cycle would copy it, as it would a buffer. */
+	/** Like `claim`, for a long string. Each lap through a cycle would copy it, as it would a buffer. */
 	claimText(length: number): void {
 		this.claim(length);
 		this.noteBuffer(length);

@@ -69,7 +69,7 @@ export function registerErrorClass(id: string, errorClass: ErrorClass): void {
 
 /** For each id from the macro, its classes by their full ids. */
 const declared = new Map<string, Map<string, ErrorClass>>();
-/** The ids that stand for several classes, and of which no warning has told yet. */
+/** The ids that stand for several classes, and have not been warned of yet. */
 const ambiguous = new Set<string>();
 
 /**
@@ -105,7 +105,7 @@ export function findErrorClass(id: string): ErrorClass | undefined {
 
 /**
  * The ids of the classes that an error is an instance of, the nearest first; `Error` is left out. The id of a class that is
- * not registered is its name behind a slash. No class is registered under such an id before somebody claims it.
+ * not registered is its name after a slash. No class is registered under such an id before somebody claims it.
  */
 export function errorClassIds(error: object): string[] {
 	const ids: string[] = [];

@@ -2,9 +2,9 @@
  * The parts of an error that release 0.3.0 has no form for: non-enumerable fields, and fields of a thrown error with a
  * cycle, an instance or a key such as `constructor`.
  *
- * X1  They are encoded as a message of their own, which is added to the error's class ids as one more text. 0.3.0 ignores
+ * X1  They are encoded as a message of their own, which is added to the error's class ids as one more string. 0.3.0 ignores
  *     ids that it does not know, so it decodes the same error as if they were not there.
- * X2  A thrown plain object has no ids. Its first key is written twice instead, first with that text. 0.3.0 overwrites it.
+ * X2  A thrown plain object has no ids. Its first key is written twice instead, first with that string. 0.3.0 overwrites it.
  * X3  If the receiver cannot read an instance in them, it gets what 0.3.0 gets, so the error itself is not lost.
  */
 import { ByteWriter } from "./byte-writer.js";
@@ -125,7 +125,7 @@ function charge(encoding: Encoding, error: Error, value: unknown): void {
 	if (size() > SMALL_FIELD_BYTES) encoding.hiddenBytes += size();
 }
 
-/** Returns the text to add to the ids. References to the error itself stay references to it. */
+/** Returns the string to add to the ids. References to the error itself stay references to it. */
 export const writeExtras = (outer: Encoding, error: Error, fields: readonly ExtraField[]): string =>
 	writeGraphText(outer, flatten(fields), error);
 

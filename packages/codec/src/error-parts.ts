@@ -270,7 +270,7 @@ function define(error: Error, key: string, value: unknown, enumerable = false): 
 	Object.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
 }
 
-/** Reads a text property of an error that may define it in any way. Empty if it is absent or cannot be read. */
+/** Reads a string property of an error that may define it in any way. Empty if it is absent or cannot be read. */
 function textOf(error: Error, key: "name" | "message" | "stack"): string {
 	try {
 		const value: unknown = error[key];

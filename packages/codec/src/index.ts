@@ -26,9 +26,9 @@ export { encodeTexts } from "./sent-texts.js";
 export { decodeError, encodeError, encodeErrorWithNotes, failureFrame } from "./thrown.js";
 export {
 	boundReading,
+	decodeForDisplay,
 	findValueKind,
 	kindLoading,
-	lookAt,
 	type PartReader,
 	type PartWriter,
 	provideValueKind,

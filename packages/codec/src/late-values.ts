@@ -1,10 +1,10 @@
 /**
  * Values that take time to read. A `LateValue` stands in their place until they are ready.
  *
- * Decoding is synchronous. So the values that are not ready after it are remembered here until whoever called the
+ * Decoding is synchronous. So the values that are not ready after it are remembered here until the caller of the
  * decoder takes them, in the same turn.
  *
- * L1  `late` is looked at after each decoding whose values go to a user, and taken with `takeLate`. Nearly always there is
+ * L1  `late` is checked after each decoding whose values go to a user, and taken with `takeLate`. Nearly always there is
  *     nothing.
  */
 
@@ -32,7 +32,7 @@ export class LateValue {
 		this.promise = promise.then((value) => {
 			this.value = value;
 		});
-		// `completeValue` reports this error to whoever waits for the whole message.
+		// `completeValue` reports this error to the code that waits for the whole message.
 		this.promise.catch(() => undefined);
 	}
 
@@ -108,7 +108,7 @@ export class ValueNotReady extends Error {
 		this.ready = ready;
 	}
 
-	/** The error of this class behind a failed encoding, if there is one. */
+	/** The error of this class that caused a failed encoding, if there is one. */
 	static in(error: unknown): ValueNotReady | undefined {
 		const { cause } = error as Error;
 		return cause instanceof ValueNotReady ? cause : undefined;

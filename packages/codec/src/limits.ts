@@ -6,11 +6,11 @@ export interface CodecLimits {
 	 * stack. Default 512.
 	 */
 	readonly maxDepth: number;
-	/** The most members of one array, object, Map or Set. Default 16,777,216, which is also the most that a Map can hold. */
+	/** The maximum number of members of one array, object, Map or Set. Default 16,777,216, which is also the most that a Map can hold. */
 	readonly maxCollection: number;
-	/** The most bytes of one encoded message. Default 256 MiB. */
+	/** The maximum number of bytes of one encoded message. Default 256 MiB. */
 	readonly maxBytes: number;
-	/** The most bytes of one bigint. Default 64 KiB, because arithmetic on larger ones blocks the thread. */
+	/** The maximum number of bytes of one bigint. Default 64 KiB, because arithmetic on larger ones blocks the thread. */
 	readonly maxBigInt: number;
 }
 

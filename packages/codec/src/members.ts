@@ -24,7 +24,7 @@ function shapeOf(value: unknown): Shape | undefined {
 	return isForeign ? "fields" : undefined;
 }
 
-/** The getters of an error may throw, so only its data is looked at. */
+/** The getters of an error may throw, so only its data is read. */
 const errorKeys = (error: object): string[] =>
 	Object.getOwnPropertyNames(error).filter((key) => "value" in Object.getOwnPropertyDescriptor(error, key)!);
 

@@ -17,7 +17,7 @@ export type Step =
 	| { readonly kind: "key"; readonly order: number }
 	| { readonly kind: "member"; readonly order: number };
 
-/** A path with more steps is cut in the middle. */
+/** A path with more steps is truncated in the middle. */
 const SHOWN_STEPS = 16;
 const IDENTIFIER = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u;
 

@@ -1,9 +1,9 @@
 /**
- * Three texts that say where a call goes, such as the name of an actor and that of its method. The same ones are sent many
- * times, so the sender encodes them once, and the receiver remembers them. They travel as an array like any other. This
+ * Three strings that say where a call goes, such as the name of an actor and that of its method. The same ones are sent many
+ * times, so the sender encodes them once, and the receiver caches them. They travel as an array like any other. This
  * saves about a tenth of the processor time of a call to an actor.
  *
- * The class is shared by all copies of this package, because the copy that made the texts may not be the one that sends
+ * The class is shared by all copies of this package, because the copy that made the strings may not be the one that sends
  * them.
  */
 
@@ -26,7 +26,7 @@ class Texts {
 
 export const SentTexts: typeof Texts = globalSlot("skein.sent-texts", () => Texts);
 
-/** Returns what can be sent in place of the texts. */
+/** Returns what can be sent in place of the strings. */
 export function encodeTexts<T extends Three>(texts: T): T {
 	const writer = new ByteWriter(64);
 	writer.bytes[writer.position++] = SHORT_ARRAY + texts.length;
@@ -42,19 +42,19 @@ export function writeTexts({ writer }: Encoding, { bytes }: Texts): void {
 	writer.position = position + length;
 }
 
-/** A power of two. */
-const PLACES = 256;
-/** Texts that were read lately. They have one place where they may be. */
-const recent: (Three | undefined)[] = new Array<Three | undefined>(PLACES).fill(undefined);
+/** The size of the cache. A power of two. */
+const CACHE_SLOTS = 256;
+/** A direct-mapped cache of recently read strings. */
+const recent: (Three | undefined)[] = new Array<Three | undefined>(CACHE_SLOTS).fill(undefined);
 
-/** Reads an array of three short texts. Returns undefined, and reads nothing, if the next values are something else. */
+/** Reads an array of three short strings. Returns undefined, and reads nothing, if the next values are something else. */
 export function readTexts(decoding: Decoding): string[] | undefined {
 	const { bytes, position: first } = decoding;
-	const second = behindText(bytes, first);
-	const third = behindText(bytes, second);
-	const end = behindText(bytes, third);
+	const second = endOfString(bytes, first);
+	const third = endOfString(bytes, second);
+	const end = endOfString(bytes, third);
 	if (!(end <= decoding.end)) return undefined;
-	const place = (31 * bytes[third - 1]! + 7 * bytes[third - 2]! + bytes[end - 1]!) & (PLACES - 1);
+	const place = (31 * bytes[third - 1]! + 7 * bytes[third - 2]! + bytes[end - 1]!) & (CACHE_SLOTS - 1);
 	let known = recent[place];
 	if (
 		known !== undefined &&
@@ -70,8 +70,8 @@ export function readTexts(decoding: Decoding): string[] | undefined {
 	return [known[0], known[1], known[2]];
 }
 
-/** The position behind the short text at `at`. NaN if there is none. */
-function behindText(bytes: Uint8Array, at: number): number {
+/** The position after the short string at `at`. NaN if there is none. */
+function endOfString(bytes: Uint8Array, at: number): number {
 	const length = bytes[at]! - SHORT_TEXT;
 	return length >= 0 && length <= SHORT_TEXT_MAX ? at + 1 + length : Number.NaN;
 }
@@ -79,7 +79,7 @@ function behindText(bytes: Uint8Array, at: number): number {
 function isText(text: string, bytes: Uint8Array, at: number): boolean {
 	const { length } = text;
 	if (length !== bytes[at]! - SHORT_TEXT) return false;
-	// Ids that differ often begin alike.
+	// Ids that differ often share a prefix.
 	for (let i = length - 1; i >= 0; i -= 1) if (text.charCodeAt(i) !== bytes[at + 1 + i]) return false;
 	return true;
 }

@@ -94,16 +94,16 @@ function indexOf(key: string): number {
 const SLOTS = 1024;
 
 /**
- * Remembers keys that were decoded lately, and finds them by their bytes. Without this, a third of the time for
+ * Caches keys that were decoded recently, and finds them by their bytes. Without this, a third of the time for
  * decoding an object goes into making a new string for every key and into V8's look-up of that string.
  *
- * K1  What is remembered affects only speed: the bytes of a key are always compared in full.
+ * K1  The cache affects only speed: the bytes of a key are always compared in full.
  * K2  The memory is limited to SLOTS keys of at most SHORT_TEXT_MAX characters, whatever peers send.
  */
 class KnownKeys {
 	readonly #keys: string[] = new Array<string>(SLOTS).fill("");
 
-	/** The key made of the `length` Latin-1 characters at `at`, if it is remembered. */
+	/** The key made of the `length` Latin-1 characters at `at`, if it is cached. */
 	find(bytes: Uint8Array, at: number, length: number): string | undefined {
 		const key = this.#keys[slotFor(length, bytes[at]!, bytes[at + (length >> 1)]!, bytes[at + length - 1]!)]!;
 		if (key.length !== length) return undefined;

@@ -35,7 +35,7 @@ export const UNDEFINED = 0xd9;
 export const ARRAY = 0xda;
 /** A missing member of a sparse array. */
 export const HOLE = 0xdb;
-/** u8 slot, count, the keys as texts, then the values. The keys stay known under the slot until the slot is defined again. */
+/** u8 slot, count, the keys as strings, then the values. The keys stay known under the slot until the slot is defined again. */
 export const OBJECT = 0xdc;
 export const EMPTY_OBJECT = 0xdd;
 /** An object whose prototype is null follows. */
@@ -46,9 +46,9 @@ export const MAP = 0xdf;
 export const SET = 0xe0;
 /** f64 milliseconds; NaN is the invalid date. */
 export const DATE = 0xe1;
-/** source and flags as texts. */
+/** source and flags as strings. */
 export const REGEXP = 0xe2;
-/** href as text. */
+/** href as a string. */
 export const URL_TEXT = 0xe3;
 /** u8 sign (1 is negative), count of bytes, the magnitude with its highest byte first. */
 export const BIGINT = 0xe4;
@@ -65,7 +65,7 @@ export const ATTACHED_BUFFER = 0xe9;
 export const ATTACHED_VIEW = 0xea;
 /** The index and the groups of a regular expression's match, then its array. */
 export const MATCH = 0xeb;
-/** The tag of a value kind as text, then an array of the parts that the kind wrote. */
+/** The tag of a value kind as a string, then an array of the parts that the kind wrote. */
 export const VALUE_KIND = 0xec;
 /** See graph.ts. */
 export const GRAPH = 0xed;

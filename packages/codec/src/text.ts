@@ -12,7 +12,7 @@ import { readCount, writeCount } from "./numbers.js";
 import { LATIN1, SHORT_TEXT, SHORT_TEXT_MAX, UTF16 } from "./tags.js";
 
 const COPIED_MAX = 12;
-const CUT_MAX = 3 * COPIED_MAX;
+const SLICE_MAX = 3 * COPIED_MAX;
 const WINDOW = 512;
 /** V8 knows without searching that this never matches a string which it stores in one byte per character. */
 const WIDE = /[^\0-\xff]/;
@@ -22,7 +22,7 @@ export function writeText(writer: ByteWriter, text: string): void {
 	if (length > SHORT_TEXT_MAX || !writeShortText(writer, text)) writeLongText(writer, text);
 }
 
-/** Returns false, and writes nothing, if the text needs two bytes per character. */
+/** Returns false, and writes nothing, if the string needs two bytes per character. */
 function writeShortText(writer: ByteWriter, text: string): boolean {
 	const { length } = text;
 	writer.ensure(length + 1);
@@ -48,7 +48,7 @@ function writeLongText(writer: ByteWriter, text: string): void {
 	writer.position += written;
 }
 
-/** Reads a text where nothing else is allowed, such as a key or a name. */
+/** Reads a string where nothing else is allowed, such as a key or a name. */
 export function readText(decoding: Decoding): string {
 	const tag = decoding.byte();
 	if (tag >= SHORT_TEXT && tag <= SHORT_TEXT + SHORT_TEXT_MAX) return readLatin1(decoding, tag - SHORT_TEXT);
@@ -85,14 +85,13 @@ export function readLatin1(decoding: Decoding, length: number): string {
 		case 7:
 			return fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!, b[at + 3]!, b[at + 4]!, b[at + 5]!, b[at + 6]!);
 		default:
-			return length <= CUT_MAX ? cut(decoding, at, length) : latin1Slice.call(b, at, at + length);
+			return length <= SLICE_MAX ? cut(decoding, at, length) : latin1Slice.call(b, at, at + length);
 	}
 }
 
 /**
- * Cuts a short text out of a longer one, which was made for many such cuts: one native call costs as much as five cuts.
- * V8 copies a cut of up to COPIED_MAX characters. A longer cut would keep the whole longer text in memory, so it is
- *    joined from copied parts.
+ * Slices a short string out of a longer one that was decoded for many such slices: one native call costs as much as five slices. V8 copies
+ * a slice of up to COPIED_MAX characters. A longer slice would retain the whole longer string, so it is joined from copied parts.
  */
 function cut(decoding: Decoding, at: number, length: number): string {
 	if (at < decoding.windowStart || at + length > decoding.windowEnd) {

@@ -31,7 +31,7 @@ import { writeText } from "./text.js";
 import { findValueKind } from "./value-kinds.js";
 
 /** How many characters are kept of a message or stack that is too large to send whole. */
-const KEPT_TEXT = 4096;
+const MAX_TRUNCATED_LENGTH = 4096;
 
 /**
  * Appends a thrown value. It is usually an Error, but anything can be thrown. An error keeps its class, name, message,
@@ -140,10 +140,10 @@ function encodeNote({ writer }: Encoding): void {
 	writeText(writer, "[a thrown value that cannot be sent]");
 }
 
-const shortened = (text: unknown): string => String(text).slice(0, KEPT_TEXT);
+const shortened = (text: unknown): string => String(text).slice(0, MAX_TRUNCATED_LENGTH);
 
 /**
- * Makes a frame that reports a failure of Skein itself instead of a task's outcome. Its payload is the encoded error.
+ * Creates a frame that reports a failure of Skein itself instead of a task's outcome. Its payload is the encoded error.
  * `cause` is used for a lost call only.
  */
 export function failureFrame(

@@ -1,8 +1,8 @@
 /**
  * Encodes and decodes ArrayBuffers and their views.
  *
- * Bytes inside the message are copied, aligned, into memory of the value's own, because the message may be used again
- * or shared. Buffers that came beside the message (attached.ts) belong to the receiver and are used without a copy.
+ * Bytes inside the message are copied, aligned, into memory of the value's own, because the message may be reused
+ * or shared. Buffers that came as attachments (attached.ts) belong to the receiver and are used without a copy.
  * Elements are sent in the byte order of the machine, and every machine that Node supports for this package is
  * little-endian.
  */
@@ -123,7 +123,7 @@ export function readView(decoding: Decoding): ArrayBufferView {
 	return kind.over(buffer, 0, buffer.byteLength / kind.bytesPerElement);
 }
 
-/** A view of memory that came beside the message. Nothing is copied. */
+/** A view of memory that came as attachments. Nothing is copied. */
 export function readAttachedView(decoding: Decoding): ArrayBufferView {
 	const kind = viewKinds[decoding.byte()] ?? decoding.fail("an unknown kind of view");
 	const { buffer, start, length } = readAttachedRange(decoding, kind.bytesPerElement);

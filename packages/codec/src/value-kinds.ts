@@ -1,5 +1,5 @@
 /**
- * Kinds of values that capabilities add: instances of their classes that may stand in arguments and results, at any
+ * Kinds of values that capabilities add: instances of their classes that may occur in arguments and results, at any
  * depth, like plain data. The codec knows such a kind only by its tag.
  *
  * Each thread has one table, as for functions, because modules register kinds when they are imported.
@@ -178,7 +178,7 @@ export type ReadKindAs = (tag: string, parts: readonly unknown[]) => unknown;
 /** Set while a message is decoded that is not for its receiver. */
 let readAs: ReadKindAs | undefined;
 
-/** Stands for a value of a kind in a message at which somebody only looks. */
+/** A placeholder for a value of a kind, in a message that is decoded only for display. */
 class UnreadValue {
 	readonly #tag: string;
 
@@ -191,10 +191,10 @@ class UnreadValue {
 	}
 }
 
-/** Decodes a message to show it to people. Values of kinds are only named, because reading one may open or fetch something. */
-export const lookAt = <T>(decode: () => T): T => readKindsAs((tag) => new UnreadValue(tag), decode);
+/** Decodes a message for display. Values of kinds are only named, because reading one may open or fetch something. */
+export const decodeForDisplay = <T>(decode: () => T): T => readKindsAs((tag) => new UnreadValue(tag), decode);
 
-/** Decodes a message with something else in the places of values of kinds. */
+/** Decodes a message with substitutes for values of kinds. */
 export function readKindsAs<T>(read: ReadKindAs, decode: () => T): T {
 	readAs = read;
 	try {

@@ -80,8 +80,8 @@ describe("a large buffer", () => {
 			before: fc.integer({ min: 0, max: 9 }),
 		});
 		fc.assert(
-			fc.property(fc.array(one, { minLength: 1, maxLength: 4 }), (wishes) => {
-				const views = wishes.map(({ kind, elements, before }) => {
+			fc.property(fc.array(one, { minLength: 1, maxLength: 4 }), (specs) => {
+				const views = specs.map(({ kind, elements, before }) => {
 					const size = "BYTES_PER_ELEMENT" in kind ? Number(kind.BYTES_PER_ELEMENT) : 1;
 					const buffer = new Uint8Array((before + elements * 8) * size).map((_, i) => i * 7).buffer;
 					const make = kind as new (buffer: ArrayBuffer, at: number, length: number) => ArrayBufferView;

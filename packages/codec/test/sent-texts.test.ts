@@ -1,4 +1,4 @@
-// Tests the texts with the address of a call. They are encoded once, and the receiver remembers them.
+// Tests the strings with the address of a call. They are encoded once, and the receiver remembers them.
 import { ByteWriter, decodeArguments, encodeArguments, encodeTexts } from "@skein/codec";
 import fc from "fast-check";
 import { expect, it } from "vitest";

@@ -24,6 +24,7 @@ export {
 	actorEntry,
 	describeActor,
 	findActor,
+	findActorClass,
 	findLateEntry,
 	type RegisteredActor,
 	registerActor,

@@ -5,6 +5,7 @@
  *
  * `useActorHost` says how to load the code that runs actors. This happens with the first call.
  */
+import { isMainThread } from "node:worker_threads";
 import { type CodecFactory, createFunctionCodec, type FunctionCodec, type GeneratedCodec } from "@skein/codec/typed";
 import { globalSlot, SkeinError } from "@skein/kernel";
 import { findFunctionById, type RegistrationInfo, registerFunction } from "./function-registry.js";
@@ -60,6 +61,9 @@ const table: Table = globalSlot("skein.actors", () => ({
 	host: undefined,
 }));
 
+/** The classes by their functions. It is not part of `table`, which a copy of an earlier release may have created. */
+const classes: WeakMap<AnyFunction, ActorClass> = globalSlot("skein.actor-classes", () => new WeakMap());
+
 /** Creates the function through which one method of an actor class is called. The macro generates this call. */
 export function actorEntry(of: ActorClass): AnyFunction {
 	const entry: AnyFunction = (...call) => {
@@ -91,8 +95,20 @@ export function registerActor<C extends ActorClass>(
 	registerFunction(entry, { ...info, codec });
 	if (actor !== undefined) table.options.set(of, actor);
 	const options = table.options.get(of) ?? {};
+	const { id = info.id } = options as { readonly id?: string };
+	// Threads load the same modules, and would only repeat the warning.
+	if (id !== info.id && isMainThread) warnOfIgnoredId(info.id, id);
+	classes.set(entry, of);
 	table.byClass.set(of, { id: info.id, entry, hidden: new Set(hidden), options, inherited });
 	return of;
+}
+
+/** The id is not applied, because states may be stored under the one that the macro gave. */
+function warnOfIgnoredId(used: string, given: string): void {
+	process.emitWarning(
+		`the actor class ${used} does not get the id "${given}", because the macro reads an id only from an object literal in the call of actor(). Write it there; states and reminders that are stored under ${used} are then no longer found`,
+		{ type: "SkeinWarning", code: "SKEIN_FUNCTION_OPTIONS" },
+	);
 }
 
 /** Each codec is created lazily, because most are never used in a thread. */
@@ -124,6 +140,12 @@ export const useActorHost = (load: () => ActorHost): void => {
 
 /** Returns undefined for anything but a class of actors. */
 export const findActor = (of: object): RegisteredActor | undefined => table.byClass.get(of as ActorClass);
+
+/** Returns undefined if this thread has not loaded the class with that id. */
+export function findActorClass(id: string): ActorClass | undefined {
+	const entry = findFunctionById(id)?.fn;
+	return entry && classes.get(entry);
+}
 
 /** @throws SKEIN_FUNCTION_UNREGISTERED */
 export function requireActor(of: ActorClass): RegisteredActor {

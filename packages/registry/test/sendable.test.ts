@@ -2,10 +2,10 @@ import {
 	ByteWriter,
 	classTable,
 	completeValue,
+	decodeForDisplay,
 	decodeValue,
 	encodeError,
 	encodeValue,
-	lookAt,
 	registerErrorClass,
 	registerValueKind,
 	takeLate,
@@ -115,7 +115,7 @@ describe("an instance of a sendable class", () => {
 		const bytes = encoded([new Gone(), new GoneText()]);
 		for (const tag of ["class:Gone", "class:GoneText"]) classTable.byTag.delete(tag);
 		expect(() => decoded(bytes)).toThrow("class Gone: the receiver has not registered it; call sendable(Gone)");
-		const shown = lookAt(() => decoded(bytes));
+		const shown = decodeForDisplay(() => decoded(bytes));
 		expect(JSON.stringify(shown)).toBe('[{"size":1},"text"]');
 		expect(encoded(shown)).toEqual(bytes);
 	});

@@ -80,7 +80,7 @@ const WIDE = /[^\0-\xff]/;
 const TINY = 16;
 
 /**
- * Finishes a message that began at `start`: writes the common text behind it and the text's length before it.
+ * Finishes a message that started at `start`: writes the string section after it and its length before it.
  */
 function endText(writer: ByteWriter, start: number, text: string): boolean {
 	const { length } = text;
@@ -112,7 +112,7 @@ function writeTiny(writer: ByteWriter, text: string): boolean {
 	return true;
 }
 
-/** Writes a text that is too long for the common one, and makes room for `more` bytes after it. */
+/** Writes a string that is too long for the string section, and reserves `more` bytes after it. */
 function longText(writer: ByteWriter, text: string, more: number): void {
 	const { length } = text;
 	const wide = WIDE.test(text);
@@ -128,7 +128,7 @@ function longText(writer: ByteWriter, text: string, more: number): void {
 const NOT_A_PART = Symbol("a value with attachments or cycles");
 
 /**
- * Writes a value that only the generic codec can encode, and makes room for `more` bytes after it. Throws if the value
+ * Writes a value that only the generic codec can encode, and reserves `more` bytes after it. Throws if the value
  * cannot be sent.
  */
 function anyValue(writer: ByteWriter, value: unknown, more: number): void {
@@ -145,7 +145,7 @@ function anyValue(writer: ByteWriter, value: unknown, more: number): void {
 	writer.ensure(more);
 }
 
-/** Writes the bytes of a typed array, aligned from `start`, and makes room for `more` bytes after them. */
+/** Writes the bytes of a typed array, aligned from `start`, and reserves `more` bytes after them. */
 function elements(
 	writer: ByteWriter,
 	array: ArrayBufferView,
@@ -216,12 +216,12 @@ function modelOf(keys: readonly string[]): object {
 	return model;
 }
 
-/** Takes over the key order of an object. Returns false if the object has a key that the type does not have. */
+/** Adopts the key order of an object. Returns false if the object has a key that the type does not have. */
 function learnOrder(order: MemberOrder, object: object): boolean {
 	const keys = Object.keys(object);
 	if (keys.some((key) => !order.names.includes(key))) return false;
 	const own = new Set(keys);
-	// A member that the object lacks stays behind the member that it followed before.
+	// A member that the object lacks stays after the member that it followed before.
 	order.keys.forEach((key, at) => {
 		if (!own.has(key)) keys.splice(at === 0 ? 0 : keys.indexOf(order.keys[at - 1]!) + 1, 0, key);
 	});
@@ -231,7 +231,7 @@ function learnOrder(order: MemberOrder, object: object): boolean {
 	return true;
 }
 
-/** Returns the position of the next byte. The caller has made sure that there is room. */
+/** Returns the position of the next byte. The caller has reserved the space. */
 function writeOrder({ places }: MemberOrder, bytes: Uint8Array, at: number): number {
 	for (let i = 0; i < places.length; i++) bytes[at + i] = places[i]!;
 	return at + places.length;

@@ -3,7 +3,7 @@
  * codec.
  *
  * F1  The generic codec takes over for values that the generated encoder does not accept (with further members, a
- *     prototype, holes or cycles) or that have buffers which travel beside the message. The same values arrive either way.
+ *     prototype, holes or cycles) or that have buffers which are sent as attachments. The same values arrive either way.
  * F2  What a function receives fits its types, either because of how it was decoded or because it was checked. A value
  *     of a value kind may arrive as something else than was sent, so values that contain one are checked only at the
  *     receiver.
@@ -86,7 +86,7 @@ export interface FunctionCodec {
 	encodeArguments(writer: ByteWriter, args: readonly unknown[]): boolean;
 	/**
 	 * Decodes the arguments and checks them against their types. `typed` is what `encodeArguments` returned. `fill`
-	 * first puts the streams beside the call into their places.
+	 * first puts the streams of the call into their places.
 	 * @throws SKEIN_CONTRACT_VIOLATION, SKEIN_CODEC_MALFORMED, SKEIN_CODEC_LIMIT
 	 */
 	decodeArguments(range: MessageRange, typed: boolean, fill?: (args: unknown[]) => void): unknown[];

@@ -1,11 +1,11 @@
 /**
- * What a generated decoder reads from: one message, with one common text out of which its short strings are cut, and
+ * What a generated decoder reads from: one message, with one string section out of which its short strings are sliced, and
  * with the values that only the generic codec can read.
  *
  * R1  A generated decoder does not check each read of fixed size. A read beyond the end is noticed at the latest when
  *     `finish` compares the positions, which is before any value is handed out.
  * R2  A declared count is compared with the bytes that remain before anything is allocated for it.
- * R3  A string that a program keeps holds at most WINDOW characters of its message in memory.
+ * R3  A string that a program retains holds at most WINDOW characters of its message in memory.
  */
 import { SkeinError } from "@skein/kernel";
 import { decodeValue } from "../decode-value.js";
@@ -14,7 +14,7 @@ import { isGraph } from "../graph.js";
 import { defaultCodecLimits } from "../limits.js";
 import { latin1Slice, ucs2Slice } from "../text.js";
 
-/** Smaller lengths count characters of the common text. The two numbers above announce a string with a text of its own. */
+/** Smaller lengths count characters of the string section. The two numbers above announce a string that is stored inline. */
 export const OWN_LATIN1 = 254;
 export const OWN_UTF16 = 255;
 
@@ -34,7 +34,7 @@ export interface MessageRange {
 	readonly end: number;
 	/** Whether decoded views may use the message's memory, because nobody else will use it. Default false. */
 	readonly owned?: boolean;
-	/** Buffers that came beside the message; only messages in the generic encoding have any. */
+	/** Buffers that came as attachments; only messages in the generic encoding have any. */
 	readonly attachments?: readonly AttachedBytes[] | undefined;
 }
 
@@ -42,7 +42,7 @@ export class TypedReader {
 	bytes: Uint8Array = EMPTY;
 	view: DataView = EMPTY_VIEW;
 	position = 0;
-	/** Where the values end. The common text follows. */
+	/** Where the values end. The string section follows. */
 	end = 0;
 	/** True if a value came through the generic codec and may not have its type. */
 	suspect = false;
@@ -53,7 +53,7 @@ export class TypedReader {
 	#window = "";
 	/** The position in the window, in characters. */
 	#cursor = 0;
-	/** The position in the text, in bytes, of the first character behind the window. */
+	/** The position in the string section, in bytes, of the first character after the window. */
 	#textAt = 0;
 	#textEnd = 0;
 	#wide = false;
@@ -72,7 +72,7 @@ export class TypedReader {
 	}
 
 	/**
-	 * Reads the length of the common text, which stands at the beginning of every message with strings. Returns the
+	 * Reads the length of the string section, which is at the start of every message with strings. Returns the
 	 * position of the values.
 	 */
 	openText(): number {
@@ -92,7 +92,7 @@ export class TypedReader {
 		return at + 4;
 	}
 
-	/** The next `length` characters of the common text. */
+	/** The next `length` characters of the string section. */
 	cut(length: number): string {
 		const from = this.#cursor;
 		const to = from + length;
@@ -101,7 +101,7 @@ export class TypedReader {
 		return this.#window.substring(from, to);
 	}
 
-	/** Reads a string with a text of its own at `position`. */
+	/** Reads a string that is stored inline at `position`. */
 	long(kind: number): string {
 		const length = this.view.getUint32(this.position, true);
 		const size = kind === OWN_UTF16 ? length * 2 : length;
@@ -169,7 +169,7 @@ export class TypedReader {
 		throw new SkeinError("SKEIN_CODEC_MALFORMED", `malformed encoded value: ${what}`);
 	}
 
-	/** Cuts a string that is longer than the rest of the window, after it has moved the window on. */
+	/** Slices a string that is longer than the rest of the window, after it has moved the window on. */
 	#further(length: number): string {
 		this.#show(length);
 		if (this.#cursor + length > this.#window.length) this.bad("a string longer than the message");

@@ -33,7 +33,7 @@ export function contractViolation(id: string, where: string, { path, expected, g
 
 const quoted = (text: string): string => JSON.stringify(text.length > SHOWN ? `${text.slice(0, SHOWN)}…` : text);
 
-/** Never throws. Shows short texts and numbers, and only the kind of any other value. */
+/** Never throws. Shows short strings and numbers, and only the kind of any other value. */
 function describeValue(value: unknown): string {
 	switch (typeof value) {
 		case "string":
