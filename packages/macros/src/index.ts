@@ -1,4 +1,6 @@
-export { createSurroundingsCheck } from "./diagnose/find-surroundings.js";
+export { createProgramReadsCheck } from "./diagnose/find-program-reads.js";
+export { warnOfSkippedStatements } from "./diagnose/find-skipped-set-up.js";
+export { runCheck } from "./diagnose/run-check.js";
 export type { FunctionKind } from "./find/found-function.js";
 export { createIdIndex, type IdEntry, type IdIndex, type IdIndexOptions } from "./id-index.js";
 export { type InstallOptions, installHooks, takeOrders } from "./install-hooks.js";

@@ -42,7 +42,7 @@ export function logSourceMap(file: string, source: string, inThread: boolean): v
 	if (mapUrl !== undefined) append({ file, inThread, mapUrl });
 }
 
-/** A text that changes when the file is written or replaced. Undefined if there is no such file. */
+/** A string that changes when the file is written or replaced. Undefined if there is no such file. */
 export function findFileVersion(file: string): string | undefined {
 	try {
 		const { ino, size, mtimeMs } = statSync(file);

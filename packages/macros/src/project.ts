@@ -1,5 +1,5 @@
 /**
- * The part of the compiler side that needs types. It is a separate entry, so that running programs never load a
+ * The part of the compiler that needs types. It is a separate entry, so that running programs never load a
  * TypeScript compiler.
  */
 export { compareContracts, compareTypes, type Misfit } from "./contract/compare-contracts.js";

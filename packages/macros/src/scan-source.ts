@@ -1,4 +1,4 @@
-/** Finds the distributed functions of one file and gives them their ids. Every pass over a file begins with this. */
+/** Finds the distributed functions of one file and gives them their ids. Every pass over a file starts with this. */
 import { dirname, relative } from "node:path";
 import type { CallExpression } from "oxc-parser";
 import { findFunctions, findOwnRegistrations } from "./find/find-functions.js";
@@ -17,7 +17,7 @@ export interface ScanInput {
 	/** An absolute path. */
 	readonly file: string;
 	readonly packageName: string;
-	/** The folder of the package. Without it, no function gets a `fullId`. */
+	/** The directory of the package. Without it, no function gets a `fullId`. */
 	readonly packageFolder?: string | undefined;
 	readonly registerImport?: string | undefined;
 	/** Whether a result is needed even if nothing is found in the file. Default false. */
@@ -114,7 +114,7 @@ function idsOf(
 	return { id, fullId };
 }
 
-/** The folders of sources and of what compilers write. A function has one id, whichever of them a program runs. */
+/** The directories of sources and of what compilers write. A function has one id, whichever of them a program runs. */
 const ROOTS = /^(?:(?:src|source|lib|dist|build|out|output)\/)+/;
 
 /** The path of a file in its package, without the extension. */

@@ -30,7 +30,7 @@ export interface TransformInput {
 	/** An absolute path or a file URL. A query is ignored. */
 	readonly file: string;
 	readonly packageName: string;
-	/** The folder of the package. It is needed for the ids of default exports. */
+	/** The directory of the package. It is needed for the ids of default exports. */
 	readonly packageFolder?: string | undefined;
 	/** Keeps only the distributed functions and what they need. Default false. */
 	readonly slice?: boolean | undefined;
@@ -75,7 +75,7 @@ export interface TransformedFunction {
 
 export interface TransformResult {
 	readonly code: string;
-	/** JavaScript that belongs behind the code. Empty without `types`. */
+	/** JavaScript that belongs after the code. Empty without `types`. */
 	readonly codecs: string;
 	readonly map: SourceMap;
 	readonly functions: readonly TransformedFunction[];
@@ -150,7 +150,7 @@ interface Prepared {
 function prepare(scanned: ScannedSource, input: ScannedInput, isImported = false): Prepared {
 	const { module, errorClasses, registering } = scanned;
 	const { types, importOf, index } = input;
-	// Whoever has read the whole project has decided which functions need their full ids.
+	// The caller that has read the whole project has decided which functions need their full ids.
 	const functions = scanned.functions.map((one) =>
 		one.fullId !== undefined && types?.has(one.fullId) === true ? { ...one, id: one.fullId, fullId: undefined } : one,
 	);

@@ -3,5 +3,5 @@
 export type { Manifest, ManifestFunction } from "./manifest/manifest.js";
 export { type JsonSchema, jsonSchema } from "./manifest/manifest.js";
 export type * from "./types/type-model.js";
-export { parseTypeText, templatePattern, typeText } from "./types/type-text.js";
+export { displayText, parseTypeText, templatePattern, typeText } from "./types/type-text.js";
 export { functionsInSource } from "./types/types-in-source.js";

@@ -169,7 +169,7 @@ interface Found {
 	readonly length: number;
 }
 
-/** Everything that the compiler side reports about a project, whichever part of it does. */
+/** Everything that the compiler reports about a project, whichever part of it does. */
 function diagnosticsOf(program: ProgramFixture, textOf: (file: string) => string): Found[] {
 	try {
 		const { engine, described } = openTypeProject(program);

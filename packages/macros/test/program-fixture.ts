@@ -1,4 +1,4 @@
-/** A program in a folder of its own, with a replacement for `skein` that records what is registered. */
+/** A program in a directory of its own, with a replacement for `skein` that records what is registered. */
 import { spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

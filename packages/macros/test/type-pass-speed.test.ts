@@ -6,7 +6,7 @@ import { typeProject } from "./type-project.ts";
 const HEAD = 'import { distributed } from "skein";\nimport type { Shape } from "./shape.js";\n';
 
 describe("a project of 60 files, 50 of them with a distributed function", () => {
-	it("is described anew after an edit, as far as the edit reaches", async () => {
+	it("is described again after an edit, as far as the edit reaches", async () => {
 		const files: Record<string, string> = {
 			"src/shape.ts": "export interface Shape { width: number; tags: string[] }",
 		};

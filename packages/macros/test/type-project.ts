@@ -1,4 +1,4 @@
-/** A TypeScript project in a folder of its own, as the type pass sees it. */
+/** A TypeScript project in a directory of its own, as the type pass sees it. */
 import {
 	createTsMorphEngine,
 	describeProject,

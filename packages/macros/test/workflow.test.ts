@@ -29,7 +29,7 @@ async function open(bodies: readonly string[], more: Readonly<Record<string, str
 	return { risks, workflow: projectWorkflows(engine, described)[0]!.workflow };
 }
 
-it("a durable function is warned of what differs when it begins again, and of work that a wait cuts off", async () => {
+it("a durable function is warned of non-deterministic code, and of work that a wait interrupts", async () => {
 	const marked = {
 		"Date.now()": "const at = Date.now(); await step('a', () => at);",
 		"new Date()": "await step('a', () => 1); return new Date();",

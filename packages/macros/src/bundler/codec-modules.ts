@@ -1,5 +1,5 @@
 /**
- * Gives a bundler the codecs that several modules share, as modules that are in no file.
+ * Gives a bundler the codecs that several modules share, as virtual modules.
  *
  * They are imported by relative paths, because many configurations keep all other imports out of the bundle.
  */
@@ -10,15 +10,15 @@ import type { ProjectFile } from "../project/describe-project.js";
 
 const SPECIFIER = new RegExp(`^\\./(${CODEC_FOLDER}/[0-9a-f]{16})\\.js$`);
 
-/** Other plugins leave alone what has such an id. */
+/** Other plugins skip a module with such an id. */
 const idOf = (name: string): string => `\0${name}.js`;
 
 export class CodecModules {
-	/** The texts by ids. Those of earlier builds stay, because a bundler that watches keeps modules which import them. */
+	/** The sources by id. Those of earlier builds stay, because a bundler in watch mode caches modules that import them. */
 	readonly #texts = new Map<string, string>();
 	#shared: ReadonlyMap<string, CodecModule> = new Map();
 
-	/** Takes the codecs of a build that begins. */
+	/** Registers the codecs of a new build. */
 	update(described: readonly ProjectFile[], types: ReadonlyMap<string, GeneratedTypes>): void {
 		this.#shared = shareCodecs(described, types);
 		// A module in a bundler's cache on disk may import a codec that no other module uses any more.

@@ -1,5 +1,5 @@
 /**
- * For esbuild. When the program is built, a second build writes the file `skein-functions` beside it. That file has the
+ * For esbuild. When the program is built, a second build writes the file `skein-functions` next to it. That file has the
  * modules in which functions are declared. From the program's entries it has only the functions and what they need,
  * wherever the entries are imported.
  */
@@ -28,7 +28,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		name,
 		setup(build) {
 			// Other plugins have already run their steps before and after the build for the program. One of them might
-			// empty the output folder, for example.
+			// empty the output directory, for example.
 			const quiet = { ...build, onStart() {}, onEnd() {}, onDispose() {} };
 			secondBuilds.set(quiet, entries);
 			return setup(quiet);

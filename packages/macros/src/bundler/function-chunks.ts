@@ -40,7 +40,7 @@ const UNSERVED = "?skein=module";
 
 /** Modules that match `outside` stay out of the bundle. */
 export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
-	/** The texts of the program's own modules, as the bundler has them. */
+	/** The sources of the program's own modules, as the bundler has them. */
 	const texts = new Map<string, string>();
 	const entries = new Set<string>();
 	const effects = new Set<string>();
@@ -74,7 +74,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<Un
 		options({ external }: { readonly external?: unknown }): undefined {
 			isAlone = isExternal(external, `./${CODEC_FOLDER}/0000000000000000.js`);
 		},
-		outputOptions: (options: object) => besideFunctions(options) as never,
+		outputOptions: (options: object) => withFunctionFiles(options) as never,
 	};
 	return {
 		async resolveId(this: unknown, id, importer) {
@@ -151,10 +151,10 @@ interface OutputOptions {
 }
 
 /**
- * An output that should have been one file now has others beside it. They are in the same folder, and are ES modules or
+ * An output that should have been one file now has others next to it. They are in the same directory, and are ES modules or
  * CommonJS like that file.
  */
-function besideFunctions({ file, inlineDynamicImports: _, codeSplitting, ...others }: OutputOptions): object {
+function withFunctionFiles({ file, inlineDynamicImports: _, codeSplitting, ...others }: OutputOptions): object {
 	const entryFileNames = file === undefined ? others.entryFileNames : basename(file);
 	const extension = typeof entryFileNames === "string" ? extname(entryFileNames) : "";
 	return {

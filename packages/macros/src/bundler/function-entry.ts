@@ -165,8 +165,8 @@ interface ReplaceSource extends Source {
 }
 
 /**
- * For webpack and rspack, which can write the program's files into other folders than the file of its functions. It puts
- * the way from one to the other into the finished code.
+ * For webpack and rspack, which can write the program's files into other directories than the file of its functions. It writes the
+ * relative path between them into the emitted code.
  * @param filename the name of the file with the functions, as the code has it
  */
 function leadToFunctions({ hooks, webpack }: OutputCompiler, filename: string): void {

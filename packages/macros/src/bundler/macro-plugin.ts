@@ -5,14 +5,16 @@
  * B2  Threads load files of their own, which the bundler makes from the modules in which functions are declared:
  *     another entry in webpack and rspack, chunks in rollup, rolldown and vite, and a second build in esbuild.
  * B3  A module with functions depends on the files from which their types come. Bundlers do not know these, because
- *     imports of types are removed, so they are told.
+ *     imports of types are removed, so the plugin adds them as dependencies.
  */
 import { existsSync } from "node:fs";
-import { resolve, sep } from "node:path";
+import { basename, resolve, sep } from "node:path";
 import { SkeinError, withoutStack } from "@skein/kernel";
 import type { UnpluginBuildContext, UnpluginContext, UnpluginFactory, UnpluginOptions } from "unplugin";
 import { formatDiagnostic } from "../diagnose/diagnostic.js";
 import { leftOutWarning } from "../diagnose/find-left-out.js";
+import { warnOfSkippedSetUp } from "../diagnose/find-skipped-set-up.js";
+import { runCheck } from "../diagnose/run-check.js";
 import type { GeneratedTypes } from "../emit/emit-registrations.js";
 import { createIdIndex, type IdIndex } from "../id-index.js";
 import { isRuntimeBuild, isUserFile, nearestPackage, type PackageCache } from "../project/nearest-package.js";
@@ -46,8 +48,11 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		const made = transformSource({ ...input, ...placing, importOf, isInThread: entries !== undefined });
 		for (const one of made?.leftOut ?? []) console.warn(formatDiagnostic(leftOutWarning(file, one), code));
 		if (made === undefined || entries === undefined) return made && { ...made, code: made.code + made.codecs };
+		if (check === undefined) for (const entry of entries) warnOfSkippedSetUp(entry);
 		check ??= new ArgumentCheck([...entries]);
-		const { repeated, unparsed } = check.inModules([file]);
+		// Threads get no arguments if it is unknown what they would do with them.
+		const unknown = { repeated: [`${basename(file)} (a file that could not be checked)`], unparsed: [] };
+		const { repeated, unparsed } = runCheck(file, () => check!.inModules([file])) ?? unknown;
 		const mark = argumentsMark(repeated[0] ?? (unparsed[0] && UNPARSED + unparsed[0]));
 		return { ...made, code: made.code + made.codecs + mark };
 	};
@@ -72,7 +77,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		async transform(code, id) {
 			// Webpack does not wait for `buildStart`, and vite's server calls it only once.
 			await readTypes(this);
-			// Vite's server would take these files for imports, and it reports no edit in a circle of imports.
+			// Vite's server would take these files for imports, and it reports no edit in an import cycle.
 			if (server !== undefined) server.watcher.add(sourcesOf(id));
 			else for (const file of sourcesOf(id)) this.addWatchFile(file);
 			return (parts.transform as Transform).call(this, code, id);
@@ -86,7 +91,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 				// The server would keep the code of a module if only something that it imports has changed.
 				for (const module of usersOf(file)) server.moduleGraph.onFileChange(module);
 			},
-			/** The server tells threads of an edit only if it concerns a module that they have loaded. */
+			/** The server notifies threads of an edit only if it concerns a module that they have loaded. */
 			hotUpdate({ file, modules }) {
 				const users = usersOf(file).flatMap((one) => [...(this.environment.moduleGraph.getModulesByFile(one) ?? [])]);
 				return [...new Set([...modules, ...users])];

@@ -20,7 +20,7 @@ export interface Contract {
 }
 
 /**
- * The name under which nodes tell each other of a contract. Nodes with the same name can read each other's bytes. In
+ * The name under which nodes advertise a contract. Nodes with the same name can read each other's bytes. In
  * version 1 of the encoding it was the hash itself. Now its last digit is different.
  */
 export const wireName = (hash: string): string =>

@@ -1,12 +1,14 @@
-/** Everything that the compiler side can report about a project before it runs, in the order of files and positions. */
+/** Everything that the compiler can report about a project before it runs, in the order of files and positions. */
 import type { ProjectFile } from "../project/describe-project.js";
 import type { TypeEngine } from "../types/type-engine.js";
 import type { Diagnostic } from "./diagnostic.js";
 import { findCaptures } from "./find-captures.js";
 import { findLeftOut } from "./find-left-out.js";
 import { findRiskyRuns } from "./find-risky-runs.js";
+import { findSkippedSetUp } from "./find-skipped-set-up.js";
 import { findCopies, findUndistributed, findUnreachable } from "./find-unknown-functions.js";
 import { findActorMethods, findUnsendable, findWrongOptions } from "./find-wrong-declarations.js";
+import { runCheck } from "./run-check.js";
 
 export interface DiagnoseInput {
 	readonly engine: TypeEngine;
@@ -24,8 +26,9 @@ export function diagnoseProject(input: DiagnoseInput): Diagnostic[] {
 		...described.flatMap((file) => file.functions).flatMap(findUnsendable),
 		...described.flatMap(findActorMethods),
 		...described.flatMap(findWrongOptions),
-		...described.flatMap(findCaptures),
+		...described.flatMap((one) => runCheck(one.file, () => findCaptures(one)) ?? []),
 		...described.filter(({ file }) => entries.includes(file)).flatMap(findLeftOut),
+		...entries.flatMap(findSkippedSetUp),
 		...findCopies(engine, described),
 		...findRiskyRuns(engine, described),
 		...findUndistributed(engine, described),

@@ -1,4 +1,4 @@
-/** A mistake that the compiler side has found in a program, with its exact position. */
+/** A mistake that the compiler has found in a program, with its exact position. */
 import type { ErrorCode } from "@skein/kernel";
 import { codeFrame, positionAt, type Span } from "../source/position.js";
 

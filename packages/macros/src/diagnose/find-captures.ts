@@ -25,7 +25,7 @@ export function findCaptures({ file, scanned }: ProjectFile): Diagnostic[] {
 	if (variables.size === 0) return [];
 	const assignments = assignmentsTo(program, variables);
 	return scanned.functions.flatMap(({ fn, kind, name: called }) => {
-		// Its class is looked at as a whole.
+		// Its class is examined as a whole.
 		if (kind === "method") return [];
 		const title = kind === "closure" ? "the function that is spawned here" : called;
 		const node = nodeAt(program, fn);

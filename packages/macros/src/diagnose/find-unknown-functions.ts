@@ -14,14 +14,14 @@ import type { Diagnostic } from "./diagnostic.js";
  */
 export function findUndistributed(engine: TypeEngine, described: readonly ProjectFile[]): Diagnostic[] {
 	const known = new Map(described.map((one) => [one.file, one]));
-	// A package of the workspace does not belong to this project, but its functions are distributed all the same.
+	// A package of the workspace does not belong to this project, but its functions are distributed anyway.
 	const beside = new Map<string, ScannedSource | undefined>();
-	const scanBeside = (file: string): ScannedSource | undefined => {
+	const scanWorkspaceFile = (file: string): ScannedSource | undefined => {
 		if (!beside.has(file)) beside.set(file, scanSource({ file, code: engine.read(file), packageName: "" }));
 		return beside.get(file);
 	};
 	const isDistributed = ({ file, span }: DeclaredValue): boolean =>
-		(known.get(file)?.scanned ?? scanBeside(file))?.found.some(
+		(known.get(file)?.scanned ?? scanWorkspaceFile(file))?.found.some(
 			({ fn, kind }) => kind !== "closure" && fn.start >= span.start && fn.end <= span.end,
 		) === true;
 	return engine.files().flatMap((file) => {
@@ -112,7 +112,7 @@ export function findCopies(engine: TypeEngine, described: readonly ProjectFile[]
 	);
 }
 
-/** The types of a copy are somewhere in its `dist` folder. */
+/** The types of a copy are somewhere in its `dist` directory. */
 const folderOfCopy = (entry: string): string => entry.replace(/^(.*)[\\/]dist[\\/].*$/, "$1");
 
 const depthOf = (file: string): number => file.split(/[\\/]/).length;

@@ -92,7 +92,7 @@ function culpritsOf(type: TypeModel, path: string, avoidable: boolean): Culprit[
 	}
 }
 
-/** A reference to an actor does not have these, because JavaScript asks every object for them. */
+/** A reference to an actor does not have these, because JavaScript looks them up on every object. */
 const NEVER_CALLED: ReadonlySet<string> = new Set(["then", "toJSON"]);
 
 /** Finds public methods of actors that callers cannot use as they are declared. */

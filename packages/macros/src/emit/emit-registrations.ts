@@ -24,7 +24,7 @@ const CODEC = "__skein_codec";
 
 /** What was generated from the types of one function. */
 export interface GeneratedTypes {
-	/** 16 hex digits, in the form in which nodes tell each other of it. */
+	/** 16 hex digits, in the form in which nodes advertise it. */
 	readonly contract: string;
 	/**
 	 * `serves`: earlier contracts whose callers the function still serves. `calls`: earlier contracts of nodes that
@@ -222,8 +222,8 @@ function erase({ code }: ParsedModule, text: MagicString, { start, end }: Span):
 }
 
 /**
- * Returns the members that name the codecs of the methods that the class inherits. These methods have types, but stand
- * nowhere in this module.
+ * Returns the members that name the codecs of the methods that the class inherits. These methods have types, but are not
+ * declared in this module.
  */
 function inheritedCodecs({ types, functions }: Emission, actor: Emission["functions"][number], codecs: Codecs): string {
 	const own = new Set(functions.map(({ id }) => id));

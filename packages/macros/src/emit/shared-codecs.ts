@@ -11,7 +11,7 @@ import type { ProjectFile } from "../project/describe-project.js";
 import type { GeneratedTypes } from "./emit-registrations.js";
 
 export interface CodecModule {
-	/** The path without an extension, from a folder that the caller chooses. */
+	/** The path without an extension, from a directory that the caller chooses. */
 	readonly name: string;
 	/** This is the source text of the module, which exports `codec`. */
 	readonly text: string;

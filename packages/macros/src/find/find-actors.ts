@@ -45,7 +45,7 @@ export function findActors(module: ParsedModule, names: NamesOf): FoundFunction[
 	return [...found, ...others];
 }
 
-/** The names at the top level of the module of which actors are made there. */
+/** The top-level names of the classes that the module spawns as actors. */
 function spawnedClasses({ code, program }: ParsedModule): Set<string> {
 	if (!ACTOR_SPAWNER.test(code)) return new Set();
 	return new Set(
@@ -113,7 +113,7 @@ function actorClass(module: ParsedModule, declared: Class, { item, decorator, op
 		explicitId: identity.literalId,
 		start,
 		fn: { start: declared.start, end: declared.end },
-		// They are no options of a function.
+		// These are not options of a function.
 		options: undefined,
 		registration: identity.isComplete
 			? { how: "itself" }

@@ -64,7 +64,7 @@ export function findClosures(module: ParsedModule): FoundFunction[] {
 const takesArguments = (node: ClosureNode, { call }: SpawnCall): boolean =>
 	call.arguments.length > 1 || node.type === "FunctionExpression" || node.params.length > 0;
 
-/** Those who know `Array.prototype.map` expect an index there, and would compute with `undefined`. */
+/** Users who know `Array.prototype.map` expect an index there, and would compute with `undefined`. */
 function refuseIndex(module: ParsedModule, closure: ClosureNode): void {
 	const second = (closure.params as SyntaxNode[]).filter((one) => field(one, "name") !== "this")[1];
 	if (second === undefined) return;
@@ -194,7 +194,7 @@ function isBefore(
 	{ closure, ancestors }: Use,
 	{ scope }: Binding,
 ): boolean {
-	// In `for (let i = 0; …; i++)`, each round has its own `i`, which is increased after the round.
+	// In `for (let i = 0; …; i++)`, each iteration has its own `i`, which is increased after the iteration.
 	const update = scope.type === "ForStatement" ? field(scope, "update") : null;
 	if (isWithin(node, update)) return !isWithin(closure, update);
 	if (node.start > closure.start) return false;

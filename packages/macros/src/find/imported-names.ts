@@ -171,7 +171,7 @@ interface CalledAt {
 }
 
 /**
- * Finds the spawner behind a name imported from `skein`, or behind a method with such a name: of a runtime, of `place()`, or of the
+ * Finds the spawner for a name imported from `skein`, or for a method with such a name: of a runtime, of `place()`, or of the
  * imported namespace.
  */
 function findSpawner(called: Expression, at: CalledAt): string | undefined {

@@ -1,4 +1,4 @@
-/** What the writers of generated code keep while they write: the lines, and the recursive types around a type. */
+/** The state of the code generators: the emitted lines, and the recursive types around a type. */
 import type { TypeModel } from "../types/type-model.js";
 
 /** Collects lines of generated code, and makes names that are not in use. */

@@ -5,7 +5,7 @@
  * allowed. As long as the value is right, nothing is allocated.
  */
 import type { ObjectModel, StreamModel, TupleModel, TypeModel } from "../types/type-model.js";
-import { literalText, memberName, templatePattern, typeText } from "../types/type-text.js";
+import { displayText, literalText, memberName, templatePattern } from "../types/type-text.js";
 import { CodeWriter, resolve, type Scope, type Scoped, target } from "./code-writer.js";
 import { planUnion } from "./union-plan.js";
 
@@ -251,6 +251,6 @@ const isNoStream = ({ isReadable }: StreamModel, v: string): string =>
 		: `typeof ${v} !== "object" || ${v} === null || !(Symbol.asyncIterator in ${v})`;
 
 function shown(type: TypeModel): string {
-	const text = typeText(type);
+	const text = displayText(type);
 	return text.length > SHOWN ? `${text.slice(0, SHOWN)}…` : text;
 }

@@ -11,7 +11,7 @@ import { CodeWriter, type Recursive, resolve, type Scope, type Scoped, target } 
 import type { CheckerEmitter } from "./emit-checker.js";
 import { emitMembers, type MemberOrders, numberMessage } from "./member-orders.js";
 import { planUnion } from "./union-plan.js";
-import { elementSizes, hasText, leastSize, whyGeneric } from "./wire-facts.js";
+import { elementSizes, hasText, minSize, whyGeneric } from "./wire-facts.js";
 
 const STARTS_WITH_DIGIT = /^\d/;
 const OUT = "r.position = p;";
@@ -126,7 +126,7 @@ export class DecoderEmitter {
 	}
 
 	#array(code: CodeWriter, item: Scoped, v: string): void {
-		const n = this.#count(code, leastSize(item));
+		const n = this.#count(code, minSize(item));
 		const i = code.fresh("i");
 		code.line(`const ${v} = [];`, `for (let ${i} = 0; ${i} < ${n}; ${i}++) {`);
 		code.line(`${v}.push(${this.#decode(code, item)});`, "}");
@@ -158,7 +158,7 @@ export class DecoderEmitter {
 		}
 		if (type.rest === undefined) return;
 		const item = { type: type.rest, scope };
-		const n = this.#count(code, leastSize(item));
+		const n = this.#count(code, minSize(item));
 		const i = code.fresh("i");
 		if (required.length < type.items.length) {
 			code.line(`if (${n} > 0 && ${v}.length !== ${type.items.length}) r.bad("an item after an absent one");`);
@@ -174,13 +174,13 @@ export class DecoderEmitter {
 				{ type: type.key, scope },
 				{ type: type.value, scope },
 			];
-			const n = this.#count(code, leastSize(key) + leastSize(value));
+			const n = this.#count(code, minSize(key) + minSize(value));
 			code.line(`const ${v} = new Map();`, `for (let ${i} = 0; ${i} < ${n}; ${i}++) {`);
 			const a = this.#decode(code, key);
 			code.line(`${v}.set(${a}, ${this.#decode(code, value)});`, "}");
 		} else if (type.kind === "set") {
 			const item = { type: type.item, scope };
-			const n = this.#count(code, leastSize(item));
+			const n = this.#count(code, minSize(item));
 			code.line(`const ${v} = new Set();`, `for (let ${i} = 0; ${i} < ${n}; ${i}++) {`);
 			code.line(`${v}.add(${this.#decode(code, item)});`, "}");
 		}
@@ -222,7 +222,7 @@ export class DecoderEmitter {
 	}
 
 	#record(code: CodeWriter, value: Scoped, v: string): void {
-		const n = this.#count(code, 1 + leastSize(value));
+		const n = this.#count(code, 1 + minSize(value));
 		const [i, key] = [code.fresh("i"), code.fresh("v")];
 		code.line(`const ${v} = {};`, `for (let ${i} = 0; ${i} < ${n}; ${i}++) {`);
 		this.#text(code, key);

@@ -2,7 +2,7 @@
  * Writes code that encodes values of a type.
  *
  * In the generated code, `w` is the writer, and `p`, `bytes`, `view`, `room` are copies of its fields. `text` collects
- * short strings. At every point there is room for ROOM bytes of fixed size. The code returns false for a value that
+ * short strings. At every point the buffer has space for ROOM bytes of fixed size. The code returns false for a value that
  * does not match the type exactly.
  */
 import type { ObjectModel, TupleModel, TypeModel } from "../types/type-model.js";
@@ -10,7 +10,7 @@ import { CodeWriter, type Recursive, resolve, type Scope, type Scoped, target } 
 import { encodeLeaf, encodeText, IN, OUT, RESERVE } from "./encode-leaf.js";
 import { type MemberOrders, numberMessage } from "./member-orders.js";
 import { planUnion } from "./union-plan.js";
-import { admitsUndefined, fixedRoom, hasText, leastSize, MAX_COUNT, MAX_EMPTY, whyGeneric } from "./wire-facts.js";
+import { admitsUndefined, fixedSize, hasText, MAX_COUNT, MAX_EMPTY, minSize, whyGeneric } from "./wire-facts.js";
 
 export class EncoderEmitter {
 	readonly #names = { count: 0 };
@@ -34,7 +34,7 @@ export class EncoderEmitter {
 		if (ofArguments && type.kind === "tuple") this.#tuple(body, { type, scope: [] }, "v");
 		else this.#encode(body, top, "v");
 		const isShared = this.#usesFunctions;
-		code.line(`function ${name}(w, v) {`, `const ROOM = ${fixedRoom(top) + 16};`);
+		code.line(`function ${name}(w, v) {`, `const ROOM = ${fixedSize(top) + 16};`);
 		if (isShared) code.line('const before = text, deep = depth; text = ""; depth = 0; try {');
 		else code.line('let text = "";');
 		code.line(numberMessage(body.text()));
@@ -107,7 +107,7 @@ export class EncoderEmitter {
 	#tuple(code: CodeWriter, { type, scope }: { type: TupleModel; scope: Scope }, v: string): void {
 		const { items, rest } = type;
 		const required = items.filter(({ optional }) => !optional).length;
-		const most = rest !== undefined && leastSize({ type: rest, scope }) === 0 ? MAX_EMPTY : MAX_COUNT;
+		const most = rest !== undefined && minSize({ type: rest, scope }) === 0 ? MAX_EMPTY : MAX_COUNT;
 		if (rest !== undefined) code.line(`if (${v}.length < ${required} || ${v}.length > ${most}) return false;`);
 		else if (required === items.length) code.line(`if (${v}.length !== ${required}) return false;`);
 		else code.line(`if (${v}.length < ${required} || ${v}.length > ${items.length}) return false;`);
@@ -231,7 +231,7 @@ export class EncoderEmitter {
 		const inner: Scoped = { type: of.of, scope: [of, ...scope] };
 		code.line(
 			`function ${name}(w, v, s, m) {`,
-			`const ROOM = ${fixedRoom(inner) + 16};`,
+			`const ROOM = ${fixedSize(inner) + 16};`,
 			"let p = w.position, bytes = w.bytes, view = w.view, room = bytes.length;",
 			"if (++depth > 256) return false;",
 			RESERVE,

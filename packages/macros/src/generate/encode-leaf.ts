@@ -7,7 +7,7 @@ import { literalText } from "../types/type-text.js";
 import type { CodeWriter } from "./code-writer.js";
 import { elementSizes } from "./wire-facts.js";
 
-/** Must stand before and after code that uses the writer directly. */
+/** Must come before and after code that uses the writer directly. */
 export const OUT = "w.position = p;";
 export const IN = "p = w.position; bytes = w.bytes; view = w.view; room = bytes.length;";
 export const RESERVE: string = `if (room - p < ROOM) { ${OUT} w.ensure(ROOM); ${IN} }`;

@@ -5,14 +5,7 @@
 import type { SignatureModel, TypeModel } from "../types/type-model.js";
 import { memberName } from "../types/type-text.js";
 import { resolve, type Scoped } from "./code-writer.js";
-import {
-	hasText,
-	leastSize,
-	type StreamPosition,
-	streamPositions,
-	whyGeneric,
-	whyGenericValues,
-} from "./wire-facts.js";
+import { hasText, minSize, type StreamPosition, streamPositions, whyGeneric, whyGenericValues } from "./wire-facts.js";
 
 export function explainCodec({ parameters, result }: SignatureModel): string[] {
 	const args = { type: parameters, scope: [] };
@@ -53,7 +46,7 @@ function explainValues(item: TypeModel): string {
 }
 
 function sizeOf(scoped: Scoped): string {
-	const least = leastSize(scoped) + (hasText(scoped) ? 4 : 0);
+	const least = minSize(scoped) + (hasText(scoped) ? 4 : 0);
 	return isFixed(scoped) ? `${least} bytes` : `${least} bytes or more`;
 }
 

@@ -14,7 +14,7 @@ interface OrderInCode {
 	readonly declared: readonly string[];
 }
 
-/** Begins a function whose code is `body` by numbering its message, if the code uses that number. */
+/** Starts a function whose code is `body` by numbering its message, if the code uses that number. */
 export const numberMessage = (body: string): string => (/\bm\b/.test(body) ? "const m = ++message;" : "");
 
 export class MemberOrders {

@@ -31,10 +31,10 @@ const INHERITED: ReadonlySet<string> = new Set([
 	"constructor",
 ]);
 const MAX_MEMBERS = 200;
-/** The most members of a collection. The generic encoding has the same limit. */
+/** The maximum number of members of a collection. The generic encoding has the same limit. */
 export const MAX_COUNT = 16_777_216;
 /**
- * The most members that take no bytes. Without this limit, a few bytes could declare so many that their reader needs
+ * The maximum number of members that take no bytes. Without this limit, a few bytes could declare so many that their reader needs
  * gigabytes. Rest items of a tuple may be such members.
  */
 export const MAX_EMPTY = 1_024;
@@ -46,7 +46,7 @@ const NO_BYTES = "an unbounded number of values that take no bytes";
  */
 export function whyGeneric(scoped: Scoped): string | undefined {
 	const { type, scope } = resolve(scoped);
-	const isEmpty = (...parts: TypeModel[]): boolean => parts.every((part) => leastSize({ type: part, scope }) === 0);
+	const isEmpty = (...parts: TypeModel[]): boolean => parts.every((part) => minSize({ type: part, scope }) === 0);
 	switch (type.kind) {
 		case "any":
 			return type.why;
@@ -83,13 +83,13 @@ function whyGenericObject({ members, index }: ObjectModel): string | undefined {
 	return members.length > MAX_MEMBERS ? "very many members" : undefined;
 }
 
-/** The fewest bytes that a value takes, without the characters of strings. */
-export function leastSize(scoped: Scoped): number {
+/** The minimum number of bytes that a value takes, without the characters of strings. */
+export function minSize(scoped: Scoped): number {
 	// A recursive type always contains a count, a flag or a tag before it refers to itself.
 	if (scoped.type.kind === "self" || scoped.type.kind === "recursive") return 1;
 	if (whyGeneric(scoped) !== undefined) return 5;
 	const { type } = scoped;
-	const of = (inner: TypeModel): number => leastSize({ ...scoped, type: inner });
+	const of = (inner: TypeModel): number => minSize({ ...scoped, type: inner });
 	switch (type.kind) {
 		case "number":
 			return 8;
@@ -117,11 +117,11 @@ export function leastSize(scoped: Scoped): number {
 	}
 }
 
-/** How much room all parts of fixed size need, whichever form the value has. */
-export function fixedRoom(scoped: Scoped): number {
+/** How many bytes all parts of fixed size need, whichever form the value has. */
+export function fixedSize(scoped: Scoped): number {
 	if (whyGeneric(scoped) !== undefined || scoped.type.kind === "self" || scoped.type.kind === "recursive") return 8;
 	const { type } = scoped;
-	const of = (inner: TypeModel): number => fixedRoom({ ...scoped, type: inner });
+	const of = (inner: TypeModel): number => fixedSize({ ...scoped, type: inner });
 	switch (type.kind) {
 		case "union":
 			return 1 + Math.max(...type.of.map(of));
@@ -143,7 +143,7 @@ export function fixedRoom(scoped: Scoped): number {
 	}
 }
 
-/** Whether strings of such a value go into the common text of the message. */
+/** Whether strings of such a value go into the string section of the message. */
 export function hasText(scoped: Scoped): boolean {
 	if (whyGeneric(scoped) !== undefined || scoped.type.kind === "self") return false;
 	const { type, scope } = scoped;
@@ -185,8 +185,8 @@ export interface StreamPosition {
 }
 
 /**
- * The types of the values in streams beside a call: those of the result and of streams among the arguments.
- * Finds the positions where streams are possible. `signature` must be in canonical form.
+ * Finds the positions where streams are possible, the result and the arguments, with the types of their values. `signature` must be in
+ * canonical form.
  */
 export function streamPositions({ parameters, result }: SignatureModel): StreamPosition[] {
 	const { items, rest } = parameters;
@@ -209,7 +209,7 @@ function itemOf(type: TypeModel): TypeModel | undefined {
 
 /**
  * Why values of this type are sent in the generic encoding. Undefined if they are not. For chunks of bytes, another
- * encoding would bring nothing.
+ * encoding would gain nothing.
  */
 export const whyGenericValues = (item: TypeModel): string | undefined =>
 	item.kind === "built-in" ? item.name : whyGeneric({ type: item, scope: [] });

@@ -55,7 +55,7 @@ const MAY_IMPORT = /\bfrom\s*["'][\w@]/;
 
 /**
  * Gives a file that TypeScript takes for CommonJS, but that runs as an ES module, what `require` would give it from
- * CommonJS packages. Of those, Node's `import` knows only the names that it can read in their text, so
+ * CommonJS packages. Of those, Node's `import` knows only the names that it can detect in their source, so
  * `import { sum } from "lodash"` would fail.
  *
  * Lines keep their numbers.

@@ -1,5 +1,5 @@
 /**
- * Makes what Node gets in place of a user's file: the macro is applied, types are removed, and a source map leads back
+ * Produces the source that Node.js gets in place of a user's file: the macro is applied, types are removed, and a source map leads back
  * to the user's lines.
  */
 
@@ -11,6 +11,7 @@ import { decodeText, isUtf8 } from "@skein/kernel";
 import type { ImportDeclaration, ImportSpecifier } from "oxc-parser";
 import { formatDiagnostic } from "../diagnose/diagnostic.js";
 import { leftOutWarning } from "../diagnose/find-left-out.js";
+import { warnOfSkippedSetUp } from "../diagnose/find-skipped-set-up.js";
 import { createIdIndex, type IdIndex } from "../id-index.js";
 import { isLoggingLoads, logSourceMap } from "../load-log.js";
 import { type CompilerOptionsCache, compilerOptionsFor } from "../project/compiler-options.js";
@@ -148,6 +149,7 @@ function applyMacro({ url, ...input }: MacroInput): TransformResult | undefined 
 	const result = transformSource({ ...input, file: url, slice: sliceAsked(url) });
 	for (const one of result?.leftOut ?? [])
 		console.warn(formatDiagnostic(leftOutWarning(fileURLToPath(url), one), input.code));
+	if (input.isEntry && !input.isInThread) warnOfSkippedSetUp(fileURLToPath(url));
 	return result;
 }
 

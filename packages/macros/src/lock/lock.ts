@@ -28,7 +28,7 @@ export interface Lock {
 /** How many earlier contracts are kept for a function. Programs that are older than that are refused. */
 export const MAX_EARLIER = 8;
 
-/** The lock of a project is beside its `tsconfig.json`. */
+/** The lock of a project is next to its `tsconfig.json`. */
 export const lockFileOf = (config: string): string => join(dirname(resolve(config)), "skein.lock");
 
 /** Undefined if the project has none. @throws SKEIN_CONTRACT_LOCK */
@@ -107,7 +107,7 @@ interface Line {
 }
 
 /**
- * Reads a lock. If it was edited by hand or cut off, the error names file, line and remedy.
+ * Reads a lock. If it was edited by hand or truncated, the error names file, line and remedy.
  * @throws SKEIN_CONTRACT_LOCK
  */
 export function parseLock(text: string, file: string): Lock {

@@ -55,7 +55,7 @@ export function manifestOf(functions: readonly ProjectFunction[], folder: string
 	return { version: 1, functions: listed.sort((a, b) => (a.id < b.id ? -1 : 1)) };
 }
 
-/** Writes a type as JSON Schema (2020-12), for values in JSON. What JSON cannot represent is described in words. */
+/** Writes a type as JSON Schema (2020-12), for values in JSON. What JSON cannot represent is described in a `description`. */
 export type JsonSchema = { readonly [key: string]: unknown } | boolean;
 
 export interface SchemaOptions {

@@ -10,9 +10,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { findSourceMap } from "node:module";
 import { isAbsolute } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { decodeText, isSkeinError, SkeinError } from "@skein/kernel";
+import { decodeText, findGlobalFlag, isSkeinError, SkeinError } from "@skein/kernel";
 import { formatDiagnostic } from "../diagnose/diagnostic.js";
 import { findLeftOut } from "../diagnose/find-left-out.js";
+import { warnOfSkippedSetUp } from "../diagnose/find-skipped-set-up.js";
 import { createIdIndex } from "../id-index.js";
 import { nearestPackage, type PackageCache } from "../project/nearest-package.js";
 import { type NamedFunction, scanSource } from "../scan-source.js";
@@ -58,6 +59,8 @@ export function createNameFinder(program: ReadonlySet<string> = new Set()): Name
 		files.set(file, known);
 		return known;
 	};
+	// The loader has checked the entry, if there is one.
+	if (findGlobalFlag("skein.register") === undefined) for (const url of program) warnOfSkippedSetUp(fileURLToPath(url));
 	return (calls) => calls.map((call) => nameCall(call, scan));
 }
 

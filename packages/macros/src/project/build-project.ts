@@ -56,7 +56,7 @@ interface PlacedCodecs {
 
 /**
  * Modules share codecs if their output is of one package and has one extension and format. The codecs have these, too, and
- * are in the folder that has all output of the package. So whatever copies or publishes that output takes them along.
+ * are in the directory that has all output of the package. So whatever copies or publishes that output takes them along.
  */
 function placeCodecs(
 	engine: TypeEngine,
@@ -141,7 +141,7 @@ export function generateTypes(
 	};
 }
 
-/** The innermost folder that contains all these files. There must be at least one. */
+/** The innermost directory that contains all these files. There must be at least one. */
 function commonFolder(files: readonly string[]): string {
 	let common = dirname(files[0]!);
 	for (const path of files)
@@ -156,11 +156,11 @@ interface Change extends EmittedFile {
 }
 
 /**
- * Writes files as a set. Each one is first written beside its final path. Only when all were written, they are renamed
+ * Writes files as a set. Each one is first written next to its final path. Only when all were written, they are renamed
  * in order.
  *
- * If one of them cannot be written, all paths get their earlier contents back. Nobody ever reads half a file, but
- * whoever reads several files during the renaming may see old and new ones together.
+ * If one of them cannot be written, all paths get their earlier contents back. Nobody ever reads half a file, but a process that
+ * reads several files during the renaming may see old and new ones together.
  * Returns how many files were written. Of several with one path, the last counts. Files whose text has not changed are left alone.
  * @throws SKEIN_MACRO_PROJECT if one cannot be written; then none is
  */
@@ -173,7 +173,7 @@ export function writeFiles(files: readonly EmittedFile[]): number {
 	try {
 		for (const change of changes) {
 			file = change.path;
-			writeBeside(change, change.text);
+			writeTemporary(change, change.text);
 		}
 		for (const change of changes) {
 			file = change.path;
@@ -193,7 +193,7 @@ export function writeFiles(files: readonly EmittedFile[]): number {
 	return changes.length;
 }
 
-function writeBeside({ path, beside }: Change, text: string): void {
+function writeTemporary({ path, beside }: Change, text: string): void {
 	mkdirSync(dirname(path), { recursive: true });
 	writeFileSync(beside, text);
 }
@@ -201,7 +201,7 @@ function writeBeside({ path, beside }: Change, text: string): void {
 function putBack(change: Change): boolean {
 	return attempt(() => {
 		if (change.before === undefined) return rmSync(change.path);
-		writeBeside(change, change.before);
+		writeTemporary(change, change.before);
 		renameSync(change.beside, change.path);
 	});
 }

@@ -5,13 +5,13 @@ import { decodeText } from "@skein/kernel";
 
 export interface NearestPackage {
 	readonly name: string;
-	/** The folder of the `package.json` that gives the name. */
+	/** The directory of the `package.json` that gives the name. */
 	readonly folder: string;
 	/** The `type` of the nearest `package.json`, with or without a name. It decides what a `.js` file is. */
 	readonly type: string | undefined;
 }
 
-/** Earlier results, by folder. Code that looks up many files should keep one cache. */
+/** Earlier results, by directory. Code that looks up many files should keep one cache. */
 export type PackageCache = Map<string, NearestPackage>;
 
 const NAMELESS = "app";

@@ -27,6 +27,8 @@ export interface ArgumentFindings {
 	readonly repeated: readonly string[];
 	/** The places at which functions read a parser that no thread has run. */
 	readonly unparsed: readonly string[];
+	/** The same if threads get a copy of commander's options. Absent if that cannot help. */
+	readonly uncopied?: readonly string[];
 	/** True if there are actions that threads skip only with the loader. */
 	readonly needsLoader: boolean;
 }
@@ -75,21 +77,24 @@ export class ArgumentCheck {
 		const parsing = examined.flatMap((one) =>
 			examined.some((other) => other !== one && other.parsing.addsHandlers) ? one.parsing.parses : [],
 		);
+		const reading = files.some((file) => MAY_HAVE_PARSER.test(this.#file(file).code)) ? [...new Set(roots)] : [];
+		const findReads = (hasOptions: boolean): string[] => [
+			...new Set(reading.flatMap((root) => this.#unparsedIn(root, hasOptions))),
+		];
 		const opaque = files.filter(isOpaque).map((file) => `${relative("", file)} (a bundle that cannot be examined)`);
 		return {
 			repeated: [...examined.flatMap(({ repeated }) => repeated), ...parsing, ...opaque],
-			unparsed: files.some((file) => MAY_HAVE_PARSER.test(this.#file(file).code))
-				? [...new Set([...new Set(roots)].flatMap((root) => this.#unparsedIn(root)))]
-				: [],
+			unparsed: findReads(false),
+			uncopied: findReads(true),
 			needsLoader: examined.some(({ needsLoader }) => needsLoader),
 		};
 	}
 
 	/** Each module is examined alone, because a thread may load no other. */
-	#unparsedIn(root: string): string[] {
+	#unparsedIn(root: string, hasOptions: boolean): string[] {
 		const files = this.#reach([root], (file) => this.#importsInThread(file));
 		const run = files.flatMap((file) => this.#examine(file)?.run ?? []);
-		const reads = findUnparsedReads(this.#reader.usedBy(root, undefined, false), run);
+		const reads = findUnparsedReads(this.#reader.usedBy(root, undefined, false), run, hasOptions);
 		return reads.map(({ code: { module }, node }) => placeIn(module.file, module.code, node));
 	}
 
@@ -103,7 +108,7 @@ export class ArgumentCheck {
 			const { functions, classModules } = knownFunctions([...this.#entries].filter(isUserFile));
 			return [...functions.map(({ module }) => module), ...classModules];
 		} catch (error) {
-			// Whoever loads the module reports its mistake.
+			// The error is reported when the module is loaded.
 			if (!isSkeinError(error)) throw error;
 			return [];
 		}
@@ -161,7 +166,7 @@ export class ArgumentCheck {
 
 	#examine(file: string): Examined | undefined {
 		if (this.#examined.has(file)) return this.#examined.get(file);
-		// In a circle of imports, a module gets nothing from the one that is being examined.
+		// In an import cycle, a module gets nothing from the one that is being examined.
 		this.#examined.set(file, undefined);
 		const read = this.#reader.read(file);
 		if (read === undefined) return undefined;

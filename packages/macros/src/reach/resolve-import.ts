@@ -31,7 +31,7 @@ const optionsFor = (kind: ImportKind): NapiResolveOptions => ({
 });
 
 /**
- * Finds the file that an import names, by the rules of TypeScript's compiler and of Node: extensions, folders, `paths`,
+ * Finds the file that an import names, by the rules of TypeScript's compiler and of Node: extensions, directories, `paths`,
  * `#imports` and packages.
  */
 export function createImportResolver(): ImportResolver {
@@ -66,7 +66,7 @@ export interface SpecifierRules {
  *
  * L1  `./x.js` stands for `./x.ts` if only that exists, because an import names the file that the compiler would write.
  * L2  names that are listed in `paths` of the `tsconfig.json` are looked for there first.
- * L3  Node resolves everything else. If it finds nothing, an extension may be missing, or the import may name a folder.
+ * L3  Node resolves everything else. If it finds nothing, an extension may be missing, or the import may name a directory.
  */
 export function createSpecifierRules(): SpecifierRules {
 	const resolve = createImportResolver();

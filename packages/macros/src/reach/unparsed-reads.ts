@@ -8,7 +8,14 @@ import { asksForMain } from "../slice/argument-actions.js";
 import { calledMember } from "../slice/calls.js";
 import { isOfProcess, keyOf, namesFrom } from "../slice/process-reads.js";
 import type { SliceUnit } from "../slice/slice-unit.js";
-import { field, forEachChild, type SyntaxNode, syntaxText, unwrapExpression } from "../source/syntax-node.js";
+import {
+	field,
+	forEachChild,
+	isFunction,
+	type SyntaxNode,
+	syntaxText,
+	unwrapExpression,
+} from "../source/syntax-node.js";
 import type { UsedCode } from "./used-code.js";
 
 /** These keep their results in the parser. Others, such as yargs, return them. */
@@ -25,8 +32,13 @@ export interface UnparsedRead {
 /**
  * @param used the code that the functions of one module use
  * @param run the units that a thread runs when it loads this module, of all files
+ * @param hasOptions true if tasks get the options of commander, though not the top level of modules
  */
-export function findUnparsedReads(used: readonly UsedCode[], run: readonly SliceUnit[]): UnparsedRead[] {
+export function findUnparsedReads(
+	used: readonly UsedCode[],
+	run: readonly SliceUnit[],
+	hasOptions: boolean,
+): UnparsedRead[] {
 	const units = used.flatMap((code) => code.units);
 	if (namesFrom(units, PARSERS).size === 0) return [];
 	const parsers = findParsers([...units, ...run]);
@@ -42,7 +54,7 @@ export function findUnparsedReads(used: readonly UsedCode[], run: readonly Slice
 	if (run.some(({ node }) => find(node, parses, (one) => isFunction(one) || asksForMain(one)))) return [];
 
 	const results = namesFrom(units, /^cac$/).size > 0 ? /^(?:args|options)$/ : /^(?:args|processedArgs)$/;
-	const findRead = (root: SyntaxNode): SyntaxNode | undefined => {
+	const findRead = (root: SyntaxNode, isAnswered = false): SyntaxNode | undefined => {
 		const free = new Set<unknown>();
 		forEachFreeReference(root, ({ name }) => {
 			if (parsers.has(name)) free.add(name);
@@ -51,13 +63,15 @@ export function findUnparsedReads(used: readonly UsedCode[], run: readonly Slice
 			node.type === "MemberExpression" &&
 			free.has(field(field(node, "object") as SyntaxNode, "name")) &&
 			results.test(keyOf(node) ?? "");
+		if (isAnswered)
+			return find(root, readsField, isHandler) ?? find(root, (node) => READS.test(methodOf(node)), isFunction);
 		return find(root, (node) => READS.test(methodOf(node)) || readsField(node), isHandler);
 	};
 	return used.flatMap((code) => {
 		const variables = new Set(code.units.flatMap(({ node, names }) => (code.nodes.includes(node) ? [...names] : [])));
 		const fills = (node: SyntaxNode): boolean => variables.has(changedName(node)) && findRead(node) !== undefined;
 		// A function may parse a command line of its own.
-		const direct = code.nodes.map((node) => (find(node, parses) ? undefined : findRead(node)));
+		const direct = code.nodes.map((node) => (find(node, parses) ? undefined : findRead(node, hasOptions)));
 		const copied = code.units.map(({ kind, node }) => (kind === "statement" ? find(node, fills) : undefined));
 		return [...direct, ...copied].flatMap((node) => (node === undefined ? [] : [{ code, node }]));
 	});
@@ -76,7 +90,7 @@ function findParsers(units: readonly SliceUnit[]): ReadonlySet<string> {
 	return parsers;
 }
 
-/** Adds the `cli` of `const cli = new Command()`. Always returns false, so that a search goes on. */
+/** Adds the `cli` of `const cli = new Command()`. Always returns false, so that a search continues. */
 function addVariable(node: SyntaxNode, parsers: ReadonlySet<string>, names: Set<string>): boolean {
 	const usesParser = (one: SyntaxNode): boolean => one.type === "Identifier" && parsers.has(rootOf(one));
 	if (node.type === "VariableDeclarator" && find(node, usesParser)) names.add(rootOf(field(node, "id") as SyntaxNode));
@@ -116,7 +130,6 @@ function find(node: SyntaxNode, test: Test, skips?: Test, parent?: SyntaxNode): 
 }
 
 const isNew = ({ type }: SyntaxNode): boolean => type === "NewExpression";
-const isFunction = ({ type }: SyntaxNode): boolean => /Function/.test(type);
 
 const isHandler: Test = (node, parent) =>
 	isFunction(node) && parent !== undefined && /^(?:action|hook)$/.test(methodOf(parent));

@@ -65,7 +65,7 @@ export class CodeReader {
 		return [...used.values()];
 	}
 
-	/** Undefined for a file that is not the program's, or cannot be parsed. Whoever loads it reports that. */
+	/** Undefined for a file that is not the program's, or cannot be parsed. That is reported when it is loaded. */
 	read(file: string): ReadModule | undefined {
 		if (!this.#modules.has(file)) this.#modules.set(file, this.#parse(file));
 		return this.#modules.get(file);

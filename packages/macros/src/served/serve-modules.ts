@@ -7,8 +7,9 @@ import { createRequire } from "node:module";
 import { createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { splitLines } from "@skein/kernel";
 import { nearestPackage, type PackageCache } from "../project/nearest-package.js";
 
 /** The part of vite's server that is used here. Versions before 6 have no environments. */
@@ -30,7 +31,7 @@ interface Events {
 }
 
 /**
- * The environment of threads. They cannot share that of the program: whoever asks first for an edited module would get it,
+ * The environment of threads. They cannot share that of the program: the first client that asks for an edited module would get it,
  * and the others would be told that they have it.
  */
 export const THREADS = "skein";
@@ -87,8 +88,9 @@ export function serveModules({ config, environments }: ViteServer, outside: RegE
 		events?.on("send", tell);
 		socket.unref();
 		socket.on("close", () => events?.off("send", tell));
-		const lines = createInterface(socket).on("error", () => undefined);
-		lines.on("line", async (line) => {
+		// A thread that is terminated resets its socket, and needs no more answers.
+		const lines = Readable.from(splitLines(socket)).on("error", () => undefined);
+		lines.on("data", async (line: string) => {
 			const { id, payload } = JSON.parse(line) as { id: number; payload: Invocation };
 			send({ id, answer: await answer(payload) });
 		});

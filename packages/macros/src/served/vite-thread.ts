@@ -1,7 +1,8 @@
-/** Loads modules in a worker thread from vite's server, and loads them again when the server says that they changed. */
+/** Loads modules in a worker thread from vite's server, and reloads them when the server says that they changed. */
 import { connect } from "node:net";
-import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
+import { splitLines } from "@skein/kernel";
 
 interface Runner {
 	import(url: string): Promise<unknown>;
@@ -25,8 +26,9 @@ let asked = 0;
 /** The files that were loaded, and the end of their loading. */
 const loaded = new Map<string, Promise<unknown>>();
 
-const lines = createInterface(socket).on("error", () => undefined);
-lines.on("line", (line) => {
+// An error also closes the socket, which fails the requests.
+const lines = Readable.from(splitLines(socket)).on("error", () => undefined);
+lines.on("data", (line: string) => {
 	const { id, answer, payload } = JSON.parse(line) as Message;
 	if (payload !== undefined) {
 		if (payload.type === "full-reload" || payload.type === "update") forget();
@@ -51,7 +53,7 @@ const transport = {
 };
 const runner = new ModuleRunner({ transport, hmr: false }, new ESModulesEvaluator());
 
-/** After an edit, each module is loaded again when the next call needs it. */
+/** After an edit, each module is reloaded when the next call needs it. */
 function forget(): void {
 	runner.clearCache();
 	loaded.clear();

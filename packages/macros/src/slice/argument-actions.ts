@@ -7,7 +7,16 @@
  *     arguments (`reach/argument-check.ts`).
  */
 import type { CallExpression, Expression } from "oxc-parser";
-import { field, forEachChild, isNode, type SyntaxNode, syntaxText, unwrapExpression } from "../source/syntax-node.js";
+import {
+	field,
+	forEachChild,
+	isFunction,
+	isNode,
+	isSignature,
+	type SyntaxNode,
+	syntaxText,
+	unwrapExpression,
+} from "../source/syntax-node.js";
 import { type CalledMember, calledMember, isOnce } from "./calls.js";
 import { DESCRIBES } from "./choose-units.js";
 import { keyOf } from "./process-reads.js";
@@ -114,8 +123,7 @@ class Finder implements ArgumentActions {
 	get names(): ArgumentNames {
 		const acts = (name: string): boolean => {
 			const value = this.#valueOf(name);
-			const body = value !== undefined && /Function/.test(value.type) ? field(value, "body") : undefined;
-			return isNode(body) && this.#acts(body, false);
+			return value !== undefined && isFunction(value) && this.#acts(part(value, "body"), false);
 		};
 		const acting = this.#units.flatMap(({ names }) => [...names]).filter(acts);
 		return { dependent: this.#values.names, acting: new Set([...this.#imported.acting, ...acting]) };
@@ -190,7 +198,7 @@ class Finder implements ArgumentActions {
 		}
 		const called = calledMember(callee);
 		const value = called === undefined ? unwrapExpression(callee) : this.#valueOf(called.root);
-		if (value !== undefined && /Function/.test(value.type) && called?.root === called?.name) {
+		if (value !== undefined && isFunction(value) && called?.root === called?.name) {
 			if (seen.has(value)) return false;
 			const body = part(value, "body");
 			return this.#acts(body, countsOutput, seen.add(value), isUnused && body.type !== "BlockStatement");
@@ -205,7 +213,9 @@ class Finder implements ArgumentActions {
 	}
 
 	#valueOf(name: string): SyntaxNode | undefined {
-		const node = this.#units.find(({ kind, names }) => kind === "declaration" && names.has(name))?.node;
+		const node = this.#units.find(
+			(one) => one.kind === "declaration" && one.names.has(name) && !isSignature(one.node),
+		)?.node;
 		if (node?.type !== "VariableDeclarator") return node;
 		return field(node, "init") === null ? undefined : unwrapExpression(field(node, "init") as Expression);
 	}

@@ -1,6 +1,6 @@
 /** Finds out by names what a piece of syntax calls. */
 import type { CallExpression, Expression } from "oxc-parser";
-import { field, forEachChild, isNode, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
+import { field, forEachChild, isFunction, isNode, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
 
 export type CallTest = (called: CalledMember) => boolean;
 
@@ -21,7 +21,7 @@ export function calls(node: SyntaxNode, isIt: CallTest): boolean {
 	return !LATER.test(node.type) && inside(node, isIt);
 }
 
-/** The same question for what a function does when it is called. */
+/** The same test for what a function does when it is called. */
 export function inside(node: SyntaxNode, isIt: CallTest): boolean {
 	let found = false;
 	forEachChild(node, (child) => {
@@ -90,5 +90,3 @@ export function isOnceOnly(node: SyntaxNode): boolean {
 	if (!isNode(value)) return false;
 	return isFunction(value) ? inside(value, isOnce) : calls(value, isOnce);
 }
-
-const isFunction = ({ type }: SyntaxNode): boolean => /Function/.test(type);

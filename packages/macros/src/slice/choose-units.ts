@@ -4,7 +4,7 @@
  * K1  the roots (distributed functions, error classes and calls of `sendable`) are kept, and everything that they and lifted closures need,
  *     directly or indirectly.
  * K2  the program's own work must not run a second time. Statements are kept only if they configure an import that is
- *     needed, or a class of the language (`configuring.ts`).
+ *     needed, or a built-in class (`configuring.ts`).
  * K3  another export is kept only if it costs nothing: it runs no code, and needs no import that the rest does not
  *     need.
  */
@@ -114,7 +114,7 @@ const CONFIGURES = /^(?:config|configure|extend|use|(?:register|set(?!Timeout$|I
  * Such a statement is a call of `config`, `configure`, `extend`, `use`, `register…` or `set…` on an import that a
  * function uses. A call that is awaited, or whose result is used, belongs to the program's own work.
  *
- * Statements that give a method to a class of the language are kept too, because any function may use that class.
+ * Statements that give a method to a built-in class are kept too, because any function may use that class.
  * `isUsedImport` says whether a local name comes from a module that functions use.
  */
 function configures({ node }: SliceUnit, isUsedImport: (name: string) => boolean): boolean {

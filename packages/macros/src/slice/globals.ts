@@ -6,7 +6,10 @@ import { keyOf } from "./process-reads.js";
 import type { SliceUnit } from "./slice-unit.js";
 
 /** The globals that the units use, by their names or as members of the global object. */
-export function usedGlobals(used: Iterable<SliceUnit>, all: readonly SliceUnit[]): ReadonlySet<string> {
+export function usedGlobals(
+	used: Iterable<Pick<SliceUnit, "node" | "needs">>,
+	all: readonly SliceUnit[],
+): ReadonlySet<string> {
 	const declared = new Set(all.flatMap(({ names }) => [...names]));
 	const globals = new Set<string>();
 	const visit = (node: SyntaxNode): void => {

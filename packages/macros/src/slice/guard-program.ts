@@ -5,6 +5,7 @@
  * The condition is on the same line as the part that it belongs to.
  */
 import type MagicString from "magic-string";
+import { runCheck } from "../diagnose/run-check.js";
 import { findSpawnCalls } from "../find/imported-names.js";
 import { isTypeScript } from "../project/nearest-package.js";
 import { MAY_READ_ARGUMENTS } from "../slice-query.js";
@@ -61,7 +62,7 @@ export function guardProgram(
 			const name = used.find((one) => commandLine!.parsers.has(one) && mentioned.has(one));
 			return name === undefined ? [] : [{ name, span: { start, end }, runsCommands: true }];
 		});
-	return [...unparsed, ...argumentWarnings(found, guarded, usedUnits)];
+	return [...unparsed, ...(runCheck(module.file, () => argumentWarnings(found, guarded, usedUnits)) ?? [])];
 }
 
 /** The statements and variables of a module that threads skip as a whole. */

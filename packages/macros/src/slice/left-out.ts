@@ -4,11 +4,19 @@
  */
 import { isBuiltin } from "node:module";
 import type { CallExpression, Expression } from "oxc-parser";
+import { runCheck } from "../diagnose/run-check.js";
 import { patternNames } from "../scope/find-binding.js";
 import { forEachFreeReference } from "../scope/free-references.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import type { Span } from "../source/position.js";
-import { field, forEachChild, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
+import {
+	field,
+	forEachChild,
+	isFunction,
+	isSignature,
+	type SyntaxNode,
+	unwrapExpression,
+} from "../source/syntax-node.js";
 import { calledMember, prototypeOwner } from "./calls.js";
 import { chooseUnits, type SliceChoice } from "./choose-units.js";
 import { findCommandLine } from "./command-line.js";
@@ -16,7 +24,10 @@ import { assignedGlobals, usedGlobals } from "./globals.js";
 import { type GuardedUnits, guardArguments } from "./guard-arguments.js";
 import { importSource, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
-export function leftOut({ program, code }: ParsedModule, choice: SliceChoice): Change[] {
+export const leftOut = (module: ParsedModule, choice: SliceChoice): Change[] =>
+	runCheck(module.file, () => findChanges(module, choice)) ?? [];
+
+function findChanges({ program, code }: ParsedModule, choice: SliceChoice): Change[] {
 	const units = sliceUnits(program);
 	if (!units.some(choice.isRoot) && choice.needs.size === 0) return [];
 	const kept = chooseUnits(units, choice);
@@ -72,7 +83,7 @@ function usedNames(
 	return { state, libraries, fixed, mentioned, declared, globals: usedGlobals(kept, units) };
 }
 
-const isFunctionUnit = ({ node }: SliceUnit): boolean => /Function/.test(node.type);
+const isFunctionUnit = ({ node }: SliceUnit): boolean => isFunction(node) || isSignature(node);
 
 export interface Change {
 	readonly span: Span;
@@ -89,27 +100,33 @@ export interface Change {
  */
 export type ChangeFinder = (statement: SyntaxNode) => Change | undefined;
 
-/** @param units the parts of the module that only the program runs */
-function createChangeFinder(all: UsedNames, units: readonly SliceUnit[]): ChangeFinder {
+/**
+ * @param units the parts of the module that only the program runs
+ * @param changedBy returns the name that a node changes
+ */
+export function createChangeFinder(all: UsedNames, units: readonly SliceUnit[], changedBy = changedName): ChangeFinder {
 	/** Each function is searched once, at its first call. */
 	const functions = new Map(units.flatMap(functionsOf));
+	const declared = new Set(functions.values());
 	const find = (node: SyntaxNode, used: UsedNames, around: SyntaxNode): Change | undefined => {
 		if (isLater(node)) return undefined;
 		const statement = node.type === "ExpressionStatement" ? node : around;
-		const name = changedName(node, used);
+		const name = changedBy(node, used);
 		if (name !== undefined) return { name, span: { start: statement.start, end: statement.end } };
 		let found: Change | undefined;
 		forEachChild(node, (child) => {
 			found ??= find(child, used, statement);
 		});
 		if (node.type !== "CallExpression") return found;
-		for (const called of calledFunctions(node as CallExpression)) found ??= findInside(called, used);
+		for (const called of calledFunctions(node as CallExpression))
+			found ??= findInside(called, declared.has(called) ? all : used);
 		return found;
 	};
 	const findInside = (called: SyntaxNode, used: UsedNames): Change | undefined => {
 		const body = field(called, "body") as SyntaxNode;
 		const visible = { ...used, state: visibleNames(called, used.state), declared: visibleNames(called, used.declared) };
-		const name = body.type === "BlockStatement" ? undefined : changedByCall(body as Expression, visible);
+		const statement = { type: "ExpressionStatement", expression: body, start: body.start, end: body.end } as SyntaxNode;
+		const name = body.type === "BlockStatement" ? undefined : changedBy(statement, visible);
 		return name === undefined ? find(body, visible, body) : { name, span: { start: body.start, end: body.end } };
 	};
 	const calledFunctions = ({ callee, arguments: given }: CallExpression): SyntaxNode[] => {
@@ -126,7 +143,6 @@ function createChangeFinder(all: UsedNames, units: readonly SliceUnit[]): Change
 	return (statement) => find(statement, all, statement);
 }
 
-const isFunction = ({ type }: SyntaxNode): boolean => /Function/.test(type);
 const isLater = ({ type }: SyntaxNode): boolean => /Function|^Class/.test(type);
 
 function functionsOf({ names, node }: SliceUnit): [string, SyntaxNode][] {
@@ -163,7 +179,7 @@ export interface UsedNames {
 const CHANGES =
 	/^(?:set(?!Timeout$|Interval$|Immediate$)|add|push|unshift|splice|fill|sort|reverse|delete|clear(?!Timeout$|Interval$|Immediate$)|append|assign|define|enable|disable|locale|init|load|install|use|extend|config|configure|connect|register|mixin|plugin|import|seed|parseAsync)(?![a-z])/;
 
-/** These only read, print, send, write, or begin and end something. */
+/** These only read, print, send, write, or start and stop something. */
 const CHANGES_NOTHING = new RegExp(
 	`^(?:(?:${[
 		"then|catch|finally|forEach|map|filter|reduce|some|every|find|has|get|keys|values|entries|test|assert|describe",

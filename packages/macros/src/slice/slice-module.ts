@@ -123,7 +123,7 @@ interface Dropping {
 	readonly holes: readonly Span[];
 }
 
-/** Removes some of several declarators, each with one of the commas beside it. */
+/** Removes some of several declarators, each with one of the commas next to it. */
 function dropDeclarators(module: ParsedModule, text: MagicString, { group, kept, holes }: Dropping): void {
 	let hasKept = false;
 	group.forEach((unit, i) => {

@@ -109,7 +109,7 @@ function importedNames(node: SyntaxNode): ReadonlySet<string> {
 	return new Set((node as ImportDeclaration).specifiers.map((specifier) => specifier.local.name));
 }
 
-function freeNames(node: SyntaxNode): Set<string> {
+export function freeNames(node: SyntaxNode): Set<string> {
 	const names = new Set<string>();
 	forEachFreeReference(node, (reference) => {
 		for (const name of referredNames(reference)) names.add(name);

@@ -42,7 +42,7 @@ export function headSpan(code: string, start: number): Span {
 const LINES_BEFORE = 2;
 const LINES_AFTER = 1;
 /** A longer line, such as a minified one, would hide the message. */
-const WIDEST = 160;
+const MAX_LINE_LENGTH = 160;
 
 /** Shows the lines around a position, with a caret below it. */
 export function codeFrame(code: string, position: Omit<Position, "file">): string {
@@ -52,9 +52,9 @@ export function codeFrame(code: string, position: Omit<Position, "file">): strin
 	const width = String(last).length;
 	const out: string[] = [];
 	for (let line = first; line <= last; line++) {
-		const text = (lines[line - 1] ?? "").slice(0, WIDEST);
+		const text = (lines[line - 1] ?? "").slice(0, MAX_LINE_LENGTH);
 		out.push(`${line === position.line ? ">" : " "} ${String(line).padStart(width)} | ${text}`.trimEnd());
-		if (line !== position.line || position.column > WIDEST) continue;
+		if (line !== position.line || position.column > MAX_LINE_LENGTH) continue;
 		// Tabs remain tabs, so that the caret is below its character whatever the tab width.
 		out.push(`  ${" ".repeat(width)} | ${text.slice(0, position.column - 1).replace(/[^\t]/g, " ")}^`);
 	}

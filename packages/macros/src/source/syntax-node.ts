@@ -13,6 +13,13 @@ export const field = (node: SyntaxNode, name: string): unknown => (node as unkno
 export const isNode = (value: unknown): value is SyntaxNode =>
 	typeof value === "object" && value !== null && typeof (value as SyntaxNode).type === "string";
 
+/** True for a function with a body. */
+export const isFunction = ({ type }: SyntaxNode): boolean =>
+	type === "FunctionDeclaration" || type === "FunctionExpression" || type === "ArrowFunctionExpression";
+
+/** True for an overload and for `declare function`. These have a name, but no body. */
+export const isSignature = ({ type }: SyntaxNode): boolean => type === "TSDeclareFunction";
+
 /** Visits the nodes directly inside this one, except those in the fields to skip. */
 export function forEachChild(node: SyntaxNode, visit: (child: SyntaxNode) => void, skip: readonly string[] = []): void {
 	for (const key of visitorKeys[node.type] ?? []) {

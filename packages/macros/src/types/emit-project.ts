@@ -113,7 +113,7 @@ function withAdditions(
 	// The compiler prints a name as it is, and counts its length in the source map.
 	const asItIs = (code: string): ts.Expression => factory.createIdentifier(code);
 	const wrapCalls: ts.TransformerFactory<ts.SourceFile> = (context) => (file) => {
-		// The calls and the nodes both come in the order of the text.
+		// The calls and the nodes both come in source order.
 		let next = 0;
 		const visit = (node: ts.Node): ts.Node => {
 			const wrap = wraps[next];
@@ -167,7 +167,7 @@ function withOptions<T>(program: ts.Program, settings: ts.CompilerOptions, work:
 	}
 }
 
-/** The folder that becomes the output folder. The compiler's declarations do not have this method. */
+/** The directory that becomes the output directory. The compiler's declarations do not have this method. */
 const commonFolder = (program: ts.Program): string =>
 	(program as unknown as { getCommonSourceDirectory(): string }).getCommonSourceDirectory();
 

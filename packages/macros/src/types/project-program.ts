@@ -111,7 +111,7 @@ export function readReferredSources(host: ts.CompilerHost): void {
 	Object.assign(host, { useSourceOfProjectReferenceRedirect: () => true });
 }
 
-/** Where ts-morph has the declarations of the language. It is no folder of the disk. */
+/** Where ts-morph has the declarations of the standard library. It is a virtual directory. */
 const LIBRARIES = "/node_modules/typescript/lib";
 
 /** The declarations of the language and of Node. Their comments are most of their text. */
@@ -167,12 +167,12 @@ function defaultsOf5({ target = ts.ScriptTarget.ES5, ...options }: ts.CompilerOp
 }
 
 /**
- * Without `rootDir`, TypeScript 5 writes the output from the folder that all files have in common, and 6 from that of the
+ * Without `rootDir`, TypeScript 5 writes the output from the directory that all files have in common, and 6 from that of the
  * `tsconfig.json`, if it knows that.
  */
 function withoutPlace(config: string, options: ts.CompilerOptions): ts.CompilerOptions {
 	if (options.composite === true) return options;
-	// The compiler takes no project without its place as incremental, and nothing here is.
+	// Without the path of its `tsconfig.json`, the compiler rejects an incremental project. Nothing here needs to be incremental.
 	const { configFilePath: _, tsBuildInfoFile: _1, ...others } = options;
 	const host = { getCurrentDirectory: () => dirname(config) };
 	return { ...others, incremental: false, typeRoots: ts.getEffectiveTypeRoots(others, host) ?? [] };

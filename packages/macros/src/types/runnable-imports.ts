@@ -1,6 +1,6 @@
 /**
  * Makes the imports in the compiler's output run in Node. The compiler keeps them as they are written, although Node knows
- * no `paths` and no `baseUrl`, and ES modules need extensions, the names of files in folders, and the type of JSON.
+ * no `paths` and no `baseUrl`, and ES modules need extensions, the names of files in directories, and the type of JSON.
  */
 import { dirname, relative, sep } from "node:path";
 import { ts } from "ts-morph";
@@ -10,7 +10,7 @@ export interface ImportedFiles {
 	readonly fileOf: (importer: string, specifier: string) => string | undefined;
 	/** The compiled file of another project, to which an import leads that Node would not find. */
 	readonly outputOf: (importer: string, specifier: string) => string | undefined;
-	/** The folder into which a file of the project is compiled. */
+	/** The directory into which a file of the project is compiled. */
 	readonly folderOf: (file: string) => string;
 	/** Whether the output for a file is CommonJS. */
 	readonly isScript: (file: ts.SourceFile) => boolean;
@@ -56,14 +56,14 @@ const namesModule = (node: ts.Node): boolean =>
 		(node.expression.kind === ts.SyntaxKind.ImportKeyword ||
 			(ts.isIdentifier(node.expression) && node.expression.text === "require")));
 
-/** Node finds `#imports` itself, and `require` also finds folders and files without their extension. */
+/** Node finds `#imports` itself, and `require` also finds directories and files without their extension. */
 const isForNode = (specifier: string, script: boolean): boolean =>
 	specifier.startsWith("#") ||
 	(/^\.{1,2}(?:\/|$)/.test(specifier) &&
 		!/\.[cm]?tsx?$/.test(specifier) &&
 		(script || /\.(?:[cm]?jsx?|json|node)$/.test(specifier)));
 
-/** The specifier with which the output in a folder imports the output of a file. */
+/** The specifier with which the output in a directory imports the output of a file. */
 function pathTo(file: string, folder: string): string {
 	const path = relative(folder, file).split(sep).join("/");
 	const written = path.replace(/\.([cm]?)tsx?$/, ".$1js");

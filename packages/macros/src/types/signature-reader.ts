@@ -10,7 +10,7 @@ export function nodeAt(file: ts.SourceFile, { start, end }: Span): ts.Node | und
 	return findNode(file, { start, end }, (node) => node.getStart(file) === start);
 }
 
-/** The function or class with this range. Modifiers and decorators before it may be outside of the range. */
+/** Uses binary search, because a file may have thousands of functions. */
 export function declarationAt(file: ts.SourceFile, span: Span): ts.Node | undefined {
 	const isDeclared = (node: ts.Node): boolean =>
 		ts.isFunctionDeclaration(node) || ts.isMethodDeclaration(node) || ts.isClassDeclaration(node);
@@ -189,7 +189,7 @@ const shownType = (checker: ts.TypeChecker, type: ts.Type, node: ts.Node): strin
 	checker.typeToString(type, node, FULL);
 
 /**
- * Writes a signature for people. Types are shown as they are written, or as TypeScript shows them if they are not
+ * Writes a signature for display. Types are shown as they are written, or as TypeScript shows them if they are not
  * written.
  * This is faster than asking TypeScript for the text of a whole signature.
  */

@@ -14,7 +14,7 @@ export interface TsMorphOptions {
 	/** The path of the `tsconfig.json`. */
 	readonly config: string;
 	/**
-	 * The files to begin with, in place of those that the project names. The project file then need not exist, and
+	 * The files to start with, in place of those that the project names. The project file then need not exist, and
 	 * mistakes in it are ignored.
 	 */
 	readonly files?: readonly string[];
@@ -116,7 +116,7 @@ function outputOfReferred(program: ts.Program, { fileName }: ts.SourceFile): str
 	return visit(program.getResolvedProjectReferences());
 }
 
-/** Whether Node finds the package of a specifier in a folder `node_modules`. */
+/** Whether Node finds the package of a specifier in a directory `node_modules`. */
 function isInstalled(specifier: string, importer: string): boolean {
 	const name = /^(?:@[^/]+\/)?[^/]+/.exec(specifier)?.[0] ?? specifier;
 	const paths = createRequire(importer).resolve.paths(name) ?? [];

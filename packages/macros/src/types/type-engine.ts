@@ -1,5 +1,5 @@
 /**
- * What the compiler side needs from a TypeScript compiler. Only one implementation uses TypeScript's own interface, so
+ * What the compiler needs from a TypeScript compiler. Only one implementation uses TypeScript's own interface, so
  * that it can be replaced.
  */
 import type { Additions } from "../emit/emit-registrations.js";
@@ -84,7 +84,7 @@ export type SourceOf = (file: string) => EmitSource | Additions | undefined;
 
 export interface EmitSource {
 	readonly code: string;
-	/** JavaScript that is written behind the compiled code, and that the compiler need not read. */
+	/** JavaScript that is written after the compiled code, and that the compiler need not read. */
 	readonly codecs: string;
 	/** The source map from the file's own text to this code. */
 	readonly map: object;

@@ -1,5 +1,5 @@
 /**
- * What the compiler side knows about a type: plain data, without names that a user chose and without positions.
+ * What the compiler knows about a type: plain data, without names that a user chose and without positions.
  *
  * M1  A type that refers to itself is a `recursive` node. Inside it, `self` refers back to it, and its `up` counts the
  *     recursive nodes in between. So the model is always a finite tree, whatever the names of types are.
@@ -61,7 +61,7 @@ export interface ObjectModel {
 export type LiteralValue = string | number | boolean | bigint;
 
 export type TypeModel =
-	/** Any value that can be sent. `why` tells people why nothing more is known. */
+	/** Any value that can be sent. `why` tells users why nothing more is known. */
 	| { readonly kind: "any"; readonly why: string }
 	| { readonly kind: "undefined" | "null" | "boolean" | "number" | "bigint" }
 	/** `template` is a template literal type as TypeScript writes it, with its backticks. */
@@ -78,7 +78,7 @@ export type TypeModel =
 	| StreamModel
 	/** A value of a kind that a capability has registered under this tag. */
 	| { readonly kind: "value-kind"; readonly tag: string }
-	/** No value of this type can be sent. The advice is for people and not part of the contract. */
+	/** No value of this type can be sent. The advice is for users and not part of the contract. */
 	| { readonly kind: "unsendable"; readonly what: string; readonly advice?: string | undefined };
 
 /** The values of an asynchronous generator, or of a stream among the parameters. */

@@ -1,5 +1,6 @@
 /** Writes a type model as text in TypeScript's syntax, and reads such text back. */
 
+import { CLASS_KIND } from "@skein/kernel";
 import { parseSync, type TSTupleElement, type TSType } from "oxc-parser";
 import {
 	type BuiltInName,
@@ -57,6 +58,11 @@ export function typeText(type: TypeModel): string {
 			return `Unsendable<${JSON.stringify(type.what)}>`;
 	}
 }
+
+const SENDABLE_CLASS = new RegExp(`ValueKind<"${CLASS_KIND}([^"]+)">`, "g");
+
+/** The text for an error message, which calls a sendable class by its name. It cannot be read back. */
+export const displayText = (type: TypeModel): string => typeText(type).replace(SENDABLE_CLASS, "$1");
 
 export function literalText(value: LiteralValue): string {
 	if (typeof value === "bigint") return `${value}n`;
@@ -241,7 +247,7 @@ export function templatePattern(template: string): string {
 	return `/^${source}${escaped(inner.slice(at))}$/`;
 }
 
-/** A placeholder of an unknown type accepts every text. */
+/** A placeholder of an unknown type accepts every string. */
 function hole(type: string): string {
 	const options = type.split("|").map((one) => {
 		const name = one.trim();

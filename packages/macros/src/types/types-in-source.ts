@@ -1,5 +1,5 @@
 /**
- * Describes the functions of a module by its syntax, without a compiler. So a person can call them from a form in a program that
+ * Describes the functions of a module by its syntax, without a compiler. So a user can call them from a form in a program that
  * was not built. What only a compiler can know counts as any value.
  */
 
@@ -109,7 +109,7 @@ function commentAbove({ comments, code }: ParsedModule, start: number): string {
 
 export const ANY: TypeModel = { kind: "any", why: "only a compiler can read its type" };
 /** A type may be written in terms of itself, and modules may export from each other. */
-const DEEPEST = 12;
+const MAX_DEPTH = 12;
 
 /** What the readers of all modules share. */
 class Modules {
@@ -119,7 +119,7 @@ class Modules {
 	readonly #resolve = createImportResolver();
 	readonly #readers = new Map<string, SourceReader | undefined>();
 
-	/** Undefined if the file is not there, or is no TypeScript. */
+	/** Undefined if the file is not there, or is not TypeScript. */
 	find(specifier: string, from: string): SourceReader | undefined {
 		const file = this.#resolve(specifier, from);
 		if (file === undefined || !/\.[cm]?tsx?$/.test(file)) return undefined;
@@ -138,7 +138,10 @@ class Modules {
 	}
 }
 
-/** Reads types as people write them, by the syntax of a module and of those from which it imports them. What it does not understand counts as any value. */
+/**
+ * Reads types as they are written, by the syntax of a module and of those from which it imports them. What it does not
+ * understand counts as any value.
+ */
 export class SourceReader extends TypeTextReader {
 	readonly #module: ParsedModule;
 	readonly #modules: Modules;
@@ -150,7 +153,7 @@ export class SourceReader extends TypeTextReader {
 	}
 
 	override read(node: TSType): TypeModel {
-		if (this.#modules.depth > DEEPEST) return ANY;
+		if (this.#modules.depth > MAX_DEPTH) return ANY;
 		this.#modules.depth += 1;
 		try {
 			return this.#written(node) ?? super.read(node);

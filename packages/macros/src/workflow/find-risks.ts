@@ -1,4 +1,4 @@
-/** Finds what in a durable function gives something else when the function begins again, or is cut off when the run waits. */
+/** Finds code in a durable function that is non-deterministic on replay, or that is interrupted when the run is suspended. */
 import type { CallExpression, Expression, NewExpression, Program } from "oxc-parser";
 import { importedNames } from "../find/imported-names.js";
 import { findBinding } from "../scope/find-binding.js";
@@ -15,17 +15,17 @@ export interface Risk {
 export interface RiskSource {
 	readonly file: string;
 	readonly program: Program;
-	/** The word of `skein/durable` that is called. */
-	readonly wordOf: (callee: Expression) => string | undefined;
-	/** Whether the call leads to a function of the project that uses such words itself. */
-	readonly hasWords: (call: CallExpression) => boolean;
+	/** The name of the `skein/durable` function that is called. */
+	readonly durableApiOf: (callee: Expression) => string | undefined;
+	/** Whether the call leads to a function of the project that itself calls such functions. */
+	readonly usesDurableApi: (call: CallExpression) => boolean;
 }
 
 const TIME: ReadonlySet<string> = new Set(["Date.now", "performance.now", "process.hrtime", "process.uptime"]);
-const CHANCE: ReadonlySet<string> = new Set(["Math.random", "crypto.randomUUID", "crypto.getRandomValues"]);
+const RANDOMNESS: ReadonlySet<string> = new Set(["Math.random", "crypto.randomUUID", "crypto.getRandomValues"]);
 const OF_CRYPTO = /^random/;
 const CRYPTO: ReadonlySet<string> = new Set(["node:crypto", "crypto"]);
-/** Whatever is called of these modules sends a request. */
+/** Any call into these modules sends a request. */
 const CLIENTS: ReadonlySet<string> = new Set([
 	...["node:http", "http", "node:https", "https", "undici", "node-fetch", "axios", "got", "ky", "superagent"],
 ]);
@@ -34,7 +34,7 @@ const LOOP = /^(?:For|While|DoWhile)/;
 const FUNCTION = /Function/;
 
 /** Returns what finds the risks of one node. Its `path` are the nodes around it in the function, the innermost last. */
-export function findRisks({ file, program, wordOf, hasWords }: RiskSource) {
+export function findRisks({ file, program, durableApiOf, usesDurableApi }: RiskSource) {
 	const crypto = importedNames(program, CRYPTO);
 	const clients = importedNames(program, CLIENTS);
 	const defaults = defaultsOf(program, CLIENTS);
@@ -44,8 +44,8 @@ export function findRisks({ file, program, wordOf, hasWords }: RiskSource) {
 		const [first = ""] = name.split(".");
 		if (name === "" || findBinding(first, [program, ...path]) !== undefined) return undefined;
 		if (TIME.has(name)) return `${name}() returns a different time`;
-		const isChance = CHANCE.has(name) || OF_CRYPTO.test(crypto.members.get(name) ?? "");
-		if (isChance || (crypto.namespaces.has(first) && OF_CRYPTO.test(name.slice(first.length + 1))))
+		const isRandom = RANDOMNESS.has(name) || OF_CRYPTO.test(crypto.members.get(name) ?? "");
+		if (isRandom || (crypto.namespaces.has(first) && OF_CRYPTO.test(name.slice(first.length + 1))))
 			return `${name}() returns a different value`;
 		const isClient = clients.members.has(first) || clients.namespaces.has(first) || defaults.has(first);
 		return name === "fetch" || isClient ? `${name}() sends its request again` : undefined;
@@ -74,7 +74,7 @@ export function findRisks({ file, program, wordOf, hasWords }: RiskSource) {
 		const how = differs(callee, path);
 		if (how !== undefined) return [risk(node, `${how} when the run is replayed; ${STORE}`)];
 		if (name !== "Promise.race" && name !== "Promise.any") return [];
-		return racers(node as CallExpression, wordOf, hasWords).flatMap(({ racer, word }, _, all) => {
+		return racers(node as CallExpression, durableApiOf, usesDurableApi).flatMap(({ racer, word }, _, all) => {
 			const isParked = all.some((one) => one.word === "waitFor" || one.word === "sleep" || one.word === "sleepUntil");
 			if (!isParked) return [];
 			if (word === undefined) return [risk(racer, `this work is interrupted when the run is suspended; ${STORE}`)];
@@ -98,12 +98,16 @@ const STORE = "move it into a step, whose result is stored";
 
 interface Racer {
 	readonly racer: SyntaxNode;
-	/** Undefined for other work than that of `skein/durable`. */
+	/** Undefined if it is not a call of `skein/durable`. */
 	readonly word: string | undefined;
 }
 
-/** The calls that are written in the list. What a variable stands for began elsewhere. */
-function racers(race: CallExpression, wordOf: RiskSource["wordOf"], hasWords: RiskSource["hasWords"]): Racer[] {
+/** The calls that are written in the list. A promise in a variable was started elsewhere. */
+function racers(
+	race: CallExpression,
+	durableApiOf: RiskSource["durableApiOf"],
+	usesDurableApi: RiskSource["usesDurableApi"],
+): Racer[] {
 	const [list] = race.arguments;
 	if (list?.type !== "ArrayExpression") return [];
 	return list.elements.flatMap((element) => {
@@ -118,14 +122,14 @@ function racers(race: CallExpression, wordOf: RiskSource["wordOf"], hasWords: Ri
 		const callee = unwrapExpression(racer.callee);
 		// The result of another durable run.
 		if (callee.type === "MemberExpression" && memberOf(callee) === "result") return [{ racer, word: "result" }];
-		return [{ racer, word: wordOf(callee) ?? (hasWords(racer) ? "own" : undefined) }];
+		return [{ racer, word: durableApiOf(callee) ?? (usesDurableApi(racer) ? "own" : undefined) }];
 	});
 }
 
 const memberOf = (node: SyntaxNode): string => String(field(field(node, "property") as SyntaxNode, "name"));
 const hasTimeout = (wait: SyntaxNode): boolean => (field(wait, "arguments") as readonly unknown[]).length > 1;
 
-/** `Date.now` for that expression, and an empty text for one that is neither a name nor a member of one. */
+/** `Date.now` for that expression, and an empty string for one that is neither a name nor a member of one. */
 function nameOf(expression: Expression): string {
 	if (expression.type === "Identifier") return expression.name;
 	if (expression.type !== "MemberExpression" || expression.computed) return "";

@@ -1,9 +1,9 @@
 /**
- * Reads what a function asks for when it runs as a durable call: steps, signals and sleeps, in the order of the text. It also
- * finds what gives something else when the function begins again, or is cut off by a wait.
+ * Reads the steps, signals and sleeps of a function that runs as a durable call, in source order. It also finds code that is
+ * non-deterministic on replay, or that a wait interrupts.
  *
- * W1  functions of the project that it calls belong to it. What a step does does not.
- * W2  a name that the text does not show counts as any name.
+ * W1  functions of the project that it calls belong to it. The body of a step does not.
+ * W2  a name that the source does not show matches any name.
  */
 import type { CallExpression, Expression, Node } from "oxc-parser";
 import { type ImportedNames, importedNames } from "../find/imported-names.js";
@@ -17,11 +17,11 @@ import { findRisks, type Risk } from "./find-risks.js";
 
 export interface WorkflowAsk {
 	readonly group: "step" | "signal" | "sleep" | "call";
-	/** Fits each name that the text can mean. */
+	/** Matches each name that the source can mean. */
 	readonly names: RegExp;
-	/** The name, if the text shows it. */
+	/** The name, if the source shows it. */
 	readonly name: string | undefined;
-	/** Behind this position, each run has waited for it. Undefined if that is not certain. */
+	/** After this position, each run has waited for it. Undefined if that is not certain. */
 	readonly awaitedAt: number | undefined;
 	readonly file: string;
 	readonly span: Span;
@@ -47,7 +47,7 @@ const GROUPS: Readonly<Record<string, WorkflowAsk["group"]>> = {
 	durable: "call",
 };
 
-const WORDS = new RegExp(`\\b(?:${Object.keys(GROUPS).join("|")})\\(`);
+const DURABLE_API = new RegExp(`\\b(?:${Object.keys(GROUPS).join("|")})\\(`);
 
 export function readWorkflow(source: WorkflowSource, fn: { readonly file: string; readonly span: Span }): Workflow {
 	const read: Reading = { source, asks: [], risks: [], seen: new Set() };
@@ -80,25 +80,25 @@ interface Place {
 	readonly isOwn: boolean;
 }
 
-/** The text of one function. */
+/** The source of one function. */
 class FunctionText {
 	readonly #read: Reading;
 	readonly #place: Place;
 	/** The nodes from the function to the present one. */
 	readonly #path: SyntaxNode[] = [];
-	readonly #words: ImportedNames;
+	readonly #imported: ImportedNames;
 	readonly #risksOf: ReturnType<typeof findRisks>;
 
 	constructor(read: Reading, place: Place) {
 		const { program } = read.source.moduleOf(place.file);
 		this.#read = read;
 		this.#place = place;
-		this.#words = importedNames(program, DURABLE);
+		this.#imported = importedNames(program, DURABLE);
 		this.#risksOf = findRisks({
 			file: place.file,
 			program,
-			wordOf: (callee) => this.#wordOf(callee),
-			hasWords: (call) => this.#hasWords(call),
+			durableApiOf: (callee) => this.#durableApiOf(callee),
+			usesDurableApi: (call) => this.#usesDurableApi(call),
 		});
 	}
 
@@ -117,7 +117,7 @@ class FunctionText {
 	#call(node: CallExpression): readonly SyntaxNode[] {
 		const { file, isOwn } = this.#place;
 		const callee = unwrapExpression(node.callee);
-		const word = this.#wordOf(callee) ?? "";
+		const word = this.#durableApiOf(callee) ?? "";
 		const group = Object.hasOwn(GROUPS, word) ? GROUPS[word] : undefined;
 		if (group !== undefined) {
 			const named = group === "step" || group === "signal" ? node.arguments[0] : undefined;
@@ -137,9 +137,9 @@ class FunctionText {
 		return [];
 	}
 
-	/** The word of `skein/durable` that is called. */
-	#wordOf(callee: Expression): string | undefined {
-		const { members, namespaces } = this.#words;
+	/** The name of the `skein/durable` function that is called. */
+	#durableApiOf(callee: Expression): string | undefined {
+		const { members, namespaces } = this.#imported;
 		const nodes = [...this.#place.around, ...this.#path];
 		if (callee.type === "Identifier")
 			return findBinding(callee.name, nodes) === undefined ? members.get(callee.name) : undefined;
@@ -147,9 +147,9 @@ class FunctionText {
 		return namespaces.has(callee.object.name) ? callee.property.name : undefined;
 	}
 
-	#hasWords({ callee }: CallExpression): boolean {
+	#usesDurableApi({ callee }: CallExpression): boolean {
 		const { file, span } = this.#declarationOf(callee) ?? { file: this.#place.file, span: callee };
-		return WORDS.test(this.#read.source.moduleOf(file).code.slice(span.start, span.end));
+		return DURABLE_API.test(this.#read.source.moduleOf(file).code.slice(span.start, span.end));
 	}
 
 	/** Undefined for what is not in the sources of the project. */
@@ -206,8 +206,8 @@ const PLAIN: ReadonlySet<string> = new Set([
 const FUNCTION = /Function/;
 
 /**
- * Finds out from which text on a function has always waited for a call that it makes.
- * Returns the position behind the `await`. Undefined if the function may go on without the call.
+ * Finds the position from which a function has always awaited a call that it makes: the one after the `await`. Undefined if the function
+ * may continue without the call.
  * @param path the nodes from the function to the call, which is the last one
  */
 export function awaitedAt(path: readonly SyntaxNode[]): number | undefined {
@@ -225,7 +225,7 @@ export function awaitedAt(path: readonly SyntaxNode[]): number | undefined {
 	return undefined;
 }
 
-/** In `step(…).catch(…)` and in `Promise.all([step(…)])`, whoever awaits the whole awaits the step. */
+/** In `step(…).catch(…)` and in `Promise.all([step(…)])`, awaiting the whole awaits the step. */
 function isPassedOn(path: readonly SyntaxNode[], at: number): boolean {
 	const [node, inner] = [path[at]!, path[at + 1]!];
 	if (node.type === "MemberExpression") return field(node, "object") === inner;

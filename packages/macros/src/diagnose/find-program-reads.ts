@@ -10,7 +10,7 @@ import type { SliceUnit } from "../slice/slice-unit.js";
 import { codeFrame, positionAt } from "../source/position.js";
 import { field, forEachChild, type SyntaxNode } from "../source/syntax-node.js";
 
-export interface SurroundingsCheck {
+export interface ProgramReadsCheck {
 	/**
 	 * Warns if the function reads the command line. Each line is reported once.
 	 * @param module a path or a URL
@@ -22,7 +22,7 @@ export interface SurroundingsCheck {
 }
 
 /** @param entries the paths or URLs of the files whose statements no thread runs */
-export function createSurroundingsCheck(entries: readonly string[]): SurroundingsCheck {
+export function createProgramReadsCheck(entries: readonly string[]): ProgramReadsCheck {
 	const files = entries.map(pathOf);
 	const reader = new CodeReader(new Set(files));
 	const reported = new Set<SyntaxNode>();
@@ -64,7 +64,7 @@ function warn({ module: { file, code } }: UsedCode, { start }: SyntaxNode, messa
 	});
 }
 
-/** The outermost nodes that pass the test, in the order of the text. */
+/** The outermost nodes that pass the test, in source order. */
 function findIn(roots: readonly SyntaxNode[], test: (node: SyntaxNode, parent?: SyntaxNode) => boolean): SyntaxNode[] {
 	const found: SyntaxNode[] = [];
 	const visit = (node: SyntaxNode, parent?: SyntaxNode): void => {

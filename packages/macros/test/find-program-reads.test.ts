@@ -1,7 +1,7 @@
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createSurroundingsCheck, transformSource } from "@skein/macros";
+import { createProgramReadsCheck, transformSource } from "@skein/macros";
 import { describe, expect, it, vi } from "vitest";
 
 const IMPORT = 'import { distributed, spawnFn } from "skein";';
@@ -13,7 +13,7 @@ function warnedLines(files: Readonly<Record<string, string>>, module = "app.js")
 	try {
 		writeFileSync(join(folder, "package.json"), '{ "name": "my-app", "type": "module" }');
 		for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), `${IMPORT}${text}`);
-		const check = createSurroundingsCheck([join(folder, "app.js")]);
+		const check = createProgramReadsCheck([join(folder, "app.js")]);
 		check.arguments("far", join(folder, module));
 		check.environment("far", [join(folder, module)]);
 		return warn.mock.calls.map(([message]) => /\w+\.js:\d+/.exec(String(message))![0]);

@@ -1,0 +1,81 @@
+import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { findSkippedSetUp } from "../src/diagnose/find-skipped-set-up.js";
+
+const IMPORTS = `import dns from "node:dns"; import http from "node:http"; import fs from "node:fs"; import _ from "lodash";
+import dayjs from "dayjs"; import dotenv from "dotenv"; import moment from "moment"; import { Settings } from "luxon";
+import { distributed, spawnFn } from "skein"; import { setGlobalDispatcher } from "undici"; import * as all from "./index.js";
+import { cache, initLazy, loadFiles, redis, setRate, setZone, settings, unused, work } from "./state.js";\n`;
+
+const FILES = {
+	"package.json": '{ "name": "my-app", "type": "module" }',
+	"index.js": 'export * from "./state.js";',
+	"zone.js": 'import { Settings } from "luxon"; Settings.defaultZone = "UTC";',
+	"state.js": `import _ from "lodash"; import axios from "axios"; import dayjs from "dayjs"; import dotenv from "dotenv"; import fs from "node:fs";
+import { DateTime, Settings } from "luxon";
+dayjs.extend(relativeTime);
+export const settings = {}, unused = {}, cache = new Map(), redis = createClient();
+let rate = 1, lazy, files;
+export function setRate(value) { rate = value; }
+export const setZone = (zone) => { Settings.defaultZone = zone; };
+export function initLazy() { lazy ??= 1; }
+export function loadFiles(rate) { rate = settings.rate; files = []; }
+export const work = () => [_, axios, dayjs, dotenv, fs, DateTime, settings, cache, redis, rate, initLazy(), fetch, globalThis.RATE];`,
+	"jobs.js":
+		'import { distributed } from "skein"; import { work } from "./state.js"; export const f = distributed(() => work());',
+};
+
+function reported(statements: string, functions = 'import { f } from "./jobs.js";'): string[] {
+	const folder = realpathSync(mkdtempSync(join(tmpdir(), "skein-set-up-")));
+	try {
+		const files = { ...FILES, "app.js": `${IMPORTS}${functions}\n${statements}` };
+		for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+		const found = findSkippedSetUp(join(folder, "app.js"));
+		return found.map(({ file, span }) => readFileSync(file, "utf8").slice(span.start, span.end).replace(/;$/, ""));
+	} finally {
+		rmSync(folder, { recursive: true });
+	}
+}
+
+describe("set-up that the functions of another module", () => {
+	it.each([
+		'Settings.defaultZone = "Asia/Tokyo"',
+		"dayjs.extend(utc)",
+		'dns.setDefaultResultOrder("ipv4first")',
+		"http.globalAgent.maxSockets = 3",
+		"setGlobalDispatcher(proxy)",
+		"globalThis.RATE = 5",
+		"settings.rate = 5",
+		"Object.assign(settings, flags)",
+		'cache.set("a", 1)',
+		"setRate(5)",
+		"await all.setRate(5)",
+		'setZone("UTC")',
+	])("miss is reported: %s", (statement) => {
+		expect(reported(`${statement};`)).toEqual([statement]);
+		expect(reported(`async function set() { ${statement}; } const main = () => set(); main();`)).toEqual([statement]);
+	});
+
+	it.each([
+		'moment.locale("de"); unused.rate = 5; globalThis.OTHER = 1;',
+		"dotenv.config(); process.env.MODE = 1; _.set(flags, 'a', 1); fs.mkdirSync('out'); dns.setServers([]);",
+		"dayjs.extend( relativeTime ); initLazy();",
+		'await loadFiles(); await redis.set("a", 1); work();',
+		"function main(settings) { settings.rate = 5; } main({}); function never() { setRate(5); }",
+	])("do not need is not reported: %s", (statements) => {
+		expect(reported(statements)).toEqual([]);
+	});
+
+	it("miss is found in a module that the entry imports for its effect", () => {
+		expect(reported('import "./zone.js";')).toEqual(['Settings.defaultZone = "UTC"']);
+	});
+});
+
+it("functions of the entry get a warning only for what their threads skip, and what no other check reports", () => {
+	const statements = 'import "./zone.js"; setRate(5); settings.rate = 5; globalThis.RATE = 5; dayjs.extend(utc);';
+	for (const functions of ["export const f = distributed(() => work());", "await spawnFn(() => work());"]) {
+		expect(reported(statements, functions)).toEqual(["globalThis.RATE = 5", "dayjs.extend(utc)"]);
+	}
+});
