@@ -7,25 +7,35 @@ export const DISPOSE_TIMEOUT_MS = 5_000;
 
 /** How the host of a worker thread has its `threadLocal` values disposed of. */
 export interface DisposalEnd {
-	/** Gets true if the thread is about to end, and false if it goes on afterwards. */
+	/** Receives true if the thread is about to exit, and false if it keeps running. */
 	readonly port: MessagePort;
 	/** One 32-bit word. It is 1 while the thread has values. */
 	readonly holds: SharedArrayBuffer;
-	/** One 32-bit word. It counts the writes to files that are in flight in the thread. */
+	/** A 32-bit word that counts the writes in flight in the thread, and then the text of `describeWrite`. */
 	readonly writes: SharedArrayBuffer;
 	/** One 32-bit word. It is 1 from the first `exit` listener of the thread until it has called them. */
 	readonly listeners: SharedArrayBuffer;
 }
 
+export const WRITES_BYTES = 1024;
+
+/** The thread says what it is writing, because its host warns if that takes too long. Undefined stands for files. */
+export function describeWrite(writes: Int32Array, text = ""): void {
+	Atomics.store(writes, 1, text === "" ? 0 : Buffer.from(writes.buffer, 8).write(text));
+}
+
+export const findWriteDescription = (writes: Int32Array): string | undefined =>
+	Buffer.from(writes.buffer, 8, Atomics.load(writes, 1)).toString() || undefined;
+
 /** A thread that has values, or a node that runs in this thread. */
 export interface ValueHolder {
 	/** True for a worker thread whose end has to wait for something. */
 	readonly needsTime?: boolean;
-	/** Never rejects. New values may be made afterwards. */
+	/** Never rejects. New values may be created afterwards. */
 	dispose(): Promise<void>;
-	/** Called when the event loop has nothing left to do. The program may go on nevertheless. */
+	/** Called when the event loop has nothing left to do. The program may continue nevertheless. */
 	beforeExit?(): void;
-	/** Called when the process exits. Nothing asynchronous runs in this thread any more. */
+	/** Called when the process exits. Nothing asynchronous runs in this thread after this. */
 	atExit(): void;
 	/** Called after `atExit` of all holders. It may block. */
 	awaitExit?(): void;
@@ -57,7 +67,7 @@ function atExit(): void {
 	for (const holder of all) holder.awaitExit?.();
 }
 
-/** Returns false if the time has run out first. The process stays alive until then. */
+/** Returns false if it times out. The process stays alive until then. */
 export async function within(milliseconds: number, work: Promise<unknown>): Promise<boolean> {
 	const alive = new KeepAlive();
 	alive.hold();

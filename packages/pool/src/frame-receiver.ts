@@ -1,11 +1,11 @@
-/** The receiving end of a lane, on either side. Frames come from the ring, or were posted as messages beside it. */
+/** The receiving end of a lane, on either side. Frames come from the ring, or were posted as messages on the port. */
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { type Attachment, type Frame, frameIn, frameLength } from "@skein/kernel";
 import { IN_RING, type RingMemory, ringFlags } from "./ring/ring-memory.js";
 
 export class FrameReceiver {
 	readonly #posted: PostedFrames;
-	/** This object is used again for each frame of the ring that is handed on. */
+	/** Reused for each frame that is read from the ring. */
 	readonly #lent: Frame;
 
 	constructor({ bytes, view }: RingMemory, port: MessagePort) {
@@ -55,8 +55,8 @@ export class PostedFrames {
 	}
 
 	/**
-	 * Completes a posted frame. The argument is the part of it that stands in the ring. The result is either that part
-	 * with its attachments, valid only as long as the ring keeps it, or a large frame of its own. Undefined if the
+	 * Completes a posted frame. The argument is the part of it that is in the ring. The result is either that part
+	 * with its attachments, valid only as long as the ring keeps it, or a large frame with its own buffer. Undefined if the
 	 * message is still being posted and will be delivered later.
 	 */
 	take({ bytes, view, start, end }: Frame): Frame | undefined {
@@ -73,8 +73,8 @@ export class PostedFrames {
 }
 
 /**
- * A message that travels beside the ring. It has a large frame, the buffers of a frame, or both. The port's other
- * message is `null`, which means: look into the ring.
+ * A message that travels outside the ring. It has a large frame, the buffers of a frame, or both. The port's other
+ * message is `null`, which means: read the ring.
  */
 export interface PostedFrame {
 	/** Identifies the frame: the offset of its header in the ring. */

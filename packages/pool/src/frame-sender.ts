@@ -1,13 +1,13 @@
 /**
  * The sending end of a lane, on either side. Small frames go through the ring. Large ones are posted as a message, with
- * their header in the ring to keep the order. Attachments have a message of their own: V8 begins a garbage collection
+ * their header in the ring to keep the order. Attachments have a message of their own: V8 starts a garbage collection
  * whenever a buffer arrives in a heap that has large buffers, so no others may arrive together with them.
  *
  * S1  frames are received whole, and in the order of `send`.
  * S2  a sleeping receiver is woken at the end of a turn, and a few times earlier in a long turn. A posted frame wakes
  *     it by itself.
- * S3  a frame for which there is no room is kept, together with those after it, until the receiver has made room.
- * S4  a call that is kept can always be taken back, because the receiver has never seen it.
+ * S3  a frame for which there is no capacity is queued, together with those after it, until the receiver has freed capacity.
+ * S4  a call that is queued can always be withdrawn, because the receiver has never seen it.
  * S5  a posted message names its frame, and every posted frame gets exactly one message, even if posting fails. So a
  *     failure concerns that frame alone, and `send` does not throw.
  */
@@ -60,18 +60,18 @@ export class FrameSender {
 		this.#port = port;
 	}
 
-	/** Whether frames wait for room. */
+	/** Whether frames wait for capacity. */
 	get blocked(): boolean {
 		return this.#kept.length > 0;
 	}
 
-	/** Whether there is room for the frame now. */
+	/** Whether there is capacity for the frame now. */
 	fits(frame: Frame): boolean {
 		return this.#kept.length === 0 && this.#ring.fits(inlineLength(frame));
 	}
 
 	/**
-	 * Returns the frame's position in the ring, or -1 if the frame is kept. Afterwards its attachments belong to the
+	 * Returns the frame's position in the ring, or -1 if the frame is queued. Afterwards its attachments belong to the
 	 * receiver.
 	 * @param fits true if `fits` has just said so
 	 */
@@ -86,10 +86,7 @@ export class FrameSender {
 		return -1;
 	}
 
-	/**
-	 * A caller that knows when its turn ends can call this, and later `endTurn`. Without it, a microtask finds the end
-	 * of the turn.
-	 */
+	/** A caller that knows when its turn ends can call this, and later `endTurn`. Otherwise a microtask ends the turn. */
 	beginTurn(): void {
 		this.#flushing = true;
 	}
@@ -103,20 +100,20 @@ export class FrameSender {
 	/** Makes everything that was sent visible, and wakes the receiver. */
 	flush(): void {
 		if (!this.#dirty || this.closed) return;
-		if (this.#showAll()) this.#tell(null);
+		if (this.#showAll()) this.#postMessage(null);
 	}
 
-	/** Wakes a receiver that waits for room in the other direction. */
+	/** Wakes a receiver that waits for capacity in the other direction. */
 	nudge(): void {
-		if (!this.closed) this.#tell(null);
+		if (!this.closed) this.#postMessage(null);
 	}
 
-	/** Called when the receiver may have made room. */
+	/** Called when the receiver may have freed capacity. */
 	retry(): void {
 		let sent = 0;
 		for (const frame of this.#kept) {
 			const length = inlineLength(frame);
-			if (!this.#ring.fits(length) && this.#ring.awaitRoom(length)) break;
+			if (!this.#ring.fits(length) && this.#ring.awaitCapacity(length)) break;
 			this.#place(frame);
 			sent += 1;
 		}
@@ -125,13 +122,13 @@ export class FrameSender {
 		this.flush();
 	}
 
-	/** Returns the frame of a call that waits for room. It is then not sent. */
+	/** Removes a call that waits for capacity, and returns its frame. */
 	takeBack(call: number): Frame | undefined {
 		const at = this.#kept.findIndex((frame) => isCall(frame) && frameCall(frame.view, frame.start) === call);
 		return at < 0 ? undefined : this.#kept.splice(at, 1)[0];
 	}
 
-	/** The numbers of the calls that wait for room, in order. */
+	/** The ids of the calls that wait for capacity, in order. */
 	keptCalls(): number[] {
 		return this.#kept.filter(isCall).map(({ view, start }) => frameCall(view, start));
 	}
@@ -178,7 +175,7 @@ export class FrameSender {
 			this.#moveOrCopy({ at, frame: bytes, attachments });
 		} catch (error) {
 			// The frame arrives without its buffers, so decoding it fails its call.
-			this.#tell({ at, frame: undefined, attachments: undefined });
+			this.#postMessage({ at, frame: undefined, attachments: undefined });
 			const message = `the buffers of a call could not be passed between threads, so the call fails: ${String(error)}`;
 			process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" });
 		}
@@ -188,13 +185,13 @@ export class FrameSender {
 	#moveOrCopy(message: PostedFrame): void {
 		const buffers = [message.frame?.buffer, ...(message.attachments ?? [])];
 		try {
-			this.#tell(
+			this.#postMessage(
 				message,
 				buffers.filter((part) => part instanceof ArrayBuffer),
 			);
 		} catch {
 			// Node has refused to transfer one of the buffers, and has left all of them as they were.
-			this.#tell(message);
+			this.#postMessage(message);
 		}
 	}
 
@@ -218,7 +215,7 @@ export class FrameSender {
 		this.#ring.publish();
 	}
 
-	#tell(message: PostedFrame | null, moved?: ArrayBuffer[]): void {
+	#postMessage(message: PostedFrame | null, moved?: ArrayBuffer[]): void {
 		if (moved === undefined) this.#port.postMessage(message);
 		else this.#port.postMessage(message, moved);
 		this.messages += 1;

@@ -3,5 +3,6 @@ export { threadsNeedTime } from "./disposal.js";
 export { createPool, type PoolOfThreads, type PoolOptions } from "./host/create-pool.js";
 export { createLatePool } from "./host/late-pool.js";
 export { createLoopPool } from "./host/loop-pool.js";
-export type { ThreadHostOptions } from "./host/thread-host.js";
+export { copyParsedCommands } from "./host/parsed-commands.js";
+export type { ProgramArgs, ThreadHostOptions } from "./host/thread-host.js";
 export { programTree, signalPrograms } from "./program-tree.js";

@@ -1,7 +1,4 @@
-/**
- * What a node and its thread tell each other besides calls: how a lane is opened, and the frames that define functions
- * or carry JSON.
- */
+/** The messages between a node and its thread other than calls: how a lane is opened, and the frames that define functions or carry JSON. */
 import type { MessagePort } from "node:worker_threads";
 import {
 	type Attachment,
@@ -16,6 +13,7 @@ import {
 	type SkeinError,
 	writeHeader,
 } from "@skein/kernel";
+import type { CommandCopy } from "./command-copy.js";
 import type { DisposalEnd } from "./disposal.js";
 import type { LocalValues } from "./thread/local-values.js";
 
@@ -38,23 +36,25 @@ export interface LaneOpening {
 	readonly slicedEntry: string;
 	/** The URLs of modules that the thread imports before its first function. They define what functions may use. */
 	readonly extensions?: readonly string[];
-	/** How much of each stream that the thread reads may be under way. */
+	/** How much of each stream that the thread reads may be in flight. */
 	readonly streams: import("@skein/kernel").StreamWindow;
 	/** The name of the node, for `currentTask().node`. */
 	readonly node: string;
-	/** How many tasks may be under way in the thread. Absent if any number may. */
+	/** How many tasks may be in flight in the thread. Absent if any number may. */
 	readonly tasks?: number | undefined;
 	/** The bytes of memory above which the thread asks to be replaced. Absent if it never does. */
 	readonly maxMemory?: number | undefined;
-	/** Absent: the node keeps nothing of what tasks write. */
+	/** Absent if the node does not capture the output of tasks. */
 	readonly logs?: "text" | "json" | undefined;
-	/** Lines below this level are not kept. */
+	/** Lines below this level are dropped. */
 	readonly logLevel?: LogLine["level"] | undefined;
 	/** Options of functions from the configuration, by id. They apply to the calls that tasks make. */
 	readonly functions: Readonly<Record<string, DistributedOptions>>;
-	/** True if the thread is the program's own. It has the functions already, and always uses their newest versions. */
+	/** True for the main thread. It has loaded the functions already, and always uses their newest versions. */
 	readonly isOwnThread?: boolean;
-	readonly surroundings?: ThreadSurroundings;
+	readonly surroundings?: ProcessInfo;
+	/** What commander has parsed on the main thread. Absent unless a function reads it. */
+	readonly commands?: readonly CommandCopy[] | undefined;
 	readonly barFlag?: BarFlag;
 	/** A word for stdout and one for stderr, which all worker threads of the process share. */
 	readonly outputLocks?: Int32Array;
@@ -67,7 +67,7 @@ export interface LaneOpening {
 }
 
 /** What a worker thread cannot find out about its process by itself. */
-export interface ThreadSurroundings {
+export interface ProcessInfo {
 	/** Undefined if the output is not a terminal. */
 	readonly stdout: TerminalSize | undefined;
 	readonly stderr: TerminalSize | undefined;
@@ -90,8 +90,8 @@ export interface BarFlag {
 /** How tasks reach the input and the exit code of their program. */
 export interface ProgramEnd {
 	/**
-	 * Gets true for the next chunk of the input, and false to take that back. The answer is the chunk, or null at the end.
-	 * `{ isRaw }` sets the mode of a terminal.
+	 * Receives true to request the next chunk of stdin, and false to cancel the request. Responds with the chunk, or null at the end. `{
+	 * isRaw }` sets the mode of a terminal.
 	 */
 	readonly input: MessagePort;
 	/**
@@ -116,13 +116,13 @@ export type LaneEnds = Pick<LaneOpening, "port" | "toThread" | "toHost" | "origi
 export type OpenHere = (opening: LaneOpening) => Promise<void>;
 
 /** The node asks whether a thread can take more than `limit` tasks of the function with the index `target`. */
-export interface MemoryQuestion {
+export interface MemoryRequest {
 	readonly target: number;
 	readonly limit: number;
 }
 
-/** `limit` is the new number. */
-export interface MemoryAnswer extends MemoryQuestion {
+/** `limit` is the new limit. */
+export interface MemoryResponse extends MemoryRequest {
 	readonly holdsMuch: boolean;
 }
 
@@ -145,7 +145,7 @@ export const encodeDefinition = (definition: Definition): Frame => encodeJsonFra
 
 export const decodeDefinition = (frame: Frame): Definition => decodeJsonFrame(frame) as Definition;
 
-/** Frames of a lane whose payload is JSON, for what node and thread tell each other only now and then. */
+/** Frames of a lane whose payload is JSON, for infrequent messages. */
 export function encodeJsonFrame(kind: FrameKind, content: unknown, attachments?: Attachment[]): Frame {
 	const payload = Buffer.from(JSON.stringify(content));
 	const frame = frameIn(new Uint8Array(HEADER_BYTES + payload.length), attachments);

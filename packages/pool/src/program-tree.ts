@@ -1,18 +1,18 @@
 /**
- * Ends programs together with all that they have started. The latter needs `/proc`, which exists on Linux.
+ * Kills child processes together with their descendants. Finding descendants needs `/proc`, so it works only on Linux.
  *
- * What began a session of its own is left out, because it is meant to go on: programs with `detached: true`, and services.
+ * Processes that started their own session are skipped, because they are meant to keep running: those with `detached: true`, and daemons.
  */
 import { readdirSync, readFileSync } from "node:fs";
-import { type Frame, frameCall, frameRemaining, frameTarget, NO_CALL, TaskNews } from "@skein/kernel";
+import { type Frame, frameCall, frameRemaining, frameTarget, NO_CALL, TaskEvent } from "@skein/kernel";
 
 export interface Program {
 	readonly pid: number;
-	/** When it began, as the system says it. Another program may get the same number later. */
+	/** The start time that the operating system reports. It detects a reused pid. */
 	readonly born: string | undefined;
 }
 
-/** Finds these programs and all that they have started. */
+/** Finds these processes and their descendants. */
 export function programTree(pids: readonly number[]): Program[] {
 	return pids.flatMap((pid) => {
 		const threads = attempt(() => readdirSync(`/proc/${pid}/task`)) ?? [];
@@ -20,7 +20,7 @@ export function programTree(pids: readonly number[]): Program[] {
 	});
 }
 
-/** The programs that a thread of a process has started. */
+/** The child processes of one thread of a process. */
 const startedBy = (pid: number, thread: number | string): number[] =>
 	(attempt(() => readFileSync(`/proc/${pid}/task/${thread}/children`, "latin1")) ?? "")
 		.split(" ")
@@ -37,7 +37,7 @@ function stateOf(pid: number): { readonly session: number; readonly born: string
 	return fields && { session: Number(fields[3]), born: fields[19] };
 }
 
-/** What is asked for may have ended already. */
+/** The process may have exited already. */
 function attempt<T>(ask: () => T): T | undefined {
 	try {
 		return ask();
@@ -46,36 +46,34 @@ function attempt<T>(ask: () => T): T | undefined {
 	}
 }
 
-/** Stands in place of a call's number for a program that a `threadLocal` has started. */
+/** Used in place of a call id for a process that a `threadLocal` has started. */
 export const OF_THREAD = NO_CALL - 1;
 
-/** The programs that the tasks of one thread have started and that still run. They end with the thread, unless their task has returned. */
+/** The running child processes of the tasks of one thread. They are killed with the thread, unless their task has returned. */
 export class LanePrograms {
 	/** The calls whose tasks have started them, or NO_CALL, or OF_THREAD. */
 	readonly #running = new Map<number, number>();
 
-	/** Called with news of the thread. Returns false if they are not about a program. */
-	hear({ view, start }: Frame): boolean {
-		const news = frameTarget(view, start);
-		if (news === TaskNews.starts) this.#running.set(frameRemaining(view, start), frameCall(view, start));
-		else if (news === TaskNews.ended) this.#running.delete(frameRemaining(view, start));
-		return news === TaskNews.starts || news === TaskNews.ended;
+	/** Handles a status frame of the thread. Returns false if it is not about a child process. */
+	onUpdate({ view, start }: Frame): boolean {
+		const event = frameTarget(view, start);
+		if (event === TaskEvent.starts) this.#running.set(frameRemaining(view, start), frameCall(view, start));
+		else if (event === TaskEvent.ended) this.#running.delete(frameRemaining(view, start));
+		return event === TaskEvent.starts || event === TaskEvent.ended;
 	}
 
 	/**
-	 * Kills the programs of tasks that are under way, and those for which the thread waits. Returns false if there are none.
-	 * @param thread the number that the system has given the thread, or 0
+	 * Kills the child processes of running tasks, and those that the thread waits for. Returns false if there are none.
+	 * @param thread the thread's id in the operating system, or 0
 	 */
-	end(thread: number, isUnderWay: (call: number) => boolean): boolean {
+	end(thread: number, isActive: (call: number) => boolean): boolean {
 		const awaited = thread === 0 ? [] : startedBy(process.pid, thread).filter((program) => !this.#running.has(program));
-		const own = [...this.#running]
-			.filter(([, call]) => call < OF_THREAD && isUnderWay(call))
-			.map(([program]) => program);
+		const own = [...this.#running].filter(([, call]) => call < OF_THREAD && isActive(call)).map(([program]) => program);
 		signalPrograms(programTree([...awaited, ...own]), "SIGKILL");
 		return awaited.length + own.length > 0;
 	}
 
-	/** Called when the thread has ended. Asks the programs of its `threadLocal` values to end, too. */
+	/** Called when the thread has exited. Asks the child processes of its `threadLocal` values to exit, too. */
 	close(): void {
 		const helpers = [...this.#running].flatMap(([program, call]) => (call === OF_THREAD ? [program] : []));
 		signalPrograms(programTree(helpers), "SIGTERM");

@@ -11,7 +11,7 @@ const failTimes = (times: number): void => writeFileSync(file, `${times} `);
 afterEach(() => rmSync(file, { force: true }));
 
 describe("a module that fails to load once", () => {
-	it("fails one call, is loaded anew by the next, and ends nothing that runs beside it", async () => {
+	it("fails one call, is reloaded by the next, and ends nothing that runs concurrently", async () => {
 		failTimes(1);
 		await using pool = startPool(1);
 		const beside = pool.call("untilAborted");

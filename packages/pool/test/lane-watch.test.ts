@@ -6,12 +6,12 @@ import { LaneWatch, type WatchedLane } from "../src/host/lane-watch.js";
 class Lane implements WatchedLane {
 	waiting = 0;
 	progress = 0;
-	underWay = 0;
+	active = 0;
 	closed = false;
-	hasNews = true;
+	hasUnread = true;
 	looks = 0;
 
-	look(): void {
+	poll(): void {
 		this.looks += 1;
 	}
 }
@@ -95,7 +95,7 @@ it("go on as one when what they bring makes calls at once, or wakes this thread 
 	const [lane, idle] = [new Lane(), new Lane()];
 	const { clock, moves, watch } = stage([lane, idle]);
 	lane.waiting = 10;
-	lane.look = () => {
+	lane.poll = () => {
 		lane.looks += 1;
 		lane.progress += 1;
 		watch.start();
@@ -122,7 +122,7 @@ it("move a call to an idle thread, and not to one whose task may block it", () =
 	const [stuck, blocked, idle] = [new Lane(), new Lane(), new Lane()];
 	const { clock, moves, watch } = stage([stuck, blocked, idle]);
 	stuck.waiting = 1;
-	blocked.underWay = 1;
+	blocked.active = 1;
 	watch.start();
 	clock.advance(5);
 	expect(moves[0]?.[1]).toBe(idle);
@@ -138,7 +138,7 @@ it("take a few steps for each lane, with 4, 40 and 400 lanes of which half are s
 			},
 		};
 		const lanes = Array.from({ length: count }, (_, i) =>
-			Object.assign(new Lane(), { waiting: i % 2, hasNews: false }),
+			Object.assign(new Lane(), { waiting: i % 2, hasUnread: false }),
 		);
 		const { clock, moves, watch } = stage(lanes.map((lane) => new Proxy(lane, counting)));
 		watch.start();

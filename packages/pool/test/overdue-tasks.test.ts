@@ -3,7 +3,7 @@ import { FrameKind, type PoolCall } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { afterEach, describe, expect, it } from "vitest";
 import { type OverdueLane, OverdueTasks } from "../src/host/overdue-tasks.js";
-import type { BlockingTask } from "../src/thread/tell-blocking-task.js";
+import type { BlockingTask } from "../src/thread/blocking-task.js";
 import { startPool, type TestCall, type TestPool } from "./fixtures/start-pool.js";
 
 let open: TestPool | undefined;
@@ -77,17 +77,17 @@ describe("a task that only waits for something", () => {
 class Lane implements OverdueLane {
 	readonly worker = { threadId: 7 };
 	closed = false;
-	readonly ring = { pulse: 0, left: 0 };
+	readonly ring = { heartbeat: 0, left: 0 };
 	isBlocked = false;
 	nudges = 0;
 
 	nudge(): void {
 		this.nudges += 1;
-		if (!this.isBlocked) this.ring.pulse += 1;
+		if (!this.isBlocked) this.ring.heartbeat += 1;
 	}
 	send(): void {}
-	look(): void {}
-	hasBegun(): boolean {
+	poll(): void {}
+	hasStarted(): boolean {
 		return true;
 	}
 }

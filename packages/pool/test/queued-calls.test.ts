@@ -42,10 +42,10 @@ function fullThread() {
 	const lane = {
 		backlog: 0,
 		inFlight: 0,
-		underWay: 0,
+		active: 0,
 		idleMs: 0,
-		ring: { pulse: 0 },
-		underWayOf: () => sent.length,
+		ring: { heartbeat: 0 },
+		activeOf: () => sent.length,
 		fits: () => true,
 		call: (call: PoolCall) => sent.push(call),
 	} as unknown as Lane;
@@ -55,7 +55,7 @@ function fullThread() {
 	};
 	submit(2);
 	queued.memory.awaits(0);
-	queued.memory.hear(lane, { target: 0, limit: 1_000, holdsMuch: false });
+	queued.memory.onUpdate(lane, { target: 0, limit: 1_000, holdsMuch: false });
 	for (const call of sent) queued.adaptive!.onStarted(lane, call);
 	return { queued, lane, sent, submit };
 }

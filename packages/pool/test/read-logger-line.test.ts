@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { readLoggerLine } from "../dist/thread/tell-logs.js";
+import { readLoggerLine } from "../dist/thread/forward-logs.js";
 
 it.each([
 	['{"level":30,"time":1766500000000,"msg":"ready","port":80}\n', { level: "info", message: "ready", port: 80 }],

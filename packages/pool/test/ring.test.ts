@@ -13,7 +13,7 @@ import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { PostedFrames } from "../src/frame-receiver.js";
 import { FrameSender } from "../src/frame-sender.js";
-import { allocateRing, CAPACITY, IN_RING, openRing, ringFlags, roomOf } from "../src/ring/ring-memory.js";
+import { allocateRing, CAPACITY, IN_RING, openRing, paddedSize, ringFlags } from "../src/ring/ring-memory.js";
 import { RingReader } from "../src/ring/ring-reader.js";
 import { RingWriter } from "../src/ring/ring-writer.js";
 
@@ -40,7 +40,7 @@ function createRing(): { writer: RingWriter; reader: RingReader } {
 }
 
 /** The next frame, without copying it, or undefined. */
-function look(reader: RingReader): Frame | undefined {
+function poll(reader: RingReader): Frame | undefined {
 	while (reader.seen !== reader.tail()) {
 		const at = reader.at(reader.seen);
 		reader.seen = reader.after(reader.seen);
@@ -89,7 +89,7 @@ describe("a ring", () => {
 
 		write(length: number): void {
 			const rest = CAPACITY - (this.#at % CAPACITY);
-			const needed = roomOf(length) + (roomOf(length) > rest ? rest : 0);
+			const needed = paddedSize(length) + (paddedSize(length) > rest ? rest : 0);
 			const held = this.held[0] === undefined ? 0 : this.#at - this.held[0].position;
 			// The reader may have finished with more than it has freed. So the ring may have room later than this
 			// model, but never earlier.
@@ -97,9 +97,9 @@ describe("a ring", () => {
 			expect(held + needed).toBeLessThanOrEqual(CAPACITY);
 			this.#call += 1;
 			const frame = frameOf(this.#call, length);
-			const position = this.#at + needed - roomOf(length);
+			const position = this.#at + needed - paddedSize(length);
 			expect(this.writer.write(frame, length)).toBe(position % 2 ** 31);
-			this.#at = position + roomOf(length);
+			this.#at = position + paddedSize(length);
 			this.held.push({ position, bytes: bytesOf(frame), after: this.#at });
 		}
 
@@ -115,13 +115,13 @@ describe("a ring", () => {
 				this.writer.publish();
 				this.published = this.held.length;
 			} else if (step.kind === "free") this.reader.free();
-			else if (step.kind === "look") for (let i = 0; i < step.most; i += 1) this.look();
+			else if (step.kind === "look") for (let i = 0; i < step.most; i += 1) this.poll();
 			else if (step.kind === "done") for (let i = 0; i < step.most && this.looked > 0; i += 1) this.done();
 			this.check();
 		}
 
-		look(): void {
-			const frame = look(this.reader);
+		poll(): void {
+			const frame = poll(this.reader);
 			expect(frame !== undefined).toBe(this.looked < this.published);
 			if (frame === undefined) return;
 			expect(bytesOf(frame).equals(this.held[this.looked]!.bytes)).toBe(true);
@@ -150,7 +150,7 @@ describe("a ring", () => {
 				for (const step of steps) model.take(step);
 				model.take({ kind: "publish" });
 				while (model.held.length > 0) {
-					model.look();
+					model.poll();
 					model.done();
 				}
 				model.reader.free();
@@ -168,13 +168,13 @@ describe("a ring", () => {
 		writer.write(frameOf(1, CAPACITY), CAPACITY);
 		writer.publish();
 		expect(writer.fits(HEADER_BYTES)).toBe(false);
-		expect(frameLength(reader.memory.view, look(reader)!.start)).toBe(CAPACITY);
+		expect(frameLength(reader.memory.view, poll(reader)!.start)).toBe(CAPACITY);
 		reader.done(reader.seen);
 		reader.free();
 		expect(writer.fits(CAPACITY)).toBe(true);
 	});
 
-	it("goes on after 2^31 bytes, where its positions begin again", () => {
+	it("continues after 2^31 bytes, where its positions wrap around", () => {
 		const { writer, reader } = createRing();
 		const long = frameOf(1, CAPACITY);
 		for (let i = 0; i < 2 ** 31 / CAPACITY - 1; i += 1) {
@@ -188,7 +188,7 @@ describe("a ring", () => {
 			const position = writer.write(frameOf(call, 100), 100);
 			writer.publish();
 			if (call % 5 === 0) expect(writer.withdraw(position, call, true)).toBe(true);
-			const frame = look(reader)!;
+			const frame = poll(reader)!;
 			expect(frameCall(frame.view, frame.start)).toBe(call);
 			expect((ringFlags(frame.view, frame.start) & IN_RING.withdrawn) !== 0).toBe(call % 5 === 0);
 			reader.done(reader.seen);
@@ -200,7 +200,7 @@ describe("a ring", () => {
 		const { writer, reader } = createRing();
 		const position = writer.write(frameOf(1, 64), 64);
 		writer.publish();
-		look(reader);
+		poll(reader);
 		reader.done(reader.seen);
 		expect(writer.withdraw(position, 2, true)).toBe(false);
 		reader.free();
@@ -227,7 +227,7 @@ describe("frames through a sender", () => {
 		const take = (most: number): { frame: Buffer; attachments: readonly unknown[] }[] => {
 			const taken: { frame: Buffer; attachments: readonly unknown[] }[] = [];
 			for (let i = 0; i < most; i += 1) {
-				const frame = look(reader);
+				const frame = poll(reader);
 				if (frame === undefined) break;
 				if ((ringFlags(frame.view, frame.start) & IN_RING.posted) !== 0) {
 					const whole = posted.take(frame)!;

@@ -195,7 +195,7 @@ const LARGE = LARGE_FRAME + 1;
 const MOMENT = 0.002;
 const LONG = 8;
 
-/** How many numbers a stream yields, each with a text of another length. What may be under way fits into half of the ring. */
+/** How many numbers a stream yields, each with a text of another length. What may be in flight fits into half of the ring. */
 export const VALUES = 20;
 const WINDOW = { items: 6, bytes: 1_000 };
 

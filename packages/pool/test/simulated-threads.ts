@@ -28,7 +28,7 @@ export class SimulatedThreads {
 	#started = 0;
 	#owner: ThreadHostOwner<HostedLane> | undefined;
 	#isClosing = false;
-	/** The code of dead threads goes on in this simulation, but it must not touch these rings. */
+	/** The code of dead threads continues in this simulation, but it must not touch these rings. */
 	readonly #dead = { reads: new Set<SharedArrayBuffer>(), writes: new Set<SharedArrayBuffer>() };
 
 	open<L extends HostedLane>(options: ThreadHostOptions, owner: ThreadHostOwner<L>): ThreadHost {
@@ -67,7 +67,7 @@ export class SimulatedThreads {
 	mourn(): void {
 		for (const thread of this.threads.filter(({ isDead }) => isDead)) {
 			this.threads.splice(this.threads.indexOf(thread), 1);
-			thread.lane.look();
+			thread.lane.poll();
 			this.#owner!.onClosed(thread.lane, new Error(`${thread.name} died`));
 			if (!this.#isClosing) this.#start();
 		}

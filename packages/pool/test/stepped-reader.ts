@@ -44,7 +44,7 @@ export class SteppedReader {
 		return [...this.#words.subarray(WORD.seen + 1, WORD.seen + 1 + this.#words[WORD.seen]!)];
 	}
 
-	/** Whether the reader has said since the last call that the writer waits for room. */
+	/** Whether the reader has said since the last call that the writer waits for capacity. */
 	takeNudge(): boolean {
 		return real.compareExchange(this.#words, WORD.nudged, 1, 0) === 1;
 	}
@@ -77,7 +77,7 @@ export class SteppedReader {
 		}
 	}
 
-	/** Lets the reader go on until it sleeps and no message has arrived. */
+	/** Lets the reader continue until it sleeps and no message has arrived. */
 	rest(): void {
 		while (this.#canStep()) this.#step();
 	}

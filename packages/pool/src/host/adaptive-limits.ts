@@ -1,5 +1,5 @@
 /**
- * Keeps a `ConcurrencyLimit` for each asynchronous function in each thread, and measures the threads for them. Node tells
+ * Keeps a `ConcurrencyLimit` for each asynchronous function in each thread, and measures the threads for them. Node.js reports
  * how long the event loop of a worker has idled, even while the worker is blocked, so threads do no work for this.
  *
  * A1  a function is limited from when one of its tasks first awaits something, unless it has a number in `tasks`.
@@ -27,11 +27,11 @@ export interface SampledLane {
 	/** For how many milliseconds the thread's event loop has idled so far. */
 	readonly idleMs: number;
 	/** Changes when the event loop of the thread has turned after `nudge`. */
-	readonly ring: { readonly pulse: number };
-	underWayOf(target: number): number;
+	readonly ring: { readonly heartbeat: number };
+	activeOf(target: number): number;
 	nudge(): void;
 	/** Reads what the thread has sent, which leads to `sample`. */
-	look(): void;
+	poll(): void;
 }
 
 /** One function in one thread. */
@@ -42,10 +42,10 @@ interface Entry {
 	isActive: boolean;
 	isHeld: boolean;
 	wasIdle: boolean;
-	/** The clock, and the lane's `idleMs` and pulse, at the last sample. */
+	/** The clock, and the lane's `idleMs` and heartbeat, at the last sample. */
 	at: number;
 	idleMs: number;
-	pulse: number;
+	heartbeat: number;
 }
 
 interface LaneEntries {
@@ -56,7 +56,7 @@ interface LaneEntries {
 export class AdaptiveLimits {
 	readonly #clock: Clock;
 	readonly #lanes = new WeakMap<SampledLane, LaneEntries>();
-	/** By the index of each limited function: its latest cost in any thread, with which other threads begin. */
+	/** By the index of each limited function: its latest cost in any thread, with which other threads start. */
 	readonly #functions: ({ cost: number | undefined } | undefined)[] = [];
 	/** The indexes of the functions for A3. */
 	readonly #spawning = new Set<number>();
@@ -70,12 +70,12 @@ export class AdaptiveLimits {
 
 	/**
 	 * Whether the thread may get another call of the function. If not, the call counts as held back.
-	 * @param coming how many calls of it the thread is about to get
+	 * @param coming how many of its calls the thread is about to get
 	 */
 	admits(lane: SampledLane, target: number, coming = 0): boolean {
 		if (this.#functions[target] === undefined) return true;
 		const entry = this.#activate(lane, target);
-		if (lane.underWayOf(target) + coming < entry.limit.value) return true;
+		if (lane.activeOf(target) + coming < entry.limit.value) return true;
 		entry.isHeld = true;
 		this.#due.add(lane);
 		const delay = entry.wasIdle && entry.limit.growsQuickly ? FAST_SAMPLE_MS : SLOW_SAMPLE_MS;
@@ -103,7 +103,7 @@ export class AdaptiveLimits {
 		if (active === undefined || active.size === 0) return;
 		const now = this.#clock.now();
 		for (const entry of active) {
-			const isDrained = !entry.isHeld && lane.underWayOf(entry.target) === 0;
+			const isDrained = !entry.isHeld && lane.activeOf(entry.target) === 0;
 			if (isDrained || now - entry.at >= FAST_SAMPLE_MS / 2) this.#update(lane, entry, now);
 			if (!isDrained) continue;
 			entry.limit.reset();
@@ -120,12 +120,12 @@ export class AdaptiveLimits {
 	#update(lane: SampledLane, entry: Entry, now: number): void {
 		const { limit, target, isHeld } = entry;
 		const { idleMs: totalIdleMs, ring } = lane;
-		const { pulse } = ring;
+		const { heartbeat } = ring;
 		const idleMs = Math.min(Math.max(0, totalIdleMs - entry.idleMs), now - entry.at);
 		const busyMs = now - entry.at - idleMs;
-		const hasTurned = pulse !== entry.pulse;
+		const hasTurned = heartbeat !== entry.heartbeat;
 		const neededTurns = limit.needsTurns;
-		const isShared = lane.inFlight + lane.keyed > lane.underWayOf(target);
+		const isShared = lane.inFlight + lane.keyed > lane.activeOf(target);
 		limit.update({ busyMs, idleMs, hasTurned, isHeld, isShared });
 		const shared = this.#functions[target];
 		if (shared !== undefined && limit.cost !== undefined) shared.cost = limit.cost;
@@ -135,7 +135,7 @@ export class AdaptiveLimits {
 		entry.wasIdle = idleMs > busyMs;
 		// One nudge is outstanding at a time, so a blocked thread does not collect messages.
 		if (!limit.needsTurns || (neededTurns && !hasTurned)) return;
-		entry.pulse = pulse;
+		entry.heartbeat = heartbeat;
 		lane.nudge();
 	}
 
@@ -147,10 +147,10 @@ export class AdaptiveLimits {
 		}
 		let entry = entries.byTarget[target];
 		if (entry?.isActive === true) return entry;
-		const limit = entry?.limit ?? new ConcurrencyLimit(this.#functions[target]!.cost, lane.underWayOf(target));
+		const limit = entry?.limit ?? new ConcurrencyLimit(this.#functions[target]!.cost, lane.activeOf(target));
 		const { idleMs, ring } = lane;
 		const at = this.#clock.now();
-		entry = { target, limit, isActive: true, isHeld: false, wasIdle: true, at, idleMs, pulse: ring.pulse };
+		entry = { target, limit, isActive: true, isHeld: false, wasIdle: true, at, idleMs, heartbeat: ring.heartbeat };
 		entries.byTarget[target] = entry;
 		entries.active.add(entry);
 		return entry;
@@ -160,7 +160,7 @@ export class AdaptiveLimits {
 		const lanes = this.#due;
 		this.#due = new Set();
 		this.#timer = undefined;
-		for (const lane of lanes) lane.look();
+		for (const lane of lanes) lane.poll();
 	};
 }
 

@@ -1,36 +1,35 @@
 /**
- * Asks threads which task each of them runs at this moment. A thread whose event loop does not turn can answer, too,
- * because V8 interrupts its code for the question: an endless loop, a regular expression, `Atomics.wait`. Only a call
- * into the system, such as `execSync`, has to end first.
+ * Asks worker threads which task each is running. A blocked thread can respond too, because V8 interrupts its code: an endless loop, a
+ * regular expression, `Atomics.wait`. Only a native call such as `execSync` must return first.
  *
- * Nothing is prepared for it, so it costs nothing until somebody asks. Then a thread of its own does the asking.
+ * This costs nothing until the first query, which starts a dedicated thread.
  */
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
 import { realClock, startServiceThread, type Timer } from "@skein/kernel";
-import { type BlockingTask, QUESTION } from "../thread/tell-blocking-task.js";
+import { BLOCKING_TASK_QUERY, type BlockingTask } from "../thread/blocking-task.js";
 
-/** The milliseconds that threads have for their answers. */
-const PATIENCE = 500;
-/** The thread that asks ends after so many milliseconds without a question. Its start takes much longer than a question. */
-const IDLE = 10_000;
+/** How long threads have to respond. */
+const RESPONSE_TIMEOUT_MS = 500;
+/** The querying thread exits after this long without a query. Starting it takes much longer than a query. */
+const IDLE_TIMEOUT_MS = 10_000;
 
 export interface AskOpening {
 	/** The expression that a thread evaluates. */
-	readonly question: string;
-	readonly patience: number;
-	/** One word: the number of open sessions of the inspector. */
+	readonly expression: string;
+	readonly timeoutMs: number;
+	/** One word: the number of open inspector sessions. */
 	readonly sessions: Int32Array;
-	/** One word: 1 if the process ends, so that no session may begin. */
+	/** One word: 1 if the process is exiting, so no session may start. */
 	readonly isEnding: Int32Array;
 }
 
 export interface AskRequest {
 	readonly threadIds: readonly number[];
-	/** Gets the list of the answers. */
+	/** Receives the list of responses. */
 	readonly port: MessagePort;
 }
 
-/** Resolves with what the threads have answered. It has nothing for a thread that could not. */
+/** Resolves with the responses. Threads that could not respond are left out. */
 export type AskThreads = (threadIds: readonly number[]) => Promise<ReadonlyMap<number, BlockingTask>>;
 
 let asker: Worker | undefined;
@@ -41,13 +40,13 @@ export const askThreads: AskThreads = async (threadIds) => {
 	try {
 		asker ??= startAsker();
 	} catch {
-		// The system has no room for a thread. `OverdueTasks` decides without answers, too.
+		// The operating system cannot create a thread. `OverdueTasks` can decide without responses.
 		return answers;
 	}
 	const { port1: here, port2: port } = new MessageChannel();
 	asker.postMessage({ threadIds, port } satisfies AskRequest, [port]);
 	idle?.cancel();
-	idle = realClock.schedule(IDLE, () => {
+	idle = realClock.schedule(IDLE_TIMEOUT_MS, () => {
 		void asker?.terminate();
 		asker = undefined;
 	});
@@ -63,16 +62,21 @@ export const askThreads: AskThreads = async (threadIds) => {
 function startAsker(): Worker {
 	const word = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
 	const [sessions, isEnding] = [word(), word()];
-	const workerData: AskOpening = { question: QUESTION, patience: PATIENCE, sessions, isEnding };
+	const workerData: AskOpening = {
+		expression: BLOCKING_TASK_QUERY,
+		timeoutMs: RESPONSE_TIMEOUT_MS,
+		sessions,
+		isEnding,
+	};
 	const worker = startServiceThread(new URL("./asking-thread.js", import.meta.url), "skein-ask", workerData);
 	// With an open session, Node would print "Waiting for the debugger to disconnect...".
 	const awaitSessions = (): void => {
 		Atomics.store(isEnding, 0, 1);
 		for (let open = Atomics.load(sessions, 0); open > 0; open = Atomics.load(sessions, 0))
-			if (Atomics.wait(sessions, 0, open, 2 * PATIENCE) === "timed-out") return;
+			if (Atomics.wait(sessions, 0, open, 2 * RESPONSE_TIMEOUT_MS) === "timed-out") return;
 	};
 	process.on("exit", awaitSessions);
-	// A build of Node may have no inspector. Then no thread has answered.
+	// Node.js may be built without the inspector. Then no thread responds.
 	worker.on("error", () => undefined);
 	worker.once("exit", () => {
 		process.off("exit", awaitSessions);

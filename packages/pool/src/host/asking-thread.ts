@@ -7,14 +7,14 @@
 import { Session } from "node:inspector";
 import { parentPort, workerData } from "node:worker_threads";
 import { realClock } from "@skein/kernel";
-import type { BlockingTask } from "../thread/tell-blocking-task.js";
+import type { BlockingTask } from "../thread/blocking-task.js";
 import type { AskOpening, AskRequest } from "./ask-threads.js";
 
 interface Answer {
 	readonly result?: { readonly result?: { readonly value?: BlockingTask } };
 }
 
-const { question, patience, sessions, isEnding } = workerData as AskOpening;
+const { expression, timeoutMs, sessions, isEnding } = workerData as AskOpening;
 
 parentPort!.on("message", async ({ threadIds, port }: AskRequest) => {
 	Atomics.add(sessions, 0, 1);
@@ -31,11 +31,11 @@ async function ask(threadIds: readonly number[]): Promise<readonly BlockingTask[
 	session.connectToMainThread();
 	await new Promise<void>((resolve) => {
 		let left = threadIds.length;
-		realClock.schedule(patience, resolve);
+		realClock.schedule(timeoutMs, resolve);
 		session.on("NodeWorker.attachedToWorker", ({ params: { sessionId, workerInfo } }) => {
 			// Other threads may be starting or ending, or belong to the program.
 			if (!threadIds.some((id) => workerInfo.title.startsWith(`[worker ${id}]`))) return;
-			const params = { expression: question, returnByValue: true };
+			const params = { expression, returnByValue: true };
 			const message = JSON.stringify({ id: 1, method: "Runtime.evaluate", params });
 			session.post("NodeWorker.sendMessageToWorker", { sessionId, message });
 		});
@@ -43,7 +43,7 @@ async function ask(threadIds: readonly number[]): Promise<readonly BlockingTask[
 			const task = (JSON.parse(message) as Answer).result?.result?.value;
 			if (task !== undefined) tasks.push(task);
 			left -= 1;
-			// The session must not end while it answers.
+			// The session must not be closed from its own callback.
 			if (left === 0) realClock.schedule(0, resolve);
 		});
 		session.post("NodeWorker.enable", { waitForDebuggerOnStart: false });

@@ -9,11 +9,8 @@ import { type Frame, frameRemaining, keepFrame, LARGE_FRAME, type PoolCall, setF
 
 /** A buffer that fills up is followed by one of twice its size, within these bounds. */
 const [MIN_CHUNK_BYTES, MAX_CHUNK_BYTES] = [LARGE_FRAME, 256 * 1024];
-/**
- * The finished entries at the front of the list are removed when there are this many, and they are at least half of the
- * list.
- */
-const CUT_AT = 4_096;
+/** The list is compacted when this many entries at its front are finished, and they are at least half of it. */
+const COMPACT_AT = 4_096;
 
 interface Chunk {
 	readonly bytes: Uint8Array;
@@ -30,7 +27,7 @@ export class CallQueue {
 	#starts: number[] = [];
 	#head = 0;
 	#last: Chunk | undefined;
-	/** Where `frameOf` has found its last call. It is asked for calls in their order. */
+	/** Where `frameOf` found its last call. Lookups come in queue order. */
 	#found = 0;
 	readonly #lent: Frame = {
 		bytes: new Uint8Array(),
@@ -97,7 +94,7 @@ export class CallQueue {
 		this.#advance();
 	}
 
-	/** Tells that a call left the queue without being sent. */
+	/** Records that a call left the queue without being sent. */
 	forget(): void {
 		this.size -= 1;
 	}
@@ -124,7 +121,7 @@ export class CallQueue {
 	#advance(): void {
 		this.#head += 1;
 		const isEmpty = this.#head === this.#calls.length;
-		if (!isEmpty && (this.#head < CUT_AT || this.#head < this.#calls.length / 2)) return;
+		if (!isEmpty && (this.#head < COMPACT_AT || this.#head < this.#calls.length / 2)) return;
 		if (isEmpty && this.#last?.bytes.length !== MIN_CHUNK_BYTES) this.#last = undefined;
 		this.#calls = this.#calls.slice(this.#head);
 		this.#homes = this.#homes.slice(this.#head);

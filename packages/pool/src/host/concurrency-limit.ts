@@ -158,7 +158,7 @@ export class ConcurrencyLimit {
 		const busyMs = this.#unchargedMs;
 		this.#window = Math.max(MIN_WINDOW_MS, this.#window - WINDOW_DECAY * busyMs);
 		this.#endSilence();
-		// A task that merely waited beside other work would be charged for all of it.
+		// A task that merely waited concurrently with other work would be charged for all of it.
 		if (isShared && !isHeld && busyMs / finished > (this.cost ?? CHEAP_MS)) return;
 		const kept = Math.exp(-busyMs / COST_SPAN_MS);
 		const average = this.#average;

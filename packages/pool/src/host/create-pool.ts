@@ -11,9 +11,9 @@
  *     in it. An asynchronous function also has an adaptive limit in each lane (`AdaptiveLimits`).
  * P2  every submitted call is answered exactly once.
  * P3  a call that no thread has started is never delayed by a busy thread while another one is idle: the idle thread
- *     gets half of the calls that the busy one has not started, as far as it has places for their tasks.
+ *     gets half of the calls that the busy one has not started, as far as it has concurrency slots for their tasks.
  * P4  a call that no thread has started is not lost with its thread but goes to another one. The exceptions are a call
- *     that more than RETURNS threads have lost in this way, and frames that were posted beside the ring.
+ *     that more than RETURNS threads have lost in this way, and frames that were posted outside the ring.
  * P5  if a thread could not import a module, the next call imports it again in another thread. The first thread ends
  *     when the calls that it runs have ended. A thread that ends while it imports a module counts as not able to import
  *     it.
@@ -59,14 +59,14 @@ export interface PoolOptions extends SupervisorOptions {
 	readonly adaptsLimits?: boolean;
 	/** The setting `pool.replaceBlocked`. */
 	readonly replaceBlocked?: boolean | undefined;
-	/** Called after each batch of replies from a thread, before the promises that these have settled continue. */
+	/** Called after each batch of replies from a thread, before the promises that they settled run their callbacks. */
 	readonly afterReplies?: () => void;
 }
 
 export interface PoolOfThreads extends Pool {
-	/** The same threads for calls that belong together by this key. They run in one thread, in order (`KeyedCalls`). */
+	/** A view of the pool for the calls with this key. They run in one thread, in order (`KeyedCalls`). */
 	of(key: number): Pool;
-	/** All calls that have no answer, also those with a key. */
+	/** All pending calls, including those with a key. */
 	open(): readonly PoolCall[];
 	/** Closes the lanes and answers nobody, as if the process was killed. Only simulated nodes need this. */
 	abandon(): void;
@@ -76,7 +76,7 @@ export function createPool(options: PoolOptions, owner: PoolOwner): PoolOfThread
 	return new ThreadPool(options, owner);
 }
 
-/** For the keys below this one, the pool keeps what `of` returns. */
+/** The pool caches the result of `of` for keys below this one. */
 const KEPT_KEYS = 256;
 
 class ThreadPool implements PoolOfThreads {
@@ -143,7 +143,7 @@ class ThreadPool implements PoolOfThreads {
 		}
 		if (this.#failures.imports.size > 0 && this.#refuse(call)) return;
 		if (this.#lanes.host === undefined) this.#lanes.start();
-		// In its own thread nothing can be read while a call keeps the thread busy.
+		// On the main thread, nothing can be read while a call runs.
 		if (this.#options.openHere === undefined) this.#balancer.watch.start();
 		this.#queued.submit(call, frame);
 	}
@@ -151,7 +151,7 @@ class ThreadPool implements PoolOfThreads {
 	takeBack(call: PoolCall): boolean {
 		const wasSent = call.phase === "sent";
 		if (!this.#calls.cancel(call)) return false;
-		// Queued calls may be waiting for the room that is now free, and no reply may arrive that would start them.
+		// Queued calls may be waiting for the capacity that is now free, and no reply may arrive that would start them.
 		if (wasSent) this.#balancer.pumpSoon();
 		return true;
 	}
@@ -283,7 +283,7 @@ class ThreadPool implements PoolOfThreads {
 		if (!this.#failures.note(lane, call.target, reply)) return;
 		if (call.key !== undefined) this.#queued.keyed.leave(lane);
 		this.#lanes.replace(lane);
-		lane.defineAnew(call.target);
+		lane.redefine(call.target);
 	}
 
 	/** Returns false if a thread may try to import the module of the call's function. */

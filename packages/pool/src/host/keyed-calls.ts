@@ -1,26 +1,26 @@
 /**
- * The calls of a pool that belong together by a key. They run in the same threads as all others, but those of one key
- * run in one thread, in order, and never move to another one, because the thread keeps state for them.
+ * Routes calls that have a key. They share the pool's threads with all other calls, but the calls of one key run in one thread, in order.
+ * They never move, because the thread holds state for them.
  *
- * Y1  the keys are divided among as many seats as the pool has threads. A seat gets its thread with its first call.
- * Y2  when a thread ends, every call of its seats is answered as lost, whether it had started or not, because the state
- *     behind the keys is lost too. The answer tells the two apart. Later calls run in another thread.
- * Y3  however many of these calls a thread runs, they take no room from others, and others none from them. They may wait
- *     for each other, and would wait for ever otherwise.
+ * Y1  keys are divided into as many shards as the pool has threads. A shard gets its thread with its first call.
+ * Y2  when a thread exits, all calls of its shards fail as lost, started or not, because the state of their keys is lost too. The reply
+ *     says whether a call had started. Later calls run in another thread.
+ * Y3  calls with a key and calls without one do not count against each other's limits. They may wait for each other, and would deadlock
+ *     otherwise.
  */
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
 import type { Lane } from "./lane.js";
 import { BACKLOG } from "./pick-lane.js";
 
-interface Seat {
+interface Shard {
 	lane: Lane | undefined;
-	/** Calls for which the lane has no room yet. */
+	/** Calls for which the lane has no capacity yet. */
 	readonly queue: CallQueue;
 }
 
 export class KeyedCalls {
-	readonly #seats: Seat[] = [];
+	readonly #shards: Shard[] = [];
 	readonly #count: number;
 	readonly #clock: Clock;
 	readonly #lanes: () => readonly Lane[];
@@ -32,9 +32,9 @@ export class KeyedCalls {
 		this.#lanes = lanes;
 	}
 
-	/** How many calls wait for room. */
+	/** How many calls wait for capacity. */
 	get queued(): number {
-		return this.#seats.reduce((sum, { queue }) => sum + queue.size, 0);
+		return this.#shards.reduce((sum, { queue }) => sum + queue.size, 0);
 	}
 
 	/** The queue of a call with this key. */
@@ -43,37 +43,37 @@ export class KeyedCalls {
 	}
 
 	submit(call: PoolCall, frame: Frame): void {
-		const seat = this.#seat(call.key!);
-		seat.lane ??= this.#chooseLane(call.key!);
-		if (seat.queue.size === 0 && hasRoom(seat, frame)) seat.lane!.call(call, frame);
+		const shard = this.#seat(call.key!);
+		shard.lane ??= this.#chooseLane(call.key!);
+		if (shard.queue.size === 0 && hasCapacity(shard, frame)) shard.lane!.call(call, frame);
 		else {
 			enterQueue(call, frame, this.#clock.now());
-			seat.queue.push(call, frame);
+			shard.queue.push(call, frame);
 		}
 	}
 
-	/** Sends the calls for which there is room now. */
+	/** Sends the calls for which there is capacity now. */
 	pump(): void {
-		for (const seat of this.#seats) {
-			for (let call = seat?.queue.peek(); call !== undefined; call = seat.queue.peek()) {
-				seat.lane ??= this.#chooseLane(call.key!);
-				const frame = seat.queue.frame();
-				if (!hasRoom(seat, frame)) break;
-				seat.queue.shift();
+		for (const shard of this.#shards) {
+			for (let call = shard?.queue.peek(); call !== undefined; call = shard.queue.peek()) {
+				shard.lane ??= this.#chooseLane(call.key!);
+				const frame = shard.queue.frame();
+				if (!hasCapacity(shard, frame)) break;
+				shard.queue.shift();
 				leaveQueue(call, frame, this.#clock);
-				seat.lane!.call(call, frame);
+				shard.lane!.call(call, frame);
 			}
 		}
 	}
 
-	/** Whether the thread keeps the state of any key. */
+	/** Whether the thread holds the state of any key. */
 	has(lane: Lane): boolean {
-		return this.#seats.some((seat) => seat?.lane === lane);
+		return this.#shards.some((shard) => shard?.lane === lane);
 	}
 
-	/** Whether calls wait for room in the thread. */
+	/** Whether calls wait for capacity in the thread. */
 	hasQueued(lane: Lane): boolean {
-		return this.#seats.some((seat) => seat?.lane === lane && seat.queue.size > 0);
+		return this.#shards.some((shard) => shard?.lane === lane && shard.queue.size > 0);
 	}
 
 	/** Whether the call belongs to the thread. */
@@ -83,13 +83,13 @@ export class KeyedCalls {
 
 	/** From now on, other threads get the calls of this thread's keys. */
 	leave(lane: Lane): void {
-		for (const seat of this.#seats) if (seat?.lane === lane) seat.lane = undefined;
+		for (const shard of this.#shards) if (shard?.lane === lane) shard.lane = undefined;
 	}
 
-	#seat(key: number): Seat {
+	#seat(key: number): Shard {
 		const at = key % this.#count;
-		this.#seats[at] ??= { lane: undefined, queue: new CallQueue() };
-		return this.#seats[at];
+		this.#shards[at] ??= { lane: undefined, queue: new CallQueue() };
+		return this.#shards[at];
 	}
 
 	/** The last threads are chosen first, because a pool that is not busy gives other calls to the first ones. */
@@ -99,5 +99,5 @@ export class KeyedCalls {
 	}
 }
 
-const hasRoom = ({ lane }: Seat, frame: Frame): boolean =>
+const hasCapacity = ({ lane }: Shard, frame: Frame): boolean =>
 	lane !== undefined && lane.backlog < BACKLOG && lane.fits(frame);

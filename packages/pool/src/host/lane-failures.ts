@@ -1,4 +1,4 @@
-/** What has failed in the threads of a pool, and what becomes of the calls that a failed thread had not started. */
+/** Tracks failures in the threads of a pool, and decides what happens to the calls that a failed thread had not started. */
 
 import { decodeError, failureFrame } from "@skein/codec";
 import {
@@ -19,7 +19,7 @@ import {
 } from "@skein/kernel";
 import type { Lane } from "./lane.js";
 
-/** What has failed in the threads of a pool: modules that could not be loaded, and lanes where calls fail that work in others. */
+/** Tracks modules that could not be loaded, and lanes that fail calls which succeed in other lanes. */
 export class LaneFailures<L extends { readonly since: number }> {
 	readonly imports: FailedImports;
 	readonly lanes: FailingRunners<L>;
@@ -46,8 +46,8 @@ export class LaneFailures<L extends { readonly since: number }> {
 	}
 }
 
-/** Both in milliseconds. */
-const FIRST_PAUSE = 50;
+/** The bounds of the backoff. */
+const MIN_DELAY_MS = 50;
 const MAX_DELAY_MS = 1_000;
 
 interface Failure {
@@ -56,12 +56,12 @@ interface Failure {
 	readonly since: number;
 	readonly at: number;
 	/** 0 if the next call may try at once. */
-	readonly pause: number;
+	readonly delayMs: number;
 }
 
 /**
- * Remembers functions whose modules could not be imported lately. Each failure costs a thread. So after the second
- * failure in a row, calls of that function get the last error for a while, and that time grows.
+ * Remembers functions whose modules recently failed to import. Each failure costs a thread, so from the second consecutive failure on,
+ * calls of that function fail with the last error, with exponential backoff.
  */
 class FailedImports {
 	/** How many functions have failed. */
@@ -84,10 +84,10 @@ class FailedImports {
 		const before = this.#failures.get(target);
 		const at = this.#clock.now();
 		const again = before !== undefined && started >= before.since;
-		// The pause is at least as long as the attempt took. Otherwise a slow machine would do little else.
-		const next = again ? Math.min(MAX_DELAY_MS, Math.max(FIRST_PAUSE, 2 * before.pause, at - before.at)) : 0;
-		const pause = Math.max(next, before?.pause ?? 0);
-		this.#failures.set(target, { reply: copyOf(reply), since: before?.since ?? at, at, pause });
+		// The delay is at least as long as the attempt took. Otherwise a slow machine would do little else.
+		const next = again ? Math.min(MAX_DELAY_MS, Math.max(MIN_DELAY_MS, 2 * before.delayMs, at - before.at)) : 0;
+		const delayMs = Math.max(next, before?.delayMs ?? 0);
+		this.#failures.set(target, { reply: copyOf(reply), since: before?.since ?? at, at, delayMs });
 		this.size = this.#failures.size;
 		return true;
 	}
@@ -97,14 +97,16 @@ class FailedImports {
 		this.size = this.#failures.size;
 	}
 
-	/** The answer for a call of the function. Undefined if a thread may try to import it. */
+	/** The reply for a call of the function. Undefined if a thread may try to import it. */
 	answer(target: number): Frame | undefined {
 		const failure = this.#failures.get(target);
-		return failure !== undefined && this.#clock.now() < failure.at + failure.pause ? copyOf(failure.reply) : undefined;
+		return failure !== undefined && this.#clock.now() < failure.at + failure.delayMs
+			? copyOf(failure.reply)
+			: undefined;
 	}
 }
 
-/** Whoever gets a large frame may transfer its memory, so each call needs its own. */
+/** The receiver of a large frame may transfer its memory, so each call needs its own. */
 const copyOf = ({ bytes, start, end }: Frame): Frame => frameIn(copyBytes(bytes, start, end));
 
 const isImportFailure = ({ bytes, view, start, end }: Frame): boolean =>
@@ -118,8 +120,8 @@ const isImportFailure = ({ bytes, view, start, end }: Frame): boolean =>
 const RETURNS = 10;
 
 /**
- * What becomes of the calls that a thread held and had not started, when it ends or is replaced.
- * Calls that other threads can run, each with its frame.
+ * The unstarted calls of a thread that has exited or is replaced. They are split into those that other threads can run, each with its
+ * frame, and the rest.
  */
 export interface UnstartedCalls {
 	readonly calls: readonly PoolCall[];
@@ -138,7 +140,7 @@ export function takeUnstarted(
 	lane.reclaim((call, frame) => {
 		call.returns = (call.returns ?? 0) + (lost === undefined ? 0 : 1);
 		const isLoading = call.target === loading;
-		// Calls behind this one may be for the same function, and they go to another thread.
+		// Calls after this one may be for the same function, and they go to another thread.
 		if (isLoading) loading = -1;
 		if (call.aborted === true) answer(call, bareFrame(FrameKind.cancelled, call.id));
 		else if (isLoading) {
@@ -166,7 +168,7 @@ export function whyEnded({ endedLoading, verdict }: Lane, cause: Error, owner: P
 	}
 	if (endedLoading >= 0) {
 		const { id, module } = owner.function(endedLoading);
-		// The query says who loads the module, which no reader needs.
+		// The query string names the loading module, which does not help the reader of the message.
 		const file = module.replace(/\?skein-by=.*$/, "");
 		message = `${id}: the worker thread exited while importing ${file}: ${cause.message}`;
 	}

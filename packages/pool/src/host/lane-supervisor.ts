@@ -19,10 +19,7 @@ import {
 } from "./thread-host.js";
 import { WarmUp } from "./warm-up.js";
 
-/**
- * A thread whose programs were killed has this many milliseconds to notice it. The system keeps an entry for each of the others
- * until this process ends.
- */
+/** How long a thread has to reap its killed child processes. Any that it misses remain zombies until this process exits. */
 const REAP_DELAY_MS = 50;
 /** A thread that runs JavaScript exits sooner than this after it was terminated (P8). */
 const EXIT_TIMEOUT_MS = 250;
@@ -36,7 +33,7 @@ export interface SupervisorOptions extends ThreadHostOptions {
 export interface SupervisedPool {
 	readonly owner: PoolOwner;
 	readonly calls: OpenCalls;
-	/** Has the list of the lanes that take new calls. */
+	/** Holds the list of lanes that accept new calls. */
 	readonly queued: QueuedCalls;
 	readonly failures: LaneFailures<Lane>;
 	createLane(): Lane;
@@ -112,8 +109,8 @@ export class LaneSupervisor {
 	}
 
 	/**
-	 * Ends a thread with all that runs there. Another one starts at once, because the system may hold this one for long.
-	 * @param call the one on whose account this happens
+	 * Terminates a thread with all its tasks. A replacement starts at once, because native code may hold this one for a long time.
+	 * @param call the call that caused this
 	 */
 	terminate(lane: Lane, call: PoolCall | undefined, why: string): void {
 		const whose = call === undefined ? "its tasks" : this.#pool.owner.function(call.target).id;
@@ -124,7 +121,7 @@ export class LaneSupervisor {
 		else lane.kill();
 		if (openHere !== undefined) return;
 		clock.schedule(EXIT_TIMEOUT_MS, () => {
-			lane.look();
+			lane.poll();
 			this.#onClosed(lane, lane.verdict!);
 		});
 	}
@@ -145,7 +142,7 @@ export class LaneSupervisor {
 	async close(reason: SkeinError): Promise<void> {
 		this.#isClosing = true;
 		this.warmUp.fail(reason);
-		// A thread that waits for a program could not end.
+		// A thread that waits for a child process could not end.
 		for (const lane of this.all()) lane.endPrograms();
 		await this.host?.close();
 		for (const lane of this.all()) lane.close();

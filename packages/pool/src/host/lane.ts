@@ -1,12 +1,12 @@
 /**
- * The node's end of one thread. It sends calls through a ring and passes replies to the calls that they belong to.
+ * A lane is the channel between a node and one worker thread: two rings in shared memory, and a message port. This is the node's end. It
+ * sends calls, and passes each reply to its call.
  *
  * The pool chooses among lanes, and the thread host runs the thread.
  *
  * L1  the frames of one turn wake the thread once. A lone call is sent at the end of its turn.
- * L2  `backlog` is the estimated work of the calls that were sent and have neither been answered nor started
- *     asynchronously.
- * L3  a call is answered once: by the thread, or by the pool if it was withdrawn or the thread has ended.
+ * L2  `backlog` is the estimated work of the calls that were sent and have neither been answered nor started asynchronously.
+ * L3  a call is answered once: by the thread, or by the pool if it was withdrawn or the thread has exited.
  */
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
 import {
@@ -21,24 +21,24 @@ import {
 	type PoolCall,
 	type SkeinError,
 	setFrameCall,
-	TaskNews,
+	TaskEvent,
 	type UpcallOrigin,
 } from "@skein/kernel";
 import { FrameSender } from "../frame-sender.js";
-import type { LaneEnds, MemoryAnswer, PreloadReply, PreloadRequest } from "../lane-messages.js";
+import type { LaneEnds, MemoryResponse, PreloadReply, PreloadRequest } from "../lane-messages.js";
 import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "../lane-messages.js";
 import { LanePrograms } from "../program-tree.js";
 import { RequireGuard } from "../require-guard.js";
 import { allocateRing, openRing, WORD } from "../ring/ring-memory.js";
 import { RingWriter } from "../ring/ring-writer.js";
 import type { AdaptiveLimits } from "./adaptive-limits.js";
-import { LaneBooks, wishToKeep } from "./lane-books.js";
+import { encodeKeepRequest, LaneLoad } from "./lane-load.js";
 import type { MemoryLimits } from "./memory-limits.js";
 import { ReplyReader } from "./reply-reader.js";
 import type { RunTimeouts } from "./run-timeouts.js";
 import { type TakeCall, UnstartedFrames } from "./unstarted-frames.js";
 
-/** After this many bytes of calls, a thread that is awake can begin before the turn is over. */
+/** After this many bytes of calls, a thread that is awake can start before the turn is over. */
 const SHOW_AT = 4 * 1024;
 
 export interface LaneOwner {
@@ -61,7 +61,7 @@ export interface LaneOwner {
 	beforeSkip(): void;
 }
 
-export class Lane extends LaneBooks implements UpcallOrigin {
+export class Lane extends LaneLoad implements UpcallOrigin {
 	/** The number of replies and starts seen so far. */
 	progress = 0;
 	/** When the lane was created, by the pool's clock. */
@@ -77,7 +77,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	readonly unstarted: UnstartedFrames;
 	readonly #replies: ReplyReader;
 	/** Processes what the thread has sent. */
-	readonly look: () => void;
+	readonly poll: () => void;
 	/** For each function that the thread knows, with how many class modules it was defined. */
 	readonly #sentFunctions: (number | undefined)[] = [];
 	readonly #upcallFunctions: FunctionSource[] = [];
@@ -88,7 +88,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	});
 	readonly #programs = new LanePrograms();
 	isKilled = false;
-	/** Why the node has ended the thread. Undefined if it has not, or if somebody asked for it. */
+	/** Why the node terminated the thread. Undefined if it did not, or did so on request. */
 	verdict: SkeinError | undefined = undefined;
 
 	/** @param origin half of the ids of the tasks that the thread spawns */
@@ -113,7 +113,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 			onFrame: this.#receive.bind(this),
 			onTurn: () => owner.onTurn(this),
 		});
-		this.look = this.#replies.read;
+		this.poll = this.#replies.read;
 	}
 
 	get origin(): number {
@@ -155,7 +155,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		call.position = this.#sender.send(frame, fits && isDefined);
 		call.lane = this;
 		this.sent(call);
-		if (call.isKept === true) this.#sender.send(wishToKeep(call));
+		if (call.isKept === true) this.#sender.send(encodeKeepRequest(call));
 	}
 
 	send(frame: Frame): void {
@@ -163,16 +163,16 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	}
 
 	/** Whether the thread has started the call. */
-	hasBegun({ phase, position, id }: PoolCall): boolean {
-		return phase === "started" || (phase === "sent" && position >= 0 && this.ring.hasBegun(position, id));
+	hasStarted({ phase, position, id }: PoolCall): boolean {
+		return phase === "started" || (phase === "sent" && position >= 0 && this.ring.hasStarted(position, id));
 	}
 
-	/** Wakes the thread. If its event loop turns, `ring.pulse` changes. */
+	/** Wakes the thread. If its event loop turns, `ring.heartbeat` changes. */
 	nudge(): void {
 		this.#sender.nudge();
 	}
 
-	/** Takes a call back. Returns false if the thread has it. */
+	/** Withdraws a call. Returns false if the thread has started it. */
 	withdraw(call: PoolCall): boolean {
 		if (call.phase !== "sent") return false;
 		const kept = this.#sender.blocked ? this.#sender.takeBack(call.id) : undefined;
@@ -182,9 +182,9 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	}
 
 	/**
-	 * Takes back the younger half of the calls that the thread has not started, and gives them to `other` in their order.
+	 * Withdraws the newer half of the calls that the thread has not started, and gives them to `other` in their order.
 	 * @param room how many tasks `other` may take
-	 * @param mayMove whether a call may go there, after so many others
+	 * @param mayMove whether a call may go there, after this many others
 	 */
 	yieldHalf(other: Lane, room: number, mayMove: (call: PoolCall, moved: number) => boolean): void {
 		if (this.movable === 0) return;
@@ -192,7 +192,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		this.unstarted.takeNewest(count, mayMove, (call, frame) => other.call(this.movedAway(call), frame, false));
 	}
 
-	/** Takes back all calls that the thread has not started and that another one can run. */
+	/** Withdraws all calls that the thread has not started and that another one can run. */
 	reclaim(take: TakeCall): void {
 		this.unstarted.takeAll(take);
 	}
@@ -205,16 +205,16 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		return this.#upcallFunctions[index];
 	}
 
-	/** False if `look` would find nothing to do. */
-	get hasNews(): boolean {
+	/** False if `poll` would find nothing to do. */
+	get hasUnread(): boolean {
 		return this.#replies.hasUnread || this.#sender.blocked || this.ring.left > 0;
 	}
 
-	/** Kills the programs of its tasks that are under way. Returns false if there are none. */
+	/** Kills the child processes of its running tasks. Returns false if there are none. */
 	endPrograms(isOver = false): boolean {
-		const isUnderWay = (call: number): boolean => this.#owner.find(call)?.lane === this;
-		// Another thread may have the number of one that is over.
-		return this.#programs.end(isOver ? 0 : Atomics.load(this.ring.memory.words, WORD.own), isUnderWay);
+		const isActive = (call: number): boolean => this.#owner.find(call)?.lane === this;
+		// The id of a thread that has exited may have been reused.
+		return this.#programs.end(isOver ? 0 : Atomics.load(this.ring.memory.words, WORD.own), isActive);
 	}
 
 	kill(): void {
@@ -244,7 +244,7 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	}
 
 	/** Defines the function again, as if the thread did not know it. */
-	defineAnew(index: number): void {
+	redefine(index: number): void {
 		this.#sentFunctions[index] = undefined;
 		this.define(index);
 	}
@@ -254,16 +254,16 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 		if (kind >= FrameKind.items) this.#stream(kind, frame);
 		else if (kind === FrameKind.call || kind === FrameKind.abort) this.#owner.onUpcall(this, frame);
 		else if (kind === FrameKind.started) this.#started(frame);
-		else if (kind === FrameKind.control) this.#control(decodeJsonFrame(frame) as MemoryAnswer | PreloadReply);
+		else if (kind === FrameKind.control) this.#control(decodeJsonFrame(frame) as MemoryResponse | PreloadReply);
 		else if (kind === FrameKind.define) {
 			const definition = decodeDefinition(frame);
 			this.#upcallFunctions[definition.index] = definition;
 		} else this.#reply(frame);
 	}
 
-	#control(message: MemoryAnswer | PreloadReply): void {
+	#control(message: MemoryResponse | PreloadReply): void {
 		if ("preload" in message) this.#owner.onPreloaded(this, message);
-		else this.memory.hear(this, message);
+		else this.memory.onUpdate(this, message);
 	}
 
 	/** A frame of a stream. It belongs to a call that the thread runs, or to one that the thread made. */
@@ -274,15 +274,15 @@ export class Lane extends LaneBooks implements UpcallOrigin {
 	}
 
 	#started(frame: Frame): void {
-		if (this.#programs.hear(frame)) return;
+		if (this.#programs.onUpdate(frame)) return;
 		const call = this.#owner.find(frameCall(frame.view, frame.start));
-		const news = frameTarget(frame.view, frame.start);
-		if (news === TaskNews.full) this.#owner.onFull(this);
+		const event = frameTarget(frame.view, frame.start);
+		if (event === TaskEvent.full) this.#owner.onFull(this);
 		else if (call === undefined) return;
-		else if (news === TaskNews.runs)
-			this.#owner.runTimeouts.set(call, frameRemaining(frame.view, frame.start), this.look);
-		else if (news !== TaskNews.begins) this.hears(call, news);
-		if (call?.phase !== "sent" || news !== TaskNews.begins) return;
+		else if (event === TaskEvent.runs)
+			this.#owner.runTimeouts.set(call, frameRemaining(frame.view, frame.start), this.poll);
+		else if (event !== TaskEvent.begins) this.onTaskUpdate(call, event);
+		if (call?.phase !== "sent" || event !== TaskEvent.begins) return;
 		this.suspended(call);
 		this.memory.awaits(call.target);
 		this.#owner.adaptive?.onStarted(this, call);

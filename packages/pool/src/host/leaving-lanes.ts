@@ -1,7 +1,7 @@
 /**
  * The lanes whose threads were replaced. They get no new calls, and each is ended when it has nothing left to do.
  *
- * V1  a thread stays as long as it has a call, or keeps the state of keys. With `pool.recycle`, state counts only while a
+ * V1  a thread stays as long as it has a call, or holds the state of keys. With `pool.recycle`, state counts only while a
  *     call with a key is in flight. Actors have one such call as long as they live.
  * V2  it also stays while calls that its tasks have made are in flight, because they would be aborted with it.
  */

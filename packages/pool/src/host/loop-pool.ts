@@ -24,7 +24,7 @@ import {
 	SlotTable,
 	type StreamWindow,
 	setFrameCall,
-	TaskNews,
+	TaskEvent,
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { ReplyHold } from "../thread/reply-hold.js";
@@ -36,7 +36,7 @@ export interface LoopPoolOptions {
 	readonly node: string;
 	readonly streams: StreamWindow;
 	readonly clock: Clock;
-	/** Whom the tasks run for. In them, `findCurrentTask()?.owner` returns this value. */
+	/** The owner of the tasks. Inside them, `findCurrentTask()?.owner` returns this value. */
 	readonly owner: unknown;
 	/** Whether the functions ask for their task only before their first await. */
 	readonly asksAtOnce?: boolean | undefined;
@@ -45,7 +45,7 @@ export interface LoopPoolOptions {
 }
 
 export interface PoolOfLoop extends Pool {
-	/** The call that a task names by `RunningTask.call`. Undefined after its answer. */
+	/** The call that a task names by `RunningTask.call`. Undefined after it has settled. */
 	find(call: number): PoolCall | undefined;
 }
 
@@ -152,7 +152,7 @@ class LoopPool implements PoolOfLoop {
 		if (call === undefined) return;
 		if (kind >= FrameKind.items) call.onStream(frame);
 		else if (kind !== FrameKind.started) this.#answer(call, frame);
-		else if (frameTarget(frame.view, frame.start) === TaskNews.runs)
+		else if (frameTarget(frame.view, frame.start) === TaskEvent.runs)
 			this.#runTimeouts.set(call, frameRemaining(frame.view, frame.start));
 	}
 

@@ -1,21 +1,21 @@
 /**
- * All that holds calls back because of memory.
+ * Holds calls back to limit memory use.
  *
- * M1  If nobody has set a number, one task of a function may be under way in a thread when the function first awaits something.
- *     Whenever calls wait for that reason, the thread is asked for a new number (`TaskMemory`).
- * M2  A number that one thread has reached with little memory holds for all threads, and for good. So calls wait only when there
- *     are more of them than ever before, or when their tasks hold much.
- * M3  A function is paced from when a task of it holds large kept values, until one ends well that has held none. A thread has one
- *     call of it at a time that holds such values, or may be about to.
+ * M1  Unless a limit is configured, a function starts with a limit of one task per thread when it first awaits something. Whenever calls
+ *     wait for that reason, the thread is asked for a new limit (`TaskMemory`).
+ * M2  A limit that one thread has reached with little memory applies to all threads, permanently. So calls wait only when there are more
+ *     of them than ever before, or when their tasks use much memory.
+ * M3  A function is paced from when one of its tasks holds large kept values, until one succeeds without holding any. A thread then has at
+ *     most one of its calls that holds such values, or may be about to.
  */
 import { type Frame, FrameKind } from "@skein/kernel";
-import type { MemoryAnswer, MemoryQuestion } from "../lane-messages.js";
+import type { MemoryRequest, MemoryResponse } from "../lane-messages.js";
 import { encodeJsonFrame } from "../lane-messages.js";
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 
 export interface MeasuredLane {
-	underWayOf(target: number): number;
+	activeOf(target: number): number;
 	send(frame: Frame): void;
 }
 
@@ -23,13 +23,13 @@ interface Limits {
 	/** Infinite until the function awaits something. */
 	proven: number;
 	isPaced: boolean;
-	/** The threads in which the tasks hold much, each with its own number. Undefined if this never happened. */
+	/** The threads in which tasks use much memory, each with its own limit. Undefined if this never happened. */
 	lowered?: WeakMap<MeasuredLane, number>;
-	/** The threads whose answer has not come yet. */
+	/** The threads that have not responded yet. */
 	readonly asked: WeakSet<MeasuredLane>;
 }
 
-/** Whether calls of a function may have to wait for long, so that those of others should pass them. */
+/** Whether calls of a function may wait for a long time, so that other calls should overtake them. */
 export const waitLong = ({ isPaced, lowered }: Limits): boolean => isPaced || lowered !== undefined;
 
 export class MemoryLimits {
@@ -52,22 +52,22 @@ export class MemoryLimits {
 	}
 
 	/** @param coming how many tasks the thread is about to get */
-	hasRoom(lane: MeasuredLane, target: number, coming = 0): boolean {
-		return lane.underWayOf(target) + coming < this.#limit(lane, target);
+	hasCapacity(lane: MeasuredLane, target: number, coming = 0): boolean {
+		return lane.activeOf(target) + coming < this.#limit(lane, target);
 	}
 
 	/** Called when a call of the function waits. */
 	ask(lanes: readonly MeasuredLane[], target: number): void {
 		const { asked } = this.of[target]!;
 		for (const lane of lanes) {
-			if (asked.has(lane) || this.hasRoom(lane, target)) continue;
+			if (asked.has(lane) || this.hasCapacity(lane, target)) continue;
 			asked.add(lane);
-			const question: MemoryQuestion = { target, limit: this.#limit(lane, target) };
+			const question: MemoryRequest = { target, limit: this.#limit(lane, target) };
 			lane.send(encodeJsonFrame(FrameKind.control, question));
 		}
 	}
 
-	hear(lane: MeasuredLane, { target, limit, holdsMuch }: MemoryAnswer): void {
+	onUpdate(lane: MeasuredLane, { target, limit, holdsMuch }: MemoryResponse): void {
 		const limits = this.of[target]!;
 		limits.asked.delete(lane);
 		if (holdsMuch) {

@@ -1,4 +1,4 @@
-/** The calls of a pool that have no answer yet. The pool's own answers go through here, so that each call gets exactly one (P2). */
+/** The pending calls of a pool. Replies that the pool creates itself go through here, so that each call gets exactly one (P2). */
 import { failureFrame } from "@skein/codec";
 import {
 	bareFrame,

@@ -1,10 +1,10 @@
 /**
- * Takes threads back from tasks that do not stop. A task that was asked to stop has a grace period, and its call is
+ * Reclaims threads from tasks that do not stop. A task that was asked to stop has a grace period, and its call is
  * answered at the end of it.
  *
  * O1  if the event loop of the thread turns, the thread answers the call, and nobody waits for the function any longer.
  * O2  if it does not turn, the thread is ended. This happens only if the task that blocks it was asked to stop, and its
- *     grace period is over. So a long calculation that nobody has stopped is safe beside such a task.
+ *     grace period is over. So a long calculation that nobody has stopped is safe in the same thread.
  * O3  nothing here costs a call that ends in time.
  * O4  if another task blocks the thread, or native code does and nobody can say for which task, the call is answered
  *     without its thread.
@@ -23,14 +23,14 @@ import {
 } from "@skein/kernel";
 import type { AskThreads } from "./ask-threads.js";
 
-/** Milliseconds between two looks at a thread. If it has not read anything in between, its event loop does not turn. */
-const SIGN = 100;
-/** While nothing changes, the pauses between looks grow up to this many milliseconds. */
+/** The interval between two checks of a thread. If it has read nothing in between, its event loop is blocked. */
+const CHECK_INTERVAL_MS = 100;
+/** While nothing changes, the interval backs off up to this. */
 const MAX_DELAY_MS = 2_000;
-/** A task whose call was answered before its function had ended may block its thread for this many milliseconds. */
-const LEFT_GRACE = 10_000;
+/** A task whose call has settled before its function had ended may block its thread for this many milliseconds. */
+const ABANDONED_GRACE_MS = 10_000;
 
-/** O5 applies after this many questions in a row without an answer. A loaded machine may let one time out. */
+/** O5 applies after this many consecutive queries without a response. On a loaded machine, a single one may time out. */
 const MIN_UNANSWERED = 2;
 
 /** A call that was asked to stop. */
@@ -40,9 +40,9 @@ interface Stopping {
 	readonly due: number;
 }
 
-/** What is known of a thread as long as its pulse stays the same. */
+/** What is known of a thread as long as its heartbeat stays the same. */
 interface Stall {
-	readonly pulse: number;
+	readonly heartbeat: number;
 	readonly since: number;
 	unanswered: number;
 }
@@ -53,14 +53,14 @@ export interface OverdueLane extends PoolCallLane {
 	readonly closed: boolean;
 	readonly ring: {
 		/** Changes when the event loop of the thread has turned after `nudge`. */
-		readonly pulse: number;
-		/** How many tasks of the thread were answered although their functions go on. */
+		readonly heartbeat: number;
+		/** The number of abandoned tasks in the thread: their calls have settled, but their functions still run. */
 		readonly left: number;
 	};
 	nudge(): void;
 	/** Reads what the thread has sent. */
-	look(): void;
-	hasBegun(call: PoolCall): boolean;
+	poll(): void;
+	hasStarted(call: PoolCall): boolean;
 }
 
 export interface OverdueOwner<L extends OverdueLane> {
@@ -80,11 +80,11 @@ export class OverdueTasks<L extends OverdueLane> {
 	readonly #ask: AskThreads;
 	readonly #stopping = new Map<PoolCall, Stopping>();
 	readonly #stalls = new WeakMap<L, Stall>();
-	/** Those whose threads were told to answer them. */
+	/** Calls whose threads were told to abandon them. */
 	readonly #givenUp = new WeakSet<PoolCall>();
-	/** The pulse of each lane when it was nudged last. */
-	#pulses = new Map<L, number>();
-	#pause = SIGN;
+	/** The heartbeat of each lane when it was nudged last. */
+	#heartbeats = new Map<L, number>();
+	#delayMs = CHECK_INTERVAL_MS;
 	#timer: Timer | undefined;
 	#armedFor = Number.POSITIVE_INFINITY;
 
@@ -94,12 +94,12 @@ export class OverdueTasks<L extends OverdueLane> {
 		this.#ask = ask;
 	}
 
-	/** Called when a call that has begun was asked to stop. It has `grace` milliseconds. */
+	/** Called when a call that has started was asked to stop. It has `grace` milliseconds. */
 	asked(call: PoolCall, grace: number): void {
 		if (grace === Number.POSITIVE_INFINITY) return;
 		const due = this.#clock.now() + grace;
 		this.#stopping.set(call, { grace, due });
-		// The abort that was just sent changes the pulse of a thread that is not blocked.
+		// The abort that was just sent changes the heartbeat of a thread that is not blocked.
 		if (call.lane !== undefined) this.#stallOf(call.lane as L);
 		this.#arm(due);
 	}
@@ -109,9 +109,9 @@ export class OverdueTasks<L extends OverdueLane> {
 		this.#stopping.delete(call);
 	}
 
-	/** Called when a thread has tasks that were given up. */
+	/** Called when a thread has tasks that were abandoned. */
 	watch(): void {
-		if (this.#timer === undefined) this.#arm(this.#clock.now() + this.#pause);
+		if (this.#timer === undefined) this.#arm(this.#clock.now() + this.#delayMs);
 	}
 
 	stop(): void {
@@ -123,27 +123,29 @@ export class OverdueTasks<L extends OverdueLane> {
 		if (at >= this.#armedFor) return;
 		this.#timer?.cancel();
 		this.#armedFor = at;
-		this.#timer = this.#clock.schedule(Math.max(0, Math.ceil(at - this.#clock.now())), () => void this.#look());
+		this.#timer = this.#clock.schedule(Math.max(0, Math.ceil(at - this.#clock.now())), () => void this.#poll());
 	}
 
-	async #look(): Promise<void> {
+	async #poll(): Promise<void> {
 		const now = this.#clock.now();
 		const overdue = [...this.#stopping].filter(([, { due }]) => due <= now).map(([call]) => call);
 		const suspects = this.#owner
 			.lanes()
 			.filter((lane) => !lane.closed && (lane.ring.left > 0 || overdue.some((call) => call.lane === lane)));
-		const blocked = suspects.filter((lane) => lane.worker !== undefined && this.#pulses.get(lane) === lane.ring.pulse);
+		const blocked = suspects.filter(
+			(lane) => lane.worker !== undefined && this.#heartbeats.get(lane) === lane.ring.heartbeat,
+		);
 		for (const call of overdue) this.#giveUp(call);
-		const seen = this.#pulses;
-		this.#pulses = new Map(suspects.map((lane) => [lane, lane.ring.pulse]));
+		const seen = this.#heartbeats;
+		this.#heartbeats = new Map(suspects.map((lane) => [lane, lane.ring.heartbeat]));
 		for (const lane of suspects) lane.nudge();
 		const isNew = suspects.some((lane) => !seen.has(lane));
-		this.#pause = isNew ? SIGN : Math.min(2 * this.#pause, MAX_DELAY_MS);
+		this.#delayMs = isNew ? CHECK_INTERVAL_MS : Math.min(2 * this.#delayMs, MAX_DELAY_MS);
 		if (blocked.length > 0) await this.#judge(blocked);
 		this.#timer = undefined;
 		this.#armedFor = Number.POSITIVE_INFINITY;
 		const later = [...this.#stopping.values()].map(({ due }) => due).filter((due) => due > now);
-		if (suspects.length > 0) later.push(this.#clock.now() + this.#pause);
+		if (suspects.length > 0) later.push(this.#clock.now() + this.#delayMs);
 		if (later.length > 0) this.#arm(Math.min(...later));
 	}
 
@@ -158,17 +160,17 @@ export class OverdueTasks<L extends OverdueLane> {
 		const tasks = await this.#ask(lanes.map(({ worker }) => worker!.threadId));
 		const now = this.#clock.now();
 		for (const lane of lanes) {
-			if (lane.closed || lane.ring.pulse !== this.#pulses.get(lane)) continue;
-			lane.look();
+			if (lane.closed || lane.ring.heartbeat !== this.#heartbeats.get(lane)) continue;
+			lane.poll();
 			const task = tasks.get(lane.worker!.threadId);
-			const begun = this.#owner.calls().filter((call) => call.lane === lane && lane.hasBegun(call));
+			const begun = this.#owner.calls().filter((call) => call.lane === lane && lane.hasStarted(call));
 			const isOver = (call: PoolCall): boolean => (this.#stopping.get(call)?.due ?? Number.POSITIVE_INFINITY) <= now;
 			// A thread in native code cannot reply. A task that has not reached its first await is the one that runs, though.
 			const blocks = begun.find(({ id, phase }) => (task === undefined ? phase === "sent" : id === task.call));
 			// If the thread cannot say what blocks it, or if that is no call, it must be idle otherwise.
 			const isEnough =
 				blocks === undefined
-					? (task?.left ?? 0) >= LEFT_GRACE || (begun.length > 0 && begun.every(isOver))
+					? (task?.left ?? 0) >= ABANDONED_GRACE_MS || (begun.length > 0 && begun.every(isOver))
 					: isOver(blocks);
 			const stall = this.#stallOf(lane);
 			stall.unanswered = task === undefined && blocks === undefined ? stall.unanswered + 1 : 0;
@@ -187,10 +189,10 @@ export class OverdueTasks<L extends OverdueLane> {
 	}
 
 	#stallOf(lane: L): Stall {
-		const { pulse } = lane.ring;
+		const { heartbeat } = lane.ring;
 		const known = this.#stalls.get(lane);
-		if (known?.pulse === pulse) return known;
-		const stall = { pulse, since: this.#clock.now(), unanswered: 0 };
+		if (known?.heartbeat === heartbeat) return known;
+		const stall = { heartbeat, since: this.#clock.now(), unanswered: 0 };
 		this.#stalls.set(lane, stall);
 		return stall;
 	}

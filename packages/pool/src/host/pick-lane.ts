@@ -13,16 +13,16 @@ export interface PickedLane {
 	/** In microseconds. */
 	readonly backlog: number;
 	readonly inFlight: number;
-	/** Calls that wait for something of Skein do not count here. */
-	readonly underWay: number;
+	/** Calls that wait for a Skein operation do not count here. */
+	readonly active: number;
 	/** 0 if the thread takes no more calls, because it is about to be recycled. */
 	readonly quota?: number;
 }
 
 /**
- * Undefined if no lane has room. A lane where calls fail that work elsewhere gets nothing for a while, unless this is
+ * Undefined if no lane has capacity. A lane where calls fail that work elsewhere gets nothing for a while, unless this is
  * so in all lanes.
- * @param limit how many tasks may be under way in a lane
+ * @param limit how many tasks may be in flight in a lane
  */
 export function pickLane<L extends PickedLane>(
 	lanes: readonly L[],
@@ -33,7 +33,7 @@ export function pickLane<L extends PickedLane>(
 	const skips = paused !== undefined && paused.size > 0 && lanes.some((lane) => !paused.has(lane) && lane.quota !== 0);
 	let best: L | undefined;
 	for (const lane of lanes) {
-		if (lane.backlog >= BACKLOG || lane.underWay >= limit || lane.quota === 0 || (skips && paused!.has(lane))) continue;
+		if (lane.backlog >= BACKLOG || lane.active >= limit || lane.quota === 0 || (skips && paused!.has(lane))) continue;
 		if (
 			best === undefined ||
 			lane.backlog < best.backlog ||

@@ -1,27 +1,27 @@
 /**
- * The calls of a pool that no thread has yet. They wait in three kinds of queues: those that any thread may run at any time, those that
- * belong together by a key (`KeyedCalls`), and those of functions of which few tasks may be under way in a thread (`FewTasks`).
+ * The calls of a pool that have not been sent to a thread. There are three kinds of queues: for calls that any thread may run, for calls
+ * with a key (`KeyedCalls`), and for functions with a low concurrency limit (`LimitedCalls`).
  *
- * A call that an adaptive limit holds back stays first in its queue, so that calls start in order. The wait is short unless
- * the threads are busy, and then the calls after it could not run either.
+ * A call that an adaptive limit holds back stays first in its queue, so that calls start in order. The wait is short unless the threads
+ * are busy, and then the calls after it could not run either.
  */
 import type { Clock, FailingRunners, Frame, PoolCall } from "@skein/kernel";
 import type { WorkEstimate } from "../work-estimate.js";
 import { AdaptiveLimits, isExempt } from "./adaptive-limits.js";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
-import { FewTasks } from "./few-tasks.js";
 import { KeyedCalls } from "./keyed-calls.js";
 import type { Lane } from "./lane.js";
+import { LimitedCalls } from "./limited-calls.js";
 import { MemoryLimits, waitLong } from "./memory-limits.js";
 import { LANE_LIMIT, pickLane } from "./pick-lane.js";
 import { NO_QUOTA } from "./recycler.js";
 
-/** Stands in `tasks` of a call whose function holds much memory, or has large kept results. `MemoryLimits` may have a number. */
+/** The `tasks` value of a call whose function uses much memory, or has large kept results. `MemoryLimits` decides its limit. */
 const BY_MEMORY = Number.POSITIVE_INFINITY;
 
 export interface QueuedCallsOptions {
 	readonly threads: number;
-	/** How many tasks may be under way in a lane. */
+	/** How many tasks may be in flight in a lane. */
 	readonly tasks?: number | undefined;
 	readonly adaptsLimits?: boolean;
 	readonly clock: Clock;
@@ -34,13 +34,13 @@ export interface QueuedCallsOptions {
 
 export class QueuedCalls {
 	readonly keyed: KeyedCalls;
-	/** Those that take new calls. The pool changes the list. */
+	/** The lanes that accept new calls. The pool mutates the list. */
 	lanes: readonly Lane[] = [];
 	readonly limit: number;
 	readonly memory: MemoryLimits;
 	readonly adaptive: AdaptiveLimits | undefined;
 	readonly #plain = new CallQueue();
-	readonly #few: FewTasks;
+	readonly #few: LimitedCalls;
 	readonly #options: QueuedCallsOptions;
 	#isFlushing = false;
 
@@ -50,7 +50,7 @@ export class QueuedCalls {
 		this.adaptive = options.adaptsLimits === true ? new AdaptiveLimits(clock) : undefined;
 		this.limit = tasks;
 		this.keyed = new KeyedCalls(threads, clock, () => this.lanes);
-		this.#few = new FewTasks(clock, (call, frame) => this.#pickAmongFew(call, frame));
+		this.#few = new LimitedCalls(clock, (call, frame) => this.#pickAmongFew(call, frame));
 		this.#options = options;
 	}
 
@@ -58,7 +58,7 @@ export class QueuedCalls {
 		return this.#plain.size + this.keyed.queued + this.#few.queued;
 	}
 
-	/** Gives the call to a thread, or keeps it until there is room. */
+	/** Gives the call to a thread, or queues it until there is capacity. */
 	submit(call: PoolCall, frame: Frame): void {
 		const { estimate, failing, clock } = this.#options;
 		call.estimate = estimate.of(call.target);
@@ -93,7 +93,7 @@ export class QueuedCalls {
 		return this.#queueOf(call).frameOf(call);
 	}
 
-	/** Sends the calls for which there is room now. */
+	/** Sends the calls for which there is capacity now. */
 	pump(): void {
 		this.keyed.pump();
 		this.#few.pump();
@@ -128,7 +128,7 @@ export class QueuedCalls {
 		this.#isFlushing = false;
 	}
 
-	/** Takes back calls that a thread had and has not started. They go before all others. */
+	/** Requeues calls that a thread had not started, at the front. */
 	putBack(calls: readonly PoolCall[], frames: readonly Frame[]): void {
 		for (const [index, call] of calls.entries()) enterQueue(call, frames[index]!, this.#options.clock.now());
 		const isPlain = calls.map(({ tasks }) => tasks === undefined);
@@ -144,12 +144,12 @@ export class QueuedCalls {
 
 	/** Gives half of the calls that one thread has not started to another one, as far as the limits allow. */
 	move(from: Lane, to: Lane): void {
-		const room = Math.min(this.limit - to.underWay, to.quota === NO_QUOTA ? this.limit : to.quota);
+		const room = Math.min(this.limit - to.active, to.quota === NO_QUOTA ? this.limit : to.quota);
 		from.yieldHalf(to, room, ({ target, tasks = BY_MEMORY }, moved) => {
 			if (this.memory.of[target]?.isPaced === true && (moved > 0 || to.holds(target))) return false;
-			// Of the functions with numbers of their own, one call moves at a time.
-			if (tasks !== BY_MEMORY) return moved === 0 && to.underWayOf(target) === 0;
-			if (this.memory.hasRoom(to, target, moved)) return this.adaptive?.admits(to, target, moved) ?? true;
+			// Of the functions with their own limits, one call moves at a time.
+			if (tasks !== BY_MEMORY) return moved === 0 && to.activeOf(target) === 0;
+			if (this.memory.hasCapacity(to, target, moved)) return this.adaptive?.admits(to, target, moved) ?? true;
 			this.memory.ask([to], target);
 			return false;
 		});
@@ -157,7 +157,7 @@ export class QueuedCalls {
 
 	#pickAmongFew(call: PoolCall, frame: Frame): Lane | undefined {
 		const { target, tasks } = call;
-		const free = this.lanes.filter((lane) => lane.underWayOf(target) < tasks! && !lane.holds(target));
+		const free = this.lanes.filter((lane) => lane.activeOf(target) < tasks! && !lane.holds(target));
 		if (tasks === BY_MEMORY) return this.#pickWithinLimits(call, frame, free);
 		return pickLane(free, this.#options.failing, this.limit);
 	}
@@ -174,7 +174,7 @@ export class QueuedCalls {
 
 	#admits(lane: Lane, target: number, frame: Frame): boolean {
 		const isWithinLoad = this.adaptive?.admits(lane, target) !== false || this.#isFlushing || isExempt(frame);
-		return isWithinLoad && this.memory.hasRoom(lane, target);
+		return isWithinLoad && this.memory.hasCapacity(lane, target);
 	}
 
 	#queueOf({ key, tasks, target }: PoolCall): CallQueue {

@@ -27,13 +27,13 @@ export interface RecycledLane {
 	/** How many of its calls the thread has not started. */
 	readonly movable: number;
 	/** How many of its tasks count against `pool.tasks`. */
-	readonly underWay: number;
+	readonly active: number;
 }
 
 export interface RecyclerOwner<L> {
-	/** Those that have not been replaced. */
+	/** The lanes that have not been replaced. */
 	lanes(): readonly L[];
-	/** The most tasks in flight in one thread. */
+	/** The maximum number of tasks in flight in one thread. */
 	readonly tasks: number;
 	/** Returns false if too many replaced threads still run. */
 	replace(lane: L): boolean;
@@ -54,7 +54,7 @@ export class Recycler<L extends RecycledLane> {
 	check(): void {
 		for (const lane of this.#owner.lanes()) {
 			const since = this.#since.get(lane);
-			if (since === undefined && (lane.quota !== 0 || lane.movable > 0 || lane.underWay >= this.#owner.tasks)) continue;
+			if (since === undefined && (lane.quota !== 0 || lane.movable > 0 || lane.active >= this.#owner.tasks)) continue;
 			if (this.#owner.replace(lane)) continue;
 			const now = this.#clock.now();
 			if (since === undefined) this.#since.set(lane, now);

@@ -1,4 +1,4 @@
-/** Reads the frames that a thread sends to its node, in order, from the ring and from the messages beside it. */
+/** Reads the frames that a thread sends to its node, in order, from the ring and from the port. */
 import type { MessagePort } from "node:worker_threads";
 import { type Frame, nextTurn } from "@skein/kernel";
 import { FrameReceiver, type LaneMessage } from "../frame-receiver.js";
@@ -12,7 +12,7 @@ const MAX_FRAMES_PER_TURN = 4_096;
 export interface ReplyReaderOptions {
 	readonly ring: SharedArrayBuffer;
 	readonly port: MessagePort;
-	/** The other direction of the lane. Each side tells the other one when it has made room. */
+	/** The other direction of the lane. Each side notifies the other one when it has freed capacity. */
 	readonly sender: FrameSender;
 	readonly onFrame: (frame: Frame) => void;
 	/** Called when everything that the thread has sent so far was processed. */

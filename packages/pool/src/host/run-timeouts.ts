@@ -30,7 +30,7 @@ export class RunTimeouts {
 		this.timers.set(call, timer);
 	}
 
-	/** Called when the call is answered. */
+	/** Called when the call settles. */
 	clear(call: PoolCall): void {
 		this.timers.get(call)?.cancel();
 		this.timers.delete(call);

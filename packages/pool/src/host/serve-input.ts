@@ -1,4 +1,4 @@
-/** Passes the input of the process to a worker thread, one chunk for each request. Without a request nothing is read. */
+/** Passes the stdin of the process to a worker thread, one chunk for each request. Without a request nothing is read. */
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 
 /** Returns the thread's port. See `ProgramEnd` for its messages. */
@@ -10,7 +10,7 @@ export function serveInput(): MessagePort {
 		isReading = false;
 		const { stdin } = process;
 		stdin.off("data", onData).off("end", onEnd).off("error", answer);
-		// An input that flows keeps the process alive, and loses what nobody takes.
+		// A flowing stdin keeps the process alive, and drops data that nobody reads.
 		if (stdin.listenerCount("data") === 0) stdin.pause();
 	};
 	const answer = (message: Uint8Array | Error | null): void => {

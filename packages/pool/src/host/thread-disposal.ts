@@ -5,21 +5,23 @@ import {
 	addHolder,
 	DISPOSE_TIMEOUT_MS,
 	type DisposalEnd,
+	findWriteDescription,
 	removeHolder,
 	type ValueHolder,
+	WRITES_BYTES,
 	warnAtOnce,
 	warnOfDisposal,
 	within,
 } from "../disposal.js";
 
-/** The thread keeps its own deadline and names what is late. This one is for a thread whose event loop is blocked. */
+/** The thread has its own timeout and reports what is late. This one is for a thread whose event loop is blocked. */
 const TIMEOUT_MS = DISPOSE_TIMEOUT_MS + 1_000;
 const BLOCKED = `a worker thread was blocked for ${TIMEOUT_MS / 1_000} s, and ends without disposing of its threadLocal values`;
 
-const warnOfWrites = (): void =>
+const warnOfWrites = (what = "files"): void =>
 	warnAtOnce(
 		"SKEIN_TASK_UNAWAITED",
-		`a worker thread ends although it has not finished writing files within ${TIMEOUT_MS / 1_000} s. Await the writes in the function`,
+		`a worker thread ends although it has not finished writing ${what} within ${TIMEOUT_MS / 1_000} s. Await the writes in the function`,
 	);
 
 /** Node.js 20 has this, but ES2023 does not. */
@@ -32,7 +34,7 @@ export class ThreadDisposal implements ValueHolder {
 	readonly end: DisposalEnd;
 	readonly #channel = new MessageChannel();
 	readonly #holds = new Int32Array(new SharedArrayBuffer(4));
-	readonly #writes = new Int32Array(new SharedArrayBuffer(4));
+	readonly #writes = new Int32Array(new SharedArrayBuffer(WRITES_BYTES));
 	readonly #listeners = new Int32Array(new SharedArrayBuffer(4));
 	readonly #lane: { readonly inFlight: number };
 	/** False if the program exits by `process.exit()` or an error, which cuts off the writes of the main thread, too. */
@@ -122,7 +124,7 @@ export class ThreadDisposal implements ValueHolder {
 
 	#warnOfTimeout(): void {
 		if (this.hasValues) warnOfDisposal(BLOCKED);
-		else warnOfWrites();
+		else warnOfWrites(findWriteDescription(this.#writes));
 	}
 }
 

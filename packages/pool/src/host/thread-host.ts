@@ -10,7 +10,7 @@
  * H2  if several threads in a row die before they have opened a lane, no more are started, and the last cause is
  *     reported.
  * H3  besides the `threads` that take calls, there are at most twice as many that only finish the calls that they run, or
- *     keep state. As many again may be about to end, or may be held by native code.
+ *     hold state. As many again may be about to end, or may be held by native code.
  */
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
@@ -22,7 +22,7 @@ import type { RequireGuard } from "../require-guard.js";
 import { LocalValues } from "../thread/local-values.js";
 import { serveInput } from "./serve-input.js";
 import { ThreadDisposal } from "./thread-disposal.js";
-import { describeSurroundings, withWorkerOptions } from "./worker-options.js";
+import { describeProcess, withWorkerOptions } from "./worker-options.js";
 
 /** How long `close` waits for terminated threads. Native code may hold one for any time. */
 const CLOSE_TIMEOUT_MS = 2_000;
@@ -31,7 +31,7 @@ const outputLocks = new Int32Array(new SharedArrayBuffer(8));
 
 export interface ThreadHostOptions {
 	readonly threads: number;
-	/** How many tasks may be under way in one thread. Default: see the pool. */
+	/** How many tasks may be in flight in one thread. Default: see the pool. */
 	readonly tasks?: number | undefined;
 	/** The module whose `openLane` export returns the thread's id. */
 	readonly entry: URL;
@@ -50,6 +50,7 @@ export interface ProgramArgs {
 	readonly args: readonly string[];
 	/** True if all modules need the loader, which skips what the arguments ask of the program alone. */
 	readonly needsLoader?: boolean;
+	readonly commands?: LaneOpening["commands"];
 }
 
 export interface HostedLane {
@@ -62,8 +63,8 @@ export interface HostedLane {
 	kill(): void;
 	/** What the thread gets. The port is moved to it. */
 	readonly ends: LaneEnds;
-	/** Takes what the thread sent before it ended. */
-	look(): void;
+	/** Reads what the thread sent before it exited. */
+	poll(): void;
 }
 
 export interface ThreadHostOwner<L extends HostedLane> {
@@ -79,7 +80,7 @@ export interface ThreadHostOwner<L extends HostedLane> {
 export interface ThreadHost {
 	readonly threads: number;
 	/**
-	 * Starts a thread that replaces the lane's thread, which goes on until it is ended. Returns false if too many
+	 * Starts a thread that replaces the lane's thread, which continues until it is ended. Returns false if too many
 	 * replaced threads still run.
 	 * @param isEnding true if the old thread is about to end
 	 */
@@ -120,7 +121,7 @@ export function createThreadHost<L extends HostedLane>(
 function startThreads<L extends HostedLane>(
 	options: ThreadHostOptions,
 	owner: ThreadHostOwner<L>,
-	{ args, needsLoader }: ProgramArgs,
+	{ args, needsLoader, commands }: ProgramArgs,
 ): ThreadHost {
 	const loader = needsLoader === true ? { loaderActive: true, built: undefined } : {};
 	const opened = new WeakSet<Worker>();
@@ -163,20 +164,21 @@ function startThreads<L extends HostedLane>(
 			disposal.close();
 			disposals.delete(lane);
 			lane.guard.close();
-			lane.look();
+			lane.poll();
 			owner.onClosed(lane, cause);
 			if (closing) return;
 			if (replaced.delete(lane)) piscina.options.maxThreads -= 1;
 			else if (failures < options.threads * 3) openLane();
 			else owner.onFailed(cause);
 		};
-		const surroundings = describeSurroundings();
+		const surroundings = describeProcess();
 		const { exitCode } = options;
 		const program = exitCode === undefined ? undefined : { exitCode, input: serveInput() };
 		const opening: LaneOpening = {
 			program,
 			...options.opening,
 			...loader,
+			commands,
 			...lane.ends,
 			surroundings,
 			outputLocks,
@@ -260,7 +262,7 @@ function startPiscina(args: readonly string[], options: PiscinaOptions): Piscina
 type PiscinaOptions = NonNullable<ConstructorParameters<typeof Piscina>[0]>;
 
 /**
- * Hosts the only lane of a pool whose tasks run in the program's own thread, as in tests. Mocks, spies and coverage
+ * Hosts the only lane of a pool whose tasks run in the main thread, as in tests. Mocks, spies and coverage
  * therefore also work inside tasks.
  */
 export function createOwnThread<L extends HostedLane>(

@@ -4,7 +4,7 @@ import type { FrameSender } from "../frame-sender.js";
 import { IN_RING, ringFlags } from "../ring/ring-memory.js";
 import type { RingWriter } from "../ring/ring-writer.js";
 
-/** Unless the frame waited for room, it is valid only until the next frame is written to the lane. */
+/** Unless the frame waited for capacity, it is valid only until the next frame is written to the lane. */
 export type TakeCall = (call: PoolCall, frame: Frame) => void;
 
 export interface UnstartedOwner {
@@ -27,7 +27,7 @@ export class UnstartedFrames {
 
 	/**
 	 * Passes up to `count` of the newest calls to `take`, in the order in which they were sent.
-	 * @param mayMove whether a call may go, after so many others
+	 * @param mayMove whether a call may go, after this many others
 	 */
 	takeNewest(count: number, mayMove: (call: PoolCall, moved: number) => boolean, take: TakeCall): void {
 		const positions = [...this.#ring.pending()];
@@ -40,7 +40,7 @@ export class UnstartedFrames {
 		for (const { call, position } of taken.reverse()) take(call, this.#frameAt(position));
 	}
 
-	/** Passes all calls to `take`, in order. Calls whose bytes were posted beside the ring stay, because the thread has those. */
+	/** Passes all calls to `take`, in order. Calls whose bytes were posted outside the ring stay, because the thread has those. */
 	takeAll(take: TakeCall): void {
 		this.#ring.publish();
 		for (const position of this.#ring.pending()) {
@@ -58,7 +58,7 @@ export class UnstartedFrames {
 
 	/** A copy of the frame of a call that the thread has not started. Undefined unless the ring has all of it. */
 	frameOf({ phase, position, id }: PoolCall): Frame | undefined {
-		if (phase !== "sent" || position < 0 || this.#ring.hasBegun(position, id)) return undefined;
+		if (phase !== "sent" || position < 0 || this.#ring.hasStarted(position, id)) return undefined;
 		const frame = this.#frameAt(position);
 		return (ringFlags(frame.view, frame.start) & IN_RING.posted) === 0 ? keepFrame(frame) : undefined;
 	}

@@ -1,9 +1,9 @@
 /**
- * The options that give a worker thread the surroundings of its program. Node.js copies the environment when the thread starts,
- * and passes on the flags by itself. `thread/adopt-surroundings.ts` is the thread's side.
+ * The options that give a worker thread the process settings of its program. Node.js copies the environment when the thread starts,
+ * and passes on the flags by itself. `thread/adopt-process-info.ts` is the thread's side.
  */
 import type { ResourceLimits } from "node:worker_threads";
-import type { ThreadSurroundings } from "../lane-messages.js";
+import type { ProcessInfo } from "../lane-messages.js";
 
 export interface WorkerOptions {
 	/** Modules that are preloaded with `--import` or `--require` see these, too. */
@@ -45,7 +45,7 @@ function stackLimit(): ResourceLimits {
 	return stackSizeMb > DEFAULT_STACK_MB ? { stackSizeMb } : {};
 }
 
-export function describeSurroundings(): ThreadSurroundings {
+export function describeProcess(): ProcessInfo {
 	const sizeOf = ({ isTTY, columns, rows }: NodeJS.WriteStream) => (isTTY ? { columns, rows } : undefined);
 	const isEval = process.execArgv.some((flag) => /^(?:-e|-p|-pe|--eval|--print)(?:=|$)/.test(flag));
 	const isReplaced = Object.getPrototypeOf(process.env) === Object.prototype;

@@ -12,14 +12,14 @@
  * HEAD  reader      everything before it is free again
  * TAIL  writer      everything before it can be read
  * SLEEP reader      0: awake · else a count of sleeps
- * WANTS writer      1: it found no room and must be woken when there is some; only the reader sets it back to 0
- * LEFT  reader      how many tasks go on although their calls were answered
- * OWN   reader      the number that the system has given the reading thread, or 0
+ * WANTS writer      1: it found no capacity and must be woken when there is some; only the reader sets it back to 0
+ * LEFT  reader      how many tasks continue although their calls have settled
+ * OWN   reader      the number that the operating system has given the reading thread, or 0
  * LOADS reader      0, or 1 + the index of the function whose module it imports: a thread that ends during an import cannot report it
  * REQUIRE both      whether the reading thread is inside `require()`, and whether it is about to be terminated (`require-guard.ts`)
  * ```
  */
-/** In bytes, a power of two. There is room for several milliseconds of the shortest calls. */
+/** In bytes, a power of two. There is capacity for several milliseconds of the shortest calls. */
 export const CAPACITY: number = 256 * 1024;
 
 export const WORD = { head: 0, tail: 1, sleep: 2, wants: 3, loads: 4, left: 5, own: 6, require: 7 } as const;
@@ -31,7 +31,7 @@ export const IN_RING = {
 	posted: 0x20,
 	/** The reader has started the call. */
 	started: 0x40,
-	/** The writer took the call back before it was started. */
+	/** The writer withdrew the call before it was started. */
 	withdrawn: 0x80,
 } as const;
 
@@ -60,7 +60,7 @@ export function openRing(shared: SharedArrayBuffer): RingMemory {
 export const around = (position: number): number => position & 0x7fff_ffff;
 
 /** How many bytes a frame of `length` bytes takes in a ring. */
-export const roomOf = (length: number): number => (length + 7) & ~7;
+export const paddedSize = (length: number): number => (length + 7) & ~7;
 
 export const ringFlags = (view: DataView, at: number): number => view.getUint8(at + 5);
 

@@ -1,21 +1,21 @@
 /**
  * The reading end of a ring.
  *
- * A reader has two positions: up to `seen` it has looked at the frames, and up to `head` it has finished with them. A
- * thread first looks through new frames for urgent ones, and then works on the older ones.
+ * A reader has two positions: up to `seen` it has scanned the frames, and up to `head` it has finished with them. A
+ * thread first scans new frames for urgent ones, and then works on the older ones.
  *
  * R1  a frame stays readable and unchanged until `free` has passed it.
  * R2  `sleep` never sleeps while something published was not read: see W3 of the writer.
  */
 import { frameLength } from "@skein/kernel";
-import { around, CAPACITY, type RingMemory, roomOf, WORD } from "./ring-memory.js";
+import { around, CAPACITY, paddedSize, type RingMemory, WORD } from "./ring-memory.js";
 
-/** After this many bytes that were read and not freed, the writer is told even in the middle of a run. */
+/** After this many bytes that were read and not freed, the writer is notified even in the middle of a run. */
 const FREE_AT = CAPACITY / 4;
 
 export class RingReader {
 	readonly memory: RingMemory;
-	/** The position up to which the reader has looked at the frames. */
+	/** The position up to which the reader has scanned the frames. */
 	seen = 0;
 	/** The position up to which the reader has finished with the frames. */
 	head = 0;
@@ -35,7 +35,7 @@ export class RingReader {
 	after(position: number): number {
 		const index = position & (CAPACITY - 1);
 		const length = frameLength(this.memory.view, index);
-		return around(position + (length === 0 ? CAPACITY - index : roomOf(length)));
+		return around(position + (length === 0 ? CAPACITY - index : paddedSize(length)));
 	}
 
 	/** The position up to which frames can be read now. */
@@ -49,7 +49,7 @@ export class RingReader {
 		if (around(position - this.#freed) >= FREE_AT) this.#publish();
 	}
 
-	/** Gives everything before `head` back to the writer. Returns true if the writer waits for room and must be woken. */
+	/** Releases everything before `head` to the writer. Returns true if the writer waits for capacity and must be woken. */
 	free(): boolean {
 		if (this.#freed !== this.head) this.#publish();
 		const { words } = this.memory;

@@ -4,11 +4,11 @@
  * W1  after `publish`, the reader sees whole frames, in the order in which they were written.
  * W2  nothing is overwritten before the reader has freed it.
  * W3  a sleeping reader is woken at most once per sleep. A reader that fell asleep without seeing what was published is
- *     always woken: it first says that it sleeps and then looks one last time, while the writer first publishes and
+ *     always woken: it first says that it sleeps and then checks one last time, while the writer first publishes and
  *     then checks whether the reader sleeps.
  */
 import { copySmall, type Frame, frameCall, frameLength } from "@skein/kernel";
-import { around, CAPACITY, claim, IN_RING, type RingMemory, ringFlags, roomOf, WORD } from "./ring-memory.js";
+import { around, CAPACITY, claim, IN_RING, paddedSize, type RingMemory, ringFlags, WORD } from "./ring-memory.js";
 
 /** Up to this many bytes, a loop is faster than `set` with a subarray. */
 const SMALL = 128;
@@ -25,21 +25,21 @@ export class RingWriter {
 		this.memory = memory;
 	}
 
-	/** Whether there is room for a frame of `length` bytes now. */
+	/** Whether there is capacity for a frame of `length` bytes now. */
 	fits(length: number): boolean {
 		const index = this.#tail & (CAPACITY - 1);
-		const room = roomOf(length);
+		const room = paddedSize(length);
 		const needed = index + room > CAPACITY ? CAPACITY - index + room : room;
 		if (CAPACITY - around(this.#tail - this.#head) >= needed) return true;
 		this.#head = Atomics.load(this.memory.words, WORD.head);
 		return CAPACITY - around(this.#tail - this.#head) >= needed;
 	}
 
-	/** Copies a frame and returns its position. The caller has checked that there is room. */
+	/** Copies a frame and returns its position. The caller has checked that there is capacity. */
 	write(frame: Frame, length: number): number {
 		const { memory } = this;
 		let index = this.#tail & (CAPACITY - 1);
-		const room = roomOf(length);
+		const room = paddedSize(length);
 		if (index + room > CAPACITY) {
 			memory.view.setUint32(index, 0, true);
 			this.#tail = around(this.#tail + CAPACITY - index);
@@ -70,15 +70,15 @@ export class RingWriter {
 		return true;
 	}
 
-	/** Asks to be woken when there is room. Returns false if there is room for `length` bytes already. */
-	awaitRoom(length: number): boolean {
+	/** Asks to be woken when there is capacity. Returns false if there is capacity for `length` bytes already. */
+	awaitCapacity(length: number): boolean {
 		Atomics.store(this.memory.words, WORD.wants, 1);
 		return !this.fits(length);
 	}
 
 	/**
-	 * Takes back a call that the reader has not started. With `mayBePosted`, also one whose bytes are in a message
-	 * beside the ring.
+	 * Withdraws a call that the reader has not started. With `mayBePosted`, also one whose bytes are in a message
+	 * outside the ring.
 	 */
 	withdraw(position: number, call: number, mayBePosted: boolean): boolean {
 		const { memory } = this;
@@ -89,7 +89,7 @@ export class RingWriter {
 	}
 
 	/** Whether the reader has started the call, or has finished with it. */
-	hasBegun(position: number, call: number): boolean {
+	hasStarted(position: number, call: number): boolean {
 		return (
 			!this.#holds(position, call) || (ringFlags(this.memory.view, this.offsetOf(position)) & IN_RING.started) !== 0
 		);
@@ -104,12 +104,12 @@ export class RingWriter {
 	}
 
 	/** Changes when the reader has read something, or has slept again. */
-	get pulse(): number {
+	get heartbeat(): number {
 		const { words } = this.memory;
 		return (Atomics.load(words, WORD.sleep) & 0xf_ffff) * 2 ** 31 + Atomics.load(words, WORD.head);
 	}
 
-	/** How many tasks of the reader go on although their calls were answered. */
+	/** The number of the reader's abandoned tasks: their calls have settled, but their functions still run. */
 	get left(): number {
 		return this.memory.words[WORD.left]!;
 	}
@@ -122,7 +122,7 @@ export class RingWriter {
 			const at = this.offsetOf(position);
 			const length = frameLength(memory.view, at);
 			if (length !== 0) yield position;
-			position = around(position + (length === 0 ? CAPACITY - at : roomOf(length)));
+			position = around(position + (length === 0 ? CAPACITY - at : paddedSize(length)));
 		}
 	}
 }

@@ -1,18 +1,18 @@
 /**
- * The sending end of a stream whose source never waits. A task's reports and logs are such streams.
+ * The sending end of a stream whose source never waits, such as a task's progress reports and logs.
  *
- * E1  values arrive in order. AHEAD of them are sent before the caller has taken any, so that a task which blocks its
- *     event loop is heard, too. After that, one is sent for each that the caller takes.
- * E2  of the values that cannot be sent yet, the KEPT youngest are kept, and they are sent before the task's outcome.
+ * E1  values arrive in order. AHEAD of them are sent before the caller has taken any, so that a task which blocks its event loop can
+ *     report, too. After that, one is sent for each that the caller takes.
+ * E2  of the values that cannot be sent yet, the newest MAX_BUFFERED are retained. They are sent before the task's outcome.
  */
 import { type Frame, frameIn, HEADER_BYTES, REPORT_BYTES, TO_CALLER, writeHeader } from "@skein/kernel";
 
 const AHEAD = 256;
-const KEPT = 64;
+const MAX_BUFFERED = 64;
 const LENGTH_BYTES = 4;
 
-/** The window for the caller's end: everything that E1 and E2 allow to be under way. */
-export const TELLING_WINDOW = { items: AHEAD + KEPT, bytes: (AHEAD + KEPT) * REPORT_BYTES };
+/** The window for the caller's end: everything that E1 and E2 allow to be in flight. */
+export const REPORT_WINDOW = { items: AHEAD + MAX_BUFFERED, bytes: (AHEAD + MAX_BUFFERED) * REPORT_BYTES };
 
 export interface LossyRoute<T> {
 	readonly call: number;
@@ -38,7 +38,7 @@ export class LossySender<T> {
 		waiting.push(value);
 		if (this.#credit > 0) {
 			this.#send(this.#credit);
-		} else if (waiting.length > KEPT) {
+		} else if (waiting.length > MAX_BUFFERED) {
 			const lost = waiting.shift()!;
 			this.#route.lose?.(lost, waiting[0]!);
 		}
@@ -52,7 +52,7 @@ export class LossySender<T> {
 
 	/** Called when the task has ended. */
 	end(): void {
-		this.#send(KEPT);
+		this.#send(MAX_BUFFERED);
 	}
 
 	#send(most: number): void {

@@ -3,7 +3,7 @@
  * taken.
  *
  * I1  values come out in order and once each. After them comes exactly one end: what the stream returned, or the error.
- * I2  at most one window of values and bytes is stored here or under way. A sender that exceeds it ends the stream with
+ * I2  at most one window of values and bytes is stored here or in flight. A sender that exceeds it ends the stream with
  *     an error.
  * I3  more is requested when half of the window was taken.
  * I4  a value that does not have its type is not delivered. The stream ends there, after the values before it.
@@ -91,7 +91,7 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 	}
 
 	/**
-	 * Discards the values that were not taken. Resolves when the sender was told and, where this can be observed, has
+	 * Discards the values that were not taken. Resolves when the sender was notified and, where this can be observed, has
 	 * cleaned up.
 	 */
 	async return(value?: unknown): Promise<IteratorResult<unknown, unknown>> {
@@ -253,7 +253,7 @@ class ComingValue {
 
 	constructor(promise: Promise<unknown>) {
 		this.promise = promise;
-		// Whoever takes the value gets this error.
+		// The reader of the value gets this error.
 		promise.catch(() => undefined);
 	}
 }

@@ -7,7 +7,7 @@
  *     them.
  * G3  a value that took the source some time is sent at once. Quick ones are sent within HOLD milliseconds or at the
  *     end of the turn. After SLICE milliseconds the event loop gets a turn.
- * G4  a source that did not end by itself is told once that no more values are needed.
+ * G4  a source that did not end by itself is notified once that no more values are needed.
  */
 import { ByteWriter, detachMarked, encodeValue, ValueNotReady } from "@skein/codec";
 import type { StreamValues } from "@skein/codec/typed";
@@ -33,12 +33,12 @@ const SLICE = 5;
  * threads.
  */
 const FULL = LARGE_FRAME / 2;
-const FIRST_ROOM = 512;
+const INITIAL_BYTES = 512;
 const LENGTH_BYTES = 4;
 
-/** A task may give its caller values that it has shared or kept. They can be freed before the caller has read them. */
+/** A task may send its caller values that it has shared or kept. They can be freed before the caller has read them. */
 export const sharedInResults: {
-	/** Resolves with a result that has their contents in their places. Undefined if the result has no such values. */
+	/** Resolves with a result that has their contents inlined. Undefined if the result has no such values. */
 	fetch?: (result: unknown, check?: StreamValues["check"]) => Promise<unknown> | undefined;
 	/** For a value that has to go with their addresses. They are not collected until some time after `sent` was called. */
 	hold?: (value: unknown) => { sent(): void };
@@ -46,7 +46,7 @@ export const sharedInResults: {
 
 export interface StreamRoute {
 	readonly kind: FrameKind;
-	/** Returns the number of the call that the stream belongs to. It is called for each frame. */
+	/** Returns the id of the call that the stream belongs to. It is called for each frame. */
 	readonly call: () => number;
 	readonly stream: number;
 	readonly clock: Clock;
@@ -60,7 +60,7 @@ export interface StreamRoute {
 
 export class StreamSender {
 	readonly #route: StreamRoute;
-	readonly #writer = new ByteWriter(FIRST_ROOM);
+	readonly #writer = new ByteWriter(INITIAL_BYTES);
 	#items = 0;
 	#bytes = 0;
 	/** The number of values that were encoded and not sent. */
@@ -98,7 +98,7 @@ export class StreamSender {
 	async run(source: AsyncIterable<unknown>): Promise<unknown> {
 		const iterator = source[Symbol.asyncIterator]();
 		this.#iterator = iterator;
-		// `stop` may have been called before there was an iterator to tell, so the iterator still has to be told.
+		// `stop` may have been called before the iterator existed, so the iterator still has to be closed.
 		this.#stopping = undefined;
 		for (;;) {
 			if (!this.#hasCredit && !this.#isStopped) await this.#paused();
@@ -120,8 +120,7 @@ export class StreamSender {
 	stop(): void {
 		if (this.#isStopped) return;
 		this.#isStopped = true;
-		// The source is told even while it is making a value. Otherwise a source that waits for an event would never
-		// learn of it.
+		// The source is closed even while it is producing a value. Otherwise a source that waits for an event would never notice.
 		void this.#return();
 		this.#resume();
 	}
@@ -146,7 +145,7 @@ export class StreamSender {
 
 	/**
 	 * @throws the error that keeps the value from being sent; the values before it are then sent and the source was
-	 * told to end
+	 * closed
 	 */
 	async #give(given: unknown, asked: number): Promise<void> {
 		try {

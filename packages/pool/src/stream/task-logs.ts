@@ -1,7 +1,7 @@
 /**
  * Sends what a task writes to standard output and error to the caller who asked for it.
  *
- * O1  the joined texts of one output are exactly what was written to it, except for dropped entries. The next entry
+ * O1  the concatenated entries of one output are exactly what was written to it, except for dropped entries. The next entry
  *     says how many were dropped.
  */
 import { StringDecoder } from "node:string_decoder";
@@ -10,7 +10,7 @@ import { type Clock, copyBytes, type Frame, LOG_STREAM, REPORT_BYTES, REPORT_STR
 import { LossySender } from "./lossy-sender.js";
 import { sharedInResults } from "./stream-sender.js";
 
-/** The most characters of one entry. Whatever the characters are, it stays below REPORT_BYTES. */
+/** The maximum number of characters of one entry. Whatever the characters are, it stays below REPORT_BYTES. */
 const PIECE = 1_024;
 
 export type Output = "stdout" | "stderr";
@@ -102,7 +102,7 @@ function pieceEnd(text: string, from: number): number {
 }
 
 /** Sends the reports and logs of one task to its caller. It never makes the task wait. */
-export class TaskTelling {
+export class TaskReporter {
 	readonly #call: number;
 	readonly #clock: Clock;
 	readonly #send: (frame: Frame) => void;

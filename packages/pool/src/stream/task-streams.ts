@@ -94,7 +94,7 @@ export class TaskStreams {
 			else if (kind === FrameKind.endDown) end(inbox, frame);
 		} catch (error) {
 			inbox.fail(error);
-			this.#tellEnd(stream);
+			this.#sendEnd(stream);
 		}
 	}
 
@@ -121,12 +121,12 @@ export class TaskStreams {
 			window,
 			isOpen: false,
 			grant: (more) => send(creditFrame(TO_CALLER.credit, call, stream, { ...more, typed })),
-			dropped: () => this.#tellEnd(stream),
+			dropped: () => this.#sendEnd(stream),
 			type,
 		});
 	}
 
-	#tellEnd(stream: number): void {
+	#sendEnd(stream: number): void {
 		this.#options.send(endFrame(TO_CALLER.end, this.#options.call, stream));
 	}
 }
@@ -145,7 +145,7 @@ function end(inbox: StreamInbox, frame: Frame): void {
 	else inbox.fail(decodeError(frame.bytes, start, end));
 }
 
-/** Says which values can be sent as a stream, and in which form the reader gets them. */
+/** Defines which values can be sent as a stream, and in which form the reader gets them. */
 export const isAsyncIterable = (value: unknown): value is AsyncIterable<unknown> =>
 	typeof value === "object" && value !== null && Symbol.asyncIterator in value;
 

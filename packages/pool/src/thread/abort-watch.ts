@@ -24,7 +24,7 @@ export function createAbortWatch(ring: RingReader, tasks: Tasks): () => void {
 	const aborted = new Set<number>();
 
 	const readAhead = (tail: number): void => {
-		// The loop has read past this position in the meantime, and has told the tasks.
+		// The loop has read past this position in the meantime, and has notified the tasks.
 		if (around(tail - ring.seen) <= around(tail - checked)) {
 			aborted.clear();
 			checked = ring.seen;

@@ -1,15 +1,15 @@
 /**
- * Takes the values of the program's `AsyncLocalStorage` instances along with its calls. The configuration names the instances, and
- * their positions there say which value belongs to which. Threads import the configuration file, so they have the same ones.
+ * Propagates the values of the program's `AsyncLocalStorage` instances with its calls. The configuration lists the instances, and a value
+ * is matched to its instance by position. Threads import the configuration file, so they have the same list.
  *
- * X1  a call without a value in any of them has no section for it.
+ * X1  a call without a value in any of them has no context section.
  * X2  a value that cannot be sent fails the call.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { ByteWriter, decodeValue, encodeValue, kindsWritten, takeLate } from "@skein/codec";
 import { encodeSection, SectionTag, SkeinError } from "@skein/kernel";
 
-/** The section of a call, or a function that makes it as soon as the configuration is known. */
+/** The section of a call, or a function that creates it as soon as the configuration is known. */
 export type CallContext = Uint8Array | (() => Uint8Array | undefined) | undefined;
 
 /** Undefined until the configuration of this thread is known. */
@@ -23,7 +23,7 @@ export function useContext(given: readonly AsyncLocalStorage<unknown>[] | undefi
 	mayHaveContext = instances.length > 0;
 }
 
-/** What the instances have where this is called. @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
+/** Captures the current values of the instances. @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
 export function takeContext(): CallContext {
 	if (instances === undefined) {
 		const within = AsyncLocalStorage.snapshot();
@@ -38,7 +38,7 @@ function encodeContext(): Uint8Array | undefined {
 	const writer = new ByteWriter(256);
 	const before = kindsWritten;
 	encodeValue(writer, values, "context");
-	// Such values may have to be read before the function begins, and nothing waits for them here.
+	// Such values may have to be read before the function starts, and nothing waits for them here.
 	if (kindsWritten !== before) {
 		const message = "context: only plain values can be sent, not files, shared values or actor references";
 		throw new SkeinError("SKEIN_CODEC_UNSENDABLE", message);

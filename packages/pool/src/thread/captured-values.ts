@@ -1,12 +1,12 @@
 /**
- * Keeps the variables that the closure of a map has captured, so that a thread gets and decodes them once.
+ * Caches the variables that the closure of a map has captured, so that a thread gets and decodes them once.
  *
  * A thread does not learn when a map ends. It drops values that were not used for a while, and asks again if it must.
  */
 import { completeValue, decodeError, decodeValue, takeLate } from "@skein/codec";
 import {
 	CAPTURE_KEY_BYTES,
-	ChunkNews,
+	ChunkEvent,
 	type Clock,
 	chunkFrame,
 	type Frame,
@@ -18,6 +18,7 @@ import {
 	readChunkFrame,
 	type Timer,
 } from "@skein/kernel";
+import { ChangeCheck } from "./change-check.js";
 import type { RunningTask } from "./running-task.js";
 
 /** Values are dropped after one to two periods without use. */
@@ -37,6 +38,7 @@ export class Captured {
 	isChecked = false;
 	isUsed = true;
 	readonly byteLength: number;
+	readonly changes: ChangeCheck;
 	readonly #values: readonly unknown[];
 	/** The positions of the variables that travel with each call instead. */
 	readonly #gaps: readonly number[];
@@ -44,6 +46,7 @@ export class Captured {
 	constructor(decoded: unknown, byteLength: number) {
 		[this.#values, this.#gaps] = decoded as [unknown[], number[]];
 		this.byteLength = byteLength;
+		this.changes = new ChangeCheck(this.#values, byteLength);
 	}
 
 	/** The arguments of the function. Those of the call fill the gaps, and then comes the item. */
@@ -153,6 +156,6 @@ function ask({ task, send }: Asker): Promise<Captured> {
 				reject(error);
 			}
 		};
-		send(chunkFrame(FrameKind.items, task.call, { news: ChunkNews.captured, number: 0, bytes: NO_BYTES }));
+		send(chunkFrame(FrameKind.items, task.call, { event: ChunkEvent.captured, number: 0, bytes: NO_BYTES }));
 	});
 }

@@ -1,56 +1,249 @@
 /**
- * Every thread runs the top level of a function's module again. `createWriteStream("out.csv")` there empties the file
- * that the program or other tasks have already written, so the thread warns.
+ * Every thread runs the top level of a function's module again. `writeFileSync("out.csv", header)` there would empty the file
+ * that the program or other tasks have written since.
+ *
+ * F1  while a thread imports, it does not overwrite a file that another thread or process has written in this run. It also
+ *     leaves out what that import appends to the file, because the program has run the same code.
+ * F2  it warns if the file does not begin with what it was to write.
+ * F3  a file that it opens with "w" is opened for appending (`reopened-files.ts`).
+ * F4  removing or renaming such a file only gets a warning. The code that follows may rely on the file being gone.
+ * F5  work that a module has not awaited goes on after the import, and cannot be told from its timers. For a short time its
+ *     writes are left out if the file begins with their data, and otherwise they happen. Both get a warning, unless nothing changes.
+ * F6  code belongs to an import by its async context. What an earlier module does meanwhile is not part of it.
  */
-import { statSync } from "node:fs";
+import {
+	closeSync,
+	openSync,
+	readdirSync,
+	readFileSync,
+	readSync,
+	type Stats,
+	statSync,
+	type WriteStream,
+} from "node:fs";
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { realClock } from "@skein/kernel";
 import { warnAtOnce } from "../disposal.js";
-import { isImporting } from "./outlive-errors.js";
+import { findCallingPlace } from "./calling-place.js";
+import { findOwningValues } from "./local-values.js";
 import { wrap } from "./pending-writes.js";
+import {
+	adoptDescriptor,
+	adoptStream,
+	type ReopenedFile,
+	toBytes,
+	type Writer,
+	watchDescriptors,
+} from "./reopened-files.js";
 import { currentTaskStore } from "./running-task.js";
+import type { Import } from "./task-store.js";
 
-/** Each returns the flags of a call, given its arguments. */
-const OPENERS: Readonly<Record<string, (args: unknown[]) => unknown>> = {
-	createWriteStream: ([, options]) => (options as { flags?: unknown } | undefined)?.flags ?? "w",
-	writeFile: ([, , options]) => (options as { flag?: unknown } | undefined)?.flag ?? "w",
-	open: ([, flags]) => flags,
+/** How long F5 applies after an import. */
+const UNAWAITED_MS = 5_000;
+/** The system stamps files with a coarse clock. */
+const CLOCK_TICK_MS = 20;
+/** Compilers fill their caches while a module is imported. */
+const CACHE = /[\\/](?:node_modules|\.cache)[\\/]/;
+
+const REASON = "each worker thread runs the top level of a function's module again";
+const ADVICE = "Do this in a statement of the entry, or only if isMainThread";
+
+/** The files that this thread was the first to write. */
+const own = new Set<string>();
+/** The files of F1, each with the import that was to overwrite it. */
+const kept = new Map<string, Import>();
+const warned = new Set<string>();
+
+/** Decides a call. Returns true to leave it out. */
+type Guard = (args: unknown[], during: Import) => boolean;
+
+const GUARDS: Readonly<Record<string, Guard>> = {
+	writeFile: ([file, data, options], during) =>
+		empties((options as { flag?: unknown } | undefined)?.flag ?? "w")
+			? keeps(file, () => toBytes(data, (options as { encoding?: unknown } | undefined)?.encoding ?? options), during)
+			: isRepeatedAppend(file, during),
+	appendFile: ([file], during) => isRepeatedAppend(file, during),
+	copyFile: ([source, file, mode], during) =>
+		(typeof mode !== "number" || mode % 2 === 0) &&
+		keeps(file, () => attempt(() => readFileSync(source as string)), during),
+	truncate: ([file, length], during) =>
+		(typeof length !== "number" || length === 0) && keeps(file, () => Buffer.alloc(0), during),
+	rm: ([file], during) => warnOfLoss("removes", file, during),
+	rmdir: ([file], during) => warnOfLoss("removes", file, during),
+	unlink: ([file], during) => warnOfLoss("removes", file, during),
+	rename: ([source, file], during) => warnOfLoss("renames", source, during) || warnOfLoss("replaces", file, during),
 };
 
-export function warnOfEmptiedFiles(): void {
+export function protectWrittenFiles(): void {
 	const fs = process.getBuiltinModule("node:fs");
-	const checked = new Set<string>();
-	for (const [name, flagsOf] of Object.entries(OPENERS)) {
-		for (const [owner, method] of [
-			[fs, name],
-			[fs, `${name}Sync`],
-			[fs.promises, name],
-		] as const) {
-			if (!(method in owner)) continue;
-			wrap(owner, method, (call, args) => {
-				if (isImporting() && /^w\+?$/.test(String(flagsOf(args)))) check(args[0], checked);
-				return call(args);
-			});
-		}
+	for (const [name, guard] of Object.entries(GUARDS)) {
+		const isLeftOut = (args: unknown[]): boolean => {
+			const during = findImport();
+			return during !== undefined && guard(args, during);
+		};
+		wrap(fs, `${name}Sync`, (call, args) => (isLeftOut(args) ? undefined : call(args)));
+		wrap(fs.promises, name, (call, args) => (isLeftOut(args) ? Promise.resolve() : call(args)));
+		wrap(fs, name, (call, args) => {
+			const callback = args.at(-1);
+			return typeof callback === "function" && isLeftOut(args) ? process.nextTick(callback, null) : call(args);
+		});
 	}
+	guardOpening(fs);
+	watchDescriptors();
 	process.getBuiltinModule("node:module").syncBuiltinESMExports();
 }
 
-function check(file: unknown, checked: Set<string>): void {
-	if ((typeof file !== "string" && !(file instanceof URL)) || currentTaskStore.getStore() !== undefined) return;
-	if (checked.has(String(file))) return;
-	checked.add(String(file));
-	if (!isWrittenInThisRun(file)) return;
-	warnAtOnce(
-		"SKEIN_NODE_SURROUNDINGS",
-		`a worker thread overwrites ${file}, because each thread runs the top level of a function's module again. What was written to it before is lost. Create the file in a statement of the entry, and open it with the flag "a" in the module`,
-	);
+function guardOpening(fs: typeof import("node:fs")): void {
+	const appending = ([path, flags, ...rest]: unknown[]): unknown[] => [path, String(flags).replace("w", "a"), ...rest];
+	wrap(fs, "openSync", (call, args) => {
+		const file = reopen(args[0], args[1]);
+		return file === undefined ? call(args) : adoptDescriptor(call(appending(args)) as number, file);
+	});
+	wrap(fs.promises, "open", (call, args) => {
+		const file = reopen(args[0], args[1]);
+		if (file === undefined) return call(args);
+		return (call(appending(args)) as Promise<number>).then((handle) => adoptDescriptor(handle, file));
+	});
+	wrap(fs, "open", (call, args) => {
+		const callback = args.at(-1);
+		const file = typeof callback === "function" ? reopen(args[0], args[1]) : undefined;
+		if (file === undefined) return call(args);
+		const opened = (error: unknown, fd: number): unknown =>
+			(callback as (...results: unknown[]) => unknown)(error, error ? undefined : adoptDescriptor(fd, file));
+		return call([...appending(args).slice(0, -1), opened]);
+	});
+	// A stream opens its file later, when the import may be over. Its constructor assigns `flags` after `path`.
+	Object.defineProperty(fs.WriteStream.prototype, "flags", {
+		configurable: true,
+		set(this: WriteStream, value: unknown) {
+			const file = reopen(this.path, value);
+			Object.defineProperty(this, "flags", { value, writable: true, enumerable: true, configurable: true });
+			if (file !== undefined) adoptStream(this, file);
+		},
+	});
 }
 
-function isWrittenInThisRun(file: string | URL): boolean {
-	try {
-		const stats = statSync(file);
-		return stats.isFile() && stats.mtimeMs >= performance.timeOrigin;
-	} catch {
-		// The call itself creates the file, or reports why it cannot.
+/** The import to which the running code belongs. */
+function findImport(): Import | undefined {
+	const found = currentTaskStore.getImport();
+	return found?.end === undefined || realClock.now() - found.end < UNAWAITED_MS ? found : undefined;
+}
+
+/** @param opener the import that has opened the file */
+function findWriter(opener: Import): Writer {
+	if (currentTaskStore.getStore() !== undefined || findOwningValues() !== undefined) return "task";
+	const found = findImport();
+	if (found === undefined) return "background";
+	return found === opener && found.end === undefined ? "import" : "unawaited";
+}
+
+const empties = (flags: unknown): boolean => flags === "w" || flags === "w+";
+
+function keeps(file: unknown, getData: () => Buffer | undefined, during: Import): boolean {
+	const path = findWritten(file);
+	if (path === undefined) return false;
+	const data = getData();
+	const content = data && attempt(() => readStart(path, data.length));
+	const isRepeated = content !== undefined && data!.subarray(0, content.length).equals(content);
+	// Another thread may be in the middle of the same write. Nothing is lost then.
+	if (isRepeated && content.length < data!.length && !kept.has(path)) {
+		own.add(path);
 		return false;
+	}
+	if (!isRepeated && during.end !== undefined) return warnOfLoss("overwrites", path, during);
+	if (!isRepeated) {
+		warn(findCallingPlace(), `is skipped in worker threads, because it would overwrite ${path}: ${REASON}. ${ADVICE}`);
+	}
+	if (during.end !== undefined && attempt(() => statSync(path).size) !== data!.length) warnOfRepetition(path);
+	kept.set(path, during);
+	return true;
+}
+
+function warnOfRepetition(path: string): void {
+	const why = `${path} already has this data, and ${REASON}, including work that it does not await`;
+	warn(findCallingPlace(), `is skipped in a worker thread, because ${why}. ${ADVICE}`);
+}
+
+function isRepeatedAppend(file: unknown, during: Import): boolean {
+	const path = findWritten(file);
+	return path !== undefined && kept.get(path) === during && during.end === undefined;
+}
+
+function reopen(file: unknown, flags: unknown): ReopenedFile | undefined {
+	const during = empties(flags) ? findImport() : undefined;
+	const path = during === undefined ? undefined : findWritten(file);
+	if (during === undefined || path === undefined) return undefined;
+	if (during.end !== undefined) return void warnOfLoss("overwrites", path, during);
+	kept.set(path, during);
+	const place = findCallingPlace();
+	return {
+		path,
+		writer: () => findWriter(during),
+		onSkip: () => warnOfRepetition(path),
+		onAppend: () =>
+			warn(
+				place,
+				`opens ${path} with the flag "w", and ${REASON}. Threads append to the file instead, but what the main thread writes there later overwrites their data. Empty the file in a statement of the entry, and open it with the flag "a" in the module`,
+			),
+	};
+}
+
+/** Always returns false, because the call happens. */
+function warnOfLoss(verb: string, file: unknown, during: Import): false {
+	// A timer that removes files, as that of a queue does, is no repetition.
+	const path = during.end === undefined || verb === "overwrites" ? pathOf(file) : undefined;
+	const stats = path === undefined || own.has(path) ? undefined : statIfWritten(path);
+	if (path === undefined || stats === undefined || stats.birthtimeMs > during.startedAt - CLOCK_TICK_MS) return false;
+	if (stats.isDirectory() ? !hasEntries(path) : stats.size === 0) return false;
+	const why = `${REASON}. What was written to it in this run is lost`;
+	warn(findCallingPlace(), `${verb} ${path} in a worker thread, because ${why}. ${ADVICE}`);
+	return false;
+}
+
+function warn(place: string, message: string): void {
+	if (warned.has(place)) return;
+	warned.add(place);
+	warnAtOnce("SKEIN_NODE_SURROUNDINGS", `${place} ${message}`);
+}
+
+/** The path of a file that someone else has written in this run. Any other file is this thread's from now on. */
+function findWritten(file: unknown): string | undefined {
+	const path = pathOf(file);
+	if (path === undefined || own.has(path)) return undefined;
+	if (statIfWritten(path)?.isFile() === true) return path;
+	own.add(path);
+	return undefined;
+}
+
+function pathOf(file: unknown): string | undefined {
+	const name = file instanceof URL && file.protocol === "file:" ? fileURLToPath(file) : file;
+	const path = typeof name === "string" || Buffer.isBuffer(name) ? resolve(String(name)) : undefined;
+	// `/dev/stdout` may lead to a file.
+	return path === undefined || CACHE.test(path) || /^\/(?:dev\/(?!shm)|proc\/)/.test(path) ? undefined : path;
+}
+
+function statIfWritten(path: string): Stats | undefined {
+	const stats = attempt(() => statSync(path));
+	return stats !== undefined && stats.mtimeMs >= performance.timeOrigin ? stats : undefined;
+}
+
+const hasEntries = (path: string): boolean => attempt(() => readdirSync(path).length > 0) === true;
+
+function readStart(path: string, length: number): Buffer {
+	const [fd, bytes] = [openSync(path, "r"), Buffer.alloc(length)];
+	try {
+		return bytes.subarray(0, readSync(fd, bytes));
+	} finally {
+		closeSync(fd);
+	}
+}
+
+/** The guarded call itself creates the file, or reports why it cannot. */
+function attempt<T>(read: () => T): T | undefined {
+	try {
+		return read();
+	} catch {
+		return undefined;
 	}
 }

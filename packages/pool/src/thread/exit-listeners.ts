@@ -10,6 +10,7 @@ import { type EventEmitter, errorMonitor, once } from "node:events";
 import { inspect } from "node:util";
 import { type CallSite, captureCallSite, readCallSite } from "@skein/registry";
 import { warnAtOnce } from "../disposal.js";
+import { findCallingPlace } from "./calling-place.js";
 
 const SKEIN = new URL("../..", import.meta.url).href;
 const PINO = /[\\/]node_modules[\\/](?:pino|on-exit-leak-free)[\\/]/;
@@ -27,16 +28,16 @@ export function watchExitListeners(word: Int32Array): void {
 	process.on("newListener", (event: string | symbol, listener: Listener) => {
 		const site = event === "exit" || event === "beforeExit" ? findAdder() : undefined;
 		if (site === undefined) return;
-		const place = placeOf(site);
-		if (site.file.startsWith(SKEIN) || PINO.test(place)) {
+		const source = site.told ?? site.file;
+		if (site.file.startsWith(SKEIN) || PINO.test(source)) {
 			if (event !== "exit" || hasListeners === undefined) return;
 			listeners.add(listener);
 			Atomics.store(word, 0, 1);
-		} else if (!hasWarned && !INSTALLED.test(place)) {
+		} else if (!hasWarned && !INSTALLED.test(source)) {
 			hasWarned = true;
 			warnAtOnce(
 				"SKEIN_NODE_SURROUNDINGS",
-				`the "${String(event)}" listener at ${place} is not called when a worker thread ends. Do the thread's last work in the second function of a threadLocal, or add the listener only if isMainThread`,
+				`the "${String(event)}" listener at ${findCallingPlace()} is not called when a worker thread ends. Do the thread's last work in the second function of a threadLocal, or add the listener only if isMainThread`,
 			);
 		}
 	});
@@ -78,7 +79,7 @@ export const flushedAtExit = (SonicBoom: new () => Destination): unknown =>
 async function flush(destination: Destination): Promise<void> {
 	if (destination._len === 0) return;
 	destination.flush();
-	// Otherwise a rest below this length would stay behind.
+	// Otherwise a remainder below this length would not be flushed.
 	destination.minLength = 0;
 	if (destination._len > 0) await Promise.race([once(destination, "drain"), once(destination, "close")]);
 }
@@ -102,9 +103,6 @@ export async function callExitListeners(): Promise<void> {
 	Atomics.store(word, 0, 0);
 	Atomics.notify(word, 0);
 }
-
-export const placeOf = ({ told, file, line, column }: CallSite): string =>
-	(told ?? `${file}:${line}:${column}`).replace(/\?skein=\w+/, "");
 
 /** `once` calls `on`, so it is tried first. */
 function findAdder(): CallSite | undefined {

@@ -68,14 +68,16 @@ export class FunctionLoader {
 		if (isLoaded && classModules.length === 0) return before;
 		let { module } = source;
 		try {
-			this.#extended ??= this.#extend();
-			await watchImport(this.#extended);
+			await watchImport(() => {
+				this.#extended ??= this.#extend();
+				return this.#extended;
+			});
 			// The function's module comes first, because it may import something that the others rely on.
 			const modules = isLoaded ? classModules : [source.module, ...classModules];
 			// A module that is imported before the loader is active would stay untransformed.
 			for (const one of modules) await this.#prepareFor(one);
 			const { exitCode } = process;
-			for (module of modules) await watchImport(this.#import(module));
+			for (module of modules) await watchImport(() => this.#import(module));
 			// The program has run the top level of these modules itself, so only the code that a task sets counts.
 			if (this.#opening.program !== undefined && process.exitCode !== exitCode) process.exitCode = exitCode ?? 0;
 			// The macro does not transform installed packages, so their functions are named here.

@@ -49,10 +49,10 @@ export interface StreamEnd {
 }
 
 /**
- * Calls a function whose frame has more than its arguments: streams beside the call, a request for its logs, or further items of a map.
- * The answer of the call, or a promise of it.
+ * Calls a function whose frame has more than its arguments: streams, a request for its logs, or further items of a map. Returns the result
+ * of the call, or a promise of it.
  */
-export function invokeBeside(task: RunningTask, entry: RegisteredFunction, frame: Frame, end: StreamEnd): unknown {
+export function invokeWithExtras(task: RunningTask, entry: RegisteredFunction, frame: Frame, end: StreamEnd): unknown {
 	const { bytes, view, start } = frame;
 	const section = findStreams(bytes, view, start);
 	const trace = findSection(bytes, view, start, SectionTag.traceContext);
@@ -64,7 +64,7 @@ export function invokeBeside(task: RunningTask, entry: RegisteredFunction, frame
 	const streams = section === undefined ? undefined : new TaskStreams({ call, section, entry, ...end, enter });
 	const fill = streams === undefined ? undefined : (args: unknown[]): void => streams.fill(args);
 	if (findSection(bytes, view, start, SectionTag.logs) !== undefined) {
-		turnOutput();
+		redirectOutput();
 		task.openLogs();
 	}
 	const runTimeout = findRunTimeout(bytes, view, start);
@@ -95,19 +95,17 @@ const inside = <T>(trace: Uint8Array | undefined, body: () => T): T =>
 
 type Write = NodeJS.WriteStream["write"];
 
-let isTurned = false;
+let isRedirected = false;
 
 /**
- * Sends what tasks write to standard output and error of their thread to the callers who asked for it.
+ * Redirects what tasks write to stdout and stderr to the callers that asked for it. This includes `console`, but not direct writes to the
+ * file descriptors, which this process prints.
  *
- * This includes `console`. Text that is not written through `process.stdout` or `process.stderr`, but directly to their
- * file descriptors, is printed by this process.
- * Called when a caller has asked for output. From then on, each write is checked for the task that it belongs to.
- * Idempotent.
+ * Called when a caller has asked for output. From then on, each write is checked for the task that it belongs to. Idempotent.
  */
-function turnOutput(): void {
-	if (isTurned) return;
-	isTurned = true;
+function redirectOutput(): void {
+	if (isRedirected) return;
+	isRedirected = true;
 	turn("stdout");
 	turn("stderr");
 }

@@ -1,7 +1,7 @@
 /**
  * The thread's end of a lane. It reads frames, starts calls in order, and decides when the node is woken.
  *
- * T1  calls start in the order in which they arrived. A call whose module is still being imported delays those behind
+ * T1  calls start in the order in which they arrived. A call whose module is still being imported delays those after
  *     it, and so does one with a value whose module is imported. If the first function then blocks the thread, the node
  *     can still give the others to another thread.
  * T2  a finished reply is visible at once. The node is woken before a call starts that would take too long for that
@@ -9,7 +9,7 @@
  * T3  a call that was withdrawn before it started never starts.
  * T4  after SLICE milliseconds of synchronous work the event loop gets a turn, for timers, sockets and aborts.
  * T5  after a call whose module could not be imported, no other call starts until the node has defined the function
- *     again. By then the node has taken back the calls that another thread should start.
+ *     again. By then the node has withdrawn the calls that another thread should start.
  */
 import { kindLoading } from "@skein/codec";
 import {
@@ -27,7 +27,7 @@ import {
 import type { LaneMessage } from "../frame-receiver.js";
 import { FrameReceiver } from "../frame-receiver.js";
 import { FrameSender } from "../frame-sender.js";
-import type { LaneOpening, MemoryQuestion, PreloadReply, PreloadRequest } from "../lane-messages.js";
+import type { LaneOpening, MemoryRequest, PreloadReply, PreloadRequest } from "../lane-messages.js";
 import { type Definition, decodeDefinition, decodeJsonFrame, encodeJsonFrame } from "../lane-messages.js";
 import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
@@ -88,7 +88,7 @@ class Server implements LaneServer {
 		const onLeft = (left: number): void => void Atomics.store(this.#ring.memory.words, WORD.left, left);
 		const sender = opening.maxMemory === undefined ? this.#sender : watchMemory(this.#sender, opening.maxMemory, clock);
 		this.#tasks = new Tasks({ ...opening, clock, sender, hold: this.#hold, onLeft });
-		this.#tasks.kept.look = () => this.#lookBetweenTurns();
+		this.#tasks.kept.poll = () => this.#pollBetweenTurns();
 		this.#isOwnThread = opening.isOwnThread === true;
 		watchWaits(() => currentTaskStore.getStore());
 		if (!this.#isOwnThread) prepareWorker({ ring: this.#ring, sender: this.#sender, tasks: this.#tasks, clock });
@@ -122,15 +122,15 @@ class Server implements LaneServer {
 		this.#tasks.now = started;
 		for (;;) {
 			this.#hold.clear();
-			const all = this.#look();
+			const postedAt = this.#poll() ? -1 : ring.seen;
 			if (!this.#loading && !this.#work(started + SLICE)) {
 				nextTurn(this.#turn);
 				break;
 			}
 			this.#sender.flush();
 			if (ring.free()) this.#sender.nudge();
-			// If a message is on its way, its arrival starts the next turn.
-			if (ring.sleep() || !all) {
+			// If a message is on its way, its arrival starts the next turn, unless a task has polled and taken it meanwhile.
+			if (ring.sleep() || postedAt === ring.seen) {
 				if (ring.head === ring.seen) this.#tasks.rest();
 				this.#hold.sleeps();
 				this.#sleeps = true;
@@ -141,10 +141,10 @@ class Server implements LaneServer {
 	}
 
 	/**
-	 * Handles aborts and replies to nested calls at once, so that they never wait behind calls. Returns false if a
+	 * Handles aborts and replies to nested calls at once, so that they never wait for calls. Returns false if a
 	 * frame is still being posted.
 	 */
-	#look(): boolean {
+	#poll(): boolean {
 		const ring = this.#ring;
 		const tail = ring.tail();
 		if (ring.seen === tail) return true;
@@ -154,21 +154,21 @@ class Server implements LaneServer {
 			const frame = at < 0 ? undefined : this.#frames.take(at);
 			if (at >= 0 && frame === undefined) return false;
 			ring.seen = ring.after(ring.seen);
-			if (frame !== undefined) this.#lookAt(frame, at);
+			if (frame !== undefined) this.#inspect(frame, at);
 		}
 		return true;
 	}
 
-	/** Reading a posted frame takes its message from the port, and that message would have begun the next turn. */
-	#lookBetweenTurns(): void {
+	/** Reading a posted frame takes its message from the port, and that message would have started the next turn. */
+	#pollBetweenTurns(): void {
 		const { seen } = this.#ring;
-		this.#look();
+		this.#poll();
 		if (!this.#sleeps || this.#ring.seen === seen) return;
 		this.#sleeps = false;
 		nextTurn(this.#turn);
 	}
 
-	#lookAt(frame: Frame, at: number): void {
+	#inspect(frame: Frame, at: number): void {
 		const kind = frameKind(frame.view, frame.start);
 		if (kind === FrameKind.call) {
 			if (!this.#frames.isLent(frame)) this.#postedCalls.set(at, frame);
@@ -248,14 +248,14 @@ class Server implements LaneServer {
 		);
 	}
 
-	/** A number says that a test has moved the clock. Later calls then wait until all has happened that was due by then. */
+	/** A number means that a test has moved the clock. Later calls then wait until all timers that were due have fired. */
 	#obey(frame: Frame): void {
-		const order = decodeJsonFrame(frame) as number | MemoryQuestion | PreloadRequest;
+		const order = decodeJsonFrame(frame) as number | MemoryRequest | PreloadRequest;
 		if (typeof order === "number") {
 			// The main thread has done so already.
 			if (!this.#isOwnThread) this.#waitFor(skipCallTime(order));
 		} else if ("preload" in order) this.#preload(order);
-		else this.#tellMemory(order).catch(endThread);
+		else this.#reportMemory(order).catch(endThread);
 	}
 
 	#preload({ preload }: PreloadRequest): void {
@@ -268,7 +268,7 @@ class Server implements LaneServer {
 		else reply();
 	}
 
-	async #tellMemory(question: MemoryQuestion): Promise<void> {
+	async #reportMemory(question: MemoryRequest): Promise<void> {
 		const fn = this.#loader.get(question.target);
 		const tasks = this.#tasks.of(fn === undefined || fn instanceof SkeinError ? "" : fn.id);
 		this.#sender.send(encodeJsonFrame(FrameKind.control, await this.#tasks.memory.answer(question, tasks)));

@@ -1,12 +1,12 @@
 /**
  * The values of `threadLocal` in one thread. In tests, nodes share the thread of the test, and each has its own values.
  *
- * V1  a value is made and disposed of outside of any task, and without the asynchronous context of whoever asked first.
+ * V1  a value is created and disposed of outside of any task, and without the asynchronous context of the first caller.
  * V2  values are disposed of in the reverse order in which they became ready, so a value can use those that it was made from.
  * V3  disposal ends after DISPOSE_TIMEOUT_MS. A value that takes more than half of the remaining time does not delay the next.
- * V4  after an uncaught error of a value, `get` makes a new one, and so it does for the values that were made from it. This matters
+ * V4  after an uncaught error of a value, `get` creates a new one, and so it does for the values that were created from it. This matters
  *     to actors, which stay in a thread that was replaced. The old values are disposed of later, because tasks may still use them.
- * V5  while the thread ends, a `dispose` may still ask for a value, such as the connection to which it flushes. Each is made once
+ * V5  while the thread ends, a `dispose` may still ask for a value, such as the connection to which it flushes. Each is created once
  *     more at most, and disposed of afterwards.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
@@ -38,7 +38,7 @@ interface LocalValue {
 	readonly users: Set<LocalDefinition>;
 }
 
-/** How long a value that has failed is kept for the tasks that have it already. */
+/** How long a value that has failed is retained for the tasks that have it already. */
 const FAILED_VALUE_MS = 60_000;
 
 interface Creation {
@@ -54,7 +54,10 @@ const owning = new AsyncLocalStorage<{ readonly values: LocalValues; readonly cr
 /** The values whose `create` or `dispose` has led to the calling code. */
 export const findOwningValues = (): LocalValues | undefined => owning.getStore()?.values;
 
-/** Called with an uncaught error. If a `create` has led to it, its value is given up (V4). One that has not finished fails, because it may wait for what has failed. */
+/**
+ * Called with an uncaught error. If a `create` has led to it, its value is discarded (V4). One that has not finished fails, because it may
+ * wait for what has failed.
+ */
 export const failCreation = (error: unknown): void => owning.getStore()?.creation?.fail(error);
 
 export class LocalValues implements ValueHolder {
@@ -62,11 +65,11 @@ export class LocalValues implements ValueHolder {
 	readonly programs = new Set<number>();
 	readonly #values = new Map<LocalDefinition, LocalValue>();
 	readonly #enter: <T>(body: () => T, creation?: Creation) => T;
-	/** The word that tells the host of a worker thread whether there is something to dispose of. */
+	/** The word that signals to the host of a worker thread whether there is something to dispose of. */
 	#holds: Int32Array | undefined;
 	#disposing: Promise<void> | undefined;
 	#isEnding = false;
-	/** The definitions whose values were made while the thread was ending (V5). */
+	/** The definitions whose values were created while the thread was ending (V5). */
 	readonly #late = new Set<LocalDefinition>();
 
 	/** @param enter runs code on a simulated node */
@@ -105,21 +108,21 @@ export class LocalValues implements ValueHolder {
 	async close(definition: LocalDefinition): Promise<void> {
 		const made = this.#values.get(definition);
 		this.#values.delete(definition);
-		// Whoever asked for a value that could not be made has got that error.
+		// The caller that asked for a value whose creation failed has received that error.
 		await this.#enter(() => made?.promise.then(definition.dispose, () => undefined));
 	}
 
 	dispose(): Promise<void> {
 		this.#disposing ??= withoutContext(() => this.#disposeAll()).then(() => {
 			this.#disposing = undefined;
-			// A task may have made a value in the meantime. The host waits only for those that it has asked for.
+			// A task may have created a value in the meantime. The host waits only for those that it has asked for.
 			this.#hold(false);
 			if (this.#values.size > 0) this.#hold(true);
 		});
 		return this.#disposing;
 	}
 
-	/** Like `dispose`, and no value is made afterwards. */
+	/** Like `dispose`, and no value is created afterwards. */
 	end(): Promise<void> {
 		this.#isEnding = true;
 		return this.dispose();
@@ -128,7 +131,7 @@ export class LocalValues implements ValueHolder {
 	/** Lets the host of this worker thread ask for disposal. */
 	serve({ port, holds }: DisposalEnd): void {
 		this.#holds = new Int32Array(holds);
-		// A preloaded module may have made a value already.
+		// A preloaded module may have created a value already.
 		if (this.#values.size > 0) this.#hold(true);
 		port.on("message", (isFinal: boolean) => void (isFinal ? this.end().then(callExitListeners) : this.dispose()));
 	}

@@ -6,7 +6,7 @@
  *     names its function.
  * E2  an error that belongs to no task, for example from a connection that a module opened, leaves the module in an
  *     unknown state. Another thread replaces this one, which ends when its tasks have ended.
- *     If the thread is making a `threadLocal` value or importing a module, these may never finish, and they fail with the error.
+ *     If the thread is creating a `threadLocal` value or importing a module, these may never finish, and they fail with the error.
  * E3  if a program listens for such errors itself, or has told Node only to warn, nothing is changed.
  */
 import { inspect } from "node:util";
@@ -15,6 +15,7 @@ import { errorMessage, nextTurn, realClock, type Timer } from "@skein/kernel";
 import { LEAVES } from "../lane-messages.js";
 import { failCreation } from "./local-values.js";
 import { currentTaskStore } from "./running-task.js";
+import type { Import } from "./task-store.js";
 
 const ONLY_WARNS = /--unhandled-rejections[= ](warn|none)/;
 
@@ -49,20 +50,20 @@ function settle(error: unknown): void {
 
 const leave = (): void => parentPort?.postMessage(LEAVES);
 
-/** How long an import may go on after an error of no task, which need not be its own. */
+/** How long an import may continue after an error that belongs to no task. The error may be unrelated to the import. */
 const IMPORT_GRACE_MS = 3_000;
 
-/** Gets the errors of no task while the thread imports a module. */
+/** Receives errors that belong to no task while the thread imports a module. */
 let importing: ((error: unknown) => void) | undefined;
 
-export const isImporting = (): boolean => importing !== undefined;
-
 /**
- * Rejects if an error of no task occurs and the import does not finish soon. Until then the thread is not replaced: its call
+ * Rejects if an error that belongs to no task occurs and the import does not finish soon. Until then the thread is not replaced: its call
  * would go to the next thread, where the same would happen.
  */
-export function watchImport<T>(imported: Promise<T>): Promise<T> {
+export function watchImport<T>(start: () => Promise<T>): Promise<T> {
 	let timer: Timer | undefined;
+	const current: Import = { isImport: true, startedAt: performance.timeOrigin + realClock.now() };
+	const imported = currentTaskStore.run(current, start);
 	const failed = new Promise<never>((_, reject) => {
 		importing = (error) => {
 			timer ??= realClock.schedule(IMPORT_GRACE_MS, () => reject(error));
@@ -70,13 +71,14 @@ export function watchImport<T>(imported: Promise<T>): Promise<T> {
 	});
 	return Promise.race([imported, failed]).finally(() => {
 		importing = undefined;
+		current.end = realClock.now();
 		timer?.cancel();
 		// By then the call that waits for the module has started.
 		if (timer !== undefined) nextTurn(leave);
 	});
 }
 
-/** Ends the thread because of an error in Skein's own code, after which the thread could not go on. */
+/** Ends the thread because of an error in Skein's own code, after which the thread could not continue. */
 export function endThread(error: unknown): never {
 	process.removeAllListeners("uncaughtException");
 	throw error;

@@ -1,21 +1,25 @@
 /**
- * Counts the writes to files that are in flight in a worker thread, so that the thread is not ended in the middle of them. A
+ * Counts the writes to files and child processes that are in flight in a worker thread, so that the thread is not ended in the middle of them. A
  * function may return without awaiting a write, and on the main thread the event loop would finish it.
  *
  * W1  `writeFile`, `appendFile` and `copyFile` count until they have settled. So do `open` and `write` with a callback, which
  *     the streams of loggers use.
  * W2  a write stream counts while it, or a stream that is piped into it, has something to do. One that is only open does not count.
+ * W3  the input of a child process is such a stream. After its end, so is a stream into which the child's output is piped.
  */
-import type { WriteStream } from "node:fs";
-import type { Duplex } from "node:stream";
+import type { ChildProcess } from "node:child_process";
+import { subscribe } from "node:diagnostics_channel";
+import type { Duplex, Writable } from "node:stream";
 import { realClock } from "@skein/kernel";
+import { describeWrite } from "../disposal.js";
+import { findCallingPlace } from "./calling-place.js";
 
 const POLL_MS = 5;
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 type Count = (change: 1 | -1) => void;
 
-/** @param pending one word, which the thread's host waits on */
+/** @param pending its first word is the count that the thread's host waits on */
 export function countWrites(pending: Int32Array): void {
 	const fs = process.getBuiltinModule("node:fs");
 	const count: Count = (change) => {
@@ -31,7 +35,16 @@ export function countWrites(pending: Int32Array): void {
 		});
 	}
 	for (const name of ["open", "write"]) wrap(fs, name, (call, args) => countCallback(count, call, args));
-	countStreams(fs.WriteStream.prototype, count);
+	const countStream = createStreamCounter(count, (stream) => describeWrite(pending, stream && inputs.get(stream)));
+	countStream(fs.WriteStream.prototype);
+	subscribe("child_process", (message) => {
+		const { process: child } = message as { readonly process: ChildProcess };
+		wrap(child, "spawn", (call, args) => {
+			const result = call(args);
+			if (child.stdin) countInput(child, child.stdin, countStream);
+			return result;
+		});
+	});
 	process.getBuiltinModule("node:module").syncBuiltinESMExports();
 }
 
@@ -65,46 +78,72 @@ function countCallback(count: Count, call: Call, args: unknown[]): unknown {
 	return result;
 }
 
-function countStreams(prototype: WriteStream, count: Count): void {
-	const busy = new Set<WriteStream>();
-	const sources = new WeakMap<WriteStream, Set<Duplex>>();
+/** The inputs of child processes, each with its description for a warning. */
+const inputs = new WeakMap<Writable, string>();
+/** The input of the process that writes to a stream. */
+const inputOf = new WeakMap<object, Writable>();
+
+function countInput(child: ChildProcess, input: Writable, countStream: (stream: Writable) => void): void {
+	inputs.set(input, `the input of ${child.spawnfile} (started at ${findCallingPlace()})`);
+	if (child.stdout) inputOf.set(child.stdout, input);
+	countStream(input);
+}
+
+/**
+ * The function that it returns takes a stream or a prototype.
+ * @param onPoll gets an input of a child process that has something to do, if there is one
+ */
+function createStreamCounter(count: Count, onPoll: (input: Writable | undefined) => void): (owner: Writable) => void {
+	const busy = new Set<Writable>();
+	const sources = new WeakMap<Writable, Set<Duplex>>();
+	/** For the input of a child process, the streams into which its output is piped. */
+	const outputs = new WeakMap<Writable, Writable[]>();
 	const poll = (): void => {
 		for (const stream of busy) if (!hasWork(stream, sources.get(stream))) busy.delete(stream);
+		onPoll([...busy].find((stream) => inputs.has(stream)));
 		if (busy.size === 0) count(-1);
 		else realClock.schedule(POLL_MS, poll);
 	};
-	const watch = (stream: WriteStream): void => {
+	const watch = (stream: Writable): void => {
 		if (busy.size === 0) {
 			count(1);
 			realClock.schedule(POLL_MS, poll);
 		}
 		busy.add(stream);
+		// The stream that takes the child's output may have been idle until now.
+		for (const output of outputs.get(stream) ?? []) busy.add(output);
 	};
-	for (const name of ["write", "end"]) {
-		wrap(prototype, name, (call, args, stream) => {
-			watch(stream as WriteStream);
+	return (owner) => {
+		for (const name of ["write", "end"]) {
+			wrap(owner, name, (call, args, stream) => {
+				watch(stream as Writable);
+				return call(args);
+			});
+		}
+		wrap(owner, "emit", (call, args, self) => {
+			const [stream, source] = [self as Writable, args[1] as Duplex];
+			if (args[0] === "unpipe") sources.get(stream)?.delete(source);
+			else if (args[0] === "pipe") {
+				sources.set(stream, (sources.get(stream) ?? new Set<Duplex>()).add(source));
+				const input = inputOf.get(source);
+				if (input !== undefined) outputs.set(input, [...(outputs.get(input) ?? []), stream]);
+				watch(stream);
+			}
 			return call(args);
 		});
-	}
-	wrap(prototype, "emit", (call, args, self) => {
-		const [stream, source] = [self as WriteStream, args[1] as Duplex];
-		if (args[0] === "unpipe") sources.get(stream)?.delete(source);
-		else if (args[0] === "pipe") {
-			sources.set(stream, (sources.get(stream) ?? new Set<Duplex>()).add(source));
-			watch(stream);
-		}
-		return call(args);
-	});
+	};
 }
 
-function hasWork(stream: WriteStream, sources: ReadonlySet<Duplex> = new Set()): boolean {
+function hasWork(stream: Writable & { pending?: boolean }, sources: ReadonlySet<Duplex> = new Set()): boolean {
 	if (stream.destroyed || stream.writableFinished || stream.errored !== null) return false;
-	return stream.pending || stream.writableLength > 0 || stream.writableEnded || [...sources].some(hasData);
+	return stream.pending === true || stream.writableLength > 0 || stream.writableEnded || [...sources].some(hasData);
 }
 
 /** A source that only waits for more, such as the stream of a logger, has none. */
 function hasData(source: Duplex): boolean {
 	if (source.destroyed || source.readableEnded) return false;
 	const isFile = "fd" in source && "bytesRead" in source && "path" in source;
+	// The output of a child process is a socket, whose own writable side says nothing.
+	if (inputOf.has(source)) return source.readableLength > 0 || inputOf.get(source)!.writableEnded;
 	return isFile || source.writableLength > 0 || source.readableLength > 0 || source.writableEnded === true;
 }

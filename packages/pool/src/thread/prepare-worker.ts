@@ -5,11 +5,11 @@ import { guardRequire } from "../require-guard.js";
 import { WORD } from "../ring/ring-memory.js";
 import type { RingReader } from "../ring/ring-reader.js";
 import { createAbortWatch } from "./abort-watch.js";
+import { exposeBlockingTask } from "./blocking-task.js";
 import { watchEnteredStores } from "./entered-stores.js";
 import { currentTaskStore } from "./running-task.js";
 import { systemThread, watchPrograms } from "./task-programs.js";
 import type { Tasks } from "./tasks.js";
-import { tellBlockingTask } from "./tell-blocking-task.js";
 
 interface WorkerParts {
 	readonly ring: RingReader;
@@ -20,7 +20,7 @@ interface WorkerParts {
 
 export function prepareWorker({ ring, sender, tasks, clock }: WorkerParts): void {
 	checkpointWatch.look = createAbortWatch(ring, tasks);
-	tellBlockingTask(clock);
+	exposeBlockingTask(clock);
 	watchEnteredStores();
 	guardRequire(ring.memory.words);
 	Atomics.store(ring.memory.words, WORD.own, systemThread());

@@ -23,7 +23,7 @@ const STAYS_OPEN = {
 	_destroy(this: { _undestroy(): void }, error: Error | null, done: (error: Error | null) => void): void {
 		done(error);
 		this._undestroy();
-		// A stream that has emitted `close` would never finish again, and the next pipeline would wait for ever.
+		// A stream that has emitted `close` would never finish again, and the next pipeline would wait forever.
 		process.nextTick(() => this._undestroy());
 	},
 };
@@ -31,8 +31,8 @@ const STAYS_OPEN = {
 /**
  * Makes a worker thread write its output itself, at once.
  *
- * Normally the main thread writes it: a thread posts its first text, and keeps the following ones until its own event
- * loop turns. So the output of a long task came late, and what the program had not read when it ended was lost.
+ * Normally the main thread writes it: a thread posts its first text, and buffers the following ones until its own event
+ * loop turns. So the output of a long task would come late, and could be lost when the program exits.
  * @param prefix returns the text that precedes a write to that output
  * @param locks a word for each output, shared by the threads. A pipe takes a long line in parts, and without the lock another
  *   thread's text would come between them.
@@ -56,14 +56,14 @@ export function printAtOnce(
 	}
 }
 
-/** Makes the main thread of a node go on when its output cannot be written. */
+/** Makes the main thread of a node continue when its output cannot be written. */
 export function outliveOutput(): void {
 	for (const [output] of OUTPUTS) {
 		const stream: Writable = process[output];
 		stream.removeAllListeners("error");
 		stream.on("error", () => undefined);
 		const write = stream._write.bind(stream);
-		// A file is written at once, and the error thrown. The stream would then wait for the end of this text for ever.
+		// A file is written at once, and the error thrown. The stream would then wait for the end of this text forever.
 		stream._write = (chunk, encoding, done) => {
 			try {
 				write(chunk, encoding, done);
@@ -75,7 +75,7 @@ export function outliveOutput(): void {
 }
 
 /** How many milliseconds to wait before writing again to a full pipe. */
-const PAUSE = 1;
+const RETRY_DELAY_MS = 1;
 const clock = new Int32Array(new SharedArrayBuffer(4));
 
 function writeAll(descriptor: number, bytes: Uint8Array, lock: Int32Array): void {
@@ -85,7 +85,7 @@ function writeAll(descriptor: number, bytes: Uint8Array, lock: Int32Array): void
 			written += writeSync(descriptor, bytes, written);
 		} catch (error) {
 			if ((error as NodeJS.ErrnoException).code !== "EAGAIN") break;
-			Atomics.wait(clock, 0, 0, PAUSE);
+			Atomics.wait(clock, 0, 0, RETRY_DELAY_MS);
 		}
 		// A heartbeat, for the threads that wait.
 		Atomics.add(lock, 0, 1);

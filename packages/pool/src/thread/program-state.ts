@@ -74,14 +74,14 @@ function terminalMembers(port: MessagePort): object | undefined {
 
 function openInput(port: MessagePort | undefined, isInTask: () => boolean): Readable {
 	let isWaiting = false;
-	let hasBegun = false;
+	let hasStarted = false;
 	const stream = new Readable({
 		// What is read ahead would be missing in the program and in other threads.
 		highWaterMark: 0,
 		read() {
 			// The top level of a module runs in the program, too, and the input is meant for that run.
-			hasBegun ||= isInTask();
-			if (port !== undefined && hasBegun) {
+			hasStarted ||= isInTask();
+			if (port !== undefined && hasStarted) {
 				isWaiting = true;
 				port.postMessage(true);
 				return;

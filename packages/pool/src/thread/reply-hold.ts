@@ -28,7 +28,7 @@ export class ReplyHold {
 	#since = 0;
 	/** Whether `#since` is the time of a reply. */
 	#waits = false;
-	#most = MIN_HOLD_MS;
+	#maxHoldMs = MIN_HOLD_MS;
 	/** The position in the queue of calls whose waiting time is being measured. -1 if none is. */
 	#mark = -1;
 	#markedAt = 0;
@@ -44,19 +44,19 @@ export class ReplyHold {
 	reached(position: number, now: number): void {
 		if (position !== this.#mark) return;
 		this.#mark = -1;
-		this.#most = Math.min(Math.max(MIN_HOLD_MS, (now - this.#markedAt) * SHARE), MAX_HOLD_MS);
+		this.#maxHoldMs = Math.min(Math.max(MIN_HOLD_MS, (now - this.#markedAt) * SHARE), MAX_HOLD_MS);
 	}
 
 	/** Called when a call starts that takes about this many microseconds. Returns true if the node must be woken first. */
 	starts(microseconds: number, now: number): boolean {
-		if (this.#since !== 0) return now - this.#since + microseconds / 1000 > this.#most;
+		if (this.#since !== 0) return now - this.#since + microseconds / 1000 > this.#maxHoldMs;
 		this.#since = now;
 		return false;
 	}
 
 	/** Called when the call that was started last has a reply. Returns true if the node must be woken. */
 	ends(now: number): boolean {
-		if (this.#waits) return now - this.#since > this.#most;
+		if (this.#waits) return now - this.#since > this.#maxHoldMs;
 		this.#waits = true;
 		this.#since = now;
 		return false;
@@ -77,6 +77,6 @@ export class ReplyHold {
 	/** Called when no call waits, so that the next one finds no queue. */
 	sleeps(): void {
 		this.#mark = -1;
-		this.#most = MIN_HOLD_MS;
+		this.#maxHoldMs = MIN_HOLD_MS;
 	}
 }

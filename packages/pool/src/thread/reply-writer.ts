@@ -9,7 +9,7 @@ import {
 	KEPT,
 	nextTurn,
 	setFrameTyped,
-	TaskNews,
+	TaskEvent,
 	writeHeader,
 } from "@skein/kernel";
 import { sharedInResults } from "../stream/stream-sender.js";
@@ -99,10 +99,10 @@ export class ReplyWriter {
 		}
 	}
 
-	/** The value may wait for other calls, which need this thread. So the call gives its place back. */
+	/** The value may wait for other calls, which need this thread. So the call releases its concurrency slot. */
 	#later(call: number, value: Promise<unknown>, codec: ReplyCodec, microseconds: number): void {
 		this.bare(FrameKind.started, call, microseconds);
-		this.#sender.send(bareFrame(FrameKind.started, call, TaskNews.rests));
+		this.#sender.send(bareFrame(FrameKind.started, call, TaskEvent.rests));
 		value.then(
 			(whole) => this.ok(call, whole, codec, microseconds),
 			(error: unknown) => this.threw(call, error, microseconds),
@@ -142,9 +142,10 @@ let load: (() => Promise<ResultKeeper>) | undefined;
 let keeper: ResultKeeper | undefined;
 
 /**
- * The results of a thread's tasks that stay on the node, because the callers have asked for it. A capability stores them.
+ * The results of a thread's tasks that stay on the node, because their callers asked for that. A capability stores them.
  *
- * K1  a caller may say so until the task has returned. What comes later changes nothing, and the caller gets the value.
+ * K1  a caller may ask until the task has returned. A later request has no effect, and the caller gets the value.
+ *
  * `given` is called with the first result that is to stay here.
  */
 export function provideResultKeeper(given: () => Promise<ResultKeeper>): void {
@@ -156,8 +157,8 @@ export const TAKEN = Symbol("skein.taken");
 
 export class KeptResults {
 	readonly #calls = new Set<number>();
-	/** Reads what has come for tasks in the meantime. */
-	look: () => void = () => undefined;
+	/** Reads the frames that have arrived for tasks in the meantime. */
+	poll: () => void = () => undefined;
 
 	/** Called when the caller has asked for it. */
 	add(call: number): void {
@@ -180,15 +181,15 @@ export class KeptResults {
 	/** Whether the result is to stay here. Numbers and other small values never are. */
 	take(call: number, result: unknown): boolean {
 		const mayBeLarge = (typeof result === "object" && result !== null) || typeof result === "string";
-		if (mayBeLarge) this.look();
+		if (mayBeLarge) this.poll();
 		return this.#calls.size > 0 && this.#calls.delete(call) && mayBeLarge;
 	}
 
-	/** Called for a task that has to read its arguments first. If its result is kept, it holds them until its function has begun. */
+	/** Called for a task that has to read its arguments first. If its result is kept, it holds them until its function has started. */
 	reads(task: RunningTask): void {
 		const reading = task.reading!;
 		task.reading = undefined;
-		this.look();
+		this.poll();
 		if (!this.#calls.has(task.call)) return;
 		task.holds(true);
 		// A function that has returned by then holds its result.
@@ -203,7 +204,7 @@ export class KeptResults {
 	async keep(task: RunningTask, result: unknown): Promise<unknown> {
 		if (load === undefined) return result;
 		if (keeper === undefined) {
-			// Nobody knows yet how large it is.
+			// Its size is not known yet.
 			task.holds(true);
 			keeper = await load();
 		}

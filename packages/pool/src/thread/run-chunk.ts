@@ -12,7 +12,7 @@ import { unpackValues, ValuePacker } from "@skein/codec";
 import { createArgumentsCheck, genericCodec } from "@skein/codec/typed";
 import {
 	afterMicrotasks,
-	ChunkNews,
+	ChunkEvent,
 	type ChunkSection,
 	chunkFrame,
 	type Frame,
@@ -26,9 +26,9 @@ import type { RegisteredFunction } from "@skein/registry";
 import { type Captured, withCaptured } from "./captured-values.js";
 import type { RunningTask } from "./running-task.js";
 
-/** The most bytes of the results in a report. With them it is still a small frame. */
+/** The maximum size of the results in a report. With them it is still a small frame. */
 const MAX_RESULT_BYTES = 15 * 1024;
-/** A single item that took less than this many milliseconds needs no report, because its reply tells enough. */
+/** A single item that took less than this many milliseconds needs no report, because its reply has all the information. */
 const SHORT_ITEM_MS = 0.5;
 
 export interface ChunkContext {
@@ -85,7 +85,10 @@ class ChunkRun {
 		this.#args = args;
 		this.#startedAt = task.clock.now();
 		task.isSeen = false;
-		task.ended = () => this.#report(false);
+		task.ended = () => {
+			this.#report(false);
+			captured?.changes.afterChunk(entry.id);
+		};
 		if (this.#items.length > 0) this.#results = sparePackers.pop() ?? new ValuePacker(MAX_RESULT_BYTES);
 		if (generated !== undefined) {
 			const skip = this.#omitsItem ? args.length : args.length - 1;
@@ -134,8 +137,8 @@ class ChunkRun {
 		const number = task.clock.now() - this.#startedAt;
 		if (results === undefined && !isWaiting && number < SHORT_ITEM_MS) return;
 		const isStopped = results !== undefined && results.count < this.#items.length && !this.#isOverBudget;
-		const news = isWaiting ? ChunkNews.waits : isStopped ? ChunkNews.stopped : ChunkNews.ran;
-		send(chunkFrame(FrameKind.items, task.call, { news, number, bytes: results?.bytes() ?? NO_BYTES }));
+		const event = isWaiting ? ChunkEvent.waits : isStopped ? ChunkEvent.stopped : ChunkEvent.ran;
+		send(chunkFrame(FrameKind.items, task.call, { event, number, bytes: results?.bytes() ?? NO_BYTES }));
 		results?.clear();
 		if (results !== undefined && sparePackers.length < MAX_SPARE_PACKERS) sparePackers.push(results);
 	}

@@ -1,5 +1,5 @@
-/** Tells the node when the `runTimeout` of a task counts. The node has the timer (`RunTimeouts`). */
-import { bareFrame, type Clock, type Frame, FrameKind, setFrameRemaining, TaskNews } from "@skein/kernel";
+/** Tells the node when the `runTimeout` of a task is running. The node has the timer (`RunTimeouts`). */
+import { bareFrame, type Clock, type Frame, FrameKind, setFrameRemaining, TaskEvent } from "@skein/kernel";
 
 interface TimedTask {
 	readonly call: number;
@@ -37,9 +37,9 @@ export class RunTimer {
 	}
 
 	#notify(milliseconds: number): void {
-		// Another call may have the number of a task that has ended.
+		// The id of a task that has ended may have been reused.
 		if (this.#task.isOver) return;
-		const frame = bareFrame(FrameKind.started, this.#task.call, TaskNews.runs);
+		const frame = bareFrame(FrameKind.started, this.#task.call, TaskEvent.runs);
 		setFrameRemaining(frame.view, frame.start, milliseconds);
 		this.#send(frame);
 	}

@@ -4,7 +4,6 @@
  * The current task is stored in AsyncLocalStorage, so it follows the task across awaits. The AbortController is created
  * only when the task reads its signal. Most tasks never do, and creating one would cost more than the call itself.
  */
-import { AsyncLocalStorage } from "node:async_hooks";
 import {
 	bareFrame,
 	CHUNK_STREAM,
@@ -20,16 +19,17 @@ import {
 	KEPT_STREAM,
 	type ResourceAmounts,
 	SkeinError,
-	TaskNews,
+	TaskEvent,
 } from "@skein/kernel";
 import { itemsFrame } from "../stream/lossy-sender.js";
 import type { Output } from "../stream/task-logs.js";
-import { TaskTelling } from "../stream/task-logs.js";
+import { TaskReporter } from "../stream/task-logs.js";
 import { hasContext, inContext } from "./call-context.js";
 import type { LocalValues } from "./local-values.js";
 import { followExitCodeReset, reportExitCode, reportedExitCode } from "./program-state.js";
 import type { RunTimer } from "./run-timer.js";
 import type { TaskPrograms } from "./task-programs.js";
+import { TaskStore } from "./task-store.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
 
 /** The context of a running task. `currentTask()` returns it. */
@@ -79,7 +79,7 @@ export interface Heir {
 export interface TaskHost {
 	readonly node: string;
 	readonly clock: Clock;
-	/** Whom the tasks run for, if they do not run in a worker thread of a node. */
+	/** The owner of the tasks, if they do not run in a worker thread of a node. */
 	readonly owner?: unknown;
 	/** Whether the functions ask for their task only before their first await. */
 	readonly asksAtOnce: boolean;
@@ -87,9 +87,9 @@ export interface TaskHost {
 	readonly localValues?: LocalValues | undefined;
 	/** Sends a frame of a stream to the caller. It is sent at once, because the task may take long afterwards. */
 	send(frame: Frame): void;
-	/** Called when the task has failed although its function goes on. */
+	/** Called when the task has failed although its function continues. */
 	fail(task: RunningTask, error: unknown): void;
-	/** Counts the functions that go on although their calls were answered. */
+	/** Counts abandoned tasks: their calls have settled, but their functions still run. */
 	countLeft(change: 1 | -1): void;
 }
 
@@ -105,7 +105,7 @@ export interface TaskIdentity {
 	readonly since: number;
 }
 
-/** The streams beside a task. */
+/** The streams of a task. */
 export interface RunningStreams {
 	/** Called with each frame from the caller. */
 	receive(frame: Frame): void;
@@ -134,6 +134,8 @@ export class RunningTask implements CurrentTask {
 	declare earlierAttempts: number | undefined;
 	/** Called when the task is over. Set only for an attempt, and for a chunk. */
 	declare ended: (() => void) | undefined;
+	/** Set for clean-up on a stopping node that has no other: why calls that need the scheduler fail. Successors have it, too. */
+	declare unschedulable: string | undefined;
 	/** The resources of the node that the call holds. Set only for calls to services, because nothing else needs it. */
 	amounts: ResourceAmounts = NOTHING;
 	/** Gets errors that the task causes after it has ended. Undefined if nobody wants them. */
@@ -142,7 +144,7 @@ export class RunningTask implements CurrentTask {
 	ending: ((hasFailed: boolean, error: unknown) => Promise<void>) | undefined = undefined;
 	/** Called with each answer of the caller to `tellOfKept`, or to a chunk. The frame is valid only until this returns. */
 	answered: ((frame: Frame) => void) | undefined = undefined;
-	/** Settles when the arguments were read. Undefined if they were there at once, and after the task has begun. */
+	/** Settles when the arguments were read. Undefined if they were there at once, and after the task has started. */
 	reading: Promise<unknown> | undefined = undefined;
 	/** Undefined if no stream belongs to the call. */
 	streams: RunningStreams | undefined = undefined;
@@ -150,18 +152,18 @@ export class RunningTask implements CurrentTask {
 	trace: Uint8Array | undefined = undefined;
 	/** What the caller had in the program's `AsyncLocalStorage` instances. Undefined if it had nothing there. */
 	context: readonly unknown[] | undefined = undefined;
-	#telling: TaskTelling | undefined = undefined;
+	#reporter: TaskReporter | undefined = undefined;
 	#isHolding = false;
 	#controller: AbortController | undefined;
 	/** The reason of the signal, after the node has said that it is about to end. */
 	#hurried: SkeinError | undefined = undefined;
-	/** The programs that the task has started. Undefined if there are none. */
+	/** The child processes that the task has started. Undefined if there are none. */
 	programs: TaskPrograms | undefined = undefined;
-	/** Undefined if the task has never waited for something of Skein. */
+	/** Undefined if the task has never waited for a Skein operation. */
 	waits: TaskWaits | undefined = undefined;
-	/** When this is true, another task may already have the same number. */
+	/** When this is true, another task may already have the same id. */
 	isOver = false;
-	/** When the call was answered although its function went on, by the thread's clock. Undefined if this is not so. */
+	/** When the task was abandoned (its call settled while its function still ran), by the thread's clock. Otherwise undefined. */
 	leftAt: number | undefined = undefined;
 
 	constructor(host: TaskHost, identity: TaskIdentity) {
@@ -204,7 +206,7 @@ export class RunningTask implements CurrentTask {
 		return this.#identity.function;
 	}
 
-	/** Whom the task runs for, if it does not run in a worker thread of a node. */
+	/** The owner of the task, if it does not run in a worker thread of a node. */
 	get owner(): unknown {
 		return this.#host.owner;
 	}
@@ -219,7 +221,7 @@ export class RunningTask implements CurrentTask {
 		return this.#controller.signal;
 	}
 
-	/** That of its thread. */
+	/** The clock of its thread. */
 	get clock(): Clock {
 		return this.#host.clock;
 	}
@@ -233,29 +235,38 @@ export class RunningTask implements CurrentTask {
 	}
 
 	/** Tells the caller where the result is, or that a kept result among the arguments is lost. */
-	tellOfKept(news: Uint8Array): void {
-		this.#host.send(itemsFrame(this.call, KEPT_STREAM, [news]));
+	tellOfKept(message: Uint8Array): void {
+		this.#host.send(itemsFrame(this.call, KEPT_STREAM, [message]));
 	}
 
 	/** Tells the node whether the task holds large values. While it does, its thread gets no other call of the function. */
 	holds(isHolding: boolean): void {
 		if (isHolding === this.#isHolding) return;
 		this.#isHolding = isHolding;
-		const news = isHolding ? TaskNews.holds : TaskNews.releases;
-		if (!this.isOver) this.#host.send(bareFrame(FrameKind.started, this.call, news));
+		const event = isHolding ? TaskEvent.holds : TaskEvent.releases;
+		if (!this.isOver) this.#host.send(bareFrame(FrameKind.started, this.call, event));
 	}
 
-	/** For work that begins later than the end of this task: it has no deadline, and is no call. */
+	/** For work that starts later than the end of this task: it has no deadline, and is not a call. */
 	successor(): RunningTask {
 		const task = new RunningTask(this.#host, { ...this.#identity, remaining: 0 });
 		task.isOver = true;
 		task.context = this.context;
+		if (this.unschedulable !== undefined) task.unschedulable = this.unschedulable;
 		return task;
 	}
 
+	/** Runs `body` in a successor, so that its calls have no deadline and are not aborted with this task. They keep the trace and the context. */
+	detached<T>(body: () => T): T {
+		const task = this.successor();
+		task.heir = this.heir;
+		task.trace = this.trace;
+		return currentTaskStore.run(task, body);
+	}
+
 	/**
-	 * Says that work without a call goes on for at most `limit` milliseconds. If it blocks its thread after that, the node ends the thread, as for
-	 * a function whose call was answered. The returned function says that the work is done.
+	 * Says that work without a call continues for at most `limit` milliseconds. If it blocks its thread after that, the node ends the thread, as for
+	 * a function whose call has settled. The returned function says that the work is done.
 	 */
 	goesOn(limit: number): () => void {
 		this.leftAt = this.clock.now() + limit;
@@ -284,14 +295,14 @@ export class RunningTask implements CurrentTask {
 
 	/** Called with output of the task. Returns false if the caller does not want it. */
 	write(output: Output, chunk: string | Uint8Array): boolean {
-		return this.#telling?.write(output, chunk) ?? false;
+		return this.#reporter?.write(output, chunk) ?? false;
 	}
 
-	/** Called with each frame from the caller that belongs to a stream beside the call. */
+	/** Called with each frame from the caller that belongs to a stream of the call. */
 	receive(frame: Frame): void {
 		const stream = frameTarget(frame.view, frame.start);
 		if (stream === KEPT_STREAM || stream === CHUNK_STREAM) this.answered?.(frame);
-		else if (isTelling(stream)) this.#telling?.grant(stream, frameRemaining(frame.view, frame.start));
+		else if (isTelling(stream)) this.#reporter?.grant(stream, frameRemaining(frame.view, frame.start));
 		else this.streams?.receive(frame);
 	}
 
@@ -300,14 +311,14 @@ export class RunningTask implements CurrentTask {
 		if (process.exitCode !== undefined) reportExitCode(this.function);
 		this.isOver = true;
 		this.ended?.();
-		this.#telling?.end();
+		this.#reporter?.end();
 		this.streams?.close();
 		if (this.aborted) this.programs?.kill();
 	}
 
-	#told(): TaskTelling {
-		this.#telling ??= new TaskTelling(this.call, this.#host.clock, this.#host.send);
-		return this.#telling;
+	#told(): TaskReporter {
+		this.#reporter ??= new TaskReporter(this.call, this.#host.clock, this.#host.send);
+		return this.#reporter;
 	}
 
 	/** Fires the signal. The task may still finish what it does. */
@@ -338,25 +349,8 @@ export class RunningTask implements CurrentTask {
 
 const reason = (): SkeinError => new SkeinError("SKEIN_TASK_CANCELLED", "the task was aborted by its caller");
 
-class TaskStore extends AsyncLocalStorage<RunningTask> {
-	/** The task whose function runs at this moment, if nothing follows it across its awaits. */
-	#now: RunningTask | undefined;
-
-	override getStore(): RunningTask | undefined {
-		return this.#now ?? super.getStore();
-	}
-
-	/** Like `run`, for a body that asks for its task only before its first await. */
-	runAtOnce<T>(task: RunningTask, body: () => T): T {
-		const outer = this.#now;
-		this.#now = task;
-		try {
-			return body();
-		} finally {
-			this.#now = outer;
-		}
-	}
-}
-
 /** All copies of this package share this store. */
-export const currentTaskStore: TaskStore = globalSlot("skein.current-task", () => new TaskStore());
+export const currentTaskStore: TaskStore<RunningTask> = globalSlot(
+	"skein.current-task",
+	() => new TaskStore<RunningTask>(),
+);

@@ -1,31 +1,31 @@
 /**
- * Finds out how many tasks of a function may be under way in this thread, by the memory that they hold. The node asks when
- * calls wait because there are as many tasks as it has allowed so far (`MemoryLimits`).
+ * Determines how many tasks of a function may be in flight in this thread, from the memory that they use. The node asks when calls wait
+ * because the current limit is reached (`MemoryLimits`).
  *
- * What one task holds is the growth of heap and buffers since a moment with fewer tasks, divided by the tasks that were added.
+ * The memory of one task is the growth of heap and buffers since a sample with fewer tasks, divided by the number of tasks added.
  *
- * M1  tasks are found to hold much only if the memory has grown with further ones, between two collections of the garbage. So what
- *     modules and actors have taken before does not count.
- * M2  tasks that wait for Skein do not count against a limit.
- * M3  no limit is final. After a pause the thread takes twice as many tasks, and measures again. So tasks that wait for each other in
- *     ways that Skein does not see never stand still.
- * M4  a thread that this function alone keeps busy, and that goes through much memory, takes more tasks only after each pause.
- *     Garbage that dies in the young generation does not count for this, because all code makes some.
+ * M1  tasks count as large only if memory has grown with additional tasks, between two garbage collections. So memory that modules and
+ *     actors allocated earlier does not count.
+ * M2  tasks that wait for a Skein operation do not count against a limit.
+ * M3  no limit is final. After a delay the thread takes twice as many tasks, and measures again. So tasks that wait for each other in ways
+ *     that Skein cannot see never deadlock.
+ * M4  a thread that this function alone keeps busy, and that allocates much, takes more tasks only after each delay. Garbage that dies in
+ *     the young generation does not count, because all code creates some.
  */
 import { realClock, wait } from "@skein/kernel";
-import type { MemoryAnswer, MemoryQuestion } from "../lane-messages.js";
+import type { MemoryRequest, MemoryResponse } from "../lane-messages.js";
 import type { RunningTask } from "./running-task.js";
 
 /** The bytes that the tasks of one function may hold together, and at most a quarter of the heap's limit. */
-const ROOM = 64 * 1024 * 1024;
-/** Any number of tasks may hold so many bytes each. A request with its socket needs less. */
-const LITTLE = 256 * 1024;
-/** Memory that changes by fewer bytes while the thread watches is calm. */
-const CALM = 2 * 1024 * 1024;
-/** In milliseconds: the time between two looks, the longest wait for tasks that go on loading, and the pause of M3. */
-const [LOOK, LOADING, PAUSE] = [5, 250, 5_000];
-/** A measure is of no use after so many milliseconds, because too much else may have changed. */
-const STALE = 30_000;
+const BUDGET_BYTES = 64 * 1024 * 1024;
+/** Tasks that use at most this much each are not limited. A request with its socket needs less. */
+const SMALL_TASK_BYTES = 256 * 1024;
+/** Memory counts as stable if it changes by less than this while the thread watches. */
+const STABLE_BYTES = 2 * 1024 * 1024;
+/** The sampling interval, the maximum wait for tasks that are still loading, and the delay of M3. */
+const [SAMPLE_MS, MAX_LOADING_MS, RETRY_DELAY_MS] = [5, 250, 5_000];
+/** A sample expires after this long, because too much else may have changed. */
+const SAMPLE_TTL_MS = 30_000;
 
 interface Measure {
 	readonly tasks: number;
@@ -35,7 +35,7 @@ interface Measure {
 }
 
 interface Known {
-	/** The measure with the least memory among the recent ones. */
+	/** The recent sample with the least memory. */
 	base?: Measure;
 	/** When the thread last took more tasks. */
 	raisedAt?: number;
@@ -45,7 +45,7 @@ interface Known {
 	until?: number | undefined;
 }
 
-/** Returns the tasks of the function that are under way now. */
+/** Returns the tasks of the function that are in flight now. */
 type FindTasks = () => readonly RunningTask[];
 
 export interface MeasuredTasks {
@@ -61,13 +61,14 @@ export class TaskMemory {
 	/** The memory of the thread when it last had no tasks. */
 	#empty: Measure | undefined;
 
-	/** Called when a task awaits something, and no other one is under way. */
+	/** Called when a task awaits something, and no other one is in flight. */
 	begins(): void {
 		const at = realClock.now();
-		if (this.#empty === undefined || at - this.#empty.at > LOADING) this.#empty = { tasks: 0, bytes: usedBytes(), at };
+		if (this.#empty === undefined || at - this.#empty.at > MAX_LOADING_MS)
+			this.#empty = { tasks: 0, bytes: usedBytes(), at };
 	}
 
-	async answer({ target, limit }: MemoryQuestion, tasks: MeasuredTasks): Promise<MemoryAnswer> {
+	async answer({ target, limit }: MemoryRequest, tasks: MeasuredTasks): Promise<MemoryResponse> {
 		this.#known[target] ??= {};
 		const known = this.#known[target];
 		const next = await (known.until === undefined
@@ -81,10 +82,10 @@ export class TaskMemory {
 		const { isBusy, isCalm } = await watch(tasks);
 		let now = measure(limit, find);
 		known.raisedAt ??= now.at;
-		if (isBusy && !isCalm && now.at - known.raisedAt < PAUSE) return limit;
+		if (isBusy && !isCalm && now.at - known.raisedAt < RETRY_DELAY_MS) return limit;
 		known.raisedAt = now.at;
 		const base = (known.base?.at ?? -1) > (this.#empty?.at ?? -1) ? known.base : this.#empty;
-		if (base === undefined || now.at - base.at > STALE || now.tasks <= base.tasks) {
+		if (base === undefined || now.at - base.at > SAMPLE_TTL_MS || now.tasks <= base.tasks) {
 			known.base = now;
 			if (known.fit !== undefined) known.until = now.at;
 			return known.fit ?? 2 * limit;
@@ -105,14 +106,14 @@ export class TaskMemory {
 			return Math.ceil(1.5 * now.tasks);
 		}
 		known.fit = fit;
-		known.until = now.at + Math.max(PAUSE, 50 * this.#collecting);
+		known.until = now.at + Math.max(RETRY_DELAY_MS, 50 * this.#collecting);
 		return fit;
 	}
 
-	/** Answers when the limit has to change (M2, M3). */
+	/** Responds when the limit has to change (M2, M3). */
 	async #hold(known: Known, limit: number, find: FindTasks): Promise<number> {
 		do {
-			await wait(realClock, 4 * LOOK);
+			await wait(realClock, 4 * SAMPLE_MS);
 			const wanted = known.fit! + find().filter(({ waits }) => waits?.isWaiting).length;
 			if (wanted !== limit) return wanted;
 		} while (realClock.now() < known.until!);
@@ -132,8 +133,8 @@ export class TaskMemory {
 
 function fitting(before: Measure, after: Measure): number {
 	const each = (after.bytes - before.bytes) / (after.tasks - before.tasks);
-	if (!(each > LITTLE)) return Number.POSITIVE_INFINITY;
-	return Math.max(1, Math.floor(Math.min(ROOM, statistics().heap_size_limit / 4) / each));
+	if (!(each > SMALL_TASK_BYTES)) return Number.POSITIVE_INFINITY;
+	return Math.max(1, Math.floor(Math.min(BUDGET_BYTES, statistics().heap_size_limit / 4) / each));
 }
 
 /**
@@ -141,19 +142,19 @@ function fitting(before: Measure, after: Measure): number {
  * never idle, although no other function used it.
  */
 async function watch({ find, isShared }: MeasuredTasks): Promise<{ isBusy: boolean; isCalm: boolean }> {
-	const [tasks, until] = [find(), realClock.now() + LOADING];
+	const [tasks, until] = [find(), realClock.now() + MAX_LOADING_MS];
 	const readsFiles = (): boolean => process.getActiveResourcesInfo().some((name) => name.startsWith("FSReq"));
 	let moved = 0;
 	for (let looks = 1; ; looks += 1) {
 		const [before, youngBefore] = [usedBytes(), youngBytes()];
-		await wait(realClock, LOOK);
+		await wait(realClock, SAMPLE_MS);
 		const growth = usedBytes() - before;
 		const change = Math.abs(growth);
 		moved += Math.abs(growth - (youngBytes() - youngBefore));
-		const isCalm = moved < CALM;
+		const isCalm = moved < STABLE_BYTES;
 		if (tasks.every(({ isOver }) => isOver) || realClock.now() > until) return { isBusy: !isShared(), isCalm };
 		// Other functions may never let the thread be idle.
-		if (!readsFiles() && (change < LITTLE || (looks > 2 && isShared()))) return { isBusy: false, isCalm };
+		if (!readsFiles() && (change < SMALL_TASK_BYTES || (looks > 2 && isShared()))) return { isBusy: false, isCalm };
 	}
 }
 
@@ -179,9 +180,9 @@ async function collectGarbage(): Promise<void> {
 	if (!process.features.inspector) return;
 	const session = new (process.getBuiltinModule("node:inspector").Session)();
 	session.connect();
-	// If this fails, garbage counts as memory of the tasks until the next pause is over.
+	// If this fails, garbage counts as memory of the tasks until the next delay is over.
 	await new Promise((resolve) => session.post("HeapProfiler.collectGarbage", resolve));
-	// The session must not end while it answers.
+	// The session must not be closed from its own callback.
 	await wait(realClock, 0);
 	session.disconnect();
 }

@@ -1,27 +1,24 @@
-/**
- * Finds out when a task waits for something of Skein. The node then lets another task begin, and the time limit of a
- * durable run stands still.
- */
+/** Detects when a task waits for a Skein operation. The node then starts another task, and the timeout of a durable run is paused. */
 import { type Clock, parseDuration, SkeinError, type Timer, waitWatch } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { RunTimer } from "./run-timer.js";
 
 export class TaskWaits {
-	/** For how many things the task waits. */
+	/** The number of pending waits. */
 	#count = 0;
-	#tell: ((rests: boolean) => void) | undefined;
+	#listener: ((isWaiting: boolean) => void) | undefined;
 
 	get isWaiting(): boolean {
 		return this.#count > 0;
 	}
 
-	/** From now on the function is called when the task begins to wait, and when it goes on. */
-	tellTo(tell: (rests: boolean) => void): void {
-		this.#tell = tell;
-		if (this.#count > 0) tell(true);
+	/** Registers a listener that is called when the task starts to wait, and when it resumes. */
+	tellTo(listener: (isWaiting: boolean) => void): void {
+		this.#listener = listener;
+		if (this.#count > 0) listener(true);
 	}
 
-	/** The result is called when this wait is over. */
+	/** Returns a function to call when this wait is over. */
 	begin(): () => void {
 		this.#change(1);
 		let isOver = false;
@@ -33,7 +30,7 @@ export class TaskWaits {
 
 	#change(by: 1 | -1): void {
 		this.#count += by;
-		if (this.#count === (by === 1 ? 1 : 0)) this.#tell?.(by === 1);
+		if (this.#count === (by === 1 ? 1 : 0)) this.#listener?.(by === 1);
 	}
 }
 
@@ -52,7 +49,7 @@ export function watchWaits(current: () => WaitingTask | undefined): void {
 	};
 }
 
-/** What a `RunningTask` has for this. */
+/** The members of `RunningTask` that this file uses. */
 interface Attempt {
 	readonly clock: Clock;
 	readonly ending: ((hasFailed: boolean, error: unknown) => Promise<void>) | undefined;
@@ -97,7 +94,7 @@ export class WorkTime {
 	#timer: Timer | undefined;
 	#isClosed = false;
 
-	/** @param over is called when the attempt has worked for `limit` milliseconds, unless that is 0 */
+	/** @param over called when the attempt has worked for `limit` milliseconds, unless that is 0 */
 	constructor({ clock, runTimer }: Attempt, limit: number, over: () => void) {
 		this.#clock = clock;
 		this.#runTimer = runTimer;
@@ -106,7 +103,7 @@ export class WorkTime {
 		if (limit > 0) this.#timer = clock.schedule(limit, over);
 	}
 
-	/** The result is called when the attempt works again. */
+	/** Returns a function to call when the attempt resumes. */
 	pause(): () => void {
 		const since = this.#clock.now();
 		this.#timer?.cancel();

@@ -1,7 +1,7 @@
 /**
  * The tasks of one thread. It starts them, runs asynchronous ones at the same time, and sends their outcomes.
  *
- * K1  an aborted task is answered as cancelled, once it has stopped, or when its node gives it up.
+ * K1  an aborted task is answered as cancelled, once it has stopped, or when its node abandons it.
  * K2  a reply does not wait for a task that may take long (`ReplyHold`).
  */
 
@@ -27,11 +27,11 @@ import {
 	readDevices,
 	SkeinError,
 	type StreamWindow,
-	TaskNews,
+	TaskEvent,
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { WorkEstimate } from "../work-estimate.js";
-import { invoke, invokeBeside, type StreamEnd } from "./invoke.js";
+import { invoke, invokeWithExtras, type StreamEnd } from "./invoke.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
 import { currentTaskStore, RunningTask, type TaskHost } from "./running-task.js";
@@ -45,7 +45,7 @@ export interface TasksOptions {
 	readonly clock: Clock;
 	readonly sender: ReplySender;
 	readonly hold: ReplyHold;
-	/** Whom the tasks run for, if they do not run in a worker thread of a node. */
+	/** The owner of the tasks, if they do not run in a worker thread of a node. */
 	readonly owner?: unknown;
 	/**
 	 * Whether the functions ask for their task only before their first await. Then nothing follows them across their
@@ -55,11 +55,11 @@ export interface TasksOptions {
 	/** Whether other nodes run tasks in this thread, too, as in tests. */
 	readonly isOwnThread?: boolean;
 	readonly localValues?: TaskHost["localValues"];
-	/** How many tasks may be under way. Undefined if any number may. */
+	/** How many tasks may be in flight. Undefined if any number may. */
 	readonly tasks?: number | undefined;
 	/** The options of functions from the configuration. */
 	readonly functions?: Readonly<Record<string, DistributedOptions>>;
-	/** Called with the number of functions that go on although their calls were answered, when it has changed. */
+	/** Called when the number of abandoned tasks changes. */
 	readonly onLeft?: (left: number) => void;
 }
 
@@ -68,10 +68,10 @@ export class Tasks {
 	now = 0;
 	/** Asynchronous tasks that were aborted and have not stopped. */
 	readonly aborting = new Set<RunningTask>();
-	/** How many functions go on although their calls were answered. */
+	/** The number of abandoned tasks: their calls have settled, but their functions still run. */
 	#left = 0;
-	/** The id of the function whose task has begun last. */
-	#lastBegun = "";
+	/** The id of the function whose task has started last. */
+	#lastStarted = "";
 	readonly #tasks: number | undefined;
 	readonly #functions: NonNullable<TasksOptions["functions"]>;
 	readonly #onLeft: ((left: number) => void) | undefined;
@@ -110,7 +110,7 @@ export class Tasks {
 			this.#replies.refused(call, fn);
 			return;
 		}
-		this.#lastBegun = fn.id;
+		this.#lastStarted = fn.id;
 		const before = this.now;
 		if (this.#hold.starts(this.#estimate.of(target), before)) this.#flush();
 		const task = new RunningTask(this.#host, {
@@ -133,7 +133,7 @@ export class Tasks {
 		if (typed && !callTakesContents(view, start)) codec = { ...codec, needsAddresses: true };
 		let result: unknown;
 		try {
-			if (frameSections(view, start) !== 0) result = invokeBeside(task, fn, frame, this.#streamEnd);
+			if (frameSections(view, start) !== 0) result = invokeWithExtras(task, fn, frame, this.#streamEnd);
 			else if (this.#readsInside)
 				result = task.enter(() => invoke(task, fn, fn.codec.decodeArguments(findPayload(frame), typed)));
 			else result = currentTaskStore.run(task, invoke, task, fn, fn.codec.decodeArguments(findPayload(frame), typed));
@@ -148,10 +148,10 @@ export class Tasks {
 		const microseconds = this.#elapsed(before);
 		if (result instanceof Promise) {
 			this.#await(task, task.fence ? endOf(task, fn, result) : result, codec, microseconds);
-			if (this.#isLimited(fn)) this.#tellWaits(task);
+			if (this.#isLimited(fn)) this.#reportWaits(task);
 		} else if ((typeof result === "object" || typeof result === "string") && this.kept.take(call, result)) {
 			this.#await(task, this.kept.keep(task, result), codec, microseconds);
-			if (this.#isLimited(fn)) this.#tellWaits(task);
+			if (this.#isLimited(fn)) this.#reportWaits(task);
 		} else {
 			this.#estimate.learn(target, microseconds);
 			task.end();
@@ -160,7 +160,7 @@ export class Tasks {
 		this.#ended();
 	}
 
-	/** Called with each frame from a caller that belongs to a stream beside a call. */
+	/** Called with each frame from a caller that belongs to a stream of a call. */
 	receive(frame: Frame): void {
 		this.#running.get(frameCall(frame.view, frame.start))?.receive(frame);
 	}
@@ -168,7 +168,7 @@ export class Tasks {
 	/** The tasks of the function that await something. */
 	of(id: string): MeasuredTasks {
 		const find = (): RunningTask[] => [...this.#running.values()].filter((task) => task.function === id);
-		return { find, isShared: () => this.#lastBegun !== id || find().length < this.#running.size };
+		return { find, isShared: () => this.#lastStarted !== id || find().length < this.#running.size };
 	}
 
 	/** Returns false if the call does not run. */
@@ -185,7 +185,7 @@ export class Tasks {
 		this.#running.get(call)?.hurry();
 	}
 
-	/** Answers a call whose task does not stop. The function goes on, but nobody waits for it any longer. */
+	/** Abandons a task that does not stop, and answers its call. The function keeps running, but nothing waits for it. */
 	giveUp(call: number): void {
 		const running = this.#running.get(call);
 		if (running === undefined) return;
@@ -199,7 +199,7 @@ export class Tasks {
 		if (this.#running.size === 0) this.kept.clear();
 	}
 
-	/** Called when a call was taken back before it started. */
+	/** Called when a call was withdrawn before it started. */
 	withdrawn(call: number): void {
 		this.kept.forget(call);
 		this.#replies.bare(FrameKind.cancelled, call, 0);
@@ -231,11 +231,11 @@ export class Tasks {
 		return this.#tasks !== undefined || options.tasks !== undefined || this.#functions[id]?.tasks !== undefined;
 	}
 
-	#tellWaits(task: RunningTask): void {
+	#reportWaits(task: RunningTask): void {
 		task.waits ??= new TaskWaits();
-		task.waits.tellTo((rests) => {
-			const news = rests ? TaskNews.rests : TaskNews.goesOn;
-			if (!task.isOver) this.#sender.send(bareFrame(FrameKind.started, task.call, news));
+		task.waits.tellTo((isWaiting) => {
+			const event = isWaiting ? TaskEvent.rests : TaskEvent.goesOn;
+			if (!task.isOver) this.#sender.send(bareFrame(FrameKind.started, task.call, event));
 		});
 	}
 

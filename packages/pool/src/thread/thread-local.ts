@@ -1,4 +1,4 @@
-/** `threadLocal`: a value that each thread makes for itself. `LocalValues` owns the values. */
+/** `threadLocal`: a value that each thread creates for itself. `LocalValues` owns the values. */
 import { SkeinError } from "@skein/kernel";
 import { findOwningValues, type LocalDefinition, type LocalValues, threadValues } from "./local-values.js";
 import { currentTaskStore } from "./running-task.js";

@@ -1,5 +1,5 @@
-/** Tells the node when a thread has passed `pool.recycle.memory`. It measures when a task ends, before the reply is sent. */
-import { bareFrame, type Clock, FrameKind, frameKind, NO_CALL, TaskNews } from "@skein/kernel";
+/** Notifies the node when a thread has passed `pool.recycle.memory`. It measures when a task ends, before the reply is sent. */
+import { bareFrame, type Clock, FrameKind, frameKind, NO_CALL, TaskEvent } from "@skein/kernel";
 import type { ReplySender } from "./reply-writer.js";
 import { usedBytes } from "./task-memory.js";
 
@@ -13,7 +13,7 @@ export function watchMemory(sender: ReplySender, maxBytes: number, clock: Clock)
 		if (now < next) return;
 		const isFull = usedBytes() > maxBytes;
 		next = isFull ? Number.POSITIVE_INFINITY : now + INTERVAL_MS;
-		if (isFull) sender.send(bareFrame(FrameKind.started, NO_CALL, TaskNews.full));
+		if (isFull) sender.send(bareFrame(FrameKind.started, NO_CALL, TaskEvent.full));
 	};
 	return {
 		send(frame) {

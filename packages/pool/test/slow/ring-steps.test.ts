@@ -48,7 +48,7 @@ describe("in every order of the steps of both ends", () => {
 			let isWaiting = false;
 			reader.write(() => {
 				writer.publish();
-				isWaiting = !writer.fits(HEADER_BYTES) && writer.awaitRoom(HEADER_BYTES);
+				isWaiting = !writer.fits(HEADER_BYTES) && writer.awaitCapacity(HEADER_BYTES);
 				if (writer.wake()) reader.tell();
 			}, choose);
 			reader.rest();

@@ -209,13 +209,13 @@ describe("with messages delivered in any order between threads that die at any p
 	it("a call that no thread had started is not lost with its thread (P4)", () =>
 		holds((run) => {
 			for (const { answers, startedIn, returns, task } of run.calls) {
-				// The bytes of these calls were on their way beside the ring.
+				// The bytes of these calls were on their way outside the ring.
 				if (task === "large") continue;
 				if (answers[0]!.kind === FrameKind.lost && startedIn.length === 0) expect(returns).toBeGreaterThan(10);
 			}
 		}));
 
-	it("nothing is left in the books of the pool", () =>
+	it("nothing is left in the pool's counters", () =>
 		holds(({ pool }) => {
 			expect(pool.calls()).toEqual([]);
 			expect(pool.stats()).toMatchObject({ queued: 0, running: 0 });

@@ -1,6 +1,6 @@
 /**
- * Says which task a thread runs, for the case that the task blocks the thread and the node wants to know which one it
- * is. The node's question interrupts the task, see `overdue-tasks.ts`.
+ * Reports which task a thread is running, so that the node can identify a task that blocks the thread. The node's query interrupts the
+ * task; see `overdue-tasks.ts`.
  */
 import { threadId } from "node:worker_threads";
 import { type Clock, setGlobalFlag } from "@skein/kernel";
@@ -8,18 +8,18 @@ import { currentTaskStore } from "./running-task.js";
 
 export interface BlockingTask {
 	readonly thread: number;
-	/** The number that the pool gave the call. Absent if the code that runs belongs to no task. */
+	/** The id that the pool gave the call. Absent if the code that runs belongs to no task. */
 	readonly call?: number | undefined;
-	/** Since how many milliseconds the call has its answer although its function goes on. Absent if this is not so. */
+	/** For how many milliseconds the task has been abandoned. Absent if it is not. */
 	readonly left?: number | undefined;
 }
 
 const KEY = "skein.blocking-task";
 
 /** The expression that the node evaluates in the thread. */
-export const QUESTION: string = `globalThis[Symbol.for("${KEY}")]?.()`;
+export const BLOCKING_TASK_QUERY: string = `globalThis[Symbol.for("${KEY}")]?.()`;
 
-export function tellBlockingTask(clock: Clock): void {
+export function exposeBlockingTask(clock: Clock): void {
 	setGlobalFlag(KEY, (): BlockingTask => {
 		const task = currentTaskStore.getStore();
 		const left = task?.leftAt === undefined ? undefined : clock.now() - task.leftAt;

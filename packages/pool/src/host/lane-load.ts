@@ -1,16 +1,16 @@
-/** Counts the calls that one thread has, so that the pool can choose among threads. */
-import { AbortMode, bareFrame, type Frame, FrameKind, type PoolCall, TaskNews } from "@skein/kernel";
+/** Tracks the load of one thread, so that the pool can choose among threads. */
+import { AbortMode, bareFrame, type Frame, FrameKind, type PoolCall, TaskEvent } from "@skein/kernel";
 import type { MemoryLimits } from "./memory-limits.js";
 import { NO_QUOTA } from "./recycler.js";
 
-export class LaneBooks {
+export class LaneLoad {
 	/** Estimated work that waits in the thread, in microseconds (L2). */
 	backlog = 0;
-	/** How many calls without a key the thread has. */
+	/** The number of calls without a key in the thread. */
 	inFlight = 0;
-	/** How many of these tasks are under way, or will be as soon as the thread gets to them. */
-	underWay = 0;
-	/** How many calls with a key it has. */
+	/** How many of these hold a concurrency slot, or will as soon as the thread starts them. */
+	active = 0;
+	/** The number of calls with a key. */
 	keyed = 0;
 	/** The number of calls that were sent and that the thread was not seen to start. */
 	waiting = 0;
@@ -18,20 +18,20 @@ export class LaneBooks {
 	movable = 0;
 	/** How many more calls without a key the thread takes before it is recycled. */
 	quota: number = NO_QUOTA;
-	/** Tasks that wait for something of Skein. They have given their places back. */
-	readonly #resting = new Set<PoolCall>();
-	/** The same as `underWay`, by the index of the function. */
+	/** Tasks that wait for a Skein operation. They have released their concurrency slots. */
+	readonly #waitingTasks = new Set<PoolCall>();
+	/** The same as `active`, by the index of the function. */
 	readonly #ofFunction: number[] = [];
 	protected readonly memory: MemoryLimits;
-	/** Tasks that hold large values now, and calls of such functions that have not begun. */
+	/** Tasks that hold large values now, and calls of such functions that have not started. */
 	readonly #holding = new Set<PoolCall>();
 
 	constructor(memory: MemoryLimits) {
 		this.memory = memory;
 	}
 
-	/** How many tasks of the function are under way, or will be. */
-	underWayOf(target: number): number {
+	/** How many tasks of the function hold a concurrency slot, or will. */
+	activeOf(target: number): number {
 		return this.#ofFunction[target] ?? 0;
 	}
 
@@ -48,7 +48,7 @@ export class LaneBooks {
 		if (call.key === undefined) {
 			if (this.quota > 0) this.quota -= 1;
 			this.inFlight += 1;
-			this.underWay += 1;
+			this.active += 1;
 			this.movable += 1;
 			this.#ofFunction[call.target] = (this.#ofFunction[call.target] ?? 0) + 1;
 			if (this.memory.of[call.target]?.isPaced === true) this.#holding.add(call);
@@ -68,7 +68,7 @@ export class LaneBooks {
 		if (this.#holding.size > 0 && call.hasHeld !== true) this.#holding.delete(call);
 	}
 
-	/** Called when the task has begun and awaits something. */
+	/** Called when the task has started and awaits something. */
 	protected suspended(call: PoolCall): void {
 		this.begun(call);
 		call.phase = "started";
@@ -84,31 +84,31 @@ export class LaneBooks {
 		}
 		this.inFlight -= 1;
 		if (this.#holding.size > 0) this.#holding.delete(call);
-		if (this.#resting.size > 0 && this.#resting.delete(call)) return;
-		this.underWay -= 1;
+		if (this.#waitingTasks.size > 0 && this.#waitingTasks.delete(call)) return;
+		this.active -= 1;
 		this.#ofFunction[call.target]! -= 1;
 	}
 
-	/** Called with what a task tells of itself after it has begun. */
-	protected hears(call: PoolCall, news: number): void {
+	/** Called with each status update of a started task. */
+	protected onTaskUpdate(call: PoolCall, event: number): void {
 		if (call.key !== undefined) return;
-		if (news === TaskNews.holds) {
+		if (event === TaskEvent.holds) {
 			call.hasHeld = true;
 			this.memory.pace(call.target, true);
 			this.#holding.add(call);
-		} else if (news === TaskNews.releases) this.#holding.delete(call);
-		else this.#rests(call, news === TaskNews.rests);
+		} else if (event === TaskEvent.releases) this.#holding.delete(call);
+		else this.#setWaiting(call, event === TaskEvent.rests);
 	}
 
-	/** Called when a task begins to wait for something of Skein, and when it goes on. */
-	#rests(call: PoolCall, rests: boolean): void {
-		if (rests === this.#resting.has(call)) return;
-		if (rests) this.#resting.add(call);
-		else this.#resting.delete(call);
-		this.underWay += rests ? -1 : 1;
-		this.#ofFunction[call.target]! += rests ? -1 : 1;
+	/** Called when a task starts to wait for a Skein operation, and when it resumes. */
+	#setWaiting(call: PoolCall, isWaiting: boolean): void {
+		if (isWaiting === this.#waitingTasks.has(call)) return;
+		if (isWaiting) this.#waitingTasks.add(call);
+		else this.#waitingTasks.delete(call);
+		this.active += isWaiting ? -1 : 1;
+		this.#ofFunction[call.target]! += isWaiting ? -1 : 1;
 	}
 }
 
-/** Tells a thread that the result of a call is to stay on this node. */
-export const wishToKeep = ({ id }: PoolCall): Frame => bareFrame(FrameKind.abort, id, AbortMode.keep);
+/** Encodes the request to keep the result of a call on this node. */
+export const encodeKeepRequest = ({ id }: PoolCall): Frame => bareFrame(FrameKind.abort, id, AbortMode.keep);

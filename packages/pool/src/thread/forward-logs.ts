@@ -1,10 +1,10 @@
 /**
- * Tells the node's main thread what is written in this one, each line with the task that it belongs to. The main thread has pino, which
- * writes the log of the node. Lines that a logger such as pino writes here as JSON keep their fields.
+ * Forwards this thread's output to the node's main thread, each line with its task. There, pino writes the node's log. Lines that a logger
+ * such as pino writes here as JSON keep their fields.
  *
- * L1  What a task prints is printed by its own thread, at once. So it is there even if the node is killed, or its main thread is busy.
+ * L1  A task's output is printed at once by its own thread. So it appears even if the node is killed, or its main thread is busy.
  * L2  An error has its class, message and stack in the field `err`, as pino writes it.
- * L3  A warning of Node is one, with its type and code, and no error.
+ * L3  A Node.js warning is logged as a warning, with its type and code, and not as an error.
  */
 import { format, types } from "node:util";
 import { BroadcastChannel } from "node:worker_threads";
@@ -19,23 +19,23 @@ const CAUSES = 5;
 
 /**
  * @param form `json`: the output gets the same lines; `text`: it gets what is written otherwise
- * @param least lines below this level are not told, and with `json` not written either
+ * @param minLevel lines below this level are not forwarded, and with `json` not written either
  */
-export function tellLogs(node: string, form: "text" | "json", least: LogLevel = "debug"): void {
+export function forwardLogs(node: string, form: "text" | "json", minLevel: LogLevel = "debug"): void {
 	const channel = new BroadcastChannel(LOG_CHANNEL);
 	// It does not keep a program alive. The types of Node lack this.
 	(channel as unknown as { unref(): void }).unref();
-	/** True while something is written that was told already. */
-	let isTold = false;
-	const tell = (said: SaidLine, print: (line: string) => void): void => {
-		const isLeftOut = isBelow(said.level, least);
+	/** True while output is written that was already forwarded. */
+	let isForwarded = false;
+	const forward = (said: LoggedLine, print: (line: string) => void): void => {
+		const isLeftOut = isBelow(said.level, minLevel);
 		if (isLeftOut && form === "json") return;
 		const text = JSON.stringify(describe(node, said));
-		isTold = true;
+		isForwarded = true;
 		try {
 			print(text);
 		} finally {
-			isTold = false;
+			isForwarded = false;
 		}
 		if (!isLeftOut) channel.postMessage(text);
 	};
@@ -49,7 +49,7 @@ export function tellLogs(node: string, form: "text" | "json", least: LogLevel = 
 				return;
 			}
 			const output = process[level === "warn" || level === "error" ? "stderr" : "stdout"];
-			tell(printed() ?? { level, message: format(...data), ...errorIn(data) }, (line) => {
+			forward(printed() ?? { level, message: format(...data), ...errorIn(data) }, (line) => {
 				if (form === "text") print(...data);
 				else output.write(`${line}\n`);
 			});
@@ -58,13 +58,13 @@ export function tellLogs(node: string, form: "text" | "json", least: LogLevel = 
 	const { stdout } = process;
 	const write = stdout.write.bind(stdout) as (...args: unknown[]) => boolean;
 	stdout.write = ((...args: unknown[]): boolean => {
-		const said = isTold ? undefined : readLoggerLine(args[0]);
+		const said = isForwarded ? undefined : readLoggerLine(args[0]);
 		if (said === undefined) return write(...args);
-		let hasRoom = true;
-		tell(said, (line) => {
-			hasRoom = form === "text" ? write(...args) : write(`${line}\n`, ...args.slice(1));
+		let hasCapacity = true;
+		forward(said, (line) => {
+			hasCapacity = form === "text" ? write(...args) : write(`${line}\n`, ...args.slice(1));
 		});
-		return hasRoom;
+		return hasCapacity;
 	}) as typeof stdout.write;
 }
 
@@ -74,11 +74,11 @@ function errorIn(data: readonly unknown[]): { err?: object } {
 }
 
 /**
- * Node prints its warnings with `console.error`, unless it was told not to. It goes on doing so.
- * @returns a function that tells which warning is being printed
+ * Node prints its warnings with `console.error`, unless it was told not to. That stays so.
+ * @returns a function that says which warning is being printed
  */
-function followWarnings(): () => SaidLine | undefined {
-	let warning: SaidLine | undefined;
+function followWarnings(): () => LoggedLine | undefined {
+	let warning: LoggedLine | undefined;
 	const print = process.listeners("warning").find(({ name }) => name === "onWarning");
 	if (print !== undefined) {
 		process.off("warning", print);
@@ -95,7 +95,7 @@ function followWarnings(): () => SaidLine | undefined {
 	return () => warning;
 }
 
-function describe(node: string, { level, message, ...fields }: SaidLine): LogLine {
+function describe(node: string, { level, message, ...fields }: LoggedLine): LogLine {
 	const task = currentTaskStore.getStore();
 	const traceId = task?.trace && Buffer.from(task.trace).toString("latin1", 3, 35);
 	const line: LogLine = {
@@ -106,11 +106,11 @@ function describe(node: string, { level, message, ...fields }: SaidLine): LogLin
 		...(task === undefined ? {} : { function: task.function, taskId: task.id }),
 		...(traceId === undefined ? {} : { traceId }),
 	};
-	// A field of the logger takes the place of none of these, and stands behind them.
+	// The logger's fields come after these, and never replace them.
 	return { ...line, ...fields, ...line };
 }
 
-/** Gives the fields that pino gives an error. Further ones are left out: those of a failed request may hold a password. */
+/** Returns the fields that pino writes for an error. Further ones are left out: those of a failed request may hold a password. */
 function describeError(error: Error): { type: string; message: string; stack: string; code?: unknown } {
 	const { code } = error as { code?: unknown };
 	const errors = [error];
@@ -123,21 +123,21 @@ function describeError(error: Error): { type: string; message: string; stack: st
 	};
 }
 
-/** What was said, with further fields of the logger. */
-export type SaidLine = Pick<LogLine, "level" | "message">;
+/** The message, with the logger's other fields. */
+export type LoggedLine = Pick<LogLine, "level" | "message">;
 
 /**
  * Reads a line of JSON as pino and loggers like it write it: `{"level":30,"time":1766500000000,"msg":"…"}`.
  * @returns undefined for anything else
  */
-export function readLoggerLine(text: unknown): SaidLine | undefined {
+export function readLoggerLine(text: unknown): LoggedLine | undefined {
 	if (typeof text !== "string" || !text.startsWith('{"level":') || text.indexOf("\n") !== text.length - 1)
 		return undefined;
 	try {
 		const { level, time: _, msg = "", ...fields } = JSON.parse(text);
 		return { level: levelOf(level), message: String(msg), ...fields };
 	} catch {
-		return undefined; // It only begins like one.
+		return undefined; // It only looks like JSON.
 	}
 }
 

@@ -1,20 +1,19 @@
 /**
- * Calls of functions of which only a few tasks may be under way in one thread. They wait here, so calls of other
- * functions pass them.
+ * Queues the calls of functions that have a low concurrency limit per thread, so that calls of other functions can overtake them.
  *
- * F1  a thread is given such a call only while fewer than `tasks` tasks of its function are under way there. Tasks that
- *     wait for something of Skein do not count. So those that wait for each other never stand still.
- * F2  while a task reads kept values for a kept result, or its large result waits for room on the node, its thread gets no
- *     other call of that function. So a queue of such calls needs the memory of one call for each thread.
+ * F1  a thread gets such a call only while fewer than `tasks` tasks of its function are in flight there. Tasks that wait for a Skein
+ *     operation do not count, so tasks that wait for each other never deadlock.
+ * F2  while a task reads kept values for a kept result, or its large result waits for memory on the node, its thread gets no other call of
+ *     that function. So a queue of such calls needs the memory of one call per thread.
  */
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
 import type { Lane } from "./lane.js";
 
-/** Chooses among the lanes that have a place for a task of this call's function. */
+/** Chooses among the lanes that have a free slot for a task of this call's function. */
 type PickLane = (call: PoolCall, frame: Frame) => Lane | undefined;
 
-export class FewTasks {
+export class LimitedCalls {
 	/** The calls that wait, by the index of their function. */
 	readonly #queues = new Map<number, CallQueue>();
 	readonly #clock: Clock;
@@ -51,7 +50,7 @@ export class FewTasks {
 		this.#send(this.queueOf(call.target));
 	}
 
-	/** Sends the calls for which there is a place now. */
+	/** Sends the calls for which there is a free slot now. */
 	pump(): void {
 		for (const queue of this.#queues.values()) this.#send(queue);
 	}

@@ -1,0 +1,64 @@
+/**
+ * Answers the tasks that read the options of a command of commander which only the main thread has parsed with. Without a
+ * copy of these options it warns, also of the reads that the check of the program's syntax cannot follow.
+ */
+import { captureCallSite, readCallSite } from "@skein/registry";
+import {
+	COMMANDER,
+	type Command,
+	type CommandCopy,
+	type CommandShape,
+	describeCommand,
+	isParsed,
+} from "../command-copy.js";
+import { warnAtOnce } from "../disposal.js";
+import { findCallingPlace } from "./calling-place.js";
+import { currentTaskStore } from "./running-task.js";
+
+/** @param module the file of commander that has just been loaded */
+export function adoptCommands({ filename, exports }: NodeJS.Module, copies: readonly CommandCopy[] | undefined): void {
+	const prototype: Record<string, (...args: unknown[]) => unknown> = exports.Command.prototype;
+	const adopted = new WeakMap<Command, CommandCopy["values"]>();
+	let hasWarned = false;
+	const adopt = (command: Command, name: string, read: () => unknown): void => {
+		const isInTask = currentTaskStore.getStore() !== undefined;
+		if (!isInTask && copies === undefined) return;
+		const site = readCallSite(captureCallSite(read));
+		if (site !== undefined && COMMANDER.test(site.file)) return;
+		// The program may have run the top level of the module before it parsed, or after.
+		const values = isInTask ? findCopy(describeCommand(command, filename), copies)?.values : undefined;
+		if (isInTask) adopted.set(command, values);
+		for (const [key, value] of Object.entries(values?.own ?? {})) command.setOptionValue(key, value);
+		if (values !== undefined || hasWarned) return;
+		hasWarned = true;
+		warnAtOnce(
+			"SKEIN_NODE_SURROUNDINGS",
+			`${name}() of commander at ${findCallingPlace()} has no flags, because this worker thread has not parsed the command line. Read the options in the handler of the command, and pass them to the function: spawnFn(fn, options)`,
+		);
+	};
+	for (const name of ["opts", "optsWithGlobals", "getOptionValue"]) {
+		const original = prototype[name];
+		if (original === undefined) continue;
+		prototype[name] = function read(this: Command, ...args) {
+			if (process.argv.length <= 2 || isParsed(this)) return original.apply(this, args);
+			if (!adopted.has(this)) adopt(this, name, read as () => unknown);
+			const result = original.apply(this, args);
+			// The entry may have added the command to its parent.
+			return name === "optsWithGlobals" ? { ...(result as object), ...adopted.get(this)?.all } : result;
+		};
+	}
+}
+
+/** Undefined unless exactly one command of the program can be this one. */
+function findCopy(own: CommandShape, copies: readonly CommandCopy[] = []): CommandCopy | undefined {
+	const found = copies.filter((copy) => mayBe(own, copy));
+	return found.length === 1 ? found[0] : undefined;
+}
+
+/** The thread's command lacks what the statements of the entry add. A program without a name gets one when it parses. */
+const mayBe = (own: CommandShape, copy: CommandShape): boolean =>
+	own.file === copy.file &&
+	own.isDefault === copy.isDefault &&
+	(own.name === "" ? copy.parent === undefined : own.name === copy.name) &&
+	own.flags.every((flag) => copy.flags.includes(flag)) &&
+	(own.parent === undefined || (copy.parent !== undefined && mayBe(own.parent, copy.parent)));

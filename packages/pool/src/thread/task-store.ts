@@ -1,0 +1,41 @@
+/** Follows the running task, or the running import, across awaits and callbacks. */
+import { AsyncLocalStorage } from "node:async_hooks";
+
+/** An import of a function's module, with everything that this module imports. */
+export interface Import {
+	readonly isImport: true;
+	/** Milliseconds since 1970, as in the times of files. */
+	readonly startedAt: number;
+	/** By the thread's clock. Absent while the import runs. */
+	end?: number;
+}
+
+/** It also holds imports, because on Node 20 a second `AsyncLocalStorage` would slow down every promise. */
+export class TaskStore<Task extends object> extends AsyncLocalStorage<Task | Import> {
+	/** The task whose function runs at this moment, if nothing follows it across its awaits. */
+	#now: Task | undefined;
+
+	override getStore(): Task | undefined {
+		const store = this.#now ?? super.getStore();
+		return isImport(store) ? undefined : store;
+	}
+
+	/** The import whose top level is running, or has started the running code. */
+	getImport(): Import | undefined {
+		const store = this.#now ?? super.getStore();
+		return isImport(store) ? store : undefined;
+	}
+
+	/** Like `run`, for a body that asks for its task only before its first await. */
+	runAtOnce<T>(task: Task, body: () => T): T {
+		const outer = this.#now;
+		this.#now = task;
+		try {
+			return body();
+		} finally {
+			this.#now = outer;
+		}
+	}
+}
+
+const isImport = (store: object | undefined): store is Import => store !== undefined && "isImport" in store;
