@@ -17,7 +17,8 @@ const MAX_CONTACTS = 10_000;
 const MAX_REPORTED_UNREACHABLE = 1_000;
 
 export interface ContactsOptions {
-	readonly isLinked: (member: MemberNews) => boolean;
+	/** The members that have a link. */
+	readonly peers: () => readonly Member[];
 	/** This is called when a node does not answer. Returns whether others may reach it. */
 	readonly onSilent: (member: MemberNews) => boolean;
 	/** This is called once for each address. */
@@ -53,6 +54,11 @@ export class Contacts {
 		return this.#contacts.get(address)?.member.instance === instance;
 	}
 
+	/** Whether there is a link to the node, or to another one at its address. */
+	isLinked({ instance, address }: MemberNews): boolean {
+		return this.#options.peers().some((peer) => peer.instance === instance || peer.address === address);
+	}
+
 	/** What became of the attempts to reach the node. The result is undefined if there were none. */
 	fateOf(member: MemberNews): Fate | undefined {
 		return this.has(member) ? this.#contacts.get(member.address)?.fate : undefined;
@@ -67,12 +73,12 @@ export class Contacts {
 		}
 		if (known === undefined && this.#contacts.size >= MAX_CONTACTS) return;
 		known?.close();
-		const { dial, onLink, isLinked, onSilent, onRefused, clock, random } = this.#options;
+		const { dial, onLink, onSilent, onRefused, clock, random } = this.#options;
 		const delay = isAtOnce ? 0 : DIAL_DELAY_MS * (1 + random.next());
 		const contact = new Contact(member, delay, {
 			dial,
 			onLink,
-			isLinked,
+			isLinked: (one) => this.isLinked(one),
 			onUnreachable: (one, error) => {
 				if (onSilent(one)) this.warn(one, error);
 			},
@@ -147,6 +153,8 @@ const MAX_BACKOFF_MS = 600_000;
 const MAX_ATTEMPTS = 100;
 /** After this many attempts, which take about ten seconds, the program is told that the node cannot be reached. */
 const ATTEMPTS_BEFORE_REPORT = 8;
+/** Each call for the node resets the backoff and its count of failures. Frequent calls delay the report by at most this long. */
+const MAX_REPORT_DELAY_MS = 10_000;
 
 interface ContactOptions {
 	readonly dial: (uri: string) => Promise<Link>;
@@ -171,6 +179,9 @@ class Contact {
 	#timer: Timer | undefined;
 	#seed: Seed | undefined;
 	#hasStood = false;
+	#attempts = 0;
+	/** The time from which the first report is overdue. */
+	#reportAt = Number.POSITIVE_INFINITY;
 
 	/** @param delay the milliseconds before the first attempt */
 	constructor(member: MemberNews, delay: number, options: ContactOptions) {
@@ -212,6 +223,7 @@ class Contact {
 			onOver(this);
 			return;
 		}
+		this.#reportAt = clock.now() + MAX_REPORT_DELAY_MS;
 		this.#seed = new Seed({
 			uri: this.member.address,
 			attempts: MAX_ATTEMPTS,
@@ -252,7 +264,13 @@ class Contact {
 
 	#tried(): void {
 		const { failures = 0, lastError } = this.#seed ?? {};
-		if (failures === ATTEMPTS_BEFORE_REPORT && !this.#hasStood) this.#options.onUnreachable(this.member, lastError);
+		const { clock, isLinked, onUnreachable } = this.#options;
+		if (this.#hasStood || isLinked(this.member)) return;
+		this.#attempts += 1;
+		const isOverdue = this.#attempts >= ATTEMPTS_BEFORE_REPORT && clock.now() >= this.#reportAt;
+		if (failures !== ATTEMPTS_BEFORE_REPORT && !isOverdue) return;
+		this.#reportAt = Number.POSITIVE_INFINITY;
+		onUnreachable(this.member, lastError);
 	}
 
 	#end(): void {

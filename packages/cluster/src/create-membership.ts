@@ -6,7 +6,7 @@
  *     in the view as long as others say that it is alive.
  * M2  `onChange` is called after each change of the view. It gets the node if only one has changed.
  */
-import type { ClusterView, ControlMessage, Link, MemberNews, NodeNews } from "@skein/kernel";
+import type { ClusterView, ControlMessage, Link, NodeNews } from "@skein/kernel";
 import { type ClusterTable, TableOfCluster } from "./cluster-table.js";
 import { ConfiguredAddresses } from "./configured-addresses.js";
 import { Contacts } from "./contacts.js";
@@ -15,6 +15,7 @@ import { LinksWanted } from "./links-wanted.js";
 import { Member } from "./member.js";
 import { FunctionLists, MemberTable, ToldMembers } from "./member-table.js";
 import type { ClusterEvent, Membership, MembershipOptions } from "./membership-contract.js";
+import { UnlinkedMembers } from "./unlinked-members.js";
 
 export function createMembership(options: MembershipOptions): Membership {
 	return new GossipMembership(options);
@@ -28,6 +29,7 @@ class GossipMembership implements Membership {
 	readonly #gossip: Gossip;
 	readonly #links: LinksWanted;
 	readonly #told: ToldMembers;
+	readonly #unlinked: UnlinkedMembers;
 	readonly #known: TableOfCluster;
 	readonly #addresses: ConfiguredAddresses;
 	/** The members to which there is a link. */
@@ -41,10 +43,12 @@ class GossipMembership implements Membership {
 		const { instance = "", self, clock, describe } = options;
 		this.#table = new MemberTable(self.name);
 		const onLink = (link: Link): void => this.#add(link, true);
+		const dial = async (uri: string): Promise<Link> => this.#gossip.sayIfLeft(await options.dial(uri));
 		const onRefused = (node: string, reason: string): void => options.onEvent?.({ kind: "refused", node, reason });
 		this.#contacts = new Contacts({
 			...options,
-			isLinked: (one) => this.#isLinked(one),
+			dial,
+			peers: () => this.peers(),
 			onLink,
 			onSilent: (one) => this.#gossip.doubt(one),
 			onRefused,
@@ -68,7 +72,7 @@ class GossipMembership implements Membership {
 			onTold: (news, isAtOnce) => {
 				// In a large cluster, every round looks for the nodes to which a link is wanted.
 				if (this.#links.areMany && !isAtOnce) return;
-				if (this.#links.wants(news) && !this.#isLinked(news)) this.#contacts.meet(news, isAtOnce);
+				if (this.#links.wants(news) && !this.#contacts.isLinked(news)) this.#contacts.meet(news, isAtOnce);
 			},
 			onRound: () => {
 				this.#links.adjust();
@@ -76,6 +80,7 @@ class GossipMembership implements Membership {
 				this.#flush();
 			},
 		});
+		this.#unlinked = new UnlinkedMembers(this.#contacts, this.#gossip, () => this.#flush());
 		this.#links = new LinksWanted({
 			instance,
 			roster: this.#gossip.roster,
@@ -108,6 +113,7 @@ class GossipMembership implements Membership {
 		});
 		this.#addresses = new ConfiguredAddresses({
 			...options,
+			dial,
 			onLink: (link) => {
 				onLink(link);
 				const member = this.#table.findInstance(link.peer.instance);
@@ -154,8 +160,7 @@ class GossipMembership implements Membership {
 	}
 
 	async connect(member: Member): Promise<void> {
-		const news = this.#gossip.roster.find(member.instance);
-		if (news !== undefined && member.connection.link === undefined) await this.#contacts.reach(news);
+		await this.#unlinked.connect(member);
 		if (member.connection.link === undefined) this.busy(member, true);
 	}
 
@@ -207,7 +212,7 @@ class GossipMembership implements Membership {
 
 	#add(link: Link, isDialled: boolean): void {
 		if (this.#left) {
-			void link.close();
+			void this.#gossip.sayIfLeft(link).close();
 			return;
 		}
 		const { peer: hello } = link;
@@ -243,6 +248,7 @@ class GossipMembership implements Membership {
 			this.#gossip.left(peer, error);
 			// The node that closed the link did not need it, but this one may.
 			if (!this.#left) this.#links.adjust();
+			if (!this.#left && error === undefined && isKnown && !this.#links.areMany) void this.#unlinked.probe(peer);
 		}
 		this.#view = undefined;
 		this.#options.onLinkClosed(link, peer, isLast);
@@ -258,10 +264,6 @@ class GossipMembership implements Membership {
 		}
 		void link.close();
 		this.#changed();
-	}
-
-	#isLinked({ instance, address }: MemberNews): boolean {
-		return this.peers().some((peer) => peer.instance === instance || peer.address === address);
 	}
 
 	#forget(gone: Member, kind: "left" | "lost"): void {

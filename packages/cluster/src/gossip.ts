@@ -143,11 +143,15 @@ export class Gossip {
 	 */
 	doubt({ instance }: MemberNews): boolean {
 		if (this.roster.find(instance) === undefined) return false;
-		if (!this.#isClosed && !this.isProgram) {
-			this.roster.suspect(instance, this.#options.clock.now());
-			this.#watch();
-		}
+		if (!this.isProgram) this.suspect(instance);
 		return true;
+	}
+
+	/** The node counts as dead unless it refutes this in time. */
+	suspect(instance: string): void {
+		if (this.#isClosed) return;
+		this.roster.suspect(instance, this.#options.clock.now());
+		this.#watch();
 	}
 
 	/** This is called when the description of this node has changed. */
@@ -169,14 +173,19 @@ export class Gossip {
 		this.#round?.cancel();
 		this.#burial?.cancel();
 		this.#exchange.close();
-		const { self } = this.roster;
 		for (const peer of this.#options.peers()) {
-			if (peer.dialsLate && self !== undefined) {
-				const { instance, name, address, incarnation = 0 } = self;
-				peer.connection.tell({ kind: "members", members: [{ instance, name, address, incarnation, status: "left" }] });
-			}
+			this.sayIfLeft(peer.connection.link!);
 			this.#answered(peer);
 		}
+	}
+
+	/** After `close`, this tells the peer that this node leaves. A link whose handshake ends late needs that, too. Returns the link. */
+	sayIfLeft(link: Link): Link {
+		const { self } = this.roster;
+		if (!this.#isClosed || link.peer.dialsLate !== true || self === undefined) return link;
+		const { instance, name, address, incarnation = 0 } = self;
+		link.control({ kind: "members", members: [{ instance, name, address, incarnation, status: "left" }] });
+		return link;
 	}
 
 	/**

@@ -1,5 +1,5 @@
 import { createMembership, type Membership, type MembershipOptions } from "@skein/cluster";
-import type { Link, MemberNews, NodeView } from "@skein/kernel";
+import { type Link, type MemberNews, type NodeView, SkeinError } from "@skein/kernel";
 import { createVirtualClock, type VirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import { type FakeLink, linkTo } from "./fake-link.js";
@@ -228,6 +228,82 @@ describe("a node that others tell of", () => {
 		await pass(600_000);
 		expect(dialled).toHaveLength(2);
 	});
+});
+
+describe("a node whose end nobody reports", () => {
+	/** Links to a node that describes itself, as nodes do since 0.2.0. */
+	function linkToB({ membership }: Bench): FakeLink {
+		const link = talker("b", { dialsLate: true });
+		membership.accept(link);
+		tell(membership, "b", { ...member("b"), node: link.peer.node, status: "alive", incarnation: 1 });
+		return link;
+	}
+	const instances = ({ membership }: Bench): string[] =>
+		membership.members().map(({ name, instance }) => `${name} ${instance}`);
+
+	it.each([
+		["node", "memory://self"],
+		["program", ""],
+	])("is removed by a %s if it closed its link and does not answer (U1) (W123)", async (_, address) => {
+		const bench = setUp({ address: () => address });
+		linkToB(bench).end();
+		await turn();
+		expect(bench.membership.find("b")?.silent).toBe(true);
+		await bench.pass(3_000);
+		expect(instances(bench)).toEqual([]);
+	});
+
+	it("is not suspected if it closed its link and answers (U1) (W123)", async () => {
+		const events: string[] = [];
+		const bench = setUp({ onEvent: ({ kind }) => events.push(kind) });
+		bench.answers.set("memory://b", async () => talker("b", { dialsLate: true }));
+		linkToB(bench).end();
+		await bench.pass(60_000);
+		expect([bench.membership.peers().length, events]).toEqual([1, ["joined"]]);
+	});
+
+	it("gives its name to the instance that answers at its address (U2)", async () => {
+		const bench = setUp();
+		const { membership, answers, pass } = bench;
+		membership.accept(talker("a", { dialsLate: true }));
+		const link = linkToB(bench);
+		link.end(new SkeinError("SKEIN_LINK_TIMEOUT", "no answer"));
+		await turn();
+		// It refutes the suspicion through the other node, and then restarts.
+		tell(membership, "a", { ...member("b"), node: link.peer.node, status: "alive", incarnation: 2 });
+		answers.set("memory://b", async () => talker("b", { dialsLate: true, instance: "b-second" }));
+		await membership.connect(membership.find("b")!);
+		await pass(15_000);
+		expect(instances(bench)).toEqual(["a a-first", "b b-second"]);
+	});
+
+	it("is removed from a large cluster although calls for it keep resetting the backoff", async () => {
+		const { membership, pass } = setUp();
+		const { node } = talker("a").peer;
+		membership.accept(talker("a", { dialsLate: true }));
+		tell(membership, "a", ...Array.from({ length: 40 }, (_, at) => ({ ...member(`n${at}`), node })));
+		const ended = membership.find("n0")!;
+		for (let second = 0; second < 40 && membership.find("n0") === ended; second += 1) {
+			await membership.connect(ended);
+			await pass(1_000);
+		}
+		expect(membership.find("n0")).toBeUndefined();
+	});
+});
+
+it("a node that leaves says so on links whose handshakes end later (W127)", async () => {
+	const { membership, answers } = setUp({ seeds: ["memory://dialled"] });
+	const [dialled, accepted] = ["dialled", "accepted"].map((name) => talker(name, { dialsLate: true }));
+	answers.set("memory://dialled", () => turn().then(() => dialled!));
+	membership.accept(talker("a"));
+	const joined = membership.join();
+	await membership.leave();
+	membership.accept(accepted!);
+	await joined;
+	for (const link of [dialled, accepted]) {
+		const sent = [{ kind: "members", members: [{ instance: "self-first", status: "left" }] }];
+		expect(link).toMatchObject({ sent, closeAsked: true });
+	}
 });
 
 it("nodes that have left dial nobody", async () => {

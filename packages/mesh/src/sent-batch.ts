@@ -45,7 +45,10 @@ export function unpackBatch({ pieces, values = new Map(), ...batch }: SentBatch,
 	for (const [name, bytes] of values) {
 		// Otherwise somebody who may start jobs could change the data of others' jobs.
 		if (nameOf(bytes) !== name)
-			throw new SkeinError("SKEIN_MESH_INVALID", "the name of a value does not match its hash");
+			throw new SkeinError(
+				"SKEIN_MESH_INVALID",
+				"a value of a mesh job does not match its hash; it was damaged, or the sender gave a wrong hash",
+			);
 		known.keep(name, bytes, batch.energy);
 	}
 	const find = (name: string): Uint8Array => {

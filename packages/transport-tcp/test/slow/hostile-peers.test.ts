@@ -33,7 +33,7 @@ async function recordGreeting(): Promise<Buffer> {
 	return greeting;
 }
 
-/** Runs strangers in a separate process. Each one sends changed bytes, and leaves after an answer or a short time. */
+/** Runs strangers in a separate process. Each one sends changed bytes, and waits until the node has read them and closed. */
 const ATTACK = `
 	import { connect } from "node:net";
 	import { createMutator, createSeededRandom } from "@skein/testkit";
@@ -43,10 +43,9 @@ const ATTACK = `
 	let left = Number(rounds);
 	const attack = () => new Promise((done) => {
 		const socket = connect({ port: Number(port), host: "127.0.0.1" });
-		const timer = setTimeout(() => socket.destroy(), 20);
 		socket.on("error", () => {});
-		socket.on("close", () => { clearTimeout(timer); done(); });
-		socket.on("connect", () => socket.write(mutator.mutate(bytes)));
+		socket.on("close", done);
+		socket.end(mutator.mutate(bytes));
 		socket.resume();
 	});
 	const worker = async () => { while (left-- > 0) { await attack(); await new Promise((next) => setTimeout(next, 5)); } };
