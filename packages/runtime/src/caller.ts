@@ -8,7 +8,7 @@ export interface Caller extends HandleOwner {
 	readonly clock: Clock;
 	/** The table with the functions that it calls. */
 	readonly functions: FunctionTable;
-	/** How much of each stream may be under way. */
+	/** How much of each stream may be in flight. */
 	readonly streams: StreamWindow;
 	/** Lists its maps. */
 	readonly maps: MapListener;

@@ -1,10 +1,10 @@
 /**
- * Gives each event of the cluster to all its readers. Each reader gets the events since it began, and keeps a limited
- * number of unread ones.
+ * Broadcasts cluster events to their readers. Each reader gets the events since it subscribed, and buffers a limited number of unread
+ * ones.
  */
 import type { ClusterEvent } from "@skein/cluster";
 
-/** The most events that are kept for a reader who does not read. The oldest ones are dropped. */
+/** The maximum number of unread events per reader. The oldest ones are dropped. */
 const MAX_UNREAD_VALUES = 10_000;
 
 export class ClusterEvents {

@@ -9,9 +9,9 @@ export { mergeConfig } from "./config/merge-config.js";
 export { resolveConfig } from "./config/resolve-config.js";
 export type { ResolvedConfig } from "./config/resolved-config.js";
 export {
-	findSurroundings,
-	openSurroundings,
-	readSurroundings,
-	type Surroundings,
-	surroundingsOrder,
-} from "./config/run-surroundings.js";
+	findRunFile,
+	openRunFile,
+	type ProgramState,
+	readProgramState,
+	runFileOrder,
+} from "./config/run-file.js";

@@ -43,7 +43,7 @@ export interface HealthServer {
 	close(): Promise<void>;
 }
 
-/** @param address such as `0.0.0.0:7401` */
+/** @param address for example `0.0.0.0:7401` */
 export type ServeHealth = (runtime: ObservedRuntime, address: string) => Promise<HealthServer>;
 
 /** The paths of the node's certificate and its key. */
@@ -63,7 +63,7 @@ export type ServeControl = (
 let load: (() => Promise<ServeControl>) | undefined;
 let loadHealth: (() => Promise<ServeHealth>) | undefined;
 
-/** Says how the servers are loaded. The last call counts. */
+/** Sets how the servers are loaded. The last call wins. */
 export function provideControl(loader: () => Promise<ServeControl>, health?: () => Promise<ServeHealth>): void {
 	load = loader;
 	loadHealth = health;

@@ -29,7 +29,7 @@ export async function loadNameFinder(): Promise<void> {
 
 /**
  * Names the functions for other nodes, which know functions only by name. A function without a name can be used only by
- * this program, and whoever spawns it gets the reason.
+ * this program, and spawning it elsewhere fails with the reason.
  */
 export function nameOffered(): void {
 	try {

@@ -1,7 +1,7 @@
 export type { ClusterEvent, ClusterTable, KnownAddress, KnownNode, KnownState } from "@skein/cluster";
 export { JoinError } from "@skein/kernel";
-export type { Durations, FunctionFigures } from "./call/call-figures.js";
 export type { HistoryView } from "./call/call-history.js";
+export type { Durations, FunctionFigures } from "./call/call-statistics.js";
 export type { FailureGroup, FunctionState } from "./call/function-state.js";
 export type { EndedTask, TaskExplanation, TaskFilter, TaskList, TaskView } from "./call/list-tasks.js";
 export type { AbortHandle, JoinHandle, Outcome, TaskStatus } from "./call/task-handle.js";
@@ -16,7 +16,7 @@ export {
 	type ServeHealth,
 } from "./control.js";
 export { createRuntime } from "./create-runtime.js";
-export type { CallSight, FunctionSight, InsideNode, Symptoms, ThreadsState } from "./insight.js";
+export type { CallDetails, FunctionDetails, InsideNode, Symptoms, ThreadsState } from "./insight.js";
 export type { MapHandle, MapOptions, MapOutcome } from "./map/map-types.js";
 export type { ListedMap } from "./map/progress-list.js";
 export type { Placer } from "./place/placer.js";

@@ -1,6 +1,6 @@
 /**
- * Answers people who look for the cause of a trouble: what waits and fails in one runtime, how one function does, and what
- * has become of one call. It only reads what others have, and only when somebody asks.
+ * Read-only diagnostic queries: what waits and fails in one runtime, the state of one function, and what happened to one call. It costs
+ * nothing until it is queried.
  */
 import { AbortMode, groupBy } from "@skein/kernel";
 import type { AdmittedCall } from "@skein/node";
@@ -25,11 +25,11 @@ export interface Symptoms {
 	/** The functions that this program or tasks of its node have called: those that wait or fail first, then the busiest. */
 	readonly functions: readonly FunctionState[];
 	readonly threads: ThreadsState;
-	/** What has failed of the calls that are remembered, the last one first. */
+	/** The failures among the retained calls, newest first. */
 	readonly failures: readonly FailureGroup[];
 }
 
-/** The calls in the threads of a node, whoever has made them. */
+/** The calls in the threads of a node, from any caller. */
 export interface ThreadsState {
 	readonly threads: number;
 	/** Those that wait for a thread, and for how many milliseconds the longest one has waited. */
@@ -37,7 +37,7 @@ export interface ThreadsState {
 	readonly running: readonly { readonly function: string; readonly count: number }[];
 }
 
-export interface FunctionSight {
+export interface FunctionDetails {
 	/** Absent if no call of the function has ended here. */
 	readonly history?: HistoryView;
 	/** How many calls of this program each node has. */
@@ -46,16 +46,16 @@ export interface FunctionSight {
 	readonly ended: readonly EndedTask[];
 }
 
-export interface CallSight {
+export interface CallDetails {
 	readonly task: TaskView | EndedTask;
 	/** Present if the call has failed. */
 	readonly stack?: string;
-	/** As text. Absent if the configuration has no `showArguments`, or if they were too large. */
+	/** Formatted as a string. Absent if the configuration has no `showArguments`, or if they were too large. */
 	readonly arguments?: string;
 	readonly showsArguments: boolean;
 	/** What the call does in this node. */
 	readonly inside?: InsideNode;
-	/** How another node, which has the call, finds it: by the first task of the link, and the number of the call there. */
+	/** How another node, which has the call, finds it: by the first task of the link, and the id of the call there. */
 	readonly sentAs?: readonly [first: string, call: number];
 }
 
@@ -68,7 +68,7 @@ export interface InsideNode {
 	readonly threads: ThreadsState;
 }
 
-/** The most entries of each list. */
+/** The maximum length of each list. */
 const MAX_ENTRIES = 100;
 
 export class Insight {
@@ -121,7 +121,7 @@ export class Insight {
 	}
 
 	/** @param id of the function */
-	function(id: string): FunctionSight {
+	function(id: string): FunctionDetails {
 		const { calls, log, now } = this.#listed;
 		const own = calls.filter(({ entry }) => entry.id === id);
 		const recent = log.recent.filter((call) => call.function === id);
@@ -137,7 +137,7 @@ export class Insight {
 	}
 
 	/** Undefined if this program has not made the call, or has forgotten it. @param id of the task */
-	call(id: string): CallSight | undefined {
+	call(id: string): CallDetails | undefined {
 		const { calls, origin } = this.#listed;
 		const { log } = this.#engine;
 		const showsArguments = log.shown !== undefined;
@@ -171,7 +171,7 @@ export class Insight {
 	}
 
 	/** What this node does with a call of another one. Undefined if it does not have the call. */
-	inside(...sentAs: NonNullable<CallSight["sentAs"]>): InsideNode | undefined {
+	inside(...sentAs: NonNullable<CallDetails["sentAs"]>): InsideNode | undefined {
 		const call = this.#engine.findSent(...sentAs);
 		return call && this.#inside(call);
 	}

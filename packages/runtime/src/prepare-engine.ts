@@ -10,7 +10,7 @@ const loadEngine = lazyImport(() => import("./engine/create-engine.js"));
 
 export interface PreparedEngine {
 	readonly createEngine: typeof import("./engine/create-engine.js").createEngine;
-	readonly questionsTo: typeof import("./engine/node-control.js").questionsTo;
+	readonly createControlClient: typeof import("./engine/node-control.js").createControlClient;
 	/** The configuration with all services of the node. */
 	readonly resolved: ResolvedConfig;
 	readonly environment: Environment;
@@ -22,10 +22,10 @@ export async function prepareEngine(
 	given: Environment | undefined,
 	getEngine: () => Engine,
 ): Promise<PreparedEngine> {
-	const { NodeControl, questionsTo } = await loadNodeControl();
-	const control = new NodeControl(() => getEngine().desk);
+	const { NodeControl, createControlClient } = await loadNodeControl();
+	const control = new NodeControl(() => getEngine().controlHandler);
 	const resolved = { ...config, services: [control, ...withProvided(config.services, config)] };
 	const { createEngine } = await loadEngine();
 	const environment = given ?? (await import("./engine/machine-environment.js")).machineEnvironment(resolved);
-	return { createEngine, questionsTo, resolved, environment };
+	return { createEngine, createControlClient, resolved, environment };
 }

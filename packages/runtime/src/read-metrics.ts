@@ -1,12 +1,12 @@
-/** Collects the numbers of a runtime from the parts that count them. */
-import { CallFigures } from "./call/call-figures.js";
+/** Collects the metrics of a runtime from the parts that count them. */
+import { CallStatistics } from "./call/call-statistics.js";
 import type { Engine } from "./engine/create-engine.js";
 import { openMounts, type RuntimeMetrics } from "./runtime-metrics.js";
 
 /** @param engine absent while the runtime starts */
 export function readMetrics(engine: Engine | undefined, deadLetters: number): RuntimeMetrics {
 	const stats = engine?.stats();
-	const figures = engine?.log.figures ?? new CallFigures();
+	const figures = engine?.log.figures ?? new CallStatistics();
 	const open = engine?.dispatcher.pending.values() ?? [];
 	const certificateEnds = engine?.certificateEnds();
 	return {

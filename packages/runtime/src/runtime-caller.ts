@@ -1,6 +1,6 @@
 /**
- * Numbers and encodes the calls of a runtime, and keeps calls that are made before the engine runs. The dispatcher
- * places them.
+ * Assigns ids to the calls of a runtime and encodes them, and queues calls that are made before the engine runs. The dispatcher places
+ * them.
  */
 import { detachMarked, kindsWritten } from "@skein/codec";
 import {
@@ -130,7 +130,7 @@ export class RuntimeCaller implements Caller {
 	}
 
 	send(call: OutgoingCall, frame: Frame): void {
-		this.#engine?.dispatcher.sendBeside(call, frame);
+		this.#engine?.dispatcher.sendStreamFrame(call, frame);
 	}
 
 	abort(call: OutgoingCall): void {
@@ -174,7 +174,7 @@ export class RuntimeCaller implements Caller {
 			if (frame.attachments !== undefined) detachMarked(frame.attachments);
 		} catch (error) {
 			dispatcher.pending.remove(call);
-			// Another call may get the number while this one waits for its arguments.
+			// Another call may reuse the id while this one waits for its arguments.
 			call.call = -1;
 			call.extras.span?.ended("threw", (error as Error).message);
 			throw error;

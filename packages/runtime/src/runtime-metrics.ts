@@ -1,5 +1,5 @@
-/** The numbers that a runtime counts. */
-import type { Durations, FunctionFigures } from "./call/call-figures.js";
+/** The metrics of a runtime. */
+import type { Durations, FunctionFigures } from "./call/call-statistics.js";
 
 /** A snapshot of a runtime's counters and gauges. `Runtime.metrics()` returns it. */
 export interface RuntimeMetrics {
@@ -17,7 +17,7 @@ export interface RuntimeMetrics {
 	readonly threadsLost: number;
 	/** Messages posted to threads. One message has the calls of a whole turn. */
 	readonly messages: number;
-	/** Always 0, because every call goes through the main loop of its node. It exists for programs that read it. */
+	/** Always 0, because every call goes through the main thread of its node. It exists for programs that read it. */
 	readonly lines: 0;
 	/** Replies that were dropped because they belong to an earlier attempt. */
 	readonly lateReplies: number;
@@ -32,7 +32,7 @@ export interface RuntimeMetrics {
 	};
 	/** Lost calls that were retried. */
 	readonly retried: number;
-	/** Messages from `tell` that were dropped because their actor had ended. */
+	/** The `tell`s and topic values that were dropped, for example because their actor had ended or its mailbox was full. */
 	readonly deadLetters: number;
 	/** Calls that wait here for a thread. */
 	readonly queued: number;
@@ -44,7 +44,7 @@ export interface RuntimeMetrics {
 	readonly waited: Durations;
 	/** A histogram of how long finished calls were on their nodes. */
 	readonly ran: Durations;
-	/** The folders that this thread has mounted. */
+	/** The directories that this thread has mounted. */
 	readonly mounts: readonly MountMetrics[];
 	/** What the services of this node count, by the names of the services. */
 	readonly services: Readonly<Record<string, Readonly<Record<string, number>>>>;
@@ -56,7 +56,7 @@ export interface MountMetrics {
 	/** Reads that the kernel could not answer from its own pages, and their bytes. */
 	readonly reads: number;
 	readonly readBytes: number;
-	/** Those of them that the cache had, so that they did not wait for the source. */
+	/** Reads that the cache served, without waiting for the source. */
 	readonly hits: number;
 	/** How long each block took that came from the source, and the bytes of all. */
 	readonly fetched: Durations;
@@ -64,11 +64,11 @@ export interface MountMetrics {
 	/** Files that were written and stored, and their bytes. */
 	readonly stored: number;
 	readonly storedBytes: number;
-	/** Requests to the source that failed or got no answer, also if a later attempt succeeded. */
+	/** Requests to the source that failed or got no response, also if a later attempt succeeded. */
 	readonly sourceErrors: number;
 	/** Calls of programs that failed because of the source, and files that were not stored. */
 	readonly errors: number;
-	/** What is wrong with the source now. Undefined while it answers. */
+	/** What is wrong with the source now. Undefined while it responds. */
 	readonly trouble: string | undefined;
 }
 

@@ -111,7 +111,7 @@ export class Runtime implements AsyncDisposable {
 		const start = (): Promise<Joining> => this.#start(config, environment);
 		this.#opened = outside(() => environment?.enter?.(start) ?? start());
 		this.#joined = this.#opened.then(({ over }) => over);
-		// Whoever spawns a call learns of a failed start through the handle. `ready` is for code that wants to wait.
+		// A caller learns of a failed start through the handle. `ready` is for code that wants to wait.
 		this.#joined.catch(() => undefined);
 	}
 
@@ -127,7 +127,7 @@ export class Runtime implements AsyncDisposable {
 
 	/**
 	 * @internal Resolves when this node is in its cluster, or has tried to join it for `discovery.joinTimeout`. What must be
-	 * unique in the cluster begins after that.
+	 * unique in the cluster starts after that.
 	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
 	get settled(): Promise<void> {
@@ -236,7 +236,7 @@ export class Runtime implements AsyncDisposable {
 	 */
 	async changeNode(name: string, change: Partial<NodeChange>): Promise<void> {
 		const none = { addTaints: [], removeTaints: [], setLabels: {}, removeLabels: [] };
-		await this.#asking(({ desk }) => desk.changeNode(name, { ...none, ...change }));
+		await this.#asking(({ controlHandler }) => controlHandler.changeNode(name, { ...none, ...change }));
 	}
 
 	/**
@@ -245,7 +245,7 @@ export class Runtime implements AsyncDisposable {
 	 * @throws SKEIN_ACCESS_DENIED if nobody knows the task, and the rules of a node keep it from telling
 	 */
 	async explainTask(id: string): Promise<TaskExplanation | undefined> {
-		return this.#asking(({ desk }) => desk.explain(id));
+		return this.#asking(({ controlHandler }) => controlHandler.explain(id));
 	}
 
 	/** The seed addresses (`uri`) that are not connected, each with its last `error`. They are redialled with backoff. */
@@ -289,7 +289,7 @@ export class Runtime implements AsyncDisposable {
 	}
 
 	/**
-	 * @internal For people who look for the cause of a trouble. Undefined while the runtime starts.
+	 * @internal Diagnostic queries. Undefined while the runtime starts.
 	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
 	get insight(): Insight | undefined {
@@ -297,7 +297,7 @@ export class Runtime implements AsyncDisposable {
 	}
 
 	/**
-	 * @internal Takes over `secret`, `access` and `tls.revoked` of a configuration that was read again.
+	 * @internal Applies `secret`, `access` and `tls.revoked` of a reloaded configuration.
 	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
 	async renew(config: ResolvedConfig): Promise<void> {
@@ -351,10 +351,10 @@ export class Runtime implements AsyncDisposable {
 			this.#servers = await openServers(this, await config);
 			const own = await this.#startLocals(await config, given);
 			const getEngine = (): Engine => this.#engine!;
-			const { createEngine, questionsTo, resolved, environment } = await prepareEngine(own, given, getEngine);
+			const { createEngine, createControlClient, resolved, environment } = await prepareEngine(own, given, getEngine);
 			const engine = createEngine(resolved, environment, {
 				runtime: this,
-				questions: (node) => questionsTo(this.#spawner.at(new Address({ node }), { timeout: "5s" })),
+				questions: (node) => createControlClient(this.#spawner.at(new Address({ node }), { timeout: "5s" })),
 				planFor: (entry, overrides) => this.#spawner.planFor(entry, overrides),
 				recycle: (attachments) => this.#caller.recycle(attachments),
 				origin: this.#caller.origin,

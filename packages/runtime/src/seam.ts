@@ -22,7 +22,7 @@ export {
 export { distributed } from "@skein/registry";
 export { DEFAULT_ACTOR_STORE, fileSources, serviceFunctions, stateStores } from "@skein/settings";
 export { type AddressFinder, LateAddress } from "./call/address.js";
-export { DurationTally } from "./call/call-figures.js";
+export { DurationTally } from "./call/call-statistics.js";
 export { noteDefinition } from "./config/extensions.js";
 export { fetchInside } from "./kept/fetch-inside.js";
 export type { Shared } from "./kept/object-store.js";
@@ -46,7 +46,7 @@ export type { Placer } from "./place/placer.js";
 export {
 	type AddressedSpawns,
 	type GivesValue,
-	type PlacerWords,
+	type PlacerOptions,
 	type Spawnable,
 	type Streamed,
 	withOptions,
@@ -57,10 +57,10 @@ export { type MountMetrics, openMounts } from "./runtime-metrics.js";
 export { callAt, callHere } from "./service/call-at.js";
 export { connectNats, replicated, unlessOtherWrote } from "./service/connect-nats.js";
 export { currentAmounts, currentCaller, currentService } from "./service/current-service.js";
-export { CutNetwork } from "./service/cut-network.js";
 export type { LazyService, ServiceSettings } from "./service/node-service.js";
 export { openTrust } from "./service/open-trust.js";
-export { hearNode, type SaidByNode, sayInLog } from "./service/own-log.js";
+export { type NodeLogLine, subscribeToNodeLog, writeNodeLog } from "./service/own-log.js";
+export { PartitionGuard } from "./service/partition-guard.js";
 export { provideService } from "./service/provided-services.js";
 export type { NodeService } from "./service/service.js";
 export { place, spawnBlocking } from "./spawn.js";

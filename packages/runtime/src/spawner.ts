@@ -1,6 +1,7 @@
 /** Turns a function and its arguments into a handle: it finds the registration and the plan, and starts the call. */
 import { unmark, ValueNotReady, type WaitingCall } from "@skein/codec";
 import { type DistributedOptions, exploreWatch, stationWatch } from "@skein/kernel";
+import { findCurrentTask } from "@skein/pool/thread";
 import { type AnyFunction, type RegisteredFunction, requireFunction, useNameFinder } from "@skein/registry";
 import type { Cluster, ClusterSchema } from "@skein/scheduler";
 import { Address, type Use } from "./call/address.js";
@@ -8,6 +9,7 @@ import type { CallPlan } from "./call/call-plan.js";
 import { createGang } from "./call/gang.js";
 import { fromCaller, SpawnSites } from "./call/join-stacks.js";
 import { KnownPlans } from "./call/known-plans.js";
+import { LateArguments } from "./call/late-arguments.js";
 import { inTime, LateCall } from "./call/late-call.js";
 import type { PlanOverrides } from "./call/merge-options.js";
 import type { OutgoingCall } from "./call/outgoing-call.js";
@@ -54,7 +56,7 @@ export class Spawner {
 		caller.begin = (call: SpawnedCall, args) => this.#beginWhenReady(call, args, undefined);
 	}
 
-	/** Takes over the options of functions from the configuration. Earlier plans are forgotten. */
+	/** Applies the options of functions from the configuration. Earlier plans are forgotten. */
 	configure(functions: Readonly<Record<string, DistributedOptions>>): void {
 		this.#plans = new KnownPlans(functions);
 	}
@@ -178,11 +180,15 @@ export class Spawner {
 			return;
 		}
 		const { clock } = this.#caller;
-		const begin: Use = (address) => this.#beginAt(address, call, args);
+		const kept = LateArguments.of(args);
+		const begin: Use = (address) => this.#beginAt(address, call, kept?.read(call.entry) ?? args);
 		if (to.finder !== undefined) call.late = new LateCall(call, to, clock, begin);
 		const { open } = to;
+		// The frame of a call with streams cannot be decoded without them.
+		if (open === undefined || call instanceof StreamedCall) kept?.keep();
+		else if (kept !== undefined) call.lateArguments = kept;
 		if (open !== undefined) this.#begin(call, args, open);
-		else to.use(inTime(call, clock, begin));
+		else to.use(inTime(call, clock, inCurrentTask(begin)));
 		call.late?.made();
 	}
 
@@ -236,7 +242,7 @@ export class Spawner {
 		return { here: this.at(undefined, HERE), over: call.ended() };
 	}
 
-	/** Each member's plan has room for the number under which its node will set resources aside. */
+	/** Each member's plan has space for the id of its reservation. */
 	readonly #placeGroup: Spawns["group"] = (overrides, members, strategy) => {
 		const gang = createGang<OutgoingCall>(members.length, strategy);
 		const calls = members.map(([fn]) => {
@@ -272,4 +278,10 @@ export class Spawner {
 function refused(error: unknown, args: readonly unknown[]): unknown {
 	unmark(args);
 	return error;
+}
+
+/** The address may be found in another task. A call that waits for it must be aborted with its own task, and not with that one. */
+function inCurrentTask(use: Use): Use {
+	const task = findCurrentTask();
+	return task === undefined ? use : (address) => task.enter(() => use(address));
 }

@@ -161,7 +161,7 @@ describe("what a peer asks over its link", () => {
 
 	it("is no room for more GPUs than any of its calls may hold", () => {
 		const access = accessOf("spiffe://acme/web");
-		expect([access.findRoomProblem(1), accessOf("files").findRoomProblem(1)]).toEqual([undefined, undefined]);
+		expect([access.findGpuProblem(1), accessOf("files").findGpuProblem(1)]).toEqual([undefined, undefined]);
 		expect(accessOf("nobody-else").may("change")).toBe(false);
 	});
 });

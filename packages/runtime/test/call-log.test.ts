@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
-import { DurationTally } from "../src/call/call-figures.js";
 import { RecentCalls } from "../src/call/call-log.js";
+import { DurationTally } from "../src/call/call-statistics.js";
 
 describe("the calls that are remembered", () => {
 	it("are the last ones, and all of a burst that has room", () => {
 		const recent = new RecentCalls<number>(4);
-		for (let call = 1; call <= 3; call += 1) if (recent.hasRoom(0)) recent.add(call);
+		for (let call = 1; call <= 3; call += 1) if (recent.accepts(0)) recent.add(call);
 		expect(recent.all()).toEqual([1, 2, 3]);
-		for (let call = 4; call <= 6; call += 1) if (recent.hasRoom(60_000)) recent.add(call);
+		for (let call = 4; call <= 6; call += 1) if (recent.accepts(60_000)) recent.add(call);
 		expect([...recent.all()].sort()).toEqual([3, 4, 5, 6]);
 	});
 
 	it("are some of each second when there are very many, so that they reach back", () => {
 		const recent = new RecentCalls<number>(500);
 		for (let now = 0; now < 60_000; now += 1)
-			for (let call = 0; call < 10; call += 1) if (recent.hasRoom(now)) recent.add(now);
+			for (let call = 0; call < 10; call += 1) if (recent.accepts(now)) recent.add(now);
 		expect(recent.all()).toHaveLength(500);
 		expect(Math.min(...recent.all())).toBeLessThan(41_000);
 		expect(Math.max(...recent.all())).toBeGreaterThan(59_900);

@@ -97,7 +97,7 @@ export class CallsRun {
 	/** Calls that must not start: their abort arrived, or they had not been sent, before they were started. */
 	readonly mustNotStart = new Set<number>();
 	readonly #links: () => readonly RunLink[];
-	/** Calls that were under way when a link was cut or a thread died. */
+	/** Calls that were in flight when a link was cut or a thread died. */
 	readonly #endangered = new Set<number>();
 	/** From this call on, all calls may be lost. */
 	#endangeredFrom = Number.POSITIVE_INFINITY;
@@ -161,7 +161,7 @@ export class CallsRun {
 		return this.cluster.nodes.flatMap(({ pool }) => pool.started).filter((task) => task.number === number).length;
 	}
 
-	/** Whether the call was under way when something happened that may lose calls. */
+	/** Whether the call was in flight when something happened that may lose calls. */
 	wasEndangered(number: number): boolean {
 		return this.#endangered.has(number) || number >= this.#endangeredFrom;
 	}

@@ -34,7 +34,7 @@ function many(count: number) {
 	const changed = new Set<ChangingNode>();
 	let plain: ClusterView = { nodes: [] };
 	const view = new CallsView({
-		...{ self, plain: () => plain, others: () => nodes, changed: () => changed, tellsCalls: false },
+		...{ self, plain: () => plain, others: () => nodes, changed: () => changed, includesCalls: false },
 	});
 	return {
 		nodes,

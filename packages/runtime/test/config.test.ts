@@ -53,7 +53,7 @@ describe("a configuration", () => {
 		});
 	});
 
-	it("says which side of a cut network goes on, and refuses rules that decide nothing", () => {
+	it("says which side of a network partition survives, and refuses rules that decide nothing", () => {
 		const read = (split: object) => resolveConfig({ cluster: { split } } as SkeinConfig, "my.json");
 		expect(read({ strategy: "keep-majority" }).split).toEqual({ strategy: "keep-majority" });
 		expect(read({ strategy: "keep-all" }).split).toBeUndefined();
@@ -505,7 +505,7 @@ describe("logs", () => {
 		return { logs, log };
 	};
 
-	it("have a form, or also a level and a file that is begun anew", () => {
+	it("have a form, or also a level and a file that is rotated", () => {
 		expect(read({ logs: "json" })).toEqual({ logs: "json", log: { level: "debug" } });
 		expect(read({ logs: { level: "warn", file: "/a.log", rotate: {} } })).toEqual({
 			logs: "text",

@@ -77,7 +77,7 @@ describe("a node that is given a NoExecute taint", () => {
 		expect(answers.get(1)).toBe(FrameKind.ok);
 	});
 
-	it("measures a call's time anew when the taint comes again", () => {
+	it("restarts a call's timer when the taint comes again", () => {
 		const { clock, pool, answers, submit, taint, settle } = setUp();
 		submit(1, forSeconds(10));
 		submit(2, forSeconds(20));
@@ -94,7 +94,7 @@ describe("a node that is given a NoExecute taint", () => {
 		]);
 	});
 
-	it("keeps one whose time began anew until that is over", () => {
+	it("keeps one whose timer was restarted until that expires", () => {
 		const { clock, pool, answers, submit, taint, settle } = setUp();
 		submit(1, forSeconds(10));
 		pool.start();
@@ -150,7 +150,7 @@ describe("a node that is given a NoExecute taint", () => {
 });
 
 describe("a call that is evicted", () => {
-	it("is made again beside its retries, however often", async () => {
+	it("is retried without using up its retries, however often", async () => {
 		const id = "simulated/evicted";
 		registerFunction((number: number) => number, { id, options: { idempotent: true, retries: 1 } });
 		const cluster = new SimulatedCluster(["a", "b"], (number) => number);

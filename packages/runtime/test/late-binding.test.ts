@@ -1,4 +1,4 @@
-// Tests how calls that have not begun move to an idle node. Links, threads and the clock are simulated.
+// Tests how calls that have not started move to an idle node. Links, threads and the clock are simulated.
 import { SkeinError } from "@skein/kernel";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { PlanOverrides } from "../src/call/merge-options.js";

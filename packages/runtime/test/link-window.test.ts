@@ -24,13 +24,13 @@ class TestCall extends OutgoingCall {
 function use(limit: number) {
 	const window = new PeerWindow<TestCall>(limit, {} as Member);
 	const sent: TestCall[] = [];
-	const underWay = new Set<TestCall>();
+	const inFlight = new Set<TestCall>();
 	const waiting = new Set<TestCall>();
 	let made = 0;
 	const send = (call: TestCall): void => {
 		window.enter(call);
 		waiting.delete(call);
-		underWay.add(call);
+		inFlight.add(call);
 		sent.push(call);
 		// A simple check of the result: no waiting call is more important, or equally important and older.
 		for (const other of waiting) {
@@ -45,7 +45,7 @@ function use(limit: number) {
 	return {
 		window,
 		sent,
-		underWay,
+		inFlight,
 		waiting,
 		pump,
 		make(priority = 0): void {
@@ -79,18 +79,18 @@ describe("the window of a link", () => {
 		);
 		fc.assert(
 			fc.property(fc.integer({ min: 1, max: 5 }), fc.array(step, { maxLength: 80 }), (limit, steps) => {
-				const { window, underWay, waiting, pump, make, end } = use(limit);
+				const { window, inFlight, waiting, pump, make, end } = use(limit);
 				for (const what of steps) {
 					if (what === "full") window.isFull = true;
 					else if (what === "all sent") {
 						window.isFull = false;
 						pump();
 					} else if ("make" in what) make(what.make);
-					else if ("answer" in what) end(underWay, what.answer);
+					else if ("answer" in what) end(inFlight, what.answer);
 					else end(waiting, what.giveUp);
-					expect(underWay.size).toBeLessThanOrEqual(limit);
+					expect(inFlight.size).toBeLessThanOrEqual(limit);
 					expect(window.waiting).toBe(waiting.size);
-					const idle = waiting.size > 0 && underWay.size < limit && !window.isFull;
+					const idle = waiting.size > 0 && inFlight.size < limit && !window.isFull;
 					expect(idle).toBe(false);
 				}
 			}),

@@ -77,7 +77,7 @@ export interface SimulatedNode extends Pick<Engine, "node" | "dispatcher" | "mem
 
 /** One half of the ids of the tasks of all programs. */
 const ORIGIN = 7;
-/** How many calls a program may have under way on a link. */
+/** How many calls a program may have in flight on a link. */
 const WINDOW = 50;
 const DEFAULTS = resolveConfig({ pool: { threads: 1 }, limits: { maxPending: 1_000 } }, "a simulated cluster");
 
@@ -159,7 +159,7 @@ export class SimulatedCluster {
 			detach: (call: OutgoingCall) => dispatcher.detach(call),
 			keep: (call: OutgoingCall) => dispatcher.keep(call),
 			explain: (call: OutgoingCall) => dispatcher.explain(call),
-			send: (call: OutgoingCall, frame: Frame) => dispatcher.sendBeside(call, frame),
+			send: (call: OutgoingCall, frame: Frame) => dispatcher.sendStreamFrame(call, frame),
 		};
 		const call = new CountedCall(entry, compilePlan(entry, overrides), owner, undefined);
 		if (gang !== undefined) call.ownExtras().gang = gang;
@@ -187,7 +187,7 @@ export class SimulatedCluster {
 			streams: window,
 			maps: new MapList(this.clock),
 			start: () => undefined,
-			send: (call, frame) => dispatcher.sendBeside(call, frame),
+			send: (call, frame) => dispatcher.sendStreamFrame(call, frame),
 			abort: (call) => dispatcher.stop(call, AbortMode.abort),
 			kill: (call) => dispatcher.stop(call, AbortMode.kill),
 			detach: (call) => dispatcher.detach(call),

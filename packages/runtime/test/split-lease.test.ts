@@ -20,13 +20,14 @@ afterEach(async () => {
 	await server.stop();
 });
 
-const leaseOf = (clusterName: string) => splitLease({ address: server.uri, login: {}, clusterName, pause: PAUSE });
+const leaseOf = (clusterName: string) =>
+	splitLease({ address: server.uri, login: {}, clusterName, detectionMs: PAUSE });
 const [one, other] = [
 	{ own: "a", here: ["a", "b"], lost: ["c"] },
 	{ own: "c", here: ["c"], lost: ["a", "b"] },
 ];
 
-it("goes to one side of a cut network, and each cluster has its own", async () => {
+it("goes to one side of a network partition, and each cluster has its own", async () => {
 	const takeLease = leaseOf("prod, in Ünna");
 	const answers = await Promise.all([takeLease(one), takeLease(other)]);
 	expect(answers.toSorted()).toEqual([false, true]);

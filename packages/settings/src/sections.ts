@@ -2,13 +2,15 @@
 import { isRecord, SchemeTable, SkeinError, type StateStore, type StateStoreKind } from "@skein/kernel";
 import { parseAddress } from "@skein/transport";
 import type { NatsOptions } from "@skein/transport-nats";
-import { bytes, choice, duration, refined, text } from "./kinds.js";
+import { bytes, choice, duration, refined, text, whole } from "./kinds.js";
 import { anchorFile, checkOwnFolder, checkPath, path } from "./paths.js";
 import { invalid, type Setting, type Values } from "./setting.js";
 
 export interface ActorSettings {
 	readonly store: string | StateStore;
 	readonly namespace?: string | undefined;
+	readonly renamedFrom?: string | undefined;
+	readonly maxActive?: number | undefined;
 	/** The login, besides the part in the address. */
 	readonly login: NatsOptions;
 }
@@ -56,6 +58,13 @@ export const actorTable = {
 	 * need the same one. A new namespace starts empty. Default: none.
 	 */
 	namespace: text({ removes: true }),
+	/** The earlier `cluster.name` of a cluster that was renamed. It keeps the reminders that were set under that name. Default: none. */
+	renamedFrom: text({ removes: true }),
+	/**
+	 * How many keyed actors a node keeps active. Beyond that, the least recently used idle one saves its changed states and is
+	 * deactivated. Busy actors stay, so the node can exceed the limit for a while. Default: no limit.
+	 */
+	maxActive: whole({ least: 1 }),
 };
 
 /** The message does not show the object, which may hold a password. */

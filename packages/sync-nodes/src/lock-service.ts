@@ -12,12 +12,12 @@
 import { CUT_OFF, hashText, isClusterNode, type NodeView, SkeinError, untilAborted, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import {
-	CutNetwork,
 	callAt,
 	currentService,
 	distributed,
 	findCurrentTask,
 	type NodeService,
+	PartitionGuard,
 	type RunningTask,
 	serviceFunctions,
 } from "@skein/runtime/seam";
@@ -66,11 +66,11 @@ export class LockService implements NodeService {
 	/** What is held or wanted here. Aborting one ends it. */
 	readonly #holds = new Map<string | symbol, AbortController>();
 	#runtime: Runtime | undefined;
-	#cut!: CutNetwork;
+	#cut!: PartitionGuard;
 
 	start(runtime: Runtime): void {
 		this.#runtime = runtime;
-		this.#cut = new CutNetwork(runtime, "it grants no permits");
+		this.#cut = new PartitionGuard(runtime, "it grants no permits");
 		void this.#watch();
 	}
 	async drain(): Promise<void> {}

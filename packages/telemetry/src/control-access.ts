@@ -13,7 +13,7 @@ import { createServer as createEncrypted, type Server as EncryptedServer } from 
 import { decodeText, realClock, SkeinError } from "@skein/kernel";
 import type { HttpAddress } from "@skein/kernel/http";
 import type { ControlCertificate } from "@skein/runtime";
-import { sayInLog } from "@skein/runtime/seam";
+import { writeNodeLog } from "@skein/runtime/seam";
 
 /**
  * The server reads its certificate again when that was renewed.
@@ -114,5 +114,5 @@ export function noteAction(node: string, { socket, url = "" }: IncomingMessage):
 	const asked = `${path}${words.size > 0 ? `?${words}` : ""}`.replaceAll("%2F", "/");
 	const message = `dashboard of ${node}: ${socket.remoteAddress} requested ${asked}`;
 	process.stderr.write(`skein: ${message}\n`);
-	sayInLog({ node, level: "info", message });
+	writeNodeLog({ node, level: "info", message });
 }

@@ -1,9 +1,9 @@
 /** Read-only diagnostic queries. Each program reports on the calls that it has made, so all reachable programs are queried. */
 import { isClusterNode, type NodeView, UNSCHEDULABLE } from "@skein/kernel";
 import {
-	type CallSight,
+	type CallDetails,
 	type ClusterTable,
-	type FunctionSight,
+	type FunctionDetails,
 	type InsideNode,
 	type KnownNode,
 	type ListedMap,
@@ -67,8 +67,9 @@ function describeSelf({ draining, taints, running }: NodeView): OwnState {
 	return { skein: version(), running, ...(leaving !== undefined && { leaving }) };
 }
 
-export const lookAtFunction = distributed({ id: "$skein/function", ...own }, (id: string): FunctionSight | undefined =>
-	Runtime.current().insight?.function(id),
+export const lookAtFunction = distributed(
+	{ id: "$skein/function", ...own },
+	(id: string): FunctionDetails | undefined => Runtime.current().insight?.function(id),
 );
 
 /** The function's metrics of the last day, if this node records them. */
@@ -83,7 +84,7 @@ export const lookAtNodeDay = distributed({ id: "$skein/nodeDay", ...own }, (): r
 /** Undefined if this program has not made the call, or does not remember it. */
 export const lookAtCall = distributed(
 	{ id: "$skein/call", ...own },
-	async (task: string): Promise<CallSight | undefined> => {
+	async (task: string): Promise<CallDetails | undefined> => {
 		const runtime = Runtime.current();
 		const sight = runtime.insight?.call(task);
 		const { node } = sight?.task ?? {};

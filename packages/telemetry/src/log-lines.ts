@@ -5,7 +5,7 @@
 import { receiveMessageOnPort } from "node:worker_threads";
 import { isClusterNode, LOG_CHANNEL, type LogLevel, type LogLine } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { hearNode } from "@skein/runtime/seam";
+import { subscribeToNodeLog } from "@skein/runtime/seam";
 
 /** Lines below the level of the log are left out. */
 export type Say = (level: LogLevel, message: string, fields?: object) => void;
@@ -88,7 +88,7 @@ export async function logEvents(runtime: Pick<Runtime, "events" | "nodes">, say:
  * @returns a function that stops it
  */
 export function logNodeMessages(node: string, say: Say, withWarnings: boolean): () => void {
-	const forget = hearNode(node, ({ level, message }) => say(level, message));
+	const forget = subscribeToNodeLog(node, ({ level, message }) => say(level, message));
 	const warn = ({ name, message, code }: Error & { code?: string }): void => {
 		if (name === "SkeinWarning") say("warn", message, code === undefined ? {} : { code });
 	};

@@ -1,14 +1,14 @@
 /** Merges the reports of several programs about the calls of one function, of failed calls, and of maps. */
 
 import { groupBy } from "@skein/kernel";
-import type { EndedTask, FailureGroup, FunctionSight, HistoryView, ListedMap, TaskView } from "@skein/runtime";
+import type { EndedTask, FailureGroup, FunctionDetails, HistoryView, ListedMap, TaskView } from "@skein/runtime";
 import type { Answer } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
 
 /** The maximum number of entries in each list. */
 const MAX_ROWS = 100;
 
-export function mergeSights(answers: readonly Answer<FunctionSight | undefined>[]): FunctionSight {
+export function mergeSights(answers: readonly Answer<FunctionDetails | undefined>[]): FunctionDetails {
 	const sights = answers.flatMap(({ answer }) => answer ?? []);
 	const history = sights.flatMap((one) => one.history ?? []).reduce(addHistory, undefined as HistoryView | undefined);
 	const nodes: Record<string, number> = {};
@@ -24,7 +24,7 @@ export function mergeSights(answers: readonly Answer<FunctionSight | undefined>[
 /** The calls without an outcome that are oldest, and those that ended last. */
 export function mergeTasks(
 	lists: readonly { readonly tasks: readonly TaskView[]; readonly ended: readonly EndedTask[] }[],
-): Pick<FunctionSight, "tasks" | "ended"> {
+): Pick<FunctionDetails, "tasks" | "ended"> {
 	const endedAgo = ({ age, waited, ran }: EndedTask): number => age - waited - ran;
 	return {
 		tasks: lists

@@ -1,5 +1,5 @@
 /** The queries that pages of the dashboard send to the nodes, every second while a page is open. */
-import type { CallSight, FunctionSight, Runtime } from "@skein/runtime";
+import type { CallDetails, FunctionDetails, Runtime } from "@skein/runtime";
 import { callAt, type Spawnable } from "@skein/runtime/seam";
 import { askEach } from "./ask-each.js";
 import type { DayStep } from "./day-metrics.js";
@@ -67,7 +67,7 @@ export const nodeChanges = (runtime: Runtime): Map<string, Question> =>
 	]);
 
 async function describeFunction(runtime: Runtime, id: string): Promise<object> {
-	const { answers } = await askAll<FunctionSight | undefined>(runtime, "$skein/function", id);
+	const { answers } = await askAll<FunctionDetails | undefined>(runtime, "$skein/function", id);
 	return mergeSights(answers);
 }
 
@@ -84,7 +84,7 @@ async function tasksOn(runtime: Runtime, node: string): Promise<object> {
 
 /** Undefined if no program remembers the call. */
 async function describeCall(runtime: Runtime, id: string): Promise<object | undefined> {
-	const { answers } = await askAll<CallSight | undefined>(runtime, "$skein/call", id);
+	const { answers } = await askAll<CallDetails | undefined>(runtime, "$skein/call", id);
 	const sight = answers.flatMap(({ answer }) => answer ?? [])[0];
 	const { inside, task: { node } = {} } = sight ?? {};
 	return sight && { ...sight, ...(inside && node !== undefined && { inside: describeInside(node, inside) }) };

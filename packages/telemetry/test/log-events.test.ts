@@ -1,6 +1,6 @@
 import { LOG_CHANNEL } from "@skein/kernel";
 import { createRuntime } from "@skein/runtime";
-import { sayInLog } from "@skein/runtime/seam";
+import { writeNodeLog } from "@skein/runtime/seam";
 import { expect, it } from "vitest";
 import { forwardThreadLogs, logEvents, logNodeMessages, openLines } from "../src/log-lines.js";
 
@@ -15,15 +15,15 @@ it("the log of a node has what the node says and warns of, from the level on tha
 	const lines: string[] = [];
 	const stop = logNodeMessages("a", await openLines("a", "info", (line) => lines.push(line)), true);
 	const own = process.listenerCount("warning");
-	sayInLog({ node: "a", level: "debug", message: "not this" });
-	sayInLog({ node: "b", level: "error", message: "another node" });
-	sayInLog({ node: "a", level: "info", message: "100 %s" });
+	writeNodeLog({ node: "a", level: "debug", message: "not this" });
+	writeNodeLog({ node: "b", level: "error", message: "another node" });
+	writeNodeLog({ node: "a", level: "info", message: "100 %s" });
 	process.emitWarning("the disk is full", { type: "SkeinWarning", code: "SKEIN_X" });
 	process.emitWarning("of somebody else");
 	await expect.poll(() => lines.length).toBe(2);
 	stop();
 	expect(process.listenerCount("warning")).toBe(own - 1);
-	sayInLog({ node: "a", level: "error", message: "too late" });
+	writeNodeLog({ node: "a", level: "error", message: "too late" });
 	const time = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z$/);
 	expect(lines.map((line) => JSON.parse(line))).toEqual([
 		{ node: "a", level: "info", time, message: "100 %s" },

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type IncomingHttpHeaders, request } from "node:http";
 import { connect } from "node:net";
 import { createRuntime, provideControl, type Runtime } from "@skein/runtime";
-import { distributed, hearNode } from "@skein/runtime/seam";
+import { distributed, subscribeToNodeLog } from "@skein/runtime/seam";
 import { type FunctionHandler, serveControl } from "@skein/telemetry";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
@@ -155,7 +155,7 @@ describe("the control address of a node", () => {
 		expect((await ask("/node?label=a=b", { cookie })).status).toBe(404);
 		expect(called).toEqual([]);
 		const logged: string[] = [];
-		const leave = hearNode(NAME, ({ message }) => logged.push(message));
+		const leave = subscribeToNodeLog(NAME, ({ message }) => logged.push(message));
 		expect((await ask("/call/test/called", { cookie }, "POST")).status).toBe(204);
 		expect((await ask("/node?label=a", { cookie }, "POST")).status).toBe(200);
 		leave();

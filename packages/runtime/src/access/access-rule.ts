@@ -1,14 +1,14 @@
 /** The rules about what peers may do on a node, as a user writes them. */
 
 export interface AccessRule {
-	/** The name in the peer's certificate, or several. `*` stands for any text. With a `secret` alone, all peers are called "secret". */
+	/** The name in the peer's certificate, or several. `*` stands for any string. With a `secret` alone, all peers are called "secret". */
 	readonly identity: string | readonly string[];
-	/** Ids of functions and of classes of actors that it may call, `*` for any text, as in `my-app/*`. Default: none. */
+	/** Ids of functions and of classes of actors that it may call, `*` for any string, as in `my-app/*`. Default: none. */
 	readonly call?: string | readonly string[];
 	/**
-	 * Services that it may use: `actors`, `objects`, `memory`, `files`, `process`, `gpus`, `mesh`, `durable`, or `*`. Default: none. Those that
-	 * run functions or actors for it do so only with what `call` allows. `files/data` stands for the folder that the node offers as `data`.
-	 * Only `files/data:write` allows to write there, too.
+	 * Services that it may use: `actors`, `objects`, `memory`, `files`, `process`, `gpus`, `mesh`, `durable`, or `*`. Default: none.
+	 * Services that run functions or actors on its behalf are still limited by `call`. `files/data` means the directory that the node
+	 * exports as `data`. Writing there needs `files/data:write`.
 	 */
 	readonly use?: string | readonly string[];
 	/**
@@ -21,9 +21,9 @@ export interface AccessRule {
 	/** Limits of what the rule allows. Default: there are none. */
 	readonly place?: {
 		readonly maxPriority?: number;
-		/** The most GPUs that one call may hold. */
+		/** The maximum number of GPUs that one call may hold. */
 		readonly maxGpus?: number;
-		/** Keys of the taints that do not keep it away, `*` for any text. */
+		/** Keys of the taints that do not keep it away, `*` for any string. */
 		readonly tolerations?: readonly string[];
 	};
 }

@@ -1,9 +1,9 @@
 /**
- * The rules of a node about what peers may do: it checks them when the node starts, and decides each operation by them.
+ * Validates a node's access rules when it starts, and decides each operation by them.
  *
- * A1 What no rule allows is refused.
- * A2 One rule must allow the whole operation. The limits of a rule apply only to what this rule allows.
- * A3 Only a pattern that ends with `:write` allows to write. No `*` stands for this ending.
+ * A1  What no rule allows is denied.
+ * A2  One rule must allow the whole operation. The limits of a rule apply only to what this rule allows.
+ * A3  Only a pattern that ends with `:write` allows writing. `*` does not match this suffix.
  */
 
 import { nearestName } from "@skein/kernel";
@@ -16,7 +16,7 @@ export interface Operation {
 	readonly verb: "call" | "use" | "change" | "read";
 	/** The id of a function, or the name of a service. */
 	readonly what?: string;
-	/** A part of the service, such as one folder of `files`. */
+	/** A part of the service, such as one directory of `files`. */
 	readonly part?: string;
 	/** Whether the part is changed, and not only read. */
 	readonly isWrite?: boolean;
@@ -62,18 +62,18 @@ export function describeOperation({ verb, what, part, isWrite }: Operation): str
 
 function isGranted({ call = [], use = [], ...rule }: AccessRule, { verb, what = "", ...asked }: Operation): boolean {
 	if (verb === "use") return (asked.isWrite !== true && fits(use, what)) || isPartGranted([use].flat(), what, asked);
-	// Whoever may call a class of actors may call its methods: `my-app/Room` stands for `my-app/Room#say`, too.
+	// A peer that may call a class of actors may call its methods: `my-app/Room` covers `my-app/Room#say`, too.
 	if (verb === "call") return fits(call, what) || fits(call, what.replace(/#.*/s, ""));
 	return rule[verb] === true;
 }
 
 const WRITE = ":write";
 
-/** What a pattern of `use` allows to write, if it does. */
+/** What a pattern of `use` allows writing to, if anything. */
 const writtenBy = (pattern: string): string | undefined =>
 	pattern.includes("/") && pattern.endsWith(WRITE) ? pattern.slice(0, -WRITE.length) : undefined;
 
-/** `files/data` in a rule stands for one part of the service `files`. Who may write there may also read. */
+/** `files/data` in a rule means one part of the service `files`. Write access includes read access. */
 function isPartGranted(
 	use: readonly string[],
 	service: string,
@@ -97,7 +97,7 @@ function findLimit(place: NonNullable<AccessRule["place"]>, operation: Operation
 	return taint === undefined ? undefined : `, but not on a node with the taint ${taint}`;
 }
 
-/** Whether one of the patterns matches the whole text. `*` stands for any characters. */
+/** Whether one of the patterns matches the whole string. `*` stands for any characters. */
 export function fits(patterns: string | readonly string[], text: string): boolean {
 	return [patterns].flat().some((pattern) => {
 		const [first = "", ...others] = pattern.split("*");
@@ -153,16 +153,15 @@ export function resolveAccess({ access, tls, secret }: SkeinConfig, source: stri
 export interface KnownNames {
 	/** All services that nodes can have. */
 	readonly services: readonly { readonly name: string; readonly hasParts?: boolean }[];
-	/** Names of the folders that this node offers. */
+	/** Names of the directories that this node offers. */
 	readonly folders: readonly string[];
 	/** Ids of the functions that this node has now. There may be others later, or on other nodes. */
 	readonly functions: readonly string[];
 }
 
 /**
- * Finds what can never match in the rules of `access`. Such a rule has no effect: it lets nobody in, and may keep
- * somebody out whom it was written for.
- * Returns one sentence for each fault.
+ * Finds patterns in `access` that can never match. Such a rule admits nobody, and may lock out the peer that it was written for. Returns
+ * one message for each problem.
  */
 export function findIdleRules(rules: readonly AccessRule[], known: KnownNames): string[] {
 	return rules.flatMap((rule, index) => {

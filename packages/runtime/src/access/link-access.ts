@@ -1,4 +1,4 @@
-/** Checks by the rules what one peer asks of this node. For calls without a claim, it decides once for each function. */
+/** Checks a peer's requests against the access rules. For calls without a claim, the decision is cached per function. */
 import { type CallClaim, type NodeDescription, SkeinError, UNSCHEDULABLE } from "@skein/kernel";
 import type { CallerAccess } from "@skein/node";
 import type { RegisteredFunction } from "@skein/registry";
@@ -15,7 +15,7 @@ export interface LinkAccessOptions {
 	readonly hasParts: (service: string) => boolean;
 }
 
-/** The permission that a peer needs for a function whose id begins with `$skein/`. Nodes use such functions to ask each other. */
+/** The permission that a peer needs for a function whose id begins with `$skein/`. Nodes use such functions to query each other. */
 const verbOf = (id: string): "change" | "read" => (CHANGING.has(id) ? "change" : "read");
 const CHANGING: ReadonlySet<string> = new Set(["$skein/changeNode", "$skein/stopCalls"]);
 
@@ -64,8 +64,8 @@ export class LinkAccess implements CallerAccess {
 		return this.#decide({ verb }).allowed;
 	}
 
-	/** Returns why nothing may be reserved for a call with so many GPUs. Undefined if some rule allows such a call. */
-	findRoomProblem(gpus: number | undefined = 0): string | undefined {
+	/** Returns why nothing may be reserved for a call with this many GPUs. Undefined if some rule allows such a call. */
+	findGpuProblem(gpus: number | undefined = 0): string | undefined {
 		const { rules, identity = "" } = this.#options;
 		const limited = rules.map(({ call = [], use = [], ...rule }) => ({
 			...rule,

@@ -1,11 +1,14 @@
 /** The address of calls: one node, and perhaps one key on it. It is either known, or found when a call is made. */
 import { type CallAddress, encodeAddress, isSkeinError, SkeinError } from "@skein/kernel";
 
-/** The address of calls: one node, and perhaps one key on it. It also has the section for their frames, which is encoded once for all these calls. */
+/**
+ * The address of calls: one node, and perhaps one key on it. It also has the section for their frames, which is encoded
+ * once for all these calls.
+ */
 export class Address implements CallAddress {
 	readonly node: string;
 	readonly key: number | undefined;
-	/** The number of the last call that was made for this address. */
+	/** The sequence number of the last call that was made for this address. */
 	last = 0;
 	/** True if the receiver was sought elsewhere because its node could not be reached. */
 	isUnreached = false;
@@ -35,8 +38,8 @@ export class Address implements CallAddress {
 }
 
 /**
- * Gets the address, or the error because of which there is none. If it cannot use the address yet, it returns what it
- * waits for, and is called again after that.
+ * Receives the address, or the error that explains why there is none. If it cannot use the address yet, it returns a promise, and is
+ * called again when that settles.
  */
 export type Use = (address: Address | Error) => PromiseLike<unknown> | undefined;
 
@@ -48,14 +51,14 @@ export interface AddressFinder {
 	 */
 	isLeft(error: unknown, hasBegun: boolean): boolean;
 	/**
-	 * Resolves with the address of now, after a call to `left` failed with `error`. Rejects with `error` if the receiver is
+	 * Resolves with the current address, after a call to `left` failed with `error`. Rejects with `error` if the receiver is
 	 * still the one that calls do not reach.
 	 */
 	find(left: CallAddress, error: unknown): Promise<CallAddress>;
 	/** Whether this error of a search means that there will never be an address again. */
 	isOver(error: unknown): boolean;
 	/**
-	 * Asks whether the receiver has ended for good, after a call was lost. Returns undefined if it never does. The promise resolves soon,
+	 * Asks whether the receiver has ended permanently, after a call was lost. Returns undefined if it never does. The promise resolves soon,
 	 * and with undefined if no end is known.
 	 */
 	findEnd(): Promise<ReceiverEnd | undefined> | undefined;
@@ -64,28 +67,27 @@ export interface AddressFinder {
 }
 
 export interface ReceiverEnd {
-	/** The receiver has ended at least so many milliseconds ago. */
+	/** The receiver has ended at least this many milliseconds ago. */
 	readonly ago: number;
 	/** The error of calls that were made after the end. */
 	readonly error: Error;
 }
 
 /**
- * An address that is not known yet, such as that of an actor which is still starting. Calls for it are made when it is
- * known, and their arguments are encoded then. The receiver may move to another address. Calls that did not start at
- * the old one are then made again at the new one.
+ * An address that is not known yet, such as that of an actor which is still starting. Its calls are encoded and sent when it is known. If
+ * the receiver moves, calls that did not start at the old address are retried at the new one.
  *
- * L1  calls are made in their order. If one of them has an argument that cannot be sent yet, the later ones wait, too.
- * L2  when a node is reached again, it may turn out that a call has not begun there. If later ones were made at a new
- *     address in the meantime, it is not made again.
+ * L1  calls are sent in order. If one of them has an argument that cannot be sent yet, the later ones wait, too.
+ * L2  after a reconnect, a call may turn out not to have started on its node. It is not retried if later calls were sent to a new address
+ *     in the meantime.
  */
 export class LateAddress {
 	/** Absent if the receiver never moves. */
 	readonly finder: AddressFinder | undefined;
 	#address: Address | Error | undefined;
-	/** While somebody waits here, all who come later do, too. */
+	/** While one call waits here, all later ones do, too. */
 	#waiting: Use[] = [];
-	/** Calls that are made again, with the numbers that they had before. */
+	/** Calls that are retried, with their original sequence numbers. */
 	#again: { readonly sequence: number; readonly use: Use }[] = [];
 	#onKnown: (() => void)[] = [];
 	#isServing = false;
@@ -99,7 +101,7 @@ export class LateAddress {
 		if (this.#waiting.push(use) === 1) this.#serve();
 	}
 
-	/** Like `use`, for a call that is made again. It comes before all new calls, and in the order of `sequence`. */
+	/** Like `use`, for a call that is retried. It comes before all new calls, and in the order of `sequence`. */
 	useAgain(sequence: number, use: Use): void {
 		if (this.#address === undefined) this.#again.push({ sequence, use });
 		else {
@@ -130,9 +132,9 @@ export class LateAddress {
 	}
 
 	/**
-	 * Called when a call for `left` has failed. Returns true if the call must be made again. It then waits until the
+	 * Called when a call for `left` has failed. Returns true if the call must be retried. It then waits until the
 	 * new address is known.
-	 * @param sequence the number of the call
+	 * @param sequence the id of the call
 	 */
 	isLeft(left: Address, error: unknown, hasBegun: boolean, sequence = 0): boolean {
 		const { finder } = this;

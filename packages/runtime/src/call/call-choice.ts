@@ -1,6 +1,6 @@
 /**
- * Records on a call, and in its frame, what was chosen besides the node: its devices, and whether other calls may have
- * to make room. Used only for calls whose plan books anything.
+ * Records on a call, and in its frame, what was chosen besides the node: its devices, and whether it may preempt other calls. Used only
+ * for calls whose plan reserves anything.
  */
 import type { Booking } from "@skein/cluster";
 import {
@@ -31,18 +31,18 @@ export function recordChoice(
 }
 
 export interface ChoiceNotes {
-	/** True if the call fits nowhere at present, so that other calls may have to make room. */
+	/** True if the call fits nowhere at present, so it may preempt other calls. */
 	readonly preempts?: boolean;
-	/** The number under which its resources were set aside. Default 0, which means that they were not. */
+	/** The id of the reservation for its resources. Default 0, which means that there is none. */
 	readonly reservation?: number;
 }
 
-/** Whether a call on this node may have to be made again on another one. Its frame is then kept. */
+/** Whether a call on this node may have to be retried on another one. Its frame is then retained. */
 export function mayComeAgain({ plan, attempt, extras }: OutgoingCall, frame: Frame): boolean {
 	// This node may refuse a call that was moved here, which then returns.
 	if (extras.move !== undefined) return true;
 	if (plan.idempotent || plan.retries > attempt - extras.evictions) return true;
-	// A call that waits for a thread may have to leave. A large one stays, because keeping its frame would cost a copy.
+	// A call that waits for a thread may have to leave. A large one stays, because retaining its frame would cost a copy.
 	return plan.amounts !== undefined && frame.attachments === undefined && frame.end - frame.start <= LARGE_FRAME;
 }
 
@@ -66,13 +66,13 @@ function withDevices(booking: Booking | undefined, gpus: readonly number[]): Boo
 	return { amounts, gpus, group: group?.preemptible === true ? { ...group, gpus } : group };
 }
 
-/** The claim for what is set aside for a member of a gang. */
-export const claimOfRoom = (amounts: ResourceAmounts = {}, gpus: readonly number[] = []): CallClaim => ({
+/** The claim for the reservation of a gang member. */
+export const claimToReserve = (amounts: ResourceAmounts = {}, gpus: readonly number[] = []): CallClaim => ({
 	amounts,
 	...(gpus.length === 0 ? {} : { gpus }),
 });
 
-/** The request, which may exclude nodes itself, without those nodes, too. */
+/** Adds these nodes to those that the request excludes. */
 export const excluding = (request: PlacementRequest, nodes: readonly string[]): PlacementRequest => ({
 	...request,
 	exclude: request.exclude === undefined ? nodes : [...request.exclude, ...nodes],

@@ -1,4 +1,4 @@
-/** Encodes a call once, with header, sections and arguments, in a buffer that is used again. */
+/** Encodes a call once, with header, sections and arguments, in a buffer that is reused. */
 import { ByteWriter } from "@skein/codec";
 import {
 	type Attachment,
@@ -27,7 +27,7 @@ export class CallEncoder {
 		this.#origin = origin;
 	}
 
-	/** Takes back the attachments of a finished call, whose memory can be used again. */
+	/** Recycles the attachments of a finished call, whose memory can be reused. */
 	recycle(attachments: readonly Attachment[]): void {
 		this.#writer.recycle(attachments);
 	}
@@ -67,7 +67,9 @@ export class CallEncoder {
 		};
 		writeHeader(writer.view, 0, fields, writer.position - HEADER_BYTES);
 		if (typed) setCallTyped(writer.view, 0);
-		return writer.takeFrame();
+		const frame = writer.takeFrame();
+		call.lateArguments?.keep(frame);
+		return frame;
 	}
 }
 

@@ -1,4 +1,4 @@
-/** What few calls use. All other calls share one record with the defaults, so they pay for one field. */
+/** Fields that few calls use. All other calls share one record with the defaults, so they pay for only one field. */
 import type { Booking } from "@skein/cluster";
 import type { CallSpan, Explanation } from "@skein/kernel";
 import type { CallContext } from "@skein/pool/thread";
@@ -22,9 +22,9 @@ export class CallExtras<Call> {
 	detached = false;
 	/** True if the result is to stay on the node that runs the call. */
 	isKept = false;
-	/** True if the current attempt has sent a report, a line of a log or a value of a stream, so it has begun. */
+	/** True if the current attempt has sent a report, a log line or a stream value, so it has started. */
 	hasSpoken = false;
-	/** True if the call has waited for a node. */
+	/** True if the call has been in the pending queue. */
 	hasWaited = false;
 	/** Set only while the call waits. It says why. */
 	waiting: (() => Explanation) | undefined = undefined;
@@ -32,7 +32,7 @@ export class CallExtras<Call> {
 	span: CallSpan | undefined = undefined;
 	/** What the caller has in the program's `AsyncLocalStorage` instances. Undefined if it has nothing there. */
 	context: CallContext = undefined;
-	/** What is booked for the current attempt. Set only if the call's plan books anything. */
+	/** What is reserved for the current attempt. Set only if the call's plan reserves anything. */
 	booking: Booking | undefined = undefined;
 	/** The gang, for calls that are placed together. */
 	gang: Gang<Call> | undefined = undefined;

@@ -1,14 +1,14 @@
 /**
- * How often one function was called within the last half hour, in steps of ten seconds: when its calls were made, when a
- * node took them, and when they ended.
+ * A time series of one function's calls over the last half hour, in steps of ten seconds: when they were spawned, when a node accepted
+ * them, and when they ended.
  *
- * Whoever reads it learns from this how many calls waited and ran at any time, so nobody has to count them regularly.
+ * From this, a reader can derive how many calls were waiting and running at any time, so no periodic sampling is needed.
  */
 const STEP = 10_000;
 const STEPS = 180;
-/** The numbers that are kept of each step. The first one is the step's own number, from 1. */
+/** The columns of a step. The first is the step's own number, from 1. */
 const [NUMBER, MADE, TAKEN, ENDED, FAILED, RAN, MAX_RAN, COLUMNS] = [0, 1, 2, 3, 4, 5, 6, 7];
-/** What belongs to earlier steps is written there, and nobody reads it. */
+/** A scratch row that takes the counts of expired steps. It is never read. */
 const SPARE = STEPS * COLUMNS;
 
 /** The times of a call, by the runtime's clock. */
@@ -18,13 +18,13 @@ export interface CallTimes {
 	readonly taken: number | undefined;
 }
 
-/** A list has a number for each step, and the last step is not over yet. */
+/** Each list has one number per step. The last step is still in progress. */
 export interface HistoryView {
 	/** In milliseconds. */
 	readonly step: number;
-	/** Calls that ended, however they did. */
+	/** Calls that ended, with any outcome. */
 	readonly ended: readonly number[];
-	/** Those of them that threw, were lost, or were out of time. */
+	/** Those of them that threw, were lost, or timed out. */
 	readonly failed: readonly number[];
 	/** How many calls waited for a node at the end of the step. */
 	readonly waiting: readonly number[];
@@ -38,7 +38,7 @@ export interface HistoryView {
 export class CallHistory {
 	readonly #rows = new Float32Array((STEPS + 1) * COLUMNS);
 
-	/** Adds calls that ended alike. */
+	/** Adds calls that had the same outcome. */
 	add({ made, taken }: CallTimes, ended: number, failed: boolean, calls: number): void {
 		const rows = this.#rows;
 		const row = this.#rowOf(ended);
@@ -51,7 +51,7 @@ export class CallHistory {
 		if (ended - taken > rows[row + MAX_RAN]!) rows[row + MAX_RAN] = ended - taken;
 	}
 
-	/** @param open the calls without an outcome */
+	/** @param open the pending calls */
 	read(now: number, open: readonly CallTimes[]): HistoryView {
 		const last = numberOf(now);
 		const columns = Array.from({ length: COLUMNS }, () => new Array<number>(STEPS).fill(0));

@@ -1,6 +1,6 @@
 /**
- * Records how the calls of a dispatcher ended and how long they took, and remembers the latest ones by name. Most
- * programs never look at this. So a call costs only a few steps here, and the clock is read once per turn.
+ * Records the outcomes and durations of a dispatcher's calls, and retains the most recent calls. Most programs never read this, so a call
+ * costs only a few steps here, and the clock is read once per turn.
  */
 import {
 	atTurnEnd,
@@ -12,33 +12,30 @@ import {
 	isSkeinError,
 	SkeinError,
 } from "@skein/kernel";
-import { CallFigures } from "./call-figures.js";
+import { CallStatistics } from "./call-statistics.js";
 import type { EndedAs, EndedCall, ShownArguments, ShownBytes } from "./ended-call.js";
 import { joinStacks, placeOf } from "./join-stacks.js";
 import type { CallFailure, Moment, OutgoingCall } from "./outgoing-call.js";
 import { decodeFailure } from "./pending-calls.js";
 import { RelayCall, taskIdOf } from "./relay-call.js";
 
-/**
- * The number of ended calls that are remembered. Failed calls have their own limit, because they are few among many and
- * people look for them.
- */
-const KEPT = { ok: 500, others: 200 };
+/** How many finished calls are retained. Failed calls have their own limit, because they are rare and of most interest. */
+const MAX_RETAINED = { ok: 500, others: 200 };
 
 interface Ended extends Pick<OutgoingCall, "entry" | "made" | "entered"> {
 	readonly status: EndedAs;
-	/** Whether the call ended because its time was over. */
+	/** Whether the call timed out. */
 	readonly isLate: boolean;
 	readonly at: number;
 }
 
 export class CallLog {
-	readonly #figures = new CallFigures();
+	readonly #statistics = new CallStatistics();
 	readonly #clock: Clock;
 	readonly #origin: number;
 	readonly shown: ShownArguments | undefined;
-	readonly #ok = new RecentCalls<EndedCall>(KEPT.ok);
-	readonly #others = new RecentCalls<EndedCall>(KEPT.others);
+	readonly #ok = new RecentCalls<EndedCall>(MAX_RETAINED.ok);
+	readonly #others = new RecentCalls<EndedCall>(MAX_RETAINED.others);
 	/** What `moment` returns, or undefined if nobody has asked for it in this turn. */
 	now: Moment | undefined = undefined;
 	/** The call that ended last, and how many in a row have ended like it in this turn. They are counted together. */
@@ -47,7 +44,7 @@ export class CallLog {
 
 	/**
 	 * @param origin the first half of the ids of this runtime's own calls
-	 * @param shown keeps the arguments. Absent if nobody may see them
+	 * @param shown stores the arguments. Absent without `showArguments`
 	 */
 	constructor(clock: Clock, origin: number, shown?: ShownArguments) {
 		this.#clock = clock;
@@ -55,7 +52,7 @@ export class CallLog {
 		this.shown = shown;
 	}
 
-	/** The time at which this turn came to its first call. */
+	/** The time of the first call in this turn. */
 	get moment(): Moment {
 		if (this.now === undefined) {
 			this.now = { at: this.#clock.now() };
@@ -69,9 +66,9 @@ export class CallLog {
 		return [...this.#ok.all(), ...this.#others.all()].sort((one, other) => other.ended - one.ended);
 	}
 
-	get figures(): CallFigures {
+	get figures(): CallStatistics {
 		this.#count();
-		return this.#figures;
+		return this.#statistics;
 	}
 
 	begins(call: OutgoingCall, frame: Frame): void {
@@ -82,7 +79,7 @@ export class CallLog {
 		if (attachments !== undefined) for (const { byteLength } of attachments) call.sent += byteLength;
 	}
 
-	/** Must be called before the call is settled, because the memory of the frame is used again after that. */
+	/** Must be called before the call is settled, because the memory of the frame is reused after that. */
 	answered(call: OutgoingCall, kind: number, reply: Frame): void {
 		if (kind === FrameKind.ok && !call.abortAsked) this.#ends(call, "ok", reply);
 		else if (kind === FrameKind.threw && !call.abortAsked) this.#ends(call, "threw", reply);
@@ -113,13 +110,13 @@ export class CallLog {
 			this.#last = { entry: call.entry, made: call.made, entered: call.entered, status, isLate, at };
 			this.#alike = 1;
 		}
-		const hasRoom = (status === "ok" ? this.#ok : this.#others).hasRoom(at);
+		const accepts = (status === "ok" ? this.#ok : this.#others).accepts(at);
 		// Nearly all calls end here.
-		if (!hasRoom && call.extras.span === undefined && this.shown === undefined) return;
+		if (!accepts && call.extras.span === undefined && this.shown === undefined) return;
 		const shown = this.shown?.take(call);
 		const error = isLate ? outOfTime(call, answer) : errorIn(status, answer);
 		if (call.extras.span !== undefined) call.extras.span.ended(status, error && errorInLine(error));
-		if (hasRoom) this.#keep(call, status, { answer, error, shown });
+		if (accepts) this.#keep(call, status, { answer, error, shown });
 	}
 
 	#keep(
@@ -155,10 +152,10 @@ export class CallLog {
 		if (this.#last === undefined) return;
 		const { entry, made, entered, status, isLate, at } = this.#last;
 		const failed = isLate || status === "threw" || status === "lost";
-		this.#figures.ends(entry, status, this.#alike);
-		this.#figures.remember(entry, { made: made?.at ?? at, taken: entered?.at }, at, failed, this.#alike);
+		this.#statistics.ends(entry, status, this.#alike);
+		this.#statistics.remember(entry, { made: made?.at ?? at, taken: entered?.at }, at, failed, this.#alike);
 		if (made !== undefined && entered !== undefined)
-			this.#figures.time(entry, entered.at - made.at, at - entered.at, this.#alike);
+			this.#statistics.time(entry, entered.at - made.at, at - entered.at, this.#alike);
 		this.#last = undefined;
 	}
 
@@ -168,7 +165,7 @@ export class CallLog {
 	};
 }
 
-/** The error of a task is read from its answer. If it cannot be read, the caller gets the same error about that. */
+/** The error of a task is read from its reply. If it cannot be read, the caller gets the same error about that. */
 function errorIn(status: EndedAs, answer: Frame | Error | undefined): Error | undefined {
 	if (answer === undefined || answer instanceof Error) return answer;
 	if (status !== "threw") return undefined;
@@ -191,27 +188,24 @@ function outOfTime({ timeout, plan }: OutgoingCall, answer: Frame | Error | unde
 /** The number of calls that are added per second when more calls end at once than the list can hold. */
 const PER_SECOND = 25;
 
-/**
- * The calls that ended last. If very many calls end, it keeps only some of each second, so that the list does not cover
- * only an instant.
- */
+/** The most recently finished calls. Under heavy load it samples some of each second, so that the list covers more than an instant. */
 export class RecentCalls<T> {
-	readonly #most: number;
+	readonly #capacity: number;
 	readonly #kept: T[] = [];
 	/** The position of the next call when the list is full. */
 	#next = 0;
 	#left: number;
 	#since = Number.NEGATIVE_INFINITY;
 
-	constructor(most: number) {
-		this.#most = most;
-		this.#left = most;
+	constructor(capacity: number) {
+		this.#capacity = capacity;
+		this.#left = capacity;
 	}
 
 	/** Whether the next call that ends should be added. @param now in milliseconds */
-	hasRoom(now: number): boolean {
+	accepts(now: number): boolean {
 		if (now > this.#since) {
-			this.#left = Math.min(this.#most, this.#left + ((now - this.#since) * PER_SECOND) / 1000);
+			this.#left = Math.min(this.#capacity, this.#left + ((now - this.#since) * PER_SECOND) / 1000);
 			this.#since = now;
 		}
 		return this.#left >= 1;
@@ -220,7 +214,7 @@ export class RecentCalls<T> {
 	add(one: T): void {
 		this.#left -= 1;
 		this.#kept[this.#next] = one;
-		this.#next = (this.#next + 1) % this.#most;
+		this.#next = (this.#next + 1) % this.#capacity;
 	}
 
 	/** Returns all calls, in no particular order. */
@@ -229,22 +223,22 @@ export class RecentCalls<T> {
 	}
 }
 
-/** The highest number of characters of an error in one line, and of one with its stack. */
+/** The maximum number of characters of an error in one line, and of one with its stack. */
 const LINE = 200;
 const STACK = 4_096;
 
-/** Places in Node.js and in Skein do not say where the mistake is. */
+/** Stack frames in Node.js and in Skein, which do not show where the mistake is. */
 const FOREIGN = /^\s+at .*(?:\bnode:|[\\/]node_modules[\\/]skein[\\/]|\(<anonymous>\)$)/;
 
 const titleOf = (error: Error): string => `${isSkeinError(error) ? error.code : error.name}: ${error.message}`;
 
-/** Describes why a call has failed, for people: in one line, and with the places in the code that led there. */
+/** Describes why a call failed, in one line or with its stack. */
 const errorInLine = (error: Error): string => titleOf(error).split("\n", 1)[0]!.slice(0, LINE);
 
 /**
  * Returns where the task threw, on whatever nodes, and below that where this program made the call. The task's own thread adds
  * the second part for a call of a task.
- * @param hasThrown false if the runtime has made the error, so that its places say nothing about the program
+ * @param hasThrown false if the runtime created the error, so that its stack says nothing about the program
  */
 function writeStack(error: Error, call: OutgoingCall, { id, hasThrown }: { id: string; hasThrown: boolean }): string {
 	const own = hasThrown ? error : Object.assign(new Error(), { stack: titleOf(error) });

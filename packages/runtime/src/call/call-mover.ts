@@ -1,7 +1,7 @@
 /**
- * Moves a call that has not begun from one node to another. The `Rebalancer` decides which calls move, and where.
+ * Moves a call that has not started from one node to another. The `Rebalancer` decides which calls move, and where.
  *
- * M1  a call is sent to its new node only after its old one has given it up, so it runs at most once.
+ * M1  a call is sent to its new node only after its old one has released it, so it runs at most once.
  * M2  a move is not an attempt, a refusal or a retry, and the deadline of the call stays.
  * M3  a move does not fail a call: if the new node does not take it, it returns to the old one.
  * M4  a moved call takes no resources while a call of higher priority waits for a node.
@@ -19,7 +19,7 @@ const REFUSAL_BACKOFF = 10_000;
 
 export interface CallMoverOwner {
 	readonly links: Pick<LinkCalls, "tell" | "leave">;
-	readonly placing: Pick<CallPlacing, "place" | "failing" | "room">;
+	readonly placing: Pick<CallPlacing, "place" | "failing" | "queue">;
 	/** Sends the call to the node with this name. */
 	send(call: OutgoingCall, frame: Frame, node: string): void;
 	/** Ends a call that was aborted while it moved. */
@@ -52,7 +52,7 @@ export class CallMover {
 		const { node, strategy } = plan.request;
 		if (node !== undefined || strategy === "pack" || strategy === "locality") return false;
 		if (plan.gang || plan.looks || plan.amounts?.gpu !== undefined) return false;
-		// Nodes before 0.4.0 do not answer a withdrawal.
+		// Nodes before 0.4.0 do not acknowledge a withdrawal.
 		return state !== "remote" || call.window!.peer.suspended !== undefined;
 	}
 
@@ -67,7 +67,7 @@ export class CallMover {
 		return this.#fits(call, node);
 	}
 
-	/** Moves the call at once if this node has it, and otherwise asks its node to give it up. */
+	/** Moves the call at once if this node has it, and otherwise asks its node to release it. */
 	move(call: OutgoingCall, to: string): void {
 		const { node } = this.#options;
 		const { here, state } = call;
@@ -78,7 +78,7 @@ export class CallMover {
 		if (state === "queued") this.#onWithdrawn(call);
 		else if (here === undefined) this.#owner.links.tell(call, AbortMode.withdraw);
 		else {
-			// The memory of a frame that was kept earlier may have gone to a thread since.
+			// The memory of a frame that was retained earlier may have gone to a thread since.
 			this.#kept.drop(call.call);
 			this.#kept.keep(call.call, frame);
 			if (!node.withdraw(here)) this.#onDeclined(call);
@@ -115,7 +115,7 @@ export class CallMover {
 
 	/**
 	 * Called when a node has not taken the call. Returns true if the call was moved there; it then returns (M3).
-	 * @param frame the frame of the call, if it may not be among the kept ones
+	 * @param frame the frame of the call, if it may not be among the retained frames
 	 */
 	takesBack(call: OutgoingCall, frame?: Frame): boolean {
 		const { move } = call.extras;
@@ -147,7 +147,7 @@ export class CallMover {
 	}
 
 	#fits(call: OutgoingCall, node: string): boolean {
-		if (this.#owner.placing.room.outranks(call)) return false;
+		if (this.#owner.placing.queue.outranks(call)) return false;
 		const { scheduler, view } = this.#options;
 		try {
 			return scheduler.place({ ...call.plan.request, node }, view(false)).ok;

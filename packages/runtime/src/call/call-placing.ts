@@ -1,6 +1,6 @@
 /**
- * Decides where a call goes next: to the node that the scheduler chooses, to this node, to its gang, or into the waiting
- * room. The dispatcher then sends it.
+ * Decides where a call goes next: to the node that the scheduler chooses, to this node, to its gang, or into the pending
+ * queue. The dispatcher then sends it.
  */
 import { FailingRunners, type Frame, FrameKind, isSkeinError, type Placement, stationWatch } from "@skein/kernel";
 import { excluding, recordChoice } from "./call-choice.js";
@@ -9,9 +9,9 @@ import type { GangCalls } from "./gang-calls.js";
 import type { HereCalls } from "./here-calls.js";
 import type { KeptFrames } from "./kept-frames.js";
 import type { OutgoingCall } from "./outgoing-call.js";
+import { PendingQueue } from "./pending-queue.js";
 import { noThreads, type Unplaced } from "./placement-errors.js";
 import { isShared } from "./send-frame.js";
-import { WaitingRoom } from "./waiting-room.js";
 
 export interface PlacingOwner {
 	readonly here: Pick<HereCalls, "lacksThreads">;
@@ -25,7 +25,7 @@ export interface PlacingOwner {
 }
 
 export class CallPlacing {
-	readonly room: WaitingRoom;
+	readonly queue: PendingQueue;
 	readonly failing: FailingNodes;
 	readonly #options: DispatcherOptions;
 	readonly #owner: PlacingOwner;
@@ -34,7 +34,7 @@ export class CallPlacing {
 		this.#options = options;
 		this.#owner = owner;
 		this.failing = new FailingNodes(options.clock);
-		this.room = new WaitingRoom(options, kept, {
+		this.queue = new PendingQueue(options, kept, {
 			place: (call) => this.#placeNow(call, kept.get(call.call)!, this.failing.names()),
 			unplaced: (call, error) => owner.unplaced(call, error),
 		});
@@ -50,10 +50,10 @@ export class CallPlacing {
 				this.#owner.sendHere(call, frame);
 			}
 		} else if (call.plan.gang && gangs.holds(call)) gangs.join(call, frame);
-		else if (!this.room.lineUp(call, frame)) this.#placeNow(call, frame, exclude);
+		else if (!this.queue.lineUp(call, frame)) this.#placeNow(call, frame, exclude);
 	}
 
-	/** Places a call that need not wait behind any other. */
+	/** Places a call that need not wait for any other. */
 	#placeNow(call: OutgoingCall, frame: Frame, exclude: readonly string[]): void {
 		const { request } = call.plan;
 		const placement = this.#ask(call, exclude.length === 0 ? request : excluding(request, exclude));
@@ -61,7 +61,7 @@ export class CallPlacing {
 		if (!placement.ok) {
 			if (exclude.length === 0) this.#wait(call, frame, placement);
 			else if (placement.code === "SKEIN_NODE_OVERLOADED" && this.failing.names().length > 0)
-				this.room.rest(call, frame);
+				this.queue.defer(call, frame);
 			else this.#placeNow(call, frame, []);
 			return;
 		}
@@ -79,15 +79,15 @@ export class CallPlacing {
 		}
 	}
 
-	/** A more important call may take the place of others if that helps. Otherwise it waits. */
+	/** A call of higher priority may preempt others if that helps. Otherwise it waits. */
 	#wait(call: OutgoingCall, frame: Frame, placement: Unplaced): void {
 		const { scheduler, view } = this.#options;
 		const important = placement.code === "SKEIN_NODE_OVERLOADED" && call.plan.claim?.priority !== undefined;
-		const room = important ? scheduler.preempt(call.plan.request, view(true)) : undefined;
-		if (room === undefined) this.room.wait(call, frame, placement);
+		const preemption = important ? scheduler.preempt(call.plan.request, view(true)) : undefined;
+		if (preemption === undefined) this.queue.wait(call, frame, placement);
 		else {
 			recordChoice(call, frame, [], { preempts: true });
-			this.#owner.send(call, frame, room.node, true);
+			this.#owner.send(call, frame, preemption.node, true);
 		}
 	}
 }
@@ -103,7 +103,7 @@ class FailingNodes extends FailingRunners<string> {
 
 	/**
 	 * Called when a call did not start on a node. It counts as a failure if the node could not load the function's
-	 * module, but not if the node had no room, for example.
+	 * module, but not if the node had no capacity, for example.
 	 */
 	refused(node: string, { entry }: OutgoingCall, error: Error): void {
 		if (isSkeinError(error, "SKEIN_FUNCTION_LOAD")) this.failed(node, entry.index);

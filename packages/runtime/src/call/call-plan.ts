@@ -1,6 +1,6 @@
 /**
  * Everything about a call that does not depend on its arguments: where it may run, what it holds, how long it may take,
- * and how often it is made again. A plan is compiled once for each function and set of overrides.
+ * and how often it is retried. A plan is compiled once for each function and set of overrides.
  *
  * The options of `place()` replace those of the runtime's configuration, which replace those of the definition.
  */
@@ -35,11 +35,11 @@ export interface CallPlan {
 	readonly request: PlacementRequest;
 	/** What the call holds on its node. Undefined if nothing. */
 	readonly amounts: ResourceAmounts | undefined;
-	/** What the call tells its node. Undefined if nothing. */
+	/** What the call declares to its node. Undefined if nothing. */
 	readonly claim: CallClaim | undefined;
 	/** The sections in every frame of such a call. */
 	readonly sections: Uint8Array | undefined;
-	/** What is booked on the chosen node before it answers. Undefined if only the call itself counts. */
+	/** What is reserved on the chosen node before it responds. Undefined if only the call itself counts. */
 	readonly booking: Booking | undefined;
 	/** Whether the choice of the node depends on what runs on nodes. */
 	readonly looks: boolean;
@@ -96,7 +96,7 @@ export function compilePlan(entry: RegisteredFunction, ...layers: readonly (Plan
 			runTimeout > 0 ? encodeRunTimeout(runTimeout) : undefined,
 		),
 		booking: bookingOf(request, claim),
-		looks: looksAround(request),
+		looks: dependsOnRunningCalls(request),
 		gang,
 		timeout: time("timeout") ?? 0,
 		runTimeout,
@@ -113,9 +113,9 @@ export function compilePlan(entry: RegisteredFunction, ...layers: readonly (Plan
 }
 
 /**
- * The plan of a call with streams beside it. Its sections say so. If such a call is lost it is not made again, because
+ * The plan of a call with streams. Its sections say so. If such a call is lost it is not retried, because
  * the caller may already have read values of the first attempt.
- * @param section the whole section as it stands in a frame
+ * @param section the whole section as it is in a frame
  */
 export const withStreams = (plan: CallPlan, section: Uint8Array): CallPlan => ({
 	...plan,
@@ -126,7 +126,7 @@ export const withStreams = (plan: CallPlan, section: Uint8Array): CallPlan => ({
 
 /**
  * The plan of an attempt at a durable run, from that of its function. Each attempt has another fence, and all share the request,
- * which the scheduler then knows again.
+ * which the scheduler then recognises.
  */
 export const withFence = (plan: CallPlan, fence: Fence, overrides: PlanOverrides): CallPlan => ({
 	...plan,
@@ -197,7 +197,7 @@ const toleration = (value: Toleration | string): Toleration =>
 	typeof value === "string" ? parseToleration(value) : value;
 
 /**
- * Works out what the node that gets a call, and nodes that place other calls, must know of a request. This is done once
+ * Computes what the node that gets a call, and nodes that place other calls, must know of a request. This is done once
  * for each plan.
  * Undefined for a call without a claim.
  */
@@ -228,7 +228,7 @@ function claimOf(
 /** Undefined for a call that only counts as one more. */
 function bookingOf(request: PlacementRequest, claim: CallClaim | undefined): Booking | undefined {
 	const { amounts, tolerations: _, stopGrace: _grace, tasks: _tasks, reservation, ...told } = claim ?? {};
-	const isTold = Object.keys(told).length > 0 || looksAround(request);
+	const isTold = Object.keys(told).length > 0 || dependsOnRunningCalls(request);
 	if (amounts === undefined && reservation === undefined && !isTold) return undefined;
 	const id = request.function === undefined ? {} : { function: request.function };
 	const held = claim?.preemptible === true && amounts !== undefined ? { amounts } : {};
@@ -236,11 +236,11 @@ function bookingOf(request: PlacementRequest, claim: CallClaim | undefined): Boo
 }
 
 /** Whether the choice of the node depends on what runs on nodes. */
-function looksAround({ topologySpread, callAffinity, callAntiAffinity }: PlacementRequest): boolean {
+function dependsOnRunningCalls({ topologySpread, callAffinity, callAntiAffinity }: PlacementRequest): boolean {
 	return topologySpread !== undefined || callAffinity !== undefined || callAntiAffinity !== undefined;
 }
 
-/** Nodes send each other selectors as text. An empty selector is the same as none. */
+/** Nodes send each other selectors as strings. An empty selector is the same as none. */
 function asText({ topologyKey, selector = {} }: CallAffinityTerm): CallAffinityTerm {
 	const { function: id, labels } = selector;
 	const text = typeof labels === "object" ? labels.map(formatRequirement).join() : labels;

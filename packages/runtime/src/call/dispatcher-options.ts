@@ -6,10 +6,10 @@ import type { RegisteredFunction } from "@skein/registry";
 import type { TenantOptions } from "@skein/scheduler";
 import type { CallHosts } from "../engine/call-hosts.js";
 import type { CallLog } from "./call-log.js";
-import type { DoubtfulCallsOptions } from "./doubtful-calls.js";
+import type { InDoubtCallsOptions } from "./in-doubt-calls.js";
 import type { MissingSeed } from "./placement-errors.js";
 
-export interface DispatcherOptions extends DoubtfulCallsOptions {
+export interface DispatcherOptions extends InDoubtCallsOptions {
 	readonly node: Node;
 	readonly scheduler: Scheduler;
 	readonly log: CallLog;
@@ -20,7 +20,7 @@ export interface DispatcherOptions extends DoubtfulCallsOptions {
 	readonly peers: () => readonly Member[];
 	/** Dials a node without a link. Resolves after the attempt. */
 	readonly connect: (member: Member) => Promise<void>;
-	/** Addresses that do not answer, with the last error. Because of them, more nodes may still join. */
+	/** Seed addresses that do not respond, each with its last error. More nodes may still join through them. */
 	readonly missingSeeds: () => readonly MissingSeed[];
 	/** Whether nodes were named that have not been tried yet. A call that fits nowhere may fit on one of them. */
 	readonly isMeeting: () => boolean;
@@ -32,7 +32,7 @@ export interface DispatcherOptions extends DoubtfulCallsOptions {
 	readonly hosts?: Pick<CallHosts, "of"> | undefined;
 	/** How many calls may wait, either for a node or for their turn on a link. */
 	readonly maxPending: number;
-	/** How many calls a link may carry without an answer. */
+	/** The maximum number of calls in flight on one link. */
 	readonly window: number;
 	/** How many milliseconds a call waits for a node that could run it to join. */
 	readonly joinTimeout: number;

@@ -4,12 +4,12 @@
  * D1  a call that no node can take now waits, in order, until a change of the view helps it. At most `maxPending` calls
  *     wait.
  * D2  a call that no node could ever take fails at once, unless the address of a further node is still being dialled.
- * D3  a lost call is made again only if its function allows it, and on another node if there is one.
+ * D3  a lost call is retried only if its function allows it, and on another node if there is one.
  * D4  a reply counts only if it comes over the link of the current attempt.
- * D5  a link carries at most `window` calls without an answer. Further calls wait in order, at most `maxPending` in
+ * D5  a link carries at most `window` calls in flight. Further calls wait in order, at most `maxPending` in
  *     all.
  * D6  at its deadline, a call settles its handle on time, whatever the task, its thread or its node do.
- * D7  a call that has not begun moves to a node that is idle (`Rebalancer`).
+ * D7  a call that has not started moves to a node that is idle (`Rebalancer`).
  */
 import {
 	AbortMode,
@@ -29,9 +29,9 @@ import { LinkStreams } from "../stream/link-streams.js";
 import { answersWithdrawal, CallMover } from "./call-mover.js";
 import { CallPlacing } from "./call-placing.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
-import { DoubtfulCalls } from "./doubtful-calls.js";
 import { GangCalls } from "./gang-calls.js";
 import { HereCalls } from "./here-calls.js";
+import { InDoubtCalls } from "./in-doubt-calls.js";
 import { KeptFrames } from "./kept-frames.js";
 import { LinkCalls } from "./link-calls.js";
 import type { CallFailure, OutgoingCall } from "./outgoing-call.js";
@@ -50,7 +50,7 @@ export class Dispatcher implements ReplySink {
 	readonly #placing: CallPlacing;
 	readonly streams = new LinkStreams();
 	readonly gangs: GangCalls;
-	readonly doubts: DoubtfulCalls;
+	readonly doubts: InDoubtCalls;
 	readonly mover: CallMover;
 	readonly #rebalancer: Rebalancer;
 	#closed: SkeinError | undefined;
@@ -64,11 +64,11 @@ export class Dispatcher implements ReplySink {
 		this.#here = new HereCalls(options, this.#kept, this);
 		this.links = new LinkCalls(options, this.#kept, {
 			failed: (call, error) => this.mover.takesBack(call) || this.#unplaced(call, error),
-			gone: (call, frame) => this.#placing.room.rest(call, frame),
+			gone: (call, frame) => this.#placing.queue.defer(call, frame),
 			again: (call) => this.#placeAgain(call),
 		});
 		this.pending = new PendingCalls(options.clock, (call) => this.#expire(call));
-		this.doubts = new DoubtfulCalls(options, {
+		this.doubts = new InDoubtCalls(options, {
 			isPending: (call) => this.pending.get(call.call) === call,
 			again: (call) => this.#placeAgain(call),
 			lost: (call, cause, mayHaveRun) => this.#lost(call, cause, mayHaveRun),
@@ -143,12 +143,12 @@ export class Dispatcher implements ReplySink {
 	}
 
 	/** Sends a frame of a stream beside `call` to its task. */
-	sendBeside(call: OutgoingCall, frame: Frame): void {
+	sendStreamFrame(call: OutgoingCall, frame: Frame): void {
 		if (call.state === "remote") this.streams.send(call.link!, frame);
 		else if (call.state === "local") this.#options.node.stream(call.here!, frame);
 	}
 
-	/** Gets a reply frame, or a frame of a stream beside a call. `link` is undefined if it comes from this node. */
+	/** Gets a reply frame, or a frame of a stream of a call. `link` is undefined if it comes from this node. */
 	onReply(link: Link | undefined, frame: Frame): void {
 		const call = this.pending.get(frameCall(frame.view, frame.start));
 		if (call === undefined || call.link !== link || call.state !== (link === undefined ? "local" : "remote")) {
@@ -195,27 +195,27 @@ export class Dispatcher implements ReplySink {
 		}
 	}
 
-	/** Called when the peer does not answer. Calls that were still waiting for their turn on the link go elsewhere. */
+	/** Called when the peer does not respond. Calls that were still waiting for their turn on the link go elsewhere. */
 	onLinkSilent(link: Link): void {
 		for (const call of this.pending.callsOn(link)) if (call.isQueued && call.to === undefined) this.#placeAgain(call);
 	}
 
 	/**
-	 * Called when the view has changed. `node` is given if the news is about one node only. Waiting calls that it can
+	 * Called when the view has changed. `node` is given if the change concerns one node only. Waiting calls that it can
 	 * help are placed again.
 	 */
 	onViewChange(node?: NodeView): void {
-		this.#placing.room.wake(node);
+		this.#placing.queue.wake(node);
 		this.gangs.wake();
 		if (node === undefined) this.#rebalancer.onMembers();
 		else this.#rebalancer.wake();
 	}
 
 	explain(call: OutgoingCall): Explanation {
-		return this.#placing.room.explain(call);
+		return this.#placing.queue.explain(call);
 	}
 
-	/** Gives an outcome to every call that has none. */
+	/** Settles every pending call. */
 	close(error: SkeinError): void {
 		this.#closed = error;
 		this.doubts.close();
@@ -237,7 +237,7 @@ export class Dispatcher implements ReplySink {
 		const { failing } = this.#placing;
 		if (failing.any) failing.tries(node);
 		if (node === this.#name) this.#sendHere(call, frame, preempts);
-		else this.links.send(call, frame, node, waiting ?? this.#placing.room.size);
+		else this.links.send(call, frame, node, waiting ?? this.#placing.queue.size);
 	}
 
 	/** `frame` is the frame of the call, if the caller has it. */
@@ -249,14 +249,14 @@ export class Dispatcher implements ReplySink {
 		if (this.mover.takesBack(call, frame)) return;
 		if (call.abortAsked) this.#cancel(call, false);
 		else if (!mayGoElsewhere(call, error) || sent === undefined) this.#unplaced(call, error);
-		else if (!this.#placing.room.rests(call, sent, error)) this.#placing.place(call, sent, [from]);
+		else if (!this.#placing.queue.defers(call, sent, error)) this.#placing.place(call, sent, [from]);
 	}
 
 	#lost(call: OutgoingCall, error: Error, mayHaveRun: boolean): void {
 		const from = call.node!;
 		this.links.leave(call);
 		const evicted = isSkeinError(error, "SKEIN_TASK_EVICTED");
-		// An attempt at a durable run must not begin twice with one fencing token. Its queue makes the next attempt.
+		// An attempt at a durable run must not start twice with one fencing token. Its queue makes the next attempt.
 		const mayRepeat = call.plan.idempotent && call.plan.overrides?.fence === undefined;
 		const again = evicted ? mayRepeat || !mayHaveRun : call.attempt - call.extras.evictions < call.plan.retries;
 		const frame = again && call.to === undefined ? this.#kept.get(call.call) : undefined;
@@ -271,10 +271,7 @@ export class Dispatcher implements ReplySink {
 		this.#fail(call, call.abortAsked ? { kind: "cancelled", deadline: false } : { kind: "lost", mayHaveRun, error });
 	}
 
-	/**
-	 * Ends the call at once, because the caller's time is over whether or not the task stops. The handle is settled
-	 * first, so that no answer can come before that.
-	 */
+	/** Settles the call at once, whether or not the task stops. The handle is settled first, so that no reply can overtake the timeout. */
 	#expire(call: OutgoingCall): void {
 		const { here } = call;
 		this.links.tell(call, AbortMode.abort);
@@ -291,7 +288,7 @@ export class Dispatcher implements ReplySink {
 		if (call.state !== "returned") call.leave();
 		this.pending.remove(call);
 		this.#kept.drop(call.call);
-		if (call.extras.hasWaited) this.#placing.room.leave(call);
+		if (call.extras.hasWaited) this.#placing.queue.leave(call);
 		if (call.plan.gang) this.gangs.leave(call);
 	}
 

@@ -1,6 +1,6 @@
-/** What is remembered of a call that has ended, and of its arguments if people may look at them. */
+/** The record of a finished call, with its arguments if `showArguments` is set. */
 import { inspect } from "node:util";
-import { lookAt } from "@skein/codec";
+import { decodeForDisplay } from "@skein/codec";
 import { genericCodec } from "@skein/codec/typed";
 import { copyBytes, type Frame, findPayload, frameTyped } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
@@ -8,7 +8,7 @@ import type { OutgoingCall } from "./outgoing-call.js";
 
 export type EndedAs = "ok" | "threw" | "cancelled" | "lost";
 
-/** What is remembered of a call that has ended. The times are those of the runtime's clock. */
+/** The record of a finished call. The times are those of the runtime's clock. */
 export interface EndedCall {
 	readonly id: string;
 	readonly function: string;
@@ -24,15 +24,15 @@ export interface EndedCall {
 	readonly received: number;
 	/** The error in one line. */
 	readonly error: string | undefined;
-	/** Where a failed call threw, on whatever node, and below that who had made it. */
+	/** Where a failed call threw, on whatever node, and below that the stack of its caller. */
 	readonly stack: string | undefined;
-	/** The bytes of the arguments, if the configuration allows people to see them. */
+	/** The bytes of the arguments, if the configuration has `showArguments`. */
 	readonly shown: ShownBytes | undefined;
 }
 
 const MAX_BYTES = 16 * 1024 * 1024;
 const MAX_CALL_BYTES = 4_096;
-/** The most characters that people get. */
+/** The maximum length of the formatted arguments. */
 const MAX_TEXT_LENGTH = 8_192;
 
 export interface ShownBytes {
@@ -43,11 +43,11 @@ export interface ShownBytes {
 }
 
 /**
- * Keeps the encoded arguments of calls, so that people can look at them. It exists only if the configuration has
- * `showArguments`, and decodes arguments only when somebody asks for them.
+ * Retains the encoded arguments of calls for the dashboard. It exists only if the configuration has `showArguments`, and decodes arguments
+ * only on request.
  *
- * S1  the arguments of calls without an outcome take at most `MAX_BYTES` together, and those of one call at most
- *     `MAX_CALL_BYTES`. Larger ones are not kept.
+ * S1  the arguments of pending calls take at most `MAX_BYTES` together, and those of one call at most `MAX_CALL_BYTES`. Larger ones are
+ *     not retained.
  */
 export class ShownArguments {
 	readonly #open = new Map<OutgoingCall, ShownBytes>();
@@ -76,11 +76,11 @@ export class ShownArguments {
 	}
 }
 
-/** Writes the arguments as they stand in a program. */
+/** Formats the arguments as source code. */
 export function writeArguments({ entry, bytes, isTyped }: ShownBytes): string {
 	const range = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset), start: 0, end: bytes.length };
 	try {
-		const args = lookAt(() => (isTyped ? entry.codec : genericCodec).decodeArguments(range, isTyped));
+		const args = decodeForDisplay(() => (isTyped ? entry.codec : genericCodec).decodeArguments(range, isTyped));
 		return args
 			.map((one) => inspect(one, { depth: 4, maxArrayLength: 50, maxStringLength: 1_000 }))
 			.join(",\n")

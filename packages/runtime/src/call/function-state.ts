@@ -1,4 +1,4 @@
-/** How the calls of one function do now and did in the last minutes, and the failures that they have in common. */
+/** The current and recent state of one function's calls, and their failures in groups. */
 import { type Explanation, groupBy, type NodeView } from "@skein/kernel";
 import type { HistoryView } from "./call-history.js";
 import type { EndedCall } from "./ended-call.js";
@@ -6,7 +6,7 @@ import type { OutgoingCall } from "./outgoing-call.js";
 
 export interface FunctionState {
 	readonly function: string;
-	/** The calls without an outcome. */
+	/** The pending calls. */
 	readonly open: number;
 	/** Absent if no call waits for a node. */
 	readonly waiting?: WaitingCalls;
@@ -50,18 +50,18 @@ export interface LastFailure {
 	readonly since: number;
 }
 
-/** Steps of the history: five minutes, half a minute, and the longest pause between failures that belong together. */
-const [LATELY, NOW, PAUSE] = [30, 3, 6];
+/** Steps of the history: five minutes, half a minute, and the longest gap between failures that belong together. */
+const [RECENT, NOW, MAX_GAP] = [30, 3, 6];
 
 export function countLately({ ended, failed, ran }: HistoryView): Omit<FunctionState, "function" | "open"> {
 	const sum = (numbers: readonly number[], steps: number): number =>
 		numbers.slice(-steps).reduce((all, one) => all + one, 0);
 	return {
-		ended: sum(ended, LATELY),
-		failed: sum(failed, LATELY),
+		ended: sum(ended, RECENT),
+		failed: sum(failed, RECENT),
 		endedNow: sum(ended, NOW),
 		failedNow: sum(failed, NOW),
-		ran: sum(ran, LATELY),
+		ran: sum(ran, RECENT),
 	};
 }
 
@@ -69,7 +69,7 @@ export function countLately({ ended, failed, ran }: HistoryView): Omit<FunctionS
 export function describeFailure({ failed, step }: HistoryView, last: EndedCall | undefined): LastFailure | undefined {
 	if (last === undefined) return undefined;
 	let first = failed.findLastIndex((count) => count > 0);
-	for (let at = first - 1; at >= 0 && at >= first - PAUSE; at -= 1) if (failed[at]! > 0) first = at;
+	for (let at = first - 1; at >= 0 && at >= first - MAX_GAP; at -= 1) if (failed[at]! > 0) first = at;
 	return { task: last.id, error: last.error ?? last.status, since: (failed.length - first) * step };
 }
 
@@ -96,7 +96,7 @@ export interface FailureGroup {
 	readonly function: string;
 	/** The error of the last one, in one line. */
 	readonly error: string;
-	/** The place in the program where it was thrown. Absent if the runtime has made the error. */
+	/** The place in the program where it was thrown. Absent if the runtime created the error. */
 	readonly place?: string;
 	readonly count: number;
 	/** The milliseconds since the first and the last one. */
@@ -109,8 +109,8 @@ export interface FailureGroup {
 }
 
 /**
- * Groups failed calls by function, by what was thrown, and by where, so that people see each mistake once.
- * @param calls those that are remembered, the newest first
+ * Groups failed calls by function, by what was thrown, and by where, so that each mistake is shown once.
+ * @param calls those that are retained, the newest first
  */
 export function groupFailures(calls: readonly EndedCall[], now: number): readonly FailureGroup[] {
 	const failed = calls.filter(({ stack }) => stack !== undefined);
@@ -118,7 +118,7 @@ export function groupFailures(calls: readonly EndedCall[], now: number): readonl
 	return [...groups.values()].map((group) => {
 		const last = group[0]!;
 		const place = placeIn(last.stack!);
-		// The last call of each node stands in front.
+		// The last call of each node comes first.
 		const seen = group.toReversed().flatMap(({ node, ended }) => (node === undefined ? [] : [[node, now - ended]]));
 		return {
 			function: last.function,
@@ -136,5 +136,5 @@ export function groupFailures(calls: readonly EndedCall[], now: number): readonl
 /** The name of the error's class, or its code. */
 const codeOf = ({ error = "" }: EndedCall): string => error.split(":", 1)[0]!;
 
-/** The first line with a place. What follows a line with dashes belongs to the caller. */
+/** The first line with a source location. What follows a line with dashes belongs to the caller. */
 const placeIn = (stack: string): string | undefined => /^\s+at (.*)/m.exec(stack.split("\n    --- ", 1)[0]!)?.[1];

@@ -1,43 +1,42 @@
 /**
- * Calls that are placed either together or not at all.
+ * Gang scheduling: calls that are placed together or not at all.
  *
- * Resources for all members are set aside on their nodes before the first member is sent. If one node has no room,
- * everything that was set aside is released, and the gang waits without holding anything.
+ * Resources for all members are reserved on their nodes before the first member is sent. If one node lacks capacity, all reservations are
+ * released, and the gang waits without holding anything.
  *
- * S1  no member is sent before resources were set aside for every member.
- * S2  nodes are asked one after the other, in the order of their names, so that when several gangs compete, one of them
- *     always succeeds.
+ * S1  no member is sent before resources were reserved for every member.
+ * S2  nodes are asked one after the other, in the order of their names, so that when several gangs compete, one of them always succeeds.
  */
 import type { Member } from "@skein/cluster";
 import { type Frame, type Link, type Placement, SkeinError } from "@skein/kernel";
 import type { ReplySink } from "@skein/node";
-import { claimOfRoom, recordChoice } from "./call-choice.js";
+import { claimToReserve, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
-import type { Gang as GangOf, Room as RoomOf } from "./gang.js";
+import type { Gang as GangOf, Reservation as RoomOf } from "./gang.js";
 import type { KeptFrames } from "./kept-frames.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { hopeless, overloaded, tookTooLong, type Unplaced } from "./placement-errors.js";
 
 type Gang = GangOf<OutgoingCall>;
-type Room = RoomOf<OutgoingCall>;
+type Reservation = RoomOf<OutgoingCall>;
 
 export interface GangOwner {
-	/** The caller for whom this node sets resources aside. */
+	/** The caller for whom this node reserves resources. */
 	readonly sink: ReplySink;
-	/** Sends a member to the node that has set resources aside for it. */
+	/** Sends a member to the node that has reserved resources for it. */
 	send(call: OutgoingCall, frame: Frame, node: string): void;
 	unplaced(call: OutgoingCall, error: Error): void;
 }
 
-/** How many milliseconds a gang waits for news after a node had no room for it. */
-const PAUSE = 20;
+/** How long a gang waits for a change of the view after a node lacked capacity for it. */
+const RETRY_DELAY_MS = 20;
 
 export class GangCalls {
 	readonly #options: DispatcherOptions;
 	readonly #kept: KeptFrames;
 	readonly #owner: GangOwner;
 	readonly #gangs = new Set<Gang>();
-	readonly #asked = new Map<number, { gang: Gang; room: Room }>();
+	readonly #asked = new Map<number, { gang: Gang; room: Reservation }>();
 	#ids = 0;
 	#waking = false;
 
@@ -95,7 +94,7 @@ export class GangCalls {
 		this.#answered(asked.gang, asked.room, reason);
 	}
 
-	/** What was set aside on that node is lost with the link. This also affects a gang that is asking another node by now. */
+	/** What was reserved on that node is lost with the link. This also affects a gang that is asking another node by now. */
 	onLinkLost(link: Link): void {
 		for (const gang of [...this.#gangs]) {
 			const lost = gang.rooms.flat().filter((room) => room.link === link && room.state !== "wanted");
@@ -147,10 +146,17 @@ export class GangCalls {
 	}
 
 	#ask(gang: Gang, placements: readonly Extract<Placement, { ok: true }>[]): void {
-		const byNode = new Map<string, Room[]>();
+		const byNode = new Map<string, Reservation[]>();
 		for (const [at, { node, gpus }] of placements.entries()) {
 			this.#ids = (this.#ids % 0xffff_fffe) + 1;
-			const room: Room = { id: this.#ids, call: gang.members[at]!, node, gpus, link: undefined, state: "wanted" };
+			const room: Reservation = {
+				id: this.#ids,
+				call: gang.members[at]!,
+				node,
+				gpus,
+				link: undefined,
+				state: "wanted",
+			};
 			byNode.set(node, [...(byNode.get(node) ?? []), room]);
 		}
 		gang.rooms = [...byNode].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, rooms]) => rooms);
@@ -165,9 +171,9 @@ export class GangCalls {
 		else this.#askThere(gang, next);
 	}
 
-	#askHere(gang: Gang, rooms: readonly Room[]): void {
+	#askHere(gang: Gang, rooms: readonly Reservation[]): void {
 		for (const room of rooms) {
-			const claim = claimOfRoom(room.call.plan.amounts, room.gpus);
+			const claim = claimToReserve(room.call.plan.amounts, room.gpus);
 			const refusal = this.#options.node.reserve(this.#owner.sink, room.id, claim);
 			if (refusal !== undefined) {
 				this.#letGo(gang);
@@ -178,7 +184,7 @@ export class GangCalls {
 		this.#askNext(gang);
 	}
 
-	#askThere(gang: Gang, rooms: readonly Room[]): void {
+	#askThere(gang: Gang, rooms: readonly Reservation[]): void {
 		const peer: Member | undefined = this.#options.peer(rooms[0]!.node);
 		const link = peer?.connection.link;
 		if (link === undefined) {
@@ -195,7 +201,7 @@ export class GangCalls {
 		}
 	}
 
-	#answered(gang: Gang, room: Room, reason: string): void {
+	#answered(gang: Gang, room: Reservation, reason: string): void {
 		if (reason !== "") {
 			this.#holdsNothing(room);
 			this.#letGo(gang);
@@ -206,15 +212,15 @@ export class GangCalls {
 		if (!gang.rooms.flat().some(({ state }) => state === "asked")) this.#askNext(gang);
 	}
 
-	#holdsNothing(room: Room): void {
+	#holdsNothing(room: Reservation): void {
 		this.#asked.delete(room.id);
 		room.state = "wanted";
 	}
 
-	/** Called when a node had no room. Everything is released while the gang waits for news, or for a short time. */
+	/** Called when a node lacked capacity. Everything is released while the gang waits for a change of the view, or for a short time. */
 	#letGo(gang: Gang): void {
 		this.#release(gang);
-		this.#options.clock.schedule(PAUSE, () => this.wake());
+		this.#options.clock.schedule(RETRY_DELAY_MS, () => this.wake());
 	}
 
 	#release(gang: Gang): void {

@@ -1,4 +1,4 @@
-/** Calls that are placed together, and what was set aside for them. */
+/** Calls that are placed together, and their reservations. */
 import type { GroupStrategy, Link } from "@skein/kernel";
 
 /** One gang, from its first member until all members are sent. */
@@ -7,22 +7,22 @@ export interface Gang<C> {
 	readonly size: number;
 	readonly members: C[];
 	/** What the gang asks for on each node, in the order in which the nodes are asked. Empty while it waits. */
-	rooms: Room<C>[][];
+	rooms: Reservation<C>[][];
 	/** True after all members were sent, or after the gang has failed. */
 	isOver: boolean;
-	/** Used only in a thread: its number for the first member that was sent. */
+	/** Used only in a thread: its id for the first member that was sent. */
 	first: number | undefined;
 }
 
 /** What a thread says about each member of a gang that one of its tasks spawns. */
 export interface GangMember {
-	/** The thread's number for the first member. */
+	/** The thread's id for the first member. */
 	readonly first: number;
 	readonly size: number;
 	readonly strategy?: GroupStrategy | undefined;
 }
 
-export interface Room<C> {
+export interface Reservation<C> {
 	readonly id: number;
 	readonly call: C;
 	readonly node: string;

@@ -17,7 +17,7 @@ export const STACKS_PER_TURN = 4;
 export const STACKS_PER_WINDOW = 25;
 const WINDOW = 100;
 
-/** Names the call between the two stacks. */
+/** Describes the call, for the line between the two stacks. */
 export const placeOf = (id: string, { entry, node }: Pick<OutgoingCall, "entry" | "node">): string =>
 	`task ${id}, ${entry.id}${node === undefined ? "" : ` on node ${node}`}`;
 

@@ -1,9 +1,9 @@
 /**
- * Frames of calls that may have to be sent again, by the number of the call.
+ * Retains the frames of calls that may have to be resent, by call id.
  *
- * F1  a small frame costs one copy into memory that is used again: cells of CELL bytes, one for each slot of a call.
- * F2  a frame is kept from `keep` to `drop`. `get` returns it for a short time, and `copy` returns a copy, because
- *     whoever gets a frame may move its memory away.
+ * F1  a small frame costs one copy into reused memory: cells of CELL bytes, one for each slot of a call.
+ * F2  a frame is retained from `keep` to `drop`. `get` returns a short-lived view, and `copy` returns a copy, because the receiver of a
+ *     frame may transfer its memory.
  */
 import {
 	type Attachment,
@@ -70,8 +70,8 @@ const cellOf = (call: number): number => ((call & SLOT_MASK) % CELLS) * CELL;
 const shelfOf = (call: number): number => Math.floor((call & SLOT_MASK) / CELLS);
 
 /**
- * Copies a frame that a thread may take while the original stays here: large frames and buffers beside a frame would
- * otherwise be moved to the thread.
+ * Copies a frame that a thread may take while the original stays here: large frames and attachments would
+ * otherwise be transferred to the thread.
  */
 export function copyToMove(frame: Frame): Frame {
 	const { bytes, start, end, attachments } = frame;

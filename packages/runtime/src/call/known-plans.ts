@@ -1,4 +1,4 @@
-/** Compiles the plans of calls for one configuration, and keeps them. */
+/** Compiles the plans of calls for one configuration, and caches them. */
 import type { DistributedOptions } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { type CallPlan, compilePlan, withFence } from "./call-plan.js";
@@ -15,7 +15,7 @@ export class KnownPlans {
 		this.configured = configured;
 	}
 
-	/** A plan that is not kept. */
+	/** A plan that is not cached. */
 	compile(entry: RegisteredFunction, overrides: PlanOverrides): CallPlan {
 		return compilePlan(entry, this.configured[entry.id], overrides);
 	}

@@ -1,11 +1,11 @@
-/** Takes care of a call whose receiver may not have started yet, may move, and may end. */
+/** Tracks a call whose receiver may not have started yet, may move, and may end. */
 import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
 import type { LateAddress, Use } from "./address.js";
 import type { CallFailure, Follower } from "./outgoing-call.js";
 import { delayUntil } from "./pending-calls.js";
 import type { SpawnedCall } from "./spawned-call.js";
 
-/** A receiver may end its thread at each start. So a call that was lost so often before it began is not made again. */
+/** A receiver may crash its thread at each start. So a call that was lost this often before it started is not retried. */
 const MAX_LOSSES = 20;
 
 const TOO_LATE: CallFailure = {
@@ -44,7 +44,7 @@ export class LateCall implements Follower {
 		this.#isCounted = false;
 	}
 
-	/** Makes the call again if the receiver has moved to another address, and otherwise returns false. */
+	/** Retries the call if the receiver has moved to another address, and otherwise returns false. */
 	follows(error: unknown, hasBegun: boolean): boolean {
 		const call = this.#call;
 		if (isSkeinError(error, "SKEIN_TASK_LOST") && !hasBegun) this.#losses += 1;
@@ -57,8 +57,8 @@ export class LateCall implements Follower {
 	}
 
 	/**
-	 * Called when the call was lost and may have run. It has not if its receiver had ended before it was made. Returns true if somebody is
-	 * asked about that. The call then ends with the answer, or at its deadline.
+	 * Called when the call was lost and may have run. It has not run if its receiver had ended before it was sent. Returns true if a query
+	 * about that is in flight. The call then settles with the response, or at its deadline.
 	 */
 	doubts(loss: CallFailure): boolean {
 		const call = this.#call;
@@ -76,7 +76,7 @@ export class LateCall implements Follower {
 		const timer = call.deadline === 0 ? undefined : atDeadline(call, this.#clock, () => fail(loss));
 		void asked.then((end) => {
 			timer?.cancel();
-			// The answer has taken some time, so the end was at this time or before it.
+			// The response took some time, so the end was at this time or before it.
 			const isBefore = end !== undefined && this.#clock.now() - end.ago < this.#made;
 			fail(isBefore ? { kind: "unplaced", error: end.error } : loss);
 		});

@@ -1,5 +1,5 @@
 /**
- * The calls on links. It sends them, or lets them wait for their turn in the window of their link.
+ * The calls on links. Each is sent, or queued in the flow control window of its link.
  *
  * The dispatcher decides what happens to a call that has failed or was lost.
  */
@@ -95,7 +95,7 @@ export class LinkCalls {
 	}
 
 	/**
-	 * Whether the call can be made again after its link has ended. This is so if the node has not read it. If the call
+	 * Whether the call can be retried after its link has ended. This is so if the node has not read it. If the call
 	 * has an address, only the same node can get it.
 	 */
 	mayGoAgain(call: OutgoingCall, callsRead: number | undefined): boolean {
@@ -107,7 +107,7 @@ export class LinkCalls {
 	useOf(link: Link): number | undefined {
 		const window = this.#windows.get(link);
 		if (window === undefined) return 0;
-		return window.underWay + window.waiting > 0 ? undefined : window.sent;
+		return window.inFlight + window.waiting > 0 ? undefined : window.sent;
 	}
 
 	/** Sends a request about the call to its node. If the call still waits for its turn, no node has it. */
@@ -158,7 +158,7 @@ export class LinkCalls {
 	}
 
 	/**
-	 * Encodes the call again for a node with another, compatible contract. The kept copy of the frame must be the frame
+	 * Encodes the call again for a node with another, compatible contract. The retained copy of the frame must be the frame
 	 * that is sent.
 	 */
 	#translate(call: OutgoingCall, frame: Frame): Frame | undefined {
@@ -212,7 +212,7 @@ export class LinkCalls {
 
 const warned = new WeakSet<Member>();
 
-/** The call runs all the same, as it would have before its caller was upgraded. */
+/** The call runs anyway, as it would have before its caller was upgraded. */
 function warnOfRunTimeout({ entry }: OutgoingCall, peer: Member): void {
 	if (warned.has(peer)) return;
 	warned.add(peer);
@@ -221,8 +221,8 @@ function warnOfRunTimeout({ entry }: OutgoingCall, peer: Member): void {
 }
 
 /**
- * Keeps calls for nodes without a link while these nodes are dialled. The calls keep their order, and the resources
- * that are booked for them.
+ * Queues calls for nodes without a link while these nodes are dialled. The calls keep their order, and the resources
+ * that are reserved for them.
  */
 class UnlinkedCalls {
 	readonly #connect: DispatcherOptions["connect"];

@@ -1,17 +1,13 @@
 /**
- * Limits how many calls a link may carry without an answer, and keeps the calls that wait for their turn on it.
+ * The flow control window of a link: it limits the calls in flight, and queues the others.
  *
- * V1  at most `limit` calls are under way, and none is added while more bytes wait in the link than it wants.
- * V2  waiting calls are sent by priority, and equal ones in the order in which they were added. Calls that gave up are
- *     skipped.
+ * V1  at most `limit` calls are in flight, and none is added while the link is above its high-water mark.
+ * V2  queued calls are sent by priority, and in FIFO order within a priority. Cancelled calls are skipped.
  */
 import type { Member } from "@skein/cluster";
 
-/**
- * The finished entries at the front of a list are removed when there are this many, and they are at least half of the
- * list.
- */
-const CUT_AT = 1_024;
+/** A list is compacted when this many entries at its front are finished, and they are at least half of it. */
+const COMPACT_AT = 1_024;
 
 /** The fields of a call that a window uses. */
 export interface WindowedCall {
@@ -22,7 +18,7 @@ export interface WindowedCall {
 }
 
 /** The calls of one priority. */
-interface Lane<C> {
+interface PriorityQueue<C> {
 	readonly priority: number;
 	calls: C[];
 	/** The entries before this position are finished. */
@@ -30,15 +26,15 @@ interface Lane<C> {
 }
 
 class LinkWindow<C extends WindowedCall> {
-	/** The number of calls that wait and have not given up. */
+	/** The number of calls that wait and are not cancelled. */
 	waiting = 0;
-	/** True while enough bytes wait in the link. */
+	/** True while the link is above its high-water mark. */
 	isFull = false;
 	/** The number of calls that were sent and not answered. */
-	underWay = 0;
+	inFlight = 0;
 	readonly #limit: number;
-	/** The most important ones first. Nearly every program has only one entry. */
-	#lanes: Lane<C>[] = [];
+	/** The highest priority first. Nearly every program has only one entry. */
+	#queues: PriorityQueue<C>[] = [];
 
 	constructor(limit: number) {
 		this.#limit = limit;
@@ -46,13 +42,13 @@ class LinkWindow<C extends WindowedCall> {
 
 	/** Whether a call can be sent now without overtaking another one. */
 	get isOpen(): boolean {
-		return this.waiting === 0 && this.#hasRoom;
+		return this.waiting === 0 && this.#hasCapacity;
 	}
 
 	/** Called when a call is being sent. */
 	enter(call: C): void {
 		call.transmit();
-		this.underWay += 1;
+		this.inFlight += 1;
 	}
 
 	wait(call: C): void {
@@ -60,15 +56,15 @@ class LinkWindow<C extends WindowedCall> {
 		this.waiting += 1;
 	}
 
-	/** Called when the call was answered, was lost, or gave up waiting. */
+	/** Called when the call was answered, was lost, or was cancelled in the queue. */
 	leave(call: C): void {
-		if (call.state === "remote") this.underWay -= 1;
+		if (call.state === "remote") this.inFlight -= 1;
 		else this.#stopWaiting();
 	}
 
-	/** Returns the next call, which must then `enter`. Undefined if there is none, or no room. */
+	/** Returns the next call, which must then `enter`. Undefined if there is none, or no capacity. */
 	next(): C | undefined {
-		while (this.waiting > 0 && this.#hasRoom) {
+		while (this.waiting > 0 && this.#hasCapacity) {
 			const call = this.#first();
 			if (call.state === "remote" || call.window !== this) continue;
 			this.#stopWaiting();
@@ -77,36 +73,36 @@ class LinkWindow<C extends WindowedCall> {
 		return undefined;
 	}
 
-	get #hasRoom(): boolean {
-		return this.underWay < this.#limit && !this.isFull;
+	get #hasCapacity(): boolean {
+		return this.inFlight < this.#limit && !this.isFull;
 	}
 
-	/** Called when nobody waits: all remaining entries have given up. */
+	/** Called when no call waits: all remaining entries are cancelled. */
 	#stopWaiting(): void {
 		this.waiting -= 1;
-		if (this.waiting === 0) this.#lanes = [];
+		if (this.waiting === 0) this.#queues = [];
 	}
 
-	/** Removes and returns the first entry, which may have given up. */
+	/** Removes and returns the first entry, which may be cancelled. */
 	#first(): C {
-		const lane = this.#lanes[0]!;
+		const lane = this.#queues[0]!;
 		const call = lane.calls[lane.head]!;
 		lane.head += 1;
-		if (lane.head === lane.calls.length) this.#lanes.shift();
-		else if (lane.head >= CUT_AT && lane.head >= lane.calls.length / 2) {
+		if (lane.head === lane.calls.length) this.#queues.shift();
+		else if (lane.head >= COMPACT_AT && lane.head >= lane.calls.length / 2) {
 			lane.calls = lane.calls.slice(lane.head);
 			lane.head = 0;
 		}
 		return call;
 	}
 
-	#laneOf(priority: number): Lane<C> {
-		const last = this.#lanes.at(-1);
+	#laneOf(priority: number): PriorityQueue<C> {
+		const last = this.#queues.at(-1);
 		if (last?.priority === priority) return last;
-		const at = this.#lanes.findIndex((lane) => lane.priority <= priority);
-		if (at >= 0 && this.#lanes[at]!.priority === priority) return this.#lanes[at]!;
-		const lane: Lane<C> = { priority, calls: [], head: 0 };
-		this.#lanes.splice(at < 0 ? this.#lanes.length : at, 0, lane);
+		const at = this.#queues.findIndex((lane) => lane.priority <= priority);
+		if (at >= 0 && this.#queues[at]!.priority === priority) return this.#queues[at]!;
+		const lane: PriorityQueue<C> = { priority, calls: [], head: 0 };
+		this.#queues.splice(at < 0 ? this.#queues.length : at, 0, lane);
 		return lane;
 	}
 }

@@ -1,4 +1,4 @@
-/** Lists and explains the calls that a dispatcher manages and those that ended lately, for people. */
+/** Lists and explains a dispatcher's pending and recently finished calls. */
 import { inspect } from "node:util";
 import { type Explanation, MAX_EXPLANATION } from "@skein/kernel";
 import { unlistedFunctions } from "../service/provided-services.js";
@@ -88,10 +88,10 @@ export function listTasks({ calls, log, origin, made, now }: ListedCalls, filter
 	const { most = 100 } = filter;
 	const own = calls.filter((call) => !(call instanceof RelayCall)).length;
 	const isListed = listing();
-	const told = calls.filter(({ entry }) => isListed(entry.id));
-	const running = told.filter(isRunning).length;
+	const listed = calls.filter(({ entry }) => isListed(entry.id));
+	const running = listed.filter(isRunning).length;
 	const fits = fitting(filter, isListed);
-	const found = told.filter((call) => fits({ function: call.entry.id, node: nodeOf(call), status: statusOf(call) }));
+	const found = listed.filter((call) => fits({ function: call.entry.id, node: nodeOf(call), status: statusOf(call) }));
 	const oldest = found.slice(0, SORTED).sort((one, other) => one.sequence - other.sequence);
 	const view = (call: OutgoingCall): TaskView => {
 		const node = nodeOf(call);
@@ -110,7 +110,7 @@ export function listTasks({ calls, log, origin, made, now }: ListedCalls, filter
 	};
 	return {
 		running,
-		pending: told.length - running,
+		pending: listed.length - running,
 		finished: made - own,
 		tasks: oldest.slice(0, most).map(view),
 		ended: log.recent
@@ -143,7 +143,7 @@ const INLINE = { breakLength: Number.POSITIVE_INFINITY, depth: 2, maxArrayLength
 
 type IsListed = (id: string) => boolean;
 
-/** Leaves out the calls by which nodes ask each other about themselves, for example for this list. */
+/** Leaves out the calls by which nodes query each other, for example for this list. */
 export function listing(): IsListed {
 	const unlisted = unlistedFunctions();
 	return (id) => !id.startsWith("$skein/") && !unlisted.has(id);

@@ -1,6 +1,6 @@
 /**
  * Merges several layers of options. Labels and resources are merged name by name, and tolerations are combined. For
- * everything else, the last layer that has the option counts. Nothing is checked, so wrong types are kept as they are.
+ * everything else, the last layer that has the option wins. Nothing is checked, so wrong types are kept as they are.
  */
 import type { DistributedOptions, Fence } from "@skein/kernel";
 
@@ -20,7 +20,7 @@ export interface PlanOverrides extends DistributedOptions {
 	readonly logs?: boolean;
 	/** The caller's process may end while the call runs. */
 	readonly background?: boolean;
-	/** `timeout` also counts while the call waits for a late address, and does not begin anew when the call follows its receiver. */
+	/** `timeout` also counts while the call waits for a late address, and does not restart when the call follows its receiver. */
 	readonly countsWaiting?: boolean;
 	/** How many bytes of the call's data each node has, by the node's name. */
 	readonly data?: Readonly<Record<string, number>>;

@@ -3,18 +3,18 @@
  *
  * ```
  * state     the call                                                  who moves it on
- * pending   waits for a node, its arguments or its address            WaitingRoom; GangCalls for a gang
+ * pending   waits for a node, its arguments or its address            PendingQueue; GangCalls for a gang
  * dialling  waits while its node is dialled                           UnlinkedCalls
  * queued    waits for its turn on a link                              LinkCalls
  * remote    was sent to another node                                  Dispatcher, which gets the reply
- * local     is on this node; `here.phase` says whether it has begun   the pool
+ * local     is on this node; `here.phase` says whether it has started   the pool
  * relayed   was given to the node by a worker thread                  ThreadCaller; the node has a RelayCall for it
- * inDoubt   may have begun: its link has ended                        DoubtfulCalls
+ * inDoubt   may have started: its link has ended                        InDoubtCalls
  * returned  has left its node, and its outcome is being decided       Dispatcher; the call itself while it reads its result
  * done      has its outcome
  * ```
  *
- * `abortAsked` can be set in each state. An attempt begins with `enterHere` or `enterLink`, and `retreat` takes a call
+ * `abortAsked` can be set in each state. An attempt starts with `enterHere` or `enterLink`, and `retreat` takes a call
  * back to `pending`. So does the `CallMover`, for a call that goes to an idle node.
  *
  * C1  a call is settled exactly once.
@@ -44,7 +44,7 @@ type Own = { -readonly [Field in keyof OutgoingCall]: OutgoingCall[Field] };
 const NO_EXTRAS = new CallExtras<OutgoingCall>();
 
 export abstract class OutgoingCall {
-	/** The call's number in frames. -1 before it has one. */
+	/** The call's id in frames. -1 before it has one. */
 	call = -1;
 	sequence = 0;
 	readonly state: CallState = "pending";
@@ -72,6 +72,8 @@ export abstract class OutgoingCall {
 	sent = 0;
 	/** The address of the call. A call with an address is never sent elsewhere, and never sent twice. */
 	to: Address | undefined;
+	/** Set only if the call has a late address, and arguments that the caller can change. */
+	declare lateArguments: { keep(frame: Frame): void } | undefined;
 	/** To change one of them, use `ownExtras()`. */
 	readonly extras: Readonly<CallExtras<OutgoingCall>> = NO_EXTRAS;
 	readonly entry: RegisteredFunction;
@@ -138,14 +140,14 @@ export abstract class OutgoingCall {
 		return this.extras;
 	}
 
-	/** Begins an attempt on this node. */
+	/** Starts an attempt on this node. */
 	enterHere(this: Own, node: string, frame: Frame, now: Moment, admitted: AdmittedCall): void {
 		this.state = "local";
 		this.here = admitted;
 		enter(this, node, frame, now);
 	}
 
-	/** Begins an attempt on another node. The call is queued until `transmit`. */
+	/** Starts an attempt on another node. The call is queued until `transmit`. */
 	enterLink(this: Own, link: Link, window: PeerWindow<OutgoingCall>, frame: Frame, now: Moment): void {
 		this.state = "queued";
 		this.link = link;
@@ -178,7 +180,7 @@ export abstract class OutgoingCall {
 		else if (this.state !== "pending" && this.state !== "done") this.state = "returned";
 	}
 
-	/** Called after `leave` if the link has ended and nobody knows whether the call has begun. */
+	/** Called after `leave` if the link has ended and nobody knows whether the call has started. */
 	doubt(this: Own): void {
 		this.state = "inDoubt";
 	}
@@ -206,7 +208,7 @@ export abstract class OutgoingCall {
 		this.state = "done";
 	}
 
-	/** Takes over better options, because the call was made before the configuration was read. */
+	/** Replaces the plan, because the call was made before the configuration was read. */
 	planAgain(plan: CallPlan): void {
 		this.plan = plan;
 	}
@@ -220,7 +222,7 @@ export abstract class OutgoingCall {
 	/** Called with the frame of an idempotent call whose result is kept, or may be kept later. */
 	remember(_frame: Frame): void {}
 
-	/** Gets a frame of a stream beside the call. Unless the frame is large, it is valid only until this returns. */
+	/** Gets a frame of a stream of the call. Unless the frame is large, it is valid only until this returns. */
 	onStream(_frame: Frame): void {}
 
 	/** Gets an outcome that a node has reported. Unless the frame is large, it is valid only until this returns. */
@@ -229,7 +231,7 @@ export abstract class OutgoingCall {
 	abstract settleFailure(failure: CallFailure): void;
 }
 
-/** The frame may have been used here before, and threads write their own numbers into it. */
+/** The frame may have been used here before, and threads write their own ids into it. */
 function enter(call: Own, node: string, frame: Frame, now: Moment): void {
 	call.node = node;
 	call.entered = now;
@@ -258,7 +260,7 @@ export interface Follower {
 }
 
 /**
- * The time at which something happened to a call. The calls of one turn share one object, because an own number for
+ * The time at which something happened to a call. The calls of one turn share one object, because a separate timestamp for
  * each call would cost more than the rest.
  */
 export interface Moment {

@@ -1,12 +1,9 @@
 /**
- * The calls of a runtime that have no outcome yet. It gives them numbers, watches their deadlines, and keeps the
- * process alive for them.
+ * The pending calls of a runtime. It assigns their ids, enforces their deadlines, and keeps the process alive for them.
  *
- * K1  the process stays alive while there is a pending call that is not in the background. An idle runtime does not
- *     keep it alive.
+ * K1  the process stays alive while there is a pending call that is not in the background. An idle runtime does not keep it alive.
  * K2  one timer serves all deadlines. It is set for the nearest one.
- * K3  deadlines are checked at most every PAUSE milliseconds. So a call never ends too early, and at most that much too
- *     late.
+ * K3  deadlines are checked at most every MIN_CHECK_INTERVAL_MS. So a call never times out early, and at most that much late.
  */
 
 import { decodeError } from "@skein/codec";
@@ -24,14 +21,14 @@ import {
 } from "@skein/kernel";
 import type { OutgoingCall } from "./outgoing-call.js";
 
-/** Returns the delay for a timer. That timer may fire before `time`, so its callback has to look at the clock. */
+/** Returns the delay for a timer. That timer may fire before `time`, so its callback has to read the clock. */
 export const delayUntil = (time: number, clock: Clock): number => Math.max(0, Math.ceil(time - clock.now()));
 
 /**
- * In milliseconds (K3). Even if a hundred thousand calls have different deadlines, checking each of them every 5 ms
+ * See K3. Even if a hundred thousand calls have different deadlines, checking each of them every 5 ms
  * takes one percent of the event loop.
  */
-const PAUSE = 5;
+const MIN_CHECK_INTERVAL_MS = 5;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** `added` is called before each call is sent. It is set only while the exit code of a task is the program's. */
@@ -50,7 +47,7 @@ export class PendingCalls {
 	#used = 0;
 	#timer: Timer | undefined;
 	#armedFor = NEVER;
-	#restUntil = -NEVER;
+	#nextCheckAt = -NEVER;
 
 	constructor(clock: Clock, expired: (call: OutgoingCall) => void) {
 		this.#clock = clock;
@@ -111,12 +108,12 @@ export class PendingCalls {
 		}
 		this.#deadlines[slot] = deadline;
 		if (slot >= this.#used) this.#used = slot + 1;
-		if (Math.max(deadline, this.#restUntil) < this.#armedFor) this.#arm(deadline);
+		if (Math.max(deadline, this.#nextCheckAt) < this.#armedFor) this.#arm(deadline);
 	}
 
 	#arm(deadline: number): void {
 		this.#timer?.cancel();
-		this.#armedFor = Math.max(deadline, this.#restUntil);
+		this.#armedFor = Math.max(deadline, this.#nextCheckAt);
 		this.#timer = this.#clock.schedule(delayUntil(this.#armedFor, this.#clock), () => this.#sweep());
 	}
 
@@ -127,7 +124,7 @@ export class PendingCalls {
 			this.#arm(this.#armedFor);
 			return;
 		}
-		this.#restUntil = now + PAUSE;
+		this.#nextCheckAt = now + MIN_CHECK_INTERVAL_MS;
 		// This is set first, because a call that is added while others expire sets the timer itself.
 		this.#armedFor = NEVER;
 		const due: OutgoingCall[] = [];
@@ -161,7 +158,7 @@ export function decodeFailure({ bytes, view, start, end }: Frame): Error {
 	const error = decodeError(bytes, payloadStart(view, start), end);
 	if (error instanceof Error) return error;
 	const thrown = new Error(String(error));
-	// What is thrown without being an error says nothing of where that was.
+	// A thrown value that is not an error has no stack.
 	thrown.stack = `Error: ${thrown.message}`;
 	return thrown;
 }

@@ -5,7 +5,7 @@ import type { OutgoingCall } from "./outgoing-call.js";
 
 export type Unplaced = Extract<Placement, { ok: false }>;
 
-/** An address that does not answer, with its last error. */
+/** An address that does not respond, with its last error. */
 export interface MissingSeed {
 	readonly uri: string;
 	readonly error: unknown;
@@ -53,7 +53,7 @@ export function noNode(
 	return new SkeinError("SKEIN_UNSCHEDULABLE", message, { details: { node: name } });
 }
 
-/** The call is for one node only, and no link to that can be made. */
+/** The call is pinned to one node, and that node cannot be reached. */
 export function unreached(id: string, name: string): SkeinError {
 	const message = `${id}: node ${name} cannot be reached, although other nodes report that it is alive`;
 	return new SkeinError("SKEIN_UNSCHEDULABLE", message, { details: { node: name } });

@@ -1,6 +1,6 @@
 /** Decides which queued calls go to which idle node, so that all end up with about the same number of calls per thread. */
 
-/** The most calls that a node gets at once, which bounds the work of one round. It gets more when it is idle again. */
+/** The maximum number of calls that a node gets at once, which bounds the work of one round. It gets more when it is idle again. */
 const MAX_BATCH = 2_048;
 
 export interface NodeLoad {
@@ -8,7 +8,7 @@ export interface NodeLoad {
 	readonly threads: number;
 	/** The calls that the node has not answered, of all callers. */
 	running: number;
-	/** Those of them that wait for a thread or use one. The others have begun, and await something. */
+	/** Those of them that wait for a thread or use one. The others have started, and await something. */
 	active: number;
 }
 

@@ -5,9 +5,9 @@ import type { CallPlan } from "./call-plan.js";
 /** How many bytes each node has, by the node's name. */
 export type Copies = Readonly<Record<string, number>>;
 
-/** Plans are kept by the copies and by the original plan, so that the scheduler recognises a request that it has seen. */
+/** Plans are cached by the copies and by the original plan, so that the scheduler recognises a request that it has seen. */
 const plans = new WeakMap<Copies, WeakMap<CallPlan, CallPlan>>();
-/** The sums of two, for the same reason. */
+/** Caches the sum of two, for the same reason. */
 const sums = new WeakMap<Copies, WeakMap<Copies, Copies>>();
 
 /** The plan for a call with these arguments. The node that has most of their bytes is preferred most. */
@@ -36,7 +36,7 @@ function add(one: Copies, other: Copies): Copies {
 	return sum;
 }
 
-/** What `make` returns for this pair, which is remembered as long as both exist. */
+/** Memoizes `make` for this pair, as long as both exist. */
 function known<A extends object, B extends object, V>(
 	table: WeakMap<A, WeakMap<B, V>>,
 	one: A,

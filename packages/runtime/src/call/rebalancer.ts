@@ -116,7 +116,7 @@ export class Rebalancer {
 			else if (call.entered!.at > latest) hasYoung = true;
 			else if (queues.get(load.name)?.push(call) === undefined) queues.set(load.name, [call]);
 		}
-		// The newest calls would wait longest, and are the least likely to have begun.
+		// The newest calls would wait longest, and are the least likely to have started.
 		for (const calls of queues.values()) calls.sort((one, other) => byUrgency(one, other, -1));
 		return { queues, hasYoung };
 	}

@@ -22,7 +22,7 @@ import { type CallFailure, OutgoingCall } from "./outgoing-call.js";
 import type { Copies } from "./prefer-copies.js";
 
 /** The options with which a thread makes a call, in addition to those of the function. */
-export interface Wish extends PlanOverrides {
+export interface RelayOptions extends PlanOverrides {
 	/** Set for a member of a gang. */
 	readonly member?: GangMember;
 	/** Which nodes have data of the arguments. */
@@ -41,7 +41,7 @@ export interface Holder {
 /** The thread that has made a call, and that gets its outcome. */
 export interface Relay {
 	readonly origin: UpcallOrigin;
-	/** The thread's own number for the call. */
+	/** The thread's own id for the call. */
 	readonly originCall: number;
 	onOver(call: RelayCall): void;
 }
@@ -50,7 +50,7 @@ export class RelayCall extends OutgoingCall {
 	/** The task that made the call, or the nearest one above it, that holds resources. */
 	maker: Holder | undefined;
 	readonly origin: UpcallOrigin;
-	/** The thread's own number for the call. */
+	/** The thread's own id for the call. */
 	readonly originCall: number;
 	/** The calls that are aborted together with this one, unless it is detached. */
 	siblings: ChildCalls | undefined;
@@ -94,7 +94,7 @@ export class RelayCall extends OutgoingCall {
 			const cause = failure.mayHaveRun ? LostCause.mayHaveRun : LostCause.neverBegan;
 			return failureFrame(FrameKind.lost, asSkeinError(failure.error), this.originCall, cause);
 		}
-		// This tells the thread that the call did not begin. An error of the function would not.
+		// This tells the thread that the call did not start. An error of the function would not.
 		if (failure.kind === "unplaced")
 			return failureFrame(FrameKind.refused, asSkeinError(failure.error), this.originCall);
 		return bareFrame(FrameKind.cancelled, this.originCall, failure.deadline ? CancelCause.deadline : CancelCause.abort);
@@ -132,8 +132,8 @@ export class ChildCalls implements Abortable {
 }
 
 /**
- * The id of a task by the call that a dispatcher has of it: the same as its handle has, and the task itself.
- * @param origin of the runtime's own calls, beside which a dispatcher has those of its threads' tasks
+ * The task id of a dispatcher's call. Its handle and the task itself report the same id.
+ * @param origin that of the runtime's own calls; a dispatcher also has the calls of its threads' tasks
  */
 export const taskIdOf = (call: OutgoingCall, origin: number): string =>
 	formatTaskId(call instanceof RelayCall ? call.origin.origin : origin, call.sequence);

@@ -32,7 +32,7 @@ export function refuseShared(frame: Frame): void {
 }
 
 /**
- * Returns false if the link wants no more frames until all is sent. @throws SKEIN_CODEC_UNSENDABLE for shared
+ * Returns false if the link is above its high-water mark. @throws SKEIN_CODEC_UNSENDABLE for shared
  * memory, SKEIN_LINK_FRAME for a frame that is too long; then nothing is sent
  */
 export function sendFrame(link: Link, frame: Frame): boolean {
@@ -52,7 +52,7 @@ export function stampRemaining({ view, start }: Frame, deadline: number, clock: 
 	setFrameRemaining(view, start, Math.min(Math.max(1, Math.ceil(deadline - clock.now())), 0xffff_ffff));
 }
 
-/** Names a link by the first call that it carried: the number of its task, and the attempt. Both sides know these. */
+/** Identifies a link by the first call that it carried: the number of its task, and the attempt. Both sides know these. */
 export const firstTask = ({ view, start }: Frame): string =>
 	`${frameOrigin(view, start)} ${frameSequence(view, start)} ${frameAttempt(view, start)}`;
 

@@ -30,7 +30,7 @@ import type { CallPlan } from "./call-plan.js";
 import { joinStacks, placeOf } from "./join-stacks.js";
 import { type CallFailure, type Follower, type HandleOwner, OutgoingCall } from "./outgoing-call.js";
 import { decodeFailure } from "./pending-calls.js";
-import { TellingInboxes } from "./telling-inboxes.js";
+import { ReportInboxes } from "./report-inboxes.js";
 import { unawaitedFailures } from "./unawaited-failures.js";
 
 /** The status of a call: `pending` until a node has it, then `running`, and finally its `Outcome`. */
@@ -51,10 +51,10 @@ export class SpawnedCall extends OutgoingCall {
 	readonly #owner: HandleOwner;
 	/** Set if the result stays where it is made. */
 	kept: KeptCall | undefined = undefined;
-	/** Set while the call runs, if it has shared values or may have to be made again. */
+	/** Set while the call runs, if it has shared values or may have to be retried. */
 	inputs: CallInputs | undefined = undefined;
 	/** The task's reports and logs. Created when something arrives, or when somebody asks for them. */
-	#telling: TellingInboxes | undefined = undefined;
+	#reports: ReportInboxes | undefined = undefined;
 	readonly #spawned: { stack?: string } | undefined;
 
 	constructor(entry: RegisteredFunction, plan: CallPlan, owner: HandleOwner, spawned: { stack?: string } | undefined) {
@@ -63,8 +63,7 @@ export class SpawnedCall extends OutgoingCall {
 		this.#spawned = spawned;
 		const context = mayHaveContext && entry.service === undefined ? takeContext() : undefined;
 		if (context !== undefined) this.ownExtras().context = context;
-		// Until the stack is a text, it refers to the objects whose methods were running. A call that holds something in the
-		// background would keep them.
+		// Until the stack is formatted, it retains the objects whose methods were running. A long-lived background call would leak them.
 		if (plan.background) void spawned?.stack;
 	}
 
@@ -78,12 +77,12 @@ export class SpawnedCall extends OutgoingCall {
 
 	/** The task's reports in order, until the task ends. */
 	progress(): StreamInbox {
-		return this.#told().inbox(REPORT_STREAM);
+		return this.#openReports().inbox(REPORT_STREAM);
 	}
 
 	/** The task's output in order, until the task ends. @throws SKEIN_TASK_LOGS if the caller did not ask for logs */
 	logs(): StreamInbox {
-		if (this.plan.logs) return this.#told().inbox(LOG_STREAM);
+		if (this.plan.logs) return this.#openReports().inbox(LOG_STREAM);
 		const message = `task ${this.id} (${this.entry.id}) prints to the console of its node; to read its logs, spawn it with place().withLogs()`;
 		throw new SkeinError("SKEIN_TASK_LOGS", message);
 	}
@@ -101,10 +100,10 @@ export class SpawnedCall extends OutgoingCall {
 	}
 
 	override get reported(): unknown {
-		return this.#telling?.latest(REPORT_STREAM);
+		return this.#reports?.latest(REPORT_STREAM);
 	}
 
-	/** What waits for a promise exists as long as the promise is pending. */
+	/** A value that waits for a promise stays alive as long as the promise is pending. */
 	override hold(args: readonly unknown[], frame: Frame, before: number): void {
 		void this.ended(forget.bind(undefined, args));
 		const values = findSent(before);
@@ -123,7 +122,7 @@ export class SpawnedCall extends OutgoingCall {
 	override onStream(frame: Frame): void {
 		if (frameKind(frame.view, frame.start) !== FrameKind.items) return;
 		if (frameTarget(frame.view, frame.start) === KEPT_STREAM) this.#onKept(readKeptFrame(frame));
-		else readFor(this.#owner.placer, () => this.#told().receive(frame));
+		else readFor(this.#owner.placer, () => this.#openReports().receive(frame));
 	}
 
 	#onKept(said: KeptOffer | string | undefined): void {
@@ -132,11 +131,11 @@ export class SpawnedCall extends OutgoingCall {
 		else this.kept.offered(said);
 	}
 
-	#told(): TellingInboxes {
-		this.#telling ??= new TellingInboxes(this.state === "done", (stream, more) => {
+	#openReports(): ReportInboxes {
+		this.#reports ??= new ReportInboxes(this.state === "done", (stream, more) => {
 			if (this.isRunning) this.#owner.send(this, creditFrame(TO_CALLEE.credit, this.call, stream, more));
 		});
-		return this.#telling;
+		return this.#reports;
 	}
 
 	settleReply(reply: Frame): void {
@@ -210,12 +209,12 @@ export class SpawnedCall extends OutgoingCall {
 		this.#finish("cancelled", new JoinError("SKEIN_TASK_DEADLINE", message, { taskId: this.id }));
 	}
 
-	/** Returns true if the call is made again, when an argument that was lost has been computed again. */
+	/** Returns true if the call is retried, when an argument that was lost has been computed again. */
 	#waitsForLost(error: unknown): boolean {
 		const decoded = this.inputs?.after(error, this);
 		if (decoded === undefined) return false;
 		this.retreat();
-		// Another call may get the number meanwhile.
+		// Another call may reuse the id meanwhile.
 		this.call = -1;
 		decoded.then(
 			(args) => this.#owner.begin!(this as never, args),
@@ -238,7 +237,7 @@ export class SpawnedCall extends OutgoingCall {
 		this.late?.ended();
 		if (this.inputs !== undefined && status === "ok") this.kept?.made(this.inputs);
 		this.inputs = undefined;
-		this.#telling?.end();
+		this.#reports?.end();
 		this.status = status;
 		this.value = value;
 		if (status === "ok") {

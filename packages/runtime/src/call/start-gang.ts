@@ -20,7 +20,7 @@ export function startGang(caller: Caller, members: readonly Member[]): void {
 		startAll(caller, members);
 		return;
 	}
-	// If the arguments cannot be copied, nobody else looks at it.
+	// If the arguments cannot be copied, nobody else handles it.
 	waits.catch(ignore);
 	const waiting = members.map((member) => ({ ...member, args: copyArguments(member.args) }));
 	startLater(caller, waiting, waits).catch((error: Error) => {
@@ -46,7 +46,7 @@ async function startLater(caller: Caller, members: readonly Member[], first: Pro
 	const ended = Promise.race(members.map(({ call }) => call.ended()));
 	for (const { call } of members)
 		call.ownExtras().waiting = () => ({ summary: "its gang is waiting for a kept result", scores: {}, rejections: {} });
-	// A result may be lost while another one is made.
+	// A result may be lost while another one is computed.
 	for (let waits: Promise<unknown> | undefined = first; waits !== undefined; ) {
 		await Promise.race([waits, ended]);
 		if (members.some(({ call }) => call.state === "done" || call.abortAsked))

@@ -1,5 +1,5 @@
 /**
- * Prints which failed calls nobody awaits. It does so when it is clear that nobody will, or when the process ends.
+ * Prints failed calls that are not awaited, after a delay or when the process exits.
  *
  * A program may await a handle long after its call has failed, for example in a loop over many handles.
  */
@@ -24,18 +24,18 @@ const { schedule } = realClock;
 
 export const unawaitedFailures = {
 	note(call: FailedCall): void {
-		if (failed.length === 0) process.once("exit", tell);
+		if (failed.length === 0) process.once("exit", report);
 		failed.push(call);
-		timer ??= schedule(TIME_TO_AWAIT, tell);
+		timer ??= schedule(TIME_TO_AWAIT, report);
 	},
 };
 
-function tell(): void {
+function report(): void {
 	const calls = failed.filter(({ awaited, detached }) => !awaited && !detached);
 	timer?.cancel();
 	timer = undefined;
 	failed = [];
-	process.removeListener("exit", tell);
+	process.removeListener("exit", report);
 	const counts = new Map<string, number>();
 	for (const { value, entry } of calls) {
 		const text = `${textOf(value)}\n    from ${entry.id}, a call that nobody awaits`;
@@ -44,6 +44,6 @@ function tell(): void {
 	for (const [text, count] of counts) process.stderr.write(`${text}${count === 1 ? "" : `, ${count} times`}\n`);
 }
 
-/** The text with which a stack begins. */
+/** The first line of a stack. */
 const textOf = (value: unknown): string =>
 	value instanceof Error ? `${value.name}: ${value.message}` : `Error: ${inspect(value)}`;

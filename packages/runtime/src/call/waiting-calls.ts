@@ -3,7 +3,7 @@
  * calls that it can help, once per turn.
  *
  * W1  at most `limit` calls wait.
- * W2  a woken call no longer waits. Whoever places it adds it again if it still fits nowhere, and it keeps its turn.
+ * W2  a woken call no longer waits. Whoever places it adds it again if it still fits nowhere, and it keeps its position.
  * W3  among calls with equal requests, none is placed after one that had to wait again in the same turn. So a change
  *     costs as much as the calls that it helps, however many wait.
  * W4  a call that joins the queue is placed in the same turn, after those that go before it.
@@ -23,12 +23,12 @@ export interface WaitingOptions {
 	readonly turns?: TenantTurns | undefined;
 }
 
-/** Finds the call whose turn it is. `hopeless` has the texts of the requests for which there is no room. */
+/** Finds the call whose turn it is. `hopeless` has the keys of the requests for which there is no capacity. */
 type NextCall = (hopeless: Set<string>) => Waiting | undefined;
 
 interface Waiting {
 	readonly call: OutgoingCall;
-	/** The text of the request. Calls that `place()` made have equal requests, but not the same object. */
+	/** The request, serialized as a key. Calls that `place()` made have equal requests, but not the same object. */
 	readonly request: string;
 	readonly priority: number;
 }
@@ -37,7 +37,7 @@ export class WaitingCalls {
 	readonly #options: WaitingOptions;
 	readonly #calls = new Map<OutgoingCall, Waiting>();
 	readonly #lanes = new PriorityQueue<Waiting>();
-	/** The call that is being placed. It keeps its place in its lane until it is known whether it must wait again. */
+	/** The call that is being placed. It keeps its position in its queue until it is known whether it must wait again. */
 	#woken: Waiting | undefined;
 	/** The nodes that have changed since calls were last placed. Undefined if anything may have changed. */
 	#changed: Set<NodeView> | undefined = new Set();
@@ -81,7 +81,7 @@ export class WaitingCalls {
 		return true;
 	}
 
-	/** @param changed the node if the news is about one node only; otherwise any node may have joined, left or changed */
+	/** @param changed the node if the change concerns one node only; otherwise any node may have joined, left or changed */
 	wake(changed?: NodeView): void {
 		if (this.#calls.size === 0) return;
 		if (changed === undefined) this.#changed = undefined;
@@ -120,7 +120,7 @@ export class WaitingCalls {
 		}
 	}
 
-	/** News of one node is not enough to choose a tenant, so all waiting calls are considered. */
+	/** A change of one node is not enough to choose a tenant, so all waiting calls are considered. */
 	#nextByTurn(turns: TenantTurns): NextCall {
 		return (hopeless) => {
 			const call = turns.next((call) => !hopeless.has(textOf(call.plan.request)));
@@ -129,8 +129,8 @@ export class WaitingCalls {
 	}
 
 	#nextByPriority(changed: readonly NodeView[] | undefined): NextCall {
-		// This is asked again after each placement, because the calls before have taken free room. For calls whose
-		// placement depends on what runs elsewhere, any news counts.
+		// This is asked again after each placement, because the calls before have taken free capacity. For calls whose
+		// placement depends on what runs elsewhere, any change counts.
 		const isHelped = ({ call }: Waiting): boolean =>
 			changed === undefined || call.plan.looks || changed.some((node) => this.#options.mayFit(call.plan.request, node));
 		return (hopeless) => {

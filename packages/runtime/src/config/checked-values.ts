@@ -123,7 +123,7 @@ export function isService(value: unknown): boolean {
 export interface GpuDescription {
 	readonly index?: number;
 	readonly model?: string;
-	/** Bytes, or text such as `"141Gi"`. */
+	/** Bytes, or a string such as `"141Gi"`. */
 	readonly memory?: number | string;
 	/** Devices of one island exchange data faster than others do. */
 	readonly island?: string;
@@ -140,7 +140,7 @@ export const gpuDevices: Setting<readonly GpuDescription[], readonly GpuDevice[]
 	split: texts().split!,
 	/**
 	 * `H200/141Gi,H200/141Gi@left` has model, memory after a slash, and island after an at sign. Each part may be absent. A
-	 * number alone is so many devices.
+	 * number alone is that many devices.
 	 */
 	read(items, source, key) {
 		if (items.length === 1 && /^\d+$/.test(items[0]!)) return Array.from({ length: Number(items[0]) }, () => ({}));

@@ -66,7 +66,7 @@ function unknownVariable(variable: string): string {
 	return `environment: ${variable} is not a skein variable and is ignored${hint}`;
 }
 
-/** Reads the texts of a variable or a flag. @throws SKEIN_CONFIG_INVALID */
+/** Reads the values of a variable or a flag. @throws SKEIN_CONFIG_INVALID */
 export function readTexts(setting: Setting, texts: readonly string[], source: string, key: string): unknown {
 	const value = setting.read!(texts, source, key);
 	checkType(value, setting, source, key);
@@ -96,7 +96,7 @@ export const settingFlags = (...names: readonly string[]): Record<string, Settin
 		}),
 	);
 
-/** @param given the values of all flags. Those that are no settings are left out. @throws SKEIN_CONFIG_INVALID */
+/** @param given the values of all flags. Those that are not settings are left out. @throws SKEIN_CONFIG_INVALID */
 export function configFromFlags(given: Readonly<Record<string, unknown>>): SkeinConfig {
 	const config = {};
 	for (const [name, [path, setting]] of FLAGS) {

@@ -23,7 +23,7 @@ import { inFull, mergeConfig } from "./merge-config.js";
 import { settings } from "./own-settings.js";
 import { resolveConfig } from "./resolve-config.js";
 import type { ResolvedConfig } from "./resolved-config.js";
-import { findOrders } from "./run-surroundings.js";
+import { findOrders } from "./run-file.js";
 import type { SkeinConfig } from "./skein-config.js";
 
 export const CONFIG_FILES: readonly string[] = ["ts", "js", "mjs", "json"].map((kind) => `skein.config.${kind}`);
@@ -55,7 +55,7 @@ async function load(options: LoadOptions): Promise<ResolvedConfig> {
 	return resolveConfig(merged, "configuration");
 }
 
-/** What somebody has set, with the variable or the file that sets it. @throws as `loadConfig` */
+/** The settings that were set explicitly, with the variable or the file that sets it. @throws as `loadConfig` */
 export async function explainConfig(options: LoadOptions = {}): Promise<readonly ListedSetting[]> {
 	await loadConfig(options);
 	const { file, written } = await readFile(options);

@@ -19,7 +19,7 @@ export function localNode(config: ResolvedConfig, index: number, seeds: readonly
 	};
 }
 
-/** The program's own node beside them. The share after the last one is empty, so it has no GPUs. */
+/** The program's own node next to them. The share after the last one is empty, so it has no GPUs. */
 export function ownNode(config: ResolvedConfig, seeds: readonly string[]): ResolvedConfig {
 	const node = shareGpus(config.node, config.localNodes, config.localNodes);
 	return { ...config, node, discovery: { ...config.discovery, static: seeds } };

@@ -1,5 +1,5 @@
 /**
- * The table of settings, besides those of capabilities. A row has the type, the default, the limits and the flag of a setting, and
+ * The table of settings, except those of capabilities. A row has the type, the default, the limits and the flag of a setting, and
  * the comment above it says what it means. Everything else comes from it: the type of the configuration, variables, flags,
  * messages and docs/SETTINGS.md.
  */

@@ -78,7 +78,7 @@ function logsOf({ logs }: SkeinConfig, source: string): Pick<ResolvedConfig, "lo
 	return { logs: form, log: { level, ...(file && { file }), ...(logs.rotate && { rotate }) } };
 }
 
-/** Returns the name of the cluster. Everybody on the network can say that they are a node of it, so they have to prove it. */
+/** Returns the name of the cluster. Any machine on the network can claim to be a member, so nodes must authenticate. */
 function findOnLan({ secret, tls, cluster }: SkeinConfig, source: string): string {
 	if (secret !== undefined || tls !== undefined) return cluster?.name ?? "skein";
 	const message = `${source}: discovery.lan finds nodes on other machines, but nothing authenticates them: give all nodes the same \`secret\`, or certificates (\`tls\`)`;
@@ -93,7 +93,7 @@ function capacityOf(
 	source: string,
 ): Record<string, number> {
 	const capacity: Record<string, number> = { cpu: 0, memory: 0, ...written };
-	// Looking takes a while, and simulated nodes say what they have.
+	// Detecting the resources is slow, and simulated nodes declare theirs.
 	if (written.cpu === undefined || written.memory === undefined) {
 		const { cores, memory } = findMachine();
 		Object.assign(capacity, { cpu: cores, memory }, written);

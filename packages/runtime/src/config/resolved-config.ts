@@ -1,4 +1,4 @@
-/** The configuration after all defaults were added and all texts were parsed. */
+/** The configuration after all defaults were added and all strings were parsed. */
 import type { AsyncLocalStorage } from "node:async_hooks";
 import type { SplitRules } from "@skein/cluster";
 import {
@@ -33,9 +33,9 @@ export interface ResolvedConfig extends ServiceSettings, TrustSettings {
 	readonly insecure: boolean;
 	/** Undefined if no control address is served. */
 	readonly control?: string | undefined;
-	/** Undefined if there is no address for machines. */
+	/** Undefined if no health address is served. */
 	readonly health?: string | undefined;
-	/** Whether people may see the arguments of calls. Default false. */
+	/** Whether the dashboard may show the arguments of calls. Default false. */
 	readonly showArguments?: boolean;
 	readonly discovery: {
 		readonly static: readonly string[];
@@ -44,7 +44,7 @@ export interface ResolvedConfig extends ServiceSettings, TrustSettings {
 		readonly lan?: string;
 		readonly joinTimeout: number;
 	};
-	/** If absent, each side of a cut network continues. */
+	/** If absent, each side of a network partition continues. */
 	readonly split?: SplitSettings;
 	readonly nats: NatsOptions;
 	readonly node: Omit<NodeDescription, "threads"> & {
@@ -63,7 +63,7 @@ export interface ResolvedConfig extends ServiceSettings, TrustSettings {
 	readonly localNodes: number;
 	readonly maxPending: number;
 	readonly window: number;
-	/** How much of each stream may be under way. */
+	/** How much of each stream may be in flight. */
 	readonly streams: StreamWindow;
 	readonly maxStreams: number;
 	readonly tenants: Readonly<Record<string, TenantOptions>>;
@@ -83,12 +83,12 @@ export interface SplitSettings extends SplitRules {
 }
 
 /**
- * Reads from the configuration which side of a cut network continues.
+ * Reads from the configuration which side of a network partition continues.
  * Undefined if both sides continue.
  */
 export function resolveSplitRules({ cluster = {} }: SkeinConfig, source: string): SplitSettings | undefined {
 	const { split } = cluster;
-	// An empty text removes what a file has set.
+	// An empty string removes what a file has set.
 	if (split === undefined || (split.strategy as string) === "") return DEFAULT;
 	const { strategy, quorum } = split;
 	if (strategy === undefined)

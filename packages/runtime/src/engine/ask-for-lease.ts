@@ -1,6 +1,6 @@
 /**
- * Asks a NATS server which side of a cut network goes on. The server has this in a record of a key-value bucket, and
- * deletes the record after some time.
+ * Acquires the split-brain lease from a NATS server, which decides the side of a network partition that survives. The lease is a record in
+ * a key-value bucket, with a time to live.
  */
 import { jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
@@ -14,26 +14,26 @@ export interface SplitLeaseOptions {
 	readonly login: NatsOptions;
 	/** Clusters with different names have different leases. */
 	readonly clusterName: string;
-	/** The milliseconds within which every node notices that others do not answer. */
-	readonly pause: number;
+	/** The failure detection time: within this many milliseconds, every node notices that others do not respond. */
+	readonly detectionMs: number;
 }
 
-/** The number of pauses for which the server keeps a record. By then, all sides have asked. */
-const LIFE = 3;
-/** An answer may take this part of a pause. */
-const PATIENCE = 0.2;
+/** The time to live of a record, as a multiple of the detection time. By then, all sides have asked. */
+const TTL_FACTOR = 3;
+/** The request timeout, as a share of the detection time. */
+const TIMEOUT_SHARE = 0.2;
 
 /**
- * Rejects if the server does not answer.
- * @param claim undefined to find out only whether the server answers
+ * Rejects if the server does not respond.
+ * @param claim undefined to find out only whether the server responds
  */
 export async function askForLease(options: SplitLeaseOptions, claim: LeaseClaim | undefined): Promise<boolean> {
-	const { address, login, clusterName, pause } = options;
-	const timeout = PATIENCE * pause;
+	const { address, login, clusterName, detectionMs } = options;
+	const timeout = TIMEOUT_SHARE * detectionMs;
 	const connection = await connectNats({ address, login, timeout });
 	try {
-		const life = LIFE * pause;
-		// All records of a bucket are kept for the same time.
+		const life = TTL_FACTOR * detectionMs;
+		// All records of a bucket have the same time to live.
 		const bucket = await new Kvm(jetstream(connection, { timeout })).create(`skein-split-${life}`, { ttl: life });
 		return claim !== undefined && (await takeLease(storeIn(bucket, keyOf(clusterName)), claim));
 	} finally {
@@ -44,7 +44,7 @@ export async function askForLease(options: SplitLeaseOptions, claim: LeaseClaim 
 /** A name may have characters that a key may not have. */
 const keyOf = (name: string): string => Buffer.from(name).toString("base64url");
 
-/** The version of the record. A node that does not know the version cannot tell who has the lease, and does not go on. */
+/** The version of the record. A node that does not know the version cannot tell who has the lease, and stops. */
 const VERSION = 1;
 
 const storeIn = (bucket: KV, key: string): LeaseStore => ({

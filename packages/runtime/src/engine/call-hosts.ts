@@ -5,7 +5,7 @@ import { createLoopPool, createPool, type PoolOfThreads, type PoolOptions } from
 import { listFunctions, type RegisteredFunction } from "@skein/registry";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import type { ServiceOf } from "../service/node-service.js";
-import { ServiceDesk } from "../service/service-desk.js";
+import { ServiceRegistry } from "../service/service-registry.js";
 
 interface Threads extends PoolOptions {
 	/** The clock of services in this thread. Default: `clock`. */
@@ -16,7 +16,7 @@ interface Threads extends PoolOptions {
 type Config = Pick<ResolvedConfig, "node" | "streams" | "services">;
 
 export class CallHosts {
-	readonly services: ServiceDesk;
+	readonly services: ServiceRegistry;
 	readonly #config: Config;
 	readonly #runtime: unknown;
 	readonly #threads: Threads;
@@ -28,7 +28,7 @@ export class CallHosts {
 		this.#runtime = runtime;
 		this.#threads = threads;
 		this.#owner = owner;
-		this.services = new ServiceDesk({
+		this.services = new ServiceRegistry({
 			services: config.services ?? [],
 			node: config.node.name,
 			runtime,

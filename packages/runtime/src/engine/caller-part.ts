@@ -17,7 +17,7 @@ import type { MapList } from "../map/progress-list.js";
 import { addedScores } from "../place/for-capabilities.js";
 import { CallsView, type ChangingNode } from "./calls-view.js";
 import type { Environment } from "./environment.js";
-import type { Questions } from "./node-control.js";
+import type { ControlClient } from "./node-control.js";
 import type { NodePart } from "./node-part.js";
 import { StarvedCalls } from "./starved-calls.js";
 import { Upcalls } from "./upcalls.js";
@@ -28,8 +28,8 @@ export interface EngineOwner {
 	readonly origin: number;
 	/** The node's services get this when they start. */
 	readonly runtime?: unknown;
-	/** Returns the calls that ask the node with that name. If absent, nodes are asked by control messages. */
-	readonly questions?: (node: string) => Questions;
+	/** Returns the control client for the node with that name. If absent, nodes are queried with control messages. */
+	readonly questions?: (node: string) => ControlClient;
 	planFor(entry: RegisteredFunction, overrides: PlanOverrides | undefined): CallPlan;
 	readonly recycle: DispatcherOptions["recycle"];
 	/** Lists the maps of tasks. */
@@ -44,7 +44,7 @@ export interface CallerPart {
 	/** Makes the calls of tasks. */
 	readonly upcalls: Upcalls;
 	/** Called when something has changed about a node. Without a node, any node may have come or gone. */
-	onNews(node?: NodeView): void;
+	onNodeChange(node?: NodeView): void;
 }
 
 export function createCallerPart(
@@ -54,13 +54,13 @@ export function createCallerPart(
 ): CallerPart {
 	const { planFor, recycle, maps } = owner;
 	const { functions, callClock: clock = environment.clock } = environment;
-	const viewOf = (tellsCalls: boolean): CallsView =>
+	const viewOf = (includesCalls: boolean): CallsView =>
 		new CallsView({
 			self: here.self,
 			plain: () => membership().view,
 			others: () => membership().members(),
 			changed: () => membership().follow(),
-			tellsCalls,
+			includesCalls,
 		});
 	const indexed = viewOf(false);
 	const withCalls = viewOf(true);
@@ -119,8 +119,8 @@ export function createCallerPart(
 			threads: () => countThreads(membership().view),
 			starved: new StarvedCalls(clock),
 		}),
-		onNews(node) {
-			// All nodes are looked at only to find out whether the last such call has ended.
+		onNodeChange(node) {
+			// All nodes are scanned only to find out whether the last such call has ended.
 			if (isAvoided || node === undefined || (node as ChangingNode).avoids) isAvoided = avoidsAny();
 			dispatcher.onViewChange(node);
 		},

@@ -27,7 +27,7 @@ export interface CallsViewOptions {
 	/** The other nodes that have changed since this set was emptied. */
 	readonly changed: () => Set<ChangingNode>;
 	/** Whether the view contains what runs on the nodes. */
-	readonly tellsCalls: boolean;
+	readonly includesCalls: boolean;
 }
 
 interface Seen {
@@ -54,15 +54,15 @@ export class CallsView {
 		const nodes = plain();
 		if (nodes !== this.#plain) {
 			this.#plain = nodes;
-			this.#lookAtAll(others());
-		} else for (const node of this.#changed) this.#look(node);
+			this.#refreshAll(others());
+		} else for (const node of this.#changed) this.#refresh(node);
 		if (this.#changed.size > 0) this.#changed.clear();
-		this.#look(self);
+		this.#refresh(self);
 		return this.#state.view;
 	}
 
-	#lookAtAll(others: readonly ChangingNode[]): void {
-		for (const node of others) this.#look(node);
+	#refreshAll(others: readonly ChangingNode[]): void {
+		for (const node of others) this.#refresh(node);
 		const names = new Set([this.#options.self.name, ...others.map(({ name }) => name)]);
 		for (const name of [...this.#seen.keys()]) {
 			if (names.has(name)) continue;
@@ -71,21 +71,21 @@ export class CallsView {
 		}
 	}
 
-	#look(node: ChangingNode): void {
+	#refresh(node: ChangingNode): void {
 		const { version, offersVersion } = node;
 		const seen = this.#seen.get(node.name);
 		const isKnown = seen !== undefined && seen.node === node;
 		if (isKnown && this.#isAsSeen(node, seen)) return;
 		const areSame = isKnown && seen.offersVersion === offersVersion;
 		const functions = areSame ? seen.copy.functions : node.functions && new Set(node.functions);
-		const copy = copyOf(node, functions, this.#options.tellsCalls ? node.groups() : undefined);
+		const copy = copyOf(node, functions, this.#options.includesCalls ? node.groups() : undefined);
 		this.#seen.set(node.name, { node, version, offersVersion, copy });
 		this.#state.set(copy);
 	}
 
 	#isAsSeen(node: ChangingNode, { version, copy }: Seen): boolean {
 		if (node.version !== undefined) return node.version === version;
-		return !this.#options.tellsCalls && isLike(node, copy);
+		return !this.#options.includesCalls && isLike(node, copy);
 	}
 }
 

@@ -1,6 +1,6 @@
 /**
  * The part of an engine that deals with other nodes: which nodes are in the cluster, the links to them, and what this
- * node tells about itself.
+ * node advertises about itself.
  */
 import { type ClusterEvent, createMembership, isSilence, type Member, type Membership } from "@skein/cluster";
 import {
@@ -14,11 +14,11 @@ import {
 } from "@skein/kernel";
 import { parseAddress } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
-import { Beats } from "./beats.js";
 import type { CallerPart } from "./caller-part.js";
 import { ClusterWarnings, type Joining, join } from "./cluster-warnings.js";
 import { discoverByName } from "./discover-by-name.js";
 import type { Environment } from "./environment.js";
+import { Beats } from "./heartbeats.js";
 import { fitsIn, Introduction } from "./introduction.js";
 import { hasEnded, mayDial } from "./may-dial.js";
 import { NodeLinks, type NodeLinksOptions } from "./node-links.js";
@@ -99,7 +99,7 @@ export function createClusterPart(
 	const split = watchSplit(config, { self, clock, onEvent, change: options.change });
 	/** How the latest link to each node ends. */
 	const lastLinks = new WeakMap<Member, Link["closed"]>();
-	/** A process that has ended is not on the other side of a cut. */
+	/** A process that has ended is not on the other side of a network partition. */
 	const noteEnd = async (lost: Member): Promise<void> => {
 		if (split === undefined) return;
 		const { error } = (await lastLinks.get(lost)) ?? {};
@@ -135,7 +135,7 @@ export function createClusterPart(
 			for (const message of introduction.sinceHello()) link.control(message);
 		},
 		onLinkClosed: (link, peer) => links.close(link, peer),
-		onChange: caller.onNews,
+		onChange: caller.onNodeChange,
 		onEvent(event, member) {
 			if (member !== undefined) split?.hear(event.kind, member);
 			if (member !== undefined && event.kind === "lost") void noteEnd(member);
@@ -167,7 +167,7 @@ export function createClusterPart(
 			beats.close();
 			warnings.close();
 			split?.close();
-			// The links close in this turn. A call that they read later would be lost without an answer.
+			// The links close in this turn. A call that they read later would be lost without a reply.
 			await Promise.all([listener?.close(), membership.leave()]);
 		},
 	};
@@ -181,7 +181,7 @@ function warnUnreachable(name: string, uri: string, error: unknown): void {
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TRANSPORT_UNREACHABLE" });
 }
 
-/** Makes the random id that tells one start of a node from another. It has 128 bits, as hexadecimal digits. */
+/** Creates the random id that distinguishes one start of a node from another: 128 bits, in hexadecimal. */
 const drawInstance = (random: Random): string =>
 	Array.from({ length: 4 }, () =>
 		Math.floor(random.next() * 2 ** 32)
@@ -189,9 +189,9 @@ const drawInstance = (random: Random): string =>
 			.padStart(8, "0"),
 	).join("");
 
-/** The beginning of a network that is a name in DNS. */
+/** The prefix of a network that is a DNS name. */
 const DNS = "dns:";
-/** The beginning of a network that is a cluster on the local network. */
+/** The prefix of a network that is a cluster on the local network. */
 const LAN = "lan:";
 
 export interface FoundAddresses {

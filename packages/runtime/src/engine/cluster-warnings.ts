@@ -1,21 +1,19 @@
-/**
- * How long a runtime that starts waits for other nodes, and how it warns the program if it does not get a link to them.
- */
+/** How long a starting runtime waits for other nodes, and how it warns if it cannot connect to them. */
 import type { ClusterEvent, ClusterTable, Membership } from "@skein/cluster";
 import { type Clock, type Timer, wait } from "@skein/kernel";
 
-/** The milliseconds that a node has to start before others warn that it does not answer. */
+/** The milliseconds that a node has to start before others warn that it does not respond. */
 const START = 4_000;
 
 /**
- * Warns the program when a node wants no link, and when none of the nodes at a configured address answers. Nobody may
- * make a call that fails, and then nothing else would tell.
+ * Warns when a node rejects the link, and when no node responds at a seed address. If no call happens to fail, nothing else would report
+ * it.
  */
 export class ClusterWarnings {
 	readonly #table: () => ClusterTable;
 	readonly #clock: Clock;
 	readonly #said = new Set<string>();
-	/** The addresses at which a node has answered. It may be gone again, and that is no reason for this warning. */
+	/** The addresses at which a node has responded. It may be gone again, and that is no reason for this warning. */
 	readonly #met = new Set<string>();
 	#timer: Timer | undefined;
 
@@ -56,22 +54,22 @@ const notMet = (uri: string, reason: string): string =>
 	`no node responded at the configured address ${uri}: ${reason}. Retrying in the background`;
 
 /**
- * The milliseconds after which calls are placed at the latest. Before that, only the nodes that answered first would get
- * calls, or calls would be refused because of nodes that were not met yet.
+ * Calls are placed after this long at the latest. Without the wait, only the first nodes to respond would get calls, or calls would be
+ * refused for lack of nodes that are not connected yet.
  */
-const MEETING = 1_000;
-/** The milliseconds between two checks whether a node is there. */
-const LOOK = 100;
-/** When the first node is there, the program waits this many milliseconds for others. */
+const MAX_JOIN_WAIT_MS = 1_000;
+/** The interval between two checks for a connected node. */
+const POLL_MS = 100;
+/** Once the first node is connected, the program waits this long for others. */
 const TIME_FOR_OTHERS = 1_000;
 
-/** How long a runtime that starts waits for other nodes: one that stands still holds up neither calls nor the program. */
+/** The stages of joining a cluster. An unresponsive node delays neither calls nor the program indefinitely. */
 export interface Joining {
-	/** Calls can be placed: the seeds, and the nodes that they named, were tried once, or had time to answer. */
+	/** Calls can be placed: the seeds, and the nodes that they named, were tried once, or had time to respond. */
 	readonly met: Promise<void>;
 	/** Every seed was tried once, or one node is there and the others had their time. */
 	readonly over: Promise<void>;
-	/** One of the configured addresses was met, or the node has tried for so long that it begins without them. */
+	/** One of the configured addresses was met, or the node has tried for so long that it starts without them. */
 	readonly settled: Promise<void>;
 }
 
@@ -91,13 +89,13 @@ export function join(
 		isTried = true;
 	});
 	const joined = async (): Promise<void> => {
-		while (!isTried && membership.peers().length === 0) await wait(clock, LOOK);
+		while (!isTried && membership.peers().length === 0) await wait(clock, POLL_MS);
 		await wait(clock, TIME_FOR_OTHERS);
 	};
 	const over = Promise.race([tried, joined()]);
 	const settled = async (): Promise<void> => {
 		await over;
-		while (membership.table().apart !== undefined && clock.now() < end) await wait(clock, LOOK);
+		while (membership.table().apart !== undefined && clock.now() < end) await wait(clock, POLL_MS);
 	};
-	return { met: Promise.race([tried, wait(clock, MEETING)]), over, settled: settled() };
+	return { met: Promise.race([tried, wait(clock, MAX_JOIN_WAIT_MS)]), over, settled: settled() };
 }

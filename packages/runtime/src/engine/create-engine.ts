@@ -1,5 +1,5 @@
 /**
- * Makes the engine of one runtime out of three parts: the caller, the node and the cluster. This is the only file in which
+ * Creates the engine of one runtime out of three parts: the caller, the node and the cluster. This is the only file in which
  * the stations are connected. It holds no state.
  */
 import type { Membership } from "@skein/cluster";
@@ -15,7 +15,7 @@ import type { RuntimeMetrics } from "../runtime-metrics.js";
 import { createCallerPart, type EngineOwner } from "./caller-part.js";
 import { createClusterPart } from "./cluster-part.js";
 import type { Joining } from "./cluster-warnings.js";
-import { ControlDesk } from "./control-desk.js";
+import { ControlHandler } from "./control-handler.js";
 import type { Environment } from "./environment.js";
 import { createNodePart } from "./node-part.js";
 
@@ -25,7 +25,7 @@ export interface Engine {
 	readonly log: CallLog;
 	readonly clock: Clock;
 	readonly membership: Membership;
-	readonly desk: ControlDesk;
+	readonly controlHandler: ControlHandler;
 	/** The address at which other nodes dial this one. Empty if it does not listen. */
 	readonly address: string;
 	readonly traffic: Environment["traffic"];
@@ -42,17 +42,17 @@ export interface Engine {
 	open(): Promise<Joining>;
 	/** Starts the services that have to start with the node. */
 	startServices(): Promise<void>;
-	/** Takes over who may link to this node, and what peers may do, from a configuration that was read again. */
+	/** Applies the authentication and access settings of a reloaded configuration. */
 	renew(config: ResolvedConfig): Promise<void>;
 	/** Tells all tasks that the node is about to end. Calls of other nodes that fail because of that fail with this error. */
 	hurry(error: SkeinError): void;
-	/** The call of another node that came over the link with this first task, under this number. */
+	/** The call of another node that came over the link with this first task, with this id. */
 	findSent(first: string, call: number): AdmittedCall | undefined;
 	/** The id of the function at an index of the node's table. */
 	functionOf(target: number): string;
 	/** Admits nothing new. Resolves when nothing runs, and nobody needs a service any longer. */
 	drain(): Promise<void>;
-	/** Resolves when services have ended properly what no call keeps busy. */
+	/** Resolves when services have released their idle resources. */
 	cleanUp(): Promise<void>;
 	/** Describes the data that services lose if the node stops now. */
 	losses(): Promise<readonly string[]>;
@@ -64,7 +64,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 	const { clock, functions } = environment;
 	const report = createReporter(clock, () => {
 		introduction.stated();
-		onNews(here.self);
+		onNodeChange(here.self);
 	});
 	const here = createNodePart(config, environment, {
 		runtime: owner.runtime,
@@ -76,7 +76,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		isBoundHere: ({ sink, call }) => sink === dispatcher && dispatcher.pending.get(call)?.plan.local === true,
 	});
 	const caller = createCallerPart(config, environment, { owner, here, membership: () => cluster.membership });
-	const { dispatcher, log, onNews } = caller;
+	const { dispatcher, log, onNodeChange } = caller;
 	const change = (wanted: NodeChange, by?: string): void => {
 		const before = here.node.description;
 		const description = changeDescription(before, wanted);
@@ -86,7 +86,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 			owner.onEvent?.({ kind: "changed", node: description.name, reason });
 		}
 		introduction.described();
-		onNews();
+		onNodeChange();
 	};
 	const cluster = createClusterPart(config, environment, {
 		here,
@@ -94,16 +94,16 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		change,
 		onEvent: owner.onEvent,
 		onControl(peer, message) {
-			if (desk.hear(peer, message)) return;
+			if (controlHandler.hear(peer, message)) return;
 			membership.hear(peer, message);
 			if (message.kind !== "description") return;
-			desk.noteDescribed(peer.name);
+			controlHandler.noteDescribed(peer.name);
 			// This may also help calls that wait for other nodes.
-			onNews();
+			onNodeChange();
 		},
 	});
 	const { membership, introduction } = cluster;
-	const desk = new ControlDesk({
+	const controlHandler = new ControlHandler({
 		clock,
 		name: config.node.name,
 		...(owner.questions === undefined ? {} : { questions: owner.questions }),
@@ -122,7 +122,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		log,
 		clock,
 		membership,
-		desk,
+		controlHandler,
 		get address() {
 			return cluster.address;
 		},
@@ -228,7 +228,7 @@ function valid(labels: NodeChange["setLabels"]): NodeChange["setLabels"] {
 	return Object.fromEntries(Object.entries(labels).filter(isLabel));
 }
 
-/** What has changed, for people: `+old=yes:NoSchedule -zone=eu-1 +zone=eu-2`. */
+/** What has changed, for display: `+old=yes:NoSchedule -zone=eu-1 +zone=eu-2`. */
 function nameChanges(before: NodeDescription, after: NodeDescription): string {
 	const wordsOf = ({ taints, labels }: NodeDescription): string[] => [
 		...taints.map(formatTaint),

@@ -1,16 +1,15 @@
 /**
- * Finds nodes by a name in DNS, and asks for the name again from time to time. In Kubernetes, for example, the name of
- * a headless service has the addresses of all instances that run. Not every address has to be a node. This is only
- * known after dialling.
+ * Discovers nodes by a DNS name, and refreshes it periodically. In Kubernetes, for example, the name of a headless service has the
+ * addresses of all running instances. Not every address has to be a node. This is only known after dialling.
  */
 import { lookup, resolveSrv } from "node:dns/promises";
 import { isIPv6 } from "node:net";
 import type { Clock, Discovery } from "@skein/kernel";
 
-/** The milliseconds between two questions. */
-const PAUSE = 30_000;
+/** The interval between two DNS queries. */
+const REFRESH_INTERVAL_MS = 30_000;
 
-/** Asks for names. Each function rejects if there is no answer. */
+/** A DNS resolver. Each function rejects if there is no response. */
 export interface Names {
 	/** Resolves with the addresses of a host. */
 	hosts(name: string): Promise<readonly string[]>;
@@ -34,13 +33,13 @@ export async function discoverByName(
 		for (const address of await findAddresses(name, names)) if (address !== own) onFound(address);
 	};
 	let isOver = false;
-	let timer = clock.schedule(PAUSE, again);
-	/** If there is no answer, the nodes that were found before stay known. */
+	let timer = clock.schedule(REFRESH_INTERVAL_MS, again);
+	/** If there is no response, the nodes that were found before stay known. */
 	function again(): void {
 		void ask()
 			.catch(() => undefined)
 			.then(() => {
-				if (!isOver) timer = clock.schedule(PAUSE, again);
+				if (!isOver) timer = clock.schedule(REFRESH_INTERVAL_MS, again);
 			});
 	}
 	try {

@@ -3,8 +3,9 @@
  * its cluster: `avahi-browse -r _skein._tcp` shows them.
  *
  * L1  nodes of other clusters are not dialled.
- * L2  everybody on the network can offer such a service, so only the machine that sent the offer is dialled, and only so many offers count.
- * L3  a network card that cannot be used is tried again, and the others are used meanwhile.
+ * L2  any machine on the network can offer such a service, so only the machine that sent the offer is dialled, and the number
+ *     of offers is limited.
+ * L3  a network interface that cannot be used is tried again, and the others are used meanwhile.
  */
 import { createSocket, type Socket } from "node:dgram";
 import { networkInterfaces } from "node:os";
@@ -12,32 +13,32 @@ import { type Clock, type Discovery, type Timer, wait } from "@skein/kernel";
 import { isLoopback, parseAddress } from "@skein/transport";
 import type { Bonjour, Browser, Service } from "bonjour-service";
 
-/** Where multicast DNS takes place. */
+/** The multicast DNS group. */
 const GROUP = "224.0.0.251";
 const PORT = 5353;
 const TYPE = "skein";
 
-/** The milliseconds in which nodes that are there answer the first question. */
-const ANSWER_TIME = 500;
-/** The milliseconds between the first two questions. Each pause is three times as long as the last one, up to the longest. */
-const FIRST_PAUSE = 1_000;
+/** How long running nodes have to respond to the first query. */
+const RESPONSE_TIME_MS = 500;
+/** The delay between the first two queries. It triples each time, up to the maximum. */
+const MIN_DELAY_MS = 1_000;
 const MAX_DELAY_MS = 30_000;
 
-/** The beginning of a long name is enough, because a record has room for 255 bytes. */
+/** A prefix of a long name is enough, because a record holds only 255 bytes. */
 const MAX_NAME_LENGTH = 60;
-/** The most offers on one network card. */
+/** The maximum number of offers on one network interface. */
 const MAX_OFFERS = 1_000;
 
-/** What a node does on one network card. */
+/** What a node does on one network interface. */
 interface Card {
 	readonly bonjour: Bonjour;
-	/** Asks once, and hears all offers until it is stopped. */
+	/** Sends one query, and receives all offers until it is stopped. */
 	browser: Browser;
 }
 
 /**
  * @param cluster the name of the cluster
- * @throws if no network card can be used, because another program has the port for itself alone
+ * @throws if no network interface can be used, because another program has the port for itself alone
  */
 export async function discoverOnLan(cluster: string, { own, onFound }: Discovery, clock: Clock): Promise<() => void> {
 	const { default: Bonjour } = await import("bonjour-service");
@@ -67,8 +68,8 @@ export async function discoverOnLan(cluster: string, { own, onFound }: Discovery
 		cards.delete(address);
 		bonjour.unpublishAll(() => bonjour.destroy());
 	};
-	/** Asks again on all cards. They may come and go while the node runs. */
-	const look = async (): Promise<unknown> => {
+	/** Queries all interfaces again. They may come and go while the node runs. */
+	const query = async (): Promise<unknown> => {
 		const here = findAddresses();
 		for (const address of cards.keys()) if (!here.includes(address)) close(address);
 		for (const card of cards.values()) {
@@ -85,23 +86,23 @@ export async function discoverOnLan(cluster: string, { own, onFound }: Discovery
 		}
 		return problem;
 	};
-	const problem = await look();
+	const problem = await query();
 	if (cards.size === 0 && problem !== undefined) throw problem;
-	await wait(clock, ANSWER_TIME);
+	await wait(clock, RESPONSE_TIME_MS);
 
 	let isOver = false;
 	let timer: Timer;
 	const closeAll = (): void => {
 		for (const address of cards.keys()) close(address);
 	};
-	const lookAfter = (pause: number): void => {
-		timer = clock.schedule(pause, async () => {
-			await look();
+	const queryAfter = (delayMs: number): void => {
+		timer = clock.schedule(delayMs, async () => {
+			await query();
 			if (isOver) closeAll();
-			else lookAfter(Math.min(pause * 3, MAX_DELAY_MS));
+			else queryAfter(Math.min(delayMs * 3, MAX_DELAY_MS));
 		});
 	};
-	lookAfter(FIRST_PAUSE);
+	queryAfter(MIN_DELAY_MS);
 	return () => {
 		isOver = true;
 		timer.cancel();
@@ -117,7 +118,7 @@ function findOffer(own: string): { readonly name: string; readonly port: number 
 	return isLoopback(host) ? undefined : { name: `${host}-${port}`.replaceAll(/[.:]/g, "-"), port };
 }
 
-/** The first address of each network card. */
+/** The first address of each network interface. */
 const findAddresses = (): string[] =>
 	Object.values(networkInterfaces()).flatMap((addresses) => {
 		const found = addresses?.find(({ family, internal }) => family === "IPv4" && !internal);

@@ -3,23 +3,23 @@
  *
  * G1  a task that still runs when a quarter of the time is left sees its signal fire, so that its `finally` blocks run. What it
  *     then returns counts.
- * G2  a call of another node that does not finish all the same says so, and the node warns of it.
- * G3  without any time, what services have there still ends properly, unless a call keeps it busy. Calls end at once.
- * G4  the log of the node names the calls that were cut off, also when there is no time at all.
+ * G2  a call of another node that does not finish anyway says so, and the node warns of it.
+ * G3  without a grace period, services still release their idle resources. Calls end at once.
+ * G4  the log of the node names the calls that were cut off, also when there is no grace period.
  * G5  if data is lost with the node, such as states of actors, the node warns of it.
  */
 import { failureFrame } from "@skein/codec";
 import { type Clock, FrameKind, SkeinError, wait } from "@skein/kernel";
 import type { AdmittedCall } from "@skein/node";
-import { sayInLog } from "../service/own-log.js";
+import { writeNodeLog } from "../service/own-log.js";
 import type { Engine } from "./create-engine.js";
 
-/** The part of the time after which the signals fire. */
+/** The share of the grace period after which the signals fire. */
 const BEFORE_SIGNALS = 0.75;
-/** How many milliseconds services have for their end if there is no time for calls. */
+/** How long services have to clean up if there is no grace period. */
 const CLEAN_UP = 5_000;
 /** How many milliseconds a drained node waits for a moment without calls, in which it closes its links. */
-const LAST_ANSWERS = 1_000;
+const LAST_REPLIES_MS = 1_000;
 
 /** Resolves with false if data was lost. */
 export async function closeEngine(engine: Engine, grace: number, clock: Clock): Promise<boolean> {
@@ -30,8 +30,8 @@ export async function closeEngine(engine: Engine, grace: number, clock: Clock): 
 		const message = `node ${engine.node.description.name} is shutting down, and ${loss}`;
 		process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_STATE_UNSAVED" });
 	}
-	// Calls with a key are still admitted, for example from a caller that has the old address of an actor. Their answers say where to go.
-	if (isDrained) await Promise.race([engine.node.drain(), wait(clock, LAST_ANSWERS)]);
+	// Calls with a key are still admitted, for example from a caller that has the old address of an actor. Their replies say where to go.
+	if (isDrained) await Promise.race([engine.node.drain(), wait(clock, LAST_REPLIES_MS)]);
 	await engine.close(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
 	return losses.length === 0;
 }
@@ -46,7 +46,7 @@ async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise
 	if (grace === 0) {
 		const cut = engine.node.calls();
 		const message = `node ${name} is shutting down without a grace period, and aborts ${nameCalls(engine, cut)}`;
-		if (cut.length > 0) sayInLog({ node: name, level: "warn", message });
+		if (cut.length > 0) writeNodeLog({ node: name, level: "warn", message });
 		await Promise.race([engine.cleanUp(), wait(clock, CLEAN_UP)]);
 		return false;
 	}
@@ -68,12 +68,12 @@ async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise
 			code: error.code,
 		},
 	);
-	// The program's own calls are cancelled, as whoever ends a runtime expects.
+	// The program's own calls are cancelled, as the caller of `shutdown` expects.
 	for (const call of late) if (call.sink !== engine.dispatcher) call.onReply(failureFrame(FrameKind.lost, error));
 	return false;
 }
 
-/** The most kinds of calls that are named. */
+/** The maximum number of kinds of calls that are named. */
 const MAX_NAMED_KINDS = 20;
 
 /** Such as `3 calls (2 of my-app/resize for batch-1, 1 of my-app/index for web)`. */

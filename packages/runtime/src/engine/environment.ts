@@ -19,11 +19,11 @@ export interface Environment {
 	/** The functions that the node offers and that its program calls. */
 	readonly functions: FunctionTable;
 	readonly transports: Pick<Transports, "get">;
-	/** Bytes that links have written and read so far. Absent: nobody counts them. */
+	/** Bytes that links have written and read so far. Absent: they are not counted. */
 	readonly traffic?: Readonly<Record<"sent" | "received", number>>;
-	/** Takes over the secret and the revoked certificates of a configuration that was read again. */
+	/** Applies the secret and the revoked certificates of a reloaded configuration. */
 	readonly renewTrust?: (config: ResolvedConfig) => Promise<void>;
-	/** When the certificate ends that this node shows, in milliseconds since 1970. */
+	/** When this node's certificate expires, in milliseconds since 1970. */
 	readonly certificateEnds?: () => number | undefined;
 	/** Runs the start of the node, which has no asynchronous context, in the one that tells a simulated node its machine. */
 	readonly enter?: <T>(start: () => T) => T;
@@ -31,10 +31,10 @@ export interface Environment {
 	readonly onRemoteCall?: ((entry: RegisteredFunction, peer: Hello) => void) | undefined;
 	/** Called after each batch of frames from another node, before the promises that these have settled continue. */
 	readonly afterFrames?: (() => void) | undefined;
-	/** Makes the threads of the node, which start with the first call. */
+	/** Creates the threads of the node, which start with the first call. */
 	createPool(owner: TaskCalls): Pool;
 	/**
-	 * Makes the services, which need the configuration, and finds the threads for calls with a key. It is called after
+	 * Creates the services, which need the configuration, and finds the threads for calls with a key. It is called after
 	 * `createPool`. If absent, the node has neither.
 	 */
 	createHosts?(owner: TaskCalls, runtime: unknown, config: ResolvedConfig): CallHosts;

@@ -1,23 +1,22 @@
 /**
- * Keeps the calls of a peer that does not read its answers. They wait in their order until it does.
+ * Backpressure for a peer that does not read its replies: its calls are held, in order, until it does.
  *
- * W1  The waiting calls have at most `MAX_BYTES` in all. Further calls are refused. The peer does not read these
- *     answers either.
- * W2  The number of answers to refused and aborted calls is limited by the number of calls that an honest peer has
- *     under way. If a peer goes on after that, its link ends.
- * W3  Finding a call costs the same however many are waiting.
+ * W1  The held calls take at most `MAX_BYTES` in total. Further calls are refused. The peer does not read these replies either.
+ * W2  The number of replies to refused and aborted calls is limited to the number of calls that a well-behaved peer has in flight. If a
+ *     peer continues after that, its link is closed.
+ * W3  Finding a call takes constant time.
  */
 import { type Frame, frameCall, keepFrame, LinkedQueue, type QueueNode, SkeinError } from "@skein/kernel";
 
 const MAX_BYTES = 256 * 1024 * 1024;
-/** The bytes that keeping a call costs in addition to its own. */
+/** The bytes of overhead for each held call. */
 const OVERHEAD = 512;
 
 export interface HeldCall {
-	/** The number of the call. */
+	/** The id of the call. */
 	readonly call: number;
 	readonly frame: Frame;
-	/** Whether the call must go on when its caller is gone. */
+	/** Whether the call must continue when its caller is gone. */
 	detached: boolean;
 	/** Whether the result is to stay here. */
 	isKept: boolean;
@@ -27,11 +26,11 @@ export class HeldCalls {
 	readonly #calls = new Map<number, QueueNode<HeldCall>>();
 	readonly #line = new LinkedQueue<HeldCall>();
 	#bytes = 0;
-	/** The number of answers since the peer last read. */
+	/** The number of replies since the peer last read. */
 	#unread = 0;
 	readonly #window: number;
 
-	/** @param window the number of calls that the peer may have under way */
+	/** @param window the number of calls that the peer may have in flight */
 	constructor(window: number) {
 		this.#window = window;
 	}
@@ -41,7 +40,7 @@ export class HeldCalls {
 	}
 
 	/**
-	 * Returns false if there is no room for the call. @throws SKEIN_LINK_FRAME if a call with this number is already
+	 * Returns false if there is no capacity for the call. @throws SKEIN_LINK_FRAME if a call with this id is already
 	 * waiting
 	 */
 	add(frame: Frame): boolean {
@@ -54,7 +53,7 @@ export class HeldCalls {
 		return true;
 	}
 
-	/** The numbers of the waiting calls. */
+	/** The ids of the waiting calls. */
 	numbers(): Iterable<number> {
 		return this.#calls.keys();
 	}
@@ -80,7 +79,7 @@ export class HeldCalls {
 	}
 
 	/**
-	 * Counts another answer that the peer does not read, and that cost it almost nothing. @throws SKEIN_LINK_FRAME if
+	 * Counts another reply that the peer does not read, and that cost it almost nothing. @throws SKEIN_LINK_FRAME if
 	 * there are too many
 	 */
 	countUnread(): void {
@@ -89,7 +88,7 @@ export class HeldCalls {
 		throw new SkeinError("SKEIN_LINK_FRAME", `the peer kept sending calls without reading ${this.#window} responses`);
 	}
 
-	/** Called when the peer has read all answers. */
+	/** Called when the peer has read all replies. */
 	wasRead(): void {
 		this.#unread = 0;
 	}

@@ -1,6 +1,6 @@
 /**
- * What a node tells about itself: its hello on each new link, and each change on all links. The hello has the state at
- * the beginning of the handshake. A change during the handshake does not reach the new link, so it is sent there
+ * What a node advertises about itself: its hello on each new link, and each change on all links. The hello has the state at
+ * the start of the handshake. A change during the handshake does not reach the new link, so it is sent there
  * afterwards.
  */
 
@@ -20,7 +20,7 @@ import { PROTOCOL_VERSION } from "@skein/transport";
 export interface IntroductionOptions {
 	readonly clock: Clock;
 	readonly limits: Pick<LinkLimits, "maxFrame" | "handshakeTimeout">;
-	/** The number of calls without an answer that the node accepts over one link. */
+	/** The number of calls in flight that the node accepts over one link. */
 	readonly window: number;
 	readonly node: { readonly description: NodeDescription; state(): NodeState };
 	readonly functions: Pick<FunctionTable, "list">;
@@ -81,7 +81,7 @@ export class Introduction {
 		this.#options.broadcast({ kind: "functions", functions: [offered] });
 	}
 
-	/** Called when it has changed what runs here. */
+	/** Called when the calls that run here have changed. */
 	stated(): void {
 		const { clock, node, broadcast } = this.#options;
 		this.#statedAt = clock.now();
@@ -120,9 +120,8 @@ export class Introduction {
 }
 
 /**
- * Decides what a node tells others about its functions, and whether it can call those of others.
- * Returns what a node tells others about one of its functions. If the function belongs to a service that this node does
- * not have, it keeps its index but gets a name that nobody asks for.
+ * Returns what a node advertises about one of its functions. If the function belongs to a service that this node does not have, it keeps
+ * its index but gets a name that nobody asks for.
  * @param services the services of the node
  */
 function offer(
@@ -151,7 +150,7 @@ export function fitsIn(functions: FunctionTable): Fits {
 }
 
 /**
- * Whether both are the default export of one file. If the nodes run different builds, the file may be in another folder.
+ * Whether both are the default export of one file. If the nodes run different builds, the file may be in another directory.
  * Nodes older than 0.3.0 do not say which file it is.
  */
 function isSameFile({ id, fullId }: RegisteredFunction, offered: OfferedFunction): boolean {

@@ -25,7 +25,7 @@ import { AdmittedCall, CallsOfSink, type Node, type ReplySink } from "@skein/nod
 import { failureFrame } from "@skein/pool";
 import type { FunctionTable } from "@skein/registry";
 import type { LinkAccess } from "../access/link-access.js";
-import { claimOfRoom } from "../call/call-choice.js";
+import { claimToReserve } from "../call/call-choice.js";
 import type { Dispatcher } from "../call/dispatcher.js";
 import { firstTask, sendFrame } from "../call/send-frame.js";
 import { keepResult } from "../kept/keep-result.js";
@@ -38,13 +38,13 @@ export interface RouterOptions {
 	/** The functions that the peer knows. */
 	readonly functions: Pick<FunctionTable, "list">;
 	readonly hosts?: Pick<CallHosts, "of"> | undefined;
-	/** The most calls of a link that may be unanswered. */
+	/** The maximum number of calls in flight on a link. */
 	readonly window: number;
-	/** The most of these calls that may have streams. */
+	/** How many of these calls may have streams. */
 	readonly maxStreams: number;
 	/** What the peer may do here. If absent, it may do everything, and nothing is checked. */
 	readonly access?: LinkAccess | undefined;
-	/** Whether the peer has given up the link that begins with this call. */
+	/** Whether the peer has abandoned the link that begins with this call. */
 	readonly isGivenUp?: (first: string) => boolean;
 	readonly onControl: (peer: Member, message: NodeNews | NodeQuestion) => void;
 	readonly onBusy: (peer: Member, busy: boolean) => void;
@@ -56,20 +56,20 @@ export class LinkRouter implements ReplySink {
 	readonly #link: Link;
 	readonly #peer: Member;
 	readonly #options: RouterOptions;
-	/** Calls that came while too many answers waited on the link. */
+	/** Calls that came while too many replies waited on the link. */
 	#held: HeldCalls;
 	#isFull = false;
 	/** The number of CALL frames so far, modulo 2^32. */
 	read = 0;
 	/** The task of the first of them. */
 	first = "";
-	/** The numbers of the calls that had not begun when the link ended, and never will. */
+	/** The ids of the calls that had not started when the link ended, and never will. */
 	unbegun: readonly number[] = [];
 	/** The number of calls that were held or admitted and are not answered yet. */
 	#open = 0;
 	/** The calls of the peer that run here and have streams. */
 	readonly #streamed = new Set<number>();
-	/** The last calls that the peer has withdrawn. It may not have got the answers when the link ends. */
+	/** The last calls that the peer has withdrawn. It may not have got the replies when the link ends. */
 	readonly #withdrawn = new Set<number>();
 
 	constructor(link: Link, peer: Member, options: RouterOptions) {
@@ -101,11 +101,11 @@ export class LinkRouter implements ReplySink {
 		if (message.kind === "reserve") {
 			const { id, amounts, gpus } = message;
 			const problem =
-				access?.findRoomProblem(amounts.gpu) ?? node.reserve(this, id, claimOfRoom(amounts, gpus))?.message;
+				access?.findGpuProblem(amounts.gpu) ?? node.reserve(this, id, claimToReserve(amounts, gpus))?.message;
 			this.#link.control({ kind: "reserved", id, reason: problem ?? "" });
 		} else if (message.kind === "release") node.release(this, message.id);
 		else if (message.kind === "reserved") dispatcher.gangs.onReserved(this.#link, message.id, message.reason);
-		// Nodes older than 0.2.0 ask by messages. A node that may not ask gets no answer.
+		// Nodes older than 0.2.0 send control messages. A node that lacks the permission gets no response.
 		else if (message.kind === "manage" && access?.may("change") === false) return;
 		else if (message.kind === "explain" && access?.may("read") === false) return;
 		else onControl(this.#peer, message);
@@ -153,7 +153,7 @@ export class LinkRouter implements ReplySink {
 		}
 	}
 
-	/** Called when all answers have been sent. Calls are taken again, and the peer need not wait any longer either. */
+	/** Called when all replies have been sent. Calls are taken again, and the peer need not wait any longer either. */
 	#allSent(): void {
 		this.#isFull = false;
 		this.#held.wasRead();
@@ -179,7 +179,7 @@ export class LinkRouter implements ReplySink {
 		} else this.#options.dispatcher.onReply(this.#link, frame);
 	};
 
-	/** Takes a call. If the caller does not read its answers, its calls are held in order, so that no further answers are made. */
+	/** Takes a call. If the caller does not read its replies, its calls are held in order, so that no further replies are created. */
 	#call(frame: Frame): void {
 		const { window } = this.#options;
 		this.read = (this.read + 1) >>> 0;
@@ -190,10 +190,10 @@ export class LinkRouter implements ReplySink {
 			this.#open += 1;
 			this.#submit(frame);
 		} else if (this.#held.add(frame)) this.#open += 1;
-		else this.#refuse(frame, "the calls held back by unread responses are too large");
+		else this.#refuse(frame, "it sends calls without reading the replies, and the buffer for those calls is full");
 	}
 
-	/** @throws SKEIN_LINK_TIMEOUT if the peer has been told that none of these calls begins */
+	/** @throws SKEIN_LINK_TIMEOUT if the peer has been told that none of these calls will start */
 	#begin(frame: Frame): void {
 		this.first = firstTask(frame);
 		if (this.#options.isGivenUp?.(this.first) !== true) return;
@@ -223,7 +223,7 @@ export class LinkRouter implements ReplySink {
 		}
 	}
 
-	/** Gives a call up if it has not begun. If it was already answered, that answer is the only one. */
+	/** Withdraws a call if it has not started. If it was already answered, that reply is the only one. */
 	#withdraw(call: number): void {
 		const admitted = this.admitted.find(call);
 		if (admitted === undefined && this.#held.remove(call) === undefined) return;
@@ -247,7 +247,7 @@ export class LinkRouter implements ReplySink {
 		else this.#options.node.abort(admitted);
 	}
 
-	/** Counts the answer to a call that never ran. A peer that does not read its answers could otherwise fill this node's memory with them. */
+	/** Counts the reply to a call that never ran. A peer that does not read its replies could otherwise fill this node's memory with them. */
 	#answerUnasked(): void {
 		if (this.#isFull) this.#held.countUnread();
 	}
@@ -292,7 +292,7 @@ export class LinkRouter implements ReplySink {
 	}
 
 	#answer(call: number, kind: typeof FrameKind.refused | typeof FrameKind.threw, error: SkeinError): void {
-		// A peer that does not read its answers would not read this either.
+		// A peer that does not read its replies would not read this either.
 		if (kind === FrameKind.refused && !this.#isFull)
 			this.#link.control({ kind: "state", state: this.#options.node.state() });
 		const failure = failureFrame(kind, error, call);

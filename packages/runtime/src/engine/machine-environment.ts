@@ -15,7 +15,7 @@ import { createTcpTransport } from "@skein/transport-tcp";
 import { createUnixTransport } from "@skein/transport-unix";
 import { findIdleRules } from "../access/decide-access.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
-import { publishSurroundings } from "../config/run-surroundings.js";
+import { publishProgramState } from "../config/run-file.js";
 import { nameOffered, programFiles, sliced } from "../find-names.js";
 import { providedServices } from "../service/provided-services.js";
 import { CallHosts } from "./call-hosts.js";
@@ -25,7 +25,7 @@ import { ThreadArguments } from "./thread-arguments.js";
 import { threadOptions } from "./thread-options.js";
 import { warnOfArguments } from "./warn-of-arguments.js";
 
-/** Under Bun, a worker thread with its flags never answers, or ends the whole process. */
+/** Under Bun, a worker thread with its flags never responds, or ends the whole process. */
 const NO_THREADS =
 	"pool.threads: Skein does not support worker threads under Bun; run the program with Node.js or Deno, or set pool: { threads: 0 } and call functions on other nodes";
 
@@ -57,7 +57,7 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 		throw new SkeinError("SKEIN_CONFIG_INVALID", NO_THREADS);
 	}
 	warnOfSystem();
-	publishSurroundings(true);
+	publishProgramState(true);
 	const time = { clock: realClock, random: realRandom };
 	const program = programFiles(config.program);
 	nameOffered();

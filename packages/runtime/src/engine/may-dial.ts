@@ -66,22 +66,23 @@ function parse(uri: string): Address | undefined {
 
 /** A process that is about to end may still take a connection, which then ends, too. */
 const ATTEMPTS = 3;
-/** A process lives if it keeps a connection for so many milliseconds. */
-const KEPT = 1_000;
+/** A process is alive if it keeps a connection open for this many milliseconds. */
+const ALIVE_AFTER_MS = 1_000;
 
 /**
  * Finds out whether the process of a lost node has ended. If it has, nobody listens at its address any more.
  *
- * A firewall that cuts the network may refuse connections, too, but it usually leaves the open ones silent. So the refusal of an address other than
+ * A firewall that partitions the network may refuse connections, too, but it usually leaves the open ones silent. So the
+ * refusal of an address other than
  * loopback counts only if the link was broken off.
  * @param wasBrokenOff true if the last link ended with an error other than silence
- * @returns false if the node lives, or if nobody can know
+ * @returns false if the node is alive, or if this is unknown
  */
 export async function hasEnded(uri: string, clock: Clock, wasBrokenOff = false): Promise<boolean> {
 	const target = findTarget(uri, wasBrokenOff);
 	if (target === undefined) return false;
 	for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
-		const answer = await knock(target, clock);
+		const answer = await probe(target, clock);
 		if (answer !== "hung up") return answer === "nobody";
 	}
 	return false;
@@ -94,10 +95,10 @@ function findTarget(uri: string, mayBeRemote: boolean): NetConnectOpts | undefin
 	return mayBeRemote || isLoopback(host) ? { host, port } : undefined;
 }
 
-function knock(target: NetConnectOpts, clock: Clock): Promise<"nobody" | "hung up" | "alive"> {
+function probe(target: NetConnectOpts, clock: Clock): Promise<"nobody" | "hung up" | "alive"> {
 	return new Promise((resolve) => {
 		const socket = connect(target);
-		const timer = clock.schedule(KEPT, () => {
+		const timer = clock.schedule(ALIVE_AFTER_MS, () => {
 			resolve("alive");
 			socket.destroy();
 		});

@@ -1,14 +1,11 @@
-/**
- * The service by which nodes ask each other why a task runs where it runs, and tell each other to change labels and
- * taints. The control desk finds the answers.
- */
+/** The service by which nodes ask each other to explain a task, or to change labels and taints. `ControlHandler` handles the requests. */
 import type { NodeChange } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import type { AddressedSpawns } from "../place/placer.js";
 import { currentService } from "../service/current-service.js";
 import type { ServiceOf } from "../service/node-service.js";
 
-/** The part of the node that answers. */
+/** The part of the node that handles the requests. */
 export interface Answers {
 	/** @param by the name of the node that asks for it, as it says itself */
 	change(change: NodeChange, by?: string): void;
@@ -19,7 +16,7 @@ export interface Answers {
 	explainFor(task: string, known: readonly string[], relayed: boolean): Promise<string>;
 	/** Says how many calls the node has read from the link whose first call was this task. */
 	callsRead(first: string): number;
-	/** Says which of these calls have not begun, and never will, by their numbers. */
+	/** Says which of these calls have not started, and never will, by their ids. */
 	callsUnbegun(first: string): readonly number[];
 }
 
@@ -70,15 +67,15 @@ const callsUnbegun = distributed({ id: "$skein/callsUnbegun", ...own }, (first: 
 /** Whether the node answers such calls. Nodes older than 0.2.0 are asked by control messages. */
 export const isAskedByCalls = (offers: (id: string) => unknown): boolean => offers("$skein/explainTask") !== undefined;
 
-/** The questions as calls to one node. */
-export interface Questions {
+/** The client of this service on one node. */
+export interface ControlClient {
 	change(change: NodeChange, by?: string): PromiseLike<void>;
 	explain(task: string, known: readonly string[], relayed: boolean): PromiseLike<string>;
 	callsRead(first: string): PromiseLike<number>;
 	callsUnbegun(first: string): PromiseLike<readonly number[]>;
 }
 
-export const questionsTo = (node: AddressedSpawns): Questions => ({
+export const createControlClient = (node: AddressedSpawns): ControlClient => ({
 	change: (change, by) => node.spawnFn(changeNode, change, by),
 	explain: (task, known, relayed) => node.spawnFn(explainTask, task, known, relayed),
 	callsRead: (first) => node.spawnFn(callsRead, first),

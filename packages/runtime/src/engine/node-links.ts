@@ -20,8 +20,8 @@ export interface NodeLinksOptions {
 	readonly clock: Clock;
 }
 
-/** For how many milliseconds this node remembers what it has read from links that have ended. */
-const MEMORY = 600_000;
+/** How long this node remembers what it has read from closed links. */
+const RETENTION_MS = 600_000;
 
 export class NodeLinks {
 	readonly #options: NodeLinksOptions;
@@ -61,7 +61,7 @@ export class NodeLinks {
 	}
 
 	/**
-	 * Says how many calls this node has read from the link with this first task. The other side has given the link up,
+	 * Says how many calls this node has read from the link with this first task. The other side has abandoned the link,
 	 * so nothing is read from it any more.
 	 */
 	callsRead(first: string): number {
@@ -73,17 +73,17 @@ export class NodeLinks {
 			return router.read;
 		}
 		const known = this.#ended.get(first);
-		// Calls may still be on their way on that link. They must not begin any more.
+		// Calls may still be on their way on that link. They must not start any more.
 		if (known === undefined) this.#remember({ first, read: 0, unbegun: [] });
 		return known?.read ?? 0;
 	}
 
-	/** The numbers of the calls that this node has read from the link, and that have not begun. Asked after `callsRead`. */
+	/** The ids of the calls that this node has read from the link, and that have not started. Asked after `callsRead`. */
 	callsUnbegun(first: string): readonly number[] {
 		return this.#ended.get(first)?.unbegun ?? [];
 	}
 
-	/** The call with this number that came over the link with this first task. */
+	/** The call with this id that came over the link with this first task. */
 	findSent(first: string, call: number): AdmittedCall | undefined {
 		return [...this.#routers.values()].find((router) => router.first === first)?.admitted.find(call);
 	}
@@ -127,7 +127,7 @@ export class NodeLinks {
 	#remember({ first, read, unbegun }: Pick<LinkRouter, "first" | "read" | "unbegun">): void {
 		const at = this.#options.clock.now();
 		for (const [one, { at: before }] of this.#ended) {
-			if (at - before < MEMORY) break;
+			if (at - before < RETENTION_MS) break;
 			this.#ended.delete(one);
 		}
 		this.#ended.set(first, { read, unbegun, at });

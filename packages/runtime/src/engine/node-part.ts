@@ -33,9 +33,9 @@ export interface NodePart {
 export interface NodeEvents extends TaskCalls {
 	/** The runtime that services get when they start. */
 	readonly runtime: unknown;
-	/** Called when it has changed what the node holds for calls. */
+	/** Called when the resources that the node has allocated change. */
 	readonly onChange: () => void;
-	/** Called when a call has begun or ended. */
+	/** Called when a call has started or ended. */
 	readonly onLoad: () => void;
 	/** Whether the call may run only on this node, whatever its taints are. */
 	isBoundHere(call: AdmittedCall): boolean;
@@ -90,7 +90,7 @@ export interface EvictorOptions {
  * Stops the calls on this node that do not tolerate one of its `NoExecute` taints, either at once or after the time for
  * which they tolerate it.
  *
- * V1  This time begins when the node has the taint and the call is there. Other changes do not start it again.
+ * V1  This time starts when the node has the taint and the call is there. Other changes do not start it again.
  */
 export class Evictor {
 	readonly #options: EvictorOptions;
@@ -139,7 +139,7 @@ export class Evictor {
 	}
 }
 
-/** This node in its own view. It reads the books of the node directly, without a copy. */
+/** This node in its own view. It reads the node's resource ledger directly, without a copy. */
 export class SelfView implements NodeView {
 	readonly name: string;
 	readonly capacity: ResourceAmounts;

@@ -11,7 +11,7 @@ import { CallHosts } from "./call-hosts.js";
 import type { Environment, TaskCalls } from "./environment.js";
 import { threadOptions } from "./thread-options.js";
 
-export interface Surroundings {
+export interface OwnThreadOptions {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly transport: Transport;
@@ -29,13 +29,13 @@ export interface RunningCall {
 
 export interface OwnThreadEnvironment extends Environment {
 	running(): readonly RunningCall[];
-	/** Lets go of everything that outlives the node, without a word to anybody, as if its process was killed. */
+	/** Releases everything that outlives the node, without notifying peers, as if its process was killed. */
 	abandon(): void;
 }
 
 export function ownThreadEnvironment(
 	config: ResolvedConfig,
-	{ clock, random, transport, enter, onCall }: Surroundings,
+	{ clock, random, transport, enter, onCall }: OwnThreadOptions,
 ): OwnThreadEnvironment {
 	nameOffered();
 	const forgets: (() => void)[] = [];

@@ -1,6 +1,6 @@
 /**
  * Warns when a call waits for a resource that the task which made it holds, or a task further up. Both may then wait
- * for ever. Calls that share no resource with such a task cost nothing here.
+ * forever. Calls that share no resource with such a task cost nothing here.
  */
 import type { Clock } from "@skein/kernel";
 import type { AdmittedCall } from "@skein/node";
@@ -35,8 +35,8 @@ export class StarvedCalls {
 	readonly #clock: Clock;
 	readonly #warn: (message: string) => void;
 	readonly #suspicions = new Map<RelayCall, Suspicion>();
-	/** The warnings that were given. Each pair of functions is named only once. */
-	readonly #told = new Set<string>();
+	/** The warnings that were printed. Each pair of functions is named only once. */
+	readonly #warned = new Set<string>();
 
 	constructor(clock: Clock, warn = toEverybody) {
 		this.#clock = clock;
@@ -49,28 +49,28 @@ export class StarvedCalls {
 			const shared = Object.keys(call.plan.amounts ?? {}).find((name) => (amounts[name] ?? 0) > 0);
 			if (shared === undefined) continue;
 			const message = `${call.entry.id} is waiting for ${shared}, but its ancestor task ${holder.function} holds ${shared}: if that task awaits it, they may deadlock; do not let ${holder.function} request ${shared}, or add capacity`;
-			if (this.#told.has(message)) return;
-			if (this.#suspicions.size === 0) this.#clock.schedule(SILENT_WAIT, this.#look);
+			if (this.#warned.has(message)) return;
+			if (this.#suspicions.size === 0) this.#clock.schedule(SILENT_WAIT, this.#check);
 			this.#suspicions.set(call, { since: this.#clock.now(), message });
 			return;
 		}
 	}
 
-	readonly #look = (): void => {
+	readonly #check = (): void => {
 		const now = this.#clock.now();
 		let next = Number.POSITIVE_INFINITY;
 		for (const [call, { since, message }] of this.#suspicions) {
 			const left = since + SILENT_WAIT - now;
-			if (call.isUnplaced && left > 0 && !this.#told.has(message)) {
+			if (call.isUnplaced && left > 0 && !this.#warned.has(message)) {
 				next = Math.min(next, left);
 				continue;
 			}
 			this.#suspicions.delete(call);
-			if (!call.isUnplaced || this.#told.has(message)) continue;
-			this.#told.add(message);
+			if (!call.isUnplaced || this.#warned.has(message)) continue;
+			this.#warned.add(message);
 			this.#warn(message);
 		}
-		if (this.#suspicions.size > 0) this.#clock.schedule(next, this.#look);
+		if (this.#suspicions.size > 0) this.#clock.schedule(next, this.#check);
 	};
 }
 

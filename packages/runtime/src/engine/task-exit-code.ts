@@ -1,7 +1,7 @@
 /** Makes the `process.exitCode` that a task sets the program's, before the program sees the outcome of that task. */
 import { callWatch } from "../call/pending-calls.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
-import { findSurroundings, followExitCodes, publishExitCodeReset } from "../config/run-surroundings.js";
+import { findRunFile, followExitCodes, publishExitCodeReset } from "../config/run-file.js";
 
 /** What the word holds while no thread has a new code. */
 const NONE = -(2 ** 31);
@@ -18,8 +18,8 @@ export interface TaskExitCodes {
 let ofProgram: TaskExitCodes | undefined;
 
 export function taskExitCodes({ program, listen, discovery }: ResolvedConfig): TaskExitCodes {
-	if (program !== undefined) return { exitCode: findSurroundings("readSurroundings") };
-	const file = findSurroundings("writeSurroundings");
+	if (program !== undefined) return { exitCode: findRunFile("readSurroundings") };
+	const file = findRunFile("writeSurroundings");
 	const addresses = [listen ?? [], discovery.static, discovery.dns ?? [], discovery.lan ?? []].flat();
 	if (file === undefined && !addresses.every((address) => address.startsWith("memory:"))) return {};
 	ofProgram ??= watchCodes(file);
@@ -30,7 +30,7 @@ function watchCodes(file: number | undefined): TaskExitCodes {
 	const ofNodes = file === undefined ? undefined : followExitCodes(file);
 	const word = new Int32Array(new SharedArrayBuffer(8)).fill(NONE, 0, 1);
 	const ofThreads = (): number | undefined => (word[0] === NONE ? undefined : Atomics.exchange(word, 0, NONE));
-	// Node.js allows no setter for the property, so each call looks at it until it has been reset.
+	// Node.js allows no setter for the property, so each call checks it until it has been reset.
 	const publishReset = (): void => {
 		if (Number(process.exitCode ?? 0) !== 0) return;
 		callWatch.added = undefined;

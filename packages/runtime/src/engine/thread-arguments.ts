@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import type * as Names from "@skein/macros/names";
 import { findingsOfMarks, readArgumentsMarks } from "@skein/macros/slice-query";
+import { copyParsedCommands, type ProgramArgs } from "@skein/pool";
 import { classModules, realmFunctions } from "@skein/registry";
 import { filesForThreads } from "../config/extensions.js";
 
@@ -26,16 +27,19 @@ export class ThreadArguments {
 	}
 
 	/** Called before the threads start. It reads the program's files only if there are arguments. */
-	allow(args: readonly string[]): { readonly args: readonly string[]; readonly needsLoader?: boolean } {
+	allow(args: readonly string[]): ProgramArgs {
 		if (args.length === 0) return { args };
 		const modules = realmFunctions.list.flatMap(({ module, service }) => (service === undefined && module) || []);
 		for (const module of [...modules, ...classModules, ...filesForThreads()]) this.#examined.add(module);
 		let why: string;
 		try {
-			const { repeated, unparsed, needsLoader } = this.#examine([...this.#examined], "inProgram");
-			this.#warnOfUnparsed(unparsed);
+			const found = this.#examine([...this.#examined], "inProgram");
+			const { repeated, unparsed, uncopied, needsLoader } = found;
 			this.#hasArguments = repeated.length === 0;
-			if (this.#hasArguments) return { args, needsLoader };
+			const needsCopy = this.#hasArguments && uncopied !== undefined && unparsed.some((one) => !uncopied.includes(one));
+			const commands = needsCopy ? copyParsedCommands() : undefined;
+			this.#warnOfUnparsed(commands === undefined ? unparsed : uncopied!);
+			if (this.#hasArguments) return { args, needsLoader, commands };
 			why = `${repeated.slice(0, 3).join(", ")} may act on them at the top level, and each thread would repeat that. ${ADVICE}`;
 		} catch (error) {
 			why = `its files ${notChecked(error)}`;

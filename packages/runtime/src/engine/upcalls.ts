@@ -1,10 +1,10 @@
 /**
- * Handles the calls that tasks on this node's threads make. This node places them and sends the answers to the thread.
+ * Handles the calls that tasks on this node's threads make. This node places them and sends the replies to the thread.
  */
 import {
 	AbortMode,
 	bareFrame,
-	ChunkNews,
+	ChunkEvent,
 	chunkFrame,
 	copyBytes,
 	encodeSection,
@@ -43,7 +43,7 @@ import { createGang, type Gang, type GangMember } from "../call/gang.js";
 import type { PlanOverrides } from "../call/merge-options.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import { planWith } from "../call/prefer-copies.js";
-import { ChildCalls, RelayCall, type Wish } from "../call/relay-call.js";
+import { ChildCalls, RelayCall, type RelayOptions } from "../call/relay-call.js";
 import { withChunk } from "../map/chunk-call.js";
 import type { MapList } from "../map/progress-list.js";
 import type { MapReport } from "../map/progress-reports.js";
@@ -70,6 +70,8 @@ export class Upcalls {
 	readonly #options: UpcallOptions;
 	readonly #calls = new RelayedCalls();
 	readonly #gangs = new RelayedGangs();
+	/** The last plan with overrides of each function, and those as JSON. A task usually repeats them. */
+	readonly #lastPlans = new WeakMap<RegisteredFunction, { readonly key: string; readonly plan: CallPlan }>();
 
 	constructor(options: UpcallOptions) {
 		this.#options = options;
@@ -128,15 +130,15 @@ export class Upcalls {
 		}
 		setFrameOrigin(view, start, origin.origin);
 		const placement = placed(frame) ? findSection(bytes, view, start, SectionTag.placement) : undefined;
-		const said = placement && (JSON.parse(Buffer.from(placement).toString("utf8")) as Wish);
-		const { member, copies, ...wish } = said ?? {};
+		const said = placement && (JSON.parse(Buffer.from(placement).toString("utf8")) as RelayOptions);
+		const { member, copies, ...requested } = said ?? {};
 		const gang = member && this.#gangs.of(origin, member);
 		try {
-			const call = this.#create(origin, frame, Object.keys(wish).length === 0 ? undefined : wish);
+			const call = this.#create(origin, frame, Object.keys(requested).length === 0 ? undefined : requested);
 			if (copies !== undefined) call.planAgain(planWith(call.plan, copies));
 			if (gang !== undefined) call.ownExtras().gang = gang;
 			const within = findTrace(frame);
-			// The memory of the frame will be used again, so the bytes are copied.
+			// The memory of the frame will be reused, so the bytes are copied.
 			if (within !== undefined) traceCall(call, copyBytes(within));
 			const context = placed(frame) ? findSection(bytes, view, start, SectionTag.context) : undefined;
 			if (context !== undefined) call.ownExtras().context = encodeSection(SectionTag.context, context);
@@ -163,13 +165,22 @@ export class Upcalls {
 		}
 	}
 
-	#create(origin: UpcallOrigin, frame: Frame, wish: PlanOverrides | undefined): RelayCall {
+	#create(origin: UpcallOrigin, frame: Frame, requested: PlanOverrides | undefined): RelayCall {
 		const { bytes, view, start } = frame;
 		const relay = { origin, originCall: frameCall(view, start), onOver: this.#onOver };
 		const entry = this.#entry(origin, frameTarget(view, start));
-		const plan = this.#withChunk(this.#options.planFor(entry, wish), origin, frame);
+		const plan = this.#withChunk(this.#planFor(entry, requested), origin, frame);
 		const streams = placed(frame) ? findStreams(bytes, view, start) : undefined;
 		return new RelayCall(entry, streams === undefined ? plan : withStreams(plan, encodeStreams(streams)), relay);
+	}
+
+	#planFor(entry: RegisteredFunction, overrides: PlanOverrides | undefined): CallPlan {
+		if (overrides === undefined) return this.#options.planFor(entry, undefined);
+		const [key, last] = [JSON.stringify(overrides), this.#lastPlans.get(entry)];
+		if (last?.key === key) return last.plan;
+		const plan = this.#options.planFor(entry, overrides);
+		this.#lastPlans.set(entry, { key, plan });
+		return plan;
 	}
 
 	/** A call of a map keeps its section. The map may also ask how many threads it has to keep busy. */
@@ -179,7 +190,7 @@ export class Upcalls {
 		if (content === undefined) return plan;
 		const chunk = readChunk(content);
 		if (chunk.asksThreads) {
-			const message = { news: ChunkNews.threads, number: this.#options.threads(), bytes: NO_BYTES };
+			const message = { event: ChunkEvent.threads, number: this.#options.threads(), bytes: NO_BYTES };
 			origin.send(chunkFrame(FrameKind.items, frameCall(view, start), message));
 		}
 		return withChunk(plan, chunk);
@@ -200,9 +211,9 @@ export class Upcalls {
 		if (call === undefined) return;
 		setFrameCall(frame.view, frame.start, call.call);
 		try {
-			dispatcher.sendBeside(call, frame);
+			dispatcher.sendStreamFrame(call, frame);
 		} catch (error) {
-			dispatcher.sendBeside(call, failedEnd(call.call, frameTarget(frame.view, frame.start), error));
+			dispatcher.sendStreamFrame(call, failedEnd(call.call, frameTarget(frame.view, frame.start), error));
 		}
 	}
 
@@ -216,7 +227,7 @@ export class Upcalls {
 }
 
 /**
- * The calls that tasks on this node's threads have made and that have not ended, by thread and by the number that the
+ * The calls that tasks on this node's threads have made and that have not ended, by thread and by the id that the
  * thread gave them.
  */
 class RelayedCalls {
@@ -241,7 +252,7 @@ class RelayedCalls {
 		return [...(this.#calls.get(origin)?.values() ?? [])];
 	}
 
-	/** Removes a call that has ended. A later call with the same number stays. */
+	/** Removes a call that has ended. A later call with the same id stays. */
 	delete(call: RelayCall): void {
 		const calls = this.#calls.get(call.origin);
 		if (calls?.get(call.originCall) !== call) return;

@@ -1,6 +1,6 @@
 /**
- * Applies `cluster.split`: decides what a node does when the network is cut. Everything that must be unique depends on
- * the standing of the node.
+ * Applies `cluster.split`: decides what a node does when the network is partitioned. Everything that must be unique depends on
+ * whether the node is on the surviving side.
  */
 import { type ClusterEvent, type LeaseClaim, SplitWatch } from "@skein/cluster";
 import { type Clock, CUT_OFF, errorMessage, type NodeChange } from "@skein/kernel";
@@ -36,7 +36,7 @@ export function watchSplit(
 		clock,
 		takeLease:
 			split.strategy === "lease-majority"
-				? splitLease({ address: split.lease!, login, clusterName, pause: limits.idleTimeout })
+				? splitLease({ address: split.lease!, login, clusterName, detectionMs: limits.idleTimeout })
 				: undefined,
 		onChange(standing, label) {
 			self.standing = standing;
@@ -60,8 +60,8 @@ function warnCutOff(name: string): void {
 
 /**
  * Creates the function that asks for the lease of `lease-majority`. The client for NATS is loaded only when somebody
- * asks, and once when a node starts, to find out whether the server answers.
- * If the server does not answer, this side does not have the lease. So it ends everything that must be unique.
+ * asks, and once when a node starts, to find out whether the server responds.
+ * If the server does not respond, this side does not have the lease. So it ends everything that must be unique.
  */
 export function splitLease(options: SplitLeaseOptions): (claim: LeaseClaim) => Promise<boolean> {
 	const ask = async (claim?: LeaseClaim): Promise<boolean> => {

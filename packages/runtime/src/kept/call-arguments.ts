@@ -1,9 +1,10 @@
 /**
- * What a call keeps of its arguments, if it has to wait for a shared value or may have to be made again.
+ * What a call retains of its arguments, if it has to wait for a shared value or may have to be retried.
  *
- * I1  a function begins only when all its arguments were read. So a call that could not read a lost result can be made
- *     again, whether or not it is idempotent.
- * I2  a message to an actor would lose its turn in that way, and a member of a gang its place. So its task waits where it is, and
+ * I1  a function starts only when all its arguments were read. So a call that could not read a lost result can be retried,
+ *     whether or not it is idempotent.
+ * I2  a message to an actor would lose its position in the mailbox that way, and a member of a gang its reservation. So its
+ *     task waits where it is, and
  *     asks the caller for the result until that was computed again.
  */
 
@@ -37,10 +38,10 @@ import type { OutgoingCall } from "../call/outgoing-call.js";
 import type { LostAnswer } from "./object-store.js";
 import { findSent, SharedValue, withReferences } from "./shared-value.js";
 
-/** How often a call is made again for each of its shared values. A node may be unable to read them for other reasons. */
+/** How often a call is retried for each of its shared values. A node may be unable to read them for other reasons. */
 const TRIES = 3;
 
-/** What a call keeps of its arguments until it has ended, if it may have to be made again. */
+/** What a call retains of its arguments until it has ended, if it may have to be retried. */
 export class CallInputs {
 	values: SentValues | undefined;
 	args: SentArguments | undefined;
@@ -87,7 +88,7 @@ export class CallInputs {
 		const known = this.#answers?.get(id);
 		if (known !== undefined) return known;
 		const resources = this.values?.get(id)?.recipe?.resources;
-		// The call for the value might wait for ever for resources that the gang holds.
+		// The call for the value might wait forever for resources that the gang holds.
 		const isBlocked = Object.keys(call.plan.amounts ?? {}).some((name) => resources?.has(name));
 		return waitsInPlace(call) && !isBlocked && this.#replace(id) ? this.#await(id) : ["fail"];
 	}
@@ -113,14 +114,14 @@ export class CallInputs {
 
 const waitsInPlace = ({ to, plan }: OutgoingCall): boolean => to !== undefined || plan.gang;
 
-/** Larger arguments are not kept. Values in the memory of nodes do not count, because only their addresses are sent. */
+/** Larger arguments are not retained. Values in the memory of nodes do not count, because only their addresses are sent. */
 const MAX_BYTES = 1024 * 1024;
 
 /** Shared values by the ids of the objects that were sent for them. */
 export type SentValues = ReadonlyMap<string, SharedValue>;
 
 /**
- * The arguments of a call as they were sent, so that it can be made again. They are kept as bytes, which the caller cannot
+ * The arguments of a call as they were sent, so that it can be retried. They are stored as bytes, which the caller cannot
  * change any more, and are decoded only if that happens.
  */
 export class SentArguments {
@@ -137,18 +138,23 @@ export class SentArguments {
 		const { bytes, start, end, attachments } = frame;
 		if (attachments?.some((part) => !(part instanceof ArrayBuffer))) return undefined;
 		const byteLength = attachments?.reduce((sum, part) => sum + part.byteLength, end - start) ?? end - start;
-		// A buffer of just this size is still kept, although the frame has some more bytes.
+		// A buffer of just this size is still retained, although the frame has some more bytes.
 		if (byteLength > MAX_BYTES + 4096) return undefined;
 		const buffers = attachments?.map((part) => part.slice(0));
 		return new SentArguments(frameIn(copyBytes(bytes, start, end), buffers), byteLength);
 	}
 
-	/** Resolves with the arguments. The given values stand where their objects were sent. */
-	async decode({ codec }: RegisteredFunction, values: SentValues): Promise<unknown[]> {
+	/** Returns arguments that have no value kinds among them. */
+	decodeNow({ codec }: RegisteredFunction): unknown[] {
 		const isTyped = frameTyped(this.#frame.view, 0);
+		return (isTyped ? codec : genericCodec).decodeArguments(findPayload(this.#frame), isTyped);
+	}
+
+	/** Resolves with the arguments. The given values stand where their objects were sent. */
+	async decode(entry: RegisteredFunction, values: SentValues): Promise<unknown[]> {
 		const args = readKindsAs(
 			(tag, [address]) => (tag === "skein.object" ? values.get((address as { readonly id: string }).id) : undefined),
-			() => (isTyped ? codec : genericCodec).decodeArguments(findPayload(this.#frame), isTyped),
+			() => this.decodeNow(entry),
 		);
 		const late = takeLate();
 		return late === undefined ? args : completeValue(args, late);

@@ -3,7 +3,7 @@ import { copyWith, hasCycle, objectsIn } from "@skein/codec";
 import { realClock } from "@skein/kernel";
 import { SharedValue } from "./shared-value.js";
 
-/** Resolves with a copy that has the contents in their places. Undefined if the value has no shared values. */
+/** Resolves with a copy that has the contents inlined. Undefined if the value has no shared values. */
 export function fetchInside<T>(value: T): Promise<T> | undefined {
 	const found = findShared(value);
 	return found.length === 0 ? undefined : withContents(value, found, (content) => content);
@@ -26,7 +26,7 @@ export function fetchToSend(value: unknown, check?: (value: unknown) => unknown)
 	});
 }
 
-/** In milliseconds. A caller begins to fetch a value as soon as it has the address, and does not say when it is done. */
+/** In milliseconds. A caller starts to fetch a value as soon as it has the address, and does not say when it is done. */
 const TIME_TO_FETCH = 60_000;
 
 /** Refers to the shared values inside until a caller that got their addresses has had the time to fetch them. */

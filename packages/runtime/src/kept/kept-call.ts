@@ -1,9 +1,9 @@
 /**
- * The result of one call whose caller has asked for it to stay where it is made.
+ * The result of one call whose caller has asked for it to stay where it is computed.
  *
  * K1  the node offers a large result while its task still runs, and the caller takes it over. So somebody always owns
  *     the memory: if the caller ends, so do the task and its offer.
- * K2  a node that does not know `keep`, or heard of it too late, sends the value. This node then keeps it.
+ * K2  a node that does not know `keep`, or learned of it too late, sends the value. This node then keeps it.
  * K3  a failed call is printed like any other if nobody needed its value and nobody has awaited it.
  */
 import { ByteWriter, decodeValue, encodeValue, ValueNotReady } from "@skein/codec";
@@ -14,7 +14,7 @@ import { Lineage, type LineageOptions } from "./lineage.js";
 import { type KeptOffer, openObjectStore, type StoredObject } from "./object-store.js";
 import { type KeptValue, type ResultOf, SharedValue, SMALL } from "./shared-value.js";
 
-/** Before each value in a frame stands its length. */
+/** Each value in a frame has a length prefix. */
 const LENGTH_BYTES = 4;
 const ignore = (): void => undefined;
 
@@ -24,7 +24,7 @@ export const declineFrame = (call: number): Frame =>
 
 /**
  * What a task says in a frame of KEPT_STREAM: where its result is, or the id of an object among its arguments that is lost.
- * It is undefined if the frame cannot be read. The caller then asks for the value itself.
+ * Undefined if the frame cannot be read. The caller then asks for the value itself.
  */
 export function readKeptFrame(frame: Frame): KeptOffer | string | undefined {
 	try {
@@ -51,12 +51,12 @@ export class KeptCall implements ResultOf {
 	/** True if somebody has awaited the call before, who then gets the value itself. */
 	readonly #isAwaited: boolean;
 	#taken: Promise<StoredObject> | undefined;
-	/** True if the answer of the call was that the result stays. */
+	/** True if the reply of the call was that the result stays. */
 	#isTaken = false;
 	readonly #again: () => LineageOptions["spawn"];
 	#lineage: Lineage | undefined;
 
-	/** @param again returns a function that makes such a call with other arguments */
+	/** @param again returns a function that spawns such a call with other arguments */
 	constructor(call: AwaitedCall, owner: HandleOwner, again: () => LineageOptions["spawn"]) {
 		this.#again = again;
 		this.#call = call;

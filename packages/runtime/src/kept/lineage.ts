@@ -1,9 +1,9 @@
 /**
- * How a kept result of an idempotent function was made, so that it can be computed again when its node is lost.
+ * How a kept result of an idempotent function was computed, so that it can be computed again when its node is lost.
  *
  * L1  it keeps no value in the memory of any node. Of an argument that is a kept result, it has the lineage. If that
  *     argument was freed, it is computed again too, once for all that need it, and is freed when they are done.
- * L2  a loop in which each result is made from the one before does not fill the caller's memory: a chain of lineages
+ * L2  a loop in which each result is computed from the one before does not fill the caller's memory: a chain of lineages
  *     ends when it has MAX_BYTES bytes.
  */
 import { isSkeinError, SkeinError } from "@skein/kernel";
@@ -23,7 +23,7 @@ export interface LineageOptions {
 	readonly args: SentArguments;
 	/** The names of the resources that the call needs. */
 	readonly resources: readonly string[];
-	/** Makes the call again, with its options, and keeps the result. It must not refer to the first result. */
+	/** Reruns the call, with its options, and keeps the result. It must not refer to the first result. */
 	spawn(args: readonly unknown[]): SharedValue;
 }
 
@@ -40,7 +40,7 @@ interface Borrowed {
 	users?: number;
 }
 
-/** One wish for the value. */
+/** One request for the value. */
 interface Work {
 	isStopped: boolean;
 	/** The result of the current attempt. */

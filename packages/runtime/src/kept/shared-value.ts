@@ -1,10 +1,10 @@
 /**
  * What `share()` and `keep()` return as a `Shared`. Its value is in the memory of a node, or, if it is small, only here.
  *
- * V1  a call with a value that is not ready waits here, at its caller, and has no place in any queue.
+ * V1  a call with a value that is not ready waits here, at its caller, and is in no queue.
  * V2  if the value will never be ready, the reason is the error of everything that needs it.
  * V3  a value that was lost is computed again when somebody needs it, if it has a recipe. If that fails, those who have
- *     waited get the error, and whoever needs the value next tries again.
+ *     waited get the error, and the call that needs the value next tries again.
  */
 import {
 	ByteWriter,
@@ -18,7 +18,7 @@ import {
 import { errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import type { StoredObject } from "./object-store.js";
 
-/** Larger results stay on the node where they were made. */
+/** Larger results stay on the node where they were computed. */
 export const SMALL = 64 * 1024;
 
 export type KeptValue =
@@ -52,7 +52,7 @@ const TRIES = 3;
 const ignore = (): void => undefined;
 
 export class SharedValue implements AsyncDisposable {
-	/** False as long as no value of this thread can have one inside. */
+	/** False until this thread has created a shared value. Until then no value can contain one. */
 	static wasMade = false;
 	/** Known when the value is ready. */
 	recipe: Recipe | undefined;
@@ -228,7 +228,7 @@ registerValueKind<SharedValue>({
 	},
 });
 
-/** Whoever gets a small value may change it, and the others must not see that. */
+/** The receiver of a small value may mutate it, and others must not see that. */
 function copyOf(value: unknown): unknown {
 	if (typeof value !== "object" || value === null) return value;
 	const writer = new ByteWriter(1024);

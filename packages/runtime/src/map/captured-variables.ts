@@ -19,7 +19,7 @@ export interface CapturedVariables {
 	readonly args: readonly unknown[];
 	/** What the section of each chunk says about the others. Empty if there are none. */
 	readonly part: Uint8Array;
-	/** The answer to a thread that asks for them. */
+	/** The response to a thread that asks for them. */
 	readonly encoded: Uint8Array;
 }
 

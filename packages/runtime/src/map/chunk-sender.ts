@@ -54,7 +54,7 @@ export interface SentChunk {
 }
 
 export class ChunkSender {
-	/** The answer to a thread that asks for the captured variables. */
+	/** The response to a thread that asks for the captured variables. */
 	readonly encodedVariables: Uint8Array;
 	#captured: CapturedVariables;
 	readonly #host: MapHost;

@@ -8,8 +8,8 @@ import { unpackValues } from "@skein/codec";
 import { createResultCheck } from "@skein/codec/typed";
 import {
 	CHUNK_STREAM,
+	ChunkEvent,
 	type ChunkMessage,
-	ChunkNews,
 	chunkFrame,
 	FrameKind,
 	isSkeinError,
@@ -116,14 +116,14 @@ export class ChunksInFlight {
 
 	#receive(chunk: Chunk, message: ChunkMessage): void {
 		if (!this.#chunks.has(chunk)) return;
-		if (message.news === ChunkNews.captured) this.#sendCaptured(chunk.sent!.call!);
-		else if (message.news === ChunkNews.threads) this.#pacer.threads = Math.max(1, message.number);
+		if (message.event === ChunkEvent.captured) this.#sendCaptured(chunk.sent!.call!);
+		else if (message.event === ChunkEvent.threads) this.#pacer.threads = Math.max(1, message.number);
 		// A single item that is retried reports once for each attempt.
-		else if (message.news <= ChunkNews.waits && chunk.report === undefined) this.#report(chunk, message);
+		else if (message.event <= ChunkEvent.waits && chunk.report === undefined) this.#report(chunk, message);
 		this.#owner.changed();
 	}
 
-	#report(chunk: Chunk, { news, number, bytes }: ChunkMessage): void {
+	#report(chunk: Chunk, { event, number, bytes }: ChunkMessage): void {
 		const { from, items } = chunk.range;
 		let values: unknown[];
 		try {
@@ -135,14 +135,14 @@ export class ChunksInFlight {
 			return;
 		}
 		const done = values.length;
-		chunk.report = news;
+		chunk.report = event;
 		chunk.range = this.#keepFirst(sliceRange(chunk.range, done), 1);
 		this.items -= items.length - 1;
-		if (news === ChunkNews.waits) {
+		if (event === ChunkEvent.waits) {
 			this.waiting += 1;
 			this.#pacer.usedThread(number);
 		} else this.#pacer.ran(done + 1, number);
-		if (news !== ChunkNews.ran) this.#pacer.cut(done + 1);
+		if (event !== ChunkEvent.ran) this.#pacer.cut(done + 1);
 		if (done === 0) return;
 		this.#pacer.receivedBytes(bytes.length / done);
 		this.#deliver(from, items.slice(0, done), values);
@@ -165,7 +165,7 @@ export class ChunksInFlight {
 	#end(chunk: Chunk, { values, failure }: Pick<EndedItems, "values" | "failure">): void {
 		if (!this.#remove(chunk)) return;
 		const { range, report, sent } = chunk;
-		if (report === ChunkNews.waits || sent!.call === undefined) {
+		if (report === ChunkEvent.waits || sent!.call === undefined) {
 			this.#pacer.tookTime(this.#host.caller.clock.now() - chunk.sentAt);
 		} else if (report === undefined && sent!.call.milliseconds > 0) this.#pacer.ran(1, sent!.call.milliseconds);
 		if (failure !== undefined) this.#fail(chunk, failure);
@@ -210,13 +210,13 @@ export class ChunksInFlight {
 	#remove(chunk: Chunk): boolean {
 		if (!this.#chunks.delete(chunk)) return false;
 		this.items -= chunk.range.items.length;
-		if (chunk.report === ChunkNews.waits) this.waiting -= 1;
+		if (chunk.report === ChunkEvent.waits) this.waiting -= 1;
 		return true;
 	}
 
 	#sendCaptured(call: ChunkCall): void {
 		const { caller } = this.#host;
-		const message = { news: ChunkNews.captured, number: 0, bytes: this.sender.encodedVariables };
+		const message = { event: ChunkEvent.captured, number: 0, bytes: this.sender.encodedVariables };
 		try {
 			caller.send(call, chunkFrame(FrameKind.itemsDown, call.call, message));
 		} catch (error) {

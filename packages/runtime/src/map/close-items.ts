@@ -1,4 +1,4 @@
-/** Closes the streams among items that a map has given up. No task reads them to their end, so their files would stay open. */
+/** Closes the streams among items that a map has abandoned. No task reads them to their end, so their files would stay open. */
 import { isDestroyable } from "./async-input.js";
 
 const ignore = (): void => undefined;

@@ -35,7 +35,7 @@ export function nameItem(error: unknown, index: number, id: string): Error {
 	return error;
 }
 
-/** The maps that have paused because nobody has begun to read them, with their messages. */
+/** The maps that have paused because nobody has started to read them, with their messages. */
 const unread = new Map<object, string>();
 
 export const unreadMaps = {

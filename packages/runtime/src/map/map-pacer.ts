@@ -79,7 +79,7 @@ export class MapPacer {
 	}
 
 	/**
-	 * How many further items may be in flight.
+	 * How many more items may be in flight.
 	 * @param left how many items have not been sent, if that is known
 	 */
 	room(inFlight: InFlight, left = Number.POSITIVE_INFINITY): number {

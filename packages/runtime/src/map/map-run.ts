@@ -72,7 +72,7 @@ export class MapRun {
 		return this.#chunks.calls === 0 && this.#queue.length === 0;
 	}
 
-	/** Sends what there is room for, at the end of this turn. */
+	/** Sends what there is capacity for, at the end of this turn. */
 	readonly pump = (): void => {
 		if (this.#isScheduled) return;
 		this.#isScheduled = true;
@@ -94,7 +94,7 @@ export class MapRun {
 		this.release();
 		if (this.#closing === undefined) {
 			this.#closing = this.#context.runInAsyncScope(() => this.source.close());
-			// Whoever waits for `inputClosed` gets the error.
+			// Code that waits for `inputClosed` gets the error.
 			this.#closing.catch(() => undefined);
 		}
 		const queued = this.#queue.filter(({ from }) => from >= index);
@@ -143,14 +143,14 @@ export class MapRun {
 			this.pacer.timeout = this.#host.planWith(this.#host.overrides).timeout;
 			for (let range = this.#next(); range !== undefined; range = this.#next()) this.#chunks.send(range);
 		}
-		// No call is in flight whose end would tell of it.
+		// No call is in flight whose end would report it.
 		if (caller.isClosed === true && this.isIdle && this.source.isWaiting) {
 			this.#owner.abort(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
 		}
 		this.#owner.pumped();
 	}
 
-	/** The items of the next chunk. Undefined if there are none, or if there is no room for them. */
+	/** The items of the next chunk. Undefined if there are none, or if there is no capacity for them. */
 	#next(): ItemRange | undefined {
 		if (this.#isolation.isActive) return this.#chunks.calls === 0 ? this.#nextSuspect() : undefined;
 		const { source, pacer } = this;
@@ -178,7 +178,7 @@ export class MapRun {
 		}
 		const range = { from: this.pulled, items: batch.items, copies: batch.copies, attempts: 0 };
 		this.pulled += range.items.length;
-		// A batch that was pulled for a larger chunk is sent whole if there is room, so that it is not encoded again.
+		// A batch that was pulled for a larger chunk is sent whole if there is capacity, so that it is not encoded again.
 		return this.#takeFirst(range, pacer.allowsChunks ? room : 1);
 	}
 

@@ -12,7 +12,7 @@ export type Mappable<T, R> = ((item: NoInfer<Arrived<T>>) => R) & GivesValue<R>;
 /** The options of `spawnMap`: concurrency, chunk size, order and progress. */
 export interface MapOptions {
 	/**
-	 * The most items that are in flight at once. Default: enough to keep all threads busy, and up to 1,024 items that are
+	 * The maximum number of items that are in flight at once. Default: enough to keep all threads busy, and up to 1,024 items that are
 	 * waiting for something, such as the network.
 	 */
 	readonly concurrency?: number | undefined;
@@ -80,7 +80,7 @@ export interface MapHandle<T, R> extends PromiseLike<R[]>, AsyncIterable<R>, Abo
 	/** Reads the results as an array and runs a callback when the map settles, as with a promise. */
 	finally(onFinally?: (() => void) | null): Promise<R[]>;
 	/**
-	 * The outcome of each item. The map goes on after errors. The loop throws only if items are left without an outcome:
+	 * The outcome of each item. The map continues after errors. The loop throws only if items are left without an outcome:
 	 * when the input throws, or when the map is aborted before its input was read to the end.
 	 */
 	outcomes(): AsyncIterableIterator<MapOutcome<T, R>>;

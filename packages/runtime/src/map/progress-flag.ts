@@ -6,7 +6,7 @@
  */
 import { fchmodSync, fstatSync } from "node:fs";
 import type { BarFlag } from "@skein/pool/thread";
-import { findSurroundings } from "../config/run-surroundings.js";
+import { findRunFile } from "../config/run-file.js";
 
 /** Erases from the cursor to the end of the screen. */
 export const ERASE_BELOW = "\x1b[J";
@@ -18,7 +18,7 @@ let own: BarFlag | undefined;
 
 /** The flag that the threads of this process get. */
 export function getBarFlag(): BarFlag {
-	own ??= { word: new Int32Array(new SharedArrayBuffer(4)), file: findSurroundings("readSurroundings") };
+	own ??= { word: new Int32Array(new SharedArrayBuffer(4)), file: findRunFile("readSurroundings") };
 	return own;
 }
 
@@ -26,7 +26,7 @@ export const isNodeOfRun = (): boolean => getBarFlag().file !== undefined;
 
 export function setBarFlag(isShown: boolean): void {
 	Atomics.store(getBarFlag().word, 0, isShown ? 1 : 0);
-	const file = findSurroundings("writeSurroundings");
+	const file = findRunFile("writeSurroundings");
 	if (file !== undefined) fchmodSync(file, isShown ? MODE | BAR_BIT : MODE);
 }
 

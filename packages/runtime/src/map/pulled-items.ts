@@ -12,7 +12,7 @@ import { isAsyncIterable } from "@skein/pool/thread";
 import { copyArguments } from "../kept/call-arguments.js";
 import { hasReference } from "./captured-variables.js";
 
-/** The most bytes of the further items of a chunk. A larger frame could not move between threads. */
+/** The maximum number of bytes of the further items of a chunk. A larger frame could not move between threads. */
 export const MAX_PACKED_BYTES: number = 12 * 1024;
 
 /** Items that were taken from the input together. */
@@ -112,7 +112,7 @@ function copyItem(item: unknown, isPlain: boolean): unknown {
 	try {
 		if (isPlain) return copyArguments([item])[0];
 		if (isAsyncIterable(item)) return item;
-		return hasReference(item) ? copyBesideReferences(item) : copyArguments([item])[0];
+		return hasReference(item) ? copyExceptReferences(item) : copyArguments([item])[0];
 	} catch {
 		// Sending the item reports the cause, and the next one is not pulled before that.
 		return item;
@@ -120,7 +120,7 @@ function copyItem(item: unknown, isPlain: boolean): unknown {
 }
 
 /** Shared values, actors and channels stay what they are, because encoding them has effects. */
-function copyBesideReferences(item: unknown): unknown {
+function copyExceptReferences(item: unknown): unknown {
 	const data = new Set<unknown>();
 	const containers = copyWith(item, (leaf) => {
 		if (typeof leaf === "object" && leaf !== null && !hasReference(leaf)) data.add(leaf);

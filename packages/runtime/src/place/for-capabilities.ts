@@ -1,4 +1,4 @@
-/** What capabilities may add to `place()`: methods, scores, and kinds of calls that users cannot make. */
+/** What capabilities may add to `place()`: methods, scores, and kinds of calls that users cannot spawn. */
 
 import { type Fence, globalSlot } from "@skein/kernel";
 import { createScheduler, type NodeScore } from "@skein/scheduler";
@@ -63,7 +63,7 @@ export const inBackground = (placer: Placer): Placer => withOptions(placer, { ba
 /**
  * Spawns one attempt at a durable run. The task can read which attempt it is, and the runtime makes no further attempt
  * by itself. The thread ends a function that works for longer than its own time limit, which does not include the time
- * before it begins.
+ * before it starts.
  * @param by a placer without any options
  * @param fence with the milliseconds after which the call is aborted; 0 for never
  */

@@ -1,4 +1,4 @@
-/** Tells functions that return a value from those that return a stream. */
+/** Distinguishes functions that return a value from those that return a stream. */
 
 /** An async iterable, or an iterator, which a plain `function*` returns. */
 export type Streamed<T, R> = AsyncIterable<T, R, never> | IterableIterator<T, R, never>;

@@ -96,11 +96,11 @@ const nextOf = new WeakMap<object, (more: PlanOverrides) => Placer>();
 export const withOptions = (placer: Placer, more: PlanOverrides): Placer => nextOf.get(placer)!(more);
 
 /** The options of a placer as data, so that something can be placed again later, perhaps in another thread. */
-export type PlacerWords = PlanOverrides;
+export type PlacerOptions = PlanOverrides;
 
 const saidOf = new WeakMap<object, PlanOverrides>();
 
-export const wordsOf = (placer: Placer): PlacerWords => saidOf.get(placer)!;
+export const wordsOf = (placer: Placer): PlacerOptions => saidOf.get(placer)!;
 
 /**
  * An immutable builder for the options of a call. `place()` returns one, and each `with…` method returns a new one. Its
@@ -204,9 +204,9 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 }
 
 /** The placer without the methods that it inherits. */
-type OwnWords = Omit<Placer, keyof PlaceVerbs>;
+type OwnMethods = Omit<Placer, keyof PlaceVerbs>;
 
-/** How many of the placers that were made from it a placer remembers. */
+/** How many derived placers a placer caches. */
 const KNOWN = 64;
 
 /**
@@ -219,7 +219,7 @@ export function createPlacer(words: Spawns, cluster?: Cluster<ClusterSchema>, ov
 		const said = written(more);
 		const before = said === undefined ? undefined : known.get(said);
 		if (before !== undefined) return before;
-		if (cluster !== undefined) checkWords(cluster, more);
+		if (cluster !== undefined) checkOptions(cluster, more);
 		const placer = createPlacer(words, cluster, copyOf(mergeOptions([overrides, more])));
 		if (known.size >= KNOWN) known.clear();
 		if (said !== undefined) known.set(said, placer);
@@ -240,7 +240,7 @@ export function createPlacer(words: Spawns, cluster?: Cluster<ClusterSchema>, ov
 			inZone: (zone) => next({ nodeSelector: { zone } }),
 			withTimeout: (timeout) => next({ timeout }),
 			withRunTimeout: (runTimeout) => next({ runTimeout }),
-			// Signals look alike as text, so this placer is not remembered.
+			// Signals cannot be told apart when serialized, so this placer is not cached.
 			withSignal: (signal) => createPlacer(under(signal, words), cluster, overrides),
 			withRetries: (retries) => next({ retries }),
 			withPriority: (priority) => next({ priority }),
@@ -259,7 +259,7 @@ export function createPlacer(words: Spawns, cluster?: Cluster<ClusterSchema>, ov
 			spawnStream: (fn, ...args) => words.stream(overrides, fn, args),
 			spawnMap: (fn, items, options) => words.map(overrides, fn, items, options) as never,
 			spawnGroup: (members, strategy) => words.group(overrides, members, strategy) as never,
-		} satisfies OwnWords,
+		} satisfies OwnMethods,
 		verbs,
 	) as Placer;
 	spawnsOf.set(placer, words);
@@ -287,7 +287,7 @@ function under(signal: AbortSignal, words: Spawns): Spawns {
 }
 
 /** Checks options that the type checker has not seen. */
-function checkWords(cluster: Cluster<ClusterSchema>, said: PlanOverrides): void {
+function checkOptions(cluster: Cluster<ClusterSchema>, said: PlanOverrides): void {
 	const { nodeSelector, affinity, resources, topologySpread, tolerations = [] } = said;
 	const request = {
 		...(topologySpread === undefined ? {} : { topologySpread }),

@@ -6,7 +6,7 @@ interface Call extends Pick<AbortHandle, "abort"> {
 	readonly status: TaskStatus;
 }
 
-/** With fewer calls, nobody looks for those that have ended. */
+/** Finished calls are pruned only from this number of calls on. */
 const FEW = 64;
 
 /** The calls that one signal stops. A signal may live as long as the program, so calls that have ended are forgotten. */

@@ -19,29 +19,29 @@ const WRONG_REVISION = 10_071;
 
 /** The code of a cluster, from version 2.11 on, while its servers have not yet agreed on an earlier write of the subject. */
 const UNDECIDED = 10_164;
-/** In milliseconds. The pauses before it double, so they are about 4 s together. */
-const LAST_PAUSE = 2_048;
+/** The backoff doubles up to this, so the delays are about 4 s in total. */
+const MAX_DELAY_MS = 2_048;
 
 /** Makes a write that expects a revision. Undefined if another record was stored in the meantime. */
 export async function unlessOtherWrote<T>(write: () => Promise<T>): Promise<T | undefined> {
-	for (let pause = 2; ; pause *= 2) {
+	for (let delayMs = 2; ; delayMs *= 2) {
 		try {
 			return await write();
 		} catch (error) {
 			if (!isFromJetStream(error)) throw error;
 			if (error.code === WRONG_REVISION) return undefined;
 			// The earlier write may still fail, or be the one that this write follows.
-			if (error.code !== UNDECIDED || pause > LAST_PAUSE) throw error;
+			if (error.code !== UNDECIDED || delayMs > MAX_DELAY_MS) throw error;
 		}
-		await wait(realClock, pause);
+		await wait(realClock, delayMs);
 	}
 }
 
 const COPIES = 3;
-/** The server's error codes if it has fewer peers than copies are wanted, or none. */
+/** The server's error codes if it has fewer peers than replicas are wanted, or none. */
 const TOO_FEW_PEERS: readonly unknown[] = [10_005, 10_074];
 
-/** Calls `create` with three copies if the server belongs to a cluster that can keep them, or else with one. */
+/** Calls `create` with three replicas if the server belongs to a cluster that can keep them, or else with one. */
 export async function replicated<T>({ info }: NatsConnection, create: (copies: number) => Promise<T>): Promise<T> {
 	if (info?.cluster === undefined) return create(1);
 	warnOfOld(info.version);

@@ -1,4 +1,4 @@
-/** What a function of a service can ask about the call that it answers on the node's main loop. */
+/** What a function of a service can ask about the call that it answers on the node's main thread. */
 import { type ResourceAmounts, SkeinError } from "@skein/kernel";
 import type { CallerAccess } from "@skein/node";
 import { findCurrentTask } from "@skein/pool/thread";
@@ -8,7 +8,7 @@ interface Served {
 	readonly service: ServiceOf<never>;
 	/** The runtime of the node. */
 	readonly runtime: unknown;
-	/** What the rules of the node say of who made a call. Undefined: they allow everything. */
+	/** The caller's access rights under the node's rules. Undefined if everything is allowed. */
 	readonly accessOf: (call: number) => CallerAccess | undefined;
 }
 

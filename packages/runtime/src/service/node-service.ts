@@ -14,7 +14,7 @@ export interface ServiceOf<R> {
 	 */
 	readonly runsOn: "main" | "thread";
 	/**
-	 * For services on the main loop: whether their functions call `currentTask()`, `currentService()` and `spawnFn` only
+	 * For services on the main thread: whether their functions call `currentTask()`, `currentService()` and `spawnFn` only
 	 * before their first `await`. Then the node does not follow the functions across awaits. On Node 20 and 22, following
 	 * them slows down all promises of the process from the first call on.
 	 */
@@ -53,12 +53,12 @@ export interface ServiceOf<R> {
 	findProblem?(): string | undefined;
 }
 
-/** What a node keeps of its log. */
+/** The settings of a node's log. */
 export interface LogSettings {
 	/** Lines below this level are left out. */
 	readonly level: LogLevel;
 	readonly file?: string;
-	/** `size` is in bytes, and `keep` the number of earlier files. */
+	/** `size` is in bytes, and `keep` the number of rotated files. */
 	readonly rotate?: { readonly size: number; readonly keep: number };
 }
 

@@ -1,4 +1,4 @@
-/** Gives a capability that has connections of its own the same encryption as links between nodes. */
+/** Gives a capability that has its own connections the same encryption as links between nodes. */
 import type { SharedSecret, Trust } from "@skein/transport";
 
 /** The result is ready for use. Its ends must call `identify`, because only that refuses a peer without the secret. */

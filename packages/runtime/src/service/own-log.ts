@@ -1,12 +1,9 @@
-/**
- * What a node itself says in its log. Whoever says something need not know whether the node keeps a log: if it does not,
- * nobody listens.
- */
+/** A node's own log messages. The sender need not know whether the node keeps a log: if it does not, there is no subscriber. */
 import { channel, subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { LogLevel } from "@skein/kernel";
 
-export interface SaidByNode {
-	/** Its name. Several nodes of one process have logs of their own. */
+export interface NodeLogLine {
+	/** The node's name. Each node of a process has its own log. */
 	readonly node: string;
 	readonly level: LogLevel;
 	readonly message: string;
@@ -15,13 +12,13 @@ export interface SaidByNode {
 const NAME = "skein.said";
 const said = channel(NAME);
 
-export const sayInLog = (line: SaidByNode): void => said.publish(line);
+export const writeNodeLog = (line: NodeLogLine): void => said.publish(line);
 
-/** @returns a function that ends this */
-export function hearNode(node: string, hear: (line: SaidByNode) => void): () => void {
+/** @returns a function that unsubscribes */
+export function subscribeToNodeLog(node: string, onLine: (line: NodeLogLine) => void): () => void {
 	const listener = (message: unknown): void => {
-		const line = message as SaidByNode;
-		if (line.node === node) hear(line);
+		const line = message as NodeLogLine;
+		if (line.node === node) onLine(line);
 	};
 	subscribe(NAME, listener);
 	return () => void unsubscribe(NAME, listener);

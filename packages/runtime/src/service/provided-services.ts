@@ -19,7 +19,7 @@ export function provideService(service: LazyService): void {
 /** All that the product provides, also those that a node has only with certain settings. */
 export const providedServices = (): readonly LazyService[] => [...table.values()];
 
-/** The functions whose calls are left out of lists of tasks, because people know them by other names. */
+/** The functions whose calls are left out of lists of tasks, because users know them by other names. */
 export const unlistedFunctions = (): ReadonlySet<string> =>
 	new Set([...table.values()].flatMap(({ functions, isUnlisted }) => (isUnlisted === true ? functions : [])));
 

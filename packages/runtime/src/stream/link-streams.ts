@@ -1,5 +1,5 @@
 /**
- * The values of streams on links. If enough bytes already wait in a link, the values wait here, so that calls and
+ * The values of streams on links. If a link is above its high-water mark, the values wait here, so that calls and
  * replies go first.
  *
  * Y1  the frames of one call are sent in their order, and its reply comes after its values.
@@ -10,10 +10,10 @@ import { type Frame, FrameKind, frameCall, frameKind, keepFrame, type Link, Skei
 import { createTooLongError } from "@skein/transport";
 import { refuseShared, sendFrame } from "../call/send-frame.js";
 
-/** The most bytes that an attachment adds on a link: zeros, and its entry in the table. */
-const BESIDE = 12;
+/** The maximum overhead of an attachment on a link, in bytes: padding, and its entry in the table. */
+const ATTACHMENT_OVERHEAD = 12;
 const TABLE = 16;
-/** The most bytes of values that wait for a link. */
+/** The maximum number of bytes of values that wait for a link. */
 const MAX_WAITING = 256 * 1024 * 1024;
 
 interface Waiting {
@@ -24,12 +24,12 @@ interface Waiting {
 }
 
 export class LinkStreams {
-	/** The links in which enough bytes wait. */
+	/** The links that are above their high-water mark. */
 	readonly #full = new Map<Link, Waiting>();
-	readonly #most: number;
+	readonly #maxBytes: number;
 
-	constructor(most = MAX_WAITING) {
-		this.#most = most;
+	constructor(maxBytes = MAX_WAITING) {
+		this.#maxBytes = maxBytes;
 	}
 
 	/** @throws SKEIN_LINK_FRAME, SKEIN_CODEC_UNSENDABLE, SKEIN_NODE_OVERLOADED; then nothing is sent */
@@ -38,7 +38,8 @@ export class LinkStreams {
 		const waiting = this.#full.get(link);
 		if (waiting === undefined || isCredit(frame)) this.#sendNow(link, frame);
 		else {
-			if (isItems(frame) && waiting.bytes + lengthOf(frame) > this.#most) throw createFullError(link, waiting.bytes);
+			if (isItems(frame) && waiting.bytes + lengthOf(frame) > this.#maxBytes)
+				throw createFullError(link, waiting.bytes);
 			wait(waiting, frame);
 		}
 	}
@@ -113,14 +114,14 @@ function isItems({ view, start }: Frame): boolean {
 
 /** The length together with the attachments. */
 const lengthOf = ({ start, end, attachments }: Frame): number =>
-	end - start + (attachments?.reduce((sum, { byteLength }) => sum + byteLength + BESIDE, TABLE) ?? 0);
+	end - start + (attachments?.reduce((sum, { byteLength }) => sum + byteLength + ATTACHMENT_OVERHEAD, TABLE) ?? 0);
 
 function createFullError(link: Link, bytes: number): SkeinError {
 	const message = `${bytes} bytes of streams are buffered for node ${link.peer.node.name}, which requested them but is not reading them`;
 	return new SkeinError("SKEIN_NODE_OVERLOADED", message);
 }
 
-/** This is checked before the frame waits, because later there is nobody who could be told. */
+/** This is checked before the frame waits, because later the error could not be reported. */
 function check(link: Link, frame: Frame): void {
 	refuseShared(frame);
 	const { maxFrame } = link.peer;

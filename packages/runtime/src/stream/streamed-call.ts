@@ -1,8 +1,8 @@
 /**
- * The caller's record of a task with streams beside it: the values that it yields, and the streams among its arguments.
+ * The caller's record of a task with streams: the values that it yields, and the streams among its arguments.
  *
  * U1  the values of the task come before its outcome, and the outcome ends its stream.
- * U2  a source among the arguments is read only when the task asks for values, and is told when the task has ended.
+ * U2  a source among the arguments is read only when the task asks for values, and is closed when the task has ended.
  */
 import { AsyncResource } from "node:async_hooks";
 import { ByteWriter, encodeError, findValueKind } from "@skein/codec";
@@ -61,7 +61,7 @@ export class StreamedCall extends SpawnedCall {
 		// encoding.
 		const contract = isStream && type?.decode === undefined ? undefined : entry.contract;
 		const section = encodeStreams({ result: isStream ? window : undefined, args: sent.args, contract });
-		super({ ...entry, codec: besideStreams(entry.codec) }, withStreams(plan, section), caller, spawned);
+		super({ ...entry, codec: codecWithStreams(entry.codec) }, withStreams(plan, section), caller, spawned);
 		this.#caller = caller;
 		this.#section = section;
 		this.#sent = sent;
@@ -153,7 +153,7 @@ export class StreamedCall extends SpawnedCall {
  * The encoding of a contract cannot represent the empty position of a stream, so the generic encoding is used. The
  * receiver checks the other arguments against their types.
  */
-const besideStreams = (codec: FunctionCodec): FunctionCodec => ({
+const codecWithStreams = (codec: FunctionCodec): FunctionCodec => ({
 	...genericCodec,
 	decodeResult: (place, typed) => codec.decodeResult(place, typed),
 });
@@ -193,7 +193,7 @@ export function findArgumentStreams(args: readonly unknown[]): SentStreams | und
 	return { args: sent, sources, values };
 }
 
-/** Makes the frame that ends a stream among the arguments of a call with an error. */
+/** Creates the frame that ends a stream among the arguments of a call with an error. */
 export function failedEnd(call: number, stream: number, error: unknown): Frame {
 	const writer = new ByteWriter(512);
 	encodeError(writer, error);

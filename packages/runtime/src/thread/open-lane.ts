@@ -2,12 +2,12 @@
 import { threadId } from "node:worker_threads";
 import { callClock, setGlobalFlag } from "@skein/kernel";
 import {
-	adoptSurroundings,
+	adoptProcessInfo,
+	forwardLogs,
 	type LaneOpening,
 	outliveErrors,
 	printAtOnce,
 	serveLane,
-	tellLogs,
 	threadValues,
 } from "@skein/pool/thread";
 import { adoptBarFlag } from "../map/progress-flag.js";
@@ -20,10 +20,10 @@ import { ThreadCaller } from "./thread-caller.js";
 export function openLane(opening: LaneOpening): number {
 	const eraseBars = adoptBarFlag(opening.barFlag);
 	printAtOnce((output) => (opening.surroundings?.[output] === undefined ? "" : eraseBars()), opening.outputLocks);
-	adoptSurroundings(opening);
+	adoptProcessInfo(opening);
 	if (opening.disposal !== undefined) threadValues.serve(opening.disposal);
 	openTracing();
-	if (opening.logs !== undefined) tellLogs(opening.node, opening.logs, opening.logLevel);
+	if (opening.logs !== undefined) forwardLogs(opening.node, opening.logs, opening.logLevel);
 	setGlobalFlag("skein.thread", true);
 	const caller = new ThreadCaller(opening.origin, opening.streams, callClock, opening.node);
 	caller.connect(serveLane(opening, caller, callClock));

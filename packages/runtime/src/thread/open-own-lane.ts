@@ -1,4 +1,4 @@
-/** Opens a lane in the program's own thread, and makes `spawnFn` inside its tasks use their node. */
+/** Opens a lane in the main thread, and makes `spawnFn` inside its tasks use their node. */
 import { type Clock, callClock } from "@skein/kernel";
 import { type LaneOpening, serveLane } from "@skein/pool/thread";
 import { setTaskSpawner } from "../spawn.js";

@@ -42,7 +42,7 @@ import type { Gang, GangMember } from "../call/gang.js";
 import type { HandleOwner, OutgoingCall } from "../call/outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "../call/pending-calls.js";
 import { type Copies, copiesOf } from "../call/prefer-copies.js";
-import type { Wish } from "../call/relay-call.js";
+import type { RelayOptions } from "../call/relay-call.js";
 import type { Caller } from "../caller.js";
 import { fetchToSend, holdInside } from "../kept/fetch-inside.js";
 import { MapReports } from "../map/progress-reports.js";
@@ -106,7 +106,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 			setFrameOrigin(frame.view, frame.start, parent === undefined || parent.isOver ? NO_CALL : parent.call);
 			call.relay();
 			server.send(frame);
-			if (call.extras.isKept) this.#tell(call, AbortMode.keep);
+			if (call.extras.isKept) this.#sendControl(call, AbortMode.keep);
 		} catch (error) {
 			this.#remove(call);
 			throw error;
@@ -134,25 +134,25 @@ export class ThreadCaller implements Caller, NestedCalls {
 		call.abortAsked = true;
 		// A call that waits for its arguments was never sent.
 		if (call.isUnplaced) call.settleFailure({ kind: "cancelled", deadline: false });
-		else this.#tell(call, AbortMode.abort);
+		else this.#sendControl(call, AbortMode.abort);
 	}
 
 	kill(call: OutgoingCall): void {
 		if (call.isUnplaced) this.abort(call);
 		else {
 			call.abortAsked = true;
-			this.#tell(call, AbortMode.kill);
+			this.#sendControl(call, AbortMode.kill);
 		}
 	}
 
 	detach(call: OutgoingCall): void {
 		call.ownExtras().detached = true;
-		this.#tell(call, AbortMode.detach);
+		this.#sendControl(call, AbortMode.detach);
 	}
 
 	keep(call: OutgoingCall): void {
 		call.ownExtras().isKept = true;
-		if (call.state === "relayed") this.#tell(call, AbortMode.keep);
+		if (call.state === "relayed") this.#sendControl(call, AbortMode.keep);
 	}
 
 	explain(): Explanation {
@@ -163,9 +163,14 @@ export class ThreadCaller implements Caller, NestedCalls {
 		};
 	}
 
-	/** Returns false if the task has no time left or was aborted. The call has then ended. */
+	/** Returns false if the task has no time left or was aborted, or no node is left for the call. The call has then ended. */
 	#inherit(call: OutgoingCall, parent: RunningTask): boolean {
-		// It was done in time. What goes on after it, such as a timer or a search that others wait for, has no deadline.
+		if (parent.unschedulable !== undefined && call.to === undefined && !call.plan.local && !call.plan.waitForNodes) {
+			const error = new SkeinError("SKEIN_NODE_DRAINING", `${call.entry.id} cannot run: ${parent.unschedulable}`);
+			call.settleFailure({ kind: "unplaced", error });
+			return false;
+		}
+		// It was done in time. What continues after it, such as a timer or a search that others wait for, has no deadline.
 		if (parent.isOver && !parent.aborted) return true;
 		const left = parent.left(this.clock.now());
 		if (call.timeout === 0 || left < call.timeout) call.timeout = Number.isFinite(left) ? left : 0;
@@ -175,7 +180,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 	}
 
 	#expire(call: OutgoingCall): void {
-		this.#tell(call, AbortMode.abort);
+		this.#sendControl(call, AbortMode.abort);
 		this.#remove(call);
 		call.settleFailure({ kind: "cancelled", deadline: !call.abortAsked });
 	}
@@ -186,7 +191,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#waits.delete(call);
 	}
 
-	#tell(call: OutgoingCall, mode: AbortMode): void {
+	#sendControl(call: OutgoingCall, mode: AbortMode): void {
 		this.#server!.send(bareFrame(FrameKind.abort, call.call, mode));
 	}
 
@@ -205,30 +210,30 @@ function sectionsOf(
 	trace: Uint8Array | undefined,
 	copies: Copies | undefined,
 ): Uint8Array | undefined {
-	const wish = wishOf(call, copies);
+	const requested = relaySectionOf(call, copies);
 	const { context } = call.extras;
-	if (trace === undefined && context === undefined) return wish;
-	return joinSections(wish, trace && traceSection(trace), contextSection(context));
+	if (trace === undefined && context === undefined) return requested;
+	return joinSections(requested, trace && traceSection(trace), contextSection(context));
 }
 
 /** What the node must know about the call, besides its function's options. Undefined if nothing. */
-function wishOf(
+function relaySectionOf(
 	{ call, plan, extras: { gang }, to }: OutgoingCall,
 	copies: Copies | undefined,
 ): Uint8Array | undefined {
 	const { overrides, local } = plan;
 	if (overrides === undefined && !local && copies === undefined) return to?.section;
-	const wish: Wish = {
+	const requested: RelayOptions = {
 		...overrides,
 		...(local ? { local } : {}),
 		...(gang === undefined ? {} : { member: memberOf(gang, call) }),
 		...(copies === undefined ? {} : { copies }),
 	};
-	const section = encodeSection(SectionTag.placement, Buffer.from(JSON.stringify(wish)));
+	const section = encodeSection(SectionTag.placement, Buffer.from(JSON.stringify(requested)));
 	return to === undefined ? section : Buffer.concat([section, to.section]);
 }
 
-/** The number of the first member that is sent identifies the gang. */
+/** The id of the first member that is sent identifies the gang. */
 function memberOf(gang: Gang<OutgoingCall>, call: number): GangMember {
 	gang.first ??= call;
 	return { first: gang.first, size: gang.size, strategy: gang.strategy };

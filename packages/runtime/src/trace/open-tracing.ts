@@ -12,7 +12,7 @@ import { type OpenTelemetry, OtelTracer } from "./otel-tracer.js";
 const REGISTERED = Symbol.for("opentelemetry.js.api.1");
 
 /**
- * Must be called when a runtime is made, and when a thread opens. It works synchronously, because the very first call
+ * Must be called when a runtime is created, and when a thread opens. It works synchronously, because the very first call
  * may have to be traced.
  */
 export function openTracing(): void {

@@ -11,10 +11,10 @@ export function traceRuns(node: Node, functionOf: (target: number) => string | u
 		const within = findTrace(frame);
 		if (within === undefined) return submit(call, frame);
 		const span = tracer.runs(functionOf(call.target) ?? "?", node.description.name, within);
-		// The trace can be replaced in the frame, because both have the same length. Only the number of the span
+		// The trace can be replaced in the frame, because both have the same length. Only the id of the span
 		// differs.
 		if (span.trace.length === within.length) within.set(span.trace);
-		tellEnd(call, (status) => span.ended(status));
+		onEnd(call, (status) => span.ended(status));
 		const refusal = submit(call, frame);
 		if (refusal !== undefined) span.ended("refused");
 		return refusal;
@@ -26,7 +26,7 @@ export function findTrace({ bytes, view, start }: Frame): Uint8Array | undefined
 	return frameSections(view, start) === 0 ? undefined : findSection(bytes, view, start, SectionTag.traceContext);
 }
 
-function tellEnd(call: AdmittedCall, told: (status: string) => void): void {
+function onEnd(call: AdmittedCall, told: (status: string) => void): void {
 	const onReply = call.onReply.bind(call);
 	call.onReply = (reply) => {
 		const kind = frameKind(reply.view, reply.start);

@@ -111,7 +111,7 @@ function passed(bytes: Buffer): Frame | undefined {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** Each source ends after some values. These numbers count the sources that have begun and those that have ended. */
+/** Each source ends after some values. These numbers count the sources that have started and those that have ended. */
 const sources = { begun: 0, over: 0 };
 function source(): AsyncIterable<unknown> {
 	return {

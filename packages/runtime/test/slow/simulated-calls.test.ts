@@ -83,7 +83,7 @@ describe.each([
 			}
 		}));
 
-	it("a call starts at most once, or at most once per attempt where it may be made again (W1)", () =>
+	it("a call starts at most once, or at most once per attempt where it may be retried (W1)", () =>
 		holds((run) => {
 			for (const [number, { entry }] of run.calls.entries()) {
 				expect(run.startsOf(number)).toBeLessThanOrEqual(entry.id === AGAIN ? 1 + RETRIES : 1);

@@ -1,5 +1,5 @@
-// Tests programs that compete for the GPUs of nodes. Each has a view that is only as new as its news. Dispatchers,
-// books and links are the real ones, and a seed decides what happens next.
+// Tests programs that compete for the GPUs of nodes. Each has a view that is possibly stale. Dispatchers,
+// ledgers and links are the real ones, and a seed decides what happens next.
 import { registerFunction } from "@skein/registry";
 import { createSeededRandom } from "@skein/testkit";
 import fc from "fast-check";
@@ -81,7 +81,7 @@ describe("programs that race for devices with old views", () => {
 		cluster.close();
 	});
 
-	it("never overcommit, in whatever order calls are placed, start and end, links are cut and news arrives (W70)", async () => {
+	it("never overcommit, in whatever order calls are placed, start and end, links are cut and updates arrive (W70)", async () => {
 		const amounts = [0.25, 0.5, 1, 2];
 		const at = fc.nat(1_000);
 		const step = fc.oneof(

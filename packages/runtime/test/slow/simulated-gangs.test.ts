@@ -1,4 +1,4 @@
-// Tests gangs of programs that compete for room on nodes. Dispatchers, books and links are the real ones, and a seed
+// Tests gangs of programs that compete for capacity on nodes. Dispatchers, ledgers and links are the real ones, and a seed
 // decides what happens next.
 import { registerFunction } from "@skein/registry";
 import { createSeededRandom } from "@skein/testkit";
@@ -116,12 +116,12 @@ describe("gangs that race for room", () => {
 		cluster.close();
 	});
 
-	it("look elsewhere after a refusal, also when there is no further news", async () => {
+	it("look elsewhere after a refusal, also when no further update arrives", async () => {
 		const cluster = new SimulatedCluster(["a", "b"], (number) => number, { slots: 4 }, ["p", "q"]);
 		await cluster.join();
 		const gang = cluster.spawnGroup(ID, [1, 2], room, "STRICT_PACK", cluster.programs[1]);
 		const wanted = gang[0]!.extras.gang!.rooms[0]![0]!.node;
-		// This call is faster than the gang. The room is taken when the gang asks for it, and that news arrives before
+		// This call is faster than the gang. The capacity is taken when the gang asks for it, and that update arrives before
 		// the refusal.
 		cluster.spawn(ID, 0, { resources: { slots: 4 }, affinity: onlyOn(wanted) });
 		for (const link of cluster.links.slice(0, 2)) link.other.deliver(100);

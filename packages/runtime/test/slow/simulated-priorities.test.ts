@@ -1,5 +1,5 @@
 // Tests calls with different priorities on nodes with little room: no less important call may overtake a waiting call
-// and take room that it could have used. Dispatchers, books and links are the real ones, and a seed decides what
+// and take capacity that it could have used. Dispatchers, ledgers and links are the real ones, and a seed decides what
 // happens next.
 import { registerFunction } from "@skein/registry";
 import { createScheduler } from "@skein/scheduler";

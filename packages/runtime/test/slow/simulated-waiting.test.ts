@@ -1,4 +1,4 @@
-// Tests what news of a node costs while many calls wait for room. The dispatcher, the membership and the nodes' inboxes
+// Tests what an update of a node costs while many calls wait for capacity. The dispatcher, the membership and the nodes' inboxes
 // are the real ones.
 import { stationWatch } from "@skein/kernel";
 import { registerFunction } from "@skein/registry";
@@ -54,7 +54,7 @@ it("a node that has room again has one call placed, not all that wait", async ()
 		}
 	}
 	expect(calls.map(({ status }) => status)).toEqual(calls.map(() => "ok"));
-	// Each call is placed when it is made, and once more when there is room for it.
+	// Each call is placed when it is made, and once more when there is capacity for it.
 	expect(placements).toBeLessThanOrEqual(2 * calls.length);
 	for (const { pool } of cluster.nodes) {
 		expect(pool.started.map(({ number }) => number)).toEqual(

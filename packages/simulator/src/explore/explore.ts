@@ -19,6 +19,8 @@ export interface ExploreOptions {
 	readonly seed?: number;
 	/** The number of nodes. Their names are `node-1`, `node-2` and so on. Default: 3. */
 	readonly nodes?: number;
+	/** With false, no faults are injected, and runs differ only in their orderings and delays. Default: true. */
+	readonly faults?: boolean;
 	/** Turns off built-in checks: `{ memory: false }`. Default: all are on. */
 	readonly checks?: Checks;
 }
@@ -43,7 +45,7 @@ const SEEDS = 2 ** 24;
  * }, { runs: 2_000 });
  */
 export async function explore(program: Explored, options: ExploreOptions = {}): Promise<void> {
-	const { runs = 100, seed = 1, nodes = 3, checks = {} } = options;
+	const { runs = 100, seed = 1, nodes = 3, faults = true, checks = {} } = options;
 	for (const [name, value] of Object.entries({ runs, nodes }))
 		if (!Number.isInteger(value) || value < 1)
 			throw invalid(`${name} must be a whole number of 1 or more, not ${value}`);
@@ -55,7 +57,8 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 	try {
 		const random = createSeededRandom(seed);
 		const given = process.env.SKEIN_TEST_SEED;
-		const seeds = given ? [givenSeed(given)] : Array.from({ length: runs - 1 }, () => draw(random.integer(SEEDS)));
+		const draw = (): RunSeed => ({ number: random.integer(SEEDS), faults: faults ? undefined : [] });
+		const seeds = given ? [givenSeed(given)] : Array.from({ length: runs - 1 }, draw);
 		const surroundings = { nodes, checks, isHeld: createRealWorkWatch() };
 		const memory = checks.memory === false ? undefined : new LeakCheck();
 		const run = (next: RunSeed): Promise<RunResult> => runOnce(program, next, surroundings);
@@ -111,7 +114,6 @@ function silence(): () => void {
 	};
 }
 
-const draw = (number: number): RunSeed => ({ number, faults: undefined });
 const invalid = (why: string): SkeinError => new SkeinError("SKEIN_CONFIG_INVALID", `explore: ${why}`);
 
 function givenSeed(text: string): RunSeed {

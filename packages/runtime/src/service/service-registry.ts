@@ -1,9 +1,7 @@
 /**
- * The services of one node. It knows which pool answers a function, starts each service when it is needed, and ends
- * them all.
+ * The service registry of one node. It knows which pool handles a function, starts each service when it is needed, and closes them all.
  *
- * V1  a service is started once, before its first call is answered. Services that were given to the node itself start
- *     with the node.
+ * V1  a service is started once, before its first call is handled. Services that were given to the node itself start with the node.
  * V2  `close` is called for the services that were started.
  */
 import { type Pool, SkeinError } from "@skein/kernel";
@@ -14,7 +12,7 @@ import type { AnyService, ServiceOf } from "./node-service.js";
 /** Each service knows itself which kind of runtime it needs. */
 type Service = ServiceOf<never>;
 
-export interface ServiceDeskOptions {
+export interface ServiceRegistryOptions {
 	readonly services: readonly AnyService[];
 	/** The name of the node. */
 	readonly node: string;
@@ -24,7 +22,7 @@ export interface ServiceDeskOptions {
 	readonly createPool: (service: Service) => Pool;
 }
 
-interface Desk {
+interface Entry {
 	readonly service: AnyService;
 	readonly pool: Pool;
 	started: Promise<Service> | undefined;
@@ -32,47 +30,47 @@ interface Desk {
 	running?: Service;
 }
 
-export class ServiceDesk {
+export class ServiceRegistry {
 	/** Names of the services. */
 	readonly names: readonly string[];
-	readonly #options: ServiceDeskOptions;
-	readonly #desks = new Map<string, Desk>();
-	/** Each ends the waiting of a service that starts later. */
+	readonly #options: ServiceRegistryOptions;
+	readonly #entries = new Map<string, Entry>();
+	/** Each cancels the trigger of a service that starts later. */
 	readonly #waiting: (() => void)[] = [];
 
 	/** @throws SKEIN_CONFIG_INVALID if two services have the same name or the same function */
-	constructor(options: ServiceDeskOptions) {
+	constructor(options: ServiceRegistryOptions) {
 		this.#options = options;
 		const owners = new Map<string, string>();
 		for (const service of options.services) {
 			const { name } = service;
-			if (this.#desks.has(name)) throw invalid(`two services are named ${name}`);
+			if (this.#entries.has(name)) throw invalid(`two services are named ${name}`);
 			for (const id of service.functions) {
 				const other = owners.get(id);
 				if (other !== undefined) throw invalid(`the services ${other} and ${name} both handle ${id}`);
 				owners.set(id, name);
 				register(id, service);
 			}
-			const desk: Desk = { service, started: undefined, pool: createLatePool(() => this.#open(desk)) };
-			this.#desks.set(name, desk);
+			const entry: Entry = { service, started: undefined, pool: createLatePool(() => this.#open(entry)) };
+			this.#entries.set(name, entry);
 		}
-		this.names = [...this.#desks.keys()];
+		this.names = [...this.#entries.keys()];
 	}
 
 	/** @throws SKEIN_FUNCTION_UNKNOWN if this node does not have the service of the function */
 	poolOf({ id, service }: Pick<RegisteredFunction, "id" | "service">): Pool {
-		const desk = this.#desks.get(service ?? "");
-		if (desk !== undefined) return desk.pool;
+		const entry = this.#entries.get(service ?? "");
+		if (entry !== undefined) return entry.pool;
 		const message = `node ${this.#options.node} does not have the service ${service}, which handles ${id}`;
 		throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", message);
 	}
 
 	has(name: string): boolean {
-		return this.#desks.has(name);
+		return this.#entries.has(name);
 	}
 
 	hasParts(name: string): boolean {
-		return this.#desks.get(name)?.service.hasParts ?? false;
+		return this.#entries.get(name)?.service.hasParts ?? false;
 	}
 
 	/**
@@ -80,27 +78,27 @@ export class ServiceDesk {
 	 * start later.
 	 */
 	async start(): Promise<void> {
-		for (const desk of this.#desks.values()) {
-			const { service } = desk;
-			if (!("load" in service) || service.isEager?.({}) === true) await this.#start(desk);
+		for (const entry of this.#entries.values()) {
+			const { service } = entry;
+			if (!("load" in service) || service.isEager?.({}) === true) await this.#start(entry);
 			else if (service.startsLater !== undefined)
-				this.#waiting.push(service.startsLater({}, () => this.#startLate(desk)));
+				this.#waiting.push(service.startsLater({}, () => this.#startLate(entry)));
 		}
 	}
 
-	/** What the started services count, by their names. */
+	/** The metrics of the started services, by their names. */
 	metrics(): Readonly<Record<string, Readonly<Record<string, number>>>> {
-		const counts = [...this.#desks].map(([name, { running }]) => [name, running?.metrics?.()] as const);
+		const counts = [...this.#entries].map(([name, { running }]) => [name, running?.metrics?.()] as const);
 		return Object.fromEntries(counts.flatMap(([name, numbers]) => (numbers === undefined ? [] : [[name, numbers]])));
 	}
 
 	async measure(): Promise<void> {
-		await Promise.allSettled([...this.#desks.values()].map(async ({ running }) => running?.measure?.()));
+		await Promise.allSettled([...this.#entries.values()].map(async ({ running }) => running?.measure?.()));
 	}
 
 	/** Why started services cannot work now. */
 	problems(): readonly string[] {
-		return [...this.#desks.values()].flatMap(({ running }) => running?.findProblem?.() ?? []);
+		return [...this.#entries.values()].flatMap(({ running }) => running?.findProblem?.() ?? []);
 	}
 
 	/** Resolves when no started service is needed any longer. */
@@ -108,7 +106,7 @@ export class ServiceDesk {
 		await Promise.all((await this.#started()).map((service) => service.drain()));
 	}
 
-	/** Resolves when the started services have ended properly what no call keeps busy. */
+	/** Resolves when the started services have released their idle resources. */
 	async cleanUp(): Promise<void> {
 		await Promise.all((await this.#started()).map((service) => service.cleanUp?.()));
 	}
@@ -121,33 +119,33 @@ export class ServiceDesk {
 
 	async close(): Promise<void> {
 		for (const stop of this.#waiting.splice(0)) stop();
-		await Promise.all([...this.#desks.values()].map(({ pool }) => pool.close()));
+		await Promise.all([...this.#entries.values()].map(({ pool }) => pool.close()));
 		await Promise.all((await this.#started()).map((service) => service.close()));
 	}
 
-	async #open(desk: Desk): Promise<Pool> {
-		const service = await this.#start(desk);
+	async #open(entry: Entry): Promise<Pool> {
+		const service = await this.#start(entry);
 		return this.#options.createPool(service);
 	}
 
-	#startLate(desk: Desk): void {
-		this.#start(desk).catch((error: unknown) => {
-			process.emitWarning(`the service ${desk.service.name} failed to start: ${error}`, { type: "SkeinWarning" });
+	#startLate(entry: Entry): void {
+		this.#start(entry).catch((error: unknown) => {
+			process.emitWarning(`the service ${entry.service.name} failed to start: ${error}`, { type: "SkeinWarning" });
 		});
 	}
 
-	#start(desk: Desk): Promise<Service> {
-		desk.started ??= this.#load(desk.service).then(
+	#start(entry: Entry): Promise<Service> {
+		entry.started ??= this.#load(entry.service).then(
 			(service) => {
-				desk.running = service;
+				entry.running = service;
 				return service;
 			},
 			(error: unknown) => {
-				desk.started = undefined;
+				entry.started = undefined;
 				throw error;
 			},
 		);
-		return desk.started;
+		return entry.started;
 	}
 
 	async #load(given: AnyService): Promise<Service> {
@@ -162,7 +160,7 @@ export class ServiceDesk {
 
 	/** A service that failed to start need not be ended. */
 	async #started(): Promise<Service[]> {
-		const all = await Promise.allSettled([...this.#desks.values()].map(({ started }) => started));
+		const all = await Promise.allSettled([...this.#entries.values()].map(({ started }) => started));
 		return all.flatMap((one) => (one.status === "fulfilled" && one.value !== undefined ? [one.value] : []));
 	}
 }

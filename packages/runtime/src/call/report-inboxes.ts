@@ -1,8 +1,8 @@
 /** Receives the reports of one task, and its logs if the caller asked for them. */
 import { type Frame, frameTarget, isTelling, type StreamWindow } from "@skein/kernel";
-import { StreamInbox, TELLING_WINDOW } from "@skein/pool/thread";
+import { REPORT_WINDOW, StreamInbox } from "@skein/pool/thread";
 
-export class TellingInboxes {
+export class ReportInboxes {
 	readonly #ask: (stream: number, more: StreamWindow) => void;
 	readonly #inboxes = new Map<number, StreamInbox>();
 	#isOver: boolean;
@@ -16,7 +16,7 @@ export class TellingInboxes {
 		const known = this.#inboxes.get(stream);
 		if (known !== undefined) return known;
 		const inbox = new StreamInbox({
-			window: TELLING_WINDOW,
+			window: REPORT_WINDOW,
 			isOpen: true,
 			grant: (more) => this.#ask(stream, more),
 			dropped: () => undefined,

@@ -1,4 +1,4 @@
-/** How the calls of a dispatcher ended and how long they took, added up since the runtime started. */
+/** Cumulative statistics of a dispatcher's calls: their outcomes and durations. */
 import type { RegisteredFunction } from "@skein/registry";
 import { CallHistory, type CallTimes } from "./call-history.js";
 import type { EndedAs } from "./ended-call.js";
@@ -20,13 +20,13 @@ export interface RememberedFunction {
 
 type Counted = { -readonly [K in keyof Omit<FunctionFigures, "ran">]: FunctionFigures[K] };
 
-/** The number of functions whose durations are told. */
+/** The number of functions whose durations are reported. */
 const TIMED = 20;
 /** The number of functions that have a history. Each one takes 10 kB. */
 const REMEMBERED = 500;
 
-export class CallFigures {
-	/** The figures by the index of the function. */
+export class CallStatistics {
+	/** The statistics by the index of the function. */
 	readonly #functions: Counted[] = [];
 	/** The durations of each function, by the same index. */
 	readonly #times: DurationTally[] = [];
@@ -48,7 +48,7 @@ export class CallFigures {
 		this.#ran.add(ran, calls);
 	}
 
-	/** Notes when calls that ended alike were made, and when they ended. */
+	/** Records the start and end times of calls that had the same outcome. */
 	remember(entry: RegisteredFunction, times: CallTimes, ended: number, failed: boolean, calls: number): void {
 		let known = this.#histories[entry.index];
 		if (known === undefined) {
@@ -65,7 +65,7 @@ export class CallFigures {
 		return this.#histories.filter((known) => known !== undefined);
 	}
 
-	/** Returns the functions with the most calls first. @param open the functions of the calls without an outcome */
+	/** Returns the functions with the most calls first. @param open the functions of the pending calls */
 	functions(open: readonly RegisteredFunction[]): readonly FunctionFigures[] {
 		for (const counted of this.#functions) if (counted !== undefined) counted.open = 0;
 		for (const entry of open) this.#of(entry).open += 1;
@@ -101,14 +101,14 @@ export interface Durations {
 	readonly sum: number;
 }
 
-/** The shortest class ends at a quarter of a millisecond, the longest at 18 minutes. */
+/** The shortest bucket ends at a quarter of a millisecond, the longest at 18 minutes. */
 const PER_MILLISECOND = 4;
 const CLASSES = 23;
 const UP_TO: readonly number[] = Array.from({ length: CLASSES }, (_, at) => 2 ** at / PER_MILLISECOND / 1000);
 
-/** Counts durations in classes, each twice as wide as the one before it. */
+/** A histogram whose buckets double in width. */
 export class DurationTally {
-	/** The counts of the classes, then the count of longer durations, and then the sum in milliseconds. */
+	/** The counts of the buckets, then the count of longer durations, and then the sum in milliseconds. */
 	readonly #counts = new Float64Array(CLASSES + 2);
 
 	/**

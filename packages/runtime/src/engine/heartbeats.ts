@@ -1,11 +1,10 @@
 /**
- * Tells busy nodes from dead ones. This file starts the beat thread of this node, and asks those of peers whose links
- * are silent.
+ * Distinguishes busy nodes from dead ones. This file starts this node's heartbeat thread, and pings those of peers whose links are silent.
  *
- * The thread starts with the first link. It listens where the peers of this node can reach it: on the host of a TCP
- * listener, or on the loopback address if the node listens on a Unix socket, dials one, or meets others on a NATS server
- * of this machine. On a NATS server elsewhere, nodes do not know each other's hosts, so a thread of `transport-nats` is
- * asked over the server. Nodes in one process share their main loop, so nobody can be asked.
+ * The thread starts with the first link. It listens where this node's peers can reach it: on the host of a TCP listener, or on the
+ * loopback address if the node listens on a Unix socket, dials one, or meets others on a NATS server of this machine. On a remote NATS
+ * server, nodes do not know each other's hosts, so a thread of `transport-nats` is pinged through the server. Nodes in one process share
+ * their main thread, so they are not pinged.
  */
 import { type Heartbeat, probeHeartbeat, startHeartbeat } from "@skein/cluster";
 import type { Clock, Hello, Link, PeerAnswer } from "@skein/kernel";
@@ -19,7 +18,7 @@ export interface BeatsOptions {
 	readonly config: Pick<ResolvedConfig, "listen" | "discovery">;
 	readonly instance: string;
 	readonly clock: Clock;
-	/** Tells the peers the port. */
+	/** Announces the port to the peers. */
 	readonly announce: (port: number) => void;
 	/** The port that the peer has announced, if it has. */
 	readonly portOf: (peer: Hello) => number | undefined;
@@ -50,7 +49,7 @@ export class Beats {
 		if (port === undefined) return undefined;
 		const host = (peer.address === "" ? undefined : hostAt(peer.address)) ?? LOOPBACK;
 		const answer = await probeHeartbeat({ host, port, instance: peer.instance, clock: this.#options.clock });
-		return answer === "gone" && !this.#isBeside(peer) ? undefined : answer;
+		return answer === "gone" && !this.#isOnSameMachine(peer) ? undefined : answer;
 	}
 
 	close(): void {
@@ -61,7 +60,7 @@ export class Beats {
 	 * Whether both nodes meet on a NATS server of this machine, so that a refused connection means that the peer's process
 	 * has ended. Elsewhere a firewall may refuse it, and a link on a socket ends with the process anyway.
 	 */
-	#isBeside(peer: Hello): boolean {
+	#isOnSameMachine(peer: Hello): boolean {
 		const { listen, discovery } = this.#options.config;
 		const own = [...(listen === undefined ? [] : [listen]), ...discovery.static];
 		return [[peer.address], own].every((addresses) => addresses.some(isNatsHere));

@@ -1,5 +1,5 @@
 /**
- * Keeps the calls that no node takes now. It decides which calls may wait, for how long, and whose turn it is.
+ * The pending queue: calls that no node can take now. It decides which calls may wait, for how long, and which goes next.
  *
  * The dispatcher places them.
  */
@@ -11,28 +11,28 @@ import type { OutgoingCall } from "./outgoing-call.js";
 import { hopeless, tookTooLong, type Unplaced } from "./placement-errors.js";
 import { TenantTurns, WaitingCalls } from "./waiting-calls.js";
 
-/** After this many refusals in a row, a call waits for news instead of being placed at once. */
+/** After this many refusals in a row, a call waits for a change of the view instead of being placed at once. */
 const REFUSALS_IN_A_ROW = 3;
-/** How many milliseconds such a call waits if there is no news. The same is true for a call whose node has just left. */
-const REFUSED_PAUSE = 20;
+/** How many milliseconds such a call waits if the view does not change. The same is true for a call whose node has just left. */
+const RETRY_DELAY_MS = 20;
 
-export interface RoomOwner {
+export interface PendingQueueOwner {
 	/** Called when it is the call's turn. The call was removed, and must be added again if it still fits nowhere. */
 	place(call: OutgoingCall): void;
 	/** Called when a call may not wait any longer. The error says why. */
 	unplaced(call: OutgoingCall, error: Error): void;
 }
 
-export class WaitingRoom {
+export class PendingQueue {
 	readonly #options: DispatcherOptions;
 	readonly #kept: KeptFrames;
-	readonly #owner: RoomOwner;
+	readonly #owner: PendingQueueOwner;
 	readonly #waiting: WaitingCalls;
 	readonly #turns: TenantTurns | undefined;
 	/** The calls whose waiting time is measured. */
 	readonly #timed = new Set<OutgoingCall>();
 
-	constructor(options: DispatcherOptions, kept: KeptFrames, owner: RoomOwner) {
+	constructor(options: DispatcherOptions, kept: KeptFrames, owner: PendingQueueOwner) {
 		const { scheduler, view, clock, maxPending, tenants = {} } = options;
 		this.#options = options;
 		this.#kept = kept;
@@ -52,8 +52,8 @@ export class WaitingRoom {
 	}
 
 	/**
-	 * Returns true if the call waits for its turn from now on. A call that needs resources goes behind waiting calls
-	 * that are at least as important, because free resources may be for them. It is placed in this turn, after them. If
+	 * Returns true if the call waits for its turn from now on. A call that needs resources queues after waiting calls of at least its
+	 * priority, because free resources may be for them. It is placed in this turn, after them. If
 	 * there are tenants, every call waits for its turn.
 	 */
 	lineUp(call: OutgoingCall, frame: Frame): boolean {
@@ -89,23 +89,23 @@ export class WaitingRoom {
 
 	/**
 	 * Called when a node has refused the call. Returns false if the call should be placed again at once. Otherwise it
-	 * waits for news, or for a short time.
+	 * waits for a change of the view, or for a short time.
 	 */
-	rests(call: OutgoingCall, frame: Frame, { message }: Error): boolean {
+	defers(call: OutgoingCall, frame: Frame, { message }: Error): boolean {
 		call.retreat();
 		call.ownExtras().refusals += 1;
 		if (call.extras.refusals % REFUSALS_IN_A_ROW !== 0) return false;
 		call.ownExtras().waiting = () => ({ summary: message, scores: {}, rejections: {} });
-		this.rest(call, frame);
+		this.defer(call, frame);
 		return true;
 	}
 
-	/** Lets the call wait for news, or for a short time. */
-	rest(call: OutgoingCall, frame: Frame): void {
-		if (this.#keep(call, frame)) this.#waiting.wakeIn(REFUSED_PAUSE);
+	/** Lets the call wait for a change of the view, or for a short delay. */
+	defer(call: OutgoingCall, frame: Frame): void {
+		if (this.#keep(call, frame)) this.#waiting.wakeIn(RETRY_DELAY_MS);
 	}
 
-	/** @param changed the node if the news is about one node only; otherwise any node may have joined, left or changed */
+	/** @param changed the node if the change concerns one node only; otherwise any node may have joined, left or changed */
 	wake(changed?: NodeView): void {
 		this.#waiting.wake(changed);
 	}

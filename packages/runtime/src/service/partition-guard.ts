@@ -1,12 +1,12 @@
-/** Holds what must be unique in a cluster to what `cluster.split` decides when the network is cut. */
+/** Applies the decision of `cluster.split` during a network partition to things that must be unique in a cluster. */
 import { SkeinError } from "@skein/kernel";
 import type { Runtime } from "../runtime.js";
 
-export class CutNetwork {
+export class PartitionGuard {
 	readonly #runtime: Pick<Runtime, "nodes" | "events">;
 	readonly #consequence: string;
 
-	/** @param consequence what is so in the part that is cut off, for messages of errors: "no actor by identity lives here" */
+	/** @param consequence what applies on the losing side, for error messages */
 	constructor(runtime: Pick<Runtime, "nodes" | "events">, consequence: string) {
 		this.#runtime = runtime;
 		this.#consequence = consequence;
@@ -16,12 +16,12 @@ export class CutNetwork {
 		return this.#standing === "cut-off";
 	}
 
-	/** True while it is not decided which side goes on. */
+	/** True while it is not decided which side continues. */
 	get isUnsure(): boolean {
 		return this.#standing === "unsure";
 	}
 
-	/** Resolves when it is decided that this side goes on. The other side has ended by then what must be unique. */
+	/** Resolves when it is decided that this side continues. The other side has by then stopped everything that must be unique. */
 	async over(): Promise<void> {
 		if (this.isUnsure) for await (const _ of this.#runtime.events()) if (!this.isUnsure) break;
 		this.check();

@@ -2,14 +2,14 @@
  * Passes the arguments and the environment of a program to the nodes of `skein run`. These start before the program, so they
  * do not inherit what it sets itself, for example with `dotenv.config()`.
  *
- * The processes share an open file that has no name, so secrets never stay on disk. Each line is a JSON record, and the last one
- * counts. The program appends one after its first turn, and one when each of its runtimes starts. The threads of the nodes
+ * The processes share an open file that is unlinked, so secrets never stay on disk. Each line is a JSON record, and the last one
+ * wins. The program appends one after its first turn, and one when each of its runtimes starts. The threads of the nodes
  * append records of another kind, with the exit code that a task has set, and the program appends one when it has reset that code.
  */
 import { appendFileSync, fstatSync, openSync, readSync, unlinkSync } from "node:fs";
 import { findGlobalFlag } from "@skein/kernel";
 
-export interface Surroundings {
+export interface ProgramState {
 	readonly args: readonly string[];
 	/** Absent until the program has written a record. */
 	readonly env?: NodeJS.ProcessEnv;
@@ -22,11 +22,11 @@ export interface Surroundings {
 /** The keys of the orders that name the file. Their values are `descriptor:inode`. */
 type Role = "writeSurroundings" | "readSurroundings";
 
-/** What `skein run` has told this process alone. `skein/register` has stored it. */
+/** What `skein run` has passed to this process only. `skein/register` has stored it. */
 export const findOrders = (): string | undefined => findGlobalFlag("skein.orders");
 
-/** Creates the file, and removes its name. Returns its descriptor. */
-export function openSurroundings(path: string, args: readonly string[]): number {
+/** Creates the file, and unlinks it. Returns its descriptor. */
+export function openRunFile(path: string, args: readonly string[]): number {
 	const file = openSync(path, "ax+", 0o600);
 	unlinkSync(path);
 	append(file, { args });
@@ -34,12 +34,12 @@ export function openSurroundings(path: string, args: readonly string[]): number 
 }
 
 /** The orders for a child process that inherits `file` as the descriptor `inheritedAs`. */
-export const surroundingsOrder = (role: Role, file: number, inheritedAs: number): Record<string, string> => ({
+export const runFileOrder = (role: Role, file: number, inheritedAs: number): Record<string, string> => ({
 	[role]: `${inheritedAs}:${fstatSync(file).ino}`,
 });
 
 /** Undefined if this process does not have the file. */
-export function findSurroundings(role: Role): number | undefined {
+export function findRunFile(role: Role): number | undefined {
 	const order = (JSON.parse(findOrders() ?? "{}") as Partial<Record<Role, string>>)[role];
 	if (order === undefined) return undefined;
 	const [file = -1, inode] = order.split(":").map(Number);
@@ -55,8 +55,8 @@ let published = "";
 let hasRuntime = false;
 
 /** Does nothing unless `skein run` has started nodes for this program. */
-export function publishSurroundings(startsRuntime: boolean): void {
-	const file = findSurroundings("writeSurroundings");
+export function publishProgramState(startsRuntime: boolean): void {
+	const file = findRunFile("writeSurroundings");
 	if (file === undefined) return;
 	hasRuntime ||= startsRuntime;
 	const record = {
@@ -69,7 +69,7 @@ export function publishSurroundings(startsRuntime: boolean): void {
 	if (JSON.stringify(record) !== published) published = append(file, record);
 }
 
-export const readSurroundings = (file: number): Surroundings => findLast(readLines(file, 0), "args") as Surroundings;
+export const readProgramState = (file: number): ProgramState => findLast(readLines(file, 0), "args") as ProgramState;
 
 /** The function returns the last code that a task on a node has set since its previous call. Usually that costs one empty read. */
 export function followExitCodes(file: number): () => number | undefined {
@@ -100,7 +100,7 @@ function findLast(lines: Buffer, firstKey: string): unknown {
 	return line === undefined ? undefined : JSON.parse(line);
 }
 
-function append(file: number, record: Surroundings): string {
+function append(file: number, record: ProgramState): string {
 	const line = JSON.stringify(record);
 	appendFileSync(file, `${line}\n`);
 	return line;

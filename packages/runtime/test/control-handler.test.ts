@@ -3,7 +3,7 @@ import type { Member, Membership } from "@skein/cluster";
 import type { ControlMessage } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
-import { ControlDesk } from "../src/engine/control-desk.js";
+import { ControlHandler } from "../src/engine/control-handler.js";
 
 /** How many questions may wait for an answer. */
 const MAX_PENDING_QUERIES = 1_000;
@@ -15,7 +15,7 @@ function setUp(others: number) {
 		() => ({ connection: { tell: (message: ControlMessage) => void told.push(message) } }) as Member,
 	);
 	const clock = createVirtualClock();
-	const desk = new ControlDesk({
+	const controlHandler = new ControlHandler({
 		clock,
 		membership: () => ({ peers: () => peers }) as unknown as Membership,
 		explain: () => undefined,
@@ -24,8 +24,8 @@ function setUp(others: number) {
 	const answers: ControlMessage[] = [];
 	const asker = { connection: { tell: (message: ControlMessage) => void answers.push(message) } } as Member;
 	const ask = (request: number): boolean =>
-		desk.hear(asker, { kind: "explain", request, task: "c2cvq-1", relayed: false });
-	return { clock, desk, told, peers, answers, ask };
+		controlHandler.hear(asker, { kind: "explain", request, task: "c2cvq-1", relayed: false });
+	return { clock, controlHandler, told, peers, answers, ask };
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -47,12 +47,12 @@ it("has so many questions wait for an answer and no more: others are answered at
 });
 
 it("hands on the first answer that is one, and hears late ones no more (W49)", async () => {
-	const { desk, told, peers, answers, ask } = setUp(2);
+	const { controlHandler, told, peers, answers, ask } = setUp(2);
 	ask(7);
 	const [first, second] = told.map((message) => (message as { request: number }).request);
-	desk.hear(peers[0]!, { kind: "explained", request: first!, text: "" });
-	desk.hear(peers[1]!, { kind: "explained", request: second!, text: "{}" });
-	desk.hear(peers[1]!, { kind: "explained", request: second!, text: "later" });
+	controlHandler.hear(peers[0]!, { kind: "explained", request: first!, text: "" });
+	controlHandler.hear(peers[1]!, { kind: "explained", request: second!, text: "{}" });
+	controlHandler.hear(peers[1]!, { kind: "explained", request: second!, text: "later" });
 	await turn();
 	expect(answers).toEqual([{ kind: "explained", request: 7, text: "{}" }]);
 });
@@ -60,12 +60,12 @@ it("hands on the first answer that is one, and hears late ones no more (W49)", a
 it("asks each node once for a task that nobody knows, however many nodes there are", async () => {
 	const names = Array.from({ length: 20 }, (_, index) => `node-${index}`);
 	let asked = 0;
-	const desks = new Map<string, ControlDesk>();
+	const handlers = new Map<string, ControlHandler>();
 	for (const name of names) {
 		const peers = names
 			.filter((other) => other !== name)
 			.map((other) => ({ name: other, connection: {}, offer: () => undefined }) as unknown as Member);
-		const desk = new ControlDesk({
+		const controlHandler = new ControlHandler({
 			name,
 			clock: createVirtualClock(),
 			membership: () => ({ peers: () => peers }) as unknown as Membership,
@@ -77,12 +77,12 @@ it("asks each node once for a task that nobody knows, however many nodes there a
 				callsUnbegun: async () => [],
 				explain(task, known, relayed) {
 					asked += 1;
-					return desks.get(node)!.explainFor(task, known, relayed);
+					return handlers.get(node)!.explainFor(task, known, relayed);
 				},
 			}),
 		});
-		desks.set(name, desk);
+		handlers.set(name, controlHandler);
 	}
-	expect(await desks.get("node-0")!.explain("c2cvq-1")).toBeUndefined();
+	expect(await handlers.get("node-0")!.explain("c2cvq-1")).toBeUndefined();
 	expect(asked).toBe(19);
 });

@@ -1,9 +1,9 @@
 /**
- * Answers two questions of other nodes: to change the labels and taints of this node, and why a task runs where it runs.
+ * Handles two requests of other nodes: to change this node's labels and taints, and to explain why a task runs where it does.
  *
- * A node that does not know a task asks each node that it knows and that the asker does not know. These do not ask any
- * further. So a question reaches the program that made the call through any node of its cluster, and each node is asked
- * only once. Nodes ask by calls. Those older than 0.2.0 ask by control messages, and are asked in this way.
+ * A node that does not know a task forwards the request to each node that it knows and the requester does not. These do not forward it
+ * again. So a request reaches the program that made the call through any node of its cluster, and each node is asked only once. Requests
+ * are calls, except between nodes older than 0.2.0, which use control messages.
  */
 import type { Member, Membership } from "@skein/cluster";
 import {
@@ -17,46 +17,46 @@ import {
 	type Timer,
 } from "@skein/kernel";
 import type { TaskExplanation } from "../call/list-tasks.js";
-import { isAskedByCalls, type Questions } from "./node-control.js";
+import { type ControlClient, isAskedByCalls } from "./node-control.js";
 import type { NodeLinks } from "./node-links.js";
 
-/** The milliseconds in which another node must answer. */
-const ANSWER_TIME = 2_000;
-/** The same for a node that may have to ask others first. */
-const SEARCH_TIME = 5_000;
-/** The highest number of questions that wait for an answer. Further ones get an empty answer at once. */
+/** The timeout of a request to another node. */
+const REQUEST_TIMEOUT_MS = 2_000;
+/** The timeout for a node that may have to forward the request. */
+const SEARCH_TIMEOUT_MS = 5_000;
+/** The maximum number of requests in flight. Further ones get an empty response at once. */
 const MAX_PENDING_QUERIES = 1_000;
 
-export interface DeskOptions {
+export interface ControlHandlerOptions {
 	readonly clock: Clock;
 	readonly membership: () => Membership;
 	/** The name of this node. */
 	readonly name?: string;
 	/** Explains a call that this runtime has made. */
 	readonly explain: (task: string) => TaskExplanation | undefined;
-	/** Returns the calls that ask the node with this name. If absent, all nodes are asked by control messages. */
-	readonly questions?: (node: string) => Questions;
+	/** Returns the control client for the node with this name. If absent, all nodes are queried with control messages. */
+	readonly questions?: (node: string) => ControlClient;
 	readonly links?: Pick<NodeLinks, "callsRead" | "callsUnbegun">;
-	/** Changes the description of this node, and tells all other nodes. */
+	/** Changes the description of this node, and notifies all other nodes. */
 	readonly change: (change: NodeChange, by?: string) => void;
 }
 
-export class ControlDesk {
-	readonly #options: DeskOptions;
-	readonly #questions = new Map<number, (text: string) => void>();
+export class ControlHandler {
+	readonly #options: ControlHandlerOptions;
+	readonly #pending = new Map<number, (text: string) => void>();
 	/** Functions to call when a node has sent a new description of itself. */
 	readonly #described = new Set<(name: string) => void>();
 	#asked = 0;
 
-	constructor(options: DeskOptions) {
+	constructor(options: ControlHandlerOptions) {
 		this.#options = options;
 	}
 
-	/** Returns true if the message was for the desk. */
+	/** Returns true if it has handled the message. */
 	hear(peer: Member, message: NodeNews | NodeQuestion): message is NodeQuestion {
 		if (message.kind === "manage") this.change(message.change, peer.name);
 		else if (message.kind === "explain") void this.#answer(peer, message);
-		else if (message.kind === "explained") this.#questions.get(message.request)?.(message.text);
+		else if (message.kind === "explained") this.#pending.get(message.request)?.(message.text);
 		else {
 			message satisfies NodeNews;
 			return false;
@@ -66,12 +66,12 @@ export class ControlDesk {
 
 	/** Called when new labels and taints of a node have arrived and are in the view. */
 	noteDescribed(name: string): void {
-		for (const told of this.#described) told(name);
+		for (const onDescribed of this.#described) onDescribed(name);
 	}
 
 	/**
 	 * Resolves when the node has confirmed the change.
-	 * @throws SKEIN_LINK_CLOSED if there is no link to it, SKEIN_LINK_TIMEOUT if it does not answer
+	 * @throws SKEIN_LINK_CLOSED if there is no link to it, SKEIN_LINK_TIMEOUT if it does not respond
 	 */
 	async changeNode(name: string, change: NodeChange): Promise<void> {
 		const peer = this.#options.membership().find(name);
@@ -85,23 +85,23 @@ export class ControlDesk {
 			throw new SkeinError("SKEIN_LINK_CLOSED", `there is no link to a node named ${name}; linked nodes: ${names}`);
 		}
 		await new Promise<void>((resolve, reject) => {
-			const timer = this.#options.clock.schedule(SEARCH_TIME, () => {
-				this.#described.delete(told);
-				reject(new SkeinError("SKEIN_LINK_TIMEOUT", `node ${name} did not respond within ${SEARCH_TIME} ms`));
+			const timer = this.#options.clock.schedule(SEARCH_TIMEOUT_MS, () => {
+				this.#described.delete(onDescribed);
+				reject(new SkeinError("SKEIN_LINK_TIMEOUT", `node ${name} did not respond within ${SEARCH_TIMEOUT_MS} ms`));
 			});
-			const told = (who: string): void => {
+			const onDescribed = (who: string): void => {
 				if (who !== name) return;
 				timer.cancel();
-				this.#described.delete(told);
+				this.#described.delete(onDescribed);
 				resolve();
 			};
-			const questions = this.#questionsTo(peer);
+			const questions = this.#clientFor(peer);
 			if (questions === undefined) {
-				this.#described.add(told);
+				this.#described.add(onDescribed);
 				peer.connection.tell({ kind: "manage", change });
 			} else {
-				// The node sends its new description before it answers. The description alone may be due to another change.
-				questions.change(change, this.#options.name).then(() => told(name), reject);
+				// The node sends its new description before it responds. The description alone may be due to another change.
+				questions.change(change, this.#options.name).then(() => onDescribed(name), reject);
 			}
 		});
 	}
@@ -114,7 +114,7 @@ export class ControlDesk {
 		return text === "" ? undefined : readExplanation(text);
 	}
 
-	/** Answers the same question for another node. `known` has the names of the nodes that the asker asks itself. */
+	/** Handles the same request for another node. `known` has the names of the nodes that the requester asks itself. */
 	async explainFor(task: string, known: readonly string[], relayed: boolean): Promise<string> {
 		const own = this.#options.explain(task);
 		if (own !== undefined) return JSON.stringify(own);
@@ -142,7 +142,7 @@ export class ControlDesk {
 	}
 
 	/** Undefined for a node older than 0.2.0, which does not answer such calls. */
-	#questionsTo(peer: Member): Questions | undefined {
+	#clientFor(peer: Member): ControlClient | undefined {
 		const { questions } = this.#options;
 		if (questions === undefined) return undefined;
 		// Only nodes of 0.2.0 and later can be members without a link.
@@ -159,11 +159,11 @@ export class ControlDesk {
 	}
 
 	/**
-	 * Resolves with the first answer that is not empty, or with an empty one if no node knows the task.
-	 * @throws SKEIN_ACCESS_DENIED if this node asks for itself, no node knows the task, and some node may not tell
+	 * Resolves with the first response that is not empty, or with an empty one if no node knows the task.
+	 * @throws SKEIN_ACCESS_DENIED if this node asks for itself, no node knows the task, and some node denies access
 	 */
 	#askAll(task: string, relayed: boolean, peers: readonly Member[]): Promise<string> {
-		if (peers.length === 0 || this.#questions.size + peers.length > MAX_PENDING_QUERIES) return Promise.resolve("");
+		if (peers.length === 0 || this.#pending.size + peers.length > MAX_PENDING_QUERIES) return Promise.resolve("");
 		const requests: number[] = [];
 		const names = [this.#options.name ?? "", ...peers.map(({ name }) => name)];
 		return new Promise<string>((resolve, reject) => {
@@ -172,21 +172,21 @@ export class ControlDesk {
 			let timer: Timer | undefined;
 			const over = (text: string): void => {
 				timer?.cancel();
-				for (const request of requests) this.#questions.delete(request);
+				for (const request of requests) this.#pending.delete(request);
 				if (text === "" && denial !== undefined && !relayed) reject(denial);
 				else resolve(text);
 			};
-			timer = this.#options.clock.schedule(relayed ? ANSWER_TIME : SEARCH_TIME, () => over(""));
+			timer = this.#options.clock.schedule(relayed ? REQUEST_TIMEOUT_MS : SEARCH_TIMEOUT_MS, () => over(""));
 			for (const peer of peers) {
 				this.#asked = (this.#asked + 1) >>> 0;
 				const request = this.#asked;
 				requests.push(request);
-				this.#questions.set(request, (text) => {
+				this.#pending.set(request, (text) => {
 					left -= 1;
 					if (text !== "" || left === 0) over(text);
 				});
-				const answer = (text: unknown): void => this.#questions.get(request)?.(isText(text) ? text : "");
-				const questions = this.#questionsTo(peer);
+				const answer = (text: unknown): void => this.#pending.get(request)?.(isText(text) ? text : "");
+				const questions = this.#clientFor(peer);
 				if (questions === undefined) peer.connection.tell({ kind: "explain", request, task, relayed });
 				else
 					questions.explain(task, names, relayed).then(answer, (error: unknown) => {
@@ -200,7 +200,7 @@ export class ControlDesk {
 
 const isText = (answer: unknown): answer is string => typeof answer === "string" && answer.length <= MAX_EXPLANATION;
 
-/** Another node may have answered anything. */
+/** The response of another node is untrusted input. */
 function readExplanation(text: string): TaskExplanation | undefined {
 	try {
 		const said = JSON.parse(text) as Partial<TaskExplanation> | null;
