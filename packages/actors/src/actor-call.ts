@@ -1,37 +1,62 @@
-/** This file has the messages that the entry of an actor's class gets, and the functions that read them. */
+/** The messages that the entry function of an actor's class receives, and the functions that read them. */
 import { SkeinError } from "@skein/kernel";
 import { learnFunction, type RegisteredFunction } from "@skein/registry";
 
-/** The first argument of each such call. It says what is asked for, and of which actor. The other arguments follow it. */
+/** The first argument of each such call. It names the request and the actor. The other arguments follow it. */
 export type ActorHead =
 	/** Asks on which node a call for such an actor would run. */
 	| readonly ["locate"]
-	/** This call lasts as long as a home has actors in the thread, and tells the home how they end. */
-	| readonly ["stay", stay: string, home: string, key: number]
-	/** Makes an actor that belongs to that stay. */
-	| readonly ["make", actor: string, stay: string, generation: number, mayRestart?: boolean]
+	/** Asks for the `Release` of the class on this node. */
+	| readonly ["release"]
+	/** Asks for the `CallLimits` of the class on this node. Nodes of 0.3.0 respond with undefined. */
+	| readonly ["limits"]
+	/** Opens a session. The call lasts as long as a home has actors in the thread, and streams their exits to the home. */
+	| readonly ["stay", session: string, home: string, key: number]
+	/** Creates an actor that belongs to that session. */
+	| readonly ["make", actor: string, session: string, generation: number, mayRestart?: boolean]
 	| MessageHead
-	/** Asks whether the actor is there and takes messages. */
-	| readonly ["holds", actor: string]
+	/** Asks whether the actor exists and accepts messages. From a sender, it also says that all its messages have arrived. */
+	| readonly ["holds", actor: string, isFromHost?: true]
 	| readonly ["stop", actor: string, drain: boolean]
 	| readonly ["kill", actor: string]
 	/** Ends the actor between two messages, with its states saved, unless something would be lost with it. */
 	| readonly ["move", actor: string]
-	/** The node drains: these actors end with their states saved, or stay if that fails. The answer is a `Vacated`. */
+	/** The node drains: these actors end with their states saved, or stay if that fails. The response is a `Vacated`. */
 	| readonly ["vacate", actors: readonly string[], options: EvacuationOptions]
-	/** Waits until the tells that were sent from the thread have arrived. */
+	/** Asks for the keyed actors of the thread that have been idle longest. The response is a list of `IdleActor`. */
+	| readonly ["idle", count: number]
+	/** Deactivates the actor with its states saved, unless it was used after `lastUsed`. */
+	| readonly ["evict", actor: string, lastUsed: number]
+	/** Waits until the tells that were sent from the thread have arrived. The response is false if some have not. */
 	| readonly ["flush"]
-	/** For so many milliseconds, and once after that, the actors of the stay or one of them check their revisions before a message. */
-	| readonly ["doubt", stay: string, duration: number, actor?: string | undefined]
-	/** Asks what would be lost if the node stopped now. The answer is an `Unsaved`. */
-	| readonly ["unsaved", stay: string]
-	/** Asks whether a program that is over may end those actors. */
-	| readonly ["rests", stay: string]
-	/** The node or the program stops: all actors of the stay work off what waits, and end. */
-	| readonly ["leave", stay: string, way?: WayToLeave | undefined, concurrency?: number];
+	/** The node stops now. Asks how many of the tells that were sent from the thread have not arrived. The response is an `Unsaved`. */
+	| readonly ["undelivered"]
+	/** Waits until those tells of a keyed actor have arrived. The response is false after a timeout. */
+	| readonly ["arrived", query: TellsQuery]
+	/** For this many milliseconds, and once after that, the actors of the session or one of them check their revisions before a message. */
+	| readonly ["doubt", session: string, duration: number, actor?: string | undefined]
+	/** Asks what would be lost if the node stopped now. The response is an `Unsaved`. */
+	| readonly ["unsaved", session: string]
+	/** Asks whether those actors are idle, so that a program that has finished may stop them. */
+	| readonly ["rests", session: string]
+	/** The node or the program stops: all actors of the session drain their mailboxes, and end. */
+	| readonly ["leave", session: string, mode?: LeaveMode | undefined, concurrency?: number, isLastNode?: boolean];
 
-/** `short`: nobody waits for actors that are busy · `moving`: those with saved states save them, because they go on elsewhere. */
-export type WayToLeave = "short" | "moving";
+/** Selects the tells of an actor to one receiver, up to the one with the number `last`. */
+export interface TellsQuery {
+	readonly actor: string;
+	readonly receiver: string;
+	readonly last: number;
+}
+
+export interface IdleActor {
+	readonly id: string;
+	/** When it got its last message. All threads of a process have the same monotonic clock, so these times order their actors. */
+	readonly lastUsed: number;
+}
+
+/** `short`: nobody waits for actors that are busy · `moving`: those with saved states save them, because they continue elsewhere. */
+export type LeaveMode = "short" | "moving";
 
 /** How many actors of a node save and dispose at the same time when it drains or stops. */
 export const MAX_CONCURRENT_MOVES = 1_000;
@@ -48,7 +73,11 @@ export interface EvacuationOptions {
 /** The changed states that are not in the store. */
 export interface Unsaved {
 	readonly states: number;
-	/** The error of the last save that failed. Undefined if there was only too little time. */
+	/** True if a thread has not responded, so there may be more. */
+	readonly isPartial?: boolean;
+	/** The number of tells that still wait in mailboxes, or for their receivers. */
+	readonly tells?: number;
+	/** The error of the last save that failed. Undefined if only the time ran out. */
 	readonly reason?: string | undefined;
 }
 
@@ -60,12 +89,23 @@ export interface Vacated extends Unsaved {
 export const sumUnsaved = (all: readonly (Unsaved | undefined)[]): Unsaved => ({
 	states: all.reduce((sum, one) => sum + (one?.states ?? 0), 0),
 	reason: all.find((one) => one !== undefined && one.states > 0 && one.reason !== undefined)?.reason,
+	...(all.some((one) => one?.isPartial) && { isPartial: true }),
+	...(all.some((one) => one?.tells) && { tells: all.reduce((sum, one) => sum + (one?.tells ?? 0), 0) }),
 });
+
+/** Stands for the response of a thread that has died or is blocked. */
+export const UNKNOWN_UNSAVED: Unsaved = { states: 0, isPartial: true };
+
+export const describeUnknown = ({ states }: Unsaved): string =>
+	`a thread did not respond, so the number of actors whose unsaved changes are lost is unknown${states === 0 ? "" : `, and at least ${states}`}`;
 
 export const describeUnsaved = ({ states, reason = "there was not enough time" }: Unsaved): string =>
 	`the changed state of ${states} ${states === 1 ? "actor" : "actors"} could not be saved: ${reason}`;
 
-/** Stands before a call of which the thread has yet to read some arguments. The promise gives all of them, with the head. It is never sent. */
+/**
+ * Wraps a call whose arguments the thread has not fully read yet. The promise resolves with all of them, including the head. It is never
+ * sent.
+ */
 export type LateHead = readonly ["late", head: ActorHead, whole: Promise<readonly unknown[]>];
 
 export type MessageHead = readonly ["call" | "tell" | "stream", actor: string, method: string, chain?: CallChain];
@@ -88,17 +128,19 @@ export interface ActorEnd {
 	readonly error?: unknown;
 }
 
-/** The news that an actor in the thread has ended. */
-export interface ActorNews {
+/** Reports that an actor in the thread has ended. */
+export interface ActorExit {
 	readonly actor: string;
 	readonly end: ActorEnd;
-	/** True if the actor ended because its node stops. It may then go on elsewhere. */
+	/** True if the actor ended because its node stops. It may then restart elsewhere. */
 	readonly leaves?: boolean;
 	/** Says why another instance replaces this one. Absent if the actor ended in another way. */
 	readonly replaced?: string;
 }
 
-/** Returns the error for a caller whose actor is not where it was sought. From the home, it means that the actor has ended for good. */
+export const describeLastNode = (node: string): string => `node ${node} is shutting down, and there is no other node`;
+
+/** Returns the error for a caller whose actor is not at the address that was called. From the home, it means that the actor has ended permanently. */
 export const actorGone = (actor: string): SkeinError =>
 	new SkeinError("SKEIN_ACTOR_GONE", "the actor has ended", { details: { actor } });
 
@@ -119,17 +161,17 @@ export function deadlockOf(chain: CallChain, { id, name }: Callee, running: numb
 	return new SkeinError("SKEIN_ACTOR_DEADLOCK", message, { details: { chain: names } });
 }
 
-/** Returns the same text for equal texts out of messages, so that ten thousand actors of a class do not each keep its name in memory. */
+/** The pool of `internString`, so that ten thousand actors of a class do not each hold a copy of its name. */
 const known = new Map<string, string>();
-/** How many texts are kept. They are names of classes, modules and nodes, which are few. */
+/** How many strings are cached. They are names of classes, modules and nodes, which are few. */
 const MAX_CACHED_STRINGS = 1_000;
 
-export function shareText(text: string): string {
-	const shared = known.get(text);
+export function internString(string: string): string {
+	const shared = known.get(string);
 	if (shared !== undefined) return shared;
 	if (known.size >= MAX_CACHED_STRINGS) known.clear();
-	known.set(text, text);
-	return text;
+	known.set(string, string);
+	return string;
 }
 
 /**

@@ -1,42 +1,37 @@
 /**
- * One actor in its thread: the instance, and the messages that wait for it.
+ * One actor in its thread: the instance and its mailbox.
  *
- * A1  one message at a time: the next one begins when the promise of the one before is settled. Streams and reentrant methods run beside
- *     them.
- * A2  messages begin in the order in which they came.
- * A3  an error goes to who sent the message, and the actor lives on. One that nobody catches, outside of a call, ends the instance.
- * A4  after the end no message begins. What waited is refused as not begun, so that its caller may find the next instance; the callers of
- *     what ran, also beside the messages, are told at once.
- * A5  a message that was asked to stop and still runs after its grace period keeps no others waiting, if another instance may follow this
- *     one. This one ends, and those that wait go over to the next cell, where they begin in their order when its instance is there.
- * A6  the disposer has the time limits of the class. If it exceeds them, the actor ends without it, and it can no longer save.
+ * A1  one message at a time: the next one starts when the promise of the previous one has settled. Streams and reentrant methods run
+ *     concurrently with them.
+ * A2  messages start in the order of their arrival.
+ * A3  an error goes to the sender of the message, and the actor survives. An uncaught error outside of a call ends the instance.
+ * A4  no message starts after the end. Queued messages are rejected as not started, so that their callers can find the next instance. The
+ *     callers of running messages, including concurrent ones, get an error at once.
+ * A5  a message that was asked to stop and still runs after its grace period does not block the mailbox, if the actor may be restarted.
+ *     This instance ends, and the queued messages move to the next cell, where they start in order once its instance exists.
+ * A6  if the disposer exceeds its time limits (dispose-actor.ts), the actor ends without it, and it can no longer save.
+ * A7  a result is encoded before the next message or the disposer can change it.
  */
 import { setMaxListeners } from "node:events";
-import { isThenable, SkeinError } from "@skein/kernel";
+import { afterMicrotasks, isThenable, SkeinError } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import { deadlockOf } from "./actor-call.js";
 import { calledByOwnDisposer, describeActor, describeOverdue, endedDuringCall, mailboxFull } from "./cell-errors.js";
-import { BesideTasks, MessageQueue } from "./cell-messages.js";
-import { dispose } from "./dispose-actor.js";
+import { ConcurrentTasks, type Message, MessageQueue } from "./cell-messages.js";
+import { awaitNextActivation, dispose } from "./dispose-actor.js";
+import { refusalBy } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import type { IdleWatch } from "./identity/idle-watch.js";
+import { fenceSender } from "./identity/sender-fences.js";
 import { classLimits } from "./message-limits.js";
-import { type ActorMethod, Turn } from "./turn.js";
+import { type ActorMethod, type Birth, Turn } from "./turn.js";
 
 export type { ActorMethod };
 
 /** One message of an actor. */
 export class ActorTurn extends Turn<ActorCell> {}
-
-interface Message {
-	readonly turn: ActorTurn;
-	readonly method: ActorMethod;
-	readonly args: unknown[];
-	/** True if it runs beside the others, and waits only because there is no instance yet. */
-	readonly isBeside?: boolean;
-}
 
 export interface CellOptions {
 	readonly id: string;
@@ -51,7 +46,7 @@ export interface CellOptions {
 	readonly isReplaceable?: boolean;
 }
 
-/** The address of the actor, which its references need. */
+/** The session that hosts the actor. It has the address that references need. The fields named `stay` are in the published types. */
 export interface CellOwner {
 	/** The name of the node that supervises the actor. */
 	readonly home: string;
@@ -59,16 +54,16 @@ export interface CellOwner {
 	readonly key: number;
 	/**
 	 * The actor calls this once, at its end.
-	 * @param end undefined if the instance was never there
+	 * @param end undefined if the instance never started
 	 * @param next set if another instance replaces this one
 	 */
 	ended(cell: ActorCell, end: ActorEnd | undefined, next?: NextCell): void;
 }
 
 export interface NextCell {
-	/** The messages wait there until the home has made the instance. */
+	/** The messages wait there until the home has created the instance. */
 	readonly cell: ActorCell;
-	/** Why the actor begins anew, for people. */
+	/** Why the actor is restarted, as a human-readable message. */
 	readonly why: string;
 }
 
@@ -79,21 +74,25 @@ export class ActorCell {
 	generation: number;
 	readonly of: ActorClass;
 	readonly stay: CellOwner;
-	readonly #isReplaceable: boolean;
+	readonly isReplaceable: boolean;
 	instance: object = {};
 	/** The number of its timers that still fire. */
 	timers = 0;
-	/** The number of its open subscriptions to topics. */
-	subscriptions = 0;
-	/** Set only while the constructor of an actor by identity runs. */
-	birth: { isUnwanted: boolean } | undefined = undefined;
+	/** Set only while the constructor or `onStart` of a keyed actor runs. */
+	birth: Birth | undefined = undefined;
 	/** True until the home knows that the instance has started. */
 	isStarting = false;
-	/** Only actors by identity have one. */
+	/** True once a call, a `tell` or a stream has started that the actor has not sent to itself. */
+	hasHandledMessage = false;
+	/** Only keyed actors have one. */
 	idle: IdleWatch | undefined = undefined;
-	#waiting: MessageQueue<Message> | undefined;
+	/** When a keyed actor got its last message. `actors.maxActive` does not end it before this time. Undefined without that limit. */
+	lastUsed: number | undefined = undefined;
+	/** Settles when the pending writes of its state are done. Undefined if there are none. */
+	writes: Promise<void> | undefined = undefined;
+	#waiting: MessageQueue<Message<ActorTurn>> | undefined;
 	#running: ActorTurn | undefined;
-	#beside: BesideTasks | undefined;
+	#concurrent: ConcurrentTasks | undefined;
 	#stopping: Promise<void> | undefined;
 	/** `onStart` or the disposer, while it runs. */
 	#hook: ActorTurn | undefined;
@@ -101,9 +100,9 @@ export class ActorCell {
 	outcome: ActorEnd | undefined = undefined;
 	/** True if the grace period of the running message is over. */
 	#isOverdue = false;
-	/** True if somebody waits for the next instance of an actor that stops. */
+	/** True if a caller waits for the next instance of an actor that stops. */
 	#isMissed = false;
-	/** True if another instance has taken the place of this one although its method goes on. */
+	/** True if another instance has replaced this one although its method is still running. */
 	isReplaced = false;
 	#controller: AbortController | undefined;
 
@@ -114,7 +113,7 @@ export class ActorCell {
 		this.generation = generation;
 		this.of = of;
 		this.stay = stay;
-		this.#isReplaceable = isReplaceable;
+		this.isReplaceable = isReplaceable;
 	}
 
 	/** This signal fires when the instance has ended. */
@@ -132,7 +131,7 @@ export class ActorCell {
 		return this.outcome !== undefined;
 	}
 
-	/** True if the actor takes messages. */
+	/** True if the actor accepts messages. */
 	get isOpen(): boolean {
 		return this.#stopping === undefined && !this.#isOver;
 	}
@@ -141,14 +140,14 @@ export class ActorCell {
 		return this.#stopping !== undefined;
 	}
 
-	/** True if nothing runs, not even beside the messages. */
+	/** True if nothing runs, not even a stream or a reentrant method. */
 	get isIdle(): boolean {
 		return this.#running === undefined && !this.isRead;
 	}
 
 	/** True if streams of the actor are read, or reentrant methods run. */
 	get isRead(): boolean {
-		return this.#beside?.isEmpty === false;
+		return this.#concurrent?.isEmpty === false;
 	}
 
 	/** The number of messages that run or wait. */
@@ -161,46 +160,53 @@ export class ActorCell {
 		return this.#waiting?.messages().some(({ turn }) => turn.method !== undefined) === true;
 	}
 
-	get hasQueuedTells(): boolean {
-		return this.#waiting?.messages().some(({ turn }) => turn.isTell) === true;
+	get queuedTells(): number {
+		return this.#waiting?.messages().filter(({ turn }) => turn.isTell).length ?? 0;
 	}
 
 	/** Runs the method when all earlier messages are done. */
 	send(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
 		if (!this.isOpen) throw this.#missed(turn);
-		return this.#running === undefined ? this.#begin(turn, method, args) : this.#enqueue({ turn, method, args });
+		return this.#running === undefined ? this.#run(turn, method, args) : this.#enqueue({ turn, method, args });
 	}
 
-	/** Runs the method beside the messages. */
+	/** Runs the method concurrently with other messages, bypassing the mailbox. */
 	beside(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
 		if (!this.isOpen) throw this.#missed(turn);
-		if (this.isStarting || this.#hook !== undefined) return this.#enqueue({ turn, method, args, isBeside: true });
+		if (this.isStarting || this.#hook !== undefined) return this.#enqueue({ turn, method, args, isConcurrent: true });
 		const result = turn.run(method, args);
-		this.#beside ??= new BesideTasks();
-		this.#beside.add(turn.task, result);
+		this.#concurrent ??= new ConcurrentTasks();
+		this.#concurrent.add(turn.task, result);
 		return result;
 	}
 
 	/**
-	 * Ends the actor after the running message, with `drain` after all that wait. Further ones are refused at once. Who stops an actor that is
-	 * drained does not wait for the rest.
+	 * Ends the actor after the running message, with `drain` after all queued ones. Further ones are refused at once. Stopping a
+	 * draining actor without `drain` rejects the rest.
 	 * @param task the clean-up runs in a successor of it
 	 * @param beforeDispose runs after the last message, and must not reject
 	 */
 	stop(drain: boolean, task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
-		if (!drain) this.#waiting?.refuse(() => this.#missed());
+		if (!drain) this.#waiting?.refuse(({ turn }) => this.#missed(undefined, turn));
 		this.#stopping ??= this.#isOver ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
 		return this.#stopping;
 	}
 
-	/** Called when a message was asked to stop: its time is over, or its caller has given up. */
+	/** Called when a message was asked to stop: it has timed out, or its caller has aborted it. */
 	stopping(turn: ActorTurn): void {
 		if (turn !== this.#running || turn === this.#hook) return;
 		turn.task.clock.schedule(classLimits(this.of).stopGrace, () => {
 			if (turn !== this.#running || this.#isOver) return;
 			this.#isOverdue = true;
-			this.#giveWay();
+			this.#handleOverdue();
 		});
+	}
+
+	/** Called when a caller finds the actor stopping. A keyed one then blocks its next activation only within its time limits. */
+	onMissed(): void {
+		this.#isMissed = identityOf(this.id) !== undefined;
+		if (this.#isMissed) awaitNextActivation(this);
+		if (this.#isOverdue) this.#handleOverdue();
 	}
 
 	/** Makes all messages wait for `onStart`, which runs in this turn, until `started` or `failStart`. */
@@ -209,40 +215,47 @@ export class ActorCell {
 		this.#hook = turn;
 	}
 
-	/** Called when the instance is ready for the messages that wait. */
+	/** Called when the instance is ready for the queued messages. */
 	started(generation: number): void {
 		this.generation = generation;
 		this.isStarting = false;
+		this.birth = undefined;
 		this.#hook = undefined;
 		this.#next();
 	}
 
-	/** Ends an instance whose `onStart` has failed. The messages that wait get the error. */
+	/** Ends an instance whose `onStart` has failed. The queued messages get the error. */
 	failStart(error: unknown): void {
 		this.#waiting?.refuse(() => error);
 		this.isReplaced = true;
 		this.end({ reason: "crashed", error });
 	}
 
+	/** Gives the readers of its streams the error that the end of a stopping actor would give them. */
+	endStreams(): void {
+		this.#concurrent?.fail(endedDuringCall(this, { reason: "stopped" }));
+	}
+
 	/** Ends the actor at once. The instance is abandoned, and its clean-up does not run. */
 	end(end: ActorEnd, next?: NextCell): void {
 		if (this.#isOver) return;
 		this.outcome = end;
-		this.#waiting?.refuse(() => this.gone());
+		this.#waiting?.refuse(({ turn }) => this.gone(turn.task));
 		this.#waiting?.release();
 		this.#running?.task.fail(endedDuringCall(this, end));
-		this.#beside?.fail(endedDuringCall(this, end));
+		this.#concurrent?.fail(endedDuringCall(this, end));
 		this.#controller?.abort();
+		this.idle?.cancel();
 		this.stay.ended(this, this.isStarting ? undefined : end, next);
 	}
 
-	/** Returns the error for a message that does not begin. Its caller waits until the home knows of the end of this instance. */
-	gone(): SkeinError {
-		const details = { actor: this.id, generation: this.generation };
-		return new SkeinError("SKEIN_ACTOR_GONE", `the actor ${this.name} has ended`, { details });
+	/** Returns the error for a message that does not start. Its caller waits until the home knows of the end of this instance. */
+	gone(message?: RunningTask): SkeinError {
+		if (message !== undefined) fenceSender(message, this.id);
+		return refusalBy(this);
 	}
 
-	#enqueue(message: Message): Promise<unknown> {
+	#enqueue(message: Message<ActorTurn>): Promise<unknown> {
 		const { chain, method } = message.turn;
 		const deadlock = chain && deadlockOf(chain, this, this.#running!.number);
 		if (deadlock !== undefined) throw deadlock;
@@ -250,31 +263,29 @@ export class ActorCell {
 		const { mailbox } = classLimits(this.of);
 		// Timers and moves must work under any load, and each of them queues only one message.
 		if (this.#waiting.size >= mailbox && method !== undefined) throw mailboxFull(this, mailbox);
-		const answer = this.#waiting.push(message);
-		if (this.#isOverdue) this.#giveWay();
-		return answer;
+		const response = this.#waiting.push(message);
+		if (this.#isOverdue) this.#handleOverdue();
+		return response;
 	}
 
 	/** Callers of a keyed actor wait for its next activation, which its own disposer must not do. */
-	#missed(turn?: ActorTurn): SkeinError {
-		this.#isMissed = identityOf(this.id) !== undefined;
+	#missed(turn?: ActorTurn, refused = turn): SkeinError {
 		const isOwn = this.#hook && turn?.chain && deadlockOf(turn.chain, this, this.#hook.number);
-		if (this.#isMissed && isOwn) return this.#running === undefined ? calledByOwnDisposer(this) : isOwn;
-		if (this.#isOverdue) this.#giveWay();
-		return this.gone();
+		if (isOwn && identityOf(this.id)) return this.#running === undefined ? calledByOwnDisposer(this) : isOwn;
+		this.onMissed();
+		return this.gone(refused?.task);
 	}
 
 	/** Called when the running message is overdue. Nothing happens as long as nobody waits. */
-	#giveWay(): void {
-		const waiting = this.#waiting?.messages() ?? [];
-		if (!this.#isMissed && waiting.every(({ turn }) => turn.task.aborted)) return;
-		// For this message it is not done or said again.
+	#handleOverdue(): void {
+		if (!this.#isMissed && (this.#waiting?.messages() ?? []).every(({ turn }) => turn.task.aborted)) return;
+		// Handle this only once for each message.
 		this.#isOverdue = false;
 		const { task, method } = this.#running!;
 		const [who, why] = [describeActor(this), describeOverdue(method, classLimits(this.of).stopGrace)];
-		if (this.#isReplaceable) {
+		if (this.isReplaceable) {
 			this.isReplaced = true;
-			// An actor that is being stopped is not replaced. If it is an actor by identity, the next call makes it again.
+			// An actor that is being stopped is not replaced. If it is keyed, the next call activates it again.
 			const next = this.isOpen ? { cell: this.#createNext(task), why: `${who} is restarted: ${why}` } : undefined;
 			this.end({ reason: "crashed", error: new SkeinError("SKEIN_TASK_DEADLINE", `${who}: ${why}`) }, next);
 		} else {
@@ -283,7 +294,7 @@ export class ActorCell {
 		}
 	}
 
-	/** Returns the cell of the next instance, which has the messages that wait. */
+	/** Returns the cell of the next instance, which takes over the mailbox. */
 	#createNext(task: RunningTask): ActorCell {
 		const next = new ActorCell({ ...this, generation: this.generation + 1, isReplaceable: true });
 		next.isStarting = true;
@@ -301,17 +312,25 @@ export class ActorCell {
 		}
 		if (this.#isOver) return;
 		this.#hook = new ActorTurn(this, task);
-		this.end(await dispose(this, task, { beside: this.#beside, beforeDispose }));
+		this.end(await dispose(this, task, { concurrent: this.#concurrent, beforeDispose }));
 	}
 
-	#begin(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
+	#run(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
 		const result = turn.run(method, args);
-		if (!isThenable(result)) return result;
+		if (!isThenable(result) && !this.#mayChange(turn, result)) return result;
 		this.#running = turn;
 		if (turn.task.aborted) this.stopping(turn);
-		const over = (): void => this.#next();
-		result.then(over, over);
+		// A result reaches its encoder through several promises (A7).
+		const over = (value: unknown) =>
+			this.#mayChange(turn, value) ? afterMicrotasks(() => this.#next()) : this.#next();
+		if (isThenable(result)) result.then(over, over);
+		else over(result);
 		return result;
+	}
+
+	/** Whether what follows the message could change a result that its caller waits for. */
+	#mayChange(turn: ActorTurn, result: unknown): boolean {
+		return typeof result === "object" && turn.hasCaller && (this.isStopping || (this.#waiting?.size ?? 0) > 0);
 	}
 
 	#next(): void {
@@ -321,13 +340,13 @@ export class ActorCell {
 			const next = this.#waiting?.take();
 			if (next === undefined) return;
 			const { resolve, reject } = next;
-			const { turn, method, args, isBeside = false } = next.message;
-			// The caller gave up while the message waited.
+			const { turn, method, args, isConcurrent = false } = next.message;
+			// The caller aborted the message while it was queued.
 			if (turn.task.aborted) resolve(undefined);
 			else {
 				try {
 					resolve(
-						turn.task.enter(() => (isBeside ? this.beside(turn, method, args) : this.#begin(turn, method, args))),
+						turn.task.enter(() => (isConcurrent ? this.beside(turn, method, args) : this.#run(turn, method, args))),
 					);
 				} catch (error) {
 					reject(error);

@@ -1,26 +1,26 @@
 /**
- * The actors that were made on one node: restarts them, and reports their ends. The actors may live on other nodes. They end with their home.
+ * The actors that were spawned on one node: restarts them, and reports their ends. The actors may live on other nodes. They end with their home.
  *
- * H1  an actor has at most one instance at a time, and one final end, which each watcher is told once.
- * H2  after a crash (its thread or node has ended, or nobody caught an error) the actor gets a new instance as long as its restart rule or
+ * H1  an actor has at most one instance at a time, and one final end, which is reported to each watcher once.
+ * H2  after a crash (its thread or node has ended, or an error was uncaught) the actor gets a new instance as long as its restart rule or
  *     its supervisor allows that. Its references stay valid.
- * H3  an actor that is stopped or killed from outside has ended for good.
- * H4  a program goes on as long as an actor of `spawnActor` has something to do, or others can reach it. Then all actors end properly.
+ * H3  an actor that is stopped or killed from outside has ended permanently.
+ * H4  a program keeps running as long as an actor of `spawnActor` has something to do, or others can reach it. Then all actors stop gracefully.
  */
 import { BoundedMap, type Clock, isSkeinError, type Timer } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import type { ActorEnd } from "./actor-call.js";
-import { actorGone, shareText } from "./actor-call.js";
+import { actorGone, internString } from "./actor-call.js";
 import { type ActorAddress, type ActorRequest, HomeActor } from "./home-actor.js";
 import { HomeInstances } from "./home-instances.js";
 import { type ProgramActors, ProgramEnd } from "./program-end.js";
 import { RestartBudget } from "./restart-budget.js";
 import type { SupervisorView } from "./supervisor.js";
 
-/** Milliseconds that the home waits for the news that a node has ended, when a caller does not reach that node. */
-const NEWS_TIME = 5_000;
-/** How many ends the home remembers for those who watch an actor that has ended. */
-const REMEMBERED = 1_000;
+/** How long the home waits to learn that a node is lost, when a caller cannot reach that node. */
+const NODE_LOSS_TIMEOUT_MS = 5_000;
+/** How many ends the home retains for watchers that come late. */
+const MAX_RETAINED_ENDS = 1_000;
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** The listeners that `skein run --profile` and progress bars add are not the program's. */
@@ -29,19 +29,20 @@ const isHandled = (signal: NodeJS.Signals): boolean =>
 
 /** Actors without rules or arguments of their own share these values. */
 const ANYWHERE = {};
-const NOTHING: readonly unknown[] = [];
+const NO_ARGUMENTS: readonly unknown[] = [];
 
 export class ActorHome implements ProgramActors {
 	readonly clock: Clock;
 	readonly #runtime: Runtime;
 	readonly #instances: HomeInstances;
 	readonly #actors = new Map<string, HomeActor>();
-	readonly #ends = new BoundedMap<string, { readonly end: ActorEnd; readonly at: number }>(REMEMBERED);
+	readonly #ends = new BoundedMap<string, { readonly end: ActorEnd; readonly at: number }>(MAX_RETAINED_ENDS);
+	readonly #endListeners = new Set<(id: string) => void>();
 	/** Exists from the first actor on. */
 	#programEnd: ProgramEnd | undefined;
-	/** The number of actors for which the program may go on. Those by identity do not count, because nobody stops them. */
+	/** The number of actors for which the program may keep running. Keyed actors do not count, because nobody stops them. */
 	#awaited = 0;
-	#rests = false;
+	#areRestartsDisabled = false;
 
 	constructor(runtime: Runtime, home: string, clock: Clock) {
 		this.clock = clock;
@@ -63,7 +64,7 @@ export class ActorHome implements ProgramActors {
 		try {
 			await this.start(actor);
 		} catch (error) {
-			// The loss of its node is a crash like a later one (H2). An error of its constructor is none.
+			// The loss of its node is a crash like a later one (H2). An error of its constructor is not.
 			if (actor.budget !== undefined && !actor.isOver && isSkeinError(error, "SKEIN_TASK_LOST"))
 				this.#restart(actor, { reason: "lost", error });
 			else {
@@ -75,22 +76,22 @@ export class ActorHome implements ProgramActors {
 		return this.find(request.id);
 	}
 
-	/** For people. A supervisor stands in front of those that it supervises. */
+	/** For diagnostics. A supervisor is listed before those that it supervises. */
 	supervisors(): readonly (SupervisorView & { readonly id: string })[] {
 		return [...this.#actors].flatMap(
-			([id, { team }]) => team?.describe().map((view, at) => ({ id: `${id}/${at}`, ...view })) ?? [],
+			([id, { supervisor }]) => supervisor?.describe().map((view, at) => ({ id: `${id}/${at}`, ...view })) ?? [],
 		);
 	}
 
-	/** Makes an actor known that has not started yet. */
+	/** Registers an actor that has not started yet. */
 	add({ id, entry, module, words }: ActorRequest, args: readonly unknown[], budget?: RestartBudget): HomeActor {
 		const request = {
 			id,
-			entry: shareText(entry),
-			module: module && shareText(module),
+			entry: internString(entry),
+			module: module && internString(module),
 			words: Object.keys(words).length === 0 ? ANYWHERE : words,
 		};
-		const actor = new HomeActor(request, args.length === 0 ? NOTHING : args, budget);
+		const actor = new HomeActor(request, args.length === 0 ? NO_ARGUMENTS : args, budget);
 		this.#actors.set(id, actor);
 		if (actor.isAwaited) this.#awaited += 1;
 		this.#programEnd ??= new ProgramEnd(this);
@@ -118,7 +119,7 @@ export class ActorHome implements ProgramActors {
 	}
 
 	/**
-	 * Resolves with the present address of the actor. It waits while the actor restarts.
+	 * Resolves with the current address of the actor. It waits while the actor restarts.
 	 * @param left the instance that the caller did not reach. The home may not know yet that this instance has ended
 	 * @throws SKEIN_ACTOR_GONE, or the error of its constructor if it never started
 	 */
@@ -127,13 +128,13 @@ export class ActorHome implements ProgramActors {
 		if (actor?.phase === "running" && actor.generation === left) {
 			let timer: Timer | undefined;
 			const late = new Promise<void>((resolve) => {
-				timer = this.clock.schedule(NEWS_TIME, resolve);
+				timer = this.clock.schedule(NODE_LOSS_TIMEOUT_MS, resolve);
 			});
 			await Promise.race([actor.changed(), late]);
 			timer?.cancel();
 		}
 		while (actor?.phase === "starting" || actor?.phase === "halting") await actor.changed();
-		if (actor?.stay !== undefined && actor.phase === "running") return this.#instances.addressOf(actor);
+		if (actor?.session !== undefined && actor.phase === "running") return this.#instances.addressOf(actor);
 		if (actor?.failure !== undefined) throw actor.failure;
 		throw actorGone(id);
 	}
@@ -144,21 +145,27 @@ export class ActorHome implements ProgramActors {
 		return at === undefined ? undefined : this.clock.now() - at;
 	}
 
-	/** Calls `told` once: at the end of the actor, or now if it has ended. The returned function takes that back. */
-	watch(id: string, told: (end: ActorEnd) => void): () => void {
+	/** Calls `listener` once: at the end of the actor, or now if it has ended. The returned function unsubscribes. */
+	watch(id: string, listener: (end: ActorEnd) => void): () => void {
 		const actor = this.#actors.get(id);
-		if (actor !== undefined) return actor.watch(told);
-		told(this.#ends.get(id)?.end ?? { reason: "stopped" });
+		if (actor !== undefined) return actor.watch(listener);
+		listener(this.#ends.get(id)?.end ?? { reason: "stopped" });
 		return () => undefined;
 	}
 
-	/** Resolves when the actor has ended for good. */
+	/** Calls `listener` at the final end of each actor, after its watchers, until the returned function is called. */
+	watchAll(listener: (id: string) => void): () => void {
+		this.#endListeners.add(listener);
+		return () => this.#endListeners.delete(listener);
+	}
+
+	/** Resolves when the actor has ended permanently. */
 	async stop(id: string, drain: boolean): Promise<void> {
 		const actor = this.#actors.get(id);
 		if (actor === undefined) return;
-		const ended = new Promise<ActorEnd>((told) => actor.watch(told));
-		if (actor.team !== undefined) {
-			await actor.team.stop();
+		const ended = new Promise<ActorEnd>((resolve) => actor.watch(resolve));
+		if (actor.supervisor !== undefined) {
+			await actor.supervisor.stop();
 			this.end(actor, { reason: "stopped" });
 		} else if (actor.phase === "running") {
 			actor.enter("stopping");
@@ -181,26 +188,27 @@ export class ActorHome implements ProgramActors {
 		if (actor !== undefined) this.end(actor, { reason: "killed" });
 	}
 
-	/** The final end of the actor. Its instance is killed if it has one. */
+	/** Ends the actor permanently. Its instance is killed if it has one. */
 	end(actor: HomeActor, end: ActorEnd): void {
-		const { phase, keeper } = actor;
+		const { phase, onExit } = actor;
 		if (phase === "over") return;
 		const { id } = actor.request;
 		this.#actors.delete(id);
 		this.#ends.set(id, { end, at: this.clock.now() });
 		if (actor.isAwaited) this.#awaited -= 1;
-		actor.team?.close(end);
+		actor.supervisor?.close(end);
 		actor.over(end);
+		for (const listener of this.#endListeners) listener(id);
 		// An instance that is still starting is abandoned when it has started.
 		if (phase !== "starting" || actor.isAwaitedInThread) this.#instances.abandon(actor);
-		keeper?.(end);
+		onExit?.(end);
 	}
 
-	get identityStays(): number {
-		return this.#instances.identityStays;
+	get keyedSessions(): number {
+		return this.#instances.keyedSessions;
 	}
 
-	get isThere(): boolean {
+	get hasActors(): boolean {
 		return this.#actors.size > 0;
 	}
 
@@ -209,33 +217,33 @@ export class ActorHome implements ProgramActors {
 		// Other nodes may call them. Or the program waits for a signal, which does not keep it running by itself.
 		if (this.#runtime.address !== "" || SIGNALS.some(isHandled)) return true;
 		const isBetween = [...this.#actors.values()].some(({ isAwaited, phase }) => isAwaited && phase !== "running");
-		return isBetween || !(await this.#instances.rest());
+		return isBetween || !(await this.#instances.isIdle());
 	}
 
 	async endAll(): Promise<void> {
-		this.rest();
+		this.disableRestarts();
 		await this.#instances.leave();
 	}
 
 	/** The node stops, so no actor is restarted any longer. */
-	rest(): void {
-		this.#rests = true;
+	disableRestarts(): void {
+		this.#areRestartsDisabled = true;
 	}
 
 	close(): void {
-		this.rest();
+		this.disableRestarts();
 		this.#programEnd?.close();
 		this.#instances.close();
 	}
 
 	#ended(actor: HomeActor, end: ActorEnd): void {
-		const { phase, keeper } = actor;
+		const { phase, onExit } = actor;
 		if (phase === "halting") actor.enter("starting");
-		else if (phase === "stopping" || this.#rests) this.end(actor, end);
-		else if (keeper !== undefined) {
-			actor.keeper = undefined;
+		else if (phase === "stopping" || this.#areRestartsDisabled) this.end(actor, end);
+		else if (onExit !== undefined) {
+			actor.onExit = undefined;
 			actor.enter("starting");
-			keeper(end);
+			onExit(end);
 		} else if (end.reason === "stopped") this.end(actor, end);
 		else if (actor.isAwaitedInThread && actor.renew !== undefined) void this.#renew(actor, actor.renew);
 		else this.#restart(actor, end);
@@ -244,7 +252,7 @@ export class ActorHome implements ProgramActors {
 	async #renew(actor: HomeActor, renew: NonNullable<HomeActor["renew"]>): Promise<void> {
 		actor.enter("starting");
 		try {
-			actor.args = await renew();
+			actor.args = await renew(actor.request.id);
 			if (!actor.isOver) await this.start(actor);
 		} catch (error) {
 			if (!actor.isOver) this.end(actor, { reason: "crashed", error });
@@ -253,13 +261,13 @@ export class ActorHome implements ProgramActors {
 
 	#restart(actor: HomeActor, end: ActorEnd): void {
 		const now = this.clock.now();
-		const pause = actor.budget?.pause(now) ?? 0;
-		if (this.#rests || actor.budget?.spend(now) !== true) {
+		const delay = actor.budget?.delay(now) ?? 0;
+		if (this.#areRestartsDisabled || actor.budget?.spend(now, end) !== true) {
 			this.end(actor, end);
 			return;
 		}
 		actor.enter("starting");
-		this.clock.schedule(pause, () => {
+		this.clock.schedule(delay, () => {
 			if (actor.isOver) return;
 			this.start(actor).catch((error: unknown) => {
 				if (!actor.isOver) this.#restart(actor, { reason: "crashed", error });

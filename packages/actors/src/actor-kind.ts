@@ -1,4 +1,4 @@
-/** Makes references values that travel in arguments and results of functions and of actors. */
+/** Registers references as a kind of value, so that they can be arguments and results of functions and of actors. */
 import { findFunction } from "@skein/registry";
 import { registerValueKind, ValueNotReady } from "@skein/runtime/seam";
 import { learnClass } from "./actor-call.js";
@@ -16,7 +16,7 @@ type Parts = readonly [
 	key: number,
 	home: string,
 	generation: number,
-	/** Absent if the class names none. Releases before 0.3.0 do not read it. */
+	/** Absent if the class sets none. Releases before 0.3.0 do not read it. */
 	limits?: CallLimits,
 ];
 
@@ -43,7 +43,7 @@ function partsOf({ id, entry, streams, limits, address: late, lastAddress, home,
 	if (identityOf(id) !== undefined) return [id, name, module, streams, "", 0, "", 0, ...more];
 	const { address } = late;
 	if (address === undefined) throw new ValueNotReady("a reference to an actor that is still starting", late.known());
-	// A reference to an actor that never started, or has ended, is a good one: calls to it say so.
+	// A reference to an actor that never started, or has ended, is valid: calls to it fail with the reason.
 	const { node, key = 0 } = address instanceof Error ? (lastAddress ?? { node: home ?? "" }) : address;
 	return [id, name, module, streams, node, key, home ?? "", generation, ...more];
 }

@@ -1,4 +1,7 @@
-/** Makes references to actors. A reference is a proxy whose members are the methods of its actor. Behind it stands what is known of that actor. */
+/**
+ * Creates references to actors. A reference is a proxy whose members are the methods of its actor. A `RemoteActor` holds what is known
+ * about that actor.
+ */
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import { type ActorClass, type AnyFunction, findFunction, findFunctionById, requireActor } from "@skein/registry";
 import type { JoinHandle, Placer, StreamHandle } from "@skein/runtime";
@@ -22,28 +25,29 @@ import {
 	type ActorHead,
 	actorGone,
 	type CallChain,
+	internString,
 	type MessageHead,
-	shareText,
 } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
 import type { ActorAddress } from "./home-actor.js";
 import { endedAgo, findActor } from "./home-calls.js";
-import { type CallLimits, ordinaryCalls, otherCalls, toldMessages } from "./message-limits.js";
+import { waitIfHeld } from "./identity/sent-tells.js";
+import { type CallLimits, ordinaryCalls, otherCalls, tellMessages } from "./message-limits.js";
 
 const WATCH = {};
-/** A call that was lost waits for so long at most until the home says whether the actor had ended. */
-const BRIEFLY = { timeout: 1_000 };
+/** Limits how long a lost call waits for the home to report whether the actor had ended. */
+const END_QUERY = { timeout: 1_000 };
 /** The errors of calls that did not reach the thread, or that waited there when it ended. */
 const NOT_REACHED: ReadonlySet<string> = new Set(["SKEIN_UNSCHEDULABLE", "SKEIN_TASK_LOST", "SKEIN_TASK_EVICTED"]);
 
 export interface RemoteOptions {
 	readonly id: string;
 	readonly entry: AnyFunction;
-	/** The names of the methods that give a stream. */
+	/** The names of the methods that return a stream. */
 	readonly streams: readonly string[];
-	/** Undefined if the class of the actor names none. */
+	/** Undefined if the class of the actor sets none. */
 	readonly limits?: CallLimits | undefined;
-	/** Says whose runtime makes the calls. If it is absent, the runtime that is current at the first call makes them. */
+	/** Selects the runtime that makes the calls. Default: the runtime that is current at the first call. */
 	readonly by?: Placer | undefined;
 }
 
@@ -53,20 +57,20 @@ export class RemoteActor implements AddressFinder {
 	readonly streams: readonly string[];
 	readonly limits: CallLimits | undefined;
 	readonly address: LateAddress = new LateAddress(this);
-	/** The name of the node that supervises the actor. It is undefined while the actor starts. */
+	/** The name of the node that supervises the actor. Undefined while the actor starts. */
 	home: string | undefined;
 	/** The number of the instance that lives at the address, counted from 1. */
 	generation = 0;
 	/** Where the actor has lived last, if it has ended. */
 	lastAddress: CallAddress | undefined;
 	/** The methods that `tell` returns, from its first use on. */
-	told: object | undefined;
+	tellMethods: object | undefined;
 	protected by: Placer | undefined;
 	#calls: AddressedSpawns | undefined;
 	#others: AddressedSpawns | undefined;
 	#tells: AddressedSpawns | undefined;
-	/** The question about the end that the home has not answered yet. All calls that are lost together share it. */
-	#asked: ReturnType<AddressFinder["findEnd"]>;
+	/** The query about the end that is in flight to the home. All calls that are lost together share it. */
+	#endQuery: ReturnType<AddressFinder["findEnd"]>;
 	/** The instance that calls did not reach although its home says that it lives. */
 	#missed: number | undefined;
 
@@ -84,12 +88,16 @@ export class RemoteActor implements AddressFinder {
 		return findFunctionById(`${name}#${method}`)?.fn ?? this.entry;
 	}
 
+	isStream(method: string): boolean {
+		return this.streams.includes(method);
+	}
+
 	settle(address: ActorAddress | Error): void {
 		if (!(address instanceof Error)) {
-			this.home = shareText(address.home);
+			this.home = internString(address.home);
 			this.generation = address.generation;
 		}
-		this.address.settle(address instanceof Error ? address : { node: shareText(address.node), key: address.key });
+		this.address.settle(address instanceof Error ? address : { node: internString(address.node), key: address.key });
 	}
 
 	/** Calls wait until this is settled. */
@@ -101,35 +109,40 @@ export class RemoteActor implements AddressFinder {
 	}
 
 	/** The reference through which the current caller has to send its next message to keep the order. */
-	get sender(): RemoteActor {
+	senderFor(_method?: string): RemoteActor {
 		return this;
 	}
 
-	/** Makes calls that end by the time limit. */
+	/** Makes calls with the timeout of ordinary methods. */
 	get calls(): AddressedSpawns {
 		this.#calls ??= callAt(this.address, ordinaryCalls(this.limits), this.caller);
-		this.seek();
+		this.#beforeMessage();
 		return this.#calls;
 	}
 
-	/** Makes calls that have a time limit only if the class of the actor names one. */
+	/** Makes calls that have a timeout only if the class of the actor sets one. */
 	get others(): AddressedSpawns {
 		this.#others ??= callAt(this.address, otherCalls(this.limits), this.caller);
-		this.seek();
+		this.#beforeMessage();
 		return this.#others;
 	}
 
-	/** Sends messages that get no answer. */
+	/** Sends messages that get no response. */
 	get tells(): AddressedSpawns {
-		this.#tells ??= callAt(this.address, toldMessages(this.limits), this.caller);
-		this.seek();
+		this.#tells ??= callAt(this.address, tellMessages(this.limits), this.caller);
+		this.#beforeMessage();
 		return this.#tells;
+	}
+
+	#beforeMessage(): void {
+		this.seek();
+		waitIfHeld(this.id, this.address);
 	}
 
 	/** Called before each message. */
 	protected seek(): void {}
 
-	/** Called when the home has said that the actor has ended. Later calls fail without asking any node. */
+	/** Called when the home has reported that the actor has ended. Later calls fail without asking any node. */
 	ended(): void {
 		const { address } = this.address;
 		if (address instanceof Error) return;
@@ -137,26 +150,26 @@ export class RemoteActor implements AddressFinder {
 		this.settle(actorGone(this.id));
 	}
 
-	/** It is kept from the first call on, because nothing says later who made a call that has to be made again. */
+	/** It is cached at the first call, because the caller is no longer known when a call is retried. */
 	protected get caller(): Placer {
 		this.by ??= place();
 		return this.by;
 	}
 
-	/** Makes calls to the node that supervises the actor. Until that node is known, it is the one on which the reference was made. */
+	/** Makes calls to the node that supervises the actor. Until that node is known, it is the one on which the reference was created. */
 	atHome(): AddressedSpawns | Promise<AddressedSpawns> {
 		return this.home === undefined ? callHere(this.by) : callAt({ node: this.home }, WATCH, this.by);
 	}
 
-	/** Resolves when all calls that were sent there before have arrived, or have been refused. A thread answers in order. */
+	/** Resolves when all calls that were sent there before have arrived, or have been refused. A thread responds in order. */
 	async reached(address: CallAddress): Promise<void> {
-		await callAt(address, {}, this.by).spawnFn(this.entry, ["holds", this.id]).outcome();
+		await callAt(address, WATCH, this.by).spawnFn(this.entry, ["holds", this.id]).outcome();
 	}
 
-	/** Nothing but the thread says that it does not have the actor. */
-	isLeft(error: unknown, hasBegun: boolean): boolean {
+	/** Only the thread can report that it does not have the actor. */
+	isLeft(error: unknown, hasStarted: boolean): boolean {
 		if (isSkeinError(error, "SKEIN_ACTOR_GONE")) return error.details.actor === this.id;
-		return !hasBegun && isSkeinError(error) && NOT_REACHED.has(error.code);
+		return !hasStarted && isSkeinError(error) && NOT_REACHED.has(error.code);
 	}
 
 	async find(address: CallAddress, error: unknown): Promise<ActorAddress> {
@@ -183,43 +196,43 @@ export class RemoteActor implements AddressFinder {
 	}
 
 	findEnd(): ReturnType<AddressFinder["findEnd"]> {
-		this.#asked ??= callAt({ node: this.home! }, BRIEFLY, this.by)
+		this.#endQuery ??= callAt({ node: this.home! }, END_QUERY, this.by)
 			.spawnFn(endedAgo, this.id)
 			.outcome()
-			.then((answer) => {
-				this.#asked = undefined;
-				const ago = answer.status === "ok" ? answer.value : undefined;
+			.then((response) => {
+				this.#endQuery = undefined;
+				const ago = response.status === "ok" ? response.value : undefined;
 				return ago === undefined ? undefined : { ago, error: actorGone(this.id) };
 			});
-		return this.#asked;
+		return this.#endQuery;
 	}
 }
 
-const behind = new WeakMap<object, RemoteActor>();
+const remotes = new WeakMap<object, RemoteActor>();
 
-/** By this class a reference is told from plain data when it is sent. */
+/** This class distinguishes a reference from plain data when it is sent. */
 class Reference {}
 
-/** @param members what the reference has beside the methods */
+/** @param members what the reference has in addition to the methods */
 export function createRef<T>(remote: RemoteActor, members: object = {}): ActorRef<T> {
 	const ref = createMethods(Object.assign(new Reference(), members), (method) => {
 		const typed = remote.entryOf(method);
-		if (remote.streams.includes(method)) {
+		if (remote.isStream(method)) {
 			const entry = typed as (head: ActorHead, ...args: unknown[]) => AsyncIterable<unknown, unknown, never>;
 			const head = encodeTexts(["stream", remote.id, method] as const);
 			return (...args: unknown[]) =>
 				remote.others.spawnStream(entry, withChain(head, "stream", remote.id, method), ...args);
 		}
 		const head = encodeTexts(["call", remote.id, method] as const);
-		const isBeside = remote.limits?.reentrant?.includes(method) === true;
+		const isConcurrent = remote.limits?.reentrant?.includes(method) === true;
 		return (...args: unknown[]) =>
-			(isBeside ? remote.others : remote.sender.calls).spawnFn(
+			(isConcurrent ? remote.others : remote.senderFor(method).calls).spawnFn(
 				typed,
 				withChain(head, "call", remote.id, method),
 				...args,
 			);
 	});
-	behind.set(ref, remote);
+	remotes.set(ref, remote);
 	return ref as ActorRef<T>;
 }
 
@@ -231,10 +244,10 @@ function withChain(head: MessageHead, kind: "call" | "stream", id: string, metho
 
 const chainOf = ({ cell, number, chain = [] }: ActorTurn): CallChain => [...chain, [cell.id, cell.name, number]];
 
-/** Programs ask every object for these members. A reference does not have them, because it is no promise and no text. */
+/** Programs probe any object for these members. A reference does not have them, because it is neither a promise nor convertible to JSON. */
 const NO_METHODS: ReadonlySet<string | symbol> = new Set(["then", "constructor", "toJSON"]);
 
-/** Returns an object that has every method. Each method is made when somebody asks for it. */
+/** Returns an object that has every method. Each method is created on first access. */
 export const createMethods = (of: object, make: MakeMethod): object => new Proxy(of, new Methods(make));
 
 type MakeMethod = (method: string) => (...args: unknown[]) => unknown;
@@ -260,9 +273,9 @@ class Methods implements ProxyHandler<object> {
 }
 
 export const findRemote = (value: unknown): RemoteActor | undefined =>
-	typeof value === "object" && value !== null ? behind.get(value) : undefined;
+	typeof value === "object" && value !== null ? remotes.get(value) : undefined;
 
-/** @throws SKEIN_ACTOR_GONE for what is no reference */
+/** @throws SKEIN_ACTOR_GONE for a value that is not a reference */
 export function remoteOf(ref: object): RemoteActor {
 	const remote = findRemote(ref);
 	if (remote !== undefined) return remote;

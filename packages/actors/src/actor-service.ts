@@ -1,26 +1,28 @@
-/** The service that each node has for actors. It is the home of the actors that were made on the node, and the host of those that live there. */
+/** The service that each node has for actors. It is the home of the actors that were spawned on the node, and the host of those that live there. */
 import type { Clock, StateStore } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions } from "@skein/runtime/seam";
-import { describeUnsaved } from "./actor-call.js";
+import { describeUnknown, describeUnsaved } from "./actor-call.js";
 import { ActorHome } from "./actor-home.js";
 import { ActorMetrics } from "./actor-metrics.js";
+import { DeadLetters } from "./dead-letters.js";
 import "./home-calls.js";
 import "./host-actor.js";
-import { HostedStays } from "./host-actor.js";
+import { HostedSessions } from "./host-actor.js";
 import { Identities } from "./identity/identities.js";
 import "./identity/identity-calls.js";
 import "./list-actors.js";
-import { NodeNames } from "./identity/node-names.js";
+import { isLastNode, NodeNames } from "./identity/node-names.js";
 import { PAGE } from "./page-of-actors.js";
+import { warnOfDiscarded } from "./program-end.js";
 import "./topics/topic-calls.js";
 import { Topics } from "./topics/topics.js";
 import "./reminders/reminder-calls.js";
 import { ReminderWaker } from "./reminders/reminder-waker.js";
 import { StoredReminders } from "./reminders/stored-reminders.js";
 import { ReplacedActors } from "./replaced-actors.js";
-import { DEFAULT_STORE } from "./state/file-folder.js";
 import { openStore } from "./state/open-store.js";
+import { DEFAULT_STORE } from "./state/store-directory.js";
 import "./state/state-calls.js";
 import { StoreCheck } from "./state/store-check.js";
 import { StoreIdentity } from "./state/store-identity.js";
@@ -37,9 +39,12 @@ export class ActorService implements NodeService {
 	readonly runsOn = "main";
 	readonly asksAtOnce = true;
 	readonly module = import.meta.url;
-	readonly hosted = new HostedStays();
+	readonly hosted = new HostedSessions();
 	readonly replaced = new ReplacedActors(() => this.#runtime!);
-	readonly reminders = new StoredReminders(async () => (await this.#open()).reminders);
+	readonly reminders = new StoredReminders(
+		async () => (await this.#open()).reminders,
+		() => this.#identity,
+	);
 	#runtime: Runtime | undefined;
 	#waker: ReminderWaker | undefined;
 	#monitor: StoreMonitor | undefined;
@@ -50,7 +55,12 @@ export class ActorService implements NodeService {
 	readonly #settings: NonNullable<ServiceSettings["actors"]>;
 	readonly #cluster: string | undefined;
 	#store: Promise<StoreIdentity> | undefined;
+	/** Set when the store is open. */
+	#identity: StoreIdentity | undefined;
 	#storeCheck: StoreCheck | undefined;
+	#deadLetters: DeadLetters | undefined;
+	/** True if the node had keyed actors when it began to stop. Only they can lose states. */
+	#hadKeyedActors = false;
 
 	/** @param settings where actors save their states; default: in files */
 	constructor(settings: ServiceSettings["actors"] = { store: DEFAULT_STORE, login: {} }, cluster?: string) {
@@ -60,6 +70,7 @@ export class ActorService implements NodeService {
 
 	start(runtime: Runtime): void {
 		this.#runtime = runtime;
+		this.#deadLetters = new DeadLetters(runtime);
 		this.#metrics = new ActorMetrics(runtime);
 		this.#monitor = new StoreMonitor(() => this.store(), runtime.clock);
 		this.#waker = new ReminderWaker(runtime, this.reminders, () => this.#isOpen);
@@ -90,7 +101,7 @@ export class ActorService implements NodeService {
 		return this.#home;
 	}
 
-	/** The home of the actors that were made on this node. Undefined if there were none. */
+	/** The home of the actors that were spawned on this node. Undefined if there were none. */
 	get ownHome(): ActorHome | undefined {
 		return this.#home;
 	}
@@ -102,13 +113,16 @@ export class ActorService implements NodeService {
 			store: () => this.store(),
 			onActivation: (activation) => this.#metrics!.countActivation(activation),
 			storeCheck: this.storeCheck,
+			handovers: this.topics.handovers,
+			maxActive: this.#settings.maxActive,
 			doubt: (duration, id) => this.hosted.doubt(duration, id),
+			onTellsLeft: (key) => this.hosted.flushAtStop(key),
 			onMoved: (node, reason) => this.replaced.add({ node, reason, hasMoved: true }),
 		});
 		return this.#identities;
 	}
 
-	/** The store is opened when the first actor by identity begins. */
+	/** The store is opened when the first keyed actor is activated. */
 	async store(): Promise<StateStore> {
 		return (await this.#open()).states;
 	}
@@ -128,9 +142,11 @@ export class ActorService implements NodeService {
 			const opening = openStore(this.#settings);
 			this.#monitor?.noteOpening(opening);
 			const store = await opening;
-			void this.#waker?.lookAtAll();
+			void this.#waker?.pollAll();
 			const listens = (): boolean => this.#runtime!.address !== "";
-			return new StoreIdentity(store, { cluster: this.#cluster, namespace: this.#settings.namespace, listens });
+			const { namespace, renamedFrom } = this.#settings;
+			this.#identity = new StoreIdentity(store, { cluster: this.#cluster, renamedFrom, namespace, listens });
+			return this.#identity;
 		} catch (error) {
 			// The next actor tries again.
 			this.#store = undefined;
@@ -164,33 +180,45 @@ export class ActorService implements NodeService {
 		return problem && `The node cannot reach its actor store: ${problem}`;
 	}
 
-	countDeadLetter(): void {
-		this.#runtime!.countDeadLetter();
+	countDeadLetter(print?: () => void, count = 1): void {
+		this.#deadLetters!.add(count, print);
 	}
 
 	async drain(): Promise<void> {
-		this.#home?.rest();
+		this.#deadLetters!.beginStop();
+		this.#hadKeyedActors ||= Boolean(this.#identities?.count);
+		this.#home?.disableRestarts();
 		const others = this.hosts().length - 1;
 		const moved = others > 0 ? this.#identities?.departures.follow() : undefined;
-		// The last node saves, too, because its actors go on when a node starts again. Those of a program without nodes end with it.
-		const way = others > 0 || this.#runtime!.address !== "" ? "moving" : undefined;
-		await Promise.all([this.#waker?.drain(), this.hosted.leave(way), moved]);
+		// The last node saves, too, because its actors are activated again when a node restarts. Those of a program without nodes end with it.
+		const mode = others > 0 || this.#runtime!.address !== "" ? "moving" : undefined;
+		const feeds = this.#topics?.drainFeeds();
+		await Promise.all([this.#waker?.drain(), this.hosted.leave(mode, isLastNode(this.#runtime!)), moved, feeds]);
+		await this.#topics?.drainHandovers();
 	}
 
 	async losses(): Promise<string | undefined> {
-		const unsaved = await this.hosted.countUnsaved(this.#runtime!.clock);
+		const { clock } = this.#runtime!;
+		const [unsaved, tells] = await Promise.all([this.hosted.countUnsaved(clock), this.hosted.abandon(clock)]);
+		this.#deadLetters!.addLast(tells);
+		if (unsaved?.isPartial === true && this.#hadKeyedActors) return describeUnknown(unsaved);
 		if (unsaved !== undefined) return unsaved.states === 0 ? undefined : describeUnsaved(unsaved);
 		const left = this.#identities?.count ?? 0;
 		return left === 0 ? undefined : `the states of up to ${left} of its actors were not saved: a thread is blocked`;
 	}
 
 	async cleanUp(): Promise<void> {
-		await this.hosted.leave("short");
+		this.#hadKeyedActors ||= Boolean(this.#identities?.count);
+		await this.hosted.leave("short", isLastNode(this.#runtime!));
 	}
 
 	async close(): Promise<void> {
+		const { states, isPartial = false } = this.hosted.discarded;
+		warnOfDiscarded({ states, isPartial: isPartial && this.#hadKeyedActors });
+		this.#deadLetters?.close();
 		this.#waker?.close();
 		this.#home?.close();
+		this.#topics?.close();
 		await (await this.#store?.catch(() => undefined))?.states.close();
 	}
 }

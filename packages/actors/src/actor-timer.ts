@@ -1,8 +1,8 @@
 /**
- * Lets an actor run a function of its own later, once or again and again.
+ * Lets an actor run a function of its own later, once or periodically.
  *
  * T1  a tick is a message: it waits for the one that runs, and the next one is counted from its end.
- * T2  an error is printed where the actor lives, and the timer goes on.
+ * T2  an error is printed where the actor lives, and the timer continues.
  * T3  the timer ends with the instance that started it.
  */
 import { type Clock, errorMessage, type Timer } from "@skein/kernel";

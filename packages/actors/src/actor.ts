@@ -1,4 +1,4 @@
-/** `actor`: says that instances of a class are actors. The class stays an ordinary class: `new Room()` makes an instance here. */
+/** `actor`: declares that instances of a class are actors. The class stays an ordinary class: `new Room()` creates a local instance. */
 import type { Duration } from "@skein/kernel";
 import { type ActorClass, describeActor, registerActor } from "@skein/registry";
 import { type LimitOptions, readLimits } from "./message-limits.js";

@@ -1,4 +1,4 @@
-/** `actorsOf` lists the actors of a class that live now. */
+/** `actorsOf` lists the running actors of a class. */
 import { isSkeinError } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { callAt, callHere } from "@skein/runtime/seam";

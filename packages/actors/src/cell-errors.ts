@@ -15,7 +15,7 @@ interface Ended extends Named {
 	readonly isStopping: boolean;
 }
 
-/** Names an actor for people: its class, and its key if it has one. */
+/** Names an actor in messages: its class, and its key if it has one. */
 export function describeActor({ id, name }: Named): string {
 	const key = identityOf(id)?.key;
 	return key === undefined ? name : `${name} ${JSON.stringify(key)}`;

@@ -1,6 +1,15 @@
-/** Keeps the messages of an actor: those that wait, and those that run beside the others. */
+/** The messages of an actor: those in its mailbox, and those that run concurrently. */
 import { isThenable, LinkedQueue } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
+import type { ActorMethod } from "./turn.js";
+
+export interface Message<Turn> {
+	readonly turn: Turn;
+	readonly method: ActorMethod;
+	readonly args: unknown[];
+	/** True if it bypasses the mailbox, and is queued only because there is no instance yet. */
+	readonly isConcurrent?: boolean;
+}
 
 interface Waiting<M> {
 	readonly message: M;
@@ -8,7 +17,7 @@ interface Waiting<M> {
 	readonly reject: (error: unknown) => void;
 }
 
-/** The messages that wait, in their order. */
+/** The mailbox: a FIFO queue of messages. */
 export class MessageQueue<M> {
 	readonly #messages = new LinkedQueue<Waiting<M>>();
 	readonly #onEmpty: (() => void)[] = [];
@@ -17,43 +26,47 @@ export class MessageQueue<M> {
 		return this.#messages.size;
 	}
 
-	/** Resolves with the answer to the message. */
+	/** Resolves with the response to the message. */
 	push(message: M): Promise<unknown> {
 		return new Promise((resolve, reject) => this.#messages.push({ message, resolve, reject }));
 	}
 
-	/** Returns the messages that wait, in their order. */
+	/** Returns the queued messages in order. */
 	messages(): M[] {
 		return Array.from(this.#messages, ({ message }) => message);
 	}
 
-	/** Returns undefined if no message waits. */
+	/** Returns undefined if the queue is empty. */
 	take(): Waiting<M> | undefined {
 		const next = this.#messages.shift();
 		if (next === undefined) this.release();
 		return next;
 	}
 
-	/** Resolves when somebody takes a message and none is left. */
+	/** Resolves when `take` finds the queue empty. */
 	emptied(): Promise<void> {
 		return new Promise((resolve) => this.#onEmpty.push(resolve));
 	}
 
-	/** Nobody takes messages any longer. */
+	/** Resolves `emptied`, because no more messages will be taken. */
 	release(): void {
 		for (const resolve of this.#onEmpty.splice(0)) resolve();
 	}
 
-	refuse(why: () => unknown): void {
-		for (let next = this.#messages.shift(); next !== undefined; next = this.#messages.shift()) next.reject(why());
+	refuse(why: (message: M) => unknown): void {
+		for (let next = this.#messages.shift(); next !== undefined; next = this.#messages.shift())
+			next.reject(why(next.message));
 	}
 }
 
-/** Keeps the tasks that run beside the messages of an actor: reentrant methods, and streams, which last as long as their readers want. */
-export class BesideTasks {
-	/** The tasks with what their methods returned. Nobody tells when a stream is over, so some of these may be. */
+/**
+ * Tracks the tasks that run concurrently with the messages of an actor: reentrant methods, and streams, which last as long as they are
+ * read.
+ */
+export class ConcurrentTasks {
+	/** The tasks with what their methods returned. A stream does not report its end, so some of these may have finished. */
 	readonly #tasks = new Map<RunningTask, unknown>();
-	/** When there are so many, those that are over are removed. */
+	/** At this size, finished tasks are removed. */
 	#limit = 16;
 	#onFail = (): void => undefined;
 

@@ -1,4 +1,4 @@
-/** `currentActor()`: what an actor knows of itself. */
+/** `currentActor()`: the context of the running actor. */
 import { type Duration, parseDuration, SkeinError } from "@skein/kernel";
 import { requireActor } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
@@ -26,7 +26,7 @@ export interface CurrentActor<T = unknown> {
 	readonly ref: ActorRef<T>;
 	/** The key of a keyed actor. Undefined for an actor from `spawnActor`. */
 	readonly key: string | undefined;
-	/** The value of its field `actorState(…)`. It is undefined if the actor has no such field. */
+	/** The value of its field `actorState(…)`. Undefined if the actor has no such field. */
 	readonly state: ActorState<unknown> | undefined;
 	/** This signal fires when the instance has ended. */
 	readonly signal: AbortSignal;

@@ -1,4 +1,4 @@
-/** Keeps the actors that live in this thread, and describes them for people. */
+/** The registry of the actors in this thread, and their description for diagnostics. */
 import type { Clock } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
@@ -10,7 +10,7 @@ export interface CellView {
 	readonly id: string;
 	/** The id of its class. */
 	readonly class: string;
-	/** The key of an actor by identity. It is absent for an actor that `spawnActor` made. */
+	/** The key of a keyed actor. Absent for an actor from `spawnActor`. */
 	readonly key?: string;
 	/** The name of the node that supervises the actor. */
 	readonly home: string;
@@ -23,12 +23,12 @@ export interface CellList {
 	readonly count: number;
 	/** The running and queued messages of all actors. */
 	readonly messages: number;
-	/** The actors with the most messages, from the busiest on. */
+	/** The actors with the most messages, the busiest first. */
 	readonly busiest: readonly CellView[];
 }
 
 /**
- * The actors are kept by node, because the nodes of a simulated cluster share this thread. There, each start of a node has a
+ * The actors are grouped by node, because the nodes of a simulated cluster share this thread. There, each start of a node has a
  * clock of its own, so that it does not find the actors that an earlier start had.
  */
 const nodes = new WeakMap<Clock, Map<string, Map<string, ActorCell>>>();
@@ -47,12 +47,12 @@ export function cellsOn({ clock, node }: Pick<RunningTask, "clock" | "node">): M
 	return cells;
 }
 
-/** The main loop of the node calls this function. A thread that has actors has loaded it already. */
+/** The main thread of the node calls this function. A thread that has actors has loaded it already. */
 export const describeCells = distributed(
 	{ id: "$skein/actors/cells", module: import.meta.url },
-	(most: number): CellList => {
+	(limit: number): CellList => {
 		const cells = [...cellsOn(findCurrentTask()!).values()];
-		const busiest = cells.sort((one, other) => other.messages - one.messages).slice(0, most);
+		const busiest = cells.sort((one, other) => other.messages - one.messages).slice(0, limit);
 		const messages = cells.reduce((sum, cell) => sum + cell.messages, 0);
 		return { count: cells.length, messages, busiest: busiest.map(describe) };
 	},

@@ -1,69 +1,118 @@
-/** The last phase of an actor that stops: its reentrant methods finish, and then its disposer runs. Both have the limits of the class. */
+/**
+ * The last phase of an actor that stops: its reentrant methods finish, and then its disposer runs.
+ *
+ * `runTimeout` limits both from their start. `timeout` is the limit of calls, and programs rely on clean-ups that take longer. So it counts
+ * only from when a message waits for the next activation of the key. A slow disposer otherwise causes a warning.
+ */
+import { isThenable, untilAborted } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import { describeActor } from "./cell-errors.js";
-import type { BesideTasks } from "./cell-messages.js";
+import type { ConcurrentTasks } from "./cell-messages.js";
 import { runHook, waitWithin } from "./hook-limits.js";
-import { identityOf } from "./identity/identity.js";
-import { classLimits } from "./message-limits.js";
+import { reportSentTells } from "./identity/sent-tells.js";
+import { classLimits, toPromise } from "./message-limits.js";
+import { endSubscriptions, hasSubscriptions } from "./topics/actor-readers.js";
 
 interface StoppingActor {
 	readonly id: string;
 	readonly name: string;
 	readonly of: ActorClass;
+	readonly stay: { readonly key: number };
 	readonly instance: Partial<AsyncDisposable & Disposable>;
 	readonly outcome: ActorEnd | undefined;
+	readonly writes: Promise<void> | undefined;
 	/** Set here to reject later saves of code that is still running. */
 	isReplaced: boolean;
 }
 
-interface LastWork {
-	readonly beside: BesideTasks | undefined;
+interface PendingWork {
+	readonly concurrent: ConcurrentTasks | undefined;
 	/** Runs after the reentrant methods, also if they have timed out. It has no time limit. */
 	readonly beforeDispose: (() => Promise<void>) | undefined;
 }
+
+const ABANDONED =
+	". It is abandoned, and changes that it has not saved yet are lost. To give it more time, raise `stopGrace` of the class";
+
+/** For each keyed actor that stops, fires when a message waits for its next activation. */
+const awaited = new WeakMap<object, AbortController>();
+
+function awaitedOf(actor: object): AbortController {
+	const controller = awaited.get(actor) ?? new AbortController();
+	awaited.set(actor, controller);
+	return controller;
+}
+
+/** Starts the `timeout` of the clean-up, because it blocks the key. */
+export const awaitNextActivation = (actor: object): void => awaitedOf(actor).abort();
 
 /** Resolves with how the actor has ended. */
 export async function dispose(
 	actor: StoppingActor,
 	task: RunningTask,
-	{ beside, beforeDispose }: LastWork,
+	{ concurrent, beforeDispose }: PendingWork,
 ): Promise<ActorEnd> {
-	const { timeout, stopGrace } = classLimits(actor.of);
+	const { timeout, hookTimeout, stopGrace } = classLimits(actor.of);
 	try {
 		try {
-			await (beside && waitWithin(task, { what: "a reentrant method", timeout, stopGrace }, beside.settled()));
+			const methods = concurrent?.settled();
+			const limits = { what: "a reentrant method", timeout, stopGrace };
+			await (methods && Promise.race([methods, untilLimited(actor).then(() => waitWithin(task, limits, methods))]));
 		} finally {
 			if (beforeDispose !== undefined) await task.successor().enter(beforeDispose);
 		}
-		if (actor.outcome === undefined) await runDisposer(actor, task);
-		return { reason: "stopped" };
+		let end: ActorEnd = { reason: "stopped" };
+		try {
+			if (actor.outcome === undefined) await runDisposer(actor, task);
+		} catch (error) {
+			// After a timeout nothing may delay the end. Another error must not cost the pending saves.
+			if (task.aborted) throw error;
+			end = { reason: "crashed", error };
+		}
+		if (hasSubscriptions(actor)) await endSubscriptions(actor);
+		// The next activation must load what was saved without `await`, too. Errors go to whoever has asked for the write.
+		const writes = actor.outcome === undefined ? actor.writes?.catch(() => undefined) : undefined;
+		if (writes !== undefined) await waitWithin(task, { what: "a save", timeout: hookTimeout, stopGrace }, writes);
+		if (end.reason === "crashed") actor.isReplaced = true;
+		const reported = reportSentTells(actor, task);
+		if (reported !== undefined) await reported;
+		return end;
 	} catch (error) {
 		actor.isReplaced = true;
 		return { reason: "crashed", error };
 	}
 }
 
+export const disposerOf = ({ instance }: StoppingActor): (() => unknown) | undefined =>
+	instance[Symbol.asyncDispose] ?? instance[Symbol.dispose];
+
 async function runDisposer(actor: StoppingActor, task: RunningTask): Promise<void> {
 	const { instance } = actor;
-	const disposer = instance[Symbol.asyncDispose] ?? instance[Symbol.dispose];
+	const disposer = disposerOf(actor);
 	if (disposer === undefined) return;
-	const { timeout, hookTimeout, stopGrace } = classLimits(actor.of);
-	// A spawned actor blocks no key, and its supervisor or the shutdown may allow it more time. So the default limit only warns.
-	const isEnforced = timeout > 0 || hookTimeout === 0 || identityOf(actor.id) !== undefined;
-	const warning = isEnforced ? undefined : task.clock.schedule(hookTimeout, () => warnOfDisposer(actor, task));
+	const { hookTimeout, stopGrace, hasRunTimeout } = classLimits(actor.of);
+	const limits = { what: "the disposer", timeout: hookTimeout, stopGrace, advice: ABANDONED };
+	if (hasRunTimeout) return runHook(task, limits, () => disposer.call(instance));
+	const result = task.enter(() => toPromise(disposer.call(instance)));
+	if (!isThenable(result)) return;
+	const warning = hookTimeout === 0 ? undefined : task.clock.schedule(hookTimeout, () => warnOfDisposer(actor, task));
 	try {
-		const limits = { what: "the disposer", timeout: isEnforced ? hookTimeout : 0, stopGrace };
-		await runHook(task, limits, () => disposer.call(instance));
+		await Promise.race([result, untilLimited(actor).then(() => runHook(task, limits, () => result))]);
 	} finally {
 		warning?.cancel();
 	}
 }
 
+/** Resolves when the limits of the class start to count, which may be never. */
+async function untilLimited(actor: StoppingActor): Promise<void> {
+	if (!classLimits(actor.of).hasRunTimeout) await untilAborted(awaitedOf(actor).signal);
+}
+
 function warnOfDisposer(actor: StoppingActor, task: RunningTask): void {
 	if (actor.outcome !== undefined) return;
 	const after = classLimits(actor.of).hookTimeout;
-	const message = `${describeActor(actor)}: the disposer is still running after ${after} ms. Set \`timeout\` on the class to limit it`;
+	const message = `${describeActor(actor)}: the disposer is still running after ${after} ms. Set \`runTimeout\` on the class to limit it`;
 	task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
 }

@@ -8,8 +8,8 @@ import type { ActorMethod } from "./actor-cell.js";
 
 export interface FoundMethod {
 	readonly method: ActorMethod;
-	/** True if the method may run while another message runs. */
-	readonly isBeside: boolean;
+	/** True if the method may run concurrently with other messages. */
+	readonly isConcurrent: boolean;
 }
 
 const known = new WeakMap<ActorClass, Map<string, FoundMethod>>();
@@ -39,29 +39,31 @@ function lookUp(of: ActorClass, name: string): FoundMethod {
 			const codec = inherited(name);
 			const found = method as ActorMethod;
 			return {
-				method: codec === undefined ? found : heldToTypes(found, `${id}#${name}`, codec),
-				isBeside: reentrant.includes(name),
+				method: codec === undefined ? found : withTypeChecks(found, `${id}#${name}`, codec),
+				isConcurrent: reentrant.includes(name),
 			};
 		}
 	}
-	throw new SkeinError("SKEIN_ACTOR_METHOD", `${id} has no public method "${name}"`);
+	throw new SkeinError("SKEIN_ACTOR_METHOD", `${id} has no public method "${name}"`, {
+		details: { class: id, method: name },
+	});
 }
 
 /**
- * Checks what an inherited method gives: its result, or the values of its stream. What a class's own methods give is
+ * Checks what an inherited method returns: its result, or the values of its stream. What a class's own methods return is
  * checked when it is sent.
  * Returns the method with an error in place of each value that does not have its type.
  */
-function heldToTypes(method: ActorMethod, id: string, codec: FunctionCodec): ActorMethod {
-	const hold = (result: unknown): unknown => {
+function withTypeChecks(method: ActorMethod, id: string, codec: FunctionCodec): ActorMethod {
+	const check = (result: unknown): unknown => {
 		const found = codec.generated!.checkResult(result);
 		if (found !== undefined) throw contractViolation(id, "result", found);
 		return result;
 	};
 	return function (this: unknown, ...args: unknown[]) {
 		const result = method.apply(this, args);
-		if (isThenable(result)) return Promise.resolve(result).then(hold);
-		return isGenerator(result) ? valuesHeld(result, codec) : hold(result);
+		if (isThenable(result)) return Promise.resolve(result).then(check);
+		return isGenerator(result) ? checkedValues(result, codec) : check(result);
 	};
 }
 
@@ -71,7 +73,7 @@ const isGenerator = (value: unknown): value is AsyncGenerator | Generator =>
 	(Symbol.asyncIterator in value || Symbol.iterator in value) &&
 	"next" in value;
 
-async function* valuesHeld(stream: AsyncGenerator | Generator, codec: FunctionCodec): AsyncGenerator {
+async function* checkedValues(stream: AsyncGenerator | Generator, codec: FunctionCodec): AsyncGenerator {
 	const values = codec.valuesOf(0);
 	try {
 		for (let number = 1; ; number += 1) {

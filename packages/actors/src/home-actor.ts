@@ -1,7 +1,7 @@
-/** What a home knows of one actor, or of one supervisor, that was made on its node. */
-import type { PlacerWords } from "@skein/runtime/seam";
+/** What a home knows of one actor, or of one supervisor, that was spawned on its node. */
+import type { PlacerOptions } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
-import type { HomeStay } from "./home-stay.js";
+import type { HomeSession } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
 import type { RestartBudget, RestartRule } from "./restart-budget.js";
 import type { Supervisor } from "./supervisor.js";
@@ -22,39 +22,41 @@ export interface ActorRequest {
 	/** The id of the class, and the module that declares it. */
 	readonly entry: string;
 	readonly module: string | undefined;
-	/** The words of `place()` that say where the actor may live. */
-	readonly words: PlacerWords;
+	/** The options of `place()` that constrain the placement of the actor. The name of the field is part of the protocol. */
+	readonly words: PlacerOptions;
 	readonly restart?: RestartRule | undefined;
 }
 
-/** `halting`: its supervisor ends the instance, and may start another one · `stopping`: it ends for good. */
+/** `halting`: its supervisor ends the instance, and may start another one · `stopping`: it ends permanently. */
 type Phase = "starting" | "running" | "halting" | "stopping" | "over";
 
 export class HomeActor {
 	readonly request: ActorRequest;
 	args: readonly unknown[];
-	/** Returns the arguments for an instance that replaces one which did not answer. Undefined: they are the same, and `budget` counts. */
-	renew: (() => Promise<readonly unknown[]>) | undefined = undefined;
+	/** Returns the arguments for an instance that replaces an unresponsive one. Undefined: they are the same, and `budget` counts. */
+	renew: ((id: string) => Promise<readonly unknown[]>) | undefined = undefined;
 	readonly budget: RestartBudget | undefined;
-	/** The thread in which its instance lives, or is being made. */
-	stay: HomeStay<HomeActor> | undefined = undefined;
+	/** The session of the thread in which its instance lives, or is being created. */
+	session: HomeSession<HomeActor> | undefined = undefined;
 	phase: Phase = "starting";
-	/** True if the program stays as long as the actor lives. */
+	/** True if the program keeps running as long as the actor lives. */
 	readonly isAwaited: boolean;
 	/** The number of instances that the actor has had. */
 	generation = 0;
-	/** Set if the instance ended before its thread had reported that it was made. */
-	early: { readonly end: ActorEnd; readonly replaced: string | undefined } | undefined = undefined;
-	/** True if the thread of the last instance keeps the messages that wait for the next one. */
+	/** Set if the instance ended before its thread had reported that it was created. */
+	earlyExit: { readonly end: ActorEnd; readonly replaced: string | undefined } | undefined = undefined;
+	/** True if the thread of the last instance holds the mailbox for the next one. */
 	isAwaitedInThread = false;
 	/** The error because of which the actor never started. */
 	failure: unknown = undefined;
-	/** Decides what follows the end of its instance. Undefined: its own restart rule does. */
-	keeper: ((end: ActorEnd) => void) | undefined = undefined;
+	/** Set by its supervisor, which decides what follows the exit of its instance. Undefined: its own restart rule decides. */
+	onExit: ((end: ActorEnd) => void) | undefined = undefined;
 	/** True for the child of a supervisor that never restarts it. */
 	isTemporary = false;
 	/** Set if this is a supervisor. */
-	team: Supervisor | undefined = undefined;
+	supervisor: Supervisor | undefined = undefined;
+	/** Most actors have one watcher, which needs no set. */
+	#firstWatcher: ((end: ActorEnd) => void) | undefined = undefined;
 	#watchers: Set<(end: ActorEnd) => void> | undefined = undefined;
 	#waiting: (() => void)[] | undefined = undefined;
 
@@ -70,10 +72,10 @@ export class HomeActor {
 	}
 
 	get mayRestart(): boolean {
-		return this.budget !== undefined || this.keeper !== undefined;
+		return this.budget !== undefined || this.onExit !== undefined;
 	}
 
-	/** True if another instance follows one that is ended because it does not answer. */
+	/** True if another instance follows one that is ended because it is unresponsive. */
 	get isReplaceable(): boolean {
 		return this.mayRestart && !this.isTemporary;
 	}
@@ -98,16 +100,24 @@ export class HomeActor {
 		});
 	}
 
-	/** Calls `told` once, at the final end, unless the returned function was called before. */
-	watch(told: (end: ActorEnd) => void): () => void {
+	/** Calls `listener` once, at the final end, unless the returned function was called before. */
+	watch(listener: (end: ActorEnd) => void): () => void {
+		if (this.#firstWatcher === undefined && this.#watchers === undefined) {
+			this.#firstWatcher = listener;
+			return () => {
+				if (this.#firstWatcher === listener) this.#firstWatcher = undefined;
+			};
+		}
 		this.#watchers ??= new Set();
-		const watchers = this.#watchers.add(told);
-		return () => watchers.delete(told);
+		const watchers = this.#watchers.add(listener);
+		return () => watchers.delete(listener);
 	}
 
 	over(end: ActorEnd): void {
 		this.enter("over");
-		for (const told of this.#watchers ?? []) told(end);
+		this.#firstWatcher?.(end);
+		for (const listener of this.#watchers ?? []) listener(end);
+		this.#firstWatcher = undefined;
 		this.#watchers = undefined;
 	}
 }

@@ -1,4 +1,4 @@
-/** The functions by which references ask the home of their actor. */
+/** The service functions that references call on the home of their actor. */
 import { distributed } from "@skein/registry";
 import {
 	currentCaller,
@@ -6,17 +6,18 @@ import {
 	currentTask,
 	findCurrentTask,
 	type NodeService,
-	type PlacerWords,
+	type PlacerOptions,
 	type RunningTask,
 } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
 import type { ActorAddress, ActorRequest } from "./home-actor.js";
-import { entriesOf, startTeam, type TeamRequest } from "./home-team.js";
+import { entriesOf, type SupervisorRequest, startSupervisor } from "./supervision-tree.js";
 
 interface HasHome extends NodeService {
 	home(task: Pick<RunningTask, "node" | "clock">): ActorHome;
-	countDeadLetter(): void;
+	/** @param print is not called while the node stops, because it then warns once of all dead letters */
+	countDeadLetter(print?: () => void, count?: number): void;
 }
 
 const service = { module: import.meta.url, service: "actors" };
@@ -35,17 +36,17 @@ export const findActor = distributed(
 	(id: string, left?: number): Promise<ActorAddress> => home().find(id, left),
 );
 
-/** Answers at once. Undefined if the actor lives, or if its end is forgotten. Releases before 0.3.0 do not have this function. */
+/** Responds at once. Undefined if the actor lives, or if its end is forgotten. Releases before 0.3.0 do not have this function. */
 export const endedAgo = distributed({ id: "skein/actors/ended-ago", ...service }, (id: string): number | undefined =>
 	home().endedAgo(id),
 );
 
 /** `leave`: the actor stops itself, and nobody waits for that. */
-export type WayToEnd = "stop" | "drain" | "kill" | "leave";
+export type EndMode = "stop" | "drain" | "kill" | "leave";
 
 export const endActor = distributed(
 	{ id: "skein/actors/end", ...service },
-	(id: string, how: WayToEnd, drain = false): Promise<void> | void => {
+	(id: string, how: EndMode, drain = false): Promise<void> | void => {
 		const entry = home().entryOf(id);
 		if (entry !== undefined) currentCaller().checkCall(entry);
 		if (how === "kill") home().kill(id);
@@ -57,11 +58,11 @@ export const endActor = distributed(
 /** Resolves with the address of the supervisor when all children have started. */
 export const superviseActors = distributed(
 	{ id: "skein/actors/supervise", ...service },
-	async (id: string, words: PlacerWords, team: TeamRequest): Promise<ActorAddress> => {
+	async (id: string, placement: PlacerOptions, request: SupervisorRequest): Promise<ActorAddress> => {
 		const { node } = currentTask();
 		const caller = currentCaller();
-		for (const entry of entriesOf(team)) caller.checkCall(entry);
-		await startTeam(home(), id, words, team);
+		for (const entry of entriesOf(request)) caller.checkCall(entry);
+		await startSupervisor(home(), id, placement, request);
 		return { node, key: 0, home: node, generation: 1 };
 	},
 );
@@ -69,9 +70,9 @@ export const superviseActors = distributed(
 export const awaitEnd = distributed({ id: "skein/actors/watch", ...service }, (id: string): Promise<ActorEnd> => {
 	const { signal } = currentTask();
 	return new Promise((resolve) => {
-		const forget = home().watch(id, resolve);
+		const unwatch = home().watch(id, resolve);
 		const stopWatching = (): void => {
-			forget();
+			unwatch();
 			// The task has to end. Nobody reads its result.
 			resolve({ reason: "stopped" });
 		};
@@ -79,7 +80,12 @@ export const awaitEnd = distributed({ id: "skein/actors/watch", ...service }, (i
 	});
 });
 
-/** Counts a message that was dropped, on the node that noticed it. */
-export const countDeadLetter = distributed({ id: "skein/actors/dead-letter", ...service }, (): void =>
-	currentService<HasHome>().countDeadLetter(),
+/** Counts messages that were dropped, by default one, on the node that noticed it. */
+export const countDeadLetter = distributed(
+	{ id: "skein/actors/dead-letter", ...service },
+	(line?: string, count?: number): void =>
+		currentService<HasHome>().countDeadLetter(
+			line === undefined ? undefined : () => findCurrentTask()!.log(line),
+			count,
+		),
 );

@@ -1,32 +1,36 @@
-/** Makes the instances of the actors of one home in threads of the nodes, and hears of their ends. It does not decide what follows. */
+/** Creates the instances of one home's actors in the threads of nodes, and is notified of their exits. It does not decide what follows. */
 import { type Clock, isSkeinError, SkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
-import { type PlacerWords, withOptions } from "@skein/runtime/seam";
-import type { ActorEnd, ActorEntry, ActorNews } from "./actor-call.js";
-import { learnClass } from "./actor-call.js";
+import { type PlacerOptions, withOptions } from "@skein/runtime/seam";
+import { type ActorEnd, type ActorEntry, type ActorExit, describeLastNode, learnClass } from "./actor-call.js";
 import type { ActorAddress, HomeActor } from "./home-actor.js";
-import { HomeStay } from "./home-stay.js";
+import { HomeSession } from "./home-session.js";
+import { identityOf } from "./identity/identity.js";
+import { isLastNode } from "./identity/node-names.js";
+import { endSessions } from "./program-end.js";
+import { DRAINED } from "./restart-budget.js";
 
-type Stay = HomeStay<HomeActor>;
+type Session = HomeSession<HomeActor>;
 
 export interface HomeInstancesOptions {
 	readonly runtime: Runtime;
 	/** The name of the home's node. */
 	readonly home: string;
 	readonly clock: Clock;
-	/** Returns undefined if the actor has ended for good. */
+	/** Returns undefined if the actor has ended permanently. */
 	find(id: string): HomeActor | undefined;
 	/** Called when the instance of an actor has ended. */
 	onEnd(actor: HomeActor, end: ActorEnd): void;
 }
 
-/** A thread that does not answer for so many milliseconds is stuck. */
-const STUCK = 5_000;
-/** How many nodes or threads may disappear before an actor is made there. */
-const ATTEMPTS = 3;
-/** For how many actors that start in one turn of the loop the scheduler chooses a node. The others go to the same nodes. */
-const CHOICES = 64;
+/** A thread that does not respond within this time is unresponsive. */
+const UNRESPONSIVE_AFTER_MS = 5_000;
+/** How many nodes or threads may disappear before an actor is created there. */
+const MAX_ATTEMPTS = 3;
+/** For how many actors that start in one turn of the event loop the scheduler chooses a node. The others go to the same nodes. */
+const MAX_PLACEMENTS_PER_TURN = 64;
+const NO_ARGUMENTS = [] as const;
 
 interface Located {
 	readonly nodes: Promise<string>[];
@@ -35,114 +39,124 @@ interface Located {
 
 export class HomeInstances {
 	readonly #options: HomeInstancesOptions;
-	readonly #stays = new Map<string, Stay>();
+	readonly #sessions = new Map<string, Session>();
 	/** The number of the thread that got the last actor, by the name of its node. */
-	readonly #last = new Map<string, number>();
-	/** The nodes that were chosen in this turn of the loop, by the words of `place()`. */
-	readonly #located = new Map<PlacerWords, Located>();
-	#made = 0;
+	readonly #lastThread = new Map<string, number>();
+	/** The nodes that were chosen in this turn of the event loop, by the options of `place()` and then by class. */
+	readonly #located = new Map<PlacerOptions, Map<RegisteredFunction, Located>>();
+	#sessionCount = 0;
 
 	constructor(options: HomeInstancesOptions) {
 		this.#options = options;
 	}
 
-	addressOf({ stay, generation }: HomeActor): ActorAddress {
-		const { node, key } = stay!;
+	addressOf({ session, generation }: HomeActor): ActorAddress {
+		const { node, key } = session!;
 		return { node, key, home: this.#options.home, generation };
 	}
 
 	/**
-	 * Resolves when the actor has an instance, or has ended for good. Rejects with the error of its constructor. If messages wait for the
-	 * instance in a thread, it is made there.
+	 * Resolves when the actor has an instance, or has ended permanently. Rejects with the error of its constructor. If messages wait for the
+	 * instance in a thread, it is created there.
 	 */
-	async start(actor: HomeActor, attempts = ATTEMPTS): Promise<void> {
+	async start(actor: HomeActor, attempts = MAX_ATTEMPTS): Promise<void> {
 		const entry = entryOf(actor);
 		const node = actor.isAwaitedInThread ? undefined : await this.#locate(actor, entry);
 		if (actor.isOver) return;
-		const stay = node === undefined ? actor.stay! : this.#stayAt(node, entry);
-		actor.stay = stay;
-		actor.early = undefined;
+		const session = node === undefined ? actor.session! : this.#sessionAt(node, entry);
+		actor.session = session;
+		actor.earlyExit = undefined;
 		actor.generation += 1;
-		stay.actors.add(actor);
-		let isThere = false;
+		session.actors.add(actor);
+		let isOpen = false;
 		try {
-			await stay.begun;
-			isThere = true;
-			await stay.ask(
+			await session.opened;
+			isOpen = true;
+			await session.ask(
 				entry.fn,
-				["make", actor.request.id, stay.id, actor.generation, actor.isReplaceable],
+				["make", actor.request.id, session.id, actor.generation, actor.isReplaceable],
 				...actor.args,
 			);
 		} catch (error) {
 			// The thread has refused those messages.
 			actor.isAwaitedInThread = false;
-			this.#leave(actor);
+			this.#detach(actor);
 			// The thread has disappeared since it was chosen.
-			if ((!isThere || isUnmade(error, actor)) && attempts > 1) return this.start(actor, attempts - 1);
+			if ((!isOpen || isNotCreated(error, actor)) && attempts > 1) return this.start(actor, attempts - 1);
 			throw error;
 		}
 		actor.isAwaitedInThread = false;
+		// They hold the state that was loaded, and the next instance gets its own.
+		if (actor.renew !== undefined) actor.args = NO_ARGUMENTS;
 		if (actor.isOver) this.abandon(actor);
 		else {
 			actor.enter("running");
-			this.#endEarly(actor);
+			this.#handleEarlyExit(actor);
 		}
 	}
 
-	/** Ends the instance after the message that runs. With `drain` it ends after all messages that wait. */
+	/** Ends the instance after the current message. With `drain` it first handles its mailbox. */
 	stop(actor: HomeActor, drain: boolean): void {
-		// If this fails, the thread has ended, and its stay reports that.
-		void ignoring(actor.stay!.ask(entryOf(actor).fn, ["stop", actor.request.id, drain]));
+		// If this fails, the thread has ended, and its session reports that.
+		void ignoreFailure(actor.session!.ask(entryOf(actor).fn, ["stop", actor.request.id, drain]));
 	}
 
-	/** Ends the instance at once. Its thread is ended only if it is stuck. */
+	/** Ends the instance at once. Its thread is ended only if it is unresponsive. */
 	abandon(actor: HomeActor): void {
-		const { stay } = actor;
-		if (stay === undefined) return;
-		const stuck = this.#options.clock.schedule(STUCK, () => void ignoring(stay.endThread()));
-		void ignoring(stay.ask(entryOf(actor).fn, ["kill", actor.request.id])).then(() => {
-			stuck.cancel();
-			if (actor.isOver) this.#leave(actor);
+		const { session } = actor;
+		if (session === undefined) return;
+		const timer = this.#options.clock.schedule(UNRESPONSIVE_AFTER_MS, () => void ignoreFailure(session.endThread()));
+		void ignoreFailure(session.ask(entryOf(actor).fn, ["kill", actor.request.id])).then(() => {
+			timer.cancel();
+			if (actor.isOver) this.#detach(actor);
 		});
 	}
 
-	/** Resolves with true if the threads have nothing to do for actors that `spawnActor` made. */
-	async rest(): Promise<boolean> {
-		for (const stay of this.#stays.values()) if (!(await stay.rests())) return false;
+	/** Resolves with true if the threads have nothing to do for actors that `spawnActor` created. */
+	async isIdle(): Promise<boolean> {
+		for (const session of this.#sessions.values()) if (!(await session.isIdle())) return false;
 		return true;
 	}
 
-	/** The number of stays in which only actors by identity live. Each of them counts as a running call of this node. */
-	get identityStays(): number {
-		const isThere = ({ isAwaited, phase }: HomeActor): boolean => !isAwaited && phase === "running";
-		return [...this.#stays.values()].filter(({ actors }) => [...actors].every(isThere)).length;
+	/** The number of sessions that host only keyed actors. Each of them counts as a running call of this node. */
+	get keyedSessions(): number {
+		const isRunningKeyed = ({ isAwaited, phase }: HomeActor): boolean => !isAwaited && phase === "running";
+		return [...this.#sessions.values()].filter(({ actors }) => [...actors].every(isRunningKeyed)).length;
 	}
 
-	/** Resolves when all instances have answered what waits, and have ended. */
-	async leave(): Promise<void> {
-		await Promise.all([...this.#stays.values()].map((stay) => ignoring(stay.leave())));
+	/** Resolves when all instances have drained their mailboxes and ended, or after a timeout. Warns about what is lost. */
+	leave(): Promise<void> {
+		const sessions = Array.from(this.#sessions.values(), (session) => ({
+			hasKeyedActors: [...session.actors].some(({ request }) => identityOf(request.id) !== undefined),
+			leave: () => session.leave(),
+			countUnsaved: () => session.countUnsaved(),
+		}));
+		return endSessions(sessions, this.#options.runtime);
 	}
 
 	close(): void {
-		for (const stay of this.#stays.values()) stay.close();
+		for (const session of this.#sessions.values()) session.close();
 	}
 
-	/** Chooses the node for an actor. If many actors start together, the later ones take turns on the nodes of the first ones. */
-	#locate({ request: { words } }: HomeActor, entry: RegisteredFunction): Promise<string> {
-		const located = this.#located.get(words) ?? { nodes: [], count: 0 };
-		if (located.count === 0) {
-			this.#located.set(words, located);
-			setImmediate(() => this.#located.delete(words));
-		}
-		const at = located.count % CHOICES;
+	/** Chooses the node for an actor. If many actors start together, the later ones go round-robin to the nodes of the first ones. */
+	#locate({ request: { words: placement } }: HomeActor, entry: RegisteredFunction): Promise<string> {
+		if (this.#located.size === 0) setImmediate(() => this.#located.clear());
+		const byClass = this.#located.get(placement) ?? new Map<RegisteredFunction, Located>();
+		const located = byClass.get(entry) ?? { nodes: [], count: 0 };
+		this.#located.set(placement, byClass.set(entry, located));
+		const at = placement.local === true ? 0 : located.count % MAX_PLACEMENTS_PER_TURN;
 		located.count += 1;
-		located.nodes[at] ??= this.#choose(words, entry);
+		located.nodes[at] ??= this.#choose(placement, entry);
 		return located.nodes[at];
 	}
 
-	async #choose(words: PlacerWords, entry: RegisteredFunction, attempts = ATTEMPTS): Promise<string> {
-		// The time is meant for calls. A node that answers late must not end the actor, so here it limits only the wait for room.
-		const { timeout = 0, ...where } = words;
+	async #choose(placement: PlacerOptions, entry: RegisteredFunction, attempts = MAX_ATTEMPTS): Promise<string> {
+		if (isLastNode(this.#options.runtime) && placement.local !== true && placement.waitForNodes !== true) {
+			const why = describeLastNode(this.#options.home);
+			throw new SkeinError("SKEIN_NODE_DRAINING", `the actor ${entry.id} cannot start: ${why}`);
+		}
+		// The timeout is meant for calls. A node that responds late must not end the actor, so here it limits only the wait for capacity.
+		const { timeout = 0, ...where } = placement;
 		const by = withOptions(
 			this.#options.runtime.place(),
 			timeout === 0 ? where : { pendingTimeout: timeout, ...where },
@@ -152,50 +166,50 @@ export class HomeInstances {
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_PENDING_TIMEOUT") && timeout !== 0 && where.pendingTimeout === undefined)
 				throw new SkeinError("SKEIN_TASK_DEADLINE", error.message, { cause: error });
-			// No code of the actor has run, so the question can be asked again.
-			if (isSkeinError(error, "SKEIN_TASK_LOST") && attempts > 1) return this.#choose(words, entry, attempts - 1);
+			// No code of the actor has run, so the request can be retried.
+			if (isSkeinError(error, "SKEIN_TASK_LOST") && attempts > 1) return this.#choose(placement, entry, attempts - 1);
 			throw error;
 		}
 	}
 
-	/** Returns the stay for the next actor on the node. The threads of a node take turns. */
-	#stayAt(node: string, entry: RegisteredFunction): Stay {
+	/** Returns the session for the next actor on the node. Its threads are chosen round-robin. */
+	#sessionAt(node: string, entry: RegisteredFunction): Session {
 		const { runtime, home } = this.#options;
 		const threads = runtime.nodes().find(({ name }) => name === node)?.threads ?? 1;
-		const key = ((this.#last.get(node) ?? -1) + 1) % Math.max(1, threads);
-		this.#last.set(node, key);
-		const known = this.#stays.get(`${node}/${key}`);
+		const key = ((this.#lastThread.get(node) ?? -1) + 1) % Math.max(1, threads);
+		this.#lastThread.set(node, key);
+		const known = this.#sessions.get(`${node}/${key}`);
 		if (known !== undefined) return known;
-		this.#made += 1;
-		const stay: Stay = new HomeStay<HomeActor>({
-			id: `${home}/${this.#made}`,
+		this.#sessionCount += 1;
+		const session: Session = new HomeSession<HomeActor>({
+			id: `${home}/${this.#sessionCount}`,
 			home,
 			node,
 			key,
 			entry,
 			by: runtime.place(),
-			onNews: (news) => this.#onNews(news),
-			onLost: (error) => this.#onLost(stay, error),
+			onExit: (exit) => this.#onExit(exit),
+			onLost: (error) => this.#onLost(session, error),
 		});
-		this.#stays.set(`${node}/${key}`, stay);
-		return stay;
+		this.#sessions.set(`${node}/${key}`, session);
+		return session;
 	}
 
-	#endEarly(actor: HomeActor): void {
-		const { early } = actor;
-		if (early !== undefined) this.#ended(actor, early.end, early.replaced);
+	#handleEarlyExit(actor: HomeActor): void {
+		const { earlyExit } = actor;
+		if (earlyExit !== undefined) this.#ended(actor, earlyExit.end, earlyExit.replaced);
 	}
 
-	#onNews({ actor: id, end, leaves, replaced }: ActorNews): void {
+	#onExit({ actor: id, end, leaves, replaced }: ActorExit): void {
 		const actor = this.#options.find(id);
 		if (actor === undefined) return;
 		const isLost = leaves === true && actor.phase === "running" && actor.mayRestart;
-		this.#ended(actor, isLost ? { reason: "lost", error: new Error("its node is shutting down") } : end, replaced);
+		this.#ended(actor, isLost ? DRAINED : end, replaced);
 	}
 
-	#onLost(stay: Stay, error: unknown): void {
-		this.#forget(stay);
-		for (const actor of [...stay.actors]) {
+	#onLost(session: Session, error: unknown): void {
+		this.#forget(session);
+		for (const actor of [...session.actors]) {
 			actor.isAwaitedInThread = false;
 			this.#ended(actor, { reason: "lost", error });
 		}
@@ -203,42 +217,42 @@ export class HomeInstances {
 
 	#ended(actor: HomeActor, end: ActorEnd, replaced?: string): void {
 		if (actor.phase === "starting") {
-			// The thread has yet to answer whether the actor was made.
-			actor.early = { end, replaced };
+			// The thread has yet to report whether the actor was created.
+			actor.earlyExit = { end, replaced };
 			return;
 		}
 		actor.isAwaitedInThread = replaced !== undefined;
-		if (!actor.isAwaitedInThread) this.#leave(actor);
+		if (!actor.isAwaitedInThread) this.#detach(actor);
 		if (!actor.isOver) this.#options.onEnd(actor, end);
 	}
 
-	#leave(actor: HomeActor): void {
-		const { stay } = actor;
-		actor.stay = undefined;
-		if (stay === undefined) return;
-		stay.actors.delete(actor);
-		if (stay.actors.size > 0) return;
-		this.#forget(stay);
-		stay.close();
+	#detach(actor: HomeActor): void {
+		const { session } = actor;
+		actor.session = undefined;
+		if (session === undefined) return;
+		session.actors.delete(actor);
+		if (session.actors.size > 0) return;
+		this.#forget(session);
+		session.close();
 	}
 
-	#forget(stay: Stay): void {
-		const at = `${stay.node}/${stay.key}`;
-		if (this.#stays.get(at) === stay) this.#stays.delete(at);
+	#forget(session: Session): void {
+		const at = `${session.node}/${session.key}`;
+		if (this.#sessions.get(at) === session) this.#sessions.delete(at);
 	}
 }
 
 const entryOf = ({ request: { entry, module } }: HomeActor): RegisteredFunction => learnClass(entry, module);
 
 /** This is true if the constructor has not run: its node could not be reached, or no longer had the actor. */
-const isUnmade = (error: unknown, { request }: HomeActor): boolean =>
+const isNotCreated = (error: unknown, { request }: HomeActor): boolean =>
 	isSkeinError(error, "SKEIN_UNSCHEDULABLE") ||
 	(isSkeinError(error, "SKEIN_ACTOR_GONE") && error.details.actor === request.id);
 
-async function ignoring(asked: PromiseLike<unknown>): Promise<void> {
+async function ignoreFailure(request: PromiseLike<unknown>): Promise<void> {
 	try {
-		await asked;
+		await request;
 	} catch {
-		// The thread or its node has ended, and the stay reports that.
+		// The thread or its node has ended, and the session reports that.
 	}
 }

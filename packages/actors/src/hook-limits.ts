@@ -10,6 +10,8 @@ export interface HookLimits {
 	readonly timeout: number;
 	/** The milliseconds that the hook has to stop after that. */
 	readonly stopGrace: number;
+	/** The end of the error message. */
+	readonly advice?: string;
 }
 
 /**
@@ -26,13 +28,13 @@ export async function runHook(task: RunningTask, limits: HookLimits, body: () =>
 /** Like `runHook`, for work that has started already and whose signal is not ours to fire. */
 export function waitWithin(
 	{ clock }: RunningTask,
-	{ what, timeout, stopGrace }: HookLimits,
+	{ what, timeout, stopGrace, advice = "" }: HookLimits,
 	work: PromiseLike<unknown>,
 ): PromiseLike<unknown> {
 	if (timeout === 0) return work;
 	return new Promise((resolve, reject) => {
 		const timer = clock.schedule(timeout + stopGrace, () => {
-			const message = `${what} is still running after the timeout of ${timeout} ms and the grace period of ${stopGrace} ms`;
+			const message = `${what} is still running after the timeout of ${timeout} ms and the grace period of ${stopGrace} ms${advice}`;
 			reject(new SkeinError("SKEIN_TASK_DEADLINE", message));
 		});
 		work.then(resolve, reject).then(() => timer.cancel());

@@ -1,4 +1,4 @@
-/** The part of the node on which actors live. It lets a home have actors in one of its threads. */
+/** The host's side of a session: lets a home run actors in one of this node's threads. */
 import { type Clock, wait } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import {
@@ -11,45 +11,49 @@ import {
 } from "@skein/runtime/seam";
 import {
 	type ActorEntry,
+	type ActorExit,
 	type ActorHead,
-	type ActorNews,
+	type LeaveMode,
 	learnClass,
 	MAX_CONCURRENT_MOVES,
 	sumUnsaved,
+	UNKNOWN_UNSAVED,
 	type Unsaved,
-	type WayToLeave,
 } from "./actor-call.js";
 import type { CellList } from "./describe-cells.js";
 import type { ReplacedActors } from "./replaced-actors.js";
 
 interface Host extends NodeService {
-	readonly hosted: HostedStays;
+	readonly hosted: HostedSessions;
 	readonly replaced: ReplacedActors;
 }
 
-export interface StayRequest {
+export interface SessionRequest {
+	/** The name of the session. The name of the field is part of the protocol. */
 	readonly stay: string;
 	/** The name of the home's node. */
 	readonly home: string;
 	readonly key: number;
-	/** The id of a class of actors. Its module brings into the thread what runs actors. */
+	/** The id of an actor class. Importing its module loads the actor runtime into the thread. */
 	readonly entry: string;
 	readonly module: string | undefined;
 }
 
-type Stay = (head: readonly ["stay", string, string, number]) => AsyncIterable<readonly ActorNews[], void, never>;
+type SessionEntry = (
+	head: readonly ["stay", string, string, number],
+) => AsyncIterable<readonly ActorExit[], void, never>;
 
 const service = { module: import.meta.url, service: "actors" };
 
-/** This call lasts as long as the home has actors there. It yields their ends. */
+/** This call lasts as long as the home has actors there. It yields their exits. */
 export const hostActors = distributed(
 	{ id: "skein/actors/host", ...service },
-	(request: StayRequest): AsyncGenerator<readonly ActorNews[], void, never> => {
+	(request: SessionRequest): AsyncGenerator<readonly ActorExit[], void, never> => {
 		const { node, signal } = currentTask();
 		currentCaller().checkCall(request.entry);
 		const thread = callAt({ node, key: request.key }, { background: true });
-		// The generator begins later, when nothing tells any more which task it belongs to.
-		return newsOf(request, { node, thread, signal, host: currentService<Host>() });
+		// The generator starts later, when the current task is no longer known.
+		return exitsOf(request, { node, thread, signal, host: currentService<Host>() });
 	},
 );
 
@@ -61,34 +65,34 @@ interface HostingTask {
 	readonly host: Host;
 }
 
-async function* newsOf(
-	{ stay, home, key, entry, module }: StayRequest,
+async function* exitsOf(
+	{ stay: session, home, key, entry, module }: SessionRequest,
 	{ node, thread, signal, host }: HostingTask,
-): AsyncGenerator<readonly ActorNews[], void, never> {
+): AsyncGenerator<readonly ActorExit[], void, never> {
 	const { fn } = learnClass(entry, module);
-	const news = thread.spawnStream(fn as Stay, ["stay", stay, home, key]);
-	signal.addEventListener("abort", () => news.abort(), { once: true });
-	host.hosted.set(stay, {
+	const exits = thread.spawnStream(fn as SessionEntry, ["stay", session, home, key]);
+	signal.addEventListener("abort", () => exits.abort(), { once: true });
+	host.hosted.set(session, {
 		key,
 		ask: (head) => thread.spawnFn(fn as ActorEntry, head),
-		endThread: () => news.kill(),
+		endThread: () => exits.kill(),
 	});
 	try {
-		for await (const batch of news) {
+		for await (const batch of exits) {
 			for (const { replaced } of batch) if (replaced !== undefined) host.replaced.add({ node, reason: replaced });
 			yield batch;
 		}
 	} finally {
-		host.hosted.delete(stay);
+		host.hosted.delete(session);
 	}
 }
 
-/** Ends a thread in which something runs that never ends. */
-export const endThread = distributed({ id: "skein/actors/end-thread", ...service }, (stay: string): void => {
-	currentService<Host>().hosted.get(stay)?.endThread();
+/** Terminates a thread that is blocked. */
+export const endThread = distributed({ id: "skein/actors/end-thread", ...service }, (session: string): void => {
+	currentService<Host>().hosted.get(session)?.endThread();
 });
 
-export interface HostedStay {
+export interface HostedSession {
 	/** The number of the thread. */
 	readonly key: number;
 	/** Makes a call in that thread. */
@@ -99,51 +103,90 @@ export interface HostedStay {
 /** The milliseconds that a thread has to count its unsaved states. */
 const COUNT_TIMEOUT_MS = 2_000;
 
-/** Keeps the stays in the threads of one node by their names. The node can tell a stay to leave, and can end its thread. */
-export class HostedStays extends Map<string, HostedStay> {
-	/** The questions that threads have not answered yet, by the numbers of the threads. */
-	readonly asked: Map<number, Promise<CellList>> = new Map();
+/** The sessions in the threads of one node, by their names. The node can make a session stop its actors, and can terminate its thread. */
+export class HostedSessions extends Map<string, HostedSession> {
+	/** The list requests that are in flight, by the numbers of their threads. */
+	readonly pendingLists: Map<number, Promise<CellList>> = new Map();
 
-	/** The stays whose actors are saving because the node stops. */
-	readonly #saving = new Map<string, HostedStay>();
-	/** What the stays that have finished could not save. */
+	/** The sessions whose actors are saving because the node stops. */
+	readonly #saving = new Map<string, HostedSession>();
+	/** What the sessions that have finished could not save. */
 	readonly #lost: Unsaved[] = [];
+	/** A session of each thread whose last tells may not have arrived, by the number of the thread. */
+	readonly #sending = new Map<number, HostedSession>();
+	/** The same for threads in which an actor has ended with tells in flight. These sessions may be closed. */
+	readonly #withTellsLeft = new Map<number, HostedSession>();
+	/** The unsaved changes of the actors that have ended without a move. */
+	discarded: Unsaved = { states: 0 };
+	#isMoving = false;
+	/** True once the last count was taken. Requests that fail afterwards were only cancelled with the runtime. */
+	#isAbandoned = false;
 
-	/** Resolves when the actors have answered all messages that wait, and have ended. */
-	async leave(way?: WayToLeave): Promise<void> {
+	/** Resolves when the actors have drained their mailboxes, and have ended. */
+	async leave(mode: LeaveMode | undefined, isLastNode: boolean): Promise<void> {
 		const concurrency = Math.ceil(MAX_CONCURRENT_MOVES / this.size);
-		const leave = async ([name, stay]: [string, HostedStay]): Promise<void> => {
-			if (way === "moving") this.#saving.set(name, stay);
-			try {
-				const lost = (await stay.ask(["leave", name, way, concurrency])) as Unsaved | undefined;
+		const leave = async ([name, session]: [string, HostedSession]): Promise<void> => {
+			if (mode === "moving") this.#saving.set(name, session);
+			const lost = await askUnsaved(session, ["leave", name, mode, concurrency, isLastNode]);
+			if (mode === "moving") {
+				this.#saving.delete(name);
 				if (lost !== undefined) this.#lost.push(lost);
-			} finally {
-				if (way === "moving") this.#saving.delete(name);
-			}
+			} else if (!this.#isAbandoned) this.discarded = sumUnsaved([this.discarded, lost]);
 		};
-		const stays = [...this];
-		await Promise.allSettled(stays.map(leave));
-		if (way !== "moving") return;
-		// What the actors have told others last may still be waiting for an actor that moves.
-		const threads = new Map(stays.map(([, stay]) => [stay.key, stay]));
-		await Promise.allSettled([...threads.values()].map((stay) => stay.ask(["flush"])));
+		this.#isMoving ||= mode === "moving";
+		if (mode === "moving")
+			for (const session of [...this.#withTellsLeft.values(), ...this.values()])
+				this.#sending.set(session.key, session);
+		await Promise.allSettled([...this].map(leave));
+		if (mode !== "moving") return;
+		// The last tells that the actors have sent may still be waiting for an actor that moves.
+		const flush = async (session: HostedSession): Promise<void> => {
+			if ((await session.ask(["flush"])) === true) this.#sending.delete(session.key);
+		};
+		await Promise.allSettled([...this.#sending.values()].map(flush));
+	}
+
+	/** Makes a stopping node wait for the tells of that thread, even if it has no actors by then. */
+	flushAtStop(key: number): void {
+		for (const session of this.values()) if (session.key === key) this.#withTellsLeft.set(key, session);
 	}
 
 	/** Makes the actors, or one of them, check their revisions. It takes effect before each message that arrives from now on. */
 	doubt(duration: number, actor?: string): void {
 		// If this fails, the thread has ended with its actors.
-		for (const [name, stay] of this) stay.ask(["doubt", name, duration, actor]).then(undefined, () => undefined);
+		for (const [name, session] of this) session.ask(["doubt", name, duration, actor]).then(undefined, () => undefined);
 	}
 
-	/** Counts the changed states that `leave("moving")` has not saved. Undefined if a thread does not answer in time. */
+	/** Called when the time is over. Resolves with the number of tells that still wait in mailboxes, or for their receivers. */
+	async abandon(clock: Clock): Promise<number> {
+		const late = () => wait(clock, COUNT_TIMEOUT_MS).then(() => UNKNOWN_UNSAVED);
+		const ask = ([name, session]: [string, HostedSession]) =>
+			Promise.race([askUnsaved(session, ["unsaved", name]), late()]);
+		const askSender = (session: HostedSession) => Promise.race([askUnsaved(session, ["undelivered"]), late()]);
+		const undelivered = Promise.all(Array.from(this.#sending.values(), askSender));
+		const left = sumUnsaved(await Promise.all(Array.from(this, ask)));
+		this.#isAbandoned = true;
+		if (!this.#isMoving) this.discarded = sumUnsaved([this.discarded, left]);
+		return sumUnsaved([left, ...(await undelivered)]).tells ?? 0;
+	}
+
+	/** Counts the changed states that `leave("moving")` has not saved. Undefined if a thread does not respond in time. */
 	async countUnsaved(clock: Clock): Promise<Unsaved | undefined> {
 		const count = async (): Promise<Unsaved> => {
 			const names = [...this.#saving.keys()];
-			const answers = await Promise.all([...this.#saving].map(([name, stay]) => stay.ask(["unsaved", name])));
-			// A stay that has finished meanwhile is counted once.
-			return sumUnsaved([...this.#lost, ...(answers as Unsaved[]).filter((_, at) => this.#saving.has(names[at]!))]);
+			const responses = await Promise.all([...this.#saving].map(([name, session]) => session.ask(["unsaved", name])));
+			// A session that has finished meanwhile is counted once.
+			return sumUnsaved([...this.#lost, ...(responses as Unsaved[]).filter((_, at) => this.#saving.has(names[at]!))]);
 		};
 		if (this.#saving.size === 0) return count();
 		return Promise.race([count().catch(() => undefined), wait(clock, COUNT_TIMEOUT_MS).then(() => undefined)]);
+	}
+}
+
+async function askUnsaved(session: HostedSession, head: ActorHead): Promise<Unsaved | undefined> {
+	try {
+		return (await session.ask(head)) as Unsaved | undefined;
+	} catch {
+		return UNKNOWN_UNSAVED;
 	}
 }

@@ -1,12 +1,12 @@
-/** How long the messages of an actor may take: what its class says, and what each reference has to know of that. */
+/** The time limits of an actor's messages: what its class declares, and what each reference has to know of that. */
 import { type Duration, isThenable, parseDuration, SkeinError } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 
-/** Calls of ordinary methods end by then, so that actors that wait for each other do not wait for ever. In milliseconds. */
-const CALL_TIME = 30_000;
-/** The milliseconds that a method has to stop if its class does not say how many. */
-const STOP_TIME = 5_000;
+/** The timeout of ordinary methods, so that actors that wait for each other do not wait forever. */
+const DEFAULT_TIMEOUT_MS = 30_000;
+/** The grace period of a method if its class sets none. */
+const DEFAULT_STOP_GRACE_MS = 5_000;
 const DEFAULT_MAILBOX = 10_000;
 /** Longer times do not fit into one timer of Node, which would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -15,13 +15,13 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 export interface LimitOptions {
 	/**
 	 * A call fails after this time, and `currentTask().signal` fires. Default: 30 s. 0 means no limit. An explicit value
-	 * also applies to `tell`, timers, streams and `reentrant` methods, which otherwise have no limit. It limits `onStart` and
-	 * the disposer, too; the default applies to the disposer only in keyed actors.
+	 * also applies to `tell`, timers, streams and `reentrant` methods, which otherwise have no limit. It limits `onStart`, too.
+	 * For the disposer of a keyed actor, it counts from when a message waits for the next activation.
 	 */
 	readonly timeout?: Duration;
 	/**
 	 * Like `timeout`, but counted from the start of the method, so that time in the mailbox does not count. It applies to all
-	 * messages and timers, and replaces the default `timeout` of 30 s. Default: none.
+	 * messages, timers and the disposer, and replaces the default `timeout` of 30 s. Default: none.
 	 */
 	readonly runTimeout?: Duration;
 	/**
@@ -44,6 +44,7 @@ export interface ClassLimits {
 	readonly timeout: number;
 	/** For `onStart` and the disposer: the same, but the default of calls if the class sets neither. */
 	readonly hookTimeout: number;
+	readonly hasRunTimeout: boolean;
 	readonly stopGrace: number;
 	readonly mailbox: number;
 }
@@ -58,7 +59,7 @@ export interface CallLimits {
 	readonly runTimeout?: number;
 	readonly otherRunTimeout?: number;
 	readonly stopGrace?: number;
-	/** The names of the methods that run beside others. */
+	/** The names of the methods that run concurrently with other messages. */
 	readonly reentrant?: readonly string[];
 }
 
@@ -68,10 +69,16 @@ export function classLimits(of: ActorClass): ClassLimits {
 	let limits = known.get(of);
 	if (limits === undefined) {
 		const options = requireActor(of).options as LimitOptions;
-		const { timeout: given, runTimeout = 0, stopGrace = STOP_TIME } = readLimits(of.name, options);
+		const { timeout: given, runTimeout = 0, stopGrace = DEFAULT_STOP_GRACE_MS } = readLimits(of.name, options);
 		const timeout = Math.min(given ?? 0, runTimeout) || given || runTimeout;
-		const hookTimeout = timeout || (given ?? CALL_TIME);
-		limits = { timeout, hookTimeout, stopGrace, mailbox: options.mailbox ?? DEFAULT_MAILBOX };
+		const hookTimeout = timeout || (given ?? DEFAULT_TIMEOUT_MS);
+		limits = {
+			timeout,
+			hookTimeout,
+			hasRunTimeout: runTimeout > 0,
+			stopGrace,
+			mailbox: options.mailbox ?? DEFAULT_MAILBOX,
+		};
 		known.set(of, limits);
 	}
 	return limits;
@@ -96,23 +103,23 @@ export function readLimits(
 type PlacedLimits = Pick<LimitOptions, "timeout" | "runTimeout">;
 
 /**
- * Undefined if all is as usual.
+ * Undefined if all defaults apply.
  * @param placed the time limits that `place()` has for this actor
  */
 export function callLimits(of: ActorClass, placed: PlacedLimits = {}): CallLimits | undefined {
 	if (placed.timeout !== undefined || placed.runTimeout !== undefined) return readCallLimits(of, placed);
-	if (!usual.has(of)) usual.set(of, readCallLimits(of));
-	return usual.get(of);
+	if (!defaults.has(of)) defaults.set(of, readCallLimits(of));
+	return defaults.get(of);
 }
 
-const usual = new WeakMap<ActorClass, CallLimits | undefined>();
+const defaults = new WeakMap<ActorClass, CallLimits | undefined>();
 
 function readCallLimits(of: ActorClass, placed: PlacedLimits = {}): CallLimits | undefined {
 	const options = requireActor(of).options as LimitOptions;
 	const { timeout, runTimeout, stopGrace } = readLimits(of.name, options);
 	const own = placed.timeout === undefined ? timeout : parseDuration(placed.timeout, "withTimeout");
 	const ownRun = placed.runTimeout === undefined ? runTimeout : parseDuration(placed.runTimeout, "withRunTimeout");
-	const said = {
+	const declared = {
 		timeout: own,
 		others: timeout,
 		runTimeout: ownRun,
@@ -120,7 +127,7 @@ function readCallLimits(of: ActorClass, placed: PlacedLimits = {}): CallLimits |
 		stopGrace,
 		reentrant: options.reentrant,
 	};
-	const given = Object.entries(said).filter(([, value]) => value !== undefined);
+	const given = Object.entries(declared).filter(([, value]) => value !== undefined);
 	return given.length === 0 ? undefined : (Object.fromEntries(given) as CallLimits);
 }
 
@@ -152,18 +159,18 @@ function share(timeout: number, stopGrace: number | undefined, countsWaiting = f
 }
 
 /**
- * If the class names a limit, limits count from the call on. Otherwise they begin when the actor is there: programs for the first two
+ * If the class sets a limit, limits count from the call on. Otherwise they start when the actor has started: programs for the first two
  * releases have actors that take longer to start than their calls may take, also with `withTimeout`.
  */
 export const ordinaryCalls = ({ timeout, others = 0, runTimeout = 0, stopGrace }: CallLimits = {}): CallOptions =>
-	share(timeout ?? (runTimeout > 0 ? 0 : CALL_TIME), stopGrace, others > 0, runTimeout);
+	share(timeout ?? (runTimeout > 0 ? 0 : DEFAULT_TIMEOUT_MS), stopGrace, others > 0, runTimeout);
 
 /** For streams and reentrant methods. */
 export const otherCalls = ({ others = 0, otherRunTimeout, stopGrace }: CallLimits = {}): CallOptions =>
 	share(others, stopGrace, others > 0, otherRunTimeout);
 
 /** For `tell`. Nobody would learn that such a message was dropped, so it waits for the actor however long that takes. */
-export const toldMessages = ({ others = 0, stopGrace }: CallLimits = {}): CallOptions => share(others, stopGrace);
+export const tellMessages = ({ others = 0, stopGrace }: CallLimits = {}): CallOptions => share(others, stopGrace);
 
 /** Runs a message that has no caller who would end it. After `limit` milliseconds its signal fires. */
 export function runWithin(task: RunningTask, limit: number, body: () => unknown): unknown {

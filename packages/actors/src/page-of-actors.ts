@@ -2,7 +2,7 @@
 import { distributed } from "@skein/registry";
 import { callAt, currentCaller, currentService, findCurrentTask, type NodeService } from "@skein/runtime/seam";
 import { cellsOn } from "./describe-cells.js";
-import type { HostedStays } from "./host-actor.js";
+import type { HostedSessions } from "./host-actor.js";
 
 export interface PageRequest {
 	/** The id of the class. */
@@ -22,7 +22,7 @@ export interface ListedActor {
 }
 
 interface Host extends NodeService {
-	readonly hosted: HostedStays;
+	readonly hosted: HostedSessions;
 	/** Returns the names of all nodes on which actors may live. */
 	hosts(): readonly string[];
 }

@@ -1,37 +1,53 @@
-/** Follows each `tell` until its actor has it. One that never arrives is counted, and a stopping node waits for those of its threads. */
-import { type Clock, wait } from "@skein/kernel";
+/** Tracks each `tell` until its actor has it. One that never arrives is counted, and a stopping node waits for those of its threads. */
+import { type Clock, errorMessage, isSkeinError, wait } from "@skein/kernel";
+import { findFunction } from "@skein/registry";
+import type { JoinHandle } from "@skein/runtime";
 import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
+import type { RemoteActor } from "./actor-refs.js";
+import { describeActor } from "./cell-errors.js";
 import { countDeadLetter } from "./home-calls.js";
+import { recordOwnTell } from "./identity/early-crashes.js";
+import { countSentTell } from "./identity/sent-tells.js";
 
-/** For how many milliseconds a stopping node waits without any of its tells arriving. */
-const FLUSH_TIMEOUT_MS = 5_000;
+/** For how many milliseconds a stopping node waits without any of its tells arriving. Their receivers may be moving to a node that has just started. */
+const FLUSH_TIMEOUT_MS = 10_000;
 const POLL_MS = 10;
 
 /** By the clocks of their nodes, because simulated nodes share a thread. */
 const pending = new WeakMap<Clock, { count: number }>();
 
-const drop = (): void => void callHere().spawnFn(countDeadLetter).outcome();
+/** A tell to an actor that has ended is ordinary, so it is only counted. */
+function drop({ id, entry }: RemoteActor, method: string, error: unknown): void {
+	const actor = describeActor({ id, name: findFunction(entry)?.id ?? id });
+	const line = `${actor}: ${method}: the tell was dropped: ${errorMessage(error)}`;
+	void callHere()
+		.spawnFn(countDeadLetter, isSkeinError(error, "SKEIN_ACTOR_GONE") ? undefined : line)
+		.outcome();
+}
 
-export function trackTell(sent: PromiseLike<unknown>): void {
-	const clock = findCurrentTask()?.clock;
-	if (clock === undefined) {
-		sent.then(undefined, drop);
+export function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string): void {
+	const task = findCurrentTask();
+	if (task === undefined) {
+		sent.then(undefined, (error: unknown) => drop(to, method, error));
 		return;
 	}
-	const here = pending.get(clock) ?? { count: 0 };
-	pending.set(clock, here);
+	countSentTell(sent, to.id);
+	recordOwnTell(to.id, sent);
+	const here = pending.get(task.clock) ?? { count: 0 };
+	pending.set(task.clock, here);
 	here.count += 1;
 	const onEnd = (): void => {
 		here.count -= 1;
 	};
-	sent.then(onEnd, () => {
+	sent.then(onEnd, (error: unknown) => {
 		onEnd();
-		drop();
+		// An aborted task could not report it.
+		task.detached(() => drop(to, method, error));
 	});
 }
 
-/** Resolves when the tells that were sent from this thread have arrived, or after the timeout, which is logged. */
-export async function flushTells(task: RunningTask): Promise<void> {
+/** Resolves with true when the tells that were sent from this thread have arrived, or with false after the timeout, which is logged. */
+export async function flushTells(task: RunningTask): Promise<boolean> {
 	const { clock } = task;
 	const here = pending.get(clock) ?? { count: 0 };
 	let [fewest, since] = [here.count, clock.now()];
@@ -41,4 +57,12 @@ export async function flushTells(task: RunningTask): Promise<void> {
 	}
 	if (here.count > 0)
 		task.log(`node ${task.node} is shutting down, and ${here.count} of its tells may not have arrived`);
+	return here.count === 0;
+}
+
+/** Returns the number of the tells that have not arrived. Each is reported once, because simulated threads share the count. */
+export function abandonTells({ clock }: RunningTask): number {
+	const count = pending.get(clock)?.count ?? 0;
+	pending.delete(clock);
+	return count;
 }

@@ -1,64 +1,117 @@
 /**
- * Ends the actors of a program that has come to its end, so that each of them can clean up and save.
+ * Stops the actors of a program that has finished, so that each of them can clean up and save.
  *
- * E1  Node says when the program itself has nothing left to do. While an actor has, the program goes on, and the actors are asked again later.
- * E2  when no actor has anything to do, all end, with their clean-up. After `GRACE` the program does not wait any longer.
+ * E1  Node emits `beforeExit` when the program itself has nothing left to do. While an actor is busy, the program keeps running, and the
+ *     actors are polled with backoff.
+ * E2  when all actors are idle, they are stopped gracefully. The program waits at most `GRACE_MS` for that.
+ * E3  it warns of unsaved states and queued tells that are lost. A thread that does not respond never counts as having none.
  */
 import { exploreWatch, KeepAlive, realClock, wait } from "@skein/kernel";
+import type { Runtime } from "@skein/runtime";
+import { describeUnknown, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
+
+/** The actors of the program in one thread. */
+export interface EndingSession {
+	readonly hasKeyedActors: boolean;
+	leave(): Promise<Unsaved | undefined>;
+	countUnsaved(): Promise<Unsaved | undefined>;
+}
 
 export interface ProgramActors {
 	/** True if there are actors that have not ended. */
-	readonly isThere: boolean;
-	/** Resolves with true if the program has to go on because of its actors. */
+	readonly hasActors: boolean;
+	/** Resolves with true if the program has to keep running because of its actors. */
 	isNeeded(): Promise<boolean>;
-	/** Resolves when all actors have ended. */
+	/** Resolves when all actors have ended, or after the grace period. */
 	endAll(): Promise<void>;
 }
 
-/** As many milliseconds as a node has for its end. */
-const GRACE = 10_000;
-/** The shortest and the longest pause between two questions, in milliseconds. */
-const PAUSES = [10, 1_000] as const;
+/** The same as the grace period of a node's shutdown. */
+const GRACE_MS = 10_000;
+/** How long a thread then has to count what is lost. */
+const COUNT_TIMEOUT_MS = 2_000;
+/** The bounds of the backoff between two polls. */
+const MIN_POLL_MS = 10;
+const MAX_POLL_MS = 1_000;
 
 /** This process has one of these for each of its runtimes. */
 const all = new Set<ProgramEnd>();
-const onRest = (): void => {
-	for (const one of all) void one.rest();
+const onBeforeExit = (): void => {
+	for (const one of all) void one.beforeExit();
 };
 
 export class ProgramEnd {
 	readonly #actors: ProgramActors;
 	readonly #alive = new KeepAlive();
-	#pause: number = PAUSES[0];
+	#delay = MIN_POLL_MS;
 	#isBusy = false;
 
 	constructor(actors: ProgramActors) {
 		this.#actors = actors;
 		// The nodes of an explored run end with it, and nobody closes them.
 		if (exploreWatch.arrives !== undefined) return;
-		if (all.size === 0) process.on("beforeExit", onRest);
+		if (all.size === 0) process.on("beforeExit", onBeforeExit);
 		all.add(this);
 	}
 
 	close(): void {
 		all.delete(this);
-		if (all.size === 0) process.off("beforeExit", onRest);
+		if (all.size === 0) process.off("beforeExit", onBeforeExit);
 		this.#alive.close();
 	}
 
 	/** Called when nothing keeps the process alive. Node calls it again if that is so once more. */
-	async rest(): Promise<void> {
-		if (this.#isBusy || !this.#actors.isThere) return;
+	async beforeExit(): Promise<void> {
+		if (this.#isBusy || !this.#actors.hasActors) return;
 		this.#isBusy = true;
 		this.#alive.hold();
 		if (await this.#actors.isNeeded()) {
-			await wait(realClock, this.#pause);
-			this.#pause = Math.min(2 * this.#pause, PAUSES[1]);
+			await wait(realClock, this.#delay);
+			this.#delay = Math.min(2 * this.#delay, MAX_POLL_MS);
 		} else {
-			await Promise.race([this.#actors.endAll(), wait(realClock, GRACE)]);
+			await this.#actors.endAll();
 			this.close();
 		}
 		this.#alive.release();
 		this.#isBusy = false;
 	}
+}
+
+export async function endSessions(
+	sessions: readonly EndingSession[],
+	runtime: Pick<Runtime, "clock" | "countDeadLetter">,
+): Promise<void> {
+	const { clock } = runtime;
+	const end = async (session: EndingSession): Promise<Unsaved | undefined> => {
+		const unknown = session.hasKeyedActors ? UNKNOWN_UNSAVED : undefined;
+		const left = session.leave().catch(() => unknown);
+		const isLate = await Promise.race([left.then(() => false), wait(clock, GRACE_MS).then(() => true)]);
+		if (!isLate) return left;
+		// If the session has ended meanwhile, `left` has the count.
+		const counted = session.countUnsaved().then(
+			(unsaved) => unsaved ?? left,
+			() => unknown,
+		);
+		return Promise.race([left, counted, wait(clock, COUNT_TIMEOUT_MS).then(() => unknown)]);
+	};
+	const lost = sumUnsaved(await Promise.all(sessions.map(end)));
+	warnOfDiscarded(lost);
+	const { tells = 0 } = lost;
+	if (tells === 0) return;
+	for (let left = tells; left > 0; left -= 1) runtime.countDeadLetter();
+	const message = `the program has ended, and its actors did not handle ${tells} ${tells === 1 ? "tell" : "tells"} within ${GRACE_MS} ms; await a call to each actor before the end`;
+	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_GONE" });
+}
+
+/** The changes are not saved here, because programs rely on a state being stored only when its actor says so or moves. */
+export function warnOfDiscarded(unsaved: Unsaved): void {
+	const { states, isPartial = false } = unsaved;
+	if (states === 0 && !isPartial) return;
+	const what = isPartial
+		? describeUnknown(unsaved)
+		: `the unsaved changes of ${states} ${states === 1 ? "actor" : "actors"} are lost; use update(), or call save() in the method or in the disposer`;
+	process.emitWarning(`the program has ended, and ${what}`, {
+		type: "SkeinWarning",
+		code: "SKEIN_ACTOR_STATE_UNSAVED",
+	});
 }

@@ -1,4 +1,6 @@
-/** Tells the readers of `runtime.events()`, on the node of an actor and on all that it has links to, that an actor did not answer and begins anew, or that it has moved. */
+/**
+ * Reports that an unresponsive actor was restarted, or that an actor has moved, in `runtime.events()` of its node and of all linked nodes.
+ */
 import { distributed } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { callAt, currentService, type NodeService } from "@skein/runtime/seam";
@@ -15,17 +17,17 @@ interface HasReplaced extends NodeService {
 	readonly replaced: ReplacedActors;
 }
 
-const tellReplaced = distributed(
+const notifyReplaced = distributed(
 	{ id: "skein/actors/replaced", module: import.meta.url, service: "actors" },
-	(actors: readonly ReplacedActor[]): void => currentService<HasReplaced>().replaced.hear(actors),
+	(actors: readonly ReplacedActor[]): void => currentService<HasReplaced>().replaced.receive(actors),
 );
 
-const TELLING = { timeout: "5s", background: true } as const;
+const NOTIFY = { timeout: "5s", background: true } as const;
 
 export class ReplacedActors {
 	readonly #runtime: () => Runtime;
-	/** The other nodes have not been told about these actors yet. */
-	readonly #untold: ReplacedActor[] = [];
+	/** The other nodes have not been notified of these actors yet. */
+	readonly #unsent: ReplacedActor[] = [];
 
 	constructor(runtime: () => Runtime) {
 		this.#runtime = runtime;
@@ -33,31 +35,31 @@ export class ReplacedActors {
 
 	/** Called on the node of the actor. */
 	add(actor: ReplacedActor): void {
-		this.hear([actor]);
-		if (this.#untold.push(actor) === 1) void this.#tellOthers();
+		this.receive([actor]);
+		if (this.#unsent.push(actor) === 1) void this.#notifyOthers();
 	}
 
-	hear(actors: readonly ReplacedActor[]): void {
+	receive(actors: readonly ReplacedActor[]): void {
 		for (const { node, reason, hasMoved } of actors) this.#runtime().noteReplaced(node, reason, hasMoved);
 	}
 
 	/**
-	 * Tells the other nodes until the list is empty. Many actors may wait for the same broken server. So the actors that are
-	 * added while a message is on its way are sent together, in the next message.
+	 * Notifies the other nodes until the list is empty. Many actors may wait for the same broken server. So the actors that are
+	 * added while a message is in flight are sent together, in the next message.
 	 */
-	async #tellOthers(): Promise<void> {
+	async #notifyOthers(): Promise<void> {
 		const runtime = this.#runtime();
-		while (this.#untold.length > 0) {
-			const news = [...this.#untold];
+		while (this.#unsent.length > 0) {
+			const batch = [...this.#unsent];
 			const links = new Set(runtime.links());
 			const others = runtime.nodes().filter(({ instance = "" }) => links.has(instance));
 			// Nodes older than 0.3.0 do not know the function.
 			await Promise.all(
 				others.map(({ name }) =>
-					callAt({ node: name }, TELLING, runtime.place()).spawnFn(tellReplaced, news).outcome(),
+					callAt({ node: name }, NOTIFY, runtime.place()).spawnFn(notifyReplaced, batch).outcome(),
 				),
 			);
-			this.#untold.splice(0, news.length);
+			this.#unsent.splice(0, batch.length);
 		}
 	}
 }

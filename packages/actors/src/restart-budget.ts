@@ -1,5 +1,9 @@
 /** Counts the restarts of an actor or a supervisor. It allows exactly `limit` of them within any `within` milliseconds. */
 import { backoff, type Duration, parseDuration, SkeinError } from "@skein/kernel";
+import type { ActorEnd } from "./actor-call.js";
+
+/** The end of an instance that has left a stopping node. It is planned, so its restart does not count against the limit. */
+export const DRAINED: ActorEnd = { reason: "lost", error: new Error("its node is shutting down") };
 
 /** Limits restarts, like the restart intensity of an OTP supervisor: at most `limit` within any period of `within`. */
 export interface RestartRule {
@@ -30,21 +34,22 @@ export class RestartBudget {
 		return this.#spent.length;
 	}
 
-	/** Returns false if no restart is left. */
-	spend(now: number): boolean {
+	/** Returns false if no restart is left after that end. */
+	spend(now: number, end?: ActorEnd): boolean {
+		if (end === DRAINED) return this.#limit > 0;
 		if (this.spent(now) >= this.#limit) return false;
 		this.#spent.push(now);
 		return true;
 	}
 
 	/**
-	 * Returns the milliseconds before the next restart. There are none before the first one in a window. Each later pause is twice as long, but
-	 * never so long that the limit could not be reached.
+	 * Returns the backoff before the next restart, in milliseconds. The first restart in a window is immediate. Each later delay doubles,
+	 * but never gets so long that the limit could not be reached.
 	 */
-	pause(now: number): number {
+	delay(now: number): number {
 		const before = this.spent(now);
-		return before === 0 ? 0 : backoff(before - 1, FIRST_PAUSE, this.#within / (2 * this.#limit));
+		return before === 0 ? 0 : backoff(before - 1, INITIAL_BACKOFF_MS, this.#within / (2 * this.#limit));
 	}
 }
 
-const FIRST_PAUSE = 50;
+const INITIAL_BACKOFF_MS = 50;

@@ -1,30 +1,37 @@
-/** Answers the calls for the actors that live in this thread. */
+/** Handles the calls for the actors that live in this thread. */
 import { type Clock, errorMessage, exploreWatch, isSkeinError, isThenable } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
-import { type ActorHead, actorGone, type LateHead, type MessageHead } from "./actor-call.js";
+import { type ActorHead, actorGone, describeLastNode, type LateHead, type MessageHead } from "./actor-call.js";
 import { ActorCell, type ActorMethod, ActorTurn } from "./actor-cell.js";
-import { ActorStay, vacate } from "./actor-stay.js";
 import { cellsOn } from "./describe-cells.js";
 import { findMethod } from "./find-method.js";
 import { countDeadLetter } from "./home-calls.js";
-import { beginIdentity } from "./identity/begin-identity.js";
+import { activateInstance } from "./identity/activate-instance.js";
+import { findRecentCrash, isOwnMessage, refusalOf } from "./identity/early-crashes.js";
+import { evictIdle, findIdle } from "./identity/evict-idle.js";
 import { identityOf } from "./identity/identity.js";
 import { moveOut } from "./identity/move-out.js";
+import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
-import { classLimits } from "./message-limits.js";
-import { flushTells } from "./pending-tells.js";
+import { fenceSender, isFenced, liftFence } from "./identity/sender-fences.js";
+import { waitForTells } from "./identity/sent-tells.js";
+import { callLimits, classLimits } from "./message-limits.js";
+import { abandonTells, flushTells } from "./pending-tells.js";
+import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
 import { construct, runStartHooks } from "./start-hooks.js";
+import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
+import { ThreadSession, vacate } from "./thread-session.js";
 
 type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
 
 /** By the clocks of their nodes, so that a simulated node that was killed leaves nothing behind. */
-const stays = new WeakMap<Clock, Map<string, ActorStay>>();
+const sessions = new WeakMap<Clock, Map<string, ThreadSession>>();
 
-function staysOf({ clock }: RunningTask): Map<string, ActorStay> {
-	const here = stays.get(clock) ?? new Map<string, ActorStay>();
-	stays.set(clock, here);
+function sessionsOf({ clock }: RunningTask): Map<string, ThreadSession> {
+	const here = sessions.get(clock) ?? new Map<string, ThreadSession>();
+	sessions.set(clock, here);
 	return here;
 }
 
@@ -33,15 +40,19 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 	switch (head[0]) {
 		case "call":
 		case "stream":
-			return answer(of, task, head, args);
+			return handleMessage(of, task, head, args);
 		case "tell":
 			return tell(of, task, head, args);
 		case "locate":
 			return task.node;
+		case "release":
+			return releaseOf(of);
+		case "limits":
+			return callLimits(of) ?? {};
 		case "make":
 			return make(of, task, head, args);
 		case "holds":
-			return cellsOn(task).get(head[1])?.isOpen === true;
+			return holds(task, head);
 		case "stop":
 			return cellsOn(task).get(head[1])?.stop(head[2], task);
 		case "kill":
@@ -50,36 +61,53 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 			return moveOut(cellsOn(task).get(head[1]), task);
 		case "vacate":
 			return vacate(head[1], head[2], task);
+		case "idle":
+			return findIdle(task, head[1]);
+		case "evict":
+			return evictIdle(task, head[1], head[2]);
 		case "flush":
 			return flushTells(task);
+		case "undelivered":
+			return { states: 0, tells: abandonTells(task) };
+		case "arrived":
+			return waitForTells(task, head[1]);
 		case "doubt":
-			return staysOf(task)
+			return sessionsOf(task)
 				.get(head[1])
 				?.doubt(task.clock.now() + head[2], head[3]);
 		case "unsaved":
-			return staysOf(task).get(head[1])?.unsaved;
+			return sessionsOf(task).get(head[1])?.unsaved;
 		case "stay":
-			return stay(task, head);
+			return runSession(task, head);
 		case "rests":
-			return staysOf(task).get(head[1])?.rests;
+			return sessionsOf(task).get(head[1])?.isIdle;
 		case "leave":
-			return staysOf(task).get(head[1])?.leave(task, head[2], head[3]);
+			if (head[4] === true) task.unschedulable = describeLastNode(task.node);
+			return sessionsOf(task).get(head[1])?.leave(task, head[2], head[3]);
 		case "late":
 			return runLate(of, task, head);
 	}
 }
 
-/** A message waits for its arguments when its turn has come. Later ones wait behind it. */
+function holds(task: RunningTask, [, id, isFromHost]: HeadOf<"holds">): boolean {
+	const cell = cellsOn(task).get(id);
+	if (isFromHost !== true) liftFence(task, id);
+	// The host asks for a lookup, which then waits for the end of the actor.
+	else if (cell?.isStopping === true) cell.onMissed();
+	return cell?.isOpen === true;
+}
+
+/** A message waits for its arguments when its turn has come. Later ones wait for it. */
 function runLate(of: ActorClass, task: RunningTask, [, head, whole]: LateHead): unknown {
-	// If the message never begins, nobody else looks at this promise.
+	// If the message never starts, nothing else handles a rejection of this promise.
 	whole.catch(ignore);
 	switch (head[0]) {
 		case "call":
 		case "stream":
-			return answer(of, task, head, whole);
+			return handleMessage(of, task, head, whole);
 		case "tell":
 			tell(of, task, head, whole);
-			// The sender keeps its shared values until the call has ended, and has lost ones computed again.
+			// The sender retains its shared values until the call has ended, and has lost ones recomputed.
 			return whole.then(ignore, ignore);
 		default:
 			return whole.then(([, ...args]) => (task.aborted ? undefined : task.enter(() => runActor(of, head, ...args))));
@@ -88,95 +116,113 @@ function runLate(of: ActorClass, task: RunningTask, [, head, whole]: LateHead): 
 
 const ignore = (): void => undefined;
 
-const withWhole = (method: ActorMethod, task: RunningTask, whole: Promise<readonly unknown[]>): ActorMethod =>
+const withLateArguments = (method: ActorMethod, task: RunningTask, whole: Promise<readonly unknown[]>): ActorMethod =>
 	async function (this: unknown) {
 		const [, ...args] = await whole;
 		return task.aborted ? undefined : method.apply(this, args);
 	};
 
 /** The arguments, or a promise of them with the head. */
-type Given = unknown[] | Promise<readonly unknown[]>;
+type MessageArguments = unknown[] | Promise<readonly unknown[]>;
 
-function answer(of: ActorClass, task: RunningTask, [kind, id, name, chain]: MessageHead, given: Given): unknown {
+function handleMessage(
+	of: ActorClass,
+	task: RunningTask,
+	[kind, id, name, chain]: MessageHead,
+	given: MessageArguments,
+): unknown {
 	const cell = cellsOn(task).get(id);
-	if (cell === undefined) throw actorGone(id);
-	const { method: found, isBeside } = findMethod(of, name);
+	if (cell === undefined || isFenced(task, id)) {
+		fenceSender(task, id);
+		throw refusalOf(id, cell === undefined ? findRecentCrash(id, task.clock) : undefined) ?? actorGone(id);
+	}
+	const { method: found, isConcurrent } = findMethod(of, name);
 	const isWhole = Array.isArray(given);
-	let method = isWhole ? found : withWhole(found, task, given);
+	let method = isWhole ? found : withLateArguments(found, task, given);
 	const args = isWhole ? given : [];
 	if (exploreWatch.arrives !== undefined) {
 		const actor = { cell, key: identityOf(id)?.key, hasState: (fieldsOf(cell)?.all.length ?? 0) > 0 };
-		const message = { method: name, args: isWhole ? args : undefined, kind, isReentrant: isBeside };
+		const message = { method: name, args: isWhole ? args : undefined, kind, isReentrant: isConcurrent };
 		method = exploreWatch.arrives({ ...actor, ...message }, method);
 	}
 	const turn = new ActorTurn(cell, task, chain);
 	turn.method = name;
+	if (chain !== undefined) method = unlessWithdrawn(turn, method);
 	method = withRevisionCheck(turn, method);
 	turn.isTell = kind === "tell";
+	turn.isStream = kind === "stream";
+	turn.isOwn = !cell.hasHandledMessage && isOwnMessage(cell, turn);
 	if (turn.isTell) turn.limit = classLimits(of).timeout;
 	cell.idle?.called();
-	if (isBeside || kind === "stream") return cell.beside(turn, method, args);
+	if (cell.lastUsed !== undefined) cell.lastUsed = task.clock.now();
+	if (isConcurrent || turn.isStream) return cell.beside(turn, method, args);
 	return cell.send(turn, method, args);
 }
 
-/** Nobody waits for the answer, so an error is told where the actor lives. */
-function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Given): void {
+/** No caller waits for the response, so an error is logged on the actor's node. */
+function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: MessageArguments): void {
 	try {
-		const result = answer(of, task, head, given);
+		const result = handleMessage(of, task, head, given);
 		if (!isThenable(result)) return;
 		result.then(undefined, (error: unknown) => {
 			// The actor may have ended while the message waited.
 			if (isGone(error, head[1])) void callHere().spawnFn(countDeadLetter).outcome();
-			else sayFailed(of, task, head, error);
+			else task.log(describeFailure(of, head, error));
 		});
 	} catch (error) {
 		// The caller looks for the actor elsewhere.
 		if (isGone(error, head[1])) throw error;
-		if (isSkeinError(error, "SKEIN_ACTOR_MAILBOX_FULL")) void callHere().spawnFn(countDeadLetter).outcome();
-		sayFailed(of, task, head, error);
+		if (isSkeinError(error, "SKEIN_ACTOR_MAILBOX_FULL"))
+			void callHere()
+				.spawnFn(countDeadLetter, describeFailure(of, head, error))
+				.outcome();
+		else task.log(describeFailure(of, head, error));
 	}
 }
 
-function sayFailed(of: ActorClass, task: RunningTask, [, , method]: MessageHead, error: unknown): void {
-	task.log(`${requireActor(of).id}: ${method}: ${errorMessage(error)} (no caller is waiting for the reply)`);
-}
+const describeFailure = (of: ActorClass, [, , method]: MessageHead, error: unknown): string =>
+	`${requireActor(of).id}: ${method}: ${errorMessage(error)} (no caller is waiting for the reply)`;
 
 function make(
 	of: ActorClass,
 	task: RunningTask,
-	[, id, name, generation, mayRestart = false]: HeadOf<"make">,
+	head: HeadOf<"make">,
 	args: unknown[],
+	isRetry = false,
 ): Promise<void> | undefined {
-	const stay = staysOf(task).get(name);
-	if (stay === undefined) throw actorGone(id);
+	const [, id, name, generation, mayRestart = false] = head;
+	const session = sessionsOf(task).get(name);
+	if (session === undefined) throw actorGone(id);
 	const isIdentity = identityOf(id) !== undefined;
 	const awaited = cellsOn(task).get(id);
-	const options = { id, name: requireActor(of).id, node: task.node, generation, of, stay };
+	const options = { id, name: requireActor(of).id, node: task.node, generation, of, stay: session };
 	const cell =
 		awaited?.isStarting === true ? awaited : new ActorCell({ ...options, isReplaceable: isIdentity || mayRestart });
 	new ActorTurn(cell, task);
 	cell.generation = generation;
 	try {
-		const hooks = construct(cell, () => (isIdentity ? beginIdentity(of, cell, args as never) : new of(...args)));
-		stay.add(cell);
+		const hooks = construct(cell, () => (isIdentity ? activateInstance(of, cell, args as never) : new of(...args)));
+		session.add(cell);
 		if (hooks.length > 0) return runStartHooks(cell, task, hooks);
 	} catch (error) {
 		// This also ends the timers of the constructor. Messages that wait for the instance look for the actor again.
 		cell.isStarting = true;
-		cell.end({ reason: "crashed", error });
+		const mayRetry = error instanceof MisreadState && !isRetry;
+		cell.end(mayRetry ? { reason: "stopped" } : { reason: "crashed", error });
+		if (mayRetry) return make(of, task, head, args, true);
 		throw error;
 	}
 	if (cell === awaited) cell.started(generation);
 	return undefined;
 }
 
-async function* stay(task: RunningTask, [, name, home, key]: HeadOf<"stay">): ReturnType<ActorStay["news"]> {
-	const made = new ActorStay(home, key, task);
-	staysOf(task).set(name, made);
+async function* runSession(task: RunningTask, [, name, home, key]: HeadOf<"stay">): ReturnType<ThreadSession["exits"]> {
+	const made = new ThreadSession(home, key, task);
+	sessionsOf(task).set(name, made);
 	try {
-		yield* made.news(task);
+		yield* made.exits(task);
 	} finally {
-		staysOf(task).delete(name);
+		sessionsOf(task).delete(name);
 	}
 }
 

@@ -1,4 +1,4 @@
-/** The functions that make an actor, tell it something, stop it, kill it and watch it. */
+/** The functions that spawn, tell, stop, kill and watch an actor. */
 import { randomUUID } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
@@ -16,9 +16,12 @@ import {
 	streamsOf,
 	type ToldActor,
 } from "./actor-refs.js";
-import { awaitEnd, endActor, makeActor, type WayToEnd } from "./home-calls.js";
+import { awaitEnd, type EndMode, endActor, makeActor } from "./home-calls.js";
+import { recordOwnEnd } from "./identity/early-crashes.js";
 import { callLimits } from "./message-limits.js";
+import { outliveAbort } from "./outlive-abort.js";
 import { trackTell } from "./pending-tells.js";
+import { refuseActivation } from "./start-hooks.js";
 
 declare module "@skein/runtime/verbs" {
 	interface PlaceVerbs {
@@ -77,12 +80,15 @@ function spawnActorBy<C extends ActorClass>(where: Placer, of: C, args: readonly
  */
 export function tell<T>(ref: ActorRef<T>): ToldActor<T> {
 	const remote = remoteOf(ref);
-	remote.told ??= createMethods({}, (method) => {
+	remote.tellMethods ??= createMethods({}, (method) => {
 		// The names are not encoded in advance, because the check of the arguments reads them.
 		const head = ["tell", remote.id, method] as const;
-		return (...args: unknown[]): void => trackTell(remote.sender.tells.spawnFn(remote.entry, head, ...args));
+		return (...args: unknown[]): void =>
+			outliveAbort(() =>
+				trackTell(remote.senderFor(method).tells.spawnFn(remote.entry, head, ...args), remote, method),
+			);
 	});
-	return remote.told as ToldActor<T>;
+	return remote.tellMethods as ToldActor<T>;
 }
 
 /**
@@ -98,8 +104,8 @@ export async function stopActor(
 	const remote = remoteOf(ref);
 	const turn = findCurrentTask()?.heir;
 	const isItself = turn instanceof ActorTurn && turn.cell.id === remote.id;
-	if (isItself && turn.cell.birth !== undefined) turn.cell.birth.isUnwanted = true;
-	else await end(isItself ? remote : remote.sender, isItself ? "leave" : drain ? "drain" : "stop", drain);
+	if (!refuseActivation(remote.id))
+		await end(isItself ? remote : remote.senderFor(), isItself ? "leave" : drain ? "drain" : "stop", drain);
 }
 
 /**
@@ -107,12 +113,14 @@ export async function stopActor(
  * if it is blocked. Other actors in that thread then restart if their options allow it.
  */
 export function killActor(ref: ActorRef<unknown>): void {
-	end(remoteOf(ref), "kill").catch(() => undefined);
+	const remote = remoteOf(ref);
+	if (!refuseActivation(remote.id)) end(remote, "kill").catch(() => undefined);
 }
 
-/** Tells the home to end the actor. If the home is gone, so is the actor. */
-async function end(remote: RemoteActor, how: WayToEnd, drain = false): Promise<void> {
-	// The messages that were sent before have to reach it first. An actor that restarts ends without beginning anew.
+/** Asks the home to end the actor. If the home is gone, so is the actor. */
+async function end(remote: RemoteActor, how: EndMode, drain = false): Promise<void> {
+	recordOwnEnd(remote.id, how === "kill" ? "killed" : "stopped");
+	// The messages that were sent before have to reach it first. A restarting actor ends without a new instance.
 	const mayWait = remote.home === undefined || remote.address.address !== undefined;
 	if (mayWait && how !== "kill") await remote.address.passed();
 	const { address } = remote.address;
@@ -142,7 +150,7 @@ const NOTHING: End = { done: true, value: undefined };
 export const watchActor = (ref: ActorRef<unknown>): AsyncGenerator<ActorEnd, void, undefined> =>
 	new Watch(remoteOf(ref));
 
-/** This is no generator, because the `return()` of a generator waits until its `next()` has a value. */
+/** This is not a generator, because the `return()` of a generator waits until its `next()` has a value. */
 class Watch implements AsyncGenerator<ActorEnd, void, undefined> {
 	readonly #remote: RemoteActor;
 	#call: JoinHandle<ActorEnd> | undefined;

@@ -5,10 +5,12 @@
  * O2  a callback that fails or exceeds the limits of the class fails the start, as a constructor does. Waiting calls get its error.
  * O3  the home learns that a spawned actor has started only afterwards, so a supervisor starts its next child then.
  * O4  a keyed actor counts as active at once, because nodes do not hand over their directory during an activation.
+ * O5  an uncaught error or a stop by the keyed actor itself also fails its start. After any other end, its callers would activate it again.
  */
 import { SkeinError, untilAborted, wait } from "@skein/kernel";
-import type { RunningTask } from "@skein/runtime/seam";
+import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { type ActorCell, ActorTurn } from "./actor-cell.js";
+import { describeActor } from "./cell-errors.js";
 import { runHook } from "./hook-limits.js";
 import { identityOf } from "./identity/identity.js";
 import { classLimits } from "./message-limits.js";
@@ -53,11 +55,14 @@ export async function runStartHooks(cell: ActorCell, task: RunningTask, hooks: r
 	const isKeyed = identityOf(cell.id) !== undefined;
 	cell.isStarting = !isKeyed;
 	cell.hold(new ActorTurn(cell, own));
+	const interrupted = new Promise<never>((_, fail) => {
+		if (isKeyed) cell.birth = { isUnwanted: false, fail };
+	});
 	const finished = runHook(own, { what: "onStart", timeout, stopGrace }, async () => {
-		for (const hook of hooks) if (cell.outcome === undefined) await hook();
+		for (const hook of hooks) if (cell.outcome === undefined && cell.birth?.isUnwanted !== true) await hook();
 	});
 	if (isKeyed) {
-		finished.then(
+		Promise.race([interrupted, finished]).then(
 			() => cell.started(cell.generation),
 			(error: unknown) => failActivation(cell, own, error),
 		);
@@ -68,6 +73,16 @@ export async function runStartHooks(cell: ActorCell, task: RunningTask, hooks: r
 	if (task.isOver) cell.end({ reason: "lost" });
 	if (cell.outcome === undefined) return cell.started(cell.generation);
 	throw cell.outcome.error ?? new SkeinError("SKEIN_ACTOR_GONE", `the actor ${cell.name} ended while it was starting`);
+}
+
+/** Returns true if a keyed actor ends itself while it starts. Its activation then fails. */
+export function refuseActivation(id: string): boolean {
+	const turn = findCurrentTask()?.heir;
+	if (!(turn instanceof ActorTurn) || turn.cell.id !== id || turn.cell.birth === undefined) return false;
+	const { birth } = turn.cell;
+	birth.isUnwanted = true;
+	birth.fail?.(new SkeinError("SKEIN_ACTOR_GONE", `${describeActor(turn.cell)} stopped itself in onStart`));
+	return true;
 }
 
 /** The first messages may still be in flight. If they found no actor, their callers would activate it again and never see the error. */

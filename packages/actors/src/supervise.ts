@@ -7,10 +7,10 @@ import type { ActorRef } from "./actor-refs.js";
 import { createRef, RemoteActor, streamsOf } from "./actor-refs.js";
 import type { ActorAddress } from "./home-actor.js";
 import { findActor, superviseActors } from "./home-calls.js";
-import type { ChildRequest, TeamRequest } from "./home-team.js";
 import { callLimits } from "./message-limits.js";
 import { RestartBudget, type RestartRule } from "./restart-budget.js";
 import { nextId } from "./spawn-actor.js";
+import type { ChildRequest, SupervisorRequest } from "./supervision-tree.js";
 import type { ChildRestart, SupervisorStrategy } from "./supervisor.js";
 
 /** A class and the arguments of its constructor. */
@@ -91,7 +91,7 @@ export function supervise<const C extends Children>(
 ): SupervisorRef<C> {
 	const by = place();
 	const refs: ((started: JoinHandle<unknown>) => void)[] = [];
-	const { team, children } = describe(options, (id, of) => {
+	const { tree, children } = describe(options, (id, of) => {
 		const remote = new RemoteActor({
 			id,
 			entry: requireActor(of).entry,
@@ -113,7 +113,7 @@ export function supervise<const C extends Children>(
 	});
 	const id = nextId();
 	const remote = new RemoteActor({ id, entry: superviseActors, streams: [], by });
-	const started = callHere(by).spawnFn(superviseActors, id, wordsOf(by), team);
+	const started = callHere(by).spawnFn(superviseActors, id, wordsOf(by), tree);
 	remote.settleBy(started);
 	for (const settle of refs) settle(started);
 	return createRef(remote, { children }) as SupervisorRef<C>;
@@ -125,23 +125,23 @@ type CreateRef = (id: string, of: ActorClass) => unknown;
 function describe(
 	{ strategy = "oneForOne", restart: rule = { limit: 1, within: "5s" }, children }: SupervisorOptions,
 	create: CreateRef,
-): { readonly team: TeamRequest; readonly children: Refs } {
+): { readonly tree: SupervisorRequest; readonly children: Refs } {
 	if (!STRATEGIES.has(strategy))
 		throw invalid(`strategy must be one of ${[...STRATEGIES].join(", ")}, not ${strategy}`);
-	// The constructor refuses an invalid rule.
+	// The constructor rejects an invalid rule.
 	new RestartBudget(rule, "supervise");
 	const refs: Record<string, unknown> = {};
-	const described = Object.entries(children ?? {}).map(([name, child]): ChildRequest | TeamRequest => {
+	const described = Object.entries(children ?? {}).map(([name, child]): ChildRequest | SupervisorRequest => {
 		if (typeof child === "object" && "children" in child) {
 			const inner = describe(child, create);
 			refs[name] = inner.children;
-			return inner.team;
+			return inner.tree;
 		}
 		const request = describeChild(name, isStart(child) ? { actor: child } : child);
 		refs[name] = create(request.id, (isStart(child) ? child : child.actor)[0]);
 		return request;
 	});
-	return { team: { strategy, rule, restart: "permanent", children: described }, children: refs };
+	return { tree: { strategy, rule, restart: "permanent", children: described }, children: refs };
 }
 
 function describeChild(name: string, { actor, restart = "permanent", shutdown = "5s" }: ChildOptions): ChildRequest {

@@ -2,10 +2,10 @@
  * Starts children in their order and restarts them by one of three strategies, as Erlang/OTP does. It does not know what a child is.
  *
  * S1  children start one after the other, in their order, and stop in the opposite order.
- * S2  `oneForOne` restarts the child that failed, `oneForAll` all of them, `restForOne` that child and those behind it.
+ * S2  `oneForOne` restarts the child that failed, `oneForAll` all of them, `restForOne` that child and those after it.
  * S3  exactly `limit` restarts happen within any `within`. A start that fails counts as one, too. At the next failure the supervisor stops
  *     its children and fails itself, which its own supervisor takes for the failure of a child.
- * S4  one failure is handled after the other. A child that was restarted meanwhile has no failure any longer.
+ * S4  failures are handled one at a time. A child that was restarted meanwhile has no failure any longer.
  */
 import type { Clock } from "@skein/kernel";
 import type { ActorEnd } from "./actor-call.js";
@@ -17,7 +17,7 @@ export type SupervisorStrategy = "oneForOne" | "oneForAll" | "restForOne";
 
 export interface SupervisedChild {
 	readonly restart: ChildRestart;
-	/** True if somebody else has ended the child for good. */
+	/** True if other code has ended the child permanently. */
 	readonly isOver: boolean;
 	/** Rejects if the child cannot start. `onEnd` is called once, if the child ends and was not stopped. */
 	start(onEnd: (end: ActorEnd) => void): Promise<void>;
@@ -29,7 +29,7 @@ export interface SupervisedChild {
 	describe?(): readonly SupervisorView[];
 }
 
-/** The description of a supervisor for people. */
+/** The description of a supervisor for diagnostics. */
 export interface SupervisorView {
 	readonly strategy: SupervisorStrategy;
 	readonly children: number;
@@ -41,9 +41,9 @@ export interface SupervisorView {
 
 export interface SupervisorOptions {
 	readonly strategy: SupervisorStrategy;
-	/** Says how often the supervisor may restart children. */
+	/** How often the supervisor may restart children. */
 	readonly rule: RestartRule;
-	/** Says what the supervisor above this one does when this one fails. */
+	/** What the supervisor above this one does when this one fails. */
 	readonly restart: ChildRestart;
 	/** The children, in the order in which they start. */
 	readonly children: readonly SupervisedChild[];
@@ -124,7 +124,7 @@ export class Supervisor implements SupervisedChild {
 		let failed = first;
 		let end = why;
 		while (this.#isUp && !failed.isUp && !isGone(failed)) {
-			if (!this.#budget.spend(this.#options.clock.now())) {
+			if (!this.#budget.spend(this.#options.clock.now(), end)) {
 				await this.#fail(end);
 				return;
 			}
@@ -171,7 +171,7 @@ export class Supervisor implements SupervisedChild {
 		return undefined;
 	}
 
-	/** Stops all members, the last one first. Temporary ones do not come back. */
+	/** Stops all members, the last one first. Temporary ones are not restarted. */
 	async #stopAll(members: readonly Member[]): Promise<void> {
 		for (const member of members.toReversed()) {
 			if (!member.isUp) continue;

@@ -3,14 +3,25 @@ import type { Heir, RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd, CallChain } from "./actor-call.js";
 import { runWithin, toPromise } from "./message-limits.js";
 
-/** The number of messages that all actors of this thread have got. */
+/** The number of messages that all actors of this thread have received. */
 let messages = 0;
 
 export type ActorMethod = (...args: unknown[]) => unknown;
 
+/** A keyed actor that is starting. */
+export interface Birth {
+	/** True if it has stopped itself. */
+	isUnwanted: boolean;
+	readonly isTrial?: true;
+	/** Makes its `onStart` fail. Undefined while the constructor runs. */
+	readonly fail?: (error: unknown) => void;
+}
+
 /** What a message needs from its actor. */
 interface TurnOwner<T> {
 	readonly instance: object;
+	readonly birth: Birth | undefined;
+	hasHandledMessage: boolean;
 	end(end: ActorEnd): void;
 	stopping(turn: T): void;
 }
@@ -26,6 +37,9 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
 	limit = 0;
 	/** True for a `tell`, whose sender does not send it again once it is in the mailbox. */
 	isTell = false;
+	isStream = false;
+	/** @internal True if a new activation has sent this message to itself. */
+	isOwn = false;
 
 	constructor(cell: Cell, task: RunningTask, chain?: CallChain) {
 		this.cell = cell;
@@ -36,8 +50,13 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
 		task.heir = this;
 	}
 
+	get hasCaller(): boolean {
+		return this.method !== undefined && !this.isTell;
+	}
+
 	inherit(error: unknown): void {
-		this.cell.end({ reason: "crashed", error });
+		if (this.cell.birth?.fail === undefined) this.cell.end({ reason: "crashed", error });
+		else this.cell.birth.fail(error);
 	}
 
 	stopping(): void {
@@ -46,6 +65,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
 
 	run(method: ActorMethod, args: unknown[]): unknown {
 		const body = (): unknown => toPromise(method.apply(this.cell.instance, args));
+		if (this.method !== undefined && !this.isOwn) this.cell.hasHandledMessage = true;
 		this.task.runTimer?.start();
 		return this.limit === 0 ? body() : runWithin(this.task, this.limit, body);
 	}

@@ -57,7 +57,7 @@ describe("a mailbox", () => {
 		expect(log).toEqual(["a begins", "a ends", "b begins", "b ends", "c"]);
 	});
 
-	it("gives an error to who sent the message, and goes on", async () => {
+	it("gives an error to the sender of the message, and continues", async () => {
 		const { send } = createActor();
 		const fail = async (): Promise<never> => {
 			await turn();
@@ -70,7 +70,7 @@ describe("a mailbox", () => {
 		expect(send(() => 1)).toBe(1);
 	});
 
-	it("refuses the message behind the last one that it has room for", async () => {
+	it("refuses the first message beyond its capacity", async () => {
 		const { send, stop } = createActor();
 		const first = message([], "first");
 		void send(first.run);
@@ -94,7 +94,7 @@ describe("a mailbox", () => {
 });
 
 describe("the end of an actor", () => {
-	it("comes behind the running message, then its clean-up, and refuses what waits", async () => {
+	it("comes after the running message, then its clean-up, and refuses queued messages", async () => {
 		const log: string[] = [];
 		const { ends, send, stop } = createActor({ [Symbol.asyncDispose]: async () => void log.push("cleaned up") });
 		const first = message(log, "first");
@@ -135,7 +135,7 @@ describe("the end of an actor", () => {
 		expect(log).toEqual(["first begins", "first ends", "cleaned up"]);
 	});
 
-	it("waits for methods that run beside the messages, and fails streams", async () => {
+	it("waits for methods that run concurrently with the messages, and fails streams", async () => {
 		const log: string[] = [];
 		const { beside, stop } = createActor({ [Symbol.dispose]: () => log.push("cleaned up") });
 		const first = message(log, "first");

@@ -81,6 +81,20 @@ it("the application's own type parsers and binary mode of pg do not change what 
 	}
 });
 
+it("PostgreSQL: the loads of one turn share queries, and each gets its own state", async (context) => {
+	if (postgres.missing !== undefined) context.skip(postgres.missing);
+	const { default: pg } = await import("pg" as string);
+	const store = await openDatabaseStore(postgres.uri);
+	const names = Array.from({ length: 40 }, (_, at) => `{"loaded", ${at}}`);
+	await store.saveMany!(names.map((name) => ({ name, bytes: Buffer.from(name), revision: 0 })));
+	const query = vi.spyOn(pg.Pool.prototype, "query");
+	onTestFinished(() => query.mockRestore());
+	const found = await Promise.all(["missing", ...names, names[39]!].map((name) => store.load(name)));
+	expect(found.map((one) => one && Buffer.from(one.bytes).toString())).toEqual([undefined, ...names, names[39]]);
+	expect(query).toHaveBeenCalledTimes(2);
+	await store.close();
+});
+
 it("a client that is not installed and a server that is away are named, without the password", async () => {
 	const address = "postgres://ann:secret@127.0.0.1:1/shop";
 	await expect(loadClient("no-such-client", address)).rejects.toThrow(
@@ -204,7 +218,7 @@ it("Redis: a server that evicts keys is named in a warning, and a cluster in an 
 	await store.close();
 });
 
-it("PostgreSQL: a connection that is cut during the first query fails the opening, and not the process", async () => {
+it("PostgreSQL: a connection that is dropped during the first query fails the opening, and not the process", async () => {
 	const authenticatedAndReady = "R\0\0\0\x08\0\0\0\0Z\0\0\0\x05I";
 	const server = createServer((socket) => {
 		socket.once("data", () => socket.once("data", () => socket.destroy()).write(authenticatedAndReady));

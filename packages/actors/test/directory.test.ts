@@ -49,7 +49,10 @@ class Cluster {
 				if (node === undefined) throw new Error("gone");
 				const ownerAmong = ownersAmong(members);
 				const here = [...this.living].filter(([id, hosts]) => hosts.has(member) && ownerAmong(id) === self);
-				return [...(await node.give(self, members)), ...here.map(([id]) => [id, { host: member, key: 0 }] as const)];
+				return [
+					...(await node.handOver(self, members)),
+					...here.map(([id]) => [id, { host: member, key: 0 }] as const),
+				];
 			},
 			hasLeft: async (id, { host }) => !this.hostsOf(id).includes(host),
 			end: (id, { host }) => this.living.get(id)?.delete(host),
@@ -123,7 +126,7 @@ describe("a directory", () => {
 		},
 	);
 
-	it("ends the second one of two that it hears of (I4)", async () => {
+	it("ends the second one of two that it learns of (I4)", async () => {
 		const cluster = new Cluster();
 		cluster.join("a");
 		const { host } = await cluster.find("x");

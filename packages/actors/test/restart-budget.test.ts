@@ -7,18 +7,18 @@ it("gives exactly so many restarts within the window, which slides", () => {
 	expect([1_000, 1_001, 1_400].map((now) => budget.spend(now))).toEqual([true, false, true]);
 });
 
-it("waits longer before each restart, never so long that the limit is out of reach, and begins anew after a quiet time", () => {
+it("waits longer before each restart, never so long that the limit is out of reach, and resets the backoff after a quiet time", () => {
 	const budget = new RestartBudget({ limit: 10, within: "10s" }, "Room");
 	let now = 0;
 	const pauses = Array.from({ length: 10 }, () => {
-		const pause = budget.pause(now);
-		now += pause;
+		const delay = budget.delay(now);
+		now += delay;
 		expect(budget.spend(now)).toBe(true);
-		return pause;
+		return delay;
 	});
 	expect(pauses).toEqual([0, 50, 100, 200, 400, 500, 500, 500, 500, 500]);
 	expect(budget.spend(now)).toBe(false);
-	expect(budget.pause(now + 10_000)).toBe(0);
+	expect(budget.delay(now + 10_000)).toBe(0);
 });
 
 it("refuses a rule that is none", () => {

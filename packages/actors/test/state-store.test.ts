@@ -1,5 +1,5 @@
 // All stores have to pass these tests.
-import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, open, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { syncDirectory } from "@skein/kernel";
@@ -29,11 +29,21 @@ for (const [name, address, missing] of [
 	stateStoreConformance({ describe, it }, name, { open: () => openStore({ store: address, login: {} }), missing });
 }
 
-it("a file of a state is alone in its folder, whatever became of its writers", async () => {
+it("a file of a state is alone in its directory, whatever became of its writers", async () => {
 	const store = await openStore({ store: `file:${folder}/alone`, login: {} });
 	const first = await store.save("a", text("one"), 0);
 	await Promise.all([store.save("a", text("two"), first!), store.save("a", text("three"), first!)]);
 	expect(await readdir(join(folder, "alone/a"))).toEqual(["2"]);
+});
+
+it("a write that fails leaves no temporary file behind", async () => {
+	const store = await openStore({ store: `file:${folder}/failed`, login: {} });
+	await store.save("a", text("one"), 0);
+	const file = await open(join(folder, "failed/a/1"));
+	vi.spyOn(Object.getPrototypeOf(file), "sync").mockRejectedValueOnce(new Error("no space left on device"));
+	await file.close();
+	await expect(store.save("a", text("two"), 1)).rejects.toThrow("no space left");
+	expect(await readdir(join(folder, "failed/a"))).toEqual(["1"]);
 });
 
 it("F3: each directory in which a name is added or removed is synced", async () => {
@@ -45,7 +55,7 @@ it("F3: each directory in which a name is added or removed is synced", async () 
 	};
 	expect(await syncedBy(() => store.save("a", text("one"), 0))).toEqual(["", "/new", "/new/root", "/new/root/a"]);
 	expect(await syncedBy(() => store.save("a", text("two"), 1))).toEqual(["/new/root/a"]);
-	expect(await syncedBy(() => store.delete("a", 2))).toEqual(["/new/root/a"]);
+	expect(await syncedBy(() => store.delete("a", 2))).toEqual(["/new/root", "/new/root/.deleted", "/new/root/a"]);
 });
 
 it("a revision that a killed writer has left does not come back after a delete", async () => {
@@ -54,4 +64,23 @@ it("a revision that a killed writer has left does not come back after a delete",
 	await writeFile(join(folder, "left/a/2"), "two");
 	expect(await store.delete("a", 2)).toBe(true);
 	expect(await store.load("a")).toBeUndefined();
+});
+
+it("F4: a revision does not come again after a delete, also in another process", async () => {
+	const open = () => openStore({ store: `file:${folder}/again`, login: {} });
+	const [active, command] = [await open(), await open()];
+	const known = (await active.save("a", text("old"), 0))!;
+	await command.delete("a", known);
+	const saves = await Promise.all([command.save("a", text("imported"), 0), command.save("a", text("imported"), 0)]);
+	expect(saves.filter((revision) => revision !== undefined)).toEqual([known + 1]);
+	expect(await active.save("a", text("stale"), known)).toBeUndefined();
+	// The delete of another state raises the first revision above that of "a".
+	await command.delete("b", (await command.save("b", text("other"), 0))!);
+	expect(await active.save("a", text("new"), 0)).toBeUndefined();
+	// 0.3.0 reads the file with the highest number.
+	expect(await readdir(join(folder, "again/a"))).toEqual(["2"]);
+	expect(await active.load("a")).toEqual({ bytes: text("imported"), revision: 2 });
+	const names: string[] = [];
+	for await (const name of command.names!()) names.push(name);
+	expect(names).toEqual(["a"]);
 });

@@ -48,6 +48,20 @@ const on = (store: StateStore): StoredReminders => new StoredReminders(async () 
 const indexed = async (node: StoredReminders): Promise<number[]> =>
 	(await node.index(page.shard)).map(([, due]) => due);
 
+it("reminders of version 2 are read, under the names and with the bytes of 0.4.0", async () => {
+	const store = openMemoryStore("memory:version-2");
+	const head = '"actor":"shop/Cart\\nann","method":"tidy","number":"n","due":9,"repeat":{"every":4,"from":1}';
+	const records = {
+		reminders: '{"version":1,"reminders":[]}\n',
+		remindersindex20: '{"version":2,"stamp":1,"entries":[[14228,9,1]]}',
+		remindersbucket14228: `{"version":2,"reminders":[{${head},"cluster":"staging","length":3}]}\nabc`,
+	};
+	for (const [name, text] of Object.entries(records)) await store.save(name, Buffer.from(text), 0);
+	const listed = await on(store).list(ANN);
+	expect(listed).toMatchObject([{ method: "tidy", due: 9, repeat: { every: 4, from: 1 }, cluster: "staging" }]);
+	expect([Buffer.from(listed[0]!.args).toString(), await indexed(on(store))]).toEqual(["abc", [9]]);
+});
+
 it("no change is lost when several nodes write a bucket at the same time", async () => {
 	const nodes = [0, 1, 2].map(() => on(openMemoryStore("memory:reminders")));
 	const numbers = Array.from({ length: 60 }, (_, at) => String(at));
@@ -105,7 +119,7 @@ it("the index is never later than its bucket, in any order of the requests of a 
 	}
 });
 
-it("a reminder takes no more requests, and few bytes, beside as many others as a shard has of a million", async () => {
+it("a reminder takes no more requests, and few bytes, among as many others as a shard has of a million", async () => {
 	const store = openMemoryStore("memory:million");
 	const sizes: number[] = [];
 	const counted = on({

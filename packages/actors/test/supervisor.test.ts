@@ -76,7 +76,7 @@ describe("children", () => {
 		expect(await settle()).toBe("+a +b +c -c -b -a");
 	});
 
-	it("that were started stop when one behind them does not start, and the supervisor fails", async () => {
+	it("that were started stop when one after them does not start, and the supervisor fails", async () => {
 		const { c, settle, start } = createTeam();
 		c.failures = 1;
 		await expect(start()).rejects.toThrow("c does not start");
@@ -97,7 +97,7 @@ describe("when one fails", () => {
 		expect(await settle()).toBe(expected);
 	});
 
-	it("all begin anew when another one does not start again; restForOne leaves those before it alone", async () => {
+	it("all restart when another one does not start again; restForOne leaves those before it alone", async () => {
 		const outcomes = ["oneForAll", "restForOne"].map(async (strategy) => {
 			const { a, b, settle, start } = createTeam({ strategy: strategy as "oneForAll" });
 			await start();
@@ -109,7 +109,7 @@ describe("when one fails", () => {
 		expect(await Promise.all(outcomes)).toEqual(["xa -c -b +a !b -a +a +b +c", "xa -c -b +a !b +b +c"]);
 	});
 
-	it("a temporary sibling ends and does not come back, and the supervisor goes on", async () => {
+	it("a temporary sibling ends and is not restarted, and the supervisor continues", async () => {
 		const { a, settle, start } = createTeam({ strategy: "oneForAll" }, ["permanent", "temporary"]);
 		await start();
 		await settle();

@@ -2,16 +2,16 @@
 import { appendFileSync, closeSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openSurroundings, surroundingsOrder } from "@skein/runtime/config";
+import { openRunFile, runFileOrder } from "@skein/runtime/config";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { adoptProgram } from "../src/cli/adopt-program.js";
 
 /** The program has finished its first turn, and has no runtime yet. */
 function startProgram(code: string) {
 	const folder = mkdtempSync(join(tmpdir(), "skein-adopt-"));
-	const file = openSurroundings(join(folder, "surroundings"), ["serve"]);
+	const file = openRunFile(join(folder, "surroundings"), ["serve"]);
 	writeFileSync(join(folder, "app.js"), code);
-	vi.stubGlobal(Symbol.for("skein.orders"), JSON.stringify(surroundingsOrder("readSurroundings", file, file)));
+	vi.stubGlobal(Symbol.for("skein.orders"), JSON.stringify(runFileOrder("readSurroundings", file, file)));
 	const publish = (record: object): void => appendFileSync(file, `${JSON.stringify({ args: ["serve"], ...record })}\n`);
 	publish({ env: process.env, hasRuntime: false });
 	onTestFinished(() => {

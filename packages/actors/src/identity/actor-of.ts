@@ -1,20 +1,23 @@
 /** `actorOf` finds the actor of a class and a key, wherever it lives. */
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import { type ActorClass, findFunction, requireActor } from "@skein/registry";
+import { type ActorClass, findActorClass, findFunction, requireActor } from "@skein/registry";
 import { type AddressedSpawns, type CallAddress, callHere, findCurrentTask, place } from "@skein/runtime/seam";
+import { actorGone } from "../actor-call.js";
 import { ActorTurn } from "../actor-cell.js";
 import type { ActorRef } from "../actor-refs.js";
 import { createRef, RemoteActor, type RemoteOptions, streamsOf } from "../actor-refs.js";
 import type { ActorAddress } from "../home-actor.js";
 import { callLimits } from "../message-limits.js";
-import { idOf } from "./identity.js";
-import { findIdentity, seekIdentity, upgradeIdentity } from "./identity-calls.js";
+import { activationDelay, crashErrorOf, MAX_EARLY_CRASHES } from "./early-crashes.js";
+import { identityOf, idOf } from "./identity.js";
+import { type FoundActor, findIdentity, seekIdentity, upgradeIdentity } from "./identity-calls.js";
 
-/** The address that a reference has before somebody looks for its actor. */
+/** The address that a reference has before its actor is located. */
 const NOWHERE = { node: "", key: 0, home: "", generation: 0 } as const;
-const NOT_SOUGHT = new SkeinError("SKEIN_UNSCHEDULABLE", "the actor has not been located yet");
+const NOT_LOCATED = new SkeinError("SKEIN_UNSCHEDULABLE", "the actor has not been located yet");
+const LACKS_METHOD = new SkeinError("SKEIN_FUNCTION_UNKNOWN", "the node of the actor lacks the method");
 
-/** A class whose actors have an identity. Its constructor gets the key. */
+/** A class of keyed actors. Its constructor gets the key. */
 export type IdentityClass = ActorClass & (new (key: string) => object);
 
 /**
@@ -47,46 +50,78 @@ export function actorOf<C extends IdentityClass>(of: C, key: string): ActorRef<I
 	return createRef(new IdentityActor({ id: idOf({ entry, key }), ...options }));
 }
 
-/** The references that have messages in flight, by their caller and the id of their actor. */
-const busyRefs = new WeakMap<object, Map<string, IdentityActor>>();
+/** The references that have messages in flight: by the placer of their thread, by the id of their actor, and by their caller. */
+const busyRefs = new WeakMap<object, Map<string, Map<object, IdentityActor>>>();
+/** True while a reference makes the others of its thread locate the actor again. */
+let isPausing = false;
 
 /**
- * A reference to a keyed actor. It finds the actor by its id, so it stays valid for ever.
+ * A reference to a keyed actor. It finds the actor by its id, so it stays valid forever.
  *
  * Each reference keeps its own messages in order, also when the actor moves. While it has some in flight, the caller's other references to
  * that actor send through it, so that `actorOf(…)` can be written again for each message.
  */
 export class IdentityActor extends RemoteActor {
 	#inFlight = 0;
+	/** True while the messages in flight are sent again to an address that they did not reach. */
+	#assumesRestart = false;
+	/** How many activations in a row have crashed before the messages in flight could start. */
+	#crashes = 0;
 	/** The node that lacks a method, and from which the actor could not move. */
 	#stuckOn: string | undefined;
-	/** The caller under which this is in `busyRefs`. */
+	/** The key under which this is in `busyRefs`. */
 	#busyFor: object | undefined;
+	/** The methods that were sent through this reference. */
+	readonly #methods: string[] = [];
+	/** The methods that other nodes have, and the node of the actor does not. */
+	#lacks: readonly string[] | undefined;
 
 	constructor(options: RemoteOptions) {
 		super(options);
 		this.settle(NOWHERE);
 	}
 
-	override get sender(): RemoteActor {
-		const busy = this.#inFlight > 0 ? undefined : busyRefs.get(this.#findCaller())?.get(this.id);
-		return busy?.by === this.caller ? busy : this;
+	/** A reference from a stored state may be older than the method. */
+	override isStream(method: string): boolean {
+		const of = findActorClass(identityOf(this.id)!.entry);
+		return super.isStream(method) || (of !== undefined && streamsOf(of).includes(method));
+	}
+
+	override senderFor(method?: string): RemoteActor {
+		const sender = (this.#inFlight > 0 ? undefined : this.#busyRefs()?.get(this.#findCaller())) ?? this;
+		if (method !== undefined) sender.#need(method);
+		return sender;
 	}
 
 	countCall(change: 1 | -1): void {
 		this.#inFlight += change;
+		if (this.#inFlight === 0) this.#assumesRestart = false;
+		// A call that times out while the actor is located again is no progress.
+		if (change === -1 && (this.#inFlight === 0 || this.address.address !== undefined)) this.#crashes = 0;
 		if (this.#inFlight === 1 && change === 1) {
+			if (!busyRefs.has(this.caller)) busyRefs.set(this.caller, new Map());
+			const refs = this.#busyRefs() ?? new Map<object, IdentityActor>();
 			const caller = this.#findCaller();
-			const refs = busyRefs.get(caller) ?? new Map<string, IdentityActor>();
-			if (refs.has(this.id)) return;
-			busyRefs.set(caller, refs.set(this.id, this));
-			this.#busyFor = caller;
+			this.#busyFor = refs.has(caller) ? this : caller;
+			busyRefs.get(this.caller)!.set(this.id, refs.set(this.#busyFor, this));
 		} else if (this.#inFlight === 0 && this.#busyFor !== undefined) {
-			const refs = busyRefs.get(this.#busyFor)!;
-			refs.delete(this.id);
-			if (refs.size === 0) busyRefs.delete(this.#busyFor);
+			const refs = this.#busyRefs()!;
+			refs.delete(this.#busyFor);
+			if (refs.size === 0) busyRefs.get(this.caller)!.delete(this.id);
 			this.#busyFor = undefined;
 		}
+	}
+
+	#busyRefs(): Map<object, IdentityActor> | undefined {
+		return busyRefs.get(this.caller)?.get(this.id);
+	}
+
+	/** If the node of the actor lacks the method, the actor moves before the message is sent. So no later message overtakes it. */
+	#need(method: string): void {
+		if (!this.#methods.includes(method)) this.#methods.push(method);
+		const { address } = this.address;
+		if (this.#lacks?.includes(method) === true && address !== undefined && !(address instanceof Error))
+			this.address.isLeft(address, LACKS_METHOD, false);
 	}
 
 	/** A caller is an actor, a task, or else the main thread of a runtime. */
@@ -95,34 +130,81 @@ export class IdentityActor extends RemoteActor {
 		return task?.heir instanceof ActorTurn ? task.heir.cell : (task ?? this.caller);
 	}
 
-	/** Stopping or watching an actor does not make one. */
+	/** Stopping or watching an actor does not activate it. */
 	override async atHome(): Promise<AddressedSpawns> {
-		const found = await callHere(this.by).spawnFn(seekIdentity, this.#wanted(false));
+		const found = await callHere(this.by).spawnFn(seekIdentity, this.#lookup(false));
 		if (found === undefined) return callHere(this.by);
 		this.home = found.home;
 		return super.atHome();
 	}
 
 	/** A node of an earlier release may lack the method. The actor then moves, if it can. */
-	override isLeft(error: unknown, hasBegun: boolean): boolean {
-		if (hasBegun || !isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN")) return super.isLeft(error, hasBegun);
+	override isLeft(error: unknown, hasStarted: boolean): boolean {
+		if (hasStarted || !isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN")) return super.isLeft(error, hasStarted);
 		const { address } = this.address;
 		return address === undefined || (!(address instanceof Error) && address.node !== this.#stuckOn);
 	}
 
 	override async find(left: CallAddress, error: unknown): Promise<ActorAddress> {
-		const { node, key } = left;
-		if (isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN")) return this.#upgrade(left);
-		if (isSkeinError(error, "SKEIN_ACTOR_GONE")) await this.reached(left);
-		const found = await callHere(this.by).spawnFn(findIdentity, this.#wanted(node !== NOWHERE.node));
-		// After the end of an instance or of its thread, the next one may have the same address.
-		const hasEnded = isSkeinError(error, "SKEIN_ACTOR_GONE") || isSkeinError(error, "SKEIN_TASK_LOST");
-		// Otherwise the directory says that the actor is still there, but calls do not reach it.
-		if (found.node === node && found.key === key && !hasEnded) throw error;
+		const isUnknown = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN");
+		if (isUnknown || isSkeinError(error, "SKEIN_ACTOR_GONE")) await this.#flush(left, error);
+		let found = isUnknown ? await this.#upgrade(left) : await this.#locate(left, error);
+		const needsMove = found.lacks?.some((method) => this.#methods.includes(method)) === true;
+		if (needsMove && found.node !== this.#stuckOn) found = await this.#upgrade(found);
+		this.#lacks = found.lacks;
 		return found;
 	}
 
-	/** There is always an address, because the next call makes the actor anew. */
+	/**
+	 * Resolves when the messages in flight have arrived or were refused. This lifts the fence for the whole sending thread, so its other
+	 * references must not send there either before they know what became of their messages.
+	 */
+	#flush(left: CallAddress, error: unknown): Promise<void> {
+		if (!isPausing) {
+			isPausing = true;
+			const refusal = crashErrorOf(error) === undefined ? undefined : error;
+			try {
+				for (const { address: late } of [...(this.#busyRefs()?.values() ?? [])]) {
+					const { address } = late;
+					if (!(address instanceof Error) && address?.node === left.node && address.key === left.key)
+						late.isLeft(address, refusal ?? actorGone(this.id), false);
+				}
+			} finally {
+				isPausing = false;
+			}
+		}
+		return this.reached(left);
+	}
+
+	async #locate({ node, key }: CallAddress, error: unknown): Promise<FoundActor> {
+		const delay = this.#countCrash(error);
+		const found = await callHere(this.by).spawnFn(findIdentity, this.#lookup(node !== NOWHERE.node), delay);
+		// After the end of an instance or of its thread, the next one may have the same address.
+		const hasEnded = isSkeinError(error, "SKEIN_ACTOR_GONE") || isSkeinError(error, "SKEIN_TASK_LOST");
+		if (found.node === node && found.key === key && !hasEnded) {
+			// The node was gone when the call was sent, and may be back under its name. This is assumed once, so that no call loops.
+			this.#assumesRestart = !this.#assumesRestart && isSkeinError(error, "SKEIN_UNSCHEDULABLE");
+			// Otherwise the directory says that the actor is still there, but calls do not reach it.
+			if (!this.#assumesRestart) throw error;
+		}
+		return found;
+	}
+
+	/**
+	 * Returns the delay before the next activation.
+	 * @throws the error of the crash, if there were too many
+	 */
+	#countCrash(refusal: unknown): number {
+		const error = crashErrorOf(refusal);
+		if (error === undefined && isSkeinError(refusal, "SKEIN_ACTOR_GONE")) this.#crashes = 0;
+		if (error === undefined) return 0;
+		this.#crashes += 1;
+		if (this.#crashes < MAX_EARLY_CRASHES) return activationDelay(this.#crashes);
+		this.#crashes = 0;
+		throw error;
+	}
+
+	/** There is always an address, because the next call activates the actor again. */
 	override isOver(): boolean {
 		return false;
 	}
@@ -131,23 +213,22 @@ export class IdentityActor extends RemoteActor {
 
 	override findEnd(): undefined {}
 
-	/** Looks for the actor before the first call. That call waits for the address, so that its arguments are encoded only once. */
+	/** Locates the actor before the first call. That call waits for the address, so that its arguments are encoded only once. */
 	protected override seek(): void {
 		const { address } = this.address;
 		if (address !== undefined && !(address instanceof Error) && address.node === NOWHERE.node)
-			this.address.isLeft(address, NOT_SOUGHT, false);
+			this.address.isLeft(address, NOT_LOCATED, false);
 	}
 
 	/** Resolves even if the actor stays, so that only the calls of the missing method fail, when they are sent again. */
-	async #upgrade(left: CallAddress): Promise<ActorAddress> {
-		await this.reached(left);
-		await callHere(this.by).spawnFn(upgradeIdentity, this.#wanted(false)).outcome();
-		const found = await callHere(this.by).spawnFn(findIdentity, this.#wanted(true));
+	async #upgrade(left: CallAddress): Promise<FoundActor> {
+		await callHere(this.by).spawnFn(upgradeIdentity, this.#lookup(false)).outcome();
+		const found = await callHere(this.by).spawnFn(findIdentity, this.#lookup(true));
 		this.#stuckOn = found.node === left.node ? left.node : undefined;
 		return found;
 	}
 
-	#wanted(isMissed: boolean) {
+	#lookup(isMissed: boolean) {
 		return { id: this.id, module: findFunction(this.entry)?.module, isMissed };
 	}
 }

@@ -1,13 +1,13 @@
 /**
- * Lets actors by identity leave this node: some for nodes that have joined, and all when this one drains, also those that nobody calls.
+ * Moves keyed actors off this node: some to nodes that have joined, and all when this one drains, including those that nobody calls.
  *
- * D1  an actor of a node that drains begins elsewhere when it has ended here, and only a few begin at the same time.
- * D2  the node does not wait for actors that no other node takes. They begin with their next call.
+ * D1  an actor of a draining node is activated elsewhere when it has ended here, and the number of concurrent activations is bounded.
+ * D2  the node does not wait for actors that no other node takes. Their next call activates them.
  * D3  an actor whose state cannot be saved stays, and is counted.
  */
-import { type Clock, wait } from "@skein/kernel";
+import { type Clock, LinkedQueue, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { type PlacerWords, withOptions } from "@skein/runtime/seam";
+import { withOptions } from "@skein/runtime/seam";
 import {
 	type ActorEntry,
 	learnClass,
@@ -17,20 +17,29 @@ import {
 	type Vacated,
 } from "../actor-call.js";
 import type { ActorHome } from "../actor-home.js";
-import { activateOnNewest, moveToNewest } from "./choose-release.js";
 import { entryOf, identityOf } from "./identity.js";
-import { countIdentities, type IdentityAnswers, moveIdentity, type Remains, type Wanted } from "./identity-calls.js";
+import {
+	type ActorLookup,
+	countIdentities,
+	type IdentityHandlers,
+	type Move,
+	moveIdentity,
+	type Remains,
+} from "./identity-calls.js";
+import { NEWEST_TIMEOUT_MS } from "./node-choice.js";
 import type { NodeNames } from "./node-names.js";
-import { outdatedNodes } from "./outdated-nodes.js";
 import { Rebalancer } from "./rebalancer.js";
+import type { Releases } from "./releases.js";
+import { retryWithOwner } from "./retry-with-owner.js";
 
 export interface DeparturesOptions {
 	readonly runtime: Runtime;
 	readonly clock: Clock;
 	readonly home: ActorHome;
 	readonly nodes: NodeNames;
-	readonly here: Pick<IdentityAnswers, "find" | "move">;
-	/** The actors that live here or begin to, with the numbers of their threads. */
+	readonly releases: Releases;
+	readonly here: Pick<IdentityHandlers, "find" | "move">;
+	/** The actors that are active or activating here, with the numbers of their threads. */
 	readonly living: ReadonlyMap<string, Promise<number>>;
 	/** False if that member has another actor store, to which no state would follow. */
 	readonly sharesStore: (member: string) => boolean;
@@ -39,38 +48,54 @@ export interface DeparturesOptions {
 	readonly onMoved: (node: string, reason: string) => void;
 }
 
-const AT_ONCE = 32;
+/** Enough for the calls between the nodes, and the loads from the store, to travel in batches. */
+const MAX_CONCURRENT_ACTIVATIONS = 128;
 /** For how long `skein drain` retries failed saves if it has no grace period. */
 const DEFAULT_RETRY_MS = 30_000;
 /** The milliseconds between two checks whether another node is still there. */
-const LOOK = 100;
-/** If no node has taken an actor after so many milliseconds, this one no longer waits for those of its class. */
-const TIME_TO_BEGIN = 2_000;
+const POLL_MS = 100;
+/** If no node takes any actor of a class for this long, this one no longer waits for them. */
+const ACTIVATION_TIMEOUT_MS = 2_000;
+
+interface ClassProgress {
+	moved: number;
+	/** True if the node no longer waits for actors of the class. */
+	isLate: boolean;
+}
 
 export class Departures {
-	readonly mover: Rebalancer;
+	readonly rebalancer: Rebalancer;
 	readonly #options: DeparturesOptions;
 
 	constructor(options: DeparturesOptions) {
 		const { clock, nodes, living } = options;
 		this.#options = options;
-		this.mover = new Rebalancer({
+		this.rebalancer = new Rebalancer({
 			clock,
 			self: nodes.self,
 			members: () => nodes.members().filter(options.sharesStore),
 			living: () => living.keys(),
 			count: (member) => nodes.at(member).spawnFn(countIdentities),
-			move: (id, to) => this.#give(id, to),
+			move: (id, to) => this.#moveTo(id, to),
 		});
 	}
 
-	/** Calls `activate` with `words`, and with the nodes of earlier releases excluded. */
-	preferNewest<T>(wanted: Wanted, words: PlacerWords, activate: (words: PlacerWords) => Promise<T>): Promise<T> {
-		return activateOnNewest(this.#options, { wanted, words }, activate);
+	/** Moves an active actor off an outdated node, if it can move and a newer node takes it. */
+	upgrade(lookup: ActorLookup): Promise<void> {
+		return retryWithOwner(lookup.id, this.#options, () => this.#upgrade(lookup));
 	}
 
-	upgrade(wanted: Wanted): Promise<void> {
-		return moveToNewest(this.#options, wanted);
+	async #upgrade(lookup: ActorLookup): Promise<void> {
+		const { runtime, nodes, here, releases } = this.#options;
+		const { id, module } = lookup;
+		const address = await here.find({ ...lookup, isSought: true });
+		const outdated = await releases.outdated(identityOf(id)!.entry, module);
+		if (address === undefined || !outdated.includes(address.node)) return;
+		const placement = { exclude: [...outdated, ...nodes.others()], pendingTimeout: NEWEST_TIMEOUT_MS };
+		const located = withOptions(runtime.place(), placement).spawnFn(entryOf(id), ["locate"]);
+		if ((await located.outcome()).status !== "ok") return;
+		const from = { host: nodes.instanceOf(address.node), key: address.key };
+		await this.#move({ id, module, from, to: nodes.instanceOf(located.node!) });
 	}
 
 	/** The node ends, and its actors do. Resolves when they live on other nodes. */
@@ -110,7 +135,7 @@ export class Departures {
 
 	get remains(): Remains {
 		const { runtime, home, living } = this.#options;
-		return { actors: living.size, calls: runtime.nodes()[0]!.running - home.identityStays, honorsGrace: true };
+		return { actors: living.size, calls: runtime.nodes()[0]!.running - home.keyedSessions, honorsGrace: true };
 	}
 
 	/** Groups those of the actors that live here by the numbers of their threads. */
@@ -125,64 +150,92 @@ export class Departures {
 
 	/** Activates each actor on another node when it has ended here. Once `givenUp` settles, it waits for no further ends. */
 	async #activateElsewhere(ids: readonly string[], givenUp?: Promise<unknown>): Promise<void> {
-		const late = new Set<string>();
-		const queues = Array.from({ length: AT_ONCE }, () => Promise.resolve());
-		let unwatch: (() => void)[] = [];
+		const { home } = this.#options;
+		const classes = new Map<string, ClassProgress>();
+		const awaited = new Set(ids);
+		const ended = new LinkedQueue<string>();
+		const workers = new Set<Promise<void>>();
+		let running = 0;
+		const work = async (): Promise<void> => {
+			running += 1;
+			// The home has yet to finish the end that it has just reported.
+			await Promise.resolve();
+			while (ended.size > 0) await this.#activate(ended.shift()!, classes);
+			running -= 1;
+		};
+		let unwatch = (): void => undefined;
 		const allEnded = new Promise<void>((resolve) => {
-			let left = ids.length;
-			if (left === 0) resolve();
-			unwatch = ids.map((id) =>
-				this.#options.home.watch(id, () => {
-					left -= 1;
-					queues[left % AT_ONCE] = queues[left % AT_ONCE]!.then(() => this.#begin(id, late));
-					if (left === 0) resolve();
-				}),
-			);
+			const onEnd = (id: string): void => {
+				if (!awaited.delete(id)) return;
+				ended.push(id);
+				if (running < MAX_CONCURRENT_ACTIVATIONS) {
+					const worker: Promise<void> = work().then(() => void workers.delete(worker));
+					workers.add(worker);
+				}
+				if (awaited.size === 0) resolve();
+			};
+			unwatch = home.watchAll(onEnd);
+			if (ids.length === 0) resolve();
+			for (const id of ids) if (home.entryOf(id) === undefined) onEnd(id);
 		});
 		try {
 			await Promise.race([allEnded, givenUp ?? allEnded]);
 		} finally {
-			for (const stop of unwatch) stop();
+			unwatch();
 		}
-		await Promise.all(queues);
+		await Promise.all(workers);
 	}
 
-	/** @param late the classes for which the node no longer waits */
-	async #begin(id: string, late: Set<string>): Promise<void> {
+	async #activate(id: string, classes: Map<string, ClassProgress>): Promise<void> {
 		const { nodes, here, clock } = this.#options;
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
-		if (late.has(entry) || !nodes.hasOthers) return;
-		const begun = here.find({ id, module, isMissed: true }).then(
-			(address) => this.#sayMoved(id, address!.node),
+		const progress = classes.get(entry) ?? { moved: 0, isLate: false };
+		classes.set(entry, progress);
+		if (progress.isLate || !nodes.hasOthers) return;
+		const activated = here.find({ id, module, isMissed: true }).then(
+			(address) => {
+				progress.moved += 1;
+				return this.#reportMove(id, address!.node);
+			},
 			// The next caller tries again, and gets the error.
 			() => true,
 		);
-		// The other nodes may begin to drain meanwhile.
-		for (let waited = 0; waited < TIME_TO_BEGIN && nodes.hasOthers; waited += LOOK) {
-			if (await Promise.race([begun, wait(clock, LOOK)])) return;
+		// The other nodes may start to drain meanwhile.
+		for (let waited = 0; waited < ACTIVATION_TIMEOUT_MS && nodes.hasOthers; ) {
+			const { moved } = progress;
+			if (await Promise.race([activated, wait(clock, POLL_MS)])) return;
+			waited = moved === progress.moved ? waited + POLL_MS : 0;
 		}
-		late.add(entry);
+		progress.isLate = true;
 	}
 
 	/** Asks the owner of the id to let the actor move from here to another node, if the scheduler would place it there. */
-	async #give(id: string, to: string): Promise<boolean> {
-		const { runtime, nodes, here, ownerOf } = this.#options;
+	async #moveTo(id: string, to: string): Promise<boolean> {
+		const { runtime, nodes, releases } = this.#options;
 		const key = await this.#threadOf(id);
 		if (key === undefined || nodes.isLeaving(nodes.self) || nodes.isLeaving(to)) return false;
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
-		if (outdatedNodes(runtime.nodes(), entry).includes(nodes.nameOf(to)!)) return false;
+		if ((await releases.outdated(entry, module)).includes(nodes.nameOf(to)!)) return false;
 		const exclude = runtime.nodes().flatMap(({ name }) => (name === nodes.nameOf(to) ? [] : [name]));
 		if (!(await this.#fits(entry, exclude))) return false;
-		const move = { id, module, from: { host: nodes.self, key }, to };
-		const owner = ownerOf(id);
-		const hasMoved = await (owner === nodes.self ? here.move(move) : nodes.at(owner).spawnFn(moveIdentity, move));
-		return hasMoved && this.#sayMoved(id, nodes.nameOf(to) ?? to);
+		const hasMoved = await this.#move({ id, module, from: { host: nodes.self, key }, to });
+		return hasMoved && this.#reportMove(id, nodes.nameOf(to) ?? to);
+	}
+
+	#move(move: Move): PromiseLike<boolean> {
+		const { nodes, here, ownerOf } = this.#options;
+		const owner = ownerOf(move.id);
+		return owner === nodes.self ? here.move(move) : nodes.at(owner).spawnFn(moveIdentity, move);
 	}
 
 	/** Whether the scheduler would place an actor of the class on a node without one of these names. */
 	async #fits(entry: string, exclude: readonly string[]): Promise<boolean> {
 		// A node that accepts the call may still have to start a thread and load the class.
-		const by = withOptions(this.#options.runtime.place(), { exclude, pendingTimeout: TIME_TO_BEGIN, timeout: "30s" });
+		const by = withOptions(this.#options.runtime.place(), {
+			exclude,
+			pendingTimeout: ACTIVATION_TIMEOUT_MS,
+			timeout: "30s",
+		});
 		return (await by.spawnFn(learnClass(entry).fn as ActorEntry, ["locate"]).outcome()).status === "ok";
 	}
 
@@ -191,7 +244,7 @@ export class Departures {
 		return this.#options.living.get(id)?.catch(() => undefined);
 	}
 
-	#sayMoved(id: string, node: string): true {
+	#reportMove(id: string, node: string): true {
 		const { entry, key } = identityOf(id)!;
 		this.#options.onMoved(node, `${entry} ${JSON.stringify(key)} has moved to this node`);
 		return true;

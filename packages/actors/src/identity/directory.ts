@@ -1,11 +1,12 @@
 /**
- * Remembers where actors by identity live: those whose id this node owns. It does not know how they are made.
+ * The directory of keyed actors: stores the locations of those whose ids this node owns. It does not know how they are activated.
  *
- * I1  an id has one activation at a time, however many ask for it at once.
- * I2  when nodes come or go, entries move to their new owners and actors stay where they are: before an owner makes anything, every node
- *     has told it what lives there.
- * I3  an activation that fails leaves no entry: who asks next tries anew.
- * I4  of two activations of one id, as after a network that was cut, the one on the node with the lower instance stays, whoever finds them.
+ * I1  an id has one activation at a time, however many callers request it concurrently.
+ * I2  when nodes join or leave, entries move to their new owners and actors stay where they are: before an owner activates anything, it
+ *     synchronizes with every node.
+ * I3  a failed activation leaves no entry, so the next request retries it.
+ * I4  of two activations of one id, as after a network partition, the one on the node with the lower instance survives, whichever node
+ *     finds them.
  */
 import type { Clock } from "@skein/kernel";
 import { ownersAmong } from "./node-names.js";
@@ -20,7 +21,7 @@ export interface Spot {
 
 export type Entry = readonly [id: string, spot: Spot];
 
-export interface Answer {
+export interface OwnerResponse {
 	/** False if another node owns the id by now. That node has to be asked. */
 	readonly isOwner: boolean;
 	readonly spot?: Spot;
@@ -33,69 +34,78 @@ export interface DirectoryOptions {
 	readonly members: () => readonly string[];
 	/** Asks `member`, which may be this node, what it knows of the ids that this node owns among `members`. Rejects if that node is gone. */
 	readonly ask: (member: string, members: readonly string[]) => PromiseLike<readonly Entry[]>;
-	/** Resolves with true if the actor is no longer there. If its end has begun, this waits for the end. */
+	/** Resolves with true if the actor is no longer there. If it is stopping, this starts the timeout of its disposer and waits for the end. */
 	readonly hasLeft: (id: string, spot: Spot) => PromiseLike<boolean>;
 	readonly end: (id: string, spot: Spot) => void;
 	readonly clock: Pick<Clock, "now">;
 }
 
 /**
- * For so many milliseconds a node still tells of entries that it has handed over. Another node may take the place of the new owner before
- * that one has heard of them, and would hear of them from nobody else.
+ * How long a node still reports entries that it has handed over. Another node may replace the new owner before that one has received them,
+ * and would get them from no other node.
  */
-const TOLD = 60_000;
+const HANDOVER_RETENTION_MS = 60_000;
 
 interface Known {
 	readonly spot: Promise<Spot>;
-	/** Set while the node of the actor is asked, because somebody did not find the actor there. */
+	/** Set while the node of the actor is asked, because a caller did not find the actor there. */
 	check?: Promise<void> | undefined;
+	/** Set while the actor moves. */
+	move?: { readonly from: Spot; isReported: boolean } | undefined;
 	/** The time at which the entry was handed over to another owner. */
-	givenAt?: number;
+	handedOverAt?: number;
 }
 
 export class Directory {
 	readonly #options: DirectoryOptions;
 	readonly #known = new Map<string, Known>();
-	/** The nodes that have told what lives there since a node has gone. */
-	readonly #heard = new Set<string>();
+	/** The nodes that have reported their entries since a node last left. */
+	readonly #synced = new Set<string>();
 	#members: readonly string[] = [];
-	#hearing: Promise<void> = Promise.resolve();
+	#syncing: Promise<void> = Promise.resolve();
 
 	constructor(options: DirectoryOptions) {
 		this.#options = options;
 	}
 
-	/** Returns the node that remembers the id, as this node sees the cluster. */
+	/** Returns the node that owns the id, as this node sees the cluster. */
 	ownerOf(id: string): string {
 		const { members, self } = this.#options;
 		return ownersAmong(members())(id) ?? self;
 	}
 
 	/**
-	 * Finds the address of the actor. If it does not live, `activate` makes it. Without `activate` the answer then has no address.
-	 * @param isMissed true if the caller did not find the actor where it was said to be
+	 * Finds the address of the actor. If it is not active, `activate` is called. Without `activate` the response then has no address.
+	 * @param isMissed true if the caller did not find the actor at its last known address
 	 */
-	async find(id: string, activate: (() => Promise<Spot>) | undefined, isMissed: boolean): Promise<Answer> {
-		await this.hear();
-		if (isMissed) await this.#check(id).then(() => this.hear());
+	async find(id: string, activate: (() => Promise<Spot>) | undefined, isMissed: boolean): Promise<OwnerResponse> {
+		await this.sync();
+		if (activate !== undefined) void this.#reportWait(id);
+		if (isMissed) await this.#check(id).then(() => this.sync());
 		if (this.ownerOf(id) !== this.#options.self) return { isOwner: false };
 		const known = this.#known.get(id) ?? (activate && this.#remember(id, activate()));
 		if (known === undefined) return { isOwner: true };
-		delete known.givenAt;
+		delete known.handedOverAt;
 		return { isOwner: true, spot: await known.spot };
 	}
 
 	/**
-	 * Lets an actor live elsewhere. Who asks for it meanwhile waits. Nothing happens if the actor does not live at `from`.
+	 * Moves an actor. Lookups wait meanwhile. Nothing happens if the actor does not live at `from`.
 	 * @param move resolves with the address that the actor has then
 	 */
 	async move(id: string, from: Spot, move: () => Promise<Spot>): Promise<boolean> {
-		await this.hear();
+		await this.sync();
 		const known = this.#known.get(id);
 		const spot = await known?.spot.catch(() => undefined);
 		const isThere = spot?.host === from.host && spot.key === from.key && this.#known.get(id) === known;
 		if (!isThere || this.ownerOf(id) !== this.#options.self) return false;
-		return (await this.#remember(id, move()).spot).host !== from.host;
+		const moving = this.#remember(id, move());
+		moving.move = { from, isReported: false };
+		try {
+			return (await moving.spot).host !== from.host;
+		} finally {
+			moving.move = undefined;
+		}
 	}
 
 	/** Removes the entry of an actor that has ended. */
@@ -106,15 +116,15 @@ export class Directory {
 	}
 
 	/** Hands over the entries that `owner` has now. */
-	async give(owner: string, members: readonly string[]): Promise<Entry[]> {
+	async handOver(owner: string, members: readonly string[]): Promise<Entry[]> {
 		if (owner === this.#options.self) return [];
 		const now = this.#options.clock.now();
 		const ownerAmong = ownersAmong(members);
 		const spots: Promise<Entry | undefined>[] = [];
 		for (const [id, known] of this.#known) {
 			if (ownerAmong(id) !== owner) continue;
-			known.givenAt ??= now;
-			if (now - known.givenAt > TOLD) this.#known.delete(id);
+			known.handedOverAt ??= now;
+			if (now - known.handedOverAt > HANDOVER_RETENTION_MS) this.#known.delete(id);
 			else
 				spots.push(
 					known.spot.then(
@@ -126,37 +136,37 @@ export class Directory {
 		return (await Promise.all(spots)).filter((entry) => entry !== undefined);
 	}
 
-	/** Returns a function that tells whether the nodes have been asked again since now. */
-	watchHearing(): () => boolean {
-		const hearing = this.#hearing;
-		return () => hearing !== this.#hearing;
+	/** Returns a function that tells whether a new synchronization has started since this call. */
+	watchSync(): () => boolean {
+		const syncing = this.#syncing;
+		return () => syncing !== this.#syncing;
 	}
 
-	/** Another node has acted as the owner of ids of this one. All nodes are asked again before the next answer. */
+	/** Another node has acted as the owner of ids of this one. All nodes are queried again before the next response. */
 	invalidate(): void {
 		this.#members = [];
 	}
 
-	/** Resolves when every node has told what lives there. */
-	async hear(): Promise<void> {
+	/** Resolves when every member has reported its entries. */
+	async sync(): Promise<void> {
 		for (;;) {
 			const members = [...this.#options.members()].sort();
 			if (members.join() !== this.#members.join()) {
 				// The other nodes are asked for what only a node that has gone knew.
 				if (this.#members.some((member) => !members.includes(member))) this.#forgetLost(members);
-				// While it was cut off it owned nothing, so it was told of nothing.
-				if (!this.#members.includes(this.#options.self)) this.#heard.clear();
+				// While it was partitioned it owned nothing, so it received no entries.
+				if (!this.#members.includes(this.#options.self)) this.#synced.clear();
 				this.#members = members;
-				this.#hearing = this.#hearAll(members);
+				this.#syncing = this.#syncAll(members);
 			}
-			const hearing = this.#hearing;
-			await hearing;
-			if (hearing === this.#hearing && members.join() === [...this.#options.members()].sort().join()) return;
+			const syncing = this.#syncing;
+			await syncing;
+			if (syncing === this.#syncing && members.join() === [...this.#options.members()].sort().join()) return;
 		}
 	}
 
 	#forgetLost(members: readonly string[]): void {
-		this.#heard.clear();
+		this.#synced.clear();
 		for (const [id, known] of this.#known) {
 			known.spot.then(
 				({ host }) => {
@@ -167,14 +177,14 @@ export class Directory {
 		}
 	}
 
-	async #hearAll(members: readonly string[]): Promise<void> {
+	async #syncAll(members: readonly string[]): Promise<void> {
 		const { ask } = this.#options;
 		await Promise.all(
 			members.map(async (member) => {
-				if (this.#heard.has(member)) return;
+				if (this.#synced.has(member)) return;
 				try {
 					await Promise.all((await ask(member, members)).map(([id, spot]) => this.#learn(id, spot)));
-					this.#heard.add(member);
+					this.#synced.add(member);
 				} catch (error) {
 					// If the node lives, it has to be asked again.
 					if (this.#options.members().includes(member)) throw error;
@@ -192,9 +202,9 @@ export class Directory {
 		const before = await known?.spot.catch(() => undefined);
 		if (before?.host === spot.host && before.key === spot.key) return;
 		if (before !== undefined && !(await hasLeft(id, before))) {
-			// What was told may be older than the end of that actor.
+			// The report may be older than the end of that actor.
 			if (await hasLeft(id, spot)) return;
-			// Nodes that meet again may both be the owner for a moment, and have to choose the same one.
+			// Nodes that reconnect may both be the owner for a moment, and have to choose the same one.
 			const stays = before.host < spot.host;
 			end(id, stays ? spot : before);
 			if (stays) return;
@@ -209,6 +219,15 @@ export class Directory {
 			if (this.#known.get(id) === known) this.#known.delete(id);
 		});
 		return known;
+	}
+
+	/** A lookup that waits for a move has to start the timeout of the disposer, as a message does. `hasLeft` has that effect. */
+	async #reportWait(id: string): Promise<void> {
+		const move = this.#known.get(id)?.move;
+		if (move === undefined || move.isReported) return;
+		move.isReported = true;
+		// If the actor does not stop yet, or the request fails, the next lookup asks again.
+		move.isReported = await this.#options.hasLeft(id, move.from).then(undefined, () => false);
 	}
 
 	/** Asks the node of the actor once, however many callers did not find the actor. */

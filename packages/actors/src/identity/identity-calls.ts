@@ -1,4 +1,5 @@
-/** The functions by which nodes ask each other about actors by identity. */
+/** The service functions through which nodes locate, activate and move keyed actors. */
+import { wait } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import {
 	currentCaller,
@@ -9,34 +10,40 @@ import {
 } from "@skein/runtime/seam";
 import type { Unsaved } from "../actor-call.js";
 import type { ActorAddress } from "../home-actor.js";
-import type { Answer, Entry, Spot } from "./directory.js";
+import type { Entry, OwnerResponse, Spot } from "./directory.js";
 import { identityOf } from "./identity.js";
+import type { TellsReport } from "./tell-reports.js";
 
-/** The actor that a caller wants. */
-export interface Wanted {
+/** A request to locate an actor. */
+export interface ActorLookup {
 	readonly id: string;
 	/** The module that declares its class. */
 	readonly module: string | undefined;
-	/** True if the caller did not find the actor where it was said to be. */
+	/** True if the caller did not find the actor at its last known address. */
 	readonly isMissed: boolean;
-	/** True if an actor that does not live is not made. */
+	/** True to only look the actor up, without activating it. */
 	readonly isSought?: boolean;
 	/** The instances of the nodes that the caller sees. Releases before 0.3.0 do not send them. */
 	readonly members?: readonly string[];
 }
 
-/** The way of an actor to another node. */
+export interface FoundActor extends ActorAddress {
+	/** The methods that other nodes have and that of the actor does not. Absent if there are none. */
+	readonly lacks?: readonly string[];
+}
+
+/** A move of an actor to another node. */
 export interface Move {
 	readonly id: string;
 	readonly module: string | undefined;
 	readonly from: Spot;
-	/** The instance of the node on which it shall live. */
+	/** The instance of the node to which it moves. */
 	readonly to: string;
 }
 
 /** What is still on a node. */
 export interface Remains {
-	/** The number of actors by identity. */
+	/** The number of keyed actors. */
 	readonly actors: number;
 	/** The number of running calls, without those that only keep these actors in their threads. */
 	readonly calls: number;
@@ -44,18 +51,19 @@ export interface Remains {
 	readonly honorsGrace?: true;
 }
 
-/** The answers that each node gives. */
-export interface IdentityAnswers {
-	/** Resolves with the address of the actor, which is made if it does not live. Undefined if it was only sought and does not live. */
-	find(wanted: Wanted): Promise<ActorAddress | undefined>;
-	/** Answers as the owner of the id. */
-	own(wanted: Wanted): Promise<Answer>;
+/** The handlers of these functions on each node. */
+export interface IdentityHandlers {
+	/** Resolves with the address of the actor, which is activated if necessary. Undefined if `isSought` is set and it is not active. */
+	find(lookup: ActorLookup): Promise<FoundActor | undefined>;
+	/** Responds as the owner of the id. */
+	own(lookup: ActorLookup): Promise<OwnerResponse>;
 	/**
-	 * Makes the actor here, unless it lives here already. Resolves with its thread.
+	 * Activates the actor here, unless it is active here already. Resolves with its thread.
 	 * @param owner the instance of the node that asks. Releases before 0.4.0 do not send it, and are not fenced
+	 * @param tells the reports of earlier activations, if there are any
 	 */
-	host(id: string, module: string | undefined, owner?: string): Promise<number>;
-	/** Resolves with true if the actor does not live in that thread of this node. If its end has begun, this waits for the end. */
+	host(id: string, module: string | undefined, owner?: string, tells?: readonly TellsReport[]): Promise<number>;
+	/** Resolves with true if the actor does not live in that thread of this node. If it is stopping, this waits for the end. */
 	hasLeft(id: string, key: number): Promise<boolean>;
 	/** Ends the actor, because another one has the same identity. */
 	end(id: string): Promise<void>;
@@ -75,54 +83,59 @@ export interface IdentityAnswers {
 		/** Moves those of the actors to other nodes that one of them takes. */
 		vacate(ids: readonly string[], grace?: number): Promise<Unsaved>;
 		/** Moves the actor to a node with a later release of its class, if it is on an outdated one. */
-		upgrade(wanted: Wanted): Promise<void>;
+		upgrade(lookup: ActorLookup): Promise<void>;
 		readonly remains: Remains;
 	};
 	/** Resolves with what this node knows of the ids that `owner` has among `members`. */
-	give(owner: string, members: readonly string[]): Promise<Entry[]>;
+	handOver(owner: string, members: readonly string[]): Promise<Entry[]>;
 }
 
 interface HasIdentities extends NodeService {
-	identities(task: Pick<RunningTask, "node" | "clock">): IdentityAnswers;
+	identities(task: Pick<RunningTask, "node" | "clock">): IdentityHandlers;
 }
 
 const service = { module: import.meta.url, service: "actors" };
-const here = (): IdentityAnswers => currentService<HasIdentities>().identities(findCurrentTask()!);
+const here = (): IdentityHandlers => currentService<HasIdentities>().identities(findCurrentTask()!);
 
 /** Refuses a caller that may not call the class of the actor. */
-function hereFor(id: string): IdentityAnswers {
+function hereFor(id: string): IdentityHandlers {
 	currentCaller().checkCall(identityOf(id)?.entry ?? id);
 	return here();
 }
 
 export const FIND = "skein/actors/identity";
 
-/** References call this function on their own node. */
+/** References call this function on their own node. It first waits for `delay` milliseconds. */
 export const findIdentity = distributed(
 	{ id: FIND, ...service },
-	async (wanted: Wanted): Promise<ActorAddress> => (await hereFor(wanted.id).find(wanted))!,
+	async (lookup: ActorLookup, delay = 0): Promise<FoundActor> => {
+		const identities = hereFor(lookup.id);
+		if (delay > 0) await wait(findCurrentTask()!.clock, delay);
+		return (await identities.find(lookup))!;
+	},
 );
 
-/** Works like `findIdentity`, but makes no actor. */
+/** Works like `findIdentity`, but does not activate the actor. */
 export const seekIdentity = distributed(
 	{ id: "skein/actors/seek", ...service },
-	(wanted: Wanted): Promise<ActorAddress | undefined> => hereFor(wanted.id).find({ ...wanted, isSought: true }),
+	(lookup: ActorLookup): Promise<ActorAddress | undefined> => hereFor(lookup.id).find({ ...lookup, isSought: true }),
 );
 
 /** References call this function on their own node, when the node of their actor lacks a method. */
 export const upgradeIdentity = distributed(
 	{ id: "skein/actors/upgrade", ...service },
-	(wanted: Wanted): Promise<void> => hereFor(wanted.id).departures.upgrade(wanted),
+	(lookup: ActorLookup): Promise<void> => hereFor(lookup.id).departures.upgrade(lookup),
 );
 
 export const askOwner = distributed(
 	{ id: "skein/actors/own", ...service },
-	(wanted: Wanted): Promise<Answer> => hereFor(wanted.id).own(wanted),
+	(lookup: ActorLookup): Promise<OwnerResponse> => hereFor(lookup.id).own(lookup),
 );
 
 export const hostIdentity = distributed(
 	{ id: "skein/actors/activate", ...service },
-	(id: string, module: string | undefined, owner?: string): Promise<number> => hereFor(id).host(id, module, owner),
+	(id: string, module: string | undefined, owner?: string, tells?: readonly TellsReport[]): Promise<number> =>
+		hereFor(id).host(id, module, owner, tells),
 );
 
 export const hasLeft = distributed(
@@ -152,12 +165,12 @@ export const releaseIdentity = distributed(
 
 export const countIdentities = distributed({ id: "skein/actors/count", ...service }, (): number => here().count);
 
-export const nameMembers = distributed(
+export const listMembers = distributed(
 	{ id: "skein/actors/members", ...service },
 	(): readonly string[] => here().members,
 );
 
-/** `skein drain` calls this when the node takes no new calls any longer. Nodes of 0.3.0 ignore `grace` and answer with undefined. */
+/** `skein drain` calls this when the node takes no new calls any longer. Nodes of 0.3.0 ignore `grace` and respond with undefined. */
 export const vacateNode = distributed(
 	{ id: "skein/actors/vacate", ...service },
 	(grace?: number): Promise<Unsaved | undefined> => {
@@ -173,11 +186,11 @@ export const countRemains = distributed(
 	(): Remains => here().departures.remains,
 );
 
-export const giveEntries = distributed(
+export const handOverEntries = distributed(
 	{ id: "skein/actors/give", ...service },
 	async (owner: string, members: readonly string[]): Promise<Entry[]> => {
 		const caller = currentCaller();
-		const entries = await here().give(owner, members);
+		const entries = await here().handOver(owner, members);
 		for (const [id] of entries) caller.checkCall(identityOf(id)!.entry);
 		return entries;
 	},

@@ -1,4 +1,4 @@
-/** The identity of an actor is its class and its key. Its id is made of both, so they can be read from the id. */
+/** The identity of an actor is its class and its key. Its id consists of both, so they can be read from the id. */
 import { SkeinError } from "@skein/kernel";
 import type { ActorEntry } from "../actor-call.js";
 import { learnClass } from "../actor-call.js";
@@ -6,7 +6,7 @@ import { learnClass } from "../actor-call.js";
 export interface Identity {
 	/** The id of the class. */
 	readonly entry: string;
-	/** The key may be any text. */
+	/** The key may be any string. */
 	readonly key: string;
 }
 
@@ -22,13 +22,13 @@ export function idOf({ entry, key }: Identity): string {
 	);
 }
 
-/** Returns undefined for an actor that `spawnActor` made. */
+/** Returns undefined for an actor from `spawnActor`. */
 export function identityOf(id: string): Identity | undefined {
 	const end = id.indexOf("\n");
 	return end < 0 ? undefined : { entry: id.slice(0, end), key: id.slice(end + 1) };
 }
 
-/** Returns the function by which threads answer for the actor with that identity. */
+/** Returns the entry function through which threads handle requests for that keyed actor. */
 export const entryOf = (id: string): ActorEntry => learnClass(identityOf(id)!.entry).fn as ActorEntry;
 
 /** The error for an actor that lives on a node without a link. */

@@ -1,47 +1,106 @@
-/** Ends an actor by identity when nobody has called it for a while. */
+/** Deactivates a keyed actor that has had no call for its `idleTimeout`. The actors of a class in a thread share one timer. */
+import { LinkedQueue, type QueueNode } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
+import { isReadingTopic } from "../topics/actor-readers.js";
 
-/** How often the watch looks before an idle actor ends. So a call only has to leave a mark. The actor ends at most one look late. */
-const LOOKS = 8;
+/** An actor is checked this many times per timeout, so a call only has to set a flag. It ends at most one interval late. */
+const CHECKS = 8;
 
 export interface WatchedActor {
-	/** True if the actor takes messages. */
+	/** Its class, and its owner in the thread. */
+	readonly of: object;
+	readonly stay: object;
+	/** True if the actor accepts messages. */
 	readonly isOpen: boolean;
 	readonly isIdle: boolean;
 	stop(drain: boolean, task: RunningTask): Promise<void>;
 }
 
+/** By session, and then by class. */
+const queues = new WeakMap<object, Map<object, CheckQueue>>();
+
 export class IdleWatch {
+	/** The time of the next check. */
+	due = 0;
 	readonly #cell: WatchedActor;
-	/** The task in which the clean-up of the actor runs. */
-	readonly #task: RunningTask;
-	readonly #pause: number;
+	readonly #queue: CheckQueue;
+	/** The context of the activation, in which the disposer runs. */
+	readonly #context: RunningTask["context"];
+	#node: QueueNode<IdleWatch> | undefined;
 	#wasCalled = true;
 	#quiet = 0;
 
 	/** @param timeout in milliseconds */
 	constructor(cell: WatchedActor, timeout: number, task: RunningTask) {
+		const byClass = queues.get(cell.stay) ?? new Map<object, CheckQueue>();
+		this.#queue = byClass.get(cell.of) ?? new CheckQueue(timeout / CHECKS, task.successor());
+		queues.set(cell.stay, byClass.set(cell.of, this.#queue));
 		this.#cell = cell;
-		this.#task = task;
-		this.#pause = timeout / LOOKS;
-		this.#rest();
+		this.#context = task.context;
+		this.#node = this.#queue.add(this, task.clock.now());
 	}
 
 	called(): void {
 		this.#wasCalled = true;
 	}
 
-	#rest(): void {
-		this.#task.clock.schedule(this.#pause, () => this.#look());
+	/** Called when the actor has ended, so that its memory is freed before the next check. */
+	cancel(): void {
+		if (this.#node !== undefined) this.#queue.watches.remove(this.#node);
+		// A removed node still refers to its neighbours.
+		this.#node = undefined;
 	}
 
-	#look(): void {
+	check(now: number): void {
+		this.#node = undefined;
 		if (!this.#cell.isOpen) return;
 		const isQuiet = !this.#wasCalled && this.#cell.isIdle;
 		this.#wasCalled = false;
 		this.#quiet = isQuiet ? this.#quiet + 1 : 0;
-		// The look that found the last mark came up to one pause after the call.
-		if (this.#quiet < LOOKS) this.#rest();
-		else void this.#cell.stop(false, this.#task);
+		// The check that found the last flag came up to one interval after the call.
+		if (this.#quiet < CHECKS || isReadingTopic(this.#cell)) this.#node = this.#queue.add(this, now);
+		else {
+			const task = this.#queue.task.successor();
+			task.context = this.#context;
+			void this.#cell.stop(false, task);
+		}
+	}
+}
+
+/** All its watches have the same interval, so they are due in the order in which they were added. */
+class CheckQueue {
+	readonly watches = new LinkedQueue<IdleWatch>();
+	/** Disposers run in successors of it. */
+	readonly task: RunningTask;
+	readonly #interval: number;
+	#isScheduled = false;
+
+	constructor(interval: number, task: RunningTask) {
+		this.#interval = interval;
+		this.task = task;
+	}
+
+	add(watch: IdleWatch, now: number): QueueNode<IdleWatch> {
+		watch.due = now + this.#interval;
+		const node = this.watches.push(watch);
+		if (!this.#isScheduled) this.#schedule();
+		return node;
+	}
+
+	#schedule(): void {
+		const { clock } = this.task;
+		const due = this.watches.first?.due;
+		this.#isScheduled = due !== undefined;
+		// A timer may fire a fraction of a millisecond early.
+		if (due !== undefined)
+			clock.schedule(Math.max(0, due - clock.now()), () => this.#check(Math.max(due, clock.now())));
+	}
+
+	#check(now: number): void {
+		const { watches } = this;
+		// Each is checked at most once, even if the interval is too small to change `now`.
+		for (let left = watches.size; left > 0 && watches.size > 0 && watches.first!.due <= now; left -= 1)
+			watches.shift()!.check(now);
+		this.#schedule();
 	}
 }

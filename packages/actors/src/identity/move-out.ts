@@ -1,23 +1,32 @@
 /**
  * Ends keyed actors in their thread so that they can be activated on another node. It does not activate them there.
  *
- * M1  an actor refuses messages only once a save has succeeded. Until then it stays where it is and goes on answering.
+ * M1  an actor refuses messages only once a save has succeeded. Until then it stays where it is and keeps handling messages.
  * M2  once it refuses a message, it refuses all later ones, so their senders can send them again in order.
  * M3  a `tell` in the mailbox has been acknowledged, and nobody would send it again. So the actor handles such a mailbox before it ends, and
  *     saves again.
  * M4  the number of idle actors that save and dispose at the same time is bounded.
+ * M5  subscriptions are parked after the last message and before the last save, so each value is either read here or by the next activation.
+ * M6  streams that change a state during the last save are ended, and the actor saves again. A disposer may still need them, and what it
+ *     changes must not be saved. So changes that remain at the end of an actor with streams count as lost.
  */
 import { backoff, errorMessage, isSkeinError, wait } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { EvacuationOptions } from "../actor-call.js";
 import { type ActorCell, ActorTurn } from "../actor-cell.js";
 import { cellsOn } from "../describe-cells.js";
+import { disposerOf } from "../dispose-actor.js";
 import { fieldsOf } from "../state/saved-fields.js";
+import { endSubscriptions, hasSubscriptions, parkSubscriptions } from "../topics/actor-readers.js";
 import { identityOf } from "./identity.js";
 
 const retryDelay = (retry: number): number => backoff(retry, 100, 2_000);
 /** Rebalancing leaves an actor with more messages alone, because its callers would wait too long. */
 const MAX_BACKLOG = 100;
+/** A generator that was ended still runs until its next `yield`, and then its `finally`. */
+const MAX_SAVES_AFTER_STREAMS = 3;
+const CHANGED_LATE =
+	"it was changed after the last save, while a stream was open; end the stream and call save() in the disposer";
 
 /** Only its instance can tell whether a keyed actor has states. */
 export const mayHaveStates = (cell: ActorCell): boolean =>
@@ -30,7 +39,7 @@ export const mayHaveStates = (cell: ActorCell): boolean =>
  */
 export async function moveOut(cell: ActorCell | undefined, task: RunningTask): Promise<boolean> {
 	const mayMove = (now: ActorCell): boolean =>
-		!now.isRead && now.timers + now.subscriptions === 0 && now.messages <= MAX_BACKLOG;
+		!now.isRead && now.timers === 0 && !hasSubscriptions(now) && now.messages <= MAX_BACKLOG;
 	return cell !== undefined && new Evacuation(task).end(cell, mayMove);
 }
 
@@ -41,12 +50,15 @@ export class Evacuation {
 	/** The error of the last save that failed. */
 	reason: string | undefined;
 	readonly #task: RunningTask;
+	readonly #isMove: boolean;
 	/** The actors to try again. */
 	readonly #failed: string[] = [];
 	readonly #busy = new Map<string, Promise<void>>();
 
-	constructor(task: RunningTask) {
+	/** @param isMove false if no activation follows, so that subscriptions end with their actors */
+	constructor(task: RunningTask, isMove = true) {
 		this.#task = task;
+		this.#isMove = isMove;
 	}
 
 	/**
@@ -59,8 +71,8 @@ export class Evacuation {
 		await this.#round(ids, options);
 		onIdleMoved?.();
 		for (let retry = 0; this.#failed.length + this.#busy.size > 0; retry += 1) {
-			const pause = wait(clock, retryDelay(retry));
-			await (this.#failed.length > 0 ? pause : Promise.race([Promise.all(this.#busy.values()), pause]));
+			const delay = wait(clock, retryDelay(retry));
+			await (this.#failed.length > 0 ? delay : Promise.race([Promise.all(this.#busy.values()), delay]));
 			if (clock.now() < deadline) await this.#round(this.#failed.splice(0), options);
 			else break;
 		}
@@ -69,7 +81,7 @@ export class Evacuation {
 	}
 
 	/** Time is running out. The actor saves after its running message; queued calls go elsewhere, and queued tells are dead letters. */
-	cutShort(cell: ActorCell): void {
+	stopEarly(cell: ActorCell): void {
 		void cell.stop(false, this.#task, () => this.#saveAtEnd(cell));
 	}
 
@@ -88,8 +100,10 @@ export class Evacuation {
 			const now = turn.cell;
 			await fieldsOf(now)?.saveChanges();
 			if (!canEnd(now)) return;
-			const drain = now.hasQueuedTells;
-			ended = now.stop(drain, this.#task, drain || now.isRead ? () => this.#saveAtEnd(now) : undefined);
+			const drain = now.queuedTells > 0;
+			// A reentrant method or a stream may have run from start to end during the save.
+			const mayChange = drain || now.isRead || hasSubscriptions(now) || hasUnsavedState(now);
+			ended = now.stop(drain, this.#task, mayChange ? () => this.#saveAtEnd(now) : undefined);
 		};
 		try {
 			await own.enter(() => cell.send(turn, saveAndStop, []));
@@ -134,21 +148,44 @@ export class Evacuation {
 		}
 		// Another instance may have replaced it meanwhile.
 		const now = cellsOn(this.#task).get(cell.id);
-		if (now?.stay === cell.stay) await now.stop(true, this.#task);
+		if (now?.stay === cell.stay) await now.stop(true, this.#task, () => parkSubscriptions(now));
 	}
 
-	/** The actor refuses messages already and cannot go back (M2), so it keeps its state until the store takes it. */
 	async #saveAtEnd(cell: ActorCell): Promise<void> {
+		await (this.#isMove ? parkSubscriptions(cell) : endSubscriptions(cell));
+		const hasStreams = cell.isRead;
+		if (!(await this.#save(cell)) || !hasStreams) return;
+		const mayEndStreams = disposerOf(cell) === undefined;
+		for (let saves = 0; mayEndStreams && saves < MAX_SAVES_AFTER_STREAMS && needsSave(cell); saves += 1) {
+			cell.endStreams();
+			if (!(await this.#save(cell))) return;
+		}
+		const onEnd = (): void => {
+			if (needsSave(cell)) this.#lose(cell, CHANGED_LATE);
+		};
+		cell.signal.addEventListener("abort", onEnd, { once: true });
+	}
+
+	/**
+	 * The actor refuses messages already and cannot go back (M2), so it keeps its state until the store takes it.
+	 * Resolves with false if that never happens.
+	 */
+	async #save(cell: ActorCell): Promise<boolean> {
 		for (let retry = 0; !cell.signal.aborted; retry += 1) {
 			try {
-				return await fieldsOf(cell)?.saveChanges();
+				await fieldsOf(cell)?.saveChanges();
+				return true;
 			} catch (error) {
-				if (isFinal(error)) return this.#lose(cell, error);
+				if (isFinal(error)) {
+					this.#lose(cell, error);
+					break;
+				}
 				this.reason = errorMessage(error);
 				if (retry === 0) this.#task.log(`${describe(cell)} waits for the store before it moves: ${this.reason}`);
 			}
 			await wait(this.#task.clock, retryDelay(retry));
 		}
+		return false;
 	}
 
 	#lose(cell: ActorCell, error: unknown): void {
@@ -161,6 +198,9 @@ export class Evacuation {
 /** Whether a save would fail in the same way again. */
 const isFinal = (error: unknown): boolean =>
 	isSkeinError(error) && /^SKEIN_(ACTOR_STATE|ACTOR_GONE|CODEC)/.test(error.code);
+
+/** A write in flight has the changes, and reports its failure to the code that has asked for it. */
+const needsSave = (cell: ActorCell): boolean => cell.writes === undefined && hasUnsavedState(cell);
 
 const describe = ({ name, id }: ActorCell): string => `${name} ${JSON.stringify(identityOf(id)!.key)}`;
 

@@ -1,7 +1,14 @@
-/** Says among which nodes actors by identity live, as one node sees them. Nodes are known by their instances, because all nodes see the same ones. */
+/**
+ * The nodes that can host keyed actors, as one node sees them. Nodes are identified by their instances, because those are the same on all
+ * nodes.
+ */
 import { type Clock, CUT_OFF, hashText, isClusterNode, mixHash, type NodeView } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
+
+/** Calls that share the object of their options also share its compiled plan. */
+const TO_NODE = { timeout: "30s", background: true } as const;
+const TO_THREAD = {};
 
 export class NodeNames {
 	readonly #runtime: Pick<Runtime, "nodes" | "place">;
@@ -49,12 +56,12 @@ export class NodeNames {
 	/** Makes calls for the node with that instance. They fail if the node is gone. */
 	at(instance: string): AddressedSpawns {
 		const node = this.nameOf(instance) ?? `the node ${instance}`;
-		return callAt({ node }, { timeout: "30s", background: true }, this.#runtime.place());
+		return callAt({ node }, TO_NODE, this.#runtime.place());
 	}
 
 	/** Makes calls to a thread of this node. */
 	thread(key: number): AddressedSpawns {
-		return callAt({ node: this.nameOf(this.self)!, key }, {}, this.#runtime.place());
+		return callAt({ node: this.nameOf(this.self)!, key }, TO_THREAD, this.#runtime.place());
 	}
 
 	/** Whether there is another node that may take actors. */
@@ -63,7 +70,7 @@ export class NodeNames {
 		return this.#nodes().some((node, at) => at > 0 && !node.draining && members.has(instanceOf(node)));
 	}
 
-	/** A node that nobody reaches counts as gone, even if it may still contradict. */
+	/** An unreachable node counts as gone, even if it may still refute that. */
 	#nodes(): NodeView[] {
 		return this.#runtime.nodes().filter(({ silent }) => silent !== true);
 	}
@@ -74,16 +81,20 @@ export class NodeNames {
 	}
 }
 
+/** Whether this node is shutting down, and no other one can take its calls. */
+export const isLastNode = (runtime: Pick<Runtime, "nodes">): boolean =>
+	runtime.nodes().every(({ draining, threads }, at) => draining || (at > 0 && threads === 0));
+
 const instanceOf = (node: NodeView | undefined): string => node?.instance ?? "";
 
-/** For so many milliseconds a node is waited for. It may have ended, or be out of reach. */
-const TIME_TO_MEET = 3_000;
+/** How long an undiscovered node is waited for. It may have ended, or be unreachable. */
+const DISCOVERY_TIMEOUT_MS = 3_000;
 
 /**
- * Tells whether there are nodes that this one has not met yet. Nodes that start together know of each other a moment after their seed does.
- * An actor by identity that began in this moment might live on one of the others already.
+ * Tracks the nodes that this one has not discovered yet. Nodes that start together learn of each other a moment after their seed does. A
+ * keyed actor that is activated in this moment might already be active on one of the others.
  */
-export class UnmetNodes {
+export class UndiscoveredNodes {
 	readonly #runtime: Pick<Runtime, "nodes" | "cluster">;
 	readonly #clock: Pick<Clock, "now">;
 	/** When this node first missed each of them, by its instance or its name. */
@@ -98,20 +109,20 @@ export class UnmetNodes {
 	areAwaited(seen: readonly string[] = []): boolean {
 		const known = new Set(this.#runtime.nodes().flatMap(({ name, instance = "" }) => [name, instance]));
 		const { nodes } = this.#runtime.cluster();
-		// Others may still tell of a node that this one has lost.
+		// Others may still report a node that this one has lost.
 		const gone = new Set(nodes.flatMap(({ name, ago }) => (ago === undefined ? [] : [name])));
-		const told = nodes.flatMap(({ name, state }) => (state === "known" && !gone.has(name) ? [name] : []));
+		const reported = nodes.flatMap(({ name, state }) => (state === "known" && !gone.has(name) ? [name] : []));
 		for (const node of this.#missedAt.keys()) if (known.has(node)) this.#missedAt.delete(node);
 		const now = this.#clock.now();
-		const missed = [...seen, ...told].filter((node) => !known.has(node));
+		const missed = [...seen, ...reported].filter((node) => !known.has(node));
 		for (const node of missed) if (!this.#missedAt.has(node)) this.#missedAt.set(node, now);
-		return missed.some((node) => now - this.#missedAt.get(node)! < TIME_TO_MEET);
+		return missed.some((node) => now - this.#missedAt.get(node)! < DISCOVERY_TIMEOUT_MS);
 	}
 }
 
 /**
- * Chooses by rendezvous hashing which of several nodes has the entry of an id. All who know the same nodes choose the same one, and a node that
- * comes or goes changes the answer only for its own share of the ids.
+ * Chooses by rendezvous hashing which of several nodes has the entry of an id. All nodes that see the same members choose the same one, and a node that
+ * joins or leaves changes the result only for its own share of the ids.
  * @param members in any order
  */
 export function ownersAmong(members: readonly string[]): (id: string) => string | undefined {
@@ -134,19 +145,18 @@ export function ownersAmong(members: readonly string[]): (id: string) => string 
 const hashOf = (text: string): number => mixHash(hashText(text));
 
 /**
- * Says how many actors a node gives to which others. Nodes that know the same numbers make the same plan, so two of them do not fill the same
- * place.
+ * Plans how many actors a node moves to which others. Nodes that know the same numbers make the same plan, so two of them do not fill the same slot.
  * @param counts the number of actors of each node
- * @returns the node for each actor that `self` gives away
+ * @returns the node for each actor that `self` moves away
  */
 export function planMoves(counts: ReadonlyMap<string, number>, self: string): readonly string[] {
 	const average = [...counts.values()].reduce((sum, count) => sum + count, 0) / counts.size;
 	const nodes = [...counts].sort(([one], [other]) => (one < other ? -1 : 1));
-	const places = nodes.flatMap(([node, count]) => Array<string>(Math.max(0, Math.floor(average) - count)).fill(node));
+	const slots = nodes.flatMap(([node, count]) => Array<string>(Math.max(0, Math.floor(average) - count)).fill(node));
 	let taken = 0;
 	for (const [node, count] of nodes) {
 		const gives = Math.max(0, count - Math.ceil(average));
-		if (node === self) return places.slice(taken, taken + gives);
+		if (node === self) return slots.slice(taken, taken + gives);
 		taken += gives;
 	}
 	return [];

@@ -1,14 +1,14 @@
 /**
- * Gives actors of this node to nodes that have joined, until all have about the same number.
+ * Moves actors of this node to nodes that have joined, until all have about the same number.
  *
- * V1  an actor moves between two messages. Its states are saved before, and those who call it meanwhile wait.
+ * V1  an actor moves between two messages. Its states are saved before, and its callers wait meanwhile.
  * V2  only a few move at the same time, and none that would lose something: one without saved states, or with timers, subscriptions or open streams.
  * V3  a round that leaves the nodes uneven is repeated with backoff, until several in a row have moved nothing.
  */
 import { backoff, type Clock, type Timer } from "@skein/kernel";
 import { planMoves } from "./node-names.js";
 
-export interface MoverOptions {
+export interface RebalancerOptions {
 	readonly clock: Clock;
 	/** Returns the instances of the nodes on which such actors live, this one among them. */
 	readonly members: () => readonly string[];
@@ -21,27 +21,27 @@ export interface MoverOptions {
 	readonly move: (id: string, to: string) => PromiseLike<boolean>;
 }
 
-/** Several nodes often join together. In milliseconds. */
-const SETTLING = 2_000;
-const MOVES_AT_ONCE = 4;
+/** Several nodes often join together, so the first round waits this long. */
+const SETTLE_MS = 2_000;
+const MAX_CONCURRENT_MOVES = 4;
 /** The last of these rounds is about an hour after the first. The actors that are left then probably can never move. */
 const MAX_FRUITLESS_ROUNDS = 10;
 
 export class Rebalancer {
-	readonly #options: MoverOptions;
+	readonly #options: RebalancerOptions;
 	#members: ReadonlySet<string>;
 	#isPlanned = false;
 	#retry: Timer | undefined;
 	/** The number of rounds since a node joined or an actor moved. */
 	#fruitless = 0;
 
-	constructor(options: MoverOptions) {
+	constructor(options: RebalancerOptions) {
 		this.#options = options;
 		this.#members = new Set(options.members());
 	}
 
-	/** Called when nodes have come or gone. */
-	look(): void {
+	/** Called when nodes have joined or left. */
+	onMembersChanged(): void {
 		const { members, clock } = this.#options;
 		const before = this.#members;
 		this.#members = new Set(members());
@@ -53,39 +53,39 @@ export class Rebalancer {
 		this.#retry?.cancel();
 		this.#retry = undefined;
 		this.#isPlanned = true;
-		clock.schedule(SETTLING, () => void this.#run());
+		clock.schedule(SETTLE_MS, () => void this.#run());
 	}
 
 	async #run(): Promise<void> {
 		this.#isPlanned = false;
 		this.#retry = undefined;
-		// After an error, a node has gone or did not answer in time.
+		// After an error, a node has gone or did not respond in time.
 		const isEven = await this.#round().catch(() => false);
 		this.#fruitless += 1;
 		if (isEven || this.#isPlanned || this.#fruitless > MAX_FRUITLESS_ROUNDS) return;
 		this.#isPlanned = true;
-		const delay = backoff(this.#fruitless, SETTLING, Number.POSITIVE_INFINITY);
+		const delay = backoff(this.#fruitless, SETTLE_MS, Number.POSITIVE_INFINITY);
 		this.#retry = this.#options.clock.schedule(delay, () => void this.#run());
 	}
 
-	/** Resolves with true if this node has given away its share. */
+	/** Resolves with true if this node has moved away its share. */
 	async #round(): Promise<boolean> {
 		const { members, count, self, living, move } = this.#options;
 		const counts = await Promise.all(members().map(async (member) => [member, await count(member)] as const));
-		const places = planMoves(new Map(counts), self).toReversed();
-		if (places.length === 0) return true;
+		const slots = planMoves(new Map(counts), self).toReversed();
+		if (slots.length === 0) return true;
 		const ids = [...living()].values();
 		const moveSome = async (): Promise<void> => {
-			while (places.length > 0) {
+			while (slots.length > 0) {
 				const { value: id } = ids.next();
 				if (id === undefined) return;
-				const to = places.pop()!;
+				const to = slots.pop()!;
 				if (await move(id, to)) this.#fruitless = 0;
-				// Another actor may take the place.
-				else places.push(to);
+				// Another actor may take the slot.
+				else slots.push(to);
 			}
 		};
-		const results = await Promise.allSettled(Array.from({ length: MOVES_AT_ONCE }, moveSome));
-		return places.length === 0 && results.every(({ status }) => status === "fulfilled");
+		const results = await Promise.allSettled(Array.from({ length: MAX_CONCURRENT_MOVES }, moveSome));
+		return slots.length === 0 && results.every(({ status }) => status === "fulfilled");
 	}
 }

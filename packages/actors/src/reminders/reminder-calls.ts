@@ -1,4 +1,4 @@
-/** The functions by which actors set and find their reminders on their node, and by which nodes tell each other of new ones. */
+/** The functions by which actors set and find their reminders on their node, and by which nodes notify each other of new ones. */
 import { distributed } from "@skein/registry";
 import { currentCaller, currentService, type NodeService } from "@skein/runtime/seam";
 import { identityOf } from "../identity/identity.js";
@@ -10,7 +10,9 @@ export interface Waker {
 	/** Stores the reminder, and notifies the node that will fire it. Resolves with the time at which it is due. */
 	add(reminder: StoredReminder): Promise<number>;
 	/** Reads a page that has changed. */
-	look(page: Page): void;
+	poll(page: Page): void;
+	/** Polls all shards of this node. */
+	pollAll(): Promise<void>;
 }
 
 interface HasReminders extends NodeService {
@@ -21,7 +23,7 @@ interface HasReminders extends NodeService {
 /** All nodes that fire reminders offer this function. */
 export const REMIND = "skein/actors/remind";
 /** The nodes that know version 2 offer this function. */
-export const LOOK_AT_BUCKET = "skein/actors/look-at-reminder-bucket";
+export const POLL_BUCKET = "skein/actors/look-at-reminder-bucket";
 
 const service = { module: import.meta.url, service: "actors" };
 
@@ -48,12 +50,19 @@ export const listReminders = distributed(
 );
 
 /** Called on the node that fires the actor's reminders of version 1, when there is a new one. */
-export const lookAtReminders = distributed(
-	{ id: "skein/actors/look-at-reminders", ...service },
-	(actor: string): void => here(actor).waker.look({ shard: pageOf(actor).shard }),
+export const pollReminders = distributed({ id: "skein/actors/look-at-reminders", ...service }, (actor: string): void =>
+	here(actor).waker.poll({ shard: pageOf(actor).shard }),
 );
 
 /** The same for version 2. */
-export const lookAtBucket = distributed({ id: LOOK_AT_BUCKET, ...service }, (actor: string): void =>
-	here(actor).waker.look(pageOf(actor)),
+export const pollBucket = distributed({ id: POLL_BUCKET, ...service }, (actor: string): void =>
+	here(actor).waker.poll(pageOf(actor)),
+);
+
+export const TAKE_SHARDS = "skein/actors/take-reminder-shards";
+
+/** Called on the other nodes when one starts to stop. Releases before 0.4.0 do not have it. */
+export const takeShards = distributed(
+	{ id: TAKE_SHARDS, ...service },
+	(): void => void currentService<HasReminders>().waker.pollAll(),
 );

@@ -1,20 +1,22 @@
 /**
  * Calls the method of a reminder that is due, and decides what is stored afterwards. A method that throws is retried with exponential backoff.
- * If it was not reached, it is retried for ever.
+ * If it was not reached, it is retried forever.
  */
 import { existsSync } from "node:fs";
 import { posix, sep } from "node:path";
 import { pathToFileURL } from "node:url";
+import { isDeepStrictEqual } from "node:util";
 import { errorMessage, isSkeinError, realDate, SkeinError } from "@skein/kernel";
 import { findFunctionById, type RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { learnClass } from "../actor-call.js";
-import { createRef } from "../actor-refs.js";
 import { IdentityActor } from "../identity/actor-of.js";
 import { identityOf } from "../identity/identity.js";
+import type { CallLimits } from "../message-limits.js";
 import { decodeState } from "../state/state-record.js";
 import { nextDue } from "./next-due.js";
 import type { StoredReminder } from "./reminder-record.js";
+import { chainOfReminder, isWithdrawn } from "./withdrawn-reminders.js";
 
 /** Milliseconds until the next attempt if the store or the actor was not reached. */
 export const RETRY_MS = 5_000;
@@ -26,39 +28,71 @@ const MAX_FAILURES = 8;
 const NOT_REACHED =
 	/^SKEIN_(ACTOR_GONE|CLUSTER_SPLIT|FUNCTION_UNKNOWN|LINK_.*|RUNTIME_CLOSED|TASK_EVICTED|TASK_LOST|UNSCHEDULABLE)$/;
 
-type AnyActor = Readonly<Record<string, (...args: unknown[]) => PromiseLike<unknown>>>;
+/** The error of a call that the method has made to an actor that has ended is an error of the method. */
+const wasNotReached = (error: unknown, actor: string): boolean =>
+	isSkeinError(error) && NOT_REACHED.test(error.code) && (error.details.actor ?? actor) === actor;
+
+/** The same error may come from a call that the method has made. */
+const lacksMethod = (error: unknown, entry: string, method: string): boolean =>
+	isSkeinError(error, "SKEIN_ACTOR_METHOD") && error.details.class === entry && error.details.method === method;
 
 export class ReminderDelivery {
 	/** `lateSeconds` is the sum of the times by which attempts started after they were due. */
 	readonly counts = { attempts: 0, failures: 0, lateSeconds: 0 };
 	readonly #runtime: Runtime;
-	/** The classes that were reported as missing. */
+	/** The classes and methods that were reported as missing. */
 	readonly #missing = new Set<string>();
 
 	constructor(runtime: Runtime) {
 		this.#runtime = runtime;
 	}
 
-	/** Resolves with the reminder for the next call, or with undefined if there is none. */
-	async deliver(reminder: StoredReminder): Promise<StoredReminder | undefined> {
-		const { actor: id, method, module, limits, args, due, failures = 0 } = reminder;
+	/**
+	 * Resolves with the reminder for the next call, or with undefined if there is none.
+	 * @param isStored resolves with false if the reminder has been replaced or cancelled
+	 */
+	async deliver(stored: StoredReminder, isStored: () => Promise<boolean>): Promise<StoredReminder | undefined> {
+		let reminder = stored;
+		const { actor: id, method, args, due, failures = 0 } = reminder;
 		const { entry, key } = identityOf(id)!;
 		this.counts.attempts += 1;
 		this.counts.lateSeconds += Math.max(0, realDate() - due) / 1_000;
 		try {
-			const options = { id, entry: this.#findClass(entry, module).fn, streams: [], limits, by: this.#runtime.place() };
-			await (createRef(new IdentityActor(options)) as AnyActor)[method]!(...(decodeState(args) as unknown[]));
+			const actor = await this.#findActor(reminder);
+			const { limits } = actor;
+			reminder = { ...reminder, limits };
+			const calls = limits?.reentrant?.includes(method) === true ? actor.others : actor.calls;
+			const head = ["call", id, method, chainOfReminder(reminder.number)] as const;
+			await calls.spawnFn(actor.entryOf(method), head, ...(decodeState(args) as unknown[]));
 		} catch (error) {
+			if (isWithdrawn(error)) return undefined;
 			this.counts.failures += 1;
-			if (isSkeinError(error) && NOT_REACHED.test(error.code)) return postponed(reminder, RETRY_MS, failures);
+			if (wasNotReached(error, id)) return postponed(reminder, RETRY_MS, failures);
 			const retry = failures < MAX_FAILURES ? postponed(reminder, BACKOFF_MS * 4 ** failures, failures + 1) : undefined;
 			const regular = repeated(reminder);
 			const next = retry === undefined || (regular !== undefined && regular.due <= retry.due) ? regular : retry;
-			const then = next === undefined ? "it will not be retried" : "it will be retried later";
+			if (regular !== undefined && lacksMethod(error, entry, method)) {
+				this.#warnOnce(`${entry}#${method}`, describeRemoved(entry, key, method));
+				return next;
+			}
+			let then = next === undefined ? "it will not be retried" : "it will be retried later";
+			if (next !== undefined && !(await isStored()))
+				then = "it will not be retried, because it has been replaced or cancelled";
 			warn(`${entry} ${JSON.stringify(key)}: the reminder for ${method} failed: ${errorMessage(error)}; ${then}`);
 			return next;
 		}
 		return repeated(reminder);
+	}
+
+	/** A repeating reminder outlives the release that set it, so it asks for the current limits. Only threads load the class. */
+	async #findActor({ actor: id, module, limits, repeat }: StoredReminder): Promise<IdentityActor> {
+		const { fn } = this.#findClass(identityOf(id)!.entry, module);
+		const options = { id, entry: fn, streams: [], limits, by: this.#runtime.place() };
+		const actor = new IdentityActor(options);
+		if (repeat === undefined) return actor;
+		const current = (await actor.calls.spawnFn(actor.entry, ["limits"])) as CallLimits | undefined;
+		if (current === undefined || isDeepStrictEqual(current, limits ?? {})) return actor;
+		return new IdentityActor({ ...options, limits: current });
 	}
 
 	/** A class is learned only once, so it must not be learned from a file that does not exist. */
@@ -69,11 +103,18 @@ export class ReminderDelivery {
 		if (url?.protocol === "file:" && existsSync(url)) return learnClass(entry, url.href);
 		if (this.#runtime.nodes().some(({ functions }) => functions?.has(entry) === true)) return learnClass(entry);
 		const message = `reminders of ${entry} are due, but no node has that class; they wait until a node has its module as an entry`;
-		if (!this.#missing.has(entry)) warn(message);
-		this.#missing.add(entry);
+		this.#warnOnce(entry, message);
 		throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", message);
 	}
+
+	#warnOnce(missing: string, message: string): void {
+		if (!this.#missing.has(missing)) warn(message);
+		this.#missing.add(missing);
+	}
 }
+
+const describeRemoved = (entry: string, key: string, method: string): string =>
+	`${entry} has no public method "${method}", but ${JSON.stringify(key)} and perhaps other keys have a repeating reminder for it. Such reminders stay in case the method comes back, and this node does not warn again. To delete one, let its actor find it in currentActor().reminders() and call its cancel(), for example in onStart`;
 
 /** Makes the URL of a module relative to the working directory, so that it stays valid when the project moves. */
 export function relativeModule(module: string | undefined): string | undefined {

@@ -10,8 +10,8 @@ import { join } from "node:path";
 import { hashText, mixHash, SkeinError } from "@skein/kernel";
 import type { ServiceSettings } from "@skein/runtime/seam";
 import type { CallLimits } from "../message-limits.js";
-import { DEFAULT_STORE, folderOf } from "../state/file-folder.js";
 import { prefixOf } from "../state/namespace.js";
+import { DEFAULT_STORE, directoryOf } from "../state/store-directory.js";
 
 /** `every` is in milliseconds, and counts from the time `from`. */
 export type Repetition =
@@ -31,6 +31,8 @@ export interface StoredReminder {
 	/** The URL of the module that declares the class. In version 2 it is relative to the working directory of the node. */
 	readonly module?: string | undefined;
 	readonly limits?: CallLimits | undefined;
+	/** The cluster that set it, unless that is the one to which the store belongs. */
+	readonly cluster?: string | undefined;
 	/** How many times in a row the method has thrown. */
 	readonly failures?: number;
 	/** The lease of the node that is calling the method. The time is in milliseconds since 1970. */
@@ -45,7 +47,7 @@ export interface Page {
 	readonly bucket?: number;
 }
 
-/** Says for the buckets of one shard when they must be read. */
+/** Records when each bucket of one shard must be read. */
 export interface ShardIndex {
 	/** The last stamp that an entry got. */
 	readonly stamp: number;
@@ -107,14 +109,14 @@ function readJson<T>(bytes: Uint8Array): T {
 }
 
 /**
- * Says whether a node that starts has to look for reminders.
- * Only a folder can be asked without opening the store.
+ * Whether a starting node has to poll for reminders.
+ * Only a directory can be checked without opening the store.
  */
 export function mayHaveReminders(settings: ServiceSettings["actors"]): boolean {
 	const { store } = settings ?? { store: DEFAULT_STORE };
 	return (
 		typeof store !== "string" ||
 		!store.startsWith("file:") ||
-		existsSync(join(folderOf(store), prefixOf(settings?.namespace) + MARK))
+		existsSync(join(directoryOf(store), prefixOf(settings?.namespace) + MARK))
 	);
 }

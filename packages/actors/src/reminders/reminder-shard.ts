@@ -12,7 +12,7 @@ import { earliestOf, type Page, type StoredReminder } from "./reminder-record.js
 import type { StoredReminders } from "./stored-reminders.js";
 
 const LEASE_MS = 60_000;
-/** The time until the store is read again although nobody has told of a change. */
+/** The interval at which the store is polled without a notification. */
 export const POLL_MS = 20_000;
 /** The time until the store is read again when a method has finished and others still run. */
 const SOON_MS = 50;
@@ -27,7 +27,9 @@ export interface ShardOptions {
 	/** Whether it is this node's job to fire the reminders that the shard has in that version. */
 	owns(shard: number, version: 1 | 2): boolean;
 	mayFire(reminder: StoredReminder): boolean;
-	deliver(reminder: StoredReminder): Promise<StoredReminder | undefined>;
+	/** Called when this node has changed a reminder that another one fires from now on. Never rejects. */
+	onHandover(actor: string, version: 1 | 2): Promise<void>;
+	deliver(reminder: StoredReminder, isStored: () => Promise<boolean>): Promise<StoredReminder | undefined>;
 }
 
 /** Undefined stands for the page of version 1. */
@@ -119,7 +121,7 @@ export class ReminderShard {
 		const now = realDate();
 		const isReady = (one: StoredReminder): boolean => {
 			const isFree = one.call === undefined || one.call.until <= now || one.call.by === by;
-			return isOwner && one.due <= now && isFree && !this.#calls.has(one.number) && mayFire(one);
+			return isOwner && one.due <= now && isFree && !this.#calls.has(one.number) && stored.isOwn(one) && mayFire(one);
 		};
 		const needsRenewal = ({ number, call }: StoredReminder): boolean =>
 			this.#calls.has(number) && call?.by === by && call.until - now < LEASE_MS - POLL_MS / 2;
@@ -144,10 +146,10 @@ export class ReminderShard {
 
 	async #fire(bucket: Bucket, reminder: StoredReminder): Promise<void> {
 		const { stored, clock, deliver } = this.#options;
-		// If the node began to stop while it stored the lease, it releases the reminder to the other nodes.
+		// If the node started to stop while it stored the lease, it releases the reminder to the other nodes.
 		const next = this.#isClosed
 			? { ...reminder, call: undefined }
-			: await deliver(reminder).catch((error: unknown) => {
+			: await deliver(reminder, () => this.#isStored(bucket, reminder)).catch((error: unknown) => {
 					warn(`the reminder for ${reminder.method} has no next time on this node: ${errorMessage(error)}`);
 					return postponed(reminder, LEASE_MS);
 				});
@@ -162,11 +164,24 @@ export class ReminderShard {
 				await wait(clock, RETRY_MS);
 			}
 		}
+		const version = bucket === undefined ? 1 : 2;
+		// The new owner has seen the lease, and would not read the page again before its next poll.
+		if (next !== undefined && !this.#options.owns(this.#shard, version))
+			await this.#options.onHandover(reminder.actor, version);
 		this.#calls.delete(reminder.number);
 		const isPlanned = this.#changed.size > 0;
 		this.#changed.add(bucket);
 		// Many methods may finish together.
 		if (this.#calls.size === 0 || !isPlanned) this.#pollIn(this.#calls.size === 0 ? 0 : SOON_MS);
+	}
+
+	/** If the store cannot be read, the reminder counts as unchanged. */
+	#isStored(bucket: Bucket, { number }: StoredReminder): Promise<boolean> {
+		const page = this.#options.stored.pages.change(this.#pageOf(bucket), (all) => all);
+		return page.then(
+			(all) => all.some((one) => one.number === number),
+			() => true,
+		);
 	}
 
 	#pageOf(bucket: Bucket): Page {

@@ -1,5 +1,5 @@
 /**
- * Decides which shards of reminders this node fires, and tells other nodes of new reminders.
+ * Decides which shards of reminders this node fires, and notifies other nodes of new reminders.
  *
  * Version 1 is shared among all nodes, as 0.3.0 does it, and version 2 among those that know it. While a node of 0.3.0 is a member, reminders
  * that do not repeat are stored in version 1, because their actors may move there.
@@ -11,7 +11,15 @@ import { callAt } from "@skein/runtime/seam";
 import { identityOf } from "../identity/identity.js";
 import { NodeNames, ownersAmong } from "../identity/node-names.js";
 import { nextDue } from "./next-due.js";
-import { LOOK_AT_BUCKET, lookAtBucket, lookAtReminders, REMIND, type Waker } from "./reminder-calls.js";
+import {
+	POLL_BUCKET,
+	pollBucket,
+	pollReminders,
+	REMIND,
+	TAKE_SHARDS,
+	takeShards,
+	type Waker,
+} from "./reminder-calls.js";
 import { RETRY_MS, ReminderDelivery, relativeModule } from "./reminder-delivery.js";
 import { nameOfPage, type Page, pageOf, SHARDS, type StoredReminder } from "./reminder-record.js";
 import { POLL_MS, ReminderShard, type ShardOptions } from "./reminder-shard.js";
@@ -38,7 +46,7 @@ export class ReminderWaker implements Waker {
 		this.#clock = runtime.clock;
 		this.#stored = stored;
 		this.#mayOpen = mayOpen;
-		this.#nodes = { 1: new NodeNames(runtime, REMIND), 2: new NodeNames(runtime, LOOK_AT_BUCKET) };
+		this.#nodes = { 1: new NodeNames(runtime, REMIND), 2: new NodeNames(runtime, POLL_BUCKET) };
 		this.delivery = new ReminderDelivery(runtime);
 		const options: ShardOptions = {
 			stored,
@@ -47,7 +55,8 @@ export class ReminderWaker implements Waker {
 			owns: (shard, version) => this.#owners(version)(shard) === this.#nodes[1].self,
 			// A program without nodes does not wake actors of other programs that have the same store.
 			mayFire: ({ actor }) => runtime.address !== "" || findFunctionById(identityOf(actor)!.entry) !== undefined,
-			deliver: (reminder) => this.delivery.deliver(reminder),
+			onHandover: (actor, version) => this.#notify(actor, version),
+			deliver: (reminder, isStored) => this.delivery.deliver(reminder, isStored),
 		};
 		this.#shards = Array.from({ length: SHARDS }, (_, shard) => new ReminderShard(shard, options));
 		this.#clock.schedule(0, () => void this.#watch());
@@ -59,34 +68,44 @@ export class ReminderWaker implements Waker {
 		const current = new Set(this.#nodes[2].members());
 		const version = repeat !== undefined || this.#nodes[1].members().every((node) => current.has(node)) ? 2 : 1;
 		await this.#stored.set({ ...reminder, due, module: version === 1 ? module : relativeModule(module) }, version);
-		const node = this.#nodes[version].nameOf(this.#owners(version)(pageOf(actor).shard) ?? "");
-		// If that node does not hear of it, it finds the reminder at its next poll.
-		if (node !== undefined)
-			void callAt({ node }, { timeout: RETRY_MS, background: true }, this.#runtime.place())
-				.spawnFn(version === 1 ? lookAtReminders : lookAtBucket, actor)
-				.outcome();
+		void this.#notify(actor, version);
 		return due;
 	}
 
-	look(page: Page): void {
+	/** Notifies the node that fires the actor's reminders that they have changed. Never rejects. */
+	async #notify(actor: string, version: 1 | 2): Promise<void> {
+		const node = this.#nodes[version].nameOf(this.#owners(version)(pageOf(actor).shard) ?? "");
+		// If the notification is lost, that node finds the reminder at its next poll.
+		if (node !== undefined)
+			await callAt({ node }, { timeout: RETRY_MS, background: true }, this.#runtime.place())
+				.spawnFn(version === 1 ? pollReminders : pollBucket, actor)
+				.outcome();
+	}
+
+	poll(page: Page): void {
 		this.#shards[page.shard]!.poll(page);
 	}
 
 	/** Polls all shards of this node. */
-	async lookAtAll(): Promise<void> {
+	async pollAll(): Promise<void> {
 		const isAlone = this.#runtime.address === "";
 		if (this.#isClosed || this.#owned().length === 0 || (isAlone && !this.#mayOpen())) return;
 		try {
-			if (await this.#stored.areThere()) for (const shard of this.#owned()) shard.poll();
-			else if (!isAlone) this.#lookIn(POLL_MS);
+			if (await this.#stored.exist()) for (const shard of this.#owned()) shard.poll();
+			else if (!isAlone) this.#pollIn(POLL_MS);
 		} catch {
-			this.#lookIn(RETRY_MS);
+			this.#pollIn(RETRY_MS);
 		}
 	}
 
 	/** Resolves when the methods that were called have finished. No others are called any more. */
 	async drain(): Promise<void> {
 		this.close();
+		// Other tasks may keep this node for long. A node that misses the notification takes its shards when this one has left.
+		const nodes = new NodeNames(this.#runtime, TAKE_SHARDS);
+		const members = nodes.members();
+		if (members.includes(nodes.self))
+			for (const node of members) if (node !== nodes.self) void nodes.at(node).spawnFn(takeShards).outcome();
 		await Promise.all(this.#shards.map((shard) => shard.drain()));
 	}
 
@@ -96,16 +115,16 @@ export class ReminderWaker implements Waker {
 		for (const shard of this.#shards) shard.close();
 	}
 
-	#lookIn(delay: number): void {
+	#pollIn(delay: number): void {
 		this.#timer?.cancel();
-		if (!this.#isClosed) this.#timer = this.#clock.schedule(delay, () => void this.lookAtAll());
+		if (!this.#isClosed) this.#timer = this.#clock.schedule(delay, () => void this.pollAll());
 	}
 
-	/** Shards get other owners when members come and go. */
+	/** Shards get other owners when members join and leave. */
 	async #watch(): Promise<void> {
 		await this.#runtime.settled;
-		void this.lookAtAll();
-		for await (const { kind } of this.#runtime.events()) if (!NO_CHANGE.has(kind)) void this.lookAtAll();
+		void this.pollAll();
+		for await (const { kind } of this.#runtime.events()) if (!NO_CHANGE.has(kind)) void this.pollAll();
 	}
 
 	#owned(): readonly ReminderShard[] {
@@ -115,7 +134,9 @@ export class ReminderWaker implements Waker {
 	}
 
 	#owners(version: 1 | 2): (shard: number) => string | undefined {
-		const ownerOf = ownersAmong(this.#nodes[version].members());
+		const members = this.#nodes[version].members();
+		const stopping = new Set(this.#runtime.nodes().flatMap(({ draining, instance }) => (draining ? [instance] : [])));
+		const ownerOf = ownersAmong(members.filter((member) => !stopping.has(member)));
 		return (shard) => ownerOf(nameOfPage({ shard }));
 	}
 }

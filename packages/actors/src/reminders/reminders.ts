@@ -2,15 +2,17 @@
 import { randomUUID } from "node:crypto";
 import { type Duration, parseDuration, realDate, SkeinError } from "@skein/kernel";
 import { findFunction, requireActor } from "@skein/registry";
-import { callHere } from "@skein/runtime/seam";
-import type { ActorCell } from "../actor-cell.js";
+import { callHere, findCurrentTask } from "@skein/runtime/seam";
+import { type ActorCell, ActorTurn } from "../actor-cell.js";
 import { findMethod } from "../find-method.js";
 import { identityOf } from "../identity/identity.js";
 import { callLimits } from "../message-limits.js";
+import { outliveReader } from "../outlive-abort.js";
 import { refusal } from "../state/saved-fields.js";
 import { decodeState, encodeState } from "../state/state-record.js";
 import { cancelReminder, listReminders, setReminder } from "./reminder-calls.js";
 import type { Repetition, StoredReminder } from "./reminder-record.js";
+import { withdraw } from "./withdrawn-reminders.js";
 
 /** When a reminder repeats: at a fixed interval, or by a cron expression. */
 export type ReminderSchedule =
@@ -73,7 +75,11 @@ async function store(cell: ActorCell, method: string, timing: Timing, args: unkn
 		limits: callLimits(of),
 		args: encodeState(args),
 	};
-	return readable({ ...stored, due: await callHere().spawnFn(setReminder, stored) });
+	// Code that sets a reminder at each start, or sets a schedule again, must not skip the call that is due.
+	const turn = findCurrentTask()?.heir;
+	const isInMethod = turn instanceof ActorTurn && turn.method !== undefined;
+	if (isInMethod && timing.repeat === undefined) withdraw(cell, method, stored.number);
+	return readable(cell, { ...stored, due: await outliveReader(() => callHere().spawnFn(setReminder, stored)) });
 }
 
 function timingOf(when: Duration | ReminderSchedule, now: number): Timing {
@@ -94,18 +100,22 @@ function timingOf(when: Duration | ReminderSchedule, now: number): Timing {
 
 const scheduleOf = (repeat: Repetition): ReminderSchedule => ("every" in repeat ? { every: repeat.every } : repeat);
 
-export async function remindersOf({ id }: ActorCell): Promise<readonly Reminder[]> {
+export async function remindersOf(cell: ActorCell): Promise<readonly Reminder[]> {
+	const { id } = cell;
 	checkIdentity(id);
-	const all = await callHere().spawnFn(listReminders, id);
-	return all.sort((one, other) => one.due - other.due).map(readable);
+	const all = await outliveReader(() => callHere().spawnFn(listReminders, id));
+	return all.sort((one, other) => one.due - other.due).map((one) => readable(cell, one));
 }
 
-const readable = ({ actor, method, number, due, repeat, args }: StoredReminder): Reminder => ({
+const readable = (cell: ActorCell, { actor, method, number, due, repeat, args }: StoredReminder): Reminder => ({
 	method,
 	due: new Date(due),
 	...(repeat && { schedule: scheduleOf(repeat) }),
 	args: decodeState(args) as unknown[],
-	cancel: async () => void (await callHere().spawnFn(cancelReminder, actor, number)),
+	async cancel() {
+		withdraw(cell, method);
+		await outliveReader(() => callHere().spawnFn(cancelReminder, actor, number));
+	},
 });
 
 function checkIdentity(id: string): void {

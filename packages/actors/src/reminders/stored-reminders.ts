@@ -28,13 +28,22 @@ import { SharedRecords } from "./shared-records.js";
 
 type Reminders = readonly StoredReminder[];
 
+/** Distinguishes the reminders of one cluster from those of others in the same store. */
+export interface ReminderOwner {
+	readonly reminderMark: string | undefined;
+	ownsReminder(mark: string | undefined): boolean;
+}
+
 export class StoredReminders {
 	readonly pages: SharedRecords<Page, Reminders>;
 	readonly #indexes: SharedRecords<number, ShardIndex>;
 	readonly #store: () => Promise<StateStore>;
+	readonly #owner: () => ReminderOwner | undefined;
 	#isMarked = false;
 
-	constructor(store: () => Promise<StateStore>) {
+	/** @param owner is asked once the store is open. Without one, this has the reminders of all clusters */
+	constructor(store: () => Promise<StateStore>, owner: () => ReminderOwner | undefined = () => undefined) {
+		this.#owner = owner;
 		this.#store = store;
 		this.#indexes = new SharedRecords<number, ShardIndex>(store, {
 			empty: { stamp: 0, entries: [] },
@@ -45,7 +54,7 @@ export class StoredReminders {
 		this.pages = new SharedRecords<Page, Reminders>(store, {
 			empty: [],
 			nameOf: nameOfPage,
-			decode: readReminders,
+			decode: (bytes) => this.#withoutReplaced(readReminders(bytes)),
 			encode(all, { bucket }) {
 				if (bucket !== undefined) return writeReminders(all, 2);
 				return all.length === 0 ? undefined : writeReminders(all, 1);
@@ -57,21 +66,29 @@ export class StoredReminders {
 		});
 	}
 
+	isOwn({ cluster }: StoredReminder): boolean {
+		return this.#owner()?.ownsReminder(cluster) ?? true;
+	}
+
 	/** Resolves with true if anybody has stored a reminder yet. */
-	async areThere(): Promise<boolean> {
+	async exist(): Promise<boolean> {
 		this.#isMarked ||= (await (await this.#store()).load(MARK)) !== undefined;
 		return this.#isMarked;
 	}
 
 	/** Stores the reminder in that version, and removes an earlier one for the same method in either version. */
 	async set(reminder: StoredReminder, version: 1 | 2): Promise<void> {
-		if (!(await this.areThere())) await (await this.#store()).save(MARK, writeReminders([], 1), 0);
+		if (!(await this.exist())) await (await this.#store()).save(MARK, writeReminders([], 1), 0);
 		this.#isMarked = true;
-		const isReplaced = ({ actor, method }: StoredReminder): boolean =>
-			actor === reminder.actor && method === reminder.method;
+		const owner = this.#owner();
+		const cluster = owner === undefined ? reminder.cluster : owner.reminderMark;
+		const isReplaced = (one: StoredReminder): boolean =>
+			one.actor === reminder.actor &&
+			one.method === reminder.method &&
+			(owner?.ownsReminder(one.cluster) ?? one.cluster === cluster);
 		const [first, second] = pagesOf(reminder.actor);
 		const [page, other] = version === 1 ? [first, second] : [second, first];
-		await this.pages.change(page, (all) => [...without(all, isReplaced), reminder]);
+		await this.pages.change(page, (all) => [...without(all, isReplaced), { ...reminder, cluster }]);
 		await this.pages.change(other, (all) => without(all, isReplaced));
 	}
 
@@ -83,12 +100,12 @@ export class StoredReminders {
 
 	async list(actor: string): Promise<StoredReminder[]> {
 		const pages = await Promise.all(pagesOf(actor).map((page) => this.pages.read(page)));
-		return pages.flat().filter((one) => one.actor === actor);
+		return pages.flat().filter((one) => one.actor === actor && this.isOwn(one));
 	}
 
 	/** Reads all reminders, a page at a time. */
 	async *all(): AsyncIterable<StoredReminder> {
-		if (!(await this.areThere())) return;
+		if (!(await this.exist())) return;
 		for (let shard = 0; shard < SHARDS; shard += 1) {
 			yield* await this.pages.read({ shard });
 			for (const [bucket] of await this.index(shard)) yield* await this.pages.read({ shard, bucket });
@@ -112,6 +129,14 @@ export class StoredReminders {
 			return { stamp: index.stamp + 1, entries: [...entries, [page.bucket, due, index.stamp + 1]] };
 		});
 		return due;
+	}
+
+	/** A renamed cluster may have set a reminder for one method under each name. The later one replaces the other. */
+	#withoutReplaced(all: Reminders): Reminders {
+		if (this.#owner() === undefined || all.every(({ cluster }) => cluster === undefined)) return all;
+		const keyOf = ({ actor, method }: StoredReminder): string => `${method}\n${actor}`;
+		const latest = new Map(all.filter((one) => this.isOwn(one)).map((one) => [keyOf(one), one]));
+		return without(all, (one) => this.isOwn(one) && latest.get(keyOf(one)) !== one);
 	}
 
 	async #lower({ shard, bucket }: Required<Page>, due: number): Promise<void> {

@@ -91,7 +91,9 @@ export async function importActors(
 	const importLine = async ({ class: entry, key, reminder, ...line }: Line): Promise<boolean> => {
 		if (reminder === undefined) return importState(store, { class: entry, key, ...line }, replaces);
 		const actor = idOf({ entry, key });
-		const known = (await reminders.list(actor)).find(({ method }) => method === reminder.method);
+		const known = (await reminders.list(actor)).find(
+			({ method, cluster }) => method === reminder.method && cluster === reminder.cluster,
+		);
 		if (known !== undefined && !replaces) return known.number === reminder.number;
 		await reminders.set({ ...reminder, actor, args: toBytes(reminder.args) }, 2);
 		return true;

@@ -1,14 +1,15 @@
 /**
- * A state that an actor keeps as events. What is stored of it is a value as it was once, and the events since then. When these are many, they go
- * into a record of their own, which never changes, and the value is stored anew. So no event is lost, and few are read when the actor begins.
+ * The event-sourced state of an actor. It is stored as a snapshot of the value, and the events since then. When there are many, they move
+ * into an immutable record of their own, and a new snapshot is taken. So no event is lost, and few are replayed when the actor is activated.
  *
- * This is version 1 of both forms.
+ * This is version 1 of both formats.
  */
 import { randomUUID } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import { callHere } from "@skein/runtime/seam";
+import { outliveReader } from "../outlive-abort.js";
 import { type Fields, findFields } from "./find-fields.js";
-import { type Kept, VERSION } from "./log-record.js";
+import { isLog, type LogRecord, VERSION } from "./log-record.js";
 import { refusal, type SavedField } from "./saved-fields.js";
 import { deleteState, loadState, saveState } from "./state-calls.js";
 import { decodeState, encodeState } from "./state-record.js";
@@ -19,7 +20,10 @@ export interface ActorLog<T, E> {
 	readonly value: T;
 	/** Persists an event and applies it to `value`. If this rejects, neither has happened. */
 	add(event: E): Promise<void>;
-	/** Reads the events in order, up to the last one that existed when this was called. */
+	/**
+	 * Reads the events in order, up to the last one that existed when this was called.
+	 * @throws SKEIN_ACTOR_STATE if `clear` removes events that have yet to be loaded
+	 */
 	events(): AsyncIterableIterator<E>;
 	/** Removes all events. `value` is then the initial one again. */
 	clear(): Promise<void>;
@@ -28,11 +32,11 @@ export interface ActorLog<T, E> {
 /** Returns the value after the event. It may also change the value that it gets, and return nothing. */
 export type Reduce<T, E> = (value: T, event: E) => T | undefined;
 
-/** When so many events are stored beside the value, or so many bytes of them, they go into a record of their own. */
+/** When the events since the snapshot reach this number or size, they move into a record of their own. */
 const MAX_EVENTS = 100;
 const MAX_BYTES = 65_536;
 
-const NOTHING: Kept = { value: undefined, events: [], earlier: [] };
+const EMPTY_LOG: LogRecord = { value: undefined, events: [], earlier: [] };
 
 /**
  * Declares event-sourced state as a field of a keyed actor. The events are persisted, and `reduce` folds them into a
@@ -54,10 +58,10 @@ export function actorLog<T, E>(reduce: Reduce<T, E>, initial: T): ActorLog<T, E>
 class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 	readonly #reduce: Reduce<T, E>;
 	readonly #initial: Uint8Array;
-	/** Undefined for an actor without an identity, which cannot save. */
+	/** Undefined for a spawned actor, which cannot save. */
 	readonly #fields: Fields | undefined;
 	readonly #number: number;
-	#kept: Kept | undefined;
+	#record: LogRecord | undefined;
 	#value: T | undefined;
 
 	constructor(reduce: Reduce<T, E>, initial: T, fields: Fields | undefined) {
@@ -73,20 +77,20 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 	}
 
 	begin(): void {
-		if (this.#kept === undefined) this.restore();
+		if (this.#record === undefined) this.restore();
 	}
 
 	restore(): void {
 		const stored = this.#fields?.find(this.#number);
-		const kept = stored === undefined ? NOTHING : readKept(stored);
-		this.#value = decodeState(kept.value ?? this.#initial) as T;
-		for (const event of kept.events) this.#apply(event);
-		this.#kept = kept;
+		const record = stored === undefined ? EMPTY_LOG : readRecord(stored);
+		this.#value = decodeState(record.value ?? this.#initial) as T;
+		for (const event of record.events) this.#apply(event);
+		this.#record = record;
 	}
 
 	encode(): Uint8Array {
 		this.begin();
-		const { value, events, earlier } = this.#kept!;
+		const { value, events, earlier } = this.#record!;
 		return encodeState([VERSION, value, events, earlier]);
 	}
 
@@ -96,38 +100,50 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 	}
 
 	async add(event: E): Promise<void> {
-		const fields = this.#required();
+		const fields = this.#requireFields();
 		const bytes = encodeState(event);
 		await fields.update(async () => {
 			this.begin();
-			await this.#makeRoom();
+			await this.#snapshotIfFull();
 			this.#apply(bytes);
-			this.#kept = { ...this.#kept!, events: [...this.#kept!.events, bytes] };
+			this.#record = { ...this.#record!, events: [...this.#record!.events, bytes] };
 		});
 	}
 
-	async *events(): AsyncIterableIterator<E> {
+	events(): AsyncIterableIterator<E> {
 		this.begin();
-		const { earlier, events } = this.#kept!;
-		for (const name of earlier) for (const event of await readEvents(name)) yield decodeState(event) as E;
-		for (const event of events) yield decodeState(event) as E;
+		return this.#read(this.#record!);
 	}
 
 	async clear(): Promise<void> {
-		const fields = this.#required();
+		const fields = this.#requireFields();
 		this.begin();
-		const { earlier } = this.#kept!;
-		this.#kept = NOTHING;
-		this.#value = decodeState(this.#initial) as T;
-		await fields.clear(this.#number);
+		const earlier = new Set<string>();
+		await fields.clear(this.#number, () => {
+			for (const name of this.#record!.earlier) earlier.add(name);
+			this.#record = EMPTY_LOG;
+			this.#value = decodeState(this.#initial) as T;
+		});
 		const here = callHere();
 		for (const name of earlier) {
-			const found = await here.spawnFn(loadState, name);
-			if (found !== undefined) await here.spawnFn(deleteState, name, found.revision);
+			const found = await outliveReader(() => here.spawnFn(loadState, name));
+			if (found !== undefined) await outliveReader(() => here.spawnFn(deleteState, name, found.revision));
 		}
 	}
 
-	#required(): Fields {
+	async *#read({ earlier, events }: LogRecord): AsyncIterableIterator<E> {
+		for (const name of earlier) {
+			const stored = await readEvents(name);
+			if (stored === undefined)
+				throw this.#record!.earlier.includes(name)
+					? unreadable("lost some events of this log")
+					: refusal("the log was cleared while its events were being read");
+			for (const event of stored) yield decodeState(event) as E;
+		}
+		for (const event of events) yield decodeState(event) as E;
+	}
+
+	#requireFields(): Fields {
 		if (this.#fields !== undefined) return this.#fields;
 		throw refusal("only keyed actors can save events; get one with actorOf(Class, key)");
 	}
@@ -137,29 +153,28 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 		if (next !== undefined) this.#value = next as T;
 	}
 
-	/** If the actor does not get to store the rest, nothing refers to the new record. */
-	async #makeRoom(): Promise<void> {
-		const { events, earlier } = this.#kept!;
+	/** If the actor then fails to save the snapshot, nothing refers to the new record. */
+	async #snapshotIfFull(): Promise<void> {
+		const { events, earlier } = this.#record!;
 		const size = events.reduce((sum, { length }) => sum + length, 0);
 		if (events.length < MAX_EVENTS && size < MAX_BYTES) return;
 		const name = `events${randomUUID().replaceAll("-", "")}`;
 		await callHere().spawnFn(saveState, name, encodeState([VERSION, events]), 0);
-		this.#kept = { value: encodeState(this.#value), events: [], earlier: [...earlier, name] };
+		this.#record = { value: encodeState(this.#value), events: [], earlier: [...earlier, name] };
 	}
 }
 
-function readKept(bytes: Uint8Array): Kept {
+function readRecord(bytes: Uint8Array): LogRecord {
 	const stored = decodeState(bytes);
-	const isLog = Array.isArray(stored) && stored.length === 4 && typeof stored[0] === "number";
-	if (!isLog) throw unreadable("a state that is not an event log");
-	const [version, value, events, earlier] = stored as [number, Kept["value"], Kept["events"], Kept["earlier"]];
-	if (version !== VERSION) throw unreadable(`a log of version ${version}`);
-	return { value, events, earlier };
+	if (isLog(stored)) return { value: stored[1], events: stored[2], earlier: stored[3] };
+	const version: unknown = Array.isArray(stored) && stored.length === 4 ? stored[0] : undefined;
+	const isLater = typeof version === "number" && version > VERSION;
+	throw unreadable(isLater ? `a log of version ${version}` : "a state that is not an event log");
 }
 
-async function readEvents(name: string): Promise<readonly Uint8Array[]> {
+async function readEvents(name: string): Promise<readonly Uint8Array[] | undefined> {
 	const found = await callHere().spawnFn(loadState, name);
-	if (found === undefined) throw unreadable("lost some events of this log");
+	if (found === undefined) return undefined;
 	const [version, events] = decodeState(found.bytes) as [number, readonly Uint8Array[]];
 	if (version !== VERSION) throw unreadable(`events of version ${version}`);
 	return events;

@@ -1,6 +1,9 @@
-/** The state that an actor by identity keeps beyond its end. It is a value in memory, which is written to the store when the actor says so. */
+/** The persisted state of a keyed actor. It is a value in memory, which is written to the store when the actor saves it. */
+import { SkeinError } from "@skein/kernel";
 import type { ActorCell } from "../actor-cell.js";
+import { type CompactBytes, compact, expand } from "./compact-bytes.js";
 import { type Fields, findFields } from "./find-fields.js";
+import { isLog } from "./log-record.js";
 import { fieldsOf, refusal, type SavedField } from "./saved-fields.js";
 import { decodeState, encodeState } from "./state-record.js";
 import { type ActorStateOptions, checkVersion } from "./state-version.js";
@@ -23,7 +26,7 @@ export interface ActorState<T> {
 	 * and the next call sees what the other one saved
 	 */
 	save(): Promise<void>;
-	/** Removes the saved value. `value` is then the initial one again. */
+	/** Removes the saved value. `value` is then the initial one again, or the stored one if this rejects. */
 	clear(): Promise<void>;
 }
 
@@ -55,14 +58,14 @@ class SavedState<T> implements ActorState<T>, SavedField {
 	readonly shape: ActorStateOptions<unknown> | undefined;
 	readonly #fields: Fields;
 	readonly #number: number;
-	/** It is kept encoded, so that the actor cannot change it through the object that it gave. */
-	readonly #initial: Uint8Array;
+	/** It is held encoded, so that the actor cannot change it through the object that it passed. */
+	readonly #initial: CompactBytes;
 	#value: T | undefined = undefined;
 	#hasValue = false;
 
 	constructor(initial: T, fields: Fields, shape: ActorStateOptions<unknown> | undefined) {
 		this.shape = shape;
-		this.#initial = encodeState(initial);
+		this.#initial = compact(encodeState(initial));
 		this.#fields = fields;
 		this.#number = fields.add(this);
 	}
@@ -82,21 +85,37 @@ class SavedState<T> implements ActorState<T>, SavedField {
 	}
 
 	restore(): void {
-		this.value = decodeState(this.#fields.find(this.#number) ?? this.#initial) as T;
+		const value = decodeState(this.#fields.find(this.#number) ?? expand(this.#initial));
+		if (!this.#hasValue && isLog(value)) this.#refuseLog();
+		this.value = value as T;
+	}
+
+	/** A state that starts as a tuple of four may have the form of a log by coincidence. */
+	#refuseLog(): void {
+		const initial = decodeState(expand(this.#initial));
+		if (Array.isArray(initial) && initial.length === 4) return;
+		throw new SkeinError(
+			"SKEIN_ACTOR_STATE_FORMAT",
+			"the store has an event log for a field that is now an actorState; keep the field an actorLog, and add the state as another field",
+		);
 	}
 
 	encode(): Uint8Array {
 		return encodeState(this.value);
 	}
 
-	isChanged(stored: Uint8Array = this.#initial): boolean {
+	isChanged(stored: Uint8Array = expand(this.#initial)): boolean {
 		return Buffer.compare(this.encode(), stored) !== 0;
 	}
 
 	update(change: (value: T) => T | undefined | Promise<T | undefined>): Promise<void> {
 		return this.#fields.update(async () => {
-			const changed = await change(this.value);
-			if (changed !== undefined) this.value = changed;
+			const before = this.value;
+			const changed = await change(before);
+			if (changed === undefined) return;
+			const isAccident = typeof before === "object" && before !== null && /^(number|boolean)$/.test(typeof changed);
+			if (isAccident && this.isChanged(this.#fields.find(this.#number))) warnOfResult(changed);
+			this.value = changed;
 		});
 	}
 
@@ -105,9 +124,16 @@ class SavedState<T> implements ActorState<T>, SavedField {
 	}
 
 	clear(): Promise<void> {
-		this.value = decodeState(this.#initial) as T;
-		return this.#fields.clear(this.#number);
+		return this.#fields.clear(this.#number, () => {
+			this.value = decodeState(expand(this.#initial)) as T;
+		});
 	}
+}
+
+/** Without types, `(items) => items.push(item)` is an easy mistake. */
+function warnOfResult(result: unknown): void {
+	const message = `the callback of update() has mutated its argument and returned ${result}, which replaces the state; put its body in braces, so that it returns nothing`;
+	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_STATE" });
 }
 
 /** Instances of sendable classes keep their class, as they do in a state that is saved. */

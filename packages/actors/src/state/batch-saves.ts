@@ -1,7 +1,7 @@
 /**
- * Gathers the saves of a node into batches, and bounds how many requests are in flight. Loads and deletes pass through.
+ * Collects the saves of a node into batches, and bounds how many requests are in flight. Loads and deletes pass through.
  *
- * B1  saves start in the order in which they came, and each gets its own result. None is repeated.
+ * B1  saves start in the order in which they arrived, and each gets its own result. None is repeated.
  * B2  a queued save waits for as long as the store works. When a request fails, those that have waited too long fail with it, unwritten.
  * B3  a burst is spread over the connections. One large batch could exceed the timeout of a slow store while the others are idle.
  */
@@ -18,7 +18,7 @@ import { RESPONSE_TIMEOUT } from "./load-client.js";
 
 /** The contract of `saveMany` states these. A pool of `pg` has ten connections. */
 const BATCHED = { maxSaves: 500, maxInFlight: 10 };
-/** A burst of up to so many saves is not split. */
+/** A burst of up to this many saves is not split. */
 const MIN_SPLIT = 100;
 const MAX_BATCH_BYTES = 1024 * 1024;
 /** Without `saveMany`. Redis and NATS pipeline these saves, and SQLite commits them together. */

@@ -1,15 +1,19 @@
 /**
- * Keeps states as files. Each name has a directory with one file, whose name is the revision.
+ * Stores states as files. Each name has a directory with one file, whose name is the revision.
  *
  * F1  a state is written to a temporary file, and then linked under its revision, which fails if another process has taken that revision. So a
  *     file is always complete, and one of two writers learns that it has lost.
  * F2  the previous revision is removed afterwards. If a killed process has left several, the last one counts.
  * F3  a save or delete resolves only when the file and its name are on the disk.
+ * F4  a revision is never reused, or a writer that knew the deleted state would overwrite the new one. So a new state starts above the highest
+ *     revision that was deleted in the store, which is the name of an empty file in the directory `.deleted`.
  */
 import { randomUUID } from "node:crypto";
-import { link, mkdir, open, readdir, readFile, rm, rmdir, unlink } from "node:fs/promises";
+import { link, mkdir, open, readdir, readFile, rm, rmdir, unlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type StateStore, type StoredState, syncDirectory } from "@skein/kernel";
+
+const DELETED = ".deleted";
 
 const isCode = (error: unknown, ...codes: string[]): boolean =>
 	codes.includes((error as NodeJS.ErrnoException).code ?? "");
@@ -19,14 +23,15 @@ export function openFileStore(root: string): StateStore {
 		load: (name) => load(join(root, name)),
 		save: (name, bytes, revision) => save(join(root, name), bytes, revision),
 		async delete(name, revision) {
-			const folder = join(root, name);
-			const revisions = await revisionsIn(folder);
+			const directory = join(root, name);
+			if (revision > 0) await noteDeleted(join(root, DELETED), revision);
+			const revisions = await revisionsIn(directory);
 			if (revisions.at(-1) !== revision) return revision === 0;
 			// The oldest goes first, so that it never becomes the current state again.
-			for (const one of revisions) await rm(join(folder, String(one)), { force: true });
-			await syncDirectory(folder);
+			for (const one of revisions) await rm(join(directory, String(one)), { force: true });
+			await syncDirectory(directory);
 			// This fails if another process writes into the directory just now.
-			await rmdir(folder).catch(() => undefined);
+			await rmdir(directory).catch(() => undefined);
 			return true;
 		},
 		async *names() {
@@ -34,54 +39,74 @@ export function openFileStore(root: string): StateStore {
 				if (isCode(error, "ENOENT")) return [];
 				throw error;
 			});
-			for (const entry of entries) if (entry.isDirectory()) yield entry.name;
+			for (const entry of entries) if (entry.isDirectory() && entry.name !== DELETED) yield entry.name;
 		},
 		close: async () => undefined,
 	};
 }
 
-async function load(folder: string): Promise<StoredState | undefined> {
+async function load(directory: string): Promise<StoredState | undefined> {
 	for (;;) {
-		const revision = (await revisionsIn(folder)).at(-1);
+		const revision = (await revisionsIn(directory)).at(-1);
 		if (revision === undefined) return undefined;
 		try {
-			return { bytes: await readFile(join(folder, String(revision))), revision };
+			return { bytes: await readFile(join(directory, String(revision))), revision };
 		} catch (error) {
-			// A newer file has taken its place.
+			// A newer file has replaced it.
 			if (!isCode(error, "ENOENT")) throw error;
 		}
 	}
 }
 
-async function save(folder: string, bytes: Uint8Array, revision: number): Promise<number | undefined> {
-	const next = revision + 1;
-	const [temporary, target] = [join(folder, `new-${randomUUID()}`), join(folder, String(next))];
-	await writeWhole(folder, temporary, bytes);
+async function save(directory: string, bytes: Uint8Array, revision: number): Promise<number | undefined> {
+	const next = revision === 0 ? await firstRevision(directory) : revision + 1;
+	if (next === undefined) return undefined;
+	const [temporary, target] = [join(directory, `new-${randomUUID()}`), join(directory, String(next))];
 	try {
+		await writeWhole(directory, temporary, bytes);
 		await link(temporary, target);
 	} catch (error) {
-		if (isCode(error, "EEXIST")) return undefined;
+		if (isCode(error, "EEXIST") && (error as NodeJS.ErrnoException).syscall === "link") return undefined;
 		throw error;
 	} finally {
-		await unlink(temporary);
+		// Also after a failed write: on a full disk, the part that was written would keep the remaining space.
+		await unlink(temporary).catch((error: unknown) => {
+			if (!isCode(error, "ENOENT")) throw error;
+		});
 	}
-	const there = await revisionsIn(folder);
+	const there = await revisionsIn(directory);
 	// A writer that knew an older revision than the last one must not overwrite it.
-	if (there.at(-1) !== next || (revision > 0 && !there.includes(revision))) {
+	if (there.at(-1) !== next || (revision === 0 ? there.length > 1 : !there.includes(revision))) {
 		await unlink(target).catch(() => undefined);
 		return undefined;
 	}
-	await Promise.all([syncDirectory(folder), revision === 0 && syncDirectory(dirname(folder))]);
-	for (const older of there) if (older < next) await rm(join(folder, String(older)), { force: true });
+	await Promise.all([syncDirectory(directory), revision === 0 && syncDirectory(dirname(directory))]);
+	for (const older of there) if (older < next) await rm(join(directory, String(older)), { force: true });
 	return next;
 }
 
+/** Resolves with undefined if the state exists, because a higher revision would hide it from readers until the conflict is found. */
+async function firstRevision(directory: string): Promise<number | undefined> {
+	const deleted = (await revisionsIn(join(dirname(directory), DELETED))).at(-1);
+	if (deleted === undefined) return 1;
+	return (await revisionsIn(directory)).length === 0 ? deleted + 1 : undefined;
+}
+
+async function noteDeleted(directory: string, revision: number): Promise<void> {
+	const earlier = await revisionsIn(directory);
+	if (revision <= (earlier.at(-1) ?? 0)) return;
+	await createDirectory(directory);
+	await writeFile(join(directory, String(revision)), "");
+	await Promise.all([syncDirectory(directory), earlier.length === 0 && syncDirectory(dirname(directory))]);
+	for (const one of earlier) await rm(join(directory, String(one)), { force: true });
+}
+
 /** Resolves when the file is on the disk. */
-async function writeWhole(folder: string, path: string, bytes: Uint8Array): Promise<void> {
+async function writeWhole(directory: string, path: string, bytes: Uint8Array): Promise<void> {
 	const create = () => open(path, "wx");
 	const file = await create().catch(async (error: unknown) => {
 		if (!isCode(error, "ENOENT")) throw error;
-		await createDirectory(folder);
+		await createDirectory(directory);
 		return create();
 	});
 	try {
@@ -93,16 +118,16 @@ async function writeWhole(folder: string, path: string, bytes: Uint8Array): Prom
 }
 
 /** Also creates the store's own directory and its parents, and syncs their names. */
-async function createDirectory(folder: string): Promise<void> {
-	const first = (await mkdir(folder, { recursive: true })) ?? folder;
-	for (let created = dirname(folder); created.length >= first.length; created = dirname(created))
+async function createDirectory(directory: string): Promise<void> {
+	const first = (await mkdir(directory, { recursive: true })) ?? directory;
+	for (let created = dirname(directory); created.length >= first.length; created = dirname(created))
 		await syncDirectory(dirname(created));
 }
 
-/** Resolves with the revisions in the folder, from the first to the last. */
-async function revisionsIn(folder: string): Promise<number[]> {
+/** Resolves with the revisions in the directory, from the first to the last. */
+async function revisionsIn(directory: string): Promise<number[]> {
 	try {
-		const names = await readdir(folder);
+		const names = await readdir(directory);
 		return names.flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : [])).sort((a, b) => a - b);
 	} catch (error) {
 		if (isCode(error, "ENOENT")) return [];

@@ -1,4 +1,4 @@
-/** Finds where a field that is made now is saved. */
+/** Finds where a field that is being created is saved. */
 import { exploreWatch } from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { ActorTurn } from "../actor-cell.js";
@@ -8,7 +8,7 @@ export type Fields = Pick<SavedFields, "add" | "find" | "save" | "update" | "cle
 
 const models = new WeakMap<object, Fields>();
 
-/** Returns undefined outside of an actor by identity. */
+/** Returns undefined outside of a keyed actor. */
 export function findFields(): Fields | undefined {
 	const { model } = exploreWatch;
 	if (model !== undefined) {
@@ -19,7 +19,7 @@ export function findFields(): Fields | undefined {
 	return turn instanceof ActorTurn ? fieldsOf(turn.cell) : undefined;
 }
 
-/** For an instance with which `explore` compares the answers of an actor. */
+/** For an instance with which `explore` compares the responses of an actor. */
 function inMemory(): Fields {
 	const fields: SavedField[] = [];
 	let stored: (Uint8Array | undefined)[] = [];
@@ -35,7 +35,8 @@ function inMemory(): Fields {
 				for (const field of fields) field.restore();
 				throw error;
 			}),
-		async clear(at) {
+		async clear(at, reset) {
+			reset();
 			stored[at] = undefined;
 		},
 	};

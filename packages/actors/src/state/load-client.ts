@@ -2,7 +2,7 @@
 import { errorMessage, SkeinError, withoutLogin, withoutStack } from "@skein/kernel";
 
 /**
- * In milliseconds. After a failover, or when a NAT has forgotten it, a connection stays open and answers nothing. It is then
+ * In milliseconds. After a failover, or when a NAT has forgotten it, a connection stays open and never responds. It is then
  * closed, and the next request opens another. This is less than the default timeout of an actor's call.
  */
 export const RESPONSE_TIMEOUT = 20_000;
@@ -27,7 +27,7 @@ export function missingClient(name: string, address: string, cause: unknown): Sk
 	return withoutStack(new SkeinError("SKEIN_CONFIG_INVALID", what, { cause, details: { key: "actors.store" } }));
 }
 
-/** Says which store does not answer, because errors of clients often do not. */
+/** Reports which store does not respond, because errors of clients often do not. */
 export function unreachable(address: string, cause: unknown): SkeinError {
 	const [error = cause] = cause instanceof AggregateError ? (cause.errors as unknown[]) : [];
 	const message = `the actor store at ${withoutLogin(address)} is not responding: ${errorMessage(error)}`;

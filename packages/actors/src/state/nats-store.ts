@@ -1,4 +1,4 @@
-/** Keeps states in a bucket of a NATS server's key-value store. In a cluster of servers it outlasts the loss of one. */
+/** Stores states in a bucket of a NATS server's key-value store. In a cluster of servers it survives the loss of one. */
 import { JetStreamApiError, jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
 import type { NatsConnection } from "@nats-io/transport-node";
@@ -8,9 +8,9 @@ import { connectNats, replicated, unlessOtherWrote } from "@skein/runtime/seam";
 const BUCKET = "skein-state";
 /** In milliseconds. */
 const CONNECT_TIMEOUT = 5_000;
-/** For how many milliseconds a request is repeated while a cluster chooses another leader, and the pause between. */
-const ELECTION = 30_000;
-const PAUSE = 250;
+/** How long a request is retried while a cluster elects a leader, and the delay between attempts. */
+const ELECTION_TIMEOUT_MS = 30_000;
+const RETRY_DELAY_MS = 250;
 /** The error code of a cluster that has no leader. */
 const NO_LEADER = 10_008;
 
@@ -22,7 +22,7 @@ export const openNatsStore = (server: Server): StateStore => new NatsStore(serve
 class NatsStore implements StateStore {
 	readonly #server: Server;
 	#connection: Promise<NatsConnection> | undefined;
-	/** What the last server has said about itself and the others of its cluster. */
+	/** What the last server has reported about itself and the others of its cluster. */
 	#info: NatsConnection["info"];
 	#bucket: Promise<KV> | undefined;
 	#isClosed = false;
@@ -32,7 +32,7 @@ class NatsStore implements StateStore {
 	}
 
 	async load(name: string): ReturnType<StateStore["load"]> {
-		const found = await this.#ask((states) => states.get(name));
+		const found = await this.#request((states) => states.get(name));
 		return found === null || found.operation !== "PUT" ? undefined : { bytes: found.value, revision: found.revision };
 	}
 
@@ -49,7 +49,7 @@ class NatsStore implements StateStore {
 
 	async *names(): AsyncIterable<string> {
 		// The client buffers what the server pushes, and the reader may be slow, so all are read at once.
-		yield* await this.#ask(async (states) => {
+		yield* await this.#request(async (states) => {
 			const names: string[] = [];
 			for await (const name of await states.keys()) names.push(name);
 			return names;
@@ -63,26 +63,26 @@ class NatsStore implements StateStore {
 
 	#write<T>(write: (states: KV) => Promise<T>): Promise<T | undefined> {
 		let attempts = 0;
-		return this.#ask(async (states) => {
+		return this.#request(async (states) => {
 			attempts += 1;
 			const written = await unlessOtherWrote(() => write(states));
 			if (written !== undefined || attempts === 1) return written;
-			// The record that is in the way may be that of the attempt which got no answer.
+			// The record that is in the way may be that of the attempt which got no response.
 			const what = "the connection to a NATS server was lost during a save; the state may or may not have been saved";
 			throw new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", what);
 		});
 	}
 
-	async #ask<T>(ask: (states: KV) => Promise<T>): Promise<T> {
+	async #request<T>(request: (states: KV) => Promise<T>): Promise<T> {
 		const since = realClock.now();
 		for (;;) {
 			try {
-				return await ask(await this.#open());
+				return await request(await this.#open());
 			} catch (error) {
 				const mayReturn = this.#info?.cluster !== undefined && isUnanswered(error);
-				if (!mayReturn || this.#isClosed || realClock.now() - since > ELECTION) throw error;
+				if (!mayReturn || this.#isClosed || realClock.now() - since > ELECTION_TIMEOUT_MS) throw error;
 			}
-			await wait(realClock, PAUSE);
+			await wait(realClock, RETRY_DELAY_MS);
 		}
 	}
 
@@ -109,10 +109,10 @@ class NatsStore implements StateStore {
 	}
 }
 
-/** A bucket that is there keeps the number of copies that it has. */
+/** A bucket that exists keeps the number of replicas that it has. */
 function openBucket(connection: NatsConnection): Promise<KV> {
 	const buckets = new Kvm(jetstream(connection));
-	// In a cluster any copy answers a direct request, also one that lacks the last write. The leader has all of them.
+	// In a cluster any replica serves a direct request, also one that lacks the last write. The leader has all of them.
 	const reading = connection.info?.cluster === undefined ? {} : { allow_direct: false };
 	return replicated(connection, (replicas) => buckets.create(BUCKET, { history: 1, replicas, ...reading }));
 }

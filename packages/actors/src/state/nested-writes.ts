@@ -23,10 +23,12 @@ export async function runChange(owner: object, callback: () => Promise<void>): P
 /**
  * Queues a write. If the callback of an update requested it, and is still running in the next turn of the event loop, the write is
  * rejected instead. So a callback that starts a write without awaiting it, and then returns, works.
+ * @param onRejected is called if `write` will never run
  */
 export function queueUnlessNested(
 	owner: object,
 	write: () => Promise<void>,
+	onRejected: (() => void) | undefined,
 	enqueue: (write: () => Promise<void>) => Promise<void>,
 ): Promise<void> {
 	const change = changes.getStore();
@@ -37,9 +39,10 @@ export function queueUnlessNested(
 		await wait(findCurrentTask()!.clock, 0);
 		if (change.owner === undefined) return written;
 		isRejected = true;
+		onRejected?.();
 		throw new SkeinError(
 			"SKEIN_ACTOR_DEADLOCK",
-			"deadlock: a state is saved inside the callback of update(), which must finish first; assign to its `value` instead, because update() saves all states of the actor",
+			"deadlock: the callback of update() waits for another save of this actor, which cannot start until update() has finished; assign to that state's `value` instead, because update() saves all states of the actor",
 		);
 	};
 	return Promise.race([written, watch()]);

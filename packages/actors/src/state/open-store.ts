@@ -2,9 +2,9 @@
 import type { StateStore, StateStoreKind, StoredState } from "@skein/kernel";
 import { type ServiceSettings, stateStores } from "@skein/runtime/seam";
 import { batchSaves } from "./batch-saves.js";
-import { folderOf } from "./file-folder.js";
 import { openFileStore } from "./file-store.js";
 import { inNamespace } from "./namespace.js";
+import { directoryOf } from "./store-directory.js";
 
 type ActorSettings = NonNullable<ServiceSettings["actors"]>;
 
@@ -28,7 +28,7 @@ const ownKinds = (login: ActorSettings["login"]): readonly StateStoreKind[] => [
 	{ scheme: "memory", open: openMemoryStore },
 	{
 		scheme: "file",
-		open: (address) => openFileStore(folderOf(address)),
+		open: (address) => openFileStore(directoryOf(address)),
 	},
 	{
 		scheme: "nats",
@@ -43,10 +43,7 @@ const ownKinds = (login: ActorSettings["login"]): readonly StateStoreKind[] => [
 const stores = new Map<string, Map<string, StoredState>>();
 let revisions = 0;
 
-/**
- * Keeps states in the memory of this process. All its nodes share them, and they end with the process.
- * Removes all states of a store that nobody uses any more.
- */
+/** Frees the states of a memory store that is no longer used. Such a store is shared by all nodes of this process, and ends with it. */
 export const forgetMemoryStore = (address: string): void => void stores.delete(address);
 
 /** @param address `memory:`, or `memory:` and a name for a store of its own */

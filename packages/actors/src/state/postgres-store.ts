@@ -1,8 +1,8 @@
-/** Keeps states in a table of a PostgreSQL database, with the client `pg`. */
-import type { StateStore, StateWrite } from "@skein/kernel";
+/** Stores states in a table of a PostgreSQL database, with the client `pg`. */
+import { nextTurn, type StateStore, type StateWrite } from "@skein/kernel";
 import { CONNECT_TIMEOUT, KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
 
-/** What is used of `pg`. */
+/** The subset of `pg` that is used. */
 interface Client {
 	on(event: "error", listener: () => void): void;
 }
@@ -48,7 +48,12 @@ WITH locked AS (
 UPDATE skein_states AS s SET bytes = locked.bytes, revision = nextval('skein_revisions')
 FROM locked WHERE s.name = locked.name AND s.name = ANY($1) RETURNING s.name, s.revision::text`;
 
-/** The revisions of all states are counted together, so that a state which was deleted and made again gets a new one. */
+const LOAD_MANY =
+	"SELECT name, revision::text, encode(bytes, 'base64') AS bytes FROM skein_states WHERE name = ANY($1)";
+/** Nobody knows the sizes of the states beforehand, and they all come in one response. */
+const MAX_LOADS = 32;
+
+/** The revisions of all states are counted together, so that a state which was deleted and created again gets a new one. */
 export async function openPostgresStore(address: string): Promise<StateStore> {
 	const pool = await createPool(address);
 	try {
@@ -63,10 +68,10 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 		const [row] = (await pool.query(text, values)).rows;
 		return row && Number(row.revision);
 	};
+	const findRow = batchLoads(pool);
 	return {
 		async load(name) {
-			const text = "SELECT revision::text, encode(bytes, 'base64') AS bytes FROM skein_states WHERE name = $1";
-			const [row] = (await pool.query(text, [name])).rows;
+			const row = await findRow(name);
 			return row && { bytes: Buffer.from(row.bytes, "base64"), revision: Number(row.revision) };
 		},
 		save: (name, bytes, revision) =>
@@ -104,6 +109,24 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 	};
 }
 
+/** Returns a function that finds a row. The loads of one turn share queries, and none joins a query that was sent already. */
+function batchLoads(pool: Pool): (name: string) => Promise<Row | undefined> {
+	let open: { readonly names: string[]; readonly rows: Promise<readonly Row[]> } | undefined;
+	const send = async (names: string[]): Promise<readonly Row[]> => {
+		await new Promise<void>((resolve) => nextTurn(resolve));
+		if (open?.names === names) open = undefined;
+		return (await pool.query(LOAD_MANY, [names])).rows;
+	};
+	return async (name) => {
+		if (open === undefined || open.names.length >= MAX_LOADS) {
+			const names: string[] = [];
+			open = { names, rows: send(names) };
+		}
+		open.names.push(name);
+		return (await open.rows).find((row) => row.name === name);
+	};
+}
+
 /** Resolves with the rows that were written. */
 async function writeAll(pool: Pool, statement: string, writes: readonly StateWrite[]): Promise<readonly Row[]> {
 	if (writes.length === 0) return [];
@@ -121,7 +144,7 @@ async function createPool(address: string): Promise<Pool> {
 	class Connection extends postgres.Client {
 		constructor(options: object) {
 			super({ ...options, connectionTimeoutMillis: CONNECT_TIMEOUT });
-			// The query in flight gets the error. Without a listener, a cut connection would end the process.
+			// The query in flight gets the error. Without a listener, a dropped connection would end the process.
 			this.on("error", () => undefined);
 		}
 	}

@@ -1,8 +1,8 @@
-/** Keeps states in a Redis or Valkey server, with the client `redis`. Each state is a hash with its revision and its bytes. */
+/** Stores states in a Redis or Valkey server, with the client `redis`. Each state is a hash with its revision and its bytes. */
 import { type Clock, nextTurn, realClock, SkeinError, type StateStore, withoutLogin } from "@skein/kernel";
 import { CONNECT_TIMEOUT, KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
 
-/** What is used of `redis`. */
+/** The subset of `redis` that is used. */
 interface Client {
 	readonly isReady: boolean;
 	readonly isOpen: boolean;
@@ -11,7 +11,7 @@ interface Client {
 	unref(): void;
 	destroy(): void;
 	close(): Promise<void>;
-	sendCommand(words: readonly (string | Uint8Array)[], options: object): Promise<unknown>;
+	sendCommand(args: readonly (string | Uint8Array)[], options: object): Promise<unknown>;
 }
 interface Redis {
 	createClient(options: object): Client;
@@ -31,7 +31,7 @@ const AS_BYTES = { typeMapping: { 36: Buffer } };
 const keyOf = (name: string): string => `skein:state:${name}`;
 
 /**
- * The server runs a script as one step. The revision is the time in microseconds, because a state that was deleted and made again must get a
+ * The server runs a script atomically. The revision is the time in microseconds, because a state that was deleted and created again must get a
  * new one, and nothing remains of a deleted one.
  */
 const CHANGE = `
@@ -87,7 +87,7 @@ function warnOfEviction(address: string, memory: string): void {
 /** The store connects again when the connection has ended or gone silent, or its server has become a replica. */
 export async function openRedisStore(address: string, clock: Clock = realClock): Promise<StateStore> {
 	const { createClient } = await loadClient<Redis>("redis", address);
-	const inTime = (client: Client, response: Promise<unknown>): Promise<unknown> =>
+	const withinTimeout = (client: Client, response: Promise<unknown>): Promise<unknown> =>
 		new Promise((resolve, reject) => {
 			let isPending = true;
 			const expire = (): void => {
@@ -106,18 +106,18 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 		const client = createClient({ url: address, disableOfflineQueue: true, socket: SOCKET });
 		// redis 4 would save states, and return them as strings that cannot be decoded.
 		if (typeof client.destroy !== "function") throw outdatedClient(address);
-		// Whoever waits for an answer gets the error.
+		// Pending commands get the error.
 		client.on("error", () => undefined);
 		const connected = client.connect().catch((error: unknown) => {
 			throw unreachable(address, error);
 		});
-		await inTime(client, connected);
+		await withinTimeout(client, connected);
 		client.unref();
 		return client;
 	};
 	let opened = connect();
 	await opened;
-	const send = async (words: readonly (string | Uint8Array)[], isRetry = false): Promise<unknown> => {
+	const send = async (args: readonly (string | Uint8Array)[], isRetry = false): Promise<unknown> => {
 		const before = opened;
 		const isReady = await before.then(
 			(client) => client.isReady,
@@ -127,16 +127,16 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 		const used = opened;
 		const client = await used;
 		try {
-			return await inTime(client, client.sendCommand(words, AS_BYTES));
+			return await withinTimeout(client, client.sendCommand(args, AS_BYTES));
 		} catch (error) {
 			if (isFromCluster(error)) throw unsupportedCluster(address, error);
 			if (isRetry || !isFromReplica(error)) throw error;
 			if (opened === used) {
 				opened = connect();
-				// The other commands in flight still get their answers, or their errors.
+				// The other commands in flight still get their responses, or their errors.
 				client.close().catch(() => undefined);
 			}
-			return send(words, true);
+			return send(args, true);
 		}
 	};
 	// An ACL may forbid `INFO`, which the store does not need. Any other fault shows in the next command.

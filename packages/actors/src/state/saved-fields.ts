@@ -1,7 +1,7 @@
 /**
- * The saved fields of one actor. They are written together, under their names, and one write goes after the other.
+ * The saved fields of one actor. They are written together, under their names, and writes are serialized.
  *
- * S1  a field has the value that was saved under its name. The only value of an earlier record belongs to the first field.
+ * S1  a field has the value that was saved under its name. If no field has the name of a record's only value, that belongs to the first.
  * S2  if `update` fails, all fields have the values that are in the store. What was to be saved with a change that was undone is refused, too.
  * S3  values of fields that the class does not have stay in the store until all is cleared, because nodes with another release of the program
  *     may need them.
@@ -9,15 +9,20 @@
  *     the field, the activation fails and writes nothing.
  */
 import { SkeinError, type StoredState } from "@skein/kernel";
-import type { ActorClass } from "@skein/registry";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
-import { ActorCell, ActorTurn } from "../actor-cell.js";
+import type { ActorCell } from "../actor-cell.js";
+import { doubt } from "../identity/doubts.js";
 import { type Identity, identityOf } from "../identity/identity.js";
+import { outliveReader } from "../outlive-abort.js";
+import { type CompactBytes, compact, expand } from "./compact-bytes.js";
+import { knownNames, nameIn, unnamedError, withTrialCell } from "./field-names.js";
+import { LoadedRecord, MisreadState } from "./loaded-record.js";
 import { queueUnlessNested, runChange } from "./nested-writes.js";
-import { deleteState, loadState, saveState } from "./state-calls.js";
-import { nameOf, readRecord, type SavedParts, writeRecord } from "./state-record.js";
-import { type ActorStateOptions, migrateValue, type VersionedValue } from "./state-version.js";
+import { loadState } from "./state-calls.js";
+import { nameOf, writeRecord } from "./state-record.js";
+import type { ActorStateOptions, VersionedValue } from "./state-version.js";
 import { type Refusal, refusalError } from "./store-refusals.js";
+import { isSame, warnOfLateSave, writeState } from "./write-state.js";
 
 export interface SavedField {
 	/** Undefined means version 1. */
@@ -35,16 +40,18 @@ export interface SavedField {
 /** The encoded values in the order of the fields. Undefined: nothing is saved. */
 type Values = readonly (Uint8Array | undefined)[];
 
-const NONE: SavedParts = { named: new Map() };
+const NO_NAMED: ReadonlyMap<string, Uint8Array> = new Map();
 const NO_OTHERS = [] as const;
+const NO_WRITE = Promise.resolve();
 const all = new WeakMap<ActorCell, SavedFields>();
-/** The names of the fields that the actors of a class save, in their order. */
-const known = new WeakMap<ActorClass, readonly string[]>();
 
-/** Returns undefined for an actor without an identity. */
+/** Returns undefined for an actor that is not keyed. */
 export const fieldsOf = (cell: ActorCell): SavedFields | undefined => all.get(cell);
 
-/** Makes the instance of an actor by identity. Its fields find their saved values meanwhile. */
+/**
+ * Creates the instance of a keyed actor. Its fields find their saved values meanwhile.
+ * @throws {MisreadState}
+ */
 export function withStored<T extends object>(
 	cell: ActorCell,
 	saved: StoredState | undefined,
@@ -53,91 +60,94 @@ export function withStored<T extends object>(
 ): T {
 	const fields = new SavedFields(cell, saved, refused);
 	all.set(cell, fields);
-	const instance = make();
-	fields.begin(instance);
-	return instance;
+	return fields.construct(make);
 }
 
 export class SavedFields {
 	readonly #cell: ActorCell;
-	readonly #identity: Identity;
-	readonly #fields: SavedField[] = [];
+	#fields: readonly SavedField[] = [];
 	/** Set on a node that does not have the cluster's store. */
 	readonly #refused: Refusal | undefined;
 	#revision: number;
-	/** The record that the activation loaded. It is dropped when the fields have their values. */
-	#found: SavedParts;
+	/** It is dropped when the fields have their values. */
+	#loaded: LoadedRecord | undefined;
 	/** The values of fields that the class does not have. */
 	#others: readonly (readonly [name: string, value: VersionedValue])[] = NO_OTHERS;
 	#names: readonly string[] = [];
-	#hasBegun = false;
+	#isConstructed = false;
 	/** The values that are in the store now, migrated. During construction it has only those of the fields that were read. */
-	#stored: (Uint8Array | undefined)[] = [];
-	/** The number of changes that `update` has made or undone. */
-	#changes = 0;
+	#stored: (CompactBytes | undefined)[] = [];
+	/** The number of updates whose callbacks have not finished. */
+	#pendingUpdates = 0;
 	/** Set when a change was undone. */
 	#undone: { readonly why: unknown } | undefined;
-	#written: Promise<void> = Promise.resolve();
 
 	constructor(cell: ActorCell, saved: StoredState | undefined, refused?: Refusal) {
 		this.#refused = refused;
 		this.#cell = cell;
-		this.#identity = identityOf(cell.id)!;
 		this.#revision = saved?.revision ?? 0;
-		this.#found = saved === undefined ? NONE : readRecord(this.#identity, saved.bytes);
+		const runTrial = (): void => withTrialCell(cell, (trial, make) => withStored(trial, undefined, make));
+		this.#loaded = saved && new LoadedRecord(cell, saved.bytes, runTrial);
+	}
+
+	get #identity(): Identity {
+		return identityOf(this.#cell.id)!;
 	}
 
 	get all(): readonly SavedField[] {
 		return this.#fields;
 	}
 
-	/** Returns the number of the field. A method may make the only state of an actor, which needs no name. */
+	/** Returns the number of the field. A method may create the only state of an actor, which needs no name. */
 	add(field: SavedField): number {
 		if (this.#refused !== undefined) throw refusalError(this.#refused);
-		if (this.#hasBegun) {
-			if (this.#fields.length > 0 || this.#found.named.size > 0) throw this.#unnamed();
-			this.#stored = [this.#load(field, 0, undefined)];
+		if (this.#isConstructed) {
+			if (this.#fields.length > 0 || this.#loaded?.needsNames) throw unnamedError(this.#cell);
+			this.#stored = [this.#loaded?.load(field.shape, 0, undefined)];
+			this.#loaded = undefined;
 		}
-		return this.#fields.push(field) - 1;
+		// `push` would reserve space for 16 more.
+		this.#fields = this.#fields.concat(field);
+		return this.#fields.length - 1;
 	}
 
-	/** Called when the instance is there, which tells the names of its fields. */
-	begin(instance: object): void {
-		this.#hasBegun = true;
-		if (this.#fields.length === 0) return;
-		const names = this.#fields.map((field) => nameIn(instance, field));
-		const { named } = this.#found;
-		if (names.every((name) => name !== undefined)) known.set(this.#cell.of, names);
-		else if (names.length > 1 || named.size > 0) throw this.#unnamed();
-		this.#names = names as string[];
-		this.#stored = this.#fields.map((field, at) => this.#stored[at] ?? this.#load(field, at, names[at]));
+	construct<T extends object>(make: () => T): T {
+		let instance: T;
+		try {
+			instance = make();
+		} catch (error) {
+			throw this.#loaded?.wasMisread() ? new MisreadState(this.#cell) : error;
+		}
+		this.#isConstructed = true;
+		if (this.#fields.length > 0) this.#begin(instance);
+		return instance;
+	}
+
+	/** The instance reveals the names of its fields. */
+	#begin(instance: object): void {
+		const [cell, loaded] = [this.#cell, this.#loaded];
+		const own = this.#fields.map((field) => nameIn(instance, field));
+		const usual = knownNames.get(cell.of);
+		// The actors of a class share one list.
+		const found = usual?.length === own.length && usual.every((name, at) => name === own[at]) ? usual : own;
+		if (found.every((name) => name !== undefined)) knownNames.set(cell.of, found);
+		else if (found.length > 1 || loaded?.needsNames) throw unnamedError(cell);
+		const names = found as readonly string[];
+		this.#names = names;
+		if (this.#stored[0] !== undefined && loaded!.ownerOfOnly(names) > 0) throw new MisreadState(cell);
+		this.#stored = this.#fields.map(({ shape }, at) => this.#stored[at] ?? loaded?.load(shape, at, names));
 		for (const field of this.#fields) field.begin();
-		const others = [...named.keys()].filter((name) => !names.includes(name));
-		if (others.length > 0) this.#others = others.map((name) => [name, findValue(this.#found, name)!]);
-		this.#found = NONE;
+		const others = loaded?.othersThan(names) ?? NO_OTHERS;
+		if (others.length > 0) this.#others = others;
+		this.#loaded = undefined;
 	}
 
 	/** Returns the saved value of a field. */
 	find(at: number): Uint8Array | undefined {
-		if (!this.#hasBegun) this.#stored[at] ??= this.#load(this.#fields[at]!, at, this.#earlyName(at));
-		return this.#stored[at];
-	}
-
-	/** Returns the name of a field during construction, or undefined if the record has no names. */
-	#earlyName(at: number): string | undefined {
-		if (this.#found.named.size === 0) return undefined;
-		if (!known.has(this.#cell.of)) learnNames(this.#cell);
-		const names = known.get(this.#cell.of);
-		if (names === undefined) throw this.#unnamed();
-		return names[at];
-	}
-
-	/** Returns the value of a field from the loaded record, in the field's version. */
-	#load({ shape = {} }: SavedField, at: number, name: string | undefined): Uint8Array | undefined {
-		const found = at > 0 && this.#found.only !== undefined ? undefined : findValue(this.#found, name);
-		const { entry, key } = this.#identity;
-		const subject = `${entry} "${key}": the state${name === undefined ? "" : ` ${name}`}`;
-		return found && migrateValue(found, shape, { subject, node: this.#cell.node });
+		const fields = this.#fields;
+		if (!this.#isConstructed) this.#stored[at] ??= this.#loaded?.loadEarly(fields[at]!.shape, at, fields.length);
+		const stored = this.#stored[at];
+		return stored === undefined ? undefined : expand(stored);
 	}
 
 	/** Saves the values as they are now. */
@@ -147,11 +157,11 @@ export class SavedFields {
 
 	/** Saves the values if one of them is not in the store. */
 	async saveChanges(): Promise<void> {
-		await this.#written.catch(() => undefined);
+		await this.#cell.writes?.catch(() => undefined);
 		if (this.#fields.some((field, at) => field.isChanged(this.find(at)))) await this.save();
 	}
 
-	/** Whether the store has the revision that this activation has last seen. Undefined if the store does not answer. */
+	/** Whether the store has the revision that this activation has last seen. Undefined if the store does not respond. */
 	async isCurrent(): Promise<boolean | undefined> {
 		const compare = async (): Promise<boolean | undefined> => {
 			const found = await callHere().spawnFn(loadState, nameOf(this.#identity)).outcome();
@@ -166,16 +176,27 @@ export class SavedFields {
 		return isCurrent;
 	}
 
-	/** Removes the saved value of a field. The others are saved if they were before. */
-	async clear(at: number): Promise<void> {
-		const isKept = (one: number): boolean => one !== at && this.find(one) !== undefined;
-		await this.#saveLater(() => this.#encode().map((bytes, one) => (isKept(one) ? bytes : undefined)));
+	/**
+	 * Removes the saved value of a field. The others are saved if they were before. If that fails, the field gets the stored value back.
+	 * @param reset gives the field its initial value. It runs at once, or after the earlier updates
+	 */
+	async clear(at: number, reset: () => void): Promise<void> {
+		const isPersisted = (one: number): boolean => one !== at && this.find(one) !== undefined;
+		const encode = (): Values => {
+			reset();
+			return this.#encode();
+		};
+		// Which fields are stored is known only after the earlier writes.
+		const select = (values: Values): Values => values.map((bytes, one) => (isPersisted(one) ? bytes : undefined));
+		await this.#saveLater(encode, select, (error) => this.#undo(error, [this.#fields[at]!]));
 	}
 
 	/** Saves the values after `change`, or undoes it. */
 	update(change: () => Promise<void>): Promise<void> {
-		return this.#inTurn(async () => {
-			this.#changes += 1;
+		const onDone = (): void => {
+			this.#pendingUpdates -= 1;
+		};
+		const write = async (): Promise<void> => {
 			let values: Values;
 			try {
 				await runChange(this, change);
@@ -183,6 +204,8 @@ export class SavedFields {
 			} catch (error) {
 				this.#undo(error);
 				throw error;
+			} finally {
+				onDone();
 			}
 			try {
 				await this.#write(values);
@@ -191,26 +214,42 @@ export class SavedFields {
 				await this.#compare();
 				throw error;
 			}
-		});
+		};
+		this.#pendingUpdates += 1;
+		return this.#inTurn(write, onDone);
 	}
 
 	#encode(): Values {
 		return this.#fields.map((field) => field.encode());
 	}
 
-	/** Saves the values as they are now, with the changes that were under way. */
-	#saveLater(encode: () => Values): Promise<void> {
-		const [values, changes, undone] = [encode(), this.#changes, this.#undone];
-		return this.#inTurn(() => {
-			if (this.#undone !== undone) throw this.#undone!.why;
-			return this.#write(this.#changes === changes ? values : encode());
+	/** Saves the values as they are now, or as the pending updates leave them. */
+	#saveLater(encode: () => Values, select = (all: Values) => all, onFailure?: (error: unknown) => void): Promise<void> {
+		const [values, undone] = [this.#pendingUpdates === 0 ? encode() : undefined, this.#undone];
+		return this.#inTurn(async () => {
+			try {
+				if (this.#undone !== undone) throw this.#undone!.why;
+				await this.#write(select(values ?? encode()));
+			} catch (error) {
+				onFailure?.(error);
+				throw error;
+			}
 		});
 	}
 
-	#inTurn(write: () => Promise<void>): Promise<void> {
-		return queueUnlessNested(this, write, (next) => {
-			this.#written = this.#written.catch(() => undefined).then(next);
-			return this.#written;
+	#inTurn(write: () => Promise<void>, onRejected?: () => void): Promise<void> {
+		return queueUnlessNested(this, write, onRejected, (next) => {
+			const run = async (): Promise<void> => {
+				try {
+					await outliveReader(next);
+				} finally {
+					// Before Node 24, a promise keeps its task alive.
+					if (this.#cell.writes === written) this.#cell.writes = undefined;
+				}
+			};
+			const written = (this.#cell.writes ?? NO_WRITE).then(run, run);
+			this.#cell.writes = written;
+			return written;
 		});
 	}
 
@@ -219,12 +258,14 @@ export class SavedFields {
 		// The next instance has the saved state by now, and would lose it.
 		if (cell.isReplaced) throw cell.gone();
 		const { entry, key } = this.#identity;
-		const here = callHere();
 		const task = findCurrentTask()!;
-		const name = nameOf(this.#identity);
-		const revision = values.every((bytes) => bytes === undefined)
-			? await here.spawnFn(deleteState, name, this.#revision)
-			: await here.spawnFn(saveState, name, this.#recordOf(values), this.#revision);
+		if (cell.outcome !== undefined && !task.aborted) {
+			// A new revision would only make the next activation fail.
+			if (values.every((bytes, at) => isSame(bytes, this.find(at)))) return;
+			warnOfLateSave(this.#identity);
+		}
+		const record = values.every((bytes) => bytes === undefined) ? undefined : this.#recordOf(values);
+		const revision = await writeState(nameOf(this.#identity), record, this.#revision);
 		if (revision === undefined) {
 			void cell.stop(false, task);
 			throw new SkeinError(
@@ -233,7 +274,7 @@ export class SavedFields {
 			);
 		}
 		this.#revision = revision;
-		this.#stored = [...values];
+		this.#stored = values.map((bytes) => bytes && compact(bytes));
 	}
 
 	#recordOf(values: Values): Uint8Array {
@@ -245,53 +286,21 @@ export class SavedFields {
 		const parts = [...own, ...this.#others];
 		const versions = parts.map(([, { version }]) => version);
 		if (values.length === 1 && this.#others.length === 0)
-			return writeRecord(this.#identity, { only: values[0], named: NONE.named, versions });
+			return writeRecord(this.#identity, { only: values[0], field: this.#names[0], named: NO_NAMED, versions });
 		return writeRecord(this.#identity, { named: new Map(parts.map(([name, { bytes }]) => [name, bytes])), versions });
 	}
 
-	#undo(why: unknown): void {
+	#undo(why: unknown, fields = this.#fields): void {
 		this.#undone = { why };
-		for (const field of this.#fields) field.restore();
+		for (const field of fields) field.restore();
 	}
 
 	/** A store may have written a state although it reported an error. Then this actor ends, and the next call finds what was written. */
 	async #compare(): Promise<void> {
 		const task = findCurrentTask()!;
 		const found = await callHere().spawnFn(loadState, nameOf(this.#identity)).outcome();
-		if (found.status === "ok" && (found.value?.revision ?? 0) !== this.#revision) void this.#cell.stop(false, task);
-	}
-
-	#unnamed(): SkeinError {
-		return refusal(
-			`${this.#cell.name}: an actor with several states saves them under their field names, so each must be an instance field that is set during construction and does not start with #`,
-		);
-	}
-}
-
-/** Returns the value with this name, or the only value of a record without names. */
-function findValue({ only, named, versions }: SavedParts, name: string | undefined): VersionedValue | undefined {
-	if (only !== undefined) return { bytes: only, version: versions?.[0] ?? 1 };
-	const bytes = named.get(name!);
-	return bytes && { bytes, version: versions?.[[...named.keys()].indexOf(name!)] ?? 1 };
-}
-
-const nameIn = (instance: object, field: SavedField): string | undefined =>
-	Object.entries(Object.getOwnPropertyDescriptors(instance)).find(([, { value }]) => value === field)?.[0];
-
-/**
- * Only an instance tells the names of its fields. If the constructor needs them before the first instance of this thread is there, this makes
- * one that nobody uses.
- */
-function learnNames({ id, name, node, generation, of, stay }: ActorCell): void {
-	const { home, key } = stay;
-	const trial = new ActorCell({ id, name, node, generation, of, stay: { home, key, ended: () => undefined } });
-	trial.birth = { isUnwanted: false };
-	const task = findCurrentTask()!.successor();
-	new ActorTurn(trial, task);
-	try {
-		task.enter(() => withStored(trial, undefined, () => new of(identityOf(id)!.key)));
-	} finally {
-		trial.end({ reason: "stopped" });
+		if (found.status !== "ok") doubt(this.#cell, 0);
+		else if ((found.value?.revision ?? 0) !== this.#revision) void this.#cell.stop(false, task);
 	}
 }
 

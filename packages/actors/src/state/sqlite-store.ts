@@ -1,17 +1,17 @@
-/** Keeps states in an SQLite file of this machine. */
+/** Stores states in an SQLite file of this machine. */
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type StateStore, type StoredState, startServiceThread } from "@skein/kernel";
+import { type StateStore, type StoredState, startSqliteThread } from "@skein/kernel";
 import { missingClient, unreachable } from "./load-client.js";
-import type { Opened, Question, Reply } from "./sqlite-thread.js";
+import type { Opened, Reply, StoreRequest } from "./sqlite-thread.js";
 
 /** @param address `sqlite:` and a path, or a URL */
 export async function openSqliteStore(address: string): Promise<StateStore> {
 	const path = address.slice("sqlite:".length);
 	const file = path.startsWith("//") ? fileURLToPath(`file:${path}`) : resolve(path);
-	const worker = startServiceThread(new URL("./sqlite-thread.js", import.meta.url), "skein-states", file);
-	const waiting = new Map<number, { answer(value: unknown): void; fail(error: unknown): void }>();
-	let asked = 0;
+	const worker = startSqliteThread(new URL("./sqlite-thread.js", import.meta.url), "skein-states", file);
+	const waiting = new Map<number, { onReply(value: unknown): void; fail(error: unknown): void }>();
+	let lastNumber = 0;
 	let fault: unknown = new Error("its thread has exited");
 	let isOver = false;
 	worker.on("error", (error) => {
@@ -24,12 +24,12 @@ export async function openSqliteStore(address: string): Promise<StateStore> {
 			over();
 		});
 	});
-	const opened = await new Promise<Opened>((told, reject) => {
+	const opened = await new Promise<Opened>((onOpened, reject) => {
 		worker.on("message", (message: Opened | Reply) => {
-			if (typeof message === "string" || "why" in message) return told(message);
+			if (typeof message === "string" || "why" in message) return onOpened(message);
 			const one = waiting.get(message.number)!;
 			waiting.delete(message.number);
-			if (message.failed === undefined) one.answer(message.reply);
+			if (message.failed === undefined) one.onReply(message.reply);
 			else one.fail(unreachable(address, message.failed));
 		});
 		void closed.then(() => reject(unreachable(address, fault)));
@@ -38,12 +38,12 @@ export async function openSqliteStore(address: string): Promise<StateStore> {
 	worker.unref();
 	if (opened !== "open")
 		throw opened.missing ? missingClient("libsql", address, undefined) : unreachable(address, opened.why);
-	const ask = <T>(question: Omit<Question, "number">): Promise<T> =>
-		new Promise<unknown>((answer, fail) => {
+	const ask = <T>(request: Omit<StoreRequest, "number">): Promise<T> =>
+		new Promise<unknown>((onReply, fail) => {
 			if (isOver) throw unreachable(address, fault);
-			asked += 1;
-			waiting.set(asked, { answer, fail });
-			worker.postMessage({ number: asked, ...question });
+			lastNumber += 1;
+			waiting.set(lastNumber, { onReply, fail });
+			worker.postMessage({ number: lastNumber, ...request });
 		}) as Promise<T>;
 	return {
 		load: (name) => ask<StoredState | undefined>({ name }),

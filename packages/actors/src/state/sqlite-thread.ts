@@ -1,13 +1,13 @@
 /**
- * The thread that has the SQLite file with the states of actors, because the disk and other processes can make it wait. What is asked for at the
- * same time is stored in one commit.
+ * The thread that owns the SQLite file with the states of actors, because the disk and other processes can block it. Concurrent requests
+ * share one commit.
  */
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
-import { type Database, inOneCommit, networkOf, openSqlite } from "@skein/kernel";
+import { type Database, inOneCommit, networkOf, openSqlite, receiveRequests } from "@skein/kernel";
 
-export interface Question {
+export interface StoreRequest {
 	readonly number: number;
 	readonly name: string;
 	/** True to ask for the next names after `name`. */
@@ -27,7 +27,7 @@ export interface Reply {
 /** The first message of the thread. */
 export type Opened = "open" | { readonly missing: boolean; readonly why: string };
 
-/** A revision is never used again, also not for a state that was deleted. */
+/** A revision is never reused, not even for a state that was deleted. */
 const TABLE = `
 CREATE TABLE IF NOT EXISTS skein_states (
 	revision INTEGER PRIMARY KEY AUTOINCREMENT,
@@ -40,9 +40,9 @@ const port = parentPort!;
 class Missing extends Error {}
 
 function open(file: string): Database {
-	const folder = dirname(file);
-	mkdirSync(folder, { recursive: true });
-	const network = networkOf(folder);
+	const directory = dirname(file);
+	mkdirSync(directory, { recursive: true });
+	const network = networkOf(directory);
 	if (network !== undefined) throw new Error(`it is on a network file system (${network}), which would corrupt it`);
 	const database = openSqlite(file, { sync: "full", missing: () => new Missing() });
 	database.exec(TABLE);
@@ -54,34 +54,34 @@ function serve(database: Database): void {
 	const remove = database.prepare("DELETE FROM skein_states WHERE name = ? AND revision = ? RETURNING revision");
 	const add = database.prepare("INSERT INTO skein_states (name, bytes) VALUES (?, ?) RETURNING revision");
 	const list = database.prepare("SELECT name FROM skein_states WHERE name > ? ORDER BY name LIMIT 1000");
-	const answer = ({ name, listsLater, revision, bytes }: Question): unknown => {
+	const handle = ({ name, listsLater, revision, bytes }: StoreRequest): unknown => {
 		if (listsLater === true) return (list.all(name) as { readonly name: string }[]).map((row) => row.name);
 		const [found] = find.all(name) as { readonly revision: number; readonly bytes: ArrayBufferLike }[];
-		// `libsql` gives an ArrayBuffer.
+		// `libsql` returns an ArrayBuffer.
 		if (revision === undefined) return found && { ...found, bytes: new Uint8Array(found.bytes) };
 		if ((found?.revision ?? 0) !== revision) return undefined;
 		remove.all(name, revision);
 		return bytes === undefined ? 0 : (add.all(name, bytes) as { readonly revision: number }[])[0]!.revision;
 	};
-	const answerAll = (questions: readonly Question[]): readonly Reply[] => {
+	const handleAll = (requests: readonly StoreRequest[]): readonly Reply[] => {
 		try {
 			return inOneCommit(database, () =>
-				questions.map((question) => ({ number: question.number, reply: answer(question) })),
+				requests.map((request) => ({ number: request.number, reply: handle(request) })),
 			);
 		} catch (error) {
-			return questions.map(({ number }) => ({ number, failed: (error as Error).message }));
+			return requests.map(({ number }) => ({ number, failed: (error as Error).message }));
 		}
 	};
-	let waiting: Question[] = [];
-	port.on("message", (asked: Question | "close") => {
-		if (asked === "close") {
+	let waiting: StoreRequest[] = [];
+	receiveRequests((message: StoreRequest | "close") => {
+		if (message === "close") {
 			database.close();
 			port.close();
-		} else if (waiting.push(asked) === 1) {
+		} else if (waiting.push(message) === 1) {
 			setImmediate(() => {
-				const questions = waiting;
+				const requests = waiting;
 				waiting = [];
-				for (const reply of answerAll(questions)) port.postMessage(reply);
+				for (const reply of handleAll(requests)) port.postMessage(reply);
 			});
 		}
 	});

@@ -10,7 +10,7 @@ interface HasStore extends NodeService {
 }
 
 const service = { module: import.meta.url, service: "actors" };
-/** Nodes do not ask each other for this: a name does not tell the class of the actor. */
+/** Nodes do not ask each other for this: a name does not reveal the class of the actor. */
 const store = (): Promise<StateStore> => {
 	currentCaller().checkCall("skein/actors/save-state");
 	return currentService<HasStore>().store();

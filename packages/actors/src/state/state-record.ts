@@ -1,10 +1,11 @@
 /**
- * The form of what the store has for an actor. It begins with a line of JSON that says whose state it is. The values follow in the generic encoding.
+ * The stored format of an actor's state. It starts with a line of JSON that says whose state it is. The values follow in the generic encoding.
  *
- * Version 1 has one value without a name. Version 2 has several, and the line has their names and lengths. Version 3 is either of these with
+ * Version 1 has one value, and since 0.4.0 the name of its field. Version 2 has several, and the line has their names and lengths.
+ * Version 3 is either of these with
  * the version of each value's shape. It is written only if one of those is above 1, and releases that ignore shapes then refuse the record.
  */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { ByteWriter, decodeValue, encodeValue } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 import type { Identity } from "../identity/identity.js";
@@ -13,6 +14,8 @@ import type { Identity } from "../identity/identity.js";
 export interface SavedParts {
 	/** The value of version 1. */
 	readonly only?: Uint8Array | undefined;
+	/** The name of the field that has saved `only`, if it is known. */
+	readonly field?: string | undefined;
 	/** The values of version 2 by the names of their fields, in the order of the class. */
 	readonly named: ReadonlyMap<string, Uint8Array>;
 	/** The version of each value's shape, in the order of the values. Undefined means that all have version 1. */
@@ -21,17 +24,16 @@ export interface SavedParts {
 
 interface Head {
 	readonly version: number;
+	readonly field?: string;
 	readonly fields?: readonly (readonly [name: string, length: number])[];
 	readonly versions?: readonly number[];
 }
 
 const LINE_END = 10;
 
-/** The name is a hash of the units of the text, so that texts which differ in anything have different names. */
+/** The name is a hash of the UTF-16 code units, so that strings which differ in anything have different names. */
 export const nameOf = ({ entry, key }: Identity): string =>
-	createHash("sha256")
-		.update(Buffer.from(`${entry}\n${key}`, "utf16le"))
-		.digest("hex");
+	hash("sha256", Buffer.from(`${entry}\n${key}`, "utf16le"), "hex");
 
 /** @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
 export function encodeState(value: unknown): Uint8Array {
@@ -42,12 +44,12 @@ export function encodeState(value: unknown): Uint8Array {
 
 export const decodeState = (bytes: Uint8Array): unknown => decodeValue(bytes, 0, bytes.length);
 
-export function writeRecord({ entry, key }: Identity, { only, named, versions }: SavedParts): Uint8Array {
+export function writeRecord({ entry, key }: Identity, { only, field, named, versions }: SavedParts): Uint8Array {
 	const whose = { actor: entry, key };
 	const plain =
 		only === undefined
 			? { version: 2, ...whose, fields: Array.from(named, ([name, { length }]) => [name, length]) }
-			: { version: 1, ...whose };
+			: { version: 1, ...whose, field };
 	const head = versions?.some((version) => version > 1) ? { ...plain, version: 3, versions } : plain;
 	return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), ...(only === undefined ? named.values() : [only])]);
 }
@@ -57,10 +59,10 @@ export function readRecord({ entry, key }: Identity, bytes: Uint8Array): SavedPa
 	const end = bytes.indexOf(LINE_END);
 	const head = readHead(Buffer.from(bytes.subarray(0, Math.max(0, end))).toString("utf8"));
 	if (head?.version === 1 || head?.version === 2 || head?.version === 3) {
-		const { fields, versions } = head;
+		const { field, fields, versions } = head;
 		const named = new Map<string, Uint8Array>();
 		let at = end + 1;
-		if (fields === undefined) return { only: bytes.subarray(at), named, versions };
+		if (fields === undefined) return { only: bytes.subarray(at), field, named, versions };
 		for (const [name, length] of fields) {
 			named.set(name, bytes.subarray(at, at + length));
 			at += length;

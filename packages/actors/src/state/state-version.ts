@@ -1,5 +1,6 @@
 /** The version of a state's shape, and the migration of values that earlier releases of the program stored. */
 import { errorMessage, isThenable, SkeinError } from "@skein/kernel";
+import { isLog } from "./log-record.js";
 import { decodeState, encodeState } from "./state-record.js";
 
 /** The options of `actorState`, for a state whose shape changes between releases of the program. */
@@ -56,6 +57,7 @@ export function migrateValue(
 	if (migrate === undefined) throw unreadable(`and version ${version} has no migrate function`);
 	try {
 		const old = decodeState(bytes);
+		if (isLog(old)) throw new TypeError("the store has an event log, which only an actorLog can read");
 		const result = migrate(old, from);
 		if (!isThenable(result)) return encodeState(result === undefined ? old : result);
 		// The error below reports the cause. A rejection must not also crash the actor.

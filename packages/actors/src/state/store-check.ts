@@ -10,33 +10,32 @@ import type { Runtime } from "@skein/runtime";
 import { callAt, currentService, type NodeService } from "@skein/runtime/seam";
 import { NodeNames } from "../identity/node-names.js";
 import type { StoreRecord } from "./store-identity.js";
-import { type Refusal, StoreRefusals } from "./store-refusals.js";
+import type { Refusal } from "./store-refusals.js";
 
-/** What a node says about its store. */
+/** What a node reports about its store. */
 interface StoreView extends Pick<StoreRecord, "id" | "createdAt"> {
 	readonly isInUse: boolean;
 }
 
 interface Comparison {
 	readonly members: string;
-	/** Resolves with true if no answer is missing that could change the result. */
+	/** Resolves with true if no response is missing that could change the result. */
 	readonly done: Promise<boolean>;
 	/** Set if one is missing. */
 	expiresAt?: number;
 }
 
 const COMPARE = "skein/actors/compare-stores";
-/** How long a node has to answer, and how long a comparison holds if one did not. */
+/** How long a node has to respond, and how long a comparison holds if one did not. */
 const TIMEOUT_MS = 5_000;
 
 const compareStores = distributed(
 	{ id: COMPARE, module: import.meta.url, service: "actors" },
 	(from: string, view: StoreView): Promise<StoreView> =>
-		currentService<NodeService & { readonly storeCheck: StoreCheck }>().storeCheck.answer(from, view),
+		currentService<NodeService & { readonly storeCheck: StoreCheck }>().storeCheck.respond(from, view),
 );
 
 export class StoreCheck {
-	readonly refusals: StoreRefusals;
 	readonly #runtime: Runtime;
 	readonly #claim: () => Promise<StoreRecord>;
 	/** Nodes of 0.3.0 do not take part. */
@@ -54,7 +53,6 @@ export class StoreCheck {
 		this.#runtime = runtime;
 		this.#claim = claim;
 		this.#nodes = new NodeNames(runtime, COMPARE);
-		this.refusals = new StoreRefusals(this.#nodes);
 	}
 
 	/** Called before an activation on this node. Resolves with a refusal if the actor must not save here. */
@@ -80,7 +78,7 @@ export class StoreCheck {
 		return view === undefined || view.id === this.#ownId;
 	}
 
-	async answer(from: string, view: StoreView): Promise<StoreView> {
+	async respond(from: string, view: StoreView): Promise<StoreView> {
 		const own = await this.#ownView();
 		this.#learn(from, view);
 		return own;
@@ -101,7 +99,7 @@ export class StoreCheck {
 		return { id, createdAt, isInUse: this.#isInUse };
 	}
 
-	/** Resolves with undefined if that node does not answer in time, or cannot reach its store. */
+	/** Resolves with undefined if that node does not respond in time, or cannot reach its store. */
 	async #ask(peer: string, own: StoreView): Promise<StoreView | undefined> {
 		const node = this.#nodes.nameOf(peer);
 		if (node === undefined) return undefined;
@@ -139,14 +137,14 @@ export class StoreCheck {
 		}
 		const own = await this.#ownView();
 		const isCertain = await new Promise<boolean>((resolve, reject) => {
-			const answers = peers.map(async (peer) => {
+			const responses = peers.map(async (peer) => {
 				const view = await this.#ask(peer, own);
 				if (view !== undefined) this.#views.set(peer, view);
 				// A node that joins the store in use need not wait for the others.
 				if (!own.isInUse && view?.isInUse && view.id === own.id) resolve(true);
 				return view !== undefined;
 			});
-			Promise.all(answers).then((all) => resolve(!all.includes(false)), reject);
+			Promise.all(responses).then((all) => resolve(!all.includes(false)), reject);
 		});
 		const views = this.#peers().flatMap((peer) => (this.#views.has(peer) ? [{ ...this.#views.get(peer)!, peer }] : []));
 		const [first] = [{ ...own, peer: this.#nodes.self }, ...views].sort(byPrecedence);
@@ -169,15 +167,15 @@ export class StoreCheck {
 			const peers = new Set(this.#peers());
 			for (const known of [asked, this.#views])
 				for (const peer of known.keys()) if (!peers.has(peer)) known.delete(peer);
-			for (const peer of peers) if (!asked.has(peer)) void this.#greet(peer, asked);
+			for (const peer of peers) if (!asked.has(peer)) void this.#compareWith(peer, asked);
 		}
 	}
 
-	async #greet(peer: string, asked: Set<string>): Promise<void> {
+	async #compareWith(peer: string, asked: Set<string>): Promise<void> {
 		asked.add(peer);
 		const own = await this.#ownView().catch(() => undefined);
 		const view = own && (await this.#ask(peer, own));
-		// Without an answer, the next event tries again, and that node compares before its first activation.
+		// Without a response, the next event tries again, and that node compares before its first activation.
 		if (view === undefined) asked.delete(peer);
 		else this.#learn(peer, view);
 	}

@@ -1,8 +1,9 @@
 /**
  * The record in which a store keeps its id and the name of its cluster. It is one line of JSON, in version 1. Later versions only add fields.
  *
- * N1  the record is written once: before the first save, or when nodes compare their stores. A node that only reads leaves no trace.
- * N2  a node of another cluster warns, sees no reminders, and cannot change any.
+ * N1  the record is written once: before the first save or use of reminders, or when nodes compare their stores. A node that only reads states
+ *     leaves no trace.
+ * N2  a node of another cluster warns, and marks its reminders with its name. Those without a name belong to the cluster in the record.
  */
 import { randomUUID } from "node:crypto";
 import { realDate, SkeinError, type StateStore } from "@skein/kernel";
@@ -18,8 +19,9 @@ export interface StoreRecord {
 export interface StoreIdentityOptions {
 	/** `cluster.name`, if it is set. */
 	readonly cluster: string | undefined;
+	readonly renamedFrom?: string | undefined;
 	readonly namespace: string | undefined;
-	/** A program that does not listen is no cluster, and writes the record only if it has a `cluster.name`. */
+	/** A program that does not listen is not a cluster, and writes the record only if it has a `cluster.name`. */
 	readonly listens: () => boolean;
 }
 
@@ -36,8 +38,8 @@ export class StoreIdentity {
 	#claiming: Promise<StoreRecord> | undefined;
 	#isRead = false;
 	#exists = false;
-	/** The message for a store of another cluster. */
-	#conflict: string | undefined;
+	/** True if the record names another cluster. */
+	#isForeign = false;
 
 	/** @param store a plain object, as `openStore` returns it */
 	constructor(store: StateStore, options: StoreIdentityOptions) {
@@ -50,15 +52,32 @@ export class StoreIdentity {
 					? this.claim().then(() => store.save(name, bytes, revision))
 					: store.save(name, bytes, revision),
 		};
+		// Whoever has read or written a record of reminders knows whose they are.
 		this.reminders = {
 			...store,
+			save: this.states.save,
 			load: async (name) => {
-				if (!this.#isRead) await this.#read();
-				return this.#conflict === undefined ? store.load(name) : undefined;
+				const saved = await store.load(name);
+				if (saved !== undefined && this.#mustClaim) await this.claim();
+				else if (!this.#isRead) await this.#read();
+				return saved;
 			},
-			save: (name, bytes, revision) => this.#requireOwn().then(() => store.save(name, bytes, revision)),
-			delete: (name, revision) => this.#requireOwn().then(() => store.delete(name, revision)),
 		};
+	}
+
+	/** The name with which this node marks its reminders (N2). */
+	get reminderMark(): string | undefined {
+		return this.#isForeign ? (this.#options.cluster ?? DEFAULT_CLUSTER) : undefined;
+	}
+
+	/** Whether a reminder with this mark belongs to this node's cluster. */
+	ownsReminder(mark: string | undefined): boolean {
+		return mark === undefined ? !this.#isForeign : this.#isOwnName(mark);
+	}
+
+	#isOwnName(name: string): boolean {
+		const { cluster = DEFAULT_CLUSTER, renamedFrom } = this.#options;
+		return name === cluster || name === renamedFrom;
 	}
 
 	/** Reads the record, and creates it if there is none. It is not cached, because a store can be emptied. */
@@ -71,13 +90,6 @@ export class StoreIdentity {
 
 	get #mustClaim(): boolean {
 		return !this.#exists && (this.#options.cluster !== undefined || this.#options.listens());
-	}
-
-	async #requireOwn(): Promise<void> {
-		if (this.#mustClaim) await this.claim();
-		else if (!this.#isRead) await this.#read();
-		if (this.#conflict !== undefined)
-			throw new SkeinError("SKEIN_CONFIG_INVALID", this.#conflict, { details: { key: "actors.namespace" } });
 	}
 
 	async #readOrCreate(): Promise<StoreRecord> {
@@ -115,10 +127,12 @@ export class StoreIdentity {
 
 	#accept(record: StoreRecord): StoreRecord {
 		this.#exists = true;
-		const { cluster = DEFAULT_CLUSTER } = this.#options;
-		if (record.cluster === cluster || this.#conflict !== undefined) return record;
-		this.#conflict = `the actor store belongs to the cluster ${JSON.stringify(record.cluster)}, and this node to ${JSON.stringify(cluster)}, so the node neither fires nor sets reminders, and actors with the same key share their state. Give this cluster its own actors.namespace. If you have renamed it, stop its nodes and delete the record "${this.#name}" from the store`;
-		process.emitWarning(this.#conflict, { type: "SkeinWarning" });
+		const wasForeign = this.#isForeign;
+		this.#isForeign = !this.#isOwnName(record.cluster);
+		if (wasForeign || !this.#isForeign) return record;
+		const [owner, own] = [record.cluster, this.reminderMark].map((name) => JSON.stringify(name));
+		const message = `the actor store belongs to the cluster ${owner}, and this node to ${own}, so the node does not fire the reminders of ${owner}, and actors with the same key share their state. Give this cluster its own actors.namespace. If you have renamed it, set actors.renamedFrom to ${owner}`;
+		process.emitWarning(message, { type: "SkeinWarning" });
 		return record;
 	}
 

@@ -1,5 +1,5 @@
 /**
- * Knows whether this node can reach the actor store. It reads one record when somebody asks, so a node that nobody probes sends
+ * Knows whether this node can reach the actor store. It reads one record on demand, so a node that nobody probes sends
  * nothing. Failed saves do not count, because their cause may be the value.
  */
 import { type Clock, errorMessage, type StateStore } from "@skein/kernel";

@@ -1,13 +1,25 @@
-/** Keeps the subscriptions of a program that is not a member of the cluster connected to one node, and to another when that has gone. */
-import { wait } from "@skein/kernel";
+/** Keeps the subscriptions of a program that is not a member of the cluster connected to one node, and to another when that stops or has gone. */
+import { type NodeView, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
 import type { NodeNames } from "../identity/node-names.js";
 import { Subscribers, type Subscription } from "./subscriptions.js";
-import { FEED, followTopic, openFeed, subscribeTopic, unfollowTopic } from "./topic-calls.js";
+import {
+	endFeed,
+	FEED,
+	followTopic,
+	openFeed,
+	readPositions,
+	resumeFeed,
+	subscribeTopic,
+	unfollowTopic,
+} from "./topic-calls.js";
 import { openFeedUpstream, openStreamsUpstream, type TopicNode, type Upstream } from "./upstreams.js";
 
 const RECONNECT_DELAY_MS = 100;
+
+/** What a node offers is unknown until it is linked. */
+const hasFeeds = ({ functions }: NodeView): boolean => functions?.has(FEED) ?? true;
 
 export class Relay {
 	/** The subscriptions by topic, for what the program publishes while it has no node. */
@@ -25,6 +37,7 @@ export class Relay {
 	}
 
 	add(subscription: Subscription): void {
+		if (this.#all.has(subscription)) return;
 		this.#all.add(subscription);
 		this.subscribers.add(subscription.topic, subscription);
 		this.#upstream?.add(subscription);
@@ -43,13 +56,7 @@ export class Relay {
 	async #run(): Promise<void> {
 		this.#isRunning = true;
 		while (this.#all.size > 0) {
-			const upstream = this.#connect();
-			this.#upstream = upstream;
-			for (const subscription of this.#all) {
-				if (upstream === undefined) subscription.begin();
-				else upstream.add(subscription);
-			}
-			await upstream?.closed;
+			const upstream = await this.#follow();
 			const hasFailed = this.#upstream === upstream;
 			this.#upstream?.close();
 			this.#upstream = undefined;
@@ -58,27 +65,69 @@ export class Relay {
 		this.#isRunning = false;
 	}
 
-	/** Returns undefined if there is no node. Each attempt takes the next node, and prefers those that have feeds. */
-	#connect(): Upstream | undefined {
+	/** Connects to a node, and moves on whenever its node stops. Resolves with the last upstream when that has ended or failed. */
+	async #follow(): Promise<Upstream | undefined> {
+		const nodes = this.#findNodes();
+		const withFeeds = nodes.filter(hasFeeds);
+		if (nodes.length === 0) {
+			for (const subscription of this.#all) subscription.markStarted();
+			return undefined;
+		}
+		if (withFeeds.length === 0) {
+			const streams = this.#use(openStreamsUpstream(this.#connect(nodes)));
+			await streams.closed;
+			return streams;
+		}
+		let node = this.#connect(withFeeds);
+		let feed = this.#use(openFeedUpstream(node));
+		while ((await feed.stopping) && this.#upstream === feed) {
+			const others = this.#findNodes().filter((one) => hasFeeds(one) && !one.draining && one.name !== node.name);
+			if (others.length === 0) break;
+			const previous = feed;
+			node = this.#connect(others, true);
+			feed = this.#use(openFeedUpstream(node));
+			try {
+				await previous.handOver(feed);
+			} catch {
+				// One of the nodes is lost, so the program connects again as after any loss.
+				return feed;
+			} finally {
+				previous.close();
+			}
+		}
+		await feed.closed;
+		return feed;
+	}
+
+	#use<U extends Upstream>(upstream: U): U {
+		this.#upstream = upstream;
+		for (const subscription of this.#all) upstream.add(subscription);
+		return upstream;
+	}
+
+	#findNodes(): NodeView[] {
 		const { self } = this.#nodes;
 		const names = new Set(
 			this.#nodes.members().map((member) => (member === self ? undefined : this.#nodes.nameOf(member))),
 		);
-		const nodes = this.#runtime.nodes().filter(({ name }) => names.has(name));
-		if (nodes.length === 0) return undefined;
-		// What a node offers is unknown until it is linked.
-		const withFeeds = nodes.filter(({ functions }) => functions?.has(FEED) ?? true);
-		const choices = withFeeds.length > 0 ? withFeeds : nodes;
+		return this.#runtime.nodes().filter(({ name }) => names.has(name));
+	}
+
+	/** Each attempt takes the next node. */
+	#connect(choices: readonly NodeView[], isPaused = false): TopicNode & { readonly name: string } {
 		const { name } = choices[this.#connections % choices.length]!;
 		this.#connections += 1;
 		const at = callAt({ node: name }, { background: true }, this.#runtime.place());
-		const feed = `${self}/${this.#connections}`;
-		const node: TopicNode = {
-			openFeed: () => at.spawnStream(openFeed, feed),
+		const feed = `${this.#nodes.self}/${this.#connections}`;
+		return {
+			name,
+			openFeed: () => at.spawnStream(openFeed, feed, isPaused),
 			follow: (topic, id) => at.spawnFn(followTopic, feed, topic, id),
 			unfollow: (topic, id) => at.spawnFn(unfollowTopic, feed, topic, id).outcome(),
 			subscribe: (topic) => at.spawnStream(subscribeTopic, topic),
+			readPositions: () => at.spawnFn(readPositions, feed),
+			endFeed: (positions) => at.spawnFn(endFeed, feed, positions),
+			resumeFeed: (positions) => at.spawnFn(resumeFeed, feed, positions),
 		};
-		return withFeeds.length > 0 ? openFeedUpstream(node) : openStreamsUpstream(node);
 	}
 }

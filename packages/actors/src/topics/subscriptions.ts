@@ -1,12 +1,21 @@
 /** The buffer of one subscription, and the subscriptions of a runtime by topic. */
-import type { TopicNews } from "./topic-calls.js";
+import type { Position, TopicBatch } from "./topic-calls.js";
 
 const MAX_BUFFERED_VALUES = 10_000;
+/** A batch ends with the value that exceeds this size. */
+export const MAX_BATCH_BYTES: number = 256 * 1_024;
+
+/** How many of the values go into a batch of `maxBytes`. */
+export function countBatch(values: readonly Uint8Array[], maxBytes: number = MAX_BATCH_BYTES): number {
+	let count = 0;
+	for (let bytes = 0; count < values.length && bytes < maxBytes; count += 1) bytes += values[count]!.length;
+	return count;
+}
 
 /** Receives the encoded values of a topic. */
 export interface Subscriber {
 	/** @param dropped how many values were lost before this one */
-	push(value: Uint8Array, dropped?: number): void;
+	push(value: Uint8Array, dropped?: number, position?: Position): void;
 }
 
 /** Holds the newest values, and counts those that it drops. */
@@ -25,16 +34,18 @@ export class ValueBuffer implements Subscriber {
 export class Subscription implements Subscriber {
 	readonly topic: string;
 	/** Resolves when the subscription receives values, or has ended. */
-	readonly begun: Promise<void>;
-	begin: () => void = () => undefined;
+	readonly started: Promise<void>;
+	markStarted: () => void = () => undefined;
+	/** The number of values that the reader was sent, including the dropped ones. */
+	sent = 0;
 	#buffer = new ValueBuffer();
 	#end: { readonly error: unknown } | undefined;
 	#wake: () => void = () => undefined;
 
 	constructor(topic: string) {
 		this.topic = topic;
-		this.begun = new Promise((resolve) => {
-			this.begin = resolve;
+		this.started = new Promise((resolve) => {
+			this.markStarted = resolve;
 		});
 	}
 
@@ -43,21 +54,40 @@ export class Subscription implements Subscriber {
 		this.#wake();
 	}
 
+	/** The number of values that are buffered, or were dropped since the last batch. */
+	get backlog(): number {
+		return this.#buffer.values.length + this.#buffer.dropped;
+	}
+
+	/** Empties the buffer. */
+	take(): ValueBuffer {
+		const taken = this.#buffer;
+		this.#buffer = new ValueBuffer();
+		return taken;
+	}
+
+	/** Puts earlier values before the buffered ones. */
+	prepend([values, dropped]: TopicBatch): void {
+		const later = this.take();
+		this.#buffer.dropped = dropped + later.dropped;
+		for (const value of values.concat(later.values)) this.#buffer.push(value);
+	}
+
 	/** The reader gets the error, if there is one, after the buffered values. */
 	end(error?: unknown): void {
 		this.#end ??= { error };
-		this.begin();
+		this.markStarted();
 		this.#wake();
 	}
 
-	/** Yields the buffered values in batches. The first batch says that the subscription has begun, and may be empty. */
-	async *read(): AsyncGenerator<TopicNews, void, never> {
-		await this.begun;
+	/** Yields the buffered values in batches. The first batch says that the subscription has started, and may be empty. */
+	async *read(): AsyncGenerator<TopicBatch, void, never> {
+		await this.started;
 		if (this.#end === undefined) yield [[], 0];
 		for (;;) {
-			const { values, dropped } = this.#buffer;
-			if (values.length > 0) {
-				this.#buffer = new ValueBuffer();
+			if (this.backlog > 0) {
+				const { values, dropped } = this.take();
+				this.sent += values.length + dropped;
 				yield [values, dropped];
 			} else if (this.#end !== undefined) break;
 			else
@@ -72,6 +102,10 @@ export class Subscription implements Subscriber {
 export class Subscribers {
 	readonly #byTopic = new Map<string, Set<Subscriber>>();
 
+	get isEmpty(): boolean {
+		return this.#byTopic.size === 0;
+	}
+
 	add(topic: string, subscriber: Subscriber): void {
 		this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Set()).add(subscriber));
 	}
@@ -81,7 +115,7 @@ export class Subscribers {
 		if (all?.delete(subscriber) === true && all.size === 0) this.#byTopic.delete(topic);
 	}
 
-	deliver(topic: string, value: Uint8Array, dropped?: number): void {
-		for (const subscriber of this.#byTopic.get(topic) ?? []) subscriber.push(value, dropped);
+	deliver(topic: string, value: Uint8Array, dropped?: number, position?: Position): void {
+		for (const subscriber of this.#byTopic.get(topic) ?? []) subscriber.push(value, dropped, position);
 	}
 }

@@ -1,14 +1,41 @@
 /** The functions by which programs, actors and nodes use topics. Values are encoded already, so nodes only pass them on. */
 import { distributed } from "@skein/registry";
-import { currentCaller, currentService, currentTask, type NodeService } from "@skein/runtime/seam";
+import {
+	currentCaller,
+	currentService,
+	currentTask,
+	findCurrentTask,
+	type NodeService,
+	type RunningTask,
+} from "@skein/runtime/seam";
+import { identityOf } from "../identity/identity.js";
+
+/** The position of a value among all that one node or program has published, counted from 1. */
+export type Position = readonly [publisher: string, sequence: number];
+
+/** Names a subscription of a keyed actor, or of a spawned one that may restart. */
+export interface SubscriptionId {
+	readonly actor: string;
+	readonly topic: string;
+	readonly number: number;
+	/** True if a spawned actor has had an earlier instance. */
+	readonly isRestart?: boolean;
+}
 
 /** What a subscription gets at once: the values, and how many were dropped before them. */
-export type TopicNews = readonly [values: readonly Uint8Array[], dropped: number];
+export type TopicBatch = readonly [values: readonly Uint8Array[], dropped: number];
 
-/** What a feed carries: values of a topic, or the id of a subscription that receives the values from here on. */
-export type FeedItem = readonly [topic: string, ...TopicNews] | number;
+/** The last item of a feed that is handed over. The feed has carried the values up to these positions. */
+export interface FeedEnd {
+	readonly positions: readonly Position[];
+}
+
+/** What a feed carries: values of a topic, the id of a subscription that receives the values from here on, or a handover event. */
+export type FeedItem = readonly [topic: string, ...TopicBatch] | number | "stopping" | FeedEnd;
 
 interface FeedTopics {
+	readonly topics: Iterable<string>;
+	resume(positions: readonly Position[]): void;
 	follow(topic: string, subscription: number): void;
 	unfollow(topic: string, subscription: number): void;
 }
@@ -17,12 +44,15 @@ interface HasTopics extends NodeService {
 	readonly topics: {
 		/** Resolves when all nodes have the value. */
 		publish(name: string, value: Uint8Array): Promise<void>;
-		/** Gives a value to the subscriptions of this node. */
-		hear(name: string, value: Uint8Array): void;
-		/** The first news are empty, and say that the subscription has begun. It ends when `signal` fires. */
-		subscribe(name: string, signal: AbortSignal): AsyncGenerator<TopicNews, void, never>;
+		/** Delivers a value to the subscriptions of this node. */
+		deliver(name: string, value: Uint8Array, position?: Position): void;
+		/** The first batch is empty, and says that the subscription has started. It ends when the signal of `task` fires. */
+		subscribe(name: string, task: RunningTask, id?: SubscriptionId): AsyncGenerator<TopicBatch, void, never>;
 		/** The first batch is empty, and says that the feed is open. It ends when `signal` fires. */
-		openFeed(id: string, signal: AbortSignal): AsyncGenerator<readonly FeedItem[], void, never>;
+		openFeed(id: string, signal: AbortSignal, isPaused?: boolean): AsyncGenerator<readonly FeedItem[], void, never>;
+		/** Ends the feed once this node has reached the positions. */
+		endFeed(id: string, positions: readonly Position[]): Promise<void>;
+		latestPositions(): readonly Position[];
 		readonly feeds: ReadonlyMap<string, FeedTopics>;
 	};
 }
@@ -34,31 +64,41 @@ function here(name: string): HasTopics["topics"] {
 	return currentService<HasTopics>().topics;
 }
 
+/** Refuses a caller that may not call the class of a keyed actor. Of a spawned one, only the number of missed values is at stake. */
+export function checkActor(actor: string): void {
+	const entry = identityOf(actor)?.entry;
+	if (entry !== undefined) currentCaller().checkCall(entry);
+}
+
 export const publishValue = distributed(
 	{ id: "skein/actors/publish", ...service },
 	(name: string, value: Uint8Array): Promise<void> => here(name).publish(name, value),
 );
 
 /** All nodes that pass on values offer this function. */
-export const HEAR = "skein/actors/hear-topic";
+export const DELIVER = "skein/actors/hear-topic";
 
-export const hearValue = distributed({ id: HEAR, ...service }, (name: string, value: Uint8Array): void =>
-	here(name).hear(name, value),
+export const deliverValue = distributed(
+	{ id: DELIVER, ...service },
+	(name: string, value: Uint8Array, position?: Position): void => here(name).deliver(name, value, position),
 );
 
 export const subscribeTopic = distributed(
 	{ id: "skein/actors/subscribe", ...service },
-	(name: string): AsyncGenerator<TopicNews, void, never> => here(name).subscribe(name, currentTask().signal),
+	(name: string, id?: SubscriptionId): AsyncGenerator<TopicBatch, void, never> => {
+		if (id !== undefined) checkActor(id.actor);
+		return here(name).subscribe(name, findCurrentTask()!, id && { ...id, topic: name });
+	},
 );
 
-/** Releases before 0.4.0 have neither this function nor the next two. */
+/** Releases before 0.4.0 have neither this function nor those below. */
 export const FEED = "skein/actors/open-feed";
 
 /** A new feed carries nothing, so access is checked when a topic is added to it. */
 export const openFeed = distributed(
 	{ id: FEED, ...service },
-	(feed: string): AsyncGenerator<readonly FeedItem[], void, never> =>
-		currentService<HasTopics>().topics.openFeed(feed, currentTask().signal),
+	(feed: string, isPaused?: boolean): AsyncGenerator<readonly FeedItem[], void, never> =>
+		currentService<HasTopics>().topics.openFeed(feed, currentTask().signal, isPaused),
 );
 
 /** Does nothing if the feed has ended. Its program then opens another. */
@@ -70,4 +110,26 @@ export const followTopic = distributed(
 export const unfollowTopic = distributed(
 	{ id: "skein/actors/unfollow-topic", ...service },
 	(feed: string, name: string, subscription: number): void => here(name).feeds.get(feed)?.unfollow(name, subscription),
+);
+
+/** Refuses a caller that may not use all topics of the feed. */
+function hereForFeed(feed: string): HasTopics["topics"] {
+	const { topics } = currentService<HasTopics>();
+	for (const name of topics.feeds.get(feed)?.topics ?? []) here(name);
+	return topics;
+}
+
+export const readPositions = distributed(
+	{ id: "skein/actors/read-positions", ...service },
+	(feed: string): readonly Position[] => hereForFeed(feed).latestPositions(),
+);
+
+export const endFeed = distributed(
+	{ id: "skein/actors/end-feed", ...service },
+	(feed: string, positions: readonly Position[]): Promise<void> => hereForFeed(feed).endFeed(feed, positions),
+);
+
+export const resumeFeed = distributed(
+	{ id: "skein/actors/resume-feed", ...service },
+	(feed: string, positions: readonly Position[]): void => hereForFeed(feed).feeds.get(feed)?.resume(positions),
 );

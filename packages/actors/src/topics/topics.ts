@@ -1,60 +1,151 @@
 /**
- * The part that one node or program has in topics.
+ * The topics of one node or program.
  *
  * P1  each node has the subscriptions of its own threads, and the feeds of the programs that have chosen it. A publisher notifies all nodes.
  * P2  each subscription gets the values of one publisher in their order, and each value once.
- * P3  a subscription that is not read loses the oldest values, and is told how many. It delays nobody.
+ * P3  a subscription that is not read loses the oldest values, and reports how many. It delays nobody.
  * P4  a value that is published after `subscribe` was called in the same program reaches that subscription.
  * P5  a subscription that a node refuses fails with that error.
+ * P6  a node that stops asks programs to move their feeds to other nodes, and waits for that.
  */
+import { wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
+import { callAt, type RunningTask } from "@skein/runtime/seam";
+import { identityOf } from "../identity/identity.js";
 import { NodeNames } from "../identity/node-names.js";
+import { ActorSubscription } from "./actor-subscription.js";
 import { Feed } from "./feed.js";
+import { TAKE_PARKED } from "./handover-calls.js";
+import { Handovers, type Receivers } from "./handovers.js";
+import { Positions } from "./positions.js";
 import { Relay } from "./relay.js";
 import { Subscribers, Subscription } from "./subscriptions.js";
-import { type FeedItem, HEAR, hearValue, type TopicNews } from "./topic-calls.js";
+import {
+	DELIVER,
+	deliverValue,
+	FEED,
+	type FeedItem,
+	type Position,
+	type SubscriptionId,
+	type TopicBatch,
+} from "./topic-calls.js";
+
+/** How long a program that does not move its feed delays a drain. It is longer than a node waits to catch up with another. */
+const FEED_TIMEOUT_MS = 7_000;
+const POLL_MS = 20;
+const WARNING_INTERVAL_MS = 60_000;
 
 export class Topics {
 	/** The open feeds of programs, by their ids. */
 	readonly feeds: Map<string, Feed> = new Map();
+	/** Those of keyed actors. */
+	readonly handovers: Handovers;
+	/** Those of spawned actors are separate, so that a restart makes no activation of a keyed actor ask another node. */
+	readonly #restarts: Handovers;
 	readonly #runtime: Runtime;
 	readonly #nodes: NodeNames;
 	readonly #subscribers = new Subscribers();
 	readonly #relay: Relay;
-	/** Resolves when the subscriptions that were requested here have begun. */
-	#begun: Promise<unknown> = Promise.resolve();
+	readonly #positions: Positions;
+	readonly #relayed = new WeakSet<Subscription>();
+	/** A program that is not a member of the cluster gets the values through a node. */
+	readonly #receivers: Receivers = {
+		add: (subscription) => {
+			if (this.#nodes.members().includes(this.#nodes.self)) {
+				this.#subscribers.add(subscription.topic, subscription);
+				subscription.markStarted();
+			} else {
+				this.#relayed.add(subscription);
+				this.#relay.add(subscription);
+			}
+		},
+		delete: (subscription) => {
+			if (this.#relayed.delete(subscription)) this.#relay.delete(subscription);
+			else this.#subscribers.delete(subscription.topic, subscription);
+		},
+	};
+	#published = 0;
+	#isStopping = false;
+	#nextWarning = Number.NEGATIVE_INFINITY;
+	/** Resolves when the subscriptions that were requested here have started. */
+	#started: Promise<unknown> = Promise.resolve();
 
 	constructor(runtime: Runtime) {
 		this.#runtime = runtime;
-		this.#nodes = new NodeNames(runtime, HEAR);
+		this.#nodes = new NodeNames(runtime, DELIVER);
 		this.#relay = new Relay(runtime, this.#nodes);
+		this.#positions = new Positions(runtime.clock);
+		this.handovers = new Handovers(runtime, this.#receivers, this.#positions);
+		this.#restarts = new Handovers(runtime, this.#receivers, this.#positions);
+	}
+
+	handoversOf(actor: string): Handovers {
+		return identityOf(actor) === undefined ? this.#restarts : this.handovers;
+	}
+
+	/** Resolves when other nodes have taken the parked subscriptions, or are not going to. */
+	async drainHandovers(): Promise<void> {
+		await Promise.all([this.handovers.drain(), this.#restarts.drain()]);
+	}
+
+	close(): void {
+		this.handovers.close();
+		this.#restarts.close();
 	}
 
 	async publish(name: string, value: Uint8Array): Promise<void> {
-		await this.#begun;
+		await this.#started;
 		const { self } = this.#nodes;
-		const others = this.#nodes.members().filter((member) => member !== self);
-		const told = others.map((member) => this.#at(member)?.spawnFn(hearValue, name, value).outcome());
-		this.hear(name, value);
+		const position = [self, ++this.#published] as const;
+		const members = new Set(this.#nodes.members());
+		const others = this.#runtime.nodes().filter(({ instance = "" }) => instance !== self && members.has(instance));
+		const deliveries = others.map(({ name: node, functions }) => {
+			const at = callAt({ node }, { background: true }, this.#runtime.place());
+			// Nodes of 0.3.0 get no positions.
+			const more: [Position?] = functions?.has(TAKE_PARKED) === false ? [] : [position];
+			return at.spawnFn(deliverValue, name, value, ...more).outcome();
+		});
+		this.deliver(name, value, position);
 		if (others.length === 0) this.#relay.subscribers.deliver(name, value);
 		// A node that has gone has no subscriptions any more.
-		await Promise.all(told);
+		await Promise.all(deliveries);
 	}
 
-	hear(name: string, value: Uint8Array): void {
-		this.#subscribers.deliver(name, value);
+	deliver(name: string, value: Uint8Array, position?: Position): void {
+		const missed = position === undefined ? 0 : this.#positions.note(position);
+		if (missed > 0 && !this.#subscribers.isEmpty) this.#warnOfGap(missed);
+		this.#subscribers.deliver(name, value, 0, position);
 	}
 
-	subscribe(name: string, signal: AbortSignal): AsyncGenerator<TopicNews, void, never> {
-		const subscription = new Subscription(name);
-		this.#begun = this.#begun.then(() => subscription.begun);
-		signal.addEventListener("abort", () => subscription.end(), { once: true });
-		return this.#read(subscription);
+	/** Positions count the values of all topics together, so `dropped` cannot have this number. */
+	#warnOfGap(missed: number): void {
+		const { clock } = this.#runtime;
+		if (clock.now() < this.#nextWarning) return;
+		this.#nextWarning = clock.now() + WARNING_INTERVAL_MS;
+		const what = `node ${this.#runtime.nodes()[0]?.name} did not receive ${missed} of the values of a publisher`;
+		const message = `${what}, as happens in a network partition. Its subscriptions to topics may have missed them`;
+		process.emitWarning(message, { type: "SkeinWarning" });
 	}
 
-	async *openFeed(id: string, signal: AbortSignal): AsyncGenerator<readonly FeedItem[], void, never> {
-		const feed = new Feed(this.#subscribers);
+	subscribe(name: string, task: RunningTask, id?: SubscriptionId): AsyncGenerator<TopicBatch, void, never> {
+		const subscription = id === undefined ? new Subscription(name) : this.handoversOf(id.actor).open(id);
+		this.#started = this.#started.then(() => subscription.started);
+		const end = (): void => {
+			// The signal also fires when a stopping node has a quarter of its grace period left. The actor then has yet to move.
+			if (id !== undefined && !task.aborted) void this.handoversOf(id.actor).park(id);
+			else subscription.end();
+		};
+		task.signal.addEventListener("abort", end, { once: true });
+		return this.#read(subscription, id);
+	}
+
+	async *openFeed(
+		id: string,
+		signal: AbortSignal,
+		isPaused?: boolean,
+	): AsyncGenerator<readonly FeedItem[], void, never> {
+		const feed = new Feed(this.#subscribers, isPaused);
+		if (this.#isStopping) feed.notify("stopping");
 		this.feeds.set(id, feed);
 		try {
 			yield* feed.read(signal);
@@ -63,26 +154,40 @@ export class Topics {
 		}
 	}
 
-	async *#read(subscription: Subscription): AsyncGenerator<TopicNews, void, never> {
-		let isRelayed = false;
+	latestPositions(): readonly Position[] {
+		return this.#positions.latest();
+	}
+
+	async endFeed(id: string, positions: readonly Position[]): Promise<void> {
+		await this.#positions.catchUp(positions);
+		const feed = this.feeds.get(id);
+		feed?.notify({ positions: this.#positions.including(feed.received) });
+	}
+
+	/** Resolves when the programs have moved their feeds to other nodes, or are not going to. */
+	async drainFeeds(): Promise<void> {
+		const { clock } = this.#runtime;
+		const deadline = clock.now() + FEED_TIMEOUT_MS;
+		this.#isStopping = true;
+		for (const feed of this.feeds.values()) feed.notify("stopping");
+		while (this.feeds.size > 0 && this.#hasSuccessor && clock.now() < deadline) await wait(clock, POLL_MS);
+	}
+
+	get #hasSuccessor(): boolean {
+		return new NodeNames(this.#runtime, FEED).hasOthers;
+	}
+
+	async *#read(subscription: Subscription, id: SubscriptionId | undefined): AsyncGenerator<TopicBatch, void, never> {
 		try {
 			await this.#runtime.settled;
-			isRelayed = !this.#nodes.members().includes(this.#nodes.self);
-			if (isRelayed) this.#relay.add(subscription);
-			else {
-				this.#subscribers.add(subscription.topic, subscription);
-				subscription.begin();
-			}
+			if (id?.isRestart === true && subscription instanceof ActorSubscription)
+				await this.#restarts.resume(id, subscription);
+			else this.#receivers.add(subscription);
 			yield* subscription.read();
 		} finally {
 			subscription.end();
-			if (isRelayed) this.#relay.delete(subscription);
-			else this.#subscribers.delete(subscription.topic, subscription);
+			if (id !== undefined) this.handoversOf(id.actor).closed(id);
+			this.#receivers.delete(subscription);
 		}
-	}
-
-	#at(member: string): AddressedSpawns | undefined {
-		const node = this.#nodes.nameOf(member);
-		return node === undefined ? undefined : callAt({ node }, { background: true }, this.#runtime.place());
 	}
 }

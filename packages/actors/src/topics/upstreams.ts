@@ -1,7 +1,7 @@
 /** The two ways in which a program receives topics from a node: over one feed, or from a node of 0.3.0 over a stream per subscription. */
-import { isSkeinError } from "@skein/kernel";
+import { isSkeinError, SkeinError } from "@skein/kernel";
 import { Subscribers, type Subscription } from "./subscriptions.js";
-import type { FeedItem, TopicNews } from "./topic-calls.js";
+import type { FeedEnd, FeedItem, Position, TopicBatch } from "./topic-calls.js";
 
 type Stream<T> = AsyncIterableIterator<T> & { abort(): void };
 
@@ -11,7 +11,10 @@ export interface TopicNode {
 	follow(topic: string, subscription: number): PromiseLike<void>;
 	/** Never rejects. */
 	unfollow(topic: string, subscription: number): unknown;
-	subscribe(topic: string): Stream<TopicNews>;
+	subscribe(topic: string): Stream<TopicBatch>;
+	readPositions(): PromiseLike<readonly Position[]>;
+	endFeed(positions: readonly Position[]): PromiseLike<void>;
+	resumeFeed(positions: readonly Position[]): PromiseLike<void>;
 }
 
 export interface Upstream {
@@ -22,18 +25,35 @@ export interface Upstream {
 	close(): void;
 }
 
+export interface FeedUpstream extends Upstream {
+	/** Resolves with true when the node begins to stop, and with false if the connection ends before that. */
+	readonly stopping: Promise<boolean>;
+	/**
+	 * Ends this feed, and resumes the paused one with the next value.
+	 * @throws if one of the nodes is lost meanwhile
+	 */
+	handOver(next: FeedUpstream): Promise<void>;
+	/** Resolves with the positions of the node once it follows the topics of all subscriptions. */
+	readPositions(): Promise<readonly Position[]>;
+	resume(positions: readonly Position[]): PromiseLike<void>;
+}
+
 /** True for an error that a retry would only repeat. All others mean that the node has gone or is stopping. */
 const isRefusal = (error: unknown): boolean =>
 	isSkeinError(error) && /^SKEIN_(ACCESS_DENIED|NODE_OVERLOADED|CODEC_\w+)$/.test(error.code);
 
-export function openFeedUpstream(node: TopicNode): Upstream {
+export function openFeedUpstream(node: TopicNode): FeedUpstream {
 	const ids = new Map<Subscription, { readonly id: number; readonly followed: Promise<unknown> }>();
 	const pending = new Map<number, Subscription>();
 	const receiving = new Subscribers();
 	const stream = node.openFeed();
 	const opened = stream.next();
 	let lastId = 0;
-	const receive = (item: FeedItem): void => {
+	let onStopping: (isStopping: boolean) => void = () => undefined;
+	const stopping = new Promise<boolean>((resolve) => {
+		onStopping = resolve;
+	});
+	const receive = (item: Exclude<FeedItem, FeedEnd | "stopping">): void => {
 		if (typeof item !== "number") {
 			const [topic, values, dropped] = item;
 			for (const [at, value] of values.entries()) receiving.deliver(topic, value, at === 0 ? dropped : 0);
@@ -43,16 +63,41 @@ export function openFeedUpstream(node: TopicNode): Upstream {
 		if (subscription === undefined) return;
 		pending.delete(item);
 		receiving.add(subscription.topic, subscription);
-		subscription.begin();
+		subscription.markStarted();
 	};
+	let end: FeedEnd | undefined;
 	const read = async (): Promise<void> => {
 		await opened;
-		for await (const batch of stream) for (const item of batch) receive(item);
+		for await (const batch of stream)
+			for (const item of batch) {
+				if (typeof item === "object" && "positions" in item) {
+					end = item;
+					return;
+				}
+				if (item === "stopping") onStopping(true);
+				else receive(item);
+			}
 	};
-	return {
-		closed: read().catch((error: unknown) => {
+	const closed = read()
+		.catch((error: unknown) => {
 			if (isRefusal(error)) for (const subscription of ids.keys()) subscription.end(error);
-		}),
+		})
+		.then(() => onStopping(false));
+	return {
+		closed,
+		stopping,
+		async handOver(next) {
+			// The node may exit before it responds, so only the last item of the feed counts.
+			node.endFeed(await next.readPositions()).then(undefined, () => stream.abort());
+			await closed;
+			if (end === undefined) throw new SkeinError("SKEIN_TASK_LOST", "the feed has ended before its handover");
+			await next.resume(end.positions);
+		},
+		async readPositions() {
+			await Promise.all(Array.from(ids.values(), ({ followed }) => followed));
+			return node.readPositions();
+		},
+		resume: (positions) => node.resumeFeed(positions),
 		add(subscription) {
 			const id = ++lastId;
 			pending.set(id, subscription);
@@ -86,7 +131,7 @@ export function openStreamsUpstream(node: TopicNode): Upstream {
 		streams.set(subscription, stream);
 		try {
 			for await (const [values, dropped] of stream) {
-				subscription.begin();
+				subscription.markStarted();
 				for (const [at, value] of values.entries()) subscription.push(value, at === 0 ? dropped : 0);
 			}
 		} catch (error) {

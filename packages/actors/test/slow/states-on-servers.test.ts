@@ -61,7 +61,7 @@ describe.concurrent.each([
 			await Promise.all(stores.map((store) => store.close()));
 		});
 
-		it("keeps three copies, and goes on without its leader, which the address names first", async (context) => {
+		it("keeps three copies, and continues without its leader, which the address names first", async (context) => {
 			if (missing !== undefined) context.skip(missing);
 			const { expect } = context;
 			const { config, cluster } = await manage(({ streams }) => streams.info("KV_skein-state"));

@@ -1,7 +1,7 @@
 /** Gives a node of `skein run` the arguments and the environment of its program, just before the node's threads start. */
 import { readFileSync, statSync } from "node:fs";
 import { realClock, wait } from "@skein/kernel";
-import { findSurroundings, type ResolvedConfig, readSurroundings, type Surroundings } from "@skein/runtime/config";
+import { findRunFile, type ProgramState, type ResolvedConfig, readProgramState } from "@skein/runtime/config";
 
 /** The variables that configure one process. The nodes have all others from the program. */
 export const PER_PROCESS =
@@ -13,10 +13,10 @@ const POLL_MS = 20;
 
 /** Undefined if `skein run` has not started this process. Call this before the node changes its own environment. */
 export function adoptProgram(entries: readonly string[]): ResolvedConfig["programArgs"] {
-	const file = findSurroundings("readSurroundings");
+	const file = findRunFile("readSurroundings");
 	if (file === undefined) return undefined;
 	const inherited = { ...process.env };
-	const adopt = ({ args, env = inherited, cwd = process.cwd(), umask }: Surroundings): readonly string[] => {
+	const adopt = ({ args, env = inherited, cwd = process.cwd(), umask }: ProgramState): readonly string[] => {
 		if (umask !== undefined) process.umask(umask);
 		if (cwd !== process.cwd()) warnOfDirectory(cwd);
 		for (const name of Object.keys({ ...inherited, ...env })) {
@@ -28,12 +28,12 @@ export function adoptProgram(entries: readonly string[]): ResolvedConfig["progra
 		return args;
 	};
 	const adoptNow = (): readonly string[] => {
-		const surroundings = readSurroundings(file);
+		const surroundings = readProgramState(file);
 		if (surroundings.hasRuntime !== true) warnOfLaterVariables(file, surroundings.env ?? inherited);
 		return adopt(surroundings);
 	};
 	const isReady = (): boolean => {
-		const { env, hasRuntime } = readSurroundings(file);
+		const { env, hasRuntime } = readProgramState(file);
 		return hasRuntime === true || (env !== undefined && !entries.some(setsVariables));
 	};
 	const adoptLater = async (): Promise<readonly string[]> => {
@@ -53,7 +53,7 @@ const setsVariables = (entry: string): boolean =>
 /** Waits until the program starts a runtime, and names the variables that it has set by then and that the threads lack. */
 function warnOfLaterVariables(file: number, adopted: NodeJS.ProcessEnv): void {
 	realClock.schedule(10 * POLL_MS, () => {
-		const { env = {}, hasRuntime } = readSurroundings(file);
+		const { env = {}, hasRuntime } = readProgramState(file);
 		if (hasRuntime !== true) return warnOfLaterVariables(file, adopted);
 		const names = Object.keys(env).filter((name) => !PER_PROCESS.test(name) && env[name] !== adopted[name]);
 		if (names.length === 0) return;

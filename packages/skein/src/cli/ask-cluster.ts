@@ -1,4 +1,4 @@
-/** Joins the cluster for a moment, as a node that runs nothing, to read what its nodes tell about themselves. */
+/** Joins the cluster briefly, as a node that runs nothing, to read what its nodes report about themselves. */
 import { hostname, userInfo } from "node:os";
 import { errorMessage, KeepAlive, type NodeView, withoutLogin } from "@skein/kernel";
 import { Runtime } from "@skein/runtime";
@@ -20,11 +20,11 @@ export interface ClusterAnswer {
 	/** The nodes without this one. They are valid while `use` runs. */
 	readonly nodes: readonly NodeView[];
 	/**
-	 * Addresses that did not answer, each with the reason. It is empty if there are no nodes: `silence` then has the
+	 * Addresses that did not respond, each with the reason. It is empty if there are no nodes: `silence` then has the
 	 * reasons.
 	 */
 	readonly missing: readonly string[];
-	/** If there are no nodes, where none answered, and why. */
+	/** If there are no nodes, where none responded, and why. */
 	readonly silence: string;
 }
 
@@ -32,8 +32,8 @@ const seedsOf = ({ seed }: FlagValues): readonly string[] => configFromFlags({ s
 
 /** `use` gets the nodes while the links to them exist. */
 export async function askCluster<T>(flags: FlagValues, use: (answer: ClusterAnswer) => T | Promise<T>): Promise<T> {
-	// This node exists only for a moment, so it does not start the programs that the configuration allows a node to
-	// start, and it does not matter on which side of a cut network it is.
+	// This node exists only briefly, so it does not start the programs that the configuration allows a node to
+	// start, and it does not matter on which side of a network partition it is.
 	const { processes: _, split: __, ...config } = await loadConfig({ file: flags.config as string | undefined });
 	const asked =
 		flags.seed === undefined
@@ -69,12 +69,12 @@ export async function askCluster<T>(flags: FlagValues, use: (answer: ClusterAnsw
 	}
 }
 
-/** The logs of a node say who has changed it. */
+/** The logs of a node record who changed it. */
 function userName(): string {
 	try {
 		return userInfo().username;
 	} catch {
-		// The user of a container may have a number and no name.
+		// The user of a container may have a uid and no name.
 		return `user-${process.getuid?.()}`;
 	}
 }

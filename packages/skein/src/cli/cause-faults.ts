@@ -1,6 +1,6 @@
 /**
- * The work of `skein cluster chaos`: nodes of the local cluster are killed, stand still for a time, become slow, are cut off
- * from the others, or calculate wrongly. The same seed chooses the same nodes and moments.
+ * Implements `skein cluster chaos`: nodes of the local cluster are killed, frozen for a time, slowed down, partitioned from the others, or
+ * made to compute wrong results. The same seed chooses the same nodes and times.
  */
 import { rmSync } from "node:fs";
 import { type Clock, KeepAlive, type Random, wait } from "@skein/kernel";
@@ -14,7 +14,7 @@ export type Fault = (typeof FAULTS)[number];
 export interface FaultPlan {
 	/** For each fault: a share such as `30%`, a number of nodes, or their names with commas between them. */
 	readonly wanted: Readonly<Record<Fault, string | undefined>>;
-	/** All faults begin and end within this many milliseconds. */
+	/** All faults start and end within this many milliseconds. */
 	readonly time: number;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -23,10 +23,10 @@ export interface FaultPlan {
 }
 
 /** A slow node runs for a fifth of the time. In milliseconds. */
-const STANDS = 80;
-const RUNS = 20;
-/** Milliseconds between two looks whether a node has ended. */
-const LOOK = 10;
+const FROZEN_MS = 80;
+const RUNNING_MS = 20;
+/** The interval at which to poll whether a node has exited. */
+const POLL_MS = 10;
 
 /** @throws UsageError */
 export async function causeFaults({ wanted, time, clock, random, stopped }: FaultPlan): Promise<void> {
@@ -37,7 +37,7 @@ export async function causeFaults({ wanted, time, clock, random, stopped }: Faul
 	};
 	const faults = FAULTS.flatMap((fault) => {
 		const names = takeNodes(fault, wanted[fault], left, random);
-		// The nodes on one side of a cut are cut off together.
+		// The nodes on one side of a partition are isolated together.
 		const together = fault === "partition" && names.length > 0 ? drawTime() : undefined;
 		return names.map((name) => ({ fault, name, ...(together ?? drawTime()) }));
 	});
@@ -51,12 +51,12 @@ export async function causeFaults({ wanted, time, clock, random, stopped }: Faul
 }
 
 export interface Striker {
-	/** The result is true when all faults are to end early. Then the other two return at once. */
+	/** Returns true when all faults are to end early. Then the other two return at once. */
 	readonly isOver: () => boolean;
 	readonly pause: (milliseconds: number) => Promise<unknown>;
-	/** Resolves when the fault has ended. A node that is killed starts again by itself. @param lasts in milliseconds */
+	/** Resolves when the fault has ended. A node that is killed restarts by itself. @param lasts in milliseconds */
 	readonly strike: (fault: Fault, node: string, lasts: number) => Promise<void>;
-	/** Tells a node to stop. Resolves when it has ended, after which it starts again by itself. @param grace in milliseconds */
+	/** Asks a node to stop. Resolves when it has ended, after which it restarts by itself. @param grace in milliseconds */
 	readonly stop: (node: string, grace: number) => Promise<void>;
 }
 
@@ -85,7 +85,7 @@ export async function withFaults(
 		beginFault("stop", name, String(grace));
 		send(pid, "SIGTERM");
 		// The node must find the file, so this wait does not end early.
-		while (isAlive(pid)) await wait(clock, LOOK);
+		while (isAlive(pid)) await wait(clock, POLL_MS);
 		endFault("stop", name);
 	};
 	const strike = async (fault: Fault, name: string, lasts: number): Promise<void> => {
@@ -101,9 +101,9 @@ export async function withFaults(
 		}
 		while (!isOver && clock.now() < until) {
 			send(pid, "SIGSTOP");
-			await pause(fault === "freeze" ? until - clock.now() : STANDS);
+			await pause(fault === "freeze" ? until - clock.now() : FROZEN_MS);
 			send(pid, "SIGCONT");
-			if (fault === "slow") await pause(RUNS);
+			if (fault === "slow") await pause(RUNNING_MS);
 		}
 	};
 	try {

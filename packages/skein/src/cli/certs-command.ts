@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { decodeText, parseDuration, realDate } from "@skein/kernel";
 import type * as Certificates from "@skein/transport/certificates";
-import { type FlagValues, listOf, parseFlags, UsageError, unknownWord } from "./parse-flags.js";
+import { type FlagValues, listOf, parseFlags, UsageError, unknownArgument } from "./parse-flags.js";
 import { print } from "./terminal.js";
 
 type CertificateWithKey = Certificates.CertificateWithKey;
@@ -33,7 +33,7 @@ export async function certsCommand(args: string[]): Promise<number> {
 	if (what === "init" && name === undefined) await init(flags);
 	else if (what === "issue" && name !== undefined && rest.length === 0) await issue(name, flags);
 	else if (what === undefined || ["init", "issue"].includes(what)) throw new UsageError(USAGE);
-	else throw unknownWord(what, ["init", "issue"], USAGE);
+	else throw unknownArgument(what, ["init", "issue"], USAGE);
 	return 0;
 }
 
@@ -60,7 +60,7 @@ async function issue(given: string, flags: FlagValues): Promise<void> {
 	print(`tls: { ca: "${authority.cert}", cert: "${paths.cert}", key: "${paths.key}" }`);
 }
 
-/** @throws UsageError for files that are there, or of an authority that is not */
+/** @throws UsageError if the files exist already, or if those of the authority are missing */
 function pathsOf(name: string, flags: FlagValues, isThere = false): CertificateWithKey {
 	const folder = (flags.out as string | undefined) ?? "certs";
 	const paths = { cert: join(folder, `${name}.pem`), key: join(folder, `${name}.key`) };
@@ -86,7 +86,7 @@ function untilOf({ days }: FlagValues, standard: number): Date {
 	return new Date(realDate() + parseDuration(`${count}d`, "--days"));
 }
 
-/** Few programs need it, and it is large: whoever makes certificates installs it. */
+/** The library is large and rarely needed, so users who create certificates install it themselves. */
 async function importCertificates(): Promise<typeof Certificates> {
 	try {
 		return await import("@skein/transport/certificates");

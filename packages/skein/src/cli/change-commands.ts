@@ -1,4 +1,4 @@
-/** `skein taint`, `label`, `cordon`, `uncordon` and `drain` change what a running node takes. */
+/** `skein taint`, `label`, `cordon`, `uncordon` and `drain` change what a running node accepts. */
 import { countRemains, describeUnsaved, type Remains, type Unsaved, vacateNode } from "@skein/actors/service";
 import {
 	type NodeChange,
@@ -14,10 +14,10 @@ import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
 import { formatTaint } from "@skein/scheduler";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
-import { readLabels, readTaints } from "./placement-words.js";
+import { readLabels, readTaints } from "./placement-arguments.js";
 import { print, printError, printJson } from "./terminal.js";
 
-/** Reads the words after the node's name. Each command has a function of its own. */
+/** Reads the arguments after the node's name. Each command has a function for this. */
 type Read = (words: readonly string[], usage: string) => Partial<NodeChange>;
 
 export const taintCommand = command(
@@ -96,14 +96,14 @@ const FLAGS = {
 
 const USAGE = "usage: skein drain <node> [options]";
 
-/** Milliseconds between two checks of what runs there. This is longer than the time between two reports of a node's load. */
-const LOOK = 100;
-/** Milliseconds that the node has to say what still runs there. */
-const ANSWER_TIME = 2_000;
-/** The same for an answer that is not asked for again. */
-const SLOW_ANSWER_TIME = 30_000;
+/** The interval at which to poll the node. It is longer than the interval of the node's load reports. */
+const POLL_MS = 100;
+/** The timeout for asking the node what still runs there. */
+const REQUEST_TIMEOUT_MS = 2_000;
+/** The timeout for a request that is not repeated. */
+const SLOW_REQUEST_TIMEOUT_MS = 30_000;
 
-/** `skein drain <node>` lets no new calls go to the node, moves its actors by identity to others, and ends when nothing else runs there any more. */
+/** `skein drain <node>` cordons the node, moves its keyed actors to others, and ends when nothing else runs there any more. */
 export async function drainCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
 	if (help !== undefined) {
@@ -143,7 +143,7 @@ function describeEnd(name: string, actors: number): string {
 }
 
 class DrainedNode {
-	/** The number of actors by identity that stay on the node. */
+	/** The number of keyed actors that stay on the node. */
 	actors = 0;
 	readonly #runtime: Runtime;
 	readonly #name: string;
@@ -169,7 +169,7 @@ class DrainedNode {
 
 	/** Whether `moveActors` stops waiting for busy actors when the grace period is over. */
 	async honorsGrace(): Promise<boolean> {
-		const answer = await this.#calls(SLOW_ANSWER_TIME).spawnFn(countRemains).outcome();
+		const answer = await this.#calls(SLOW_REQUEST_TIMEOUT_MS).spawnFn(countRemains).outcome();
 		return answer.status === "ok" && answer.value.honorsGrace === true;
 	}
 
@@ -183,7 +183,7 @@ class DrainedNode {
 			if (calls <= 0 && idle) return true;
 			idle = calls <= 0;
 			if (!idle && milliseconds !== undefined && realClock.now() - start >= milliseconds) return false;
-			await wait(realClock, LOOK);
+			await wait(realClock, POLL_MS);
 		}
 	}
 
@@ -191,8 +191,8 @@ class DrainedNode {
 	async #remains(): Promise<Remains> {
 		const reported = { actors: 0, calls: this.#view()?.running ?? 0 };
 		if (reported.calls === 0 || !this.#haveActorsMoved) return reported;
-		const answer = await this.#calls(ANSWER_TIME).spawnFn(countRemains).outcome();
-		// A node that is busy or leaves gives no answer. It is asked again.
+		const answer = await this.#calls(REQUEST_TIMEOUT_MS).spawnFn(countRemains).outcome();
+		// A node that is busy or leaving does not respond. The request is repeated.
 		return answer.status === "ok" ? answer.value : reported;
 	}
 

@@ -27,7 +27,7 @@ import { truncate } from "./printing.js";
 import { askQueue } from "./stored-runs.js";
 import { plainText } from "./terminal.js";
 
-/** So many runs are named in a line. */
+/** The maximum number of runs that one line names. */
 const NAMED = 5;
 
 /** Returns a warning for each function and each reason. */
@@ -91,11 +91,11 @@ const namesOf = (runs: readonly FoundRun[]): string =>
 const GROUPS: ReadonlySet<string> = new Set<WorkflowAsk["group"]>(["step", "signal", "sleep", "call"]);
 
 /**
- * Says why the function cannot continue what the run has stored. The result is undefined if its text shows no reason.
+ * Says why the function cannot continue what the run has stored. Returns undefined if its source shows no reason.
  */
 function findChange({ asks }: Workflow, journal: readonly JournalEntry[]): string | undefined {
 	const all = splitEntries(journal).kept.filter(({ group }) => GROUPS.has(group));
-	// The run goes on without the others.
+	// The run continues without the others.
 	const stored = all.filter(findOrder(journal));
 	const fits = (ask: WorkflowAsk, { group, name }: JournalEntry): boolean =>
 		// Signals are numbered.

@@ -1,6 +1,5 @@
 /**
- * `skein cluster` keeps nodes on this machine until they are stopped, runs programs on them, and causes faults to test
- * them with.
+ * `skein cluster` runs nodes on this machine until they are stopped, runs programs on them, and injects faults to test them.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -14,11 +13,11 @@ import { parseValue } from "../internal/parse-value.js";
 import { printResult } from "./call-command.js";
 import { causeFaults, FAULTS } from "./cause-faults.js";
 import { clusterLog, findCluster, isAlive, removeClusterFiles, requireCluster } from "./cluster-file.js";
-import { keepCluster } from "./local-cluster.js";
-import { type FlagValues, parseFlags, UsageError, unknownWord, wholeNumber } from "./parse-flags.js";
+import { superviseCluster } from "./local-cluster.js";
+import { type FlagValues, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
+import { stopRequested } from "./stop-requested.js";
 import { print, printError, printJson } from "./terminal.js";
-import { toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
 	nodes: { type: "string", help: "start: number of node processes; default 5" },
@@ -42,8 +41,8 @@ const FLAGS = {
 	},
 } as const;
 
-/** Milliseconds between two checks whether a process has ended. */
-const LOOK = 50;
+/** The interval at which to poll whether a process has exited. */
+const POLL_MS = 50;
 
 const USAGE = `usage: skein cluster start [--nodes 10] [--entry app.ts]
        skein cluster status [--json]
@@ -62,7 +61,7 @@ const VERBS: Readonly<Record<string, (rest: readonly string[], flags: FlagValues
 	bench,
 	stop,
 	// `start` starts this command in the background.
-	keep: (_, { nodes, entry }) => keepCluster(Number(nodes), entry as string | undefined),
+	keep: (_, { nodes, entry }) => superviseCluster(Number(nodes), entry as string | undefined),
 };
 
 export async function clusterCommand(args: string[]): Promise<number> {
@@ -73,7 +72,7 @@ export async function clusterCommand(args: string[]): Promise<number> {
 	}
 	const [verb = "", ...rest] = positionals;
 	if (verb === "") throw new UsageError(`what?\n${USAGE}`);
-	if (!Object.hasOwn(VERBS, verb)) throw unknownWord(verb, Object.keys(VERBS), USAGE);
+	if (!Object.hasOwn(VERBS, verb)) throw unknownArgument(verb, Object.keys(VERBS), USAGE);
 	await VERBS[verb]!(rest, flags);
 	return 0;
 }
@@ -213,7 +212,7 @@ async function chaos(_: readonly string[], flags: FlagValues): Promise<void> {
 			throw new UsageError(`--replay brings its own faults, so it cannot be combined with --${other}`);
 		const { faultsOf, replayFaults } = await import("./replay-faults.js");
 		const faults = faultsOf(flags.replay);
-		const plan = { time: parseDuration(time, "--for"), clock: realClock, stopped: toldToStop() };
+		const plan = { time: parseDuration(time, "--for"), clock: realClock, stopped: stopRequested() };
 		return withCluster((runtime) => replayFaults(runtime, faults, plan));
 	}
 	const seed = wholeNumber(flags.seed, "seed") ?? Math.floor(realRandom.next() * 1e9);
@@ -225,19 +224,19 @@ async function chaos(_: readonly string[], flags: FlagValues): Promise<void> {
 		time: parseDuration(time, "--for"),
 		clock: realClock,
 		random: createSeededRandom(seed),
-		stopped: toldToStop(),
+		stopped: stopRequested(),
 	});
 }
 
 async function stop(): Promise<void> {
 	const { keeper, nodes } = requireCluster();
-	// The keeper removes the log, so nobody else would see the warnings of nodes that stop.
+	// The supervisor process removes the log, so nobody else would see the warnings of nodes that stop.
 	const log = openSync(clusterLog(), "a+");
 	const { size } = fstatSync(log);
 	process.kill(keeper, "SIGTERM");
 	const alive = new KeepAlive();
 	alive.hold();
-	while (isAlive(keeper)) await wait(realClock, LOOK);
+	while (isAlive(keeper)) await wait(realClock, POLL_MS);
 	alive.close();
 	const output = (await text(createReadStream("", { fd: log, start: size }))).trimEnd();
 	if (output !== "") printError(output);

@@ -1,6 +1,6 @@
 /**
- * The commands of `skein cluster` share these files. One says which nodes run and which process keeps them, and is
- * removed when the cluster ends. A folder tells the nodes what faults they have.
+ * The files that the `skein cluster` commands share. One records which nodes run and which process supervises them, and is removed when
+ * the cluster stops. A directory tells the nodes which faults are injected.
  */
 import {
 	existsSync,
@@ -21,7 +21,7 @@ const VERSION = 1;
 
 export interface ClusterFile {
 	readonly version: number;
-	/** The process that starts nodes again when they end. */
+	/** The supervisor process, which restarts nodes that exit. */
 	readonly keeper: number;
 	readonly nodes: readonly { readonly name: string; readonly address: string; readonly pid: number | undefined }[];
 }
@@ -36,7 +36,7 @@ export function writeClusterFile(state: Omit<ClusterFile, "version">): void {
 	renameSync(`${file()}.new`, file());
 }
 
-/** The result is undefined if no cluster runs in this folder. */
+/** Returns undefined if no cluster runs in this directory. */
 export function findCluster(): ClusterFile | undefined {
 	let text: string;
 	try {
@@ -51,7 +51,7 @@ export function findCluster(): ClusterFile | undefined {
 		);
 	}
 	if (isAlive(state.keeper)) return state;
-	// The keeper was killed, and its nodes have ended with it.
+	// The supervisor process was killed, and its nodes have ended with it.
 	removeClusterFiles();
 	return undefined;
 }
@@ -68,7 +68,7 @@ export function removeClusterFiles(): void {
 	try {
 		rmdirSync(FOLDER);
 	} catch {
-		// The folder has files of other programs.
+		// The directory has files of other programs.
 	}
 }
 
@@ -82,28 +82,27 @@ export function isAlive(pid: number): boolean {
 }
 
 /**
- * `partition`: the node reaches only others with this fault. `corrupt`: it calculates wrongly. `stop`: the next SIGTERM comes from
+ * `partition`: the node reaches only others with this fault. `corrupt`: it computes wrong results. `stop`: the next SIGTERM comes from
  * the command, and the file has the grace period in milliseconds.
  */
-export type ToldFault = "partition" | "corrupt" | "stop";
+export type InjectedFault = "partition" | "corrupt" | "stop";
 
-/** Milliseconds between two looks. */
-const LOOK = 50;
+/** The interval at which the faults are polled. */
+const POLL_MS = 50;
 
 /**
- * This folder has a file for each fault of a node. `skein cluster chaos` writes them, and nodes look there all
- * the time.
+ * This directory has a file for each fault of a node. `skein cluster chaos` writes them, and nodes poll it.
  */
 export const faultFolder = (): string => join(".skein", "faults");
 
-const fileOf = (fault: ToldFault, node: string): string => join(faultFolder(), `${fault} ${node}`);
+const fileOf = (fault: InjectedFault, node: string): string => join(faultFolder(), `${fault} ${node}`);
 
-export function beginFault(fault: ToldFault, node: string, text = ""): void {
+export function beginFault(fault: InjectedFault, node: string, text = ""): void {
 	mkdirSync(faultFolder(), { recursive: true });
 	writeFileSync(fileOf(fault, node), text);
 }
 
-export const endFault = (fault: ToldFault, node: string): void => rmSync(fileOf(fault, node), { force: true });
+export const endFault = (fault: InjectedFault, node: string): void => rmSync(fileOf(fault, node), { force: true });
 
 /** The grace period of a node that is stopped as a fault. Undefined if somebody else has stopped it. */
 export function findStopGrace(folder: string, node: string): number | undefined {
@@ -120,23 +119,23 @@ export class KnownFaults {
 	constructor(folder: string, onChange: () => void) {
 		this.#folder = folder;
 		this.#onChange = onChange;
-		this.#look();
+		this.#poll();
 	}
 
-	has(fault: ToldFault, node: string): boolean {
+	has(fault: InjectedFault, node: string): boolean {
 		return this.#files.has(`${fault} ${node}`);
 	}
 
-	readonly #look = (): void => {
+	readonly #poll = (): void => {
 		const files = new Set(filesIn(this.#folder));
 		const isSame = files.size === this.#files.size && [...files].every((file) => this.#files.has(file));
 		this.#files = files;
 		if (!isSame) this.#onChange();
-		realClock.schedule(LOOK, this.#look);
+		realClock.schedule(POLL_MS, this.#poll);
 	};
 }
 
-/** The folder exists only while there are faults. */
+/** The directory exists only while there are faults. */
 function filesIn(folder: string): string[] {
 	try {
 		return readdirSync(folder);

@@ -1,6 +1,6 @@
 /**
  * `skein cluster inject` and `skein cluster bench` give the nodes of the local cluster work: a job of the user, or
- * calls and a job that are measured.
+ * a benchmark of calls and a job.
  */
 import { pathToFileURL } from "node:url";
 import { realClock } from "@skein/kernel";
@@ -13,7 +13,7 @@ import { UsageError } from "./parse-flags.js";
 
 type AnyJob = Job<unknown, unknown, unknown>;
 
-/** @param file a module that exports one job, which `defineJob` has made */
+/** @param file a module that exports one job, which `defineJob` has created */
 export async function importJob(file: string): Promise<AnyJob> {
 	await import("@skein/macros/register");
 	const exported = Object.entries((await import(pathToFileURL(entryFile(file)).href)) as Record<string, unknown>);
@@ -46,27 +46,27 @@ export interface Measured {
 	readonly what: string;
 	readonly perSecond: number;
 	readonly unit: "calls" | "MB";
-	/** Milliseconds from a call to its result: for half of the calls, and for 99 of 100. */
+	/** The latency of a call in milliseconds: the median, and the 99th percentile. */
 	readonly half?: number;
 	readonly most?: number;
 }
 
-/** How many calls wait for their results at the same time. */
-const AT_ONCE = 1_000;
+/** How many calls are in flight at once. */
+const CONCURRENCY = 1_000;
 /** The text whose words are counted, in pieces of 64 KB. */
 const PIECES = 200;
 const PIECE = "the quick brown fox jumps over the lazy dog and runs away from it\n".repeat(1_000).slice(0, 65_536);
 
-/** Measures how fast the nodes answer and work. Each part takes `time` milliseconds. The job may take longer. */
+/** Measures how fast the nodes respond and work. Each part takes `time` milliseconds. The job may take longer. */
 export async function benchCluster(runtime: Runtime, nodes: readonly string[], time: number): Promise<Measured[]> {
 	const ends = nodes.map((node) => callAt({ node }, undefined, runtime.place()));
 	const call = (index: number): PromiseLike<unknown> => ends[index % ends.length]!.spawnFn(countWords, []);
 	// The first call to a node starts its thread.
 	await Promise.all(ends.map((_, index) => call(index)));
-	const [alone, together] = [await callFor(time, 1, call), await callFor(time, AT_ONCE, call)];
+	const [alone, together] = [await callFor(time, 1, call), await callFor(time, CONCURRENCY, call)];
 	return [
 		{ what: "calls, one after the other", ...alone },
-		{ what: `calls, ${AT_ONCE.toLocaleString("en")} at once`, ...together },
+		{ what: `calls, ${CONCURRENCY.toLocaleString("en")} at once`, ...together },
 		await countFor(runtime),
 	];
 }

@@ -1,4 +1,4 @@
-/** `skein config` and `skein access test` say what follows from the configuration. They ask no node. */
+/** `skein config` and `skein access test` say what follows from the configuration. They contact no node. */
 import { type AccessRule, decideAccess, explainConfig, loadConfig, type Operation } from "@skein/runtime/config";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";

@@ -13,8 +13,8 @@ import {
 } from "@skein/durable/service";
 import { nearestName, realClock, wait } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
-import { signalValue, unheardSignal } from "../internal/job-desk.js";
-import { configFlags, listOf, parseFlags, UsageError, unknownWord, wholeNumber } from "./parse-flags.js";
+import { signalValue, unheardSignal } from "../internal/dashboard-jobs.js";
+import { configFlags, listOf, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
 import { printTable, truncate } from "./printing.js";
 import { askQueue, writeJournalLine } from "./stored-runs.js";
 import { plainText, print, printError, printJson, printJsonWithNotes, printValue } from "./terminal.js";
@@ -149,7 +149,7 @@ export async function durableCommand(args: string[]): Promise<number> {
 	const [least, most] = verb === "signal" ? [1, 2] : [0, 0];
 	const isRight = (name === undefined) === WITHOUT_RUN.includes(verb) && rest.length >= least && rest.length <= most;
 	const { status, function: ofFunction, search } = flags as Filters;
-	if (status !== undefined && !STATUSES.includes(status)) throw unknownWord(status, STATUSES, USAGE);
+	if (status !== undefined && !STATUSES.includes(status)) throw unknownArgument(status, STATUSES, USAGE);
 	const filters = { status, function: ofFunction, search };
 	const isForMany =
 		Object.values(filters).some((one) => one !== undefined) && name === undefined && MANY.includes(verb);

@@ -26,7 +26,7 @@ const FLAGS = {
 
 const USAGE = "usage: skein exec [options] -- program [arguments]";
 
-/** The exit codes that shells use: not allowed, not found, out of time. */
+/** The exit codes that shells use: not allowed, not found, timed out. */
 const DENIED = 126;
 const NOT_STARTED = 127;
 const TIMEOUT = 124;

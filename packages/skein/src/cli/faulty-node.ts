@@ -1,6 +1,6 @@
 /**
- * Gives a node of the local cluster the faults of `skein cluster chaos` that only the node itself can have. Each link is
- * dialled by one of its two nodes. That node cuts it, in both directions.
+ * Injects those faults of `skein cluster chaos` that must happen inside a node. Each link is dialled by one of its two nodes. That node
+ * blocks it, in both directions.
  */
 import { basename } from "node:path";
 import { realClock, wait } from "@skein/kernel";
@@ -18,18 +18,18 @@ import {
 import { KnownFaults } from "./cluster-file.js";
 import { JobFiles } from "./offer-entries.js";
 
-/** Milliseconds between two attempts to reach a node that is cut off. */
-const PAUSE = 50;
+/** The delay between two attempts to reach a partitioned node. */
+const RETRY_DELAY_MS = 50;
 
 /** @param folder where the command writes the faults */
 export function startFaultyNode(config: Parameters<typeof machineEnvironment>[0], folder: string): Runtime {
 	const { name } = config.node;
-	const streams = new Map<CutStream, string>();
+	const streams = new Map<PartitionedStream, string>();
 	const faults = new KnownFaults(folder, () => {
-		for (const [stream, peer] of streams) stream.cut(isCut(peer));
+		for (const [stream, peer] of streams) stream.cut(isPartitioned(peer));
 	});
 	/** Nodes with the fault reach each other, and so do those without it. */
-	const isCut = (peer: string): boolean => faults.has("partition", peer) !== faults.has("partition", name);
+	const isPartitioned = (peer: string): boolean => faults.has("partition", peer) !== faults.has("partition", name);
 	const { transports, ...machine } = machineEnvironment(config);
 	const unix = transports.get("unix:///any");
 	const cutting = createStreamTransport({
@@ -37,9 +37,9 @@ export function startFaultyNode(config: Parameters<typeof machineEnvironment>[0]
 		async connect(uri, signal) {
 			const { path } = parseAddress(uri, "unix");
 			const peer = basename(path, ".sock");
-			while (isCut(peer) && !signal.aborted) await wait(realClock, PAUSE);
+			while (isPartitioned(peer) && !signal.aborted) await wait(realClock, RETRY_DELAY_MS);
 			const inner = await connectSocket({ uri, signal, options: { path } });
-			const stream = new CutStream(inner, () => streams.delete(stream));
+			const stream = new PartitionedStream(inner, () => streams.delete(stream));
 			streams.set(stream, peer);
 			return stream;
 		},
@@ -56,11 +56,11 @@ export function startFaultyNode(config: Parameters<typeof machineEnvironment>[0]
 	);
 }
 
-/** Nothing arrives on this stream, in both directions, while the network is cut. Afterwards it goes on where it was. */
-class CutStream implements ByteStream {
+/** During a partition, nothing passes through this stream in either direction. Afterwards it resumes where it stopped. */
+class PartitionedStream implements ByteStream {
 	readonly #inner: ByteStream;
 	#handlers: ByteStreamHandlers | undefined;
-	#isCut = false;
+	#isPartitioned = false;
 	#isPaused = false;
 	#held: (readonly Uint8Array[])[] = [];
 	#isEnding = false;
@@ -81,10 +81,10 @@ class CutStream implements ByteStream {
 		return this.#inner.identity;
 	}
 
-	cut(isCut: boolean): void {
-		if (isCut === this.#isCut) return;
-		this.#isCut = isCut;
-		if (isCut) {
+	cut(isPartitioned: boolean): void {
+		if (isPartitioned === this.#isPartitioned) return;
+		this.#isPartitioned = isPartitioned;
+		if (isPartitioned) {
 			this.#inner.pause();
 			return;
 		}
@@ -106,7 +106,7 @@ class CutStream implements ByteStream {
 	}
 
 	write(chunks: readonly Uint8Array[]): void {
-		if (this.#isCut) this.#held.push(chunks);
+		if (this.#isPartitioned) this.#held.push(chunks);
 		else this.#inner.write(chunks);
 	}
 
@@ -117,11 +117,11 @@ class CutStream implements ByteStream {
 
 	resume(): void {
 		this.#isPaused = false;
-		if (!this.#isCut) this.#inner.resume();
+		if (!this.#isPartitioned) this.#inner.resume();
 	}
 
 	end(): void {
-		if (this.#isCut) this.#isEnding = true;
+		if (this.#isPartitioned) this.#isEnding = true;
 		else this.#inner.end();
 	}
 

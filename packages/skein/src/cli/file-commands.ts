@@ -75,7 +75,7 @@ export async function catCommand(args: string[]): Promise<number> {
 
 /**
  * Returns false if the reader wants no more, like `head`.
- * @param isOwn whether nobody else has the memory of large pieces. A source that others have written may keep it
+ * @param isOwn whether nobody else has the memory of large pieces. A custom source may retain it
  */
 async function writeToStdout(pieces: AsyncIterable<Uint8Array>, isOwn: boolean): Promise<boolean> {
 	const write = promisify<Uint8Array, void>((piece, done) => process.stdout.write(piece, (error) => done(error)));
@@ -148,7 +148,7 @@ export async function copyCommand(args: string[]): Promise<number> {
 	}
 }
 
-/** What does not begin like an address is a path of this machine. Its end says whether a folder or its content is meant. */
+/** Anything that does not start like an address is a local path. A trailing slash says whether a directory or its content is meant. */
 function addressOf(word: string): string {
 	if (/^(?:file:|[a-z][a-z0-9+.-]+:\/\/)/i.test(word)) return word;
 	const end = /(?:^|\/)\.\.?\/*$/.test(word) ? "/." : word.endsWith("/") ? "/" : "";
@@ -162,7 +162,7 @@ const HASHING_FLAGS = {
 
 const MANIFEST_USAGE = "usage: skein manifest skein://node/directory[/path] [options] > file.manifest";
 
-/** `skein manifest` prints the manifest of a file or folder: the hashes of all blocks, by which readers check what they get. */
+/** `skein manifest` prints the manifest of a file or directory: the hashes of all blocks, by which readers check what they get. */
 export async function manifestCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, HASHING_FLAGS, MANIFEST_USAGE);
 	if (help !== undefined) {

@@ -11,11 +11,11 @@ import { type HttpAddress, parseHttpAddress } from "@skein/kernel/http";
 import { outliveOutput } from "@skein/pool/thread";
 import { Runtime } from "@skein/runtime";
 import { configFromFlags, loadConfig, mergeConfig, type ResolvedConfig } from "@skein/runtime/config";
-import { storedRuns } from "../internal/job-desk.js";
-import { offerEntries, warnOfSurroundings } from "./offer-entries.js";
+import { storedRuns } from "../internal/dashboard-jobs.js";
+import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
+import { stopRequested } from "./stop-requested.js";
 import { print, printError } from "./terminal.js";
-import { toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
 	...configFlags("entry", "expose", "serve", "transport", "seed", "threads", "insecure"),
@@ -36,11 +36,11 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	if (flags.mcp === true && flags["answers-to"] === undefined)
-		return answerApart(["gateway", ...args, "--answers-to", "3"]);
-	const patience = parseDuration((flags.grace as string | undefined) ?? "10s", "--grace");
+		return respondOnOwnPipe(["gateway", ...args, "--answers-to", "3"]);
+	const graceMs = parseDuration((flags.grace as string | undefined) ?? "10s", "--grace");
 	outliveOutput();
 	await import("@skein/macros/register");
-	const stop = toldToStop();
+	const stop = stopRequested();
 	const alive = new KeepAlive();
 	// The gateway has its defaults, whatever the configuration says.
 	const asked = mergeConfig({ gateway: {} }, configFromFlags(flags));
@@ -49,7 +49,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const httpAddress = http === undefined ? undefined : addressOf("--http", http, config);
 	const rpcAddress = flags.grpc === undefined ? undefined : addressOf("--grpc", flags.grpc as string, config);
 	const { files, functions } = offerEntries(config.entry);
-	warnOfSurroundings(config.node.name, { files, functions });
+	warnOfProgramReads(config.node.name, { files, functions });
 	const { Clients, findTypes, serveAgent, serveGrpc, serveHttp } = await import("@skein/gateway");
 	const settings = config.gateway!;
 	// The nodes of Python processes are in this process, and dial this one.
@@ -59,13 +59,13 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const types = findTypes(files, functions);
 	types.catch(({ message }: Error) => printError(`skein: ${message}`));
 	const clients = new Clients({ runtime, known, types, settings });
-	const offered = clients.everybody.functions;
+	const offered = clients.unrestricted.functions;
 	try {
 		const answers = wholeNumber(flags["answers-to"], "answers-to");
 		const agent =
 			answers === undefined
 				? undefined
-				: serveAgent(clients.everybody, process.stdin, createWriteStream("", { fd: answers, autoClose: false }));
+				: serveAgent(clients.unrestricted, process.stdin, createWriteStream("", { fd: answers, autoClose: false }));
 		const server =
 			httpAddress === undefined ? undefined : await serveHttp(clients, settings, httpAddress, storedRuns(runtime));
 		const rpc =
@@ -86,7 +86,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		process.send?.({ ready: server?.origin, grpc: rpc?.address, node: runtime.address });
 		alive.hold();
 		const told = await Promise.race([stop, ...(agent === undefined ? [] : [agent])]);
-		const grace = told === "disconnect" ? 0 : patience;
+		const grace = told === "disconnect" ? 0 : graceMs;
 		await Promise.all([server?.close(), rpc?.close(grace), runtime.shutdown({ grace })]);
 		return 0;
 	} finally {
@@ -125,13 +125,13 @@ function addressOf(flag: string, address: string, { insecure }: ResolvedConfig):
 }
 
 /**
- * Starts this command again in a process that separates its answers from its other output. Threads and programs print
- * directly to standard output, and whoever reads messages there would take that text for one.
- * @param args must include the number of the file descriptor for answers, which is 3
+ * Starts this command again in a process that separates its responses from its other output. Threads and programs print
+ * directly to standard output, and a client that reads messages there would take that text for one.
+ * @param args must include the number of the file descriptor for responses, which is 3
  */
-async function answerApart(args: readonly string[]): Promise<number> {
+async function respondOnOwnPipe(args: readonly string[]): Promise<number> {
 	const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args], {
-		// The output of that process goes to our standard error, and its answers go to our standard output.
+		// The output of that process goes to our standard error, and its responses go to our standard output.
 		stdio: ["inherit", 2, 2, 1],
 	});
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));

@@ -1,4 +1,4 @@
-/** `skein actors`, `channels` and `objects` ask all nodes what lives there. */
+/** `skein actors`, `channels` and `objects` ask all nodes what they host. */
 import type { ActorList, ActorView } from "@skein/actors/service";
 import type { ChannelView } from "@skein/channels/service";
 import { realClock, wait } from "@skein/kernel";
@@ -21,7 +21,7 @@ interface ActorRow extends ActorView {
 	readonly node: string;
 }
 
-/** `skein actors` lists the actors that live on each node, with the messages that wait for them. */
+/** `skein actors` lists the actors that run on each node, with the messages that wait for them. */
 export async function actorsCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, ACTORS_FLAGS, ACTORS_USAGE);
 	if (help !== undefined) {
@@ -67,14 +67,14 @@ const CHANNELS_FLAGS = {
 	...CLUSTER_FLAGS,
 } as const;
 const CHANNELS_USAGE = "usage: skein channels [options]; it samples for one second first";
-const PAUSE = 1_000;
+const SAMPLE_INTERVAL_MS = 1_000;
 
 interface ChannelRow extends ChannelView {
 	/** The name of the program's node. */
 	readonly node: string;
 }
 
-interface Look {
+interface Sample {
 	readonly at: number;
 	readonly rows: readonly ChannelRow[];
 	readonly silent: readonly string[];
@@ -92,13 +92,13 @@ export async function channelsCommand(args: string[]): Promise<number> {
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${CHANNELS_USAGE}`);
 	return askCluster(flags, async (answer) => {
-		const look = async (): Promise<Look> => {
+		const look = async (): Promise<Sample> => {
 			const { answers, ...others } = await askAround<readonly ChannelView[]>(answer.runtime, "$skein/channels");
 			const rows = answers.flatMap(({ node, answer: channels }) => channels.map((one) => ({ node, ...one })));
 			return { at: realClock.now(), rows, ...others };
 		};
 		let before = await look();
-		if (answer.nodes.length > 0) await wait(realClock, PAUSE);
+		if (answer.nodes.length > 0) await wait(realClock, SAMPLE_INTERVAL_MS);
 		return eachSecond(flags.watch === true, async () => {
 			const now = await look();
 			const rows = now.rows.map((row) => ({ ...row, ...ratesOf(row, before, now.at) }));
@@ -111,9 +111,9 @@ export async function channelsCommand(args: string[]): Promise<number> {
 }
 
 /**
- * Messages per second. The result is undefined for a channel that was not there before, or whose counters began again.
+ * Messages per second. Returns undefined for a channel that was not there before, or whose counters were reset.
  */
-function ratesOf({ node, address, thread, ...row }: ChannelRow, { at, rows }: Look, now: number) {
+function ratesOf({ node, address, thread, ...row }: ChannelRow, { at, rows }: Sample, now: number) {
 	const last = rows.find((one) => one.node === node && one.address === address && one.thread === thread);
 	const rate = (key: "sent" | "received"): number | undefined =>
 		last === undefined || row[key] < last[key] ? undefined : Math.round(((row[key] - last[key]) * 1000) / (now - at));
@@ -154,7 +154,7 @@ interface ObjectRow extends ObjectView {
 	readonly node: string;
 }
 
-/** `skein objects` lists the shared values and kept results of all nodes, how large they are, and who keeps them. */
+/** `skein objects` lists the shared values and kept results of all nodes, how large they are, and who owns them. */
 export async function objectsCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, CLUSTER_FLAGS, OBJECTS_USAGE);
 	if (help !== undefined) {

@@ -1,7 +1,4 @@
-/**
- * This file starts node processes beside a program, says how to reach them, and stops them so that nothing is left
- * behind.
- */
+/** Starts node processes for a program, provides their addresses, and stops them without leaving anything behind. */
 import { type ChildProcess, fork } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -10,22 +7,22 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { backoff, findMachine, realClock, type Timer } from "@skein/kernel";
-import { openSurroundings, surroundingsOrder } from "@skein/runtime/config";
+import { openRunFile, runFileOrder } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
 import { faultFolder, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
+import { LOCAL_GRACE_MS } from "./stop-requested.js";
 import { printError } from "./terminal.js";
-import { LOCAL_GRACE_MS } from "./told-to-stop.js";
 
 const CLI = fileURLToPath(new URL("../../bin/skein.js", import.meta.url));
 
 export interface LocalCluster {
 	/** The environment for the program that uses the nodes. */
 	readonly environment: Readonly<Record<string, string>>;
-	/** The file in which the program tells the nodes its environment. Undefined if no node needs it. */
+	/** The file through which the program passes its environment to the nodes. Undefined if no node needs it. */
 	readonly surroundings?: number | undefined;
 	/** It is empty if the nodes are in the program's own process. */
-	readonly nodes: readonly KeptNode[];
+	readonly nodes: readonly SupervisedNode[];
 	stop(): Promise<void>;
 }
 
@@ -36,7 +33,7 @@ export interface LocalClusterOptions {
 	/** If undefined, the nodes have only the functions that every node has. */
 	readonly entry: string | undefined;
 	readonly config: string | undefined;
-	/** The folder in which `skein cluster chaos` tells the nodes of their faults. */
+	/** The directory in which `skein cluster chaos` writes the faults of the nodes. */
 	readonly faults?: string;
 	/** The arguments of the program, if the nodes work for only one. */
 	readonly args?: readonly string[];
@@ -52,8 +49,8 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 		return { environment, nodes: [], stop: () => Promise.resolve() };
 	}
 	const directory = createSocketFolder(`node-${options.nodes}.sock`);
-	const nodes: KeptNode[] = [];
-	let surroundings = options.args && openSurroundings(join(directory, "surroundings"), options.args);
+	const nodes: SupervisedNode[] = [];
+	let surroundings = options.args && openRunFile(join(directory, "surroundings"), options.args);
 	// On a server that others use as well, the nodes of this run must find each other and nobody else.
 	const prefix = options.transport.startsWith("nats://")
 		? { SKEIN_NATS_PREFIX: `${process.env.SKEIN_NATS_PREFIX ?? "skein"}.run-${randomUUID().slice(0, 8)}` }
@@ -72,9 +69,9 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 				const seeds = addressesOf(nodes).filter((address) => address !== listen);
 				return startNode(options, { name, listen, seeds, prefix, surroundings, share: `${index}/${options.nodes}` });
 			};
-			nodes[index - 1] = await keepNode(name, launch);
+			nodes[index - 1] = await superviseNode(name, launch);
 		};
-		// The others need the first to meet. Then as many start at once as there are processor cores.
+		// The first node is the seed of the others. Then as many start at once as there are processor cores.
 		await start(1);
 		const others = Array.from({ length: options.nodes - 1 }, (_, index) => index + 2).values();
 		const startOthers = async (): Promise<void> => {
@@ -100,7 +97,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 }
 
 /** The addresses of the nodes that are ready. */
-const addressesOf = (nodes: readonly KeptNode[]): string[] => nodes.flatMap((node) => node.address);
+const addressesOf = (nodes: readonly SupervisedNode[]): string[] => nodes.flatMap((node) => node.address);
 
 function listenAddress(transport: string, directory: string, index: number): string {
 	if (transport === "unix") return `unix://${join(directory, `node-${index}.sock`)}`;
@@ -139,7 +136,7 @@ function startNode(options: LocalClusterOptions, node: LocalNode): ChildProcess 
 	if (options.config !== undefined) args.push("--config", options.config);
 	for (const seed of seeds) args.push("--seed", seed);
 	const environment = Object.entries(process.env).filter(([key]) => !PER_PROCESS.test(key));
-	const order = surroundings === undefined ? {} : surroundingsOrder("readSurroundings", surroundings, 4);
+	const order = surroundings === undefined ? {} : runFileOrder("readSurroundings", surroundings, 4);
 	// The addresses `control` and `health` of the configuration are for the program, because only one process can use a port.
 	return fork(CLI, args, {
 		// The tasks of a node that works for one program may read its input.
@@ -162,10 +159,10 @@ const MAX_BACKOFF_MS = 10_000;
 const STABLE_AFTER_MS = 60_000;
 
 /** A node process that is restarted when it crashes. The reason is printed, and the new process has the same address. */
-interface KeptNode {
+interface SupervisedNode {
 	/** The address where it listens, also after a restart. */
 	readonly address: string;
-	/** The id of the present process. It is undefined if it could not be started. */
+	/** The id of the present process. Undefined if it could not be started. */
 	readonly pid: number | undefined;
 	stop(): Promise<void>;
 }
@@ -175,7 +172,7 @@ interface KeptNode {
  * is ready it sends that address
  * @throws UsageError if it ends before it is ready the first time
  */
-async function keepNode(name: string, launch: (address?: string) => ChildProcess): Promise<KeptNode> {
+async function superviseNode(name: string, launch: (address?: string) => ChildProcess): Promise<SupervisedNode> {
 	let child = launch();
 	let isStopping = false;
 	let next: Timer | undefined;
@@ -246,9 +243,9 @@ async function end(name: string, child: ChildProcess): Promise<void> {
 const MAX_SOCKET_PATH_BYTES = 103;
 
 /**
- * Creates a folder for sockets. Systems allow only short paths for sockets, and the temporary directory of a CI job may
+ * Creates a directory for sockets. Systems allow only short paths for sockets, and the temporary directory of a CI job may
  * be longer.
- * @param longest the longest name of a socket in the folder
+ * @param longest the longest name of a socket in the directory
  */
 function createSocketFolder(longest: string): string {
 	const fits = (parent: string): boolean =>
@@ -259,7 +256,7 @@ function createSocketFolder(longest: string): string {
 			try {
 				return mkdtempSync(join(parent, "skein-"));
 			} catch {
-				// This process may not write there. The next folder is tried.
+				// This process may not write there. The next directory is tried.
 			}
 		}
 	}
@@ -269,10 +266,9 @@ function createSocketFolder(longest: string): string {
 const POLL_MS = 100;
 
 /**
- * `skein cluster start` leaves a process running that does this. It keeps the nodes, and ends them when it is told to
- * stop.
+ * `skein cluster start` leaves a process running that does this. It supervises the nodes, and ends them when it is asked to stop.
  */
-export async function keepCluster(nodes: number, entry: string | undefined): Promise<void> {
+export async function superviseCluster(nodes: number, entry: string | undefined): Promise<void> {
 	const stopped = Promise.race([once(process, "SIGTERM"), once(process, "SIGINT")]);
 	const cluster = await startLocalCluster({
 		nodes,

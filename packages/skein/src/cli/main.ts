@@ -217,7 +217,7 @@ async function main([name = "--help", ...args]: string[]): Promise<number> {
 	return command.run(args);
 }
 
-// Whoever reads the output may stop reading early, as `head` does.
+// The reader of the output may stop reading early, as `head` does.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 	if (error.code !== "EPIPE") throw error;
 	process.exit();

@@ -1,4 +1,4 @@
-/** `skein mount` and `skein warm` bring a folder of a node to this machine: as a mount, or into the cache of mounts. */
+/** `skein mount` and `skein warm` bring a directory of a node to this machine: as a mount, or into the cache of mounts. */
 import { askForRangesDirectly, type Mount, type MountOptions, mount, type WarmProgress, warmCache } from "@skein/files";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import {
@@ -27,7 +27,7 @@ const MOUNT_FLAGS = {
 
 const MOUNT_USAGE = "usage: skein mount skein://node/directory [copy ...] /mnt/directory [options]";
 
-/** `skein mount` shows a folder of a node as a folder of this machine, until the command is told to stop. */
+/** `skein mount` shows a directory of a node as a directory of this machine, until the command is asked to stop. */
 export async function mountCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, MOUNT_FLAGS, MOUNT_USAGE);
 	if (help !== undefined) {

@@ -5,17 +5,17 @@ import { spawn } from "node:child_process";
 import { type Clock, KeepAlive, parseDuration, realClock } from "@skein/kernel";
 import { takeOrders } from "@skein/macros";
 import { threadsNeedTime } from "@skein/pool";
-import { outliveOutput, tellLogs } from "@skein/pool/thread";
+import { forwardLogs, outliveOutput } from "@skein/pool/thread";
 import { GpuService, readGpus } from "@skein/process/gpus";
 import { Runtime, type SkeinConfig } from "@skein/runtime";
 import { configFromFlags, type LoadOptions, loadConfig, mergeConfig, type ResolvedConfig } from "@skein/runtime/config";
-import { sayInLog } from "@skein/runtime/seam";
+import { writeNodeLog } from "@skein/runtime/seam";
 import { adoptProgram } from "./adopt-program.js";
 import { findStopGrace } from "./cluster-file.js";
-import { offerEntries, warnOfSurroundings } from "./offer-entries.js";
+import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, type FlagValues, listOf, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
+import { LOCAL_GRACE_MS, stopRequested } from "./stop-requested.js";
 import { print, printError } from "./terminal.js";
-import { LOCAL_GRACE_MS, toldToStop } from "./told-to-stop.js";
 
 const FLAGS = {
 	...configFlags("entry", "transport", "name", "seed", "label", "taint", "threads", "insecure"),
@@ -31,8 +31,8 @@ const FLAGS = {
 	quiet: { type: "boolean", help: "print only the output of tasks" },
 } as const;
 
-/** The exit code of a node that `skein cluster chaos` has stopped. A node that ends with 0 is not started again. */
-const START_AGAIN = 75;
+/** The exit code of a node that `skein cluster chaos` has stopped. A node that ends with 0 is not restarted. */
+const EXIT_RESTART = 75;
 
 export async function nodeCommand(args: string[]): Promise<number> {
 	const { flags, help } = parseFlags(args, FLAGS, "usage: skein node [options]");
@@ -44,7 +44,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	outliveOutput();
 	takeOrders();
 	const programArgs = adoptProgram(listOf(flags.entry));
-	const stop = toldToStop();
+	const stop = stopRequested();
 	const alive = new KeepAlive();
 	const asked = {
 		file: flags.config as string | undefined,
@@ -53,9 +53,9 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	};
 	const written = await loadConfig(asked);
 	const config = await withOwnGpus(written, flags["gpu-share"] as string | undefined);
-	if (config.logs === "json") tellLogs(config.node.name, "json", config.log?.level);
+	if (config.logs === "json") forwardLogs(config.node.name, "json", config.log?.level);
 	const { files, functions, built } = offerEntries(config.entry);
-	if (programArgs === undefined) warnOfSurroundings(config.node.name, { files, functions });
+	if (programArgs === undefined) warnOfProgramReads(config.node.name, { files, functions });
 	const offered = { ...config, program: files, built, programArgs };
 	const runtime =
 		flags.faults === undefined
@@ -65,10 +65,10 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	/** With `logs: "json"`, the log of the node prints the line. */
 	const say: Say = (level, message) => {
 		if (config.logs !== "json") (level === "info" ? print : printError)(message);
-		sayInLog({ node: name, level, message });
+		writeNodeLog({ node: name, level, message });
 	};
 	const manager = findServiceManager(process.env, realClock);
-	const tellReady = (): string => {
+	const reportReady = (): string => {
 		const status = `node ${name} runs${runtime.address === "" ? "" : ` and listens on ${runtime.address}`}`;
 		manager.ready(status);
 		return status;
@@ -78,29 +78,31 @@ export async function nodeCommand(args: string[]): Promise<number> {
 			await runtime.ready;
 			manager.reloading();
 			await renew(runtime, asked, say);
-			tellReady();
+			reportReady();
 		});
 	}
 	await runtime.ready;
-	const status = tellReady();
+	const status = reportReady();
 	if (flags.quiet !== true) say("info", status);
 	process.send?.({ ready: runtime.address });
 	alive.hold();
 	const told = await stop;
+	// Keyed actors get the whole grace period to handle their tells and save their states.
+	const hasActors = (runtime.metrics().services.actors?.active ?? 0) > 0;
 	// `skein run` and `skein cluster` then wait longer before they kill the node. Running calls must not use up that time.
-	const needsTime = process.connected && (threadsNeedTime() || process.execArgv.includes("--cpu-prof"));
-	const callGrace = needsTime && programArgs !== undefined ? LOCAL_GRACE_MS : grace;
+	const needsTime = process.connected && (hasActors || threadsNeedTime() || process.execArgv.includes("--cpu-prof"));
+	const callGrace = needsTime && !hasActors && programArgs !== undefined ? LOCAL_GRACE_MS : grace;
 	const isLocal = programArgs !== undefined || flags.faults !== undefined;
 	if (isLocal && process.connected) process.send?.({ needsTime, grace: callGrace }, () => undefined);
 	const heard = manager.stopping();
 	const why = told === "disconnect" ? "its parent process exited" : `it received ${told}`;
-	sayInLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
+	writeNodeLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
 	alive.close();
 	const chaosGrace = typeof flags.faults === "string" ? findStopGrace(flags.faults, name) : undefined;
 	// If the process that started this one has ended, nobody waits for the running calls.
 	await runtime.shutdown({ grace: told === "disconnect" ? 0 : (chaosGrace ?? callGrace) });
 	await heard;
-	if (chaosGrace !== undefined) return START_AGAIN;
+	if (chaosGrace !== undefined) return EXIT_RESTART;
 	return runtime.hasLostData ? 1 : 0;
 }
 
@@ -111,7 +113,7 @@ type Say = (level: "info" | "error", message: string) => void;
 
 let readings = 0;
 
-/** Reads the configuration again. One with a mistake changes nothing. */
+/** Reloads the configuration. An invalid one changes nothing. */
 async function renew(runtime: Runtime, asked: LoadOptions, say: Say): Promise<void> {
 	readings += 1;
 	try {
@@ -122,7 +124,7 @@ async function renew(runtime: Runtime, asked: LoadOptions, say: Say): Promise<vo
 	}
 }
 
-/** Makes devices that are all alike. Different ones have to be described in the configuration. */
+/** Creates identical devices. Different ones have to be described in the configuration. */
 function gpusOf(flags: FlagValues): SkeinConfig {
 	const number = wholeNumber(flags.gpu, "gpu");
 	const model = flags["gpu-model"] as string | undefined;
@@ -137,14 +139,14 @@ interface ServiceManager {
 	/** @param status what `systemctl status` shows */
 	ready(status: string): void;
 	reloading(): void;
-	/** Resolves when systemd has heard it, after which the process may end. */
+	/** Resolves when systemd has received it, after which the process may end. */
 	stopping(): Promise<void>;
 }
 
 /**
- * Tells systemd how a node is, if it is a service with `Type=notify`. Node.js has no datagram sockets of Unix, so systemd's own program
- * `systemd-notify` sends each message. The unit needs `NotifyAccess=all`, because that is another process.
- * Without systemd nothing is told. While the main loop of this process turns, systemd hears of it as often as it asks for.
+ * Reports a node's state to systemd, if it is a service with `Type=notify`. Node.js has no Unix datagram sockets, so each message is sent
+ * with `systemd-notify`. That is another process, so the unit needs `NotifyAccess=all`. Without systemd this does nothing. While the event
+ * loop of the main thread turns, the watchdog is notified at the interval that systemd asks for.
  */
 function findServiceManager(environment: NodeJS.ProcessEnv, clock: Clock): ServiceManager {
 	const { NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID = String(process.pid) } = environment;

@@ -5,9 +5,9 @@ import { resolve } from "node:path";
 import { noFile, UsageError } from "./parse-flags.js";
 
 export interface NodeFlags {
-	/** For the program. Each flag is one word, such as `--import=./tracing.js`. */
+	/** For the program. Each flag is one argument, such as `--import=./tracing.js`. */
 	readonly program: readonly string[];
-	/** For the nodes beside it. */
+	/** For its nodes. */
 	readonly nodes: readonly string[];
 	/** The command line without them. */
 	readonly others: readonly string[];
@@ -71,7 +71,7 @@ function helpOf(flag: "--help" | "--v8-options"): string {
 	return helps.get(flag)!;
 }
 
-/** `value` if the next word belongs to the flag. Undefined if it is not a flag of Node.js or V8. */
+/** `value` if the next argument belongs to the flag. Undefined if it is not a flag of Node.js or V8. */
 function kindOf(flag: string): "switch" | "value" | undefined {
 	const name = flag.replaceAll("_", "-");
 	if (NOT_A_RUN.test(name)) return undefined;

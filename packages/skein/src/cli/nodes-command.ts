@@ -1,4 +1,4 @@
-/** `skein nodes` asks the configured addresses, and prints the nodes that answer and those that were lost within the last hour. */
+/** `skein nodes` queries the configured addresses, and prints the nodes that respond and those that were lost within the last hour. */
 import { isClusterNode, type NodeView, realDate, UNSCHEDULABLE } from "@skein/kernel";
 import { type GpuReading, tellGpus } from "@skein/process/gpus";
 import type { Runtime } from "@skein/runtime";
@@ -114,11 +114,11 @@ interface LostNode {
 
 interface Missed {
 	readonly lost: readonly LostNode[];
-	/** What else the list of nodes lacks, and why, in words. */
+	/** What else the list of nodes lacks, and why, as a sentence. */
 	readonly notes: readonly string[];
 }
 
-/** Asks the nodes what has become of others. The command has joined a moment ago, so it knows only nodes that live. */
+/** Asks the nodes about lost members. The command has joined a moment ago, so it knows only live nodes. */
 async function findLost(runtime: Runtime, nodes: readonly NodeView[]): Promise<Missed> {
 	const linked = new Set(runtime.links());
 	const asked = nodes.filter((node) => isClusterNode(node) && node.busy !== true && linked.has(node.instance ?? ""));
@@ -171,7 +171,7 @@ async function rowsOf(runtime: Runtime, node: NodeView): Promise<GpuRow[]> {
 	}));
 }
 
-/** The result is empty for a node that does not answer, or whose version does not know this question. */
+/** The result is empty for a node that does not respond, or whose version does not know this query. */
 async function ask(runtime: Runtime, node: string): Promise<readonly GpuReading[]> {
 	const asked = callAt({ node }, { timeout: "12s" }, runtime.place()).spawnFn(tellGpus);
 	const outcome = await asked.outcome();

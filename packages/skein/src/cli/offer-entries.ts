@@ -4,7 +4,13 @@
  */
 import { realpathSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { createSurroundingsCheck, type KnownFunction, knownFunctions } from "@skein/macros";
+import {
+	createProgramReadsCheck,
+	type KnownFunction,
+	knownFunctions,
+	runCheck,
+	warnOfSkippedStatements,
+} from "@skein/macros";
 import { addClassModule, registerElsewhere } from "@skein/registry";
 import { distributed, type NodeService } from "@skein/runtime/seam";
 import { noFile, UsageError } from "./parse-flags.js";
@@ -28,12 +34,13 @@ export function offerEntries(entries: readonly string[]): OfferedEntries {
 	return { files, functions, built };
 }
 
-/** Warns of functions that read what only a program has, on a node that no program has started. */
-export function warnOfSurroundings(node: string, { files, functions }: Omit<OfferedEntries, "built">): void {
+/** Warns of functions that read what only a program has or sets up, on a node that no program has started. */
+export function warnOfProgramReads(node: string, { files, functions }: Omit<OfferedEntries, "built">): void {
 	const modules = [...new Set(functions.map(({ module }) => module))];
-	const check = createSurroundingsCheck(files);
-	for (const module of modules) check.arguments(node, module);
-	check.environment(node, modules);
+	const check = createProgramReadsCheck(files);
+	for (const module of modules) runCheck(module, () => check.arguments(node, module));
+	runCheck(files.join(", "), () => check.environment(node, modules));
+	for (const file of files) warnOfSkippedStatements(file);
 }
 
 /** The real path of a module that somebody has named. @throws UsageError */
@@ -59,7 +66,7 @@ export class JobFiles implements NodeService {
 	async close(): Promise<void> {}
 }
 
-/** When each file was changed that this node offers. */
+/** The modification time of each file that this node offers. */
 const offered = new Map<string, number>();
 
 /** @throws UsageError if the file has changed since, because threads keep what they have imported */

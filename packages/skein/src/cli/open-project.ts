@@ -13,8 +13,8 @@ export interface OpenedProject {
 }
 
 /**
- * Returns the project behind all those that it refers to, in the order in which `tsc -b` builds them.
- * @param project the path of the `tsconfig.json`, or of its folder
+ * Returns the project after all those that it refers to, in the order in which `tsc -b` builds them.
+ * @param project the path of the `tsconfig.json`, or of its directory
  * @throws SKEIN_MACRO_PROJECT, SKEIN_MACRO_SYNTAX and the other errors of the macro
  */
 export async function openProjects(project = "tsconfig.json"): Promise<[...OpenedProject[], OpenedProject]> {

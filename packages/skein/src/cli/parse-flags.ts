@@ -1,6 +1,6 @@
 /**
  * Commands read their flags with Node's own parser, and report mistakes in the command line as a `UsageError`. For an
- * unknown flag or word, the error suggests the nearest known one.
+ * unknown flag or subcommand, the error suggests the nearest known one.
  */
 import { type ParseArgsConfig, parseArgs } from "node:util";
 import { nearestFileHint, nearestName } from "@skein/kernel";
@@ -67,7 +67,7 @@ export function pairs(values: readonly string[], flag: string): Record<string, s
 	);
 }
 
-/** Returns the only argument that is no flag. @throws UsageError if there is none, or more than one */
+/** Returns the only argument that is not a flag. @throws UsageError if there is none, or more than one */
 export function onlyOne([address, ...rest]: readonly string[], what: "file" | "folder", usage: string): string {
 	if (address !== undefined && rest.length === 0) return address;
 	throw new UsageError(`${address === undefined ? `missing ${what}` : `expected only one ${what}`}\n${usage}`);
@@ -77,8 +77,8 @@ export function onlyOne([address, ...rest]: readonly string[], what: "file" | "f
 export const noFile = (path: string, cause?: unknown): UsageError =>
 	new UsageError(`there is no file ${path}${nearestFileHint(path)}`, { cause });
 
-/** The error for a word that a command does not know, with the most similar one. */
-export function unknownWord(word: string, known: readonly string[], usage: string): UsageError {
+/** The error for an argument that a command does not know, with the most similar one. */
+export function unknownArgument(word: string, known: readonly string[], usage: string): UsageError {
 	const nearest = nearestName(word, known);
 	const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
 	return new UsageError(`unknown "${word}"${hint}\n${usage}`);

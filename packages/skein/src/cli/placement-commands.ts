@@ -1,11 +1,11 @@
 /** `skein place` and `skein explain` say where a call goes, and why. */
 import type { NodeView, Placement } from "@skein/kernel";
-import type { CallSight } from "@skein/runtime";
+import type { CallDetails } from "@skein/runtime";
 import { createScheduler } from "@skein/scheduler";
 import { askAround, describeInside } from "@skein/telemetry/introspection";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
-import { placementRequest } from "./placement-words.js";
+import { placementRequest } from "./placement-arguments.js";
 import { printTable } from "./printing.js";
 import { plainText, print, printError, printJson } from "./terminal.js";
 
@@ -89,7 +89,7 @@ export async function explainCommand(args: string[]): Promise<number> {
 	}
 	return askCluster(flags, async ({ runtime, nodes, silence }) => {
 		const found = await runtime.explainTask(task);
-		const { answers } = await askAround<CallSight | undefined>(runtime, "$skein/call", task);
+		const { answers } = await askAround<CallDetails | undefined>(runtime, "$skein/call", task);
 		const inside = answers.flatMap(({ answer }) => answer?.inside ?? [])[0];
 		if (found === undefined) {
 			printError(

@@ -1,7 +1,7 @@
 /** Commands print their tables, times and sizes with these functions. */
 import { type NodeView, realClock, wait } from "@skein/kernel";
+import { stopRequested } from "./stop-requested.js";
 import { plainText, print } from "./terminal.js";
-import { toldToStop } from "./told-to-stop.js";
 
 /** Prints rows as a table. */
 export function printTable(
@@ -72,7 +72,7 @@ const HOME = "\x1b[H\x1b[J";
 export async function eachSecond(isRepeated: boolean, show: () => Promise<number>): Promise<number> {
 	if (!isRepeated) return show();
 	let isOver = false;
-	const stop = toldToStop().then(() => {
+	const stop = stopRequested().then(() => {
 		isOver = true;
 	});
 	if (process.stdout.isTTY) process.stdout.write(HOME);

@@ -1,9 +1,9 @@
 /**
- * `skein cluster chaos --replay` gives the local cluster the faults of a run in which `explore` has found a mistake.
+ * `skein cluster chaos --replay` gives the local cluster the faults of a run in which `explore` has found a bug.
  *
  * R1  the faults come in their order, as far apart as they were, and last as long.
- * R2  real calls take other times and go to other nodes. So a fault that has struck a node at work waits for one that runs a call.
- * R3  the command says at its end what of the run it has not repeated.
+ * R2  real calls take other times and go to other nodes. So a fault that has struck a busy node waits for one that runs a call.
+ * R3  the command says at its end which parts of the run it has not replayed.
  */
 import type { Runtime } from "@skein/runtime";
 import { type Harm, type NodeFault, readSeed, STOP_GRACE } from "@skein/simulator";
@@ -13,8 +13,8 @@ import { requireCluster } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
 import { print } from "./terminal.js";
 
-/** Milliseconds between two looks for a node at work. */
-const LOOK = 5;
+/** The interval at which to poll for a busy node. */
+const POLL_MS = 5;
 
 /** Returns the faults in their order. @throws UsageError */
 export function faultsOf(text: string): Harm {
@@ -29,7 +29,7 @@ export function faultsOf(text: string): Harm {
 	);
 }
 
-/** `plan.time` is how long a fault waits for a node at work. */
+/** `plan.time` is how long a fault waits for a busy node. */
 export async function replayFaults(
 	runtime: Runtime,
 	{ struck: faults, lostAnswers }: Harm,
@@ -43,7 +43,7 @@ export async function replayFaults(
 	const choose = async ({ node, isAtWork }: NodeFault, { isOver, pause }: Striker): Promise<string> => {
 		const others = [...struck].flatMap(([simulated, real]) => (simulated === node ? [] : [real]));
 		const liked = [struck.get(node) ?? node, ...names].filter((name) => names.includes(name) && !others.includes(name));
-		for (const until = clock.now() + time; isAtWork && !isOver(); await pause(LOOK)) {
+		for (const until = clock.now() + time; isAtWork && !isOver(); await pause(POLL_MS)) {
 			const working = await nodesAtWork(runtime);
 			const found = [...liked, ...others].find((name) => working.has(name));
 			if (found !== undefined) return found;

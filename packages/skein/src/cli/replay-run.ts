@@ -1,7 +1,7 @@
 /**
  * `skein durable replay` calls the function of a stored run in this process, so that a debugger can stop in it.
  *
- * R1  the function gets what the journal has, errors included, in the same order. What is not stored does not begin.
+ * R1  the function gets what the journal has, errors included, in the same order. What is not stored does not start.
  * R2  nothing is stored, and no connection leaves this process.
  */
 
@@ -29,12 +29,12 @@ export interface ReplayedRun {
 	readonly journal: readonly JournalEntry[];
 }
 
-/** The function may do something else for this many pauses before it counts as waiting. A breakpoint counts as one pause. */
-const PAUSES = 20;
+/** The function may do something else for this many polls before it counts as waiting. A breakpoint counts as one poll. */
+const MAX_IDLE_POLLS = 20;
 /** Milliseconds. */
-const PAUSE = 50;
+const POLL_MS = 50;
 
-/** Answers the journal of the run, and stores nothing. */
+/** Serves the journal of the run, and stores nothing. */
 class ReplayedRuns extends DurableService {
 	readonly #journal: readonly JournalEntry[];
 
@@ -58,7 +58,7 @@ class ReplayedRuns extends DurableService {
 	}
 }
 
-/** @param entries modules of the program; default: the files of this folder are searched */
+/** @param entries modules of the program; default: the files of this directory are searched */
 export async function replayRun(run: ReplayedRun, config: ResolvedConfig, entries: readonly string[]): Promise<number> {
 	const fn = await importFunction(run.function, entries);
 	setGlobalFlag("skein.ownThread", true);
@@ -89,8 +89,8 @@ export async function replayRun(run: ReplayedRun, config: ResolvedConfig, entrie
 	const isAtEnd = new Promise<"waits">((over) => {
 		const look = (): void => {
 			quiet += 1;
-			if (asked.length > 0 && quiet > PAUSES) over("waits");
-			else realClock.schedule(PAUSE, look);
+			if (asked.length > 0 && quiet > MAX_IDLE_POLLS) over("waits");
+			else realClock.schedule(POLL_MS, look);
 		};
 		look();
 	});
@@ -134,12 +134,12 @@ function refuseConnection(): never {
 }
 
 const SOURCE = /(?<!\.d)\.[cm]?[jt]sx?$/;
-/** Sources come before what was made of them. */
+/** Sources come before their build output. */
 const isMade = (file: string): boolean => /(?:^|\/)(?:dist|build|out)\//.test(file);
 
 /**
  * Returns the URL of the module that has the function of a stored run. It looks in the entries of the program, or else
- * in the files of this folder. It runs nothing, and the module can be imported without the statements of the program.
+ * in the files of this directory. It runs nothing, and the module can be imported without the statements of the program.
  */
 function findRunModule(id: string, entries: readonly string[]): string | undefined {
 	if (entries.length > 0) return moduleOf(id, knownFunctions(entries.map(entryFile)).functions);

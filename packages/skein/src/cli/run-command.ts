@@ -1,10 +1,10 @@
 /**
- * `skein run` runs a program with the macro applied. With `--nodes` it also runs node processes beside it for as long
+ * `skein run` runs a program with the macro applied. With `--nodes` it also runs node processes for as long
  * as the program runs.
  */
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { CONFIG_FILES, loadConfig, surroundingsOrder } from "@skein/runtime/config";
+import { CONFIG_FILES, loadConfig, runFileOrder } from "@skein/runtime/config";
 import { startLocalCluster } from "./local-cluster.js";
 import { envFilesOf, loadEnvFiles, type NodeFlags, takeNodeFlags } from "./node-flags.js";
 import { configFlags, listOf, noFile, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
@@ -142,7 +142,7 @@ async function runWithNodes(run: Run, { stop, log, restart, processes }: RunCont
 	try {
 		const orders = {
 			...cluster?.environment,
-			...(surroundings === undefined ? {} : surroundingsOrder("writeSurroundings", surroundings, 3)),
+			...(surroundings === undefined ? {} : runFileOrder("writeSurroundings", surroundings, 3)),
 			// A program without nodes of its own uses the nodes that are on the server.
 			...(nodes === 0 && transport.startsWith("nats://") ? { SKEIN_DISCOVERY_STATIC: transport } : {}),
 			...(config === undefined ? {} : { SKEIN_CONFIG: resolve(config) }),

@@ -4,14 +4,14 @@ import { once } from "node:events";
 import { constants } from "node:os";
 import { realClock } from "@skein/kernel";
 import { programTree, signalPrograms } from "@skein/pool";
-import { npmEnds } from "./told-to-stop.js";
+import { npmEnds } from "./stop-requested.js";
 
 export interface Program {
 	readonly entry: string;
 	readonly args: readonly string[];
 	readonly nodeFlags: readonly string[];
 	readonly env: NodeJS.ProcessEnv;
-	/** The file in which it tells the nodes its environment. */
+	/** The file through which it passes its environment to the nodes. */
 	readonly surroundings: number | undefined;
 	/** Stops the program and all that it has started. */
 	readonly restart: AbortSignal | undefined;
@@ -95,7 +95,7 @@ kill -KILL "$1"
 
 /**
  * Ends a program when this process has ended without stopping it, even after SIGKILL, and even if the program's event
- * loop is blocked. A shell waits at the other end of a pipe, which the system closes when this process ends. If the
+ * loop is blocked. A shell waits at the other end of a pipe, which the operating system closes when this process ends. If the
  * machine has no shell, nothing does this.
  * @returns a function to call when the program has ended
  */

@@ -1,11 +1,10 @@
 /** `skein actors show`, `export`, `import` and `delete` work on the actor store itself, so they need no running node. */
 import { once } from "node:events";
 import { createReadStream, existsSync } from "node:fs";
-import { createInterface } from "node:readline";
 import { DEFAULT_STORE, deleteActor, exportActors, importActors, openStore, showActor } from "@skein/actors/stored";
-import { KeepAlive, type StateStore, withoutLogin } from "@skein/kernel";
+import { KeepAlive, type StateStore, splitLines, withoutLogin } from "@skein/kernel";
 import { loadConfig } from "@skein/runtime/config";
-import { configFlags, type FlagValues, noFile, parseFlags, UsageError, unknownWord } from "./parse-flags.js";
+import { configFlags, type FlagValues, noFile, parseFlags, UsageError, unknownArgument } from "./parse-flags.js";
 import { print, printError, printJsonWithNotes, printValue } from "./terminal.js";
 
 const FLAGS = {
@@ -72,10 +71,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
 		async run({ store, address, words: [file = ""], flags }) {
 			if (file !== "-" && !existsSync(file)) throw noFile(file);
 			const input = file === "-" ? process.stdin : createReadStream(file);
-			const lines = createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY });
-			const { imported, kept } = await importActors(store, lines, flags.replace === true).finally(() =>
-				input.destroy(),
-			);
+			const { imported, kept } = await importActors(store, splitLines(input), flags.replace === true);
 			print(`imported ${imported} states and reminders into ${address}`);
 			if (kept > 0) printError(`${kept} were skipped because the store has different ones; --replace overwrites them`);
 			return kept > 0 ? 1 : 0;
@@ -98,7 +94,7 @@ export async function storedActorsCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	const [name = "", ...words] = positionals;
-	if (!Object.hasOwn(VERBS, name)) throw unknownWord(name, Object.keys(VERBS), USAGE);
+	if (!Object.hasOwn(VERBS, name)) throw unknownArgument(name, Object.keys(VERBS), USAGE);
 	const verb = VERBS[name]!;
 	if (!verb.words.includes(words.length)) throw new UsageError(USAGE);
 	const { store: given, namespace } = flags as { readonly store?: string; readonly namespace?: string };

@@ -6,8 +6,8 @@ import { inspectCluster, readLogs, type Sight } from "@skein/telemetry/introspec
 import { askCluster, CLUSTER_FLAGS, type ClusterAnswer } from "./ask-cluster.js";
 import { type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { eachSecond, printTable, writeBytes, writeTime } from "./printing.js";
+import { stopRequested } from "./stop-requested.js";
 import { plainText, print, printError, printJson } from "./terminal.js";
-import { toldToStop } from "./told-to-stop.js";
 
 const TASKS_FLAGS = {
 	function: { type: "string", help: "only functions whose id contains this text" },
@@ -117,7 +117,7 @@ const LOGS_FLAGS = {
 } as const;
 const LOGS_USAGE = "usage: skein logs [options]; nodes retain logs if `logs` is set in their configuration";
 
-/** `skein logs` prints what the tasks of a cluster write, from all nodes that keep it. */
+/** `skein logs` prints what the tasks of a cluster write, from all nodes that retain it. */
 export async function logsCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, LOGS_FLAGS, LOGS_USAGE);
 	if (help !== undefined) {
@@ -140,7 +140,7 @@ export async function logsCommand(args: string[]): Promise<number> {
 			callAt({ node: name }, undefined, runtime.place()).spawnStream(readLogs, flags.follow === true),
 		);
 		let isOver = false;
-		void toldToStop().then(() => {
+		void stopRequested().then(() => {
 			isOver = true;
 			for (const stream of streams) stream.abort();
 		});

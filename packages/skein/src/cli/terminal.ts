@@ -1,5 +1,5 @@
 /**
- * All that commands say goes through here. Names, errors and log lines come from programs and from other machines, so
+ * All output of commands goes through here. Names, errors and log lines come from programs and from other machines, so
  * control characters in them are escaped. File contents and the output of programs do not pass through this module.
  */
 import { inspect } from "node:util";
@@ -59,7 +59,7 @@ function toJsonForm(this: Readonly<Record<string, unknown>>, key: string, writte
 	return value instanceof Error ? { ...(form as object), ...(written as object) } : form;
 }
 
-/** Prints a value for people, in colour on a terminal. */
+/** Prints a value for display, in colour on a terminal. */
 export function printValue(value: unknown): void {
 	const text = formatValue(value);
 	// Colours are control characters, too, so only a value that needs no escapes gets them.
@@ -67,7 +67,7 @@ export function printValue(value: unknown): void {
 	else print(text);
 }
 
-/** Only very long lists are cut, and the text then says how many items are left out. */
+/** Only very long lists are truncated, and the text then says how many items are left out. */
 export const formatValue = (value: unknown, options: { colors?: boolean; breakLength?: number } = {}): string =>
 	inspect(value, { depth: null, maxStringLength: null, maxArrayLength: 10_000, ...options });
 

@@ -1,4 +1,4 @@
-/** `skein top`: what is wrong now, and then the nodes, maps and functions that have most to do, by what they count from one second to the next. */
+/** `skein top`: what is wrong now, and then the nodes, maps and functions that are busiest, by their rates over the last second. */
 import { type NodeView, realClock, wait } from "@skein/kernel";
 import {
 	askAround,
@@ -21,9 +21,9 @@ const USAGE =
 	"usage: skein top [options]; with --json, or if the output is not a terminal, it samples for one second and prints once";
 /** Rows of each table. */
 const MAX_ROWS = 20;
-const PAUSE = 1_000;
+const SAMPLE_INTERVAL_MS = 1_000;
 
-interface Look {
+interface Sample {
 	readonly at: number;
 	readonly sights: readonly Sight[];
 }
@@ -40,18 +40,18 @@ export async function topCommand(args: string[]): Promise<number> {
 		const look = async () => ({ ...(await inspectCluster(runtime, { most: 0 })), at: realClock.now() });
 		let before = await look();
 		// The first rates are those of a second, too.
-		if (answer.nodes.length > 0) await wait(realClock, PAUSE);
+		if (answer.nodes.length > 0) await wait(realClock, SAMPLE_INTERVAL_MS);
 		return eachSecond(process.stdout.isTTY && flags.json !== true, async () => {
 			const [now, { answers }] = await Promise.all([look(), askAround<Report>(runtime, "$skein/report")]);
 			const activity = measureActivity(runtime.nodes().slice(1), before, now);
-			const [troubles, changes, maps] = [findProblems(answers), findChanges(answers), mergeMaps(answers)];
+			const [problems, changes, maps] = [findProblems(answers), findChanges(answers), mergeMaps(answers)];
 			before = now;
 			if (flags.json === true) {
-				printJson({ troubles, changes, ...activity, maps }, 2);
+				printJson({ troubles: problems, changes, ...activity, maps }, 2);
 				return complain(answer, now);
 			}
-			for (const { text, remedy } of troubles) print(plainText(`! ${text}${remedy ? ` Suggestion: ${remedy}.` : ""}`));
-			if (troubles.length === 0 && answers.length > 0) print(describeHealthy(answers));
+			for (const { text, remedy } of problems) print(plainText(`! ${text}${remedy ? ` Suggestion: ${remedy}.` : ""}`));
+			if (problems.length === 0 && answers.length > 0) print(describeHealthy(answers));
 			for (const { text } of changes) print(plainText(`> ${text}`));
 			print();
 			printNodes(activity);
@@ -81,10 +81,10 @@ interface FunctionActivity extends Count {
 	readonly failedPerSecond: number;
 }
 
-function measureActivity(views: readonly NodeView[], before: Look, now: Look): Activity {
+function measureActivity(views: readonly NodeView[], before: Sample, now: Sample): Activity {
 	const seconds = (now.at - before.at) / 1000;
 	const rate = (later: number, earlier = later): number => Math.max(0, later - earlier) / seconds;
-	const completed = (look: Look, name: string): number | undefined =>
+	const completed = (look: Sample, name: string): number | undefined =>
 		look.sights.find(({ by }) => by === name)?.metrics.completed;
 	const nodes = views.map(({ name, threads, running, capacity, free, draining, busy }): NodeActivity => {
 		const callsPerSecond = rate(completed(now, name) ?? 0, completed(before, name));
@@ -157,7 +157,7 @@ function printFunctions({ functions }: Activity): void {
 interface Count {
 	open: number;
 	ok: number;
-	/** However they ended otherwise. */
+	/** Calls with any outcome but success. */
 	failed: number;
 }
 

@@ -1,12 +1,12 @@
-/** `skein volumes` mounts folders of nodes and stores for containers: as a plugin of Docker, or as a CSI driver. */
+/** `skein volumes` mounts directories of nodes and stores for containers: as a plugin of Docker, or as a CSI driver. */
 import { askForRangesDirectly } from "@skein/files";
 import { serveVolumes } from "@skein/files/volumes";
 import { serveHealth, version } from "@skein/telemetry";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import { CACHE_FLAGS, cacheOptions } from "./file-flags.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
+import { stopRequested } from "./stop-requested.js";
 import { print } from "./terminal.js";
-import { toldToStop } from "./told-to-stop.js";
 
 const SOCKETS = { docker: "/run/docker/plugins/skein.sock", csi: "/csi/csi.sock" } as const;
 
@@ -30,7 +30,7 @@ export async function volumesCommand(args: string[]): Promise<number> {
 	if ((kind !== "docker" && kind !== "csi") || rest.length > 0) throw new UsageError(USAGE);
 	const socket = String(flags.socket ?? SOCKETS[kind]).replace(/^unix:\/\//, "");
 	const folder = String(flags.folder ?? "/var/lib/skein/docker");
-	const told = toldToStop();
+	const told = stopRequested();
 	await askCluster(flags, ({ runtime }) =>
 		runtime.run(async () => {
 			askForRangesDirectly();

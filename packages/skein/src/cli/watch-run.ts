@@ -22,7 +22,7 @@ export interface WatchOptions {
 }
 
 const POLL_MS = 200;
-/** The most directory entries that one poll reads below each root. */
+/** The maximum number of directory entries that one poll reads below each root. */
 const MAX_ENTRIES = 5_000;
 const SOURCE = /\.(?:[cm]?[jt]sx?|json)$/;
 

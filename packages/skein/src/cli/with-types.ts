@@ -10,7 +10,7 @@ import { isSkeinError } from "@skein/kernel";
 import { COMPILER, withCompiler } from "@skein/macros";
 import { printError } from "./terminal.js";
 
-/** In the installed package, all code lies in one folder. */
+/** In the installed package, all code is in one directory. */
 const HERE = fileURLToPath(new URL(".", import.meta.url));
 
 /** @throws SKEIN_MACRO_COMPILER if it cannot be installed */

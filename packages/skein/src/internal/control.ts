@@ -7,8 +7,8 @@ provideControl(
 		const { recordDay, nodeChanges, nodeQueries, serveControl } = await import("@skein/telemetry");
 		return async (observed, address, certificate, showArguments = false) => {
 			const runtime = observed as Runtime;
-			const placement = () => import("./placement-desk.js");
-			const jobs = () => import("./job-desk.js");
+			const placement = () => import("./dashboard-placement.js");
+			const jobs = () => import("./dashboard-jobs.js");
 			const lists = nodeQueries(runtime, {
 				"/actors": async () => (await import("@skein/actors/service")).listActors,
 				"/channels": async () => (await import("@skein/channels/service")).listChannels,

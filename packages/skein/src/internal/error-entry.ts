@@ -1,5 +1,5 @@
 /**
- * Tells people where the docs of the installed package explain an error. Commands print this below the message. An
+ * Tells users where the docs of the installed package explain an error. Commands print this below the message. An
  * error that ends the program gets it as the field `see`, which Node prints with the other fields.
  */
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
 import { errorCodes, isSkeinError } from "@skein/kernel";
 
-/** The file and the section that explain an error. The result is undefined for errors that are not Skein's. */
+/** The file and the section that explain an error. Returns undefined for errors that are not Skein's. */
 function findEntry(error: unknown): string | undefined {
 	if (!isSkeinError(error) || !Object.hasOwn(errorCodes, error.code)) return undefined;
 	const entry = error.code.startsWith("SKEIN_MACRO_") ? "DIAGNOSTICS.md" : `ERRORS.md#${error.code.toLowerCase()}`;

@@ -1,6 +1,6 @@
 /**
  * Refuses a second copy of Skein in one program. Each copy would have a default runtime, threads and a version of its
- * own, and would not know what the other one was told. Threads are not checked, because they import what the program
+ * own, and would not know the other one's state. Threads are not checked, because they import what the program
  * imports.
  */
 import { fileURLToPath } from "node:url";

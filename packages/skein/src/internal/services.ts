@@ -31,7 +31,7 @@ const modules = {
 	wordService: lazyImport(() => import("@skein/mesh/word-service")),
 };
 
-/** The default folder of durable runs. */
+/** The default directory of durable runs. */
 const folderOf = ({ store }: { readonly store: string }): string => store.slice("file:".length);
 
 addPlaceVerb("allocate", async (placer, size: number | string | AllocateOptions) =>
@@ -43,7 +43,7 @@ provideService({
 	name: "actors",
 	functions: serviceFunctions.actors,
 	module: import.meta.url,
-	// People know actors by other names.
+	// Users know actors by other names.
 	isUnlisted: true,
 	// An actor may have to be woken although nobody calls it.
 	startsLater({ actors }, start) {
@@ -119,7 +119,7 @@ provideService({
 	module: import.meta.url,
 	isEager: ({ durable, leavesMachine }) =>
 		durable?.isChosen === true || (durable !== undefined && leavesMachine === false && existsSync(folderOf(durable))),
-	// Another process of this folder may make the first durable call.
+	// Another process of this directory may make the first durable call.
 	startsLater({ durable, leavesMachine }, start) {
 		if (durable === undefined || leavesMachine !== false) return () => undefined;
 		const folder = folderOf(durable);
@@ -181,7 +181,7 @@ provideService({
 	name: "logs",
 	functions: serviceFunctions.logs,
 	module: import.meta.url,
-	// It keeps lines from the start.
+	// It retains lines from the start.
 	isEager: ({ logs }) => logs !== undefined,
 	load: async ({ logs, log }) => new (await modules.introspection()).LogService(logs, log),
 });

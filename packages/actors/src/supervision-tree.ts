@@ -1,5 +1,5 @@
-/** Builds the supervisors that a program asks for, out of actors of their home. */
-import type { PlacerWords } from "@skein/runtime/seam";
+/** Builds the supervision tree that a program requests, from actors of their home. */
+import type { PlacerOptions } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
 import type { HomeActor } from "./home-actor.js";
@@ -16,22 +16,27 @@ export interface ChildRequest {
 	readonly args: readonly unknown[];
 }
 
-export interface TeamRequest {
+export interface SupervisorRequest {
 	readonly strategy: SupervisorStrategy;
 	readonly rule: RestartRule;
 	readonly restart: ChildRestart;
-	readonly children: readonly (ChildRequest | TeamRequest)[];
+	readonly children: readonly (ChildRequest | SupervisorRequest)[];
 }
 
 /** The ids of the classes of all children, also of those below other supervisors. */
-export const entriesOf = ({ children }: TeamRequest): string[] =>
+export const entriesOf = ({ children }: SupervisorRequest): string[] =>
 	children.flatMap((child) => ("children" in child ? entriesOf(child) : [child.entry]));
 
 /** Resolves when all children have started. */
-export async function startTeam(home: ActorHome, id: string, words: PlacerWords, team: TeamRequest): Promise<void> {
-	const record = home.add({ id, entry: "skein/supervisor", module: undefined, words }, []);
-	const supervisor = buildTeam(home, words, team);
-	record.team = supervisor;
+export async function startSupervisor(
+	home: ActorHome,
+	id: string,
+	placement: PlacerOptions,
+	request: SupervisorRequest,
+): Promise<void> {
+	const record = home.add({ id, entry: "skein/supervisor", module: undefined, words: placement }, []);
+	const supervisor = buildSupervisor(home, placement, request);
+	record.supervisor = supervisor;
 	try {
 		await supervisor.start((end) => home.end(record, end));
 		record.enter("running");
@@ -41,15 +46,15 @@ export async function startTeam(home: ActorHome, id: string, words: PlacerWords,
 	}
 }
 
-function buildTeam(
+function buildSupervisor(
 	home: ActorHome,
-	words: PlacerWords,
-	{ strategy, rule, restart, children }: TeamRequest,
+	placement: PlacerOptions,
+	{ strategy, rule, restart, children }: SupervisorRequest,
 ): Supervisor {
-	const build = (child: ChildRequest | TeamRequest): SupervisedChild => {
-		if ("children" in child) return buildTeam(home, words, child);
+	const build = (child: ChildRequest | SupervisorRequest): SupervisedChild => {
+		if ("children" in child) return buildSupervisor(home, placement, child);
 		const { id, entry, module, args } = child;
-		return new ActorChild(home, home.add({ id, entry, module, words }, args), child);
+		return new ActorChild(home, home.add({ id, entry, module, words: placement }, args), child);
 	};
 	return new Supervisor({ strategy, rule, restart, children: children.map(build), clock: home.clock });
 }
@@ -73,24 +78,24 @@ class ActorChild implements SupervisedChild {
 	}
 
 	async start(onEnd: (end: ActorEnd) => void): Promise<void> {
-		this.#actor.keeper = onEnd;
+		this.#actor.onExit = onEnd;
 		try {
 			await this.#home.start(this.#actor);
 			this.#actor.failure = undefined;
 		} catch (error) {
-			this.#actor.keeper = undefined;
+			this.#actor.onExit = undefined;
 			this.#actor.failure = error;
 			throw error;
 		}
 	}
 
 	stop(): Promise<void> {
-		this.#actor.keeper = undefined;
+		this.#actor.onExit = undefined;
 		return this.#home.halt(this.#actor, this.#shutdown);
 	}
 
 	close(end: ActorEnd): void {
-		this.#actor.keeper = undefined;
+		this.#actor.onExit = undefined;
 		this.#home.end(this.#actor, end);
 	}
 }

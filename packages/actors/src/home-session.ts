@@ -1,11 +1,14 @@
-/** The home's side of its actors in one thread. One long call, however many actors there are, tells of their ends and of that of the thread. */
+/**
+ * The home's side of a session with one thread. A single long-lived stream reports the exits of all its actors there, and the loss of the
+ * thread.
+ */
 import type { AnyFunction, RegisteredFunction } from "@skein/registry";
 import type { Placer } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
-import type { ActorEntry, ActorNews } from "./actor-call.js";
+import type { ActorEntry, ActorExit, Unsaved } from "./actor-call.js";
 import { endThread, hostActors } from "./host-actor.js";
 
-export interface HomeStayOptions {
+export interface HomeSessionOptions {
 	readonly id: string;
 	/** The name of the home's node. */
 	readonly home: string;
@@ -15,25 +18,25 @@ export interface HomeStayOptions {
 	/** The entry of the first actor's class. */
 	readonly entry: RegisteredFunction;
 	readonly by: Placer;
-	onNews(news: ActorNews): void;
+	onExit(exit: ActorExit): void;
 	/** Called when the thread or its node is gone. */
 	onLost(error: unknown): void;
 }
 
 /** @typeParam A what the home knows of an actor */
-export class HomeStay<A> {
+export class HomeSession<A> {
 	readonly id: string;
 	readonly node: string;
 	readonly key: number;
 	readonly actors = new Set<A>();
 	/** Rejects when the thread cannot be reached. */
-	readonly begun: Promise<unknown>;
-	readonly #options: HomeStayOptions;
+	readonly opened: Promise<unknown>;
+	readonly #options: HomeSessionOptions;
 	readonly #calls: AddressedSpawns;
-	readonly #news: AsyncIterableIterator<readonly ActorNews[]> & { abort(): void };
+	readonly #exits: AsyncIterableIterator<readonly ActorExit[]> & { abort(): void };
 	#isClosed = false;
 
-	constructor(options: HomeStayOptions) {
+	constructor(options: HomeSessionOptions) {
 		const { id, home, node, key, entry, by } = options;
 		this.id = id;
 		this.node = node;
@@ -41,9 +44,9 @@ export class HomeStay<A> {
 		this.#options = options;
 		this.#calls = callAt({ node, key }, {}, by);
 		const request = { stay: id, home, key, entry: entry.id, module: entry.module };
-		this.#news = callAt({ node }, { background: true }, by).spawnStream(hostActors, request);
-		this.begun = this.#news.next();
-		this.begun.then(
+		this.#exits = callAt({ node }, { background: true }, by).spawnStream(hostActors, request);
+		this.opened = this.#exits.next();
+		this.opened.then(
 			() => this.#read(),
 			(error: unknown) => this.#lost(error),
 		);
@@ -54,14 +57,18 @@ export class HomeStay<A> {
 		return this.#calls.spawnFn(entry as ActorEntry, ...call);
 	}
 
-	/** Threads older than 0.3.0 do not know this question. Their actors may have something to do. */
-	async rests(): Promise<boolean> {
-		const answer = await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, ["rests", this.id]).outcome();
-		return answer.status === "ok" && answer.value === true;
+	/** Threads older than 0.3.0 do not know this request. Their actors may be busy. */
+	async isIdle(): Promise<boolean> {
+		const response = await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, ["rests", this.id]).outcome();
+		return response.status === "ok" && response.value === true;
 	}
 
-	leave(): PromiseLike<unknown> {
-		return this.ask(this.#options.entry.fn, ["leave", this.id]);
+	async leave(): Promise<Unsaved | undefined> {
+		return (await this.ask(this.#options.entry.fn, ["leave", this.id])) as Unsaved | undefined;
+	}
+
+	async countUnsaved(): Promise<Unsaved | undefined> {
+		return (await this.ask(this.#options.entry.fn, ["unsaved", this.id])) as Unsaved | undefined;
 	}
 
 	/** Ends the thread, with all that runs there. */
@@ -72,12 +79,12 @@ export class HomeStay<A> {
 
 	close(): void {
 		this.#isClosed = true;
-		this.#news.abort();
+		this.#exits.abort();
 	}
 
 	async #read(): Promise<void> {
 		try {
-			for await (const all of this.#news) for (const news of all) this.#options.onNews(news);
+			for await (const all of this.#exits) for (const exit of all) this.#options.onExit(exit);
 			this.#lost(new Error("the thread has exited"));
 		} catch (error) {
 			this.#lost(error);

@@ -1,4 +1,4 @@
-/** What the pages "durable" and "mesh" of the dashboard ask and change. Each package is loaded when its page is opened. */
+/** The backend of the dashboard's pages "durable" and "mesh". Each package is loaded when its page is opened. */
 import { inspect } from "node:util";
 import type { StoredRuns } from "@skein/gateway";
 import { SkeinError } from "@skein/kernel";
@@ -6,14 +6,14 @@ import type { Runtime } from "@skein/runtime";
 import { callHere } from "@skein/runtime/seam";
 import { parseValue } from "./parse-value.js";
 
-/** The runs on the server of this program, in the form in which pages get the answers of nodes. */
+/** The runs on the server of this program, in the form in which pages get the responses of nodes. */
 export async function listDurable(runtime: Runtime): Promise<object> {
 	const { listRuns } = await import("@skein/durable/service");
 	const answer = await callHere(runtime.place()).spawnFn(listRuns);
 	return { answers: [{ node: runtime.nodes()[0]?.name, answer }], silent: [] };
 }
 
-/** The most lines of a journal that a page gets, and the most characters of a value. */
+/** The maximum number of lines of a journal that a page gets, and of characters in a value. */
 const MAX_LINES = 500;
 const MAX_TEXT_LENGTH = 500;
 
@@ -40,7 +40,7 @@ export async function describeJournal(runtime: Runtime, id: string, showsValues:
 	return { lines, earlier: journal.length - lines.length, showsValues };
 }
 
-/** What a gateway asks about durable runs. */
+/** The queries of a gateway about durable runs. */
 export const storedRuns = (runtime: Runtime): StoredRuns => ({
 	functionOf: async (run) =>
 		callHere(runtime.place()).spawnFn((await import("@skein/durable/service")).functionOf, run),

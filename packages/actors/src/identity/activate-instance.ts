@@ -1,4 +1,4 @@
-/** Makes the instance of an actor by identity in its thread. */
+/** Creates the instance of a keyed actor in its thread. */
 import { parseDuration, SkeinError, type StoredState } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
@@ -7,21 +7,35 @@ import type { ActorCell } from "../actor-cell.js";
 import { withStored } from "../state/saved-fields.js";
 import type { Refusal } from "../state/store-refusals.js";
 import { IdleWatch } from "./idle-watch.js";
+import { holdMessages } from "./sent-tells.js";
+import type { Predecessor } from "./tell-reports.js";
+
+/** The message for which an actor was activated is still in flight, so the actor does not count as idle for this long. */
+const FIRST_MESSAGE_MS = 5_000;
 
 /** @throws whatever the constructor throws */
-export function beginIdentity(
+export function activateInstance(
 	of: ActorClass,
 	cell: ActorCell,
-	[key, saved, refusal]: [string, StoredState | undefined, Refusal?],
+	[key, saved, refusal, hasMaxActive, predecessors]: [
+		string,
+		StoredState | undefined,
+		Refusal?,
+		boolean?,
+		Predecessor[]?,
+	],
 ): object {
 	const { idleTimeout = "15m" } = requireActor(of).options as ActorOptions;
 	const timeout = parseDuration(idleTimeout, `${cell.name}: idleTimeout`);
+	if (predecessors !== undefined) holdMessages(cell, predecessors);
 	const birth = { isUnwanted: false };
 	cell.birth = birth;
 	const instance = withStored(cell, saved, () => new of(key), refusal);
 	cell.birth = undefined;
 	if (birth.isUnwanted)
 		throw new SkeinError("SKEIN_ACTOR_GONE", `${cell.name} "${key}" stopped itself in its constructor`);
-	if (timeout > 0) cell.idle = new IdleWatch(cell, timeout, findCurrentTask()!);
+	const task = findCurrentTask()!;
+	if (hasMaxActive === true) cell.lastUsed = task.clock.now() + FIRST_MESSAGE_MS;
+	if (timeout > 0) cell.idle = new IdleWatch(cell, timeout, task);
 	return instance;
 }

@@ -1,34 +1,40 @@
-/** Has the actors of one home in one thread. It tells the home of their ends, and ends them when the home is gone. */
+/**
+ * The thread's side of a session: hosts the actors of one home in one thread. It reports their exits to the home, and stops them when the
+ * home is gone.
+ */
 import type { RunningTask } from "@skein/runtime/seam";
 import {
 	type ActorEnd,
-	type ActorNews,
+	type ActorExit,
 	type EvacuationOptions,
+	type LeaveMode,
 	MAX_CONCURRENT_MOVES,
 	type Unsaved,
 	type Vacated,
-	type WayToLeave,
 } from "./actor-call.js";
 import type { ActorCell, CellOwner, NextCell } from "./actor-cell.js";
 import { logCrash } from "./cell-errors.js";
 import { cellsOn } from "./describe-cells.js";
+import { doubt } from "./identity/doubts.js";
+import { recordEnd } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import { Evacuation, hasUnsavedState, mayHaveStates } from "./identity/move-out.js";
-import { doubt } from "./identity/revision-check.js";
 
-export class ActorStay implements CellOwner {
+export class ThreadSession implements CellOwner {
 	readonly home: string;
 	readonly key: number;
 	/** All actors of this node that live in the thread, by their ids. */
 	readonly #all: Map<string, ActorCell>;
 	readonly #cells = new Set<ActorCell>();
 	readonly #task: RunningTask;
-	#news: ActorNews[] = [];
+	#exits: ActorExit[] = [];
 	#wake: () => void = () => undefined;
-	#leaves = false;
+	#isLeaving = false;
 	/** Set when the node stops and the actors save their states. */
 	#evacuation: Evacuation | undefined;
 	#idleMoved: Promise<void> | undefined;
+	/** The number of actors that have ended with their program and had unsaved changes, which `leave` has not reported yet. */
+	#discarded = 0;
 
 	constructor(home: string, key: number, task: RunningTask) {
 		this.home = home;
@@ -49,16 +55,18 @@ export class ActorStay implements CellOwner {
 		// A replacement is logged as an event of the node. The error of a first start goes to the callers.
 		if (next === undefined && (end !== undefined || cell.generation > 1)) logCrash(cell, this.#task);
 		if (end === undefined) return;
-		const more = { ...(this.#leaves && { leaves: true }), ...(next !== undefined && { replaced: next.why }) };
-		this.#news.push({ actor: cell.id, end, ...more });
+		recordEnd(cell, this.#task.clock);
+		if (this.#isLeaving && this.#evacuation === undefined && hasUnsavedState(cell)) this.#discarded += 1;
+		const more = { ...(this.#isLeaving && { leaves: true }), ...(next !== undefined && { replaced: next.why }) };
+		this.#exits.push({ actor: cell.id, end, ...more });
 		this.#wake();
 	}
 
-	/** Yields the ends of the actors until `task` is aborted. The first list is empty and says that the stay has begun. */
-	async *news(task: RunningTask): AsyncGenerator<readonly ActorNews[], void, undefined> {
+	/** Yields the exits of the actors until `task` is aborted. The first list is empty and signals that the session has started. */
+	async *exits(task: RunningTask): AsyncGenerator<readonly ActorExit[], void, undefined> {
 		const { signal } = task;
 		const onAbort = (): void => {
-			if (!task.aborted) this.#hurry(task);
+			if (!task.aborted) this.#skipMailboxes(task);
 			this.#wake();
 		};
 		signal.addEventListener("abort", onAbort, { once: true });
@@ -67,12 +75,12 @@ export class ActorStay implements CellOwner {
 		try {
 			yield [];
 			while (!signal.aborted || isSaving()) {
-				if (this.#news.length === 0) {
+				if (this.#exits.length === 0) {
 					await new Promise<void>((resolve) => {
 						this.#wake = resolve;
 					});
 				}
-				if (this.#news.length > 0) yield this.#news.splice(0);
+				if (this.#exits.length > 0) yield this.#exits.splice(0);
 			}
 		} finally {
 			for (const cell of this.#cells) {
@@ -83,10 +91,10 @@ export class ActorStay implements CellOwner {
 	}
 
 	/**
-	 * True if no actor that `spawnActor` made has a message or a timer, and nothing in this thread would keep a program alive, such as a
+	 * True if no actor from `spawnActor` has a message or a timer, and nothing in this thread would keep a program alive, such as a
 	 * server. The thread itself has only ports.
 	 */
-	get rests(): boolean {
+	get isIdle(): boolean {
 		for (const cell of this.#cells) {
 			if (identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0)) return false;
 		}
@@ -101,40 +109,44 @@ export class ActorStay implements CellOwner {
 
 	get unsaved(): Unsaved {
 		const { lost = 0, reason } = this.#evacuation ?? {};
-		return { states: lost + [...this.#cells].filter(hasUnsavedState).length, reason };
+		const cells = [...this.#cells];
+		const tells = cells.reduce((sum, { queuedTells }) => sum + queuedTells, 0);
+		return { states: lost + this.#discarded + cells.filter(hasUnsavedState).length, reason, tells };
 	}
 
 	/**
-	 * Resolves when all actors have answered the messages that wait, and have ended.
+	 * Resolves when all actors have drained their mailboxes, and have ended.
 	 * @param concurrency how many idle actors save at the same time
 	 */
-	async leave(task: RunningTask, way?: WayToLeave, concurrency = MAX_CONCURRENT_MOVES): Promise<Unsaved | undefined> {
-		this.#leaves = true;
-		const cells = [...this.#cells];
-		if (way === "moving") {
+	async leave(task: RunningTask, mode?: LeaveMode, concurrency = MAX_CONCURRENT_MOVES): Promise<Unsaved | undefined> {
+		this.#isLeaving = true;
+		if (mode === "moving") {
 			const evacuation = new Evacuation(task);
 			this.#evacuation = evacuation;
 			let onIdleMoved: (() => void) | undefined;
 			this.#idleMoved = new Promise((resolve) => {
 				onIdleMoved = resolve;
 			});
-			const ids = cells.map(({ id }) => id);
+			const ids = Array.from(this.#cells, ({ id }) => id);
 			await evacuation.run(ids, { concurrency }, onIdleMoved);
 			return { states: evacuation.lost, reason: evacuation.reason };
 		}
+		const cells = [...this.#cells];
 		const isStopped = (cell: ActorCell): boolean =>
-			way !== "short" || (cell.isIdle && !(this.#evacuation !== undefined && mayHaveStates(cell)));
+			mode !== "short" || (cell.isIdle && !(this.#evacuation !== undefined && mayHaveStates(cell)));
 		await Promise.all([this.#idleMoved, ...cells.filter(isStopped).map((cell) => cell.stop(true, task))]);
-		return undefined;
+		const states = this.#discarded;
+		this.#discarded = 0;
+		return states === 0 ? undefined : { states };
 	}
 
-	/** No actor works off its mailbox any longer. */
-	#hurry(task: RunningTask): void {
+	/** Stops the actors without draining their mailboxes. */
+	#skipMailboxes(task: RunningTask): void {
 		if (this.#evacuation === undefined) return;
 		for (const cell of this.#cells) {
 			if (cell.isStarting) cell.end({ reason: "lost" });
 			else if (!mayHaveStates(cell)) void cell.stop(false, task);
-			else if (cell.messages > 1) this.#evacuation.cutShort(cell);
+			else if (cell.messages > 1) this.#evacuation.stopEarly(cell);
 		}
 	}
 }

@@ -1,6 +1,6 @@
 /**
- * The commands and the dashboard read here what people write about placement: what a call asks of a node, and changes
- * of a node's labels and taints. A word that ends with "-" removes a label or a taint.
+ * Parses what users write about placement, for the commands and the dashboard: a call's requirements, and changes to a node's labels and
+ * taints. An argument that ends with "-" removes a label or a taint.
  */
 import type { NodeChange, PlacementRequest } from "@skein/kernel";
 import { parseTaint, parseToleration } from "@skein/scheduler";

@@ -1,16 +1,16 @@
-/** What the page "placement" of the dashboard asks and changes, in the words of `skein place`, `label` and `taint`. */
+/** The backend of the dashboard's page "placement". It takes the same arguments as `skein place`, `label` and `taint`. */
 import type { NodeView } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { addedScores } from "@skein/runtime/seam";
 import { createScheduler, formatTaint } from "@skein/scheduler";
-import { placementRequest, readLabels, readTaints } from "../cli/placement-words.js";
+import { placementRequest, readLabels, readTaints } from "../cli/placement-arguments.js";
 
 interface Fitting {
 	readonly summary: string;
 	readonly remedy: string | undefined;
 	readonly nodes: readonly {
 		readonly name: string;
-		/** It is undefined if the call does not fit there. */
+		/** Undefined if the call does not fit there. */
 		readonly score: number | undefined;
 		/** Why it does not. */
 		readonly reasons: readonly string[];

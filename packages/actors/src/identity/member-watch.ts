@@ -1,0 +1,63 @@
+/** Reacts for the keyed actors of a node when other nodes join or leave, or when it is cut off from them. */
+import type { Runtime } from "@skein/runtime";
+import type { PartitionGuard } from "@skein/runtime/seam";
+import type { ActorHome } from "../actor-home.js";
+import type { NodeNames } from "./node-names.js";
+
+/** How long an actor has to stop when its node is cut off by a network partition. */
+const STOP_GRACE_MS = 1_000;
+/** A node that joins may bring duplicate activations. Within this time the directory has ended one of each pair. */
+export const DOUBT_MS = 5_000;
+
+export interface MemberWatchOptions {
+	readonly home: ActorHome;
+	readonly nodes: NodeNames;
+	readonly partition: PartitionGuard;
+	/** The actors that are active or activating here. */
+	readonly living: ReadonlyMap<string, unknown>;
+	/** Makes the actors here check their revisions for this many milliseconds and once after that. */
+	readonly doubt: (duration: number) => void;
+	/** Called when nodes may have joined or left. */
+	readonly onChange: () => void;
+}
+
+export class MemberWatch {
+	/** How often the members have changed. */
+	changes = 0;
+	readonly #options: MemberWatchOptions;
+
+	constructor(runtime: Runtime, options: MemberWatchOptions) {
+		this.#options = options;
+		void this.#watch(runtime);
+	}
+
+	async #watch(runtime: Runtime): Promise<void> {
+		const { nodes, partition, onChange } = this.#options;
+		let members = new Set(nodes.members());
+		for await (const { kind } of runtime.events()) {
+			if (kind !== "replaced" && kind !== "moved") members = this.#compare(members);
+			if (partition.isCutOff) this.#endAll();
+			if (kind !== "suspected" && kind !== "changed" && kind !== "replaced" && kind !== "moved") onChange();
+		}
+	}
+
+	/** Puts the actors here in doubt if the members have changed. Returns the current members. */
+	#compare(before: ReadonlySet<string>): Set<string> {
+		const members = this.#options.nodes.members();
+		const hasJoined = members.some((member) => !before.has(member));
+		if (hasJoined || members.length !== before.size) {
+			this.changes += 1;
+			this.#options.doubt(hasJoined ? DOUBT_MS : 0);
+		}
+		return new Set(members);
+	}
+
+	/** The surviving side of the partition may activate them again soon. */
+	#endAll(): void {
+		const { home, living } = this.#options;
+		for (const id of living.keys()) {
+			void home.stop(id, false);
+			home.clock.schedule(STOP_GRACE_MS, () => home.kill(id));
+		}
+	}
+}

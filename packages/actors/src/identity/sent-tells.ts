@@ -1,0 +1,143 @@
+/**
+ * Keeps the messages of a keyed actor to each receiver in order across its activations, which send through different references, often from
+ * different nodes. This is the thread's part. earlier-tells.ts passes the reports between nodes.
+ *
+ * T1  an actor that ends does not wait for its tells, because their receivers may be ending too. It only reports those that are in flight.
+ * T2  a later activation accepts and handles messages at once. Its own messages to a reported receiver wait until those tells have arrived.
+ *     So they wait only for that receiver, as they would have without the move.
+ * T3  both ends of that wait have their own timer. An abort would not settle while the other thread is blocked, and could get it terminated.
+ */
+import type { Clock } from "@skein/kernel";
+import { callAt, callHere, findCurrentTask, type LateAddress, type RunningTask } from "@skein/runtime/seam";
+import type { TellsQuery } from "../actor-call.js";
+import { describeActor } from "../cell-errors.js";
+import { Turn } from "../turn.js";
+import { entryOf, identityOf } from "./identity.js";
+import { ARRIVAL_TIMEOUT_MS, type Predecessor, RETENTION_MS, reportTells } from "./tell-reports.js";
+
+const QUERY = { background: true } as const;
+
+interface Sender {
+	readonly id: string;
+	readonly name: string;
+	readonly stay: { readonly key: number };
+}
+
+interface SentTell {
+	readonly receiver: string;
+	readonly number: number;
+	/** Resolves when the tell has arrived or was dropped. */
+	readonly settled: PromiseLike<void>;
+}
+
+interface ThreadTells {
+	/** The number of the last tell. It starts at the time in microseconds, so that a thread which replaces another has higher ones. */
+	last: number;
+	readonly bySender: Map<string, Set<SentTell>>;
+}
+
+/** By the clocks of their nodes, because simulated nodes share a thread. */
+const inFlight = new WeakMap<Clock, ThreadTells>();
+
+interface Hold {
+	readonly predecessors: Predecessor[];
+	/** From this time on, a first message to the receiver does not wait. */
+	readonly expiry: number;
+	/** Set by the first message to the receiver. */
+	released?: Promise<void>;
+}
+
+/** By the cell of the sender, and then by the id of the receiver. */
+const holds = new WeakMap<object, Map<string, Hold>>();
+
+const senderOf = (task: RunningTask | undefined): Sender | undefined =>
+	task?.heir instanceof Turn ? task.heir.cell : undefined;
+
+/** Does nothing unless a keyed actor is the sender. */
+export function countSentTell(sent: PromiseLike<unknown>, receiver: string): void {
+	const task = findCurrentTask();
+	const id = senderOf(task)?.id;
+	if (id === undefined || identityOf(id) === undefined) return;
+	const { clock } = task!;
+	const here = inFlight.get(clock) ?? { last: Math.floor(clock.now() * 1_000), bySender: new Map() };
+	const tells = here.bySender.get(id) ?? new Set();
+	const onEnd = (): void => {
+		tells.delete(tell);
+		if (tells.size === 0) here.bySender.delete(id);
+	};
+	here.last += 1;
+	const tell: SentTell = { receiver, number: here.last, settled: sent.then(onEnd, onEnd) };
+	here.bySender.set(id, tells.add(tell));
+	inFlight.set(clock, here);
+}
+
+/** Called just before the actor ends (T1). Returns undefined if it has no tells in flight. Never rejects. */
+export function reportSentTells({ id, stay }: Sender, task: RunningTask): Promise<unknown> | undefined {
+	const here = inFlight.get(task.clock);
+	const tells = here?.bySender.get(id);
+	if (tells === undefined) return undefined;
+	const receivers = [...new Set(Array.from(tells, ({ receiver }) => receiver))];
+	const report = { actor: id, key: stay.key, last: here!.last, receivers };
+	// If this fails, this node has closed or the owner cannot be reached. Order is not guaranteed then, and the actor has to end anyway.
+	const reported = task.successor().enter(() => callHere(undefined, QUERY).spawnFn(reportTells, report).outcome());
+	return Promise.race([reported, allSettled([...tells])]);
+}
+
+/** Resolves with true when those tells of this thread have arrived or were dropped, or with false after the timeout. */
+export function waitForTells({ clock }: RunningTask, { actor, receiver, last }: TellsQuery): Promise<boolean> {
+	const tells = [...(inFlight.get(clock)?.bySender.get(actor) ?? [])];
+	const awaited = tells.filter((tell) => tell.receiver === receiver && tell.number <= last);
+	return inTime(
+		clock,
+		allSettled(awaited).then(() => true),
+	);
+}
+
+/** The timer is cancelled, because it would retain the actor after its end. */
+function inTime(clock: Clock, hasArrived: Promise<boolean>): Promise<boolean> {
+	return new Promise((resolve, reject) => {
+		const timer = clock.schedule(ARRIVAL_TIMEOUT_MS, () => resolve(false));
+		hasArrived.finally(() => timer.cancel()).then(resolve, reject);
+	});
+}
+
+const allSettled = (tells: readonly SentTell[]): Promise<unknown> => Promise.all(tells.map(({ settled }) => settled));
+
+/** Called before the constructor of an activation, which may send messages, too. */
+export function holdMessages(actor: object, predecessors: readonly Predecessor[]): void {
+	const byReceiver = new Map<string, Hold>();
+	const expiry = findCurrentTask()!.clock.now() + RETENTION_MS;
+	for (const predecessor of predecessors)
+		for (const receiver of predecessor.receivers) {
+			if (!byReceiver.has(receiver)) byReceiver.set(receiver, { predecessors: [], expiry });
+			byReceiver.get(receiver)!.predecessors.push(predecessor);
+		}
+	holds.set(actor, byReceiver);
+}
+
+/** Called before each message to an actor. If the message has to wait (T2), this blocks the address. */
+export function waitIfHeld(receiver: string, address: LateAddress): void {
+	const task = findCurrentTask();
+	const sender = senderOf(task);
+	const byReceiver = sender && holds.get(sender);
+	const hold = byReceiver?.get(receiver);
+	if (hold === undefined || (hold.released === undefined && task!.clock.now() >= hold.expiry)) return;
+	hold.released ??= task!
+		.detached(() => askPredecessors(sender!, receiver, hold.predecessors))
+		.finally(() => byReceiver!.delete(receiver));
+	address.use(() => byReceiver!.get(receiver)?.released);
+}
+
+async function askPredecessors(sender: Sender, receiver: string, predecessors: readonly Predecessor[]): Promise<void> {
+	const task = findCurrentTask()!;
+	const ask = async ({ node, key, last }: Predecessor): Promise<boolean> => {
+		const head = ["arrived", { actor: sender.id, receiver, last }] as const;
+		const response = await callAt({ node, key }, QUERY).spawnFn(entryOf(sender.id), head).outcome();
+		// If the query fails, that thread has ended or cannot be reached.
+		return response.status !== "ok" || response.value !== false;
+	};
+	const haveArrived = Promise.all(predecessors.map(ask)).then((all) => all.every(Boolean));
+	if (await inTime(task.clock, haveArrived)) return;
+	const what = `tells that it sent before this activation are not confirmed after ${ARRIVAL_TIMEOUT_MS} ms`;
+	task.log(`${describeActor(sender)}: ${what}, and its later messages may overtake them`);
+}

@@ -1,0 +1,40 @@
+/** Prevents a reminder from running if its actor cancels or postpones it while its message waits in the mailbox. */
+import { isSkeinError, SkeinError } from "@skein/kernel";
+import { callHere } from "@skein/runtime/seam";
+import type { CallChain } from "../actor-call.js";
+import type { ActorCell, ActorMethod, ActorTurn } from "../actor-cell.js";
+import { listReminders } from "./reminder-calls.js";
+
+/** No actor has this id. Earlier releases pass the link on like any other. */
+const REMINDER = "skein/reminder";
+
+/** The chain of the message that a reminder sends. */
+export const chainOfReminder = (number: string): CallChain => [[REMINDER, number, 0]];
+
+/** For each method whose reminder an activation has withdrawn, the number of the one that it has set since. */
+const latest = new WeakMap<ActorCell, Map<string, string | undefined>>();
+
+/** @param next the number of the reminder that replaces the earlier one */
+export function withdraw(cell: ActorCell, method: string, next?: string): void {
+	latest.set(cell, (latest.get(cell) ?? new Map()).set(method, next));
+}
+
+export const isWithdrawn = (error: unknown): boolean =>
+	isSkeinError(error, "SKEIN_ACTOR_GONE") && error.details.reminder !== undefined;
+
+/** Returns the method for a message. The store is asked only if this activation may have withdrawn the reminder. */
+export function unlessWithdrawn(turn: ActorTurn, method: ActorMethod): ActorMethod {
+	const [link, nested] = turn.chain ?? [];
+	if (link?.[0] !== REMINDER || nested !== undefined) return method;
+	return async function (this: unknown, ...args: unknown[]) {
+		const numbers = latest.get(turn.cell);
+		if (numbers?.has(turn.method!) === true && numbers.get(turn.method!) !== link[1]) {
+			const stored = await callHere().spawnFn(listReminders, turn.cell.id);
+			// An empty result could violate the contract of the method.
+			if (!stored.some(({ number }) => number === link[1]))
+				throw new SkeinError("SKEIN_ACTOR_GONE", "the reminder was cancelled", { details: { reminder: link[1] } });
+			numbers.set(turn.method!, link[1]);
+		}
+		return method.apply(this, args);
+	};
+}

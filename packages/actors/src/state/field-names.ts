@@ -1,0 +1,46 @@
+/** Finds the names of the fields under which an actor's states are saved. */
+import { SkeinError } from "@skein/kernel";
+import type { ActorClass } from "@skein/registry";
+import { findCurrentTask } from "@skein/runtime/seam";
+import { ActorCell, ActorTurn } from "../actor-cell.js";
+import { identityOf } from "../identity/identity.js";
+import type { SavedParts } from "./state-record.js";
+import type { VersionedValue } from "./state-version.js";
+
+/** The names of the fields that the actors of a class save, in their order. */
+export const knownNames: WeakMap<ActorClass, readonly string[]> = new WeakMap();
+
+export const unnamedError = ({ name }: ActorCell): SkeinError =>
+	new SkeinError(
+		"SKEIN_ACTOR_STATE",
+		`${name}: an actor with several states saves them under their field names, so each must be an instance field that is set during construction and does not start with #`,
+	);
+
+/** Returns the value with this name, or the only value of a record without names. */
+export function findValue({ only, named, versions }: SavedParts, name: string | undefined): VersionedValue | undefined {
+	if (only !== undefined) return { bytes: only, version: versions?.[0] ?? 1 };
+	const bytes = named.get(name!);
+	return bytes && { bytes, version: versions?.[[...named.keys()].indexOf(name!)] ?? 1 };
+}
+
+export const nameIn = (instance: object, field: object): string | undefined =>
+	Object.entries(Object.getOwnPropertyDescriptors(instance)).find(([, { value }]) => value === field)?.[0];
+
+/**
+ * Only an instance reveals the names of its fields. If the constructor needs them before the first instance of this thread exists, this creates an unused one.
+ */
+export function withTrialCell(
+	{ id, name, node, generation, of, stay }: ActorCell,
+	use: (trial: ActorCell, make: () => object) => void,
+): void {
+	const { home, key } = stay;
+	const trial = new ActorCell({ id, name, node, generation, of, stay: { home, key, ended: () => undefined } });
+	trial.birth = { isUnwanted: false, isTrial: true };
+	const task = findCurrentTask()!.successor();
+	new ActorTurn(trial, task);
+	try {
+		task.enter(() => use(trial, () => new of(identityOf(id)!.key)));
+	} finally {
+		trial.end({ reason: "stopped" });
+	}
+}

@@ -1,0 +1,27 @@
+import { createVirtualClock } from "@skein/testkit";
+import { expect, it, vi } from "vitest";
+import { Handovers } from "../src/topics/handovers.js";
+import { Positions } from "../src/topics/positions.js";
+
+vi.mock("../src/topics/handover-calls.js", () => ({ TAKE_PARKED: "take", listParked: undefined }));
+const asked = vi.hoisted((): string[] => []);
+vi.mock("@skein/runtime/seam", async (importOriginal) => ({
+	...(await importOriginal<object>()),
+	// No node ever responds.
+	callAt: ({ node }: { node: string }) => ({ spawnFn: () => ({ outcome: () => new Promise(() => asked.push(node)) }) }),
+}));
+
+it("an activation asks only the nodes that have announced its class, and all of them at once", async () => {
+	const clock = createVirtualClock();
+	const nodes = () => ["self", "a", "b", "c"].map((name) => ({ name, instance: name }));
+	const runtime = { clock, nodes, place: () => undefined };
+	const handovers = new Handovers(runtime as never, new Set(), new Positions(clock));
+	handovers.expect("a", "app/Room\nann");
+	handovers.expect("b", "app/Room\nbob");
+	handovers.expect("c", "app/Feed\nann");
+	const cart = handovers.takeOver("app/Cart\nann");
+	expect(asked).toEqual([]);
+	await cart;
+	void handovers.takeOver("app/Room\neve");
+	expect(asked).toEqual(["a", "b"]);
+});

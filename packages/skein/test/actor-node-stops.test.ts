@@ -1,0 +1,186 @@
+// Tests that a node that stops keeps late changes and restarts its spawned actors elsewhere, in simulated time.
+import type { StoredState } from "@skein/kernel";
+import { stateStores } from "@skein/runtime/seam";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { actor, actorOf, actorState, currentTask, spawnActor, supervise, tell } from "../src/index.js";
+import { createTestCluster, type TestCluster } from "../src/testing.js";
+
+const states = new Map<string, StoredState>();
+let saveTime = 0;
+
+// A simulated cluster has no option for its store.
+vi.spyOn(stateStores, "find").mockReturnValue({
+	scheme: "memory",
+	open: () => ({
+		load: async (name) => states.get(name),
+		async save(name, bytes, revision) {
+			if (saveTime > 0) await new Promise((resolve) => setTimeout(resolve, saveTime));
+			if ((states.get(name)?.revision ?? 0) !== revision) return undefined;
+			states.set(name, { bytes, revision: revision + 1 });
+			return revision + 1;
+		},
+		delete: async (name) => states.delete(name),
+		close: async () => undefined,
+	}),
+});
+
+class Worker {
+	node(): string {
+		return currentTask().node;
+	}
+}
+actor(Worker, { id: "stops/Worker", module: import.meta.url, restart: { limit: 1, within: "1h" } });
+
+class List extends Worker {
+	readonly items = actorState<number[]>([]);
+	async add(item: number): Promise<void> {
+		this.items.value.push(item);
+	}
+	read(): number[] {
+		return this.items.value;
+	}
+}
+actor(List, { id: "stops/List", module: import.meta.url, reentrant: ["add"] });
+
+class Reporter extends List {
+	[Symbol.dispose](): void {
+		tell(actorOf(List, "reports")).add(1);
+	}
+}
+actor(Reporter, { id: "stops/Reporter", module: import.meta.url });
+
+class Ticker {
+	readonly ticks = actorState(0);
+	node(): string {
+		return currentTask().node;
+	}
+	read(): number {
+		return this.ticks.value;
+	}
+	async *tick(): AsyncGenerator<number> {
+		for (;;) {
+			this.ticks.value += 1;
+			yield this.ticks.value;
+			await new Promise((resolve) => setTimeout(resolve, 100));
+		}
+	}
+}
+actor(Ticker, { id: "stops/Ticker", module: import.meta.url });
+
+class SlowTicker extends Ticker {
+	async [Symbol.asyncDispose](): Promise<void> {
+		await new Promise((resolve) => setTimeout(resolve, 500));
+	}
+}
+actor(SlowTicker, { id: "stops/SlowTicker", module: import.meta.url });
+
+function watchWarnings(): () => string {
+	const spy = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	onTestFinished(() => spy.mockRestore());
+	return () => spy.mock.calls.map(([message]) => message).join("\n");
+}
+
+async function startCluster(nodes: number, seed = 1): Promise<TestCluster> {
+	saveTime = 0;
+	const cluster = createTestCluster({ nodes, seed });
+	await cluster.advance("5s");
+	return cluster;
+}
+
+async function stop(cluster: TestCluster, node: string, grace = 10_000): Promise<void> {
+	let isOver = false;
+	const stopped = cluster
+		.runtimeOf(node)!
+		.shutdown({ grace })
+		.finally(() => (isOver = true));
+	while (!isOver) await cluster.advance(100);
+	await stopped;
+}
+
+it("a node that stops saves what a reentrant method changes while the actor saves for its move", async () => {
+	await using cluster = await startCluster(2);
+	await cluster.program.run(async () => {
+		const list = actorOf(List, "ann");
+		await list.add(1);
+		const node = await list.node();
+		saveTime = 1_000;
+		const stopped = cluster.runtimeOf(node)!.shutdown({ grace: "10s" });
+		await cluster.advance(500);
+		await list.add(2);
+		await Promise.all([stopped, cluster.advance("10s")]);
+		expect(await list.read()).toEqual([1, 2]);
+	});
+});
+
+it("a node that stops does not use up the restart limit of a supervisor", async () => {
+	await using cluster = await startCluster(2);
+	await cluster.program.run(async () => {
+		const team = supervise({ children: { a: [Worker], b: [Worker], c: [Worker] } });
+		const hosts = () => Promise.all(Object.values(team.children).map((child) => child.node()));
+		// Two of the three children share the node in the middle.
+		const crowded = (await hosts()).toSorted()[1]!;
+		await stop(cluster, crowded);
+		expect(await hosts()).not.toContain(crowded);
+	});
+});
+
+it("a node that stops does not use up the restart limit of a class", async () => {
+	await using cluster = await startCluster(3);
+	await cluster.program.run(async () => {
+		const worker = spawnActor(Worker);
+		const hosts = new Set([await worker.node()]);
+		for (let stops = 0; stops < 2; stops += 1) {
+			await stop(cluster, await worker.node());
+			hosts.add(await worker.node());
+		}
+		expect(hosts.size).toBe(3);
+	});
+});
+
+it.each([2_000, 10_000])(
+	"the tells of disposers are counted and reported when all nodes stop at once within %i ms",
+	async (grace) => {
+		const warnings = watchWarnings();
+		await using cluster = await startCluster(3);
+		await cluster.program.run(async () => {
+			await Promise.all([..."abcdef"].map((key) => actorOf(Reporter, key).read()));
+			const nodes = ["node-1", "node-2", "node-3"].map((name) => cluster.runtimeOf(name)!);
+			await Promise.all([...nodes.map((node) => node.shutdown({ grace })), cluster.advance(grace + 3_000)]);
+			expect(nodes.reduce((sum, node) => sum + node.metrics().deadLetters, 0)).toBe(6);
+		});
+		const reported = [...warnings().matchAll(/(\d+) of the tells and topic values on this node were dropped/g)];
+		expect(reported.reduce((sum, [, count]) => sum + Number(count), 0)).toBe(6);
+	},
+);
+
+/** Stops the node of the actor while its stream is read. Resolves with the number of values that the next activation lacks. */
+async function moveWhileTicking(of: typeof Ticker): Promise<number> {
+	await using cluster = await startCluster(2);
+	return await cluster.program.run(async () => {
+		const ticker = actorOf(of, "ann");
+		const node = await ticker.node();
+		let last = 0;
+		const read = async (): Promise<void> => {
+			for await (const tick of ticker.tick()) last = tick;
+		};
+		const ended = read().catch((error: unknown) => error);
+		await cluster.advance(500);
+		saveTime = 500;
+		await stop(cluster, node);
+		expect(await ended).toMatchObject({ code: "SKEIN_ACTOR_GONE" });
+		expect(last).toBeGreaterThan(5);
+		return Math.max(0, last - (await ticker.read()));
+	});
+}
+
+it("a node that stops saves what a stream changes during the last save", async () => {
+	const warnings = watchWarnings();
+	expect(await moveWhileTicking(Ticker)).toBe(0);
+	expect(warnings()).toBe("");
+});
+
+it("a node that stops warns of what a stream changes during the disposer", async () => {
+	const warnings = watchWarnings();
+	expect(await moveWhileTicking(SlowTicker)).toBeGreaterThan(0);
+	expect(warnings()).toContain("the changed state of 1 actor could not be saved: it was changed after the last save");
+});
