@@ -14,11 +14,15 @@ import { openRing } from "./ring/create-ring.js";
 
 import { enterRing, openMemory } from "./ring/ring-memory.js";
 import { RingChannel } from "./ring-channel.js";
+import type { WireOptions } from "./socket/socket-options.js";
 import { SocketChannel } from "./socket-channel.js";
 
 type Parts = readonly [
 	of: MessageDescription,
-	settings: Omit<ChannelSettings<unknown>, "of"> & { readonly file?: MappedFile },
+	settings: Omit<ChannelSettings<unknown>, "of" | "features"> & {
+		readonly file?: MappedFile;
+		readonly wishes?: WireOptions;
+	},
 	/** The memory of the ring, which only threads of this program can get in this way. */
 	shared: SentMemory | undefined,
 ];
@@ -33,16 +37,16 @@ registerValueKind<RingChannel<unknown> | SocketChannel<unknown>>({
 		const { address, of, whenFull } = channel;
 		const ring = channel instanceof SocketChannel ? channel.inner : channel;
 		const [secret, file] = [channel instanceof SocketChannel ? channel.secret : undefined, ring?.file];
-		const wishes = channel instanceof SocketChannel ? channel.wishes : undefined;
+		const features = channel instanceof SocketChannel ? channel.features : undefined;
 		const { slots = channel.slots } = ring?.memory ?? {};
-		const more = { ...(secret && { secret }), ...(file && { file }), ...(wishes && { wishes }) };
+		const more = { ...(secret && { secret }), ...(file && { file }), ...(features && { wishes: features }) };
 		const settings = { address, slots, whenFull, ...more };
 		const isInProgram = channel instanceof RingChannel && file === undefined;
 		out.add([of.description, settings, isInProgram ? toSend(channel.memory.shared) : undefined] satisfies Parts);
 	},
 	read(input) {
-		const [description, { file, ...rest }, shared] = input.next() as Parts;
-		const settings = { ...rest, of: typeOf(description) };
+		const [description, { file, wishes: features, ...rest }, shared] = input.next() as Parts;
+		const settings = { ...rest, ...(features && { features }), of: typeOf(description) };
 		if (shared === undefined) return joinChannel(settings, file);
 		const memory = openMemory(fromSent(shared), { slots: settings.slots, messageBytes: settings.of.bytes });
 		const ring = openRing(memory, enterRing(memory, threadId));

@@ -15,7 +15,7 @@ export interface ChannelView extends Traffic {
 	readonly of: string;
 	readonly slots: number;
 	readonly whenFull: WhenFull;
-	/** The worker thread that has opened it. It is absent for the main thread. */
+	/** The worker thread that has opened it. Absent for the main thread. */
 	readonly thread?: number;
 }
 

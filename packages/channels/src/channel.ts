@@ -18,7 +18,7 @@ export interface ChannelSettings<T, V = T> {
 	readonly consumers?: Consumers | undefined;
 	/** Encrypts the connections. Only programs that have it can open the channel. */
 	readonly secret?: string | undefined;
-	readonly wishes?: WireOptions | undefined;
+	readonly features?: WireOptions | undefined;
 }
 
 /** A claimed slot of a channel, into which a message is written in place. Readers see it only after `commit`. */

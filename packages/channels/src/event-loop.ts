@@ -50,7 +50,7 @@ export async function holdLoop<T>(awaited: Promise<T>): Promise<T> {
 export class AwaitedOnly extends Promise<void> {
 	static override readonly [Symbol.species]: PromiseConstructor = Promise;
 	readonly #begin: () => Promise<void>;
-	#begun: Promise<void> | undefined;
+	#started: Promise<void> | undefined;
 
 	constructor(begin: () => Promise<void>) {
 		super((resolve) => resolve());
@@ -62,8 +62,8 @@ export class AwaitedOnly extends Promise<void> {
 		onValue?: ((value: undefined) => A | PromiseLike<A>) | null,
 		onError?: ((error: unknown) => B | PromiseLike<B>) | null,
 	): Promise<A | B> {
-		this.#begun ??= holdLoop(this.#begin());
-		return this.#begun.then(onValue as () => A, onError);
+		this.#started ??= holdLoop(this.#begin());
+		return this.#started.then(onValue as () => A, onError);
 	}
 }
 
@@ -87,17 +87,17 @@ export const isLingering = (): boolean => isEnding;
 
 /** Makes the program linger before it exits. Returns a function that cancels this. */
 export function lingerAtEnd(isInFlight: () => boolean): () => void {
-	if (senders.size === 0) process.on("beforeExit", onRest);
+	if (senders.size === 0) process.on("beforeExit", onBeforeExit);
 	senders.add(isInFlight);
 	return () => forget(isInFlight);
 }
 
 function forget(isInFlight: () => boolean): void {
 	senders.delete(isInFlight);
-	if (senders.size === 0) process.off("beforeExit", onRest);
+	if (senders.size === 0) process.off("beforeExit", onBeforeExit);
 }
 
-function onRest(): void {
+function onBeforeExit(): void {
 	const late = (): (() => boolean)[] => [...senders].filter((isInFlight) => isInFlight());
 	if (late().length === 0) return;
 	isEnding = true;

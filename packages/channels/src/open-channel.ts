@@ -4,7 +4,7 @@ import { SkeinError } from "@skein/kernel";
 import type { Channel, ChannelSettings, WhenFull } from "./channel.js";
 import type { MappedFile } from "./mapped/map-file.js";
 import { useHugePages } from "./mapped/map-file.js";
-import { checkCount, checkWord } from "./message/elements.js";
+import { checkChoice, checkCount } from "./message/elements.js";
 import type { MessageType } from "./message/message-type.js";
 import { traced } from "./message/message-type.js";
 import { WAYS } from "./overflow.js";
@@ -12,13 +12,13 @@ import { createRing } from "./ring/create-ring.js";
 import { MAX_SLOTS } from "./ring/ring-memory.js";
 import { RingChannel } from "./ring-channel.js";
 import { shareRing } from "./socket/open-socket.js";
-import { checkSocketOptions, type WireOptions, type Wishes } from "./socket/socket-options.js";
+import { checkSocketOptions, type SocketFeatures, type WireOptions } from "./socket/socket-options.js";
 import { socketTarget } from "./socket/socket-target.js";
 import { SocketChannel } from "./socket-channel.js";
 import { announceChannels, watchThreads } from "./thread-channels.js";
 
 /** The options of `channel`: message type, capacity, and who may read and write. */
-export interface ChannelOptions<T, V = T> extends Wishes<NoInfer<V>> {
+export interface ChannelOptions<T, V = T> extends SocketFeatures<NoInfer<V>> {
 	/** The type of the messages, such as `vector("f32", 1024)`, `bytes(65_536)` or `value<Order>(4096)`. */
 	readonly of: MessageType<T, V>;
 	/**
@@ -96,18 +96,18 @@ export function channel<T, V = T>(address: string, options: ChannelOptions<T, V>
 	const { slots = 64, whenFull = "wait", producers = "many", consumers = "many", secret, origins } = options;
 	const of = options.trace === true ? traced(options.of) : options.of;
 	const sizes = checkSlots(slots, whenFull);
-	checkWord("whenFull", whenFull, WAYS);
-	checkWord("producers", producers, ["one", "many"]);
-	checkWord("consumers", consumers, ["one", "many", "all"]);
+	checkChoice("whenFull", whenFull, WAYS);
+	checkChoice("producers", producers, ["one", "many"]);
+	checkChoice("consumers", consumers, ["one", "many", "all"]);
 	if (consumers === "all" && "fewest" in sizes) {
 		throw new SkeinError(
 			"SKEIN_CHANNEL_INVALID",
 			'a channel with consumers: "all" cannot grow; slots must be a number',
 		);
 	}
-	const wishes = checkSocketOptions(address, of as unknown as MessageType<unknown>, options as WireOptions);
-	const settings = { address, of, ...sizes, whenFull, producers, consumers, secret, wishes };
-	const known = findOpen(address, of, wishes);
+	const features = checkSocketOptions(address, of as unknown as MessageType<unknown>, options as WireOptions);
+	const settings = { address, of, ...sizes, whenFull, producers, consumers, secret, features };
+	const known = findOpen(address, of, features);
 	if (known !== undefined) return known;
 	const opened = openNew(settings, origins);
 	if (options.hugePages) void askForHugePages(opened);
@@ -116,7 +116,7 @@ export function channel<T, V = T>(address: string, options: ChannelOptions<T, V>
 
 /** Connects to a channel that another program, or the program of this thread, has already opened. */
 export const joinChannel = <T, V>(settings: ChannelSettings<T, V>, file?: MappedFile): Channel<T, V> =>
-	findOpen(settings.address, settings.of, settings.wishes) ??
+	findOpen(settings.address, settings.of, settings.features) ??
 	remember(
 		(file && shareRing(settings, file)) ??
 			new SocketChannel({ ...settings, target: socketTarget(settings), mayHost: false }),
@@ -173,7 +173,7 @@ async function askForHugePages<T, V>(opened: RingChannel<T, V> | SocketChannel<T
 
 function remember<T, V>(opened: RingChannel<T, V> | SocketChannel<T, V>): Channel<T, V> {
 	for (const [key, { isClosed }] of open) if (isClosed) open.delete(key);
-	open.set(keyOf(opened.address, "wishes" in opened ? opened.wishes : undefined), opened as unknown as OpenChannel);
+	open.set(keyOf(opened.address, "features" in opened ? opened.features : undefined), opened as unknown as OpenChannel);
 	if (!isMainThread && opened instanceof SocketChannel) void opened.opened.then(() => announceChannels(openChannels));
 	return opened;
 }
@@ -183,12 +183,15 @@ const keyOf = (address: string, { where, from }: WireOptions = {}): string =>
 	where === undefined && from === undefined ? address : `${address} ${JSON.stringify([where, from])}`;
 
 /** @throws SKEIN_CHANNEL_TYPE */
-function findOpen<T, V>(address: string, of: MessageType<T, V>, wishes?: WireOptions): Channel<T, V> | undefined {
-	const known = open.get(keyOf(address, wishes));
+function findOpen<T, V>(address: string, of: MessageType<T, V>, features?: WireOptions): Channel<T, V> | undefined {
+	const known = open.get(keyOf(address, features));
 	if (known === undefined || known.isClosed || address.endsWith(":0")) return undefined;
 	const [has, wants] = [known.of, of].map(({ description }) => JSON.stringify(description));
-	if (wishes?.all !== undefined && !known.isForAll) {
-		throw new SkeinError("SKEIN_CHANNEL_INVALID", `the channel ${address} was opened without consumers: "all"`);
+	if (features?.all !== undefined && !known.isForAll) {
+		throw new SkeinError(
+			"SKEIN_CHANNEL_INVALID",
+			`the channel ${address} is already open in this thread without the option consumers: "all"; set that option where the channel is first opened`,
+		);
 	}
 	if (has === wants) return (known.isForAll ? known.another() : known) as unknown as Channel<T, V>;
 	throw new SkeinError("SKEIN_CHANNEL_TYPE", `the channel ${address} has messages of the type ${has}, not ${wants}`);

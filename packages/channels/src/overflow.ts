@@ -15,7 +15,7 @@ export interface OverflowOptions<T> {
 
 export class Overflow<T> {
 	readonly #options: OverflowOptions<T>;
-	/** The last slot outside of the ring. It is used again when it is free. */
+	/** The last slot outside of the ring. It is reused when it is free. */
 	#spare: SpareSlot<T> | undefined;
 
 	constructor(options: OverflowOptions<T>) {

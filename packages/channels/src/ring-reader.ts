@@ -111,7 +111,7 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 	readonly #of: Layout<T>;
 	readonly #slot: number;
 	/** The size of the trailer after each message. */
-	readonly #behind: number;
+	readonly #trailerBytes: number;
 	#data: T | undefined;
 	/** The length of the message that `#data` shows. */
 	#length = -1;
@@ -121,7 +121,7 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 		this.#ring = ring;
 		this.#of = of;
 		this.#slot = slot;
-		this.#behind = of.description.trace === true ? TRACE_BYTES : 0;
+		this.#trailerBytes = of.description.trace === true ? TRACE_BYTES : 0;
 	}
 
 	get data(): T {
@@ -129,9 +129,9 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 	}
 
 	get trace(): string | undefined {
-		return this.#behind === 0
+		return this.#trailerBytes === 0
 			? undefined
-			: readTrace(this.#ring.memory.shared, this.#start + this.#length - this.#behind);
+			: readTrace(this.#ring.memory.shared, this.#start + this.#length - this.#trailerBytes);
 	}
 
 	withinTrace<R>(body: () => R): R {
@@ -149,16 +149,16 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 	}
 
 	/** `wakes` is false if the caller wakes the readers later. */
-	commit(length: number = this.#of.bytes - this.#behind, wakes = true): void {
+	commit(length: number = this.#of.bytes - this.#trailerBytes, wakes = true): void {
 		if (this.#held !== "claimed") this.#refuse("commit");
-		const most = this.#of.bytes - this.#behind;
+		const most = this.#of.bytes - this.#trailerBytes;
 		if (!Number.isInteger(length) || length < 0 || length > most) {
 			const message = `commit(${length}): a message of this channel must have 0 to ${most} bytes`;
 			throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 		}
 		this.#held = undefined;
-		if (this.#behind > 0) writeTrace(this.#ring.memory.shared, this.#start + length);
-		this.#ring.commit(this.#slot, length + this.#behind, wakes);
+		if (this.#trailerBytes > 0) writeTrace(this.#ring.memory.shared, this.#start + length);
+		this.#ring.commit(this.#slot, length + this.#trailerBytes, wakes);
 	}
 
 	/** `wakes` is false if the caller wakes the writers later. */
@@ -168,7 +168,7 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 		this.#ring.release(this.#slot, wakes);
 	}
 
-	/** Releases a message. A slot that was claimed and not committed is given back without one. */
+	/** Releases a message. A slot that was claimed and not committed is released without one. */
 	[Symbol.dispose](): void {
 		if (this.#held === "taken") this.release();
 		else if (this.#held === "claimed") {
@@ -177,7 +177,7 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 		}
 	}
 
-	/** The same data in memory of its own. */
+	/** The same data in its own memory. */
 	copy(): T {
 		const length = this.#ring.length(this.#slot);
 		const own = new Uint8Array(this.#ring.memory.shared, this.#start, length).slice();

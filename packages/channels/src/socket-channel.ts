@@ -48,7 +48,7 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 	}
 
 	get isForAll(): boolean {
-		return this.#options.wishes?.all !== undefined;
+		return this.#options.features?.all !== undefined;
 	}
 
 	/** Another handle to the same channel, whose readers have their own positions. */
@@ -57,13 +57,13 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 		return new SocketChannel(this.#options, opening);
 	}
 
-	/** Needed by whoever receives the channel as a value. */
+	/** Needed by the receiver of the channel as a value. */
 	get secret(): string | undefined {
 		return this.#options.secret;
 	}
 
-	get wishes(): WireOptions | undefined {
-		return this.#options.wishes;
+	get features(): WireOptions | undefined {
+		return this.#options.features;
 	}
 
 	get carrier(): Channel<T>["carrier"] {
@@ -75,7 +75,7 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 	}
 
 	get position(): number | undefined {
-		const from = this.#options.wishes?.from;
+		const from = this.#options.features?.from;
 		return this.#open?.position?.() ?? (typeof from === "number" ? from : undefined);
 	}
 

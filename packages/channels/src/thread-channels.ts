@@ -1,6 +1,6 @@
 /**
  * Reports to the main thread which channels functions have opened in worker threads. It reads their counters in the
- * memory that threads share, so a thread answers once, and may be busy from then on.
+ * memory that threads share, so a thread responds once, and may be busy from then on.
  */
 import { BroadcastChannel, threadId, type Worker } from "node:worker_threads";
 import { type Clock, wait } from "@skein/kernel";
@@ -81,7 +81,7 @@ export class ThreadChannels {
 	constructor(clock: Clock) {
 		this.#clock = clock;
 		(this.#channel as unknown as { unref(): void }).unref();
-		this.#channel.onmessage = (message: unknown) => this.#hear((message as { data: Known | string }).data);
+		this.#channel.onmessage = (message: unknown) => this.#onReport((message as { data: Known | string }).data);
 	}
 
 	/** Threads also report new channels unasked. */
@@ -101,7 +101,7 @@ export class ThreadChannels {
 		this.#channel.close();
 	}
 
-	#hear(said: Known | string): void {
+	#onReport(said: Known | string): void {
 		if (typeof said === "string") return;
 		const ringIn = ({ shared, ...shape }: SharedRing): Ring => openRing(openMemory(shared, shape), 0);
 		const rings = { to: ringIn(said.to), from: ringIn(said.from) };
@@ -130,6 +130,6 @@ function evict(ring: Ring, thread: number): void {
 }
 
 /**
- * Gives back what threads held in a ring when they ended, as long as the ring is in use here. Node notifies the main thread of each new thread.
+ * Releases what threads held in a ring when they ended, as long as the ring is in use here. Node notifies the main thread of each new thread.
  */
 export const watchThreads = (ring: Ring): void => void rings.add(new WeakRef(ring));

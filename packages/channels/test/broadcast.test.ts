@@ -31,7 +31,7 @@ async function open(carrier: string, whenFull: WhenFull = "wait", slots = 4): Pr
 async function join(one: Channel<Float64Array>, whenFull: WhenFull = "wait"): Promise<Channel<Float64Array>> {
 	const { address } = one;
 	if (address.startsWith("memory:")) return channel(address, { of, slots: 4, whenFull, consumers: "all" });
-	const settings = { address, of, slots: 4, whenFull, consumers: "all", wishes: { all: whenFull } } as const;
+	const settings = { address, of, slots: 4, whenFull, consumers: "all", features: { all: whenFull } } as const;
 	const { channel: other, read } = await openSocket({ ...settings, target: socketTarget(settings), mayHost: false });
 	opened.push(other);
 	read();

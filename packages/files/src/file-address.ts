@@ -1,9 +1,8 @@
 /**
- * Reads and writes the addresses of files: `skein://node/folder/path`, `file:path`, `s3://bucket/key` and web addresses.
+ * Parses and builds file addresses: `skein://node/folder/path`, `file:path`, `s3://bucket/key` and HTTP URLs.
  *
- * In the first two, `%` with two hexadecimal digits stands for a byte, and every other character for itself. So a name
- * may be written as it is, with spaces, `?` and `#`. In the key of a store, `%` stands for itself, too: so do the tools
- * that list a bucket write it.
+ * In the first two, `%` with two hexadecimal digits is a byte, and every other character is literal. So a name may
+ * contain spaces, `?` and `#`. In an S3 key, `%` is literal too, because tools that list a bucket print it that way.
  */
 import { resolve } from "node:path";
 import type { FileSourceKind } from "@skein/kernel";
@@ -11,13 +10,13 @@ import { fileSources } from "@skein/runtime/seam";
 import { fileError } from "./file-error.js";
 
 export type FileAddress =
-	/** The path begins with the name under which the node offers the folder. */
+	/** The path starts with the name under which the node serves the directory. */
 	| { readonly scheme: "skein"; readonly node: string; readonly path: string }
 	| { readonly scheme: "file"; readonly path: string }
-	/** The key is empty for the bucket itself, and ends with a slash for what is surely a folder. */
+	/** The key is empty for the bucket itself, and ends with a slash if it is certainly a directory. */
 	| { readonly scheme: "s3"; readonly bucket: string; readonly key: string }
 	| { readonly scheme: "web"; readonly url: string }
-	/** `defineSource` has added the kind. */
+	/** A custom source, from `defineSource`. */
 	| { readonly scheme: "added"; readonly kind: FileSourceKind; readonly path: string };
 
 /** @throws EINVAL */
@@ -61,7 +60,7 @@ function storeAddress(address: string, rest: string): FileAddress {
 	return { scheme: "s3", bucket, key };
 }
 
-/** Bytes that are not valid UTF-8 stay as they are written. */
+/** Escapes that are not valid UTF-8 are left as written. */
 const decodeNames = (text: string): string =>
 	text.replace(/(?:%[0-9a-f]{2})+/gi, (bytes) => {
 		try {
@@ -72,23 +71,23 @@ const decodeNames = (text: string): string =>
 	});
 
 /**
- * Finds the address of something in a folder, and the path in an address. Each kind of address writes names in its own way.
- * @throws EINVAL for an address that is none
+ * Appends a path to a directory's address, escaped as the scheme requires.
+ * @throws EINVAL for an invalid address
  */
 export function addressBelow(folder: string, path: string): string {
 	const { scheme } = parseFileAddress(folder);
 	const parts = path.split("/");
-	const names = scheme === "s3" ? parts : parts.map(scheme === "web" ? encodeURIComponent : writtenName);
+	const names = scheme === "s3" ? parts : parts.map(scheme === "web" ? encodeURIComponent : escapeName);
 	return `${folder.replace(/\/+$/, "")}/${names.join("/")}`;
 }
 
-/** The path that an address names, with the names as they are. @throws EINVAL */
+/** The unescaped path of an address. @throws EINVAL */
 export function pathOf(address: string): string {
 	const parsed = parseFileAddress(address);
 	if (parsed.scheme === "s3") return parsed.key;
 	return parsed.scheme === "web" ? decodeNames(new URL(parsed.url).pathname) : parsed.path;
 }
 
-/** Writes a name as in an address. It escapes a `%` that would stand for a byte, and characters that control a terminal. */
-const writtenName = (name: string): string =>
+/** Escapes control characters, and a `%` that would be read as an escape. */
+const escapeName = (name: string): string =>
 	name.replace(/%(?=[0-9a-f]{2})|\p{Cc}/giu, (character) => encodeURIComponent(character));

@@ -24,31 +24,31 @@ const CODES = {
 
 export type FileErrno = keyof typeof CODES;
 
-/** Says that the same request may succeed later. */
-export interface Passing {
-	/** How many milliseconds the source wants to be left alone. */
+/** Marks an error as transient: a retry of the same request may succeed. */
+export interface Transient {
+	/** The minimum delay before a retry, in milliseconds. */
 	readonly retryIn: number;
-	/** Whether nobody is there. So the address may be wrong, if it has never answered. */
+	/** Whether the source is unreachable. If it has never responded, the address may be wrong. */
 	readonly isAway?: boolean;
 }
 
-/** What a server has answered. */
-export interface Refused {
+/** The details of a server's error response. */
+export interface HttpFailure {
 	readonly status: number;
-	/** The code of a store, such as `NoSuchKey`. */
+	/** The error code of an object store, such as `NoSuchKey`. */
 	readonly refusal: string;
 }
 
-export const refusedIn = (error: unknown): Partial<Refused> => (isSkeinError(error) ? error.details : {});
+export const httpFailureOf = (error: unknown): Partial<HttpFailure> => (isSkeinError(error) ? error.details : {});
 
 export function fileError(
 	errno: FileErrno,
 	what: string,
 	cause?: unknown,
-	more?: Partial<Passing & Refused & { readonly readyIn: number }>,
+	details?: Partial<Transient & HttpFailure & { readonly readyIn: number }>,
 ): SkeinError {
 	return new SkeinError(CODES[errno], `${errno}: ${what}`, {
-		details: { errno, ...more },
+		details: { errno, ...details },
 		...(cause === undefined ? {} : { cause }),
 	});
 }
@@ -57,8 +57,8 @@ export function fileError(
 export const nameBelow = (address: string, path: string): string =>
 	path === "" ? address : `${address.replace(/\/+$/, "")}/${path}`;
 
-/** Undefined if the request would fail again. */
-export function passingOf(error: unknown): Passing | undefined {
+/** Undefined if a retry would fail too. */
+export function transientOf(error: unknown): Transient | undefined {
 	const { retryIn, isAway } = isSkeinError(error) && errnoOf(error) !== undefined ? error.details : {};
 	return typeof retryIn === "number" ? { retryIn, isAway: isAway === true } : undefined;
 }
@@ -71,29 +71,26 @@ export function errnoOf(error: unknown): FileErrno | undefined {
 
 export const isErrno = (code: unknown): code is FileErrno => typeof code === "string" && Object.hasOwn(CODES, code);
 
-/**
- * Turns an error of the file system into one of Skein's. It does not show where the file is on its machine, because
- * others need not know that.
- */
+/** Converts a file system error to a `SkeinError`. The message does not reveal the file's real path. */
 export function asFileError(error: unknown, where: string, hint = ""): SkeinError {
 	if (errnoOf(error) !== undefined) return error as SkeinError;
 	const code = String((error as NodeJS.ErrnoException).code ?? error);
-	const [errno, what] = WORDS[code] ?? ["EIO", `the file system returned ${code}`];
+	const [errno, what] = READ_MESSAGES[code] ?? ["EIO", `the file system returned ${code}`];
 	return fileError(errno, `${where}: ${what}${errno === "ENOENT" ? hint : ""}`);
 }
 
-/** Does the same for an error of writing. */
+/** Like `asFileError`, for writes. */
 export function asWriteError(error: unknown, where: string): SkeinError {
-	const [errno, what] = WORDS_OF_WRITING[String((error as NodeJS.ErrnoException).code)] ?? [];
+	const [errno, what] = WRITE_MESSAGES[String((error as NodeJS.ErrnoException).code)] ?? [];
 	return errno === undefined ? asFileError(error, where) : fileError(errno, `${where}: ${what}`);
 }
 
-export const writtenMeanwhile = (where: string): SkeinError =>
+export const writeConflict = (where: string): SkeinError =>
 	fileError("ESTALE", `${where} was not stored, because another writer changed or removed it in the meantime`);
 
-type Words = Readonly<Record<string, readonly [errno: FileErrno, what: string]>>;
+type ErrnoMessages = Readonly<Record<string, readonly [errno: FileErrno, what: string]>>;
 
-const WORDS_OF_WRITING: Words = {
+const WRITE_MESSAGES: ErrnoMessages = {
 	EACCES: ["EACCES", "permission to write is denied"],
 	EBUSY: ["EBUSY", "it is busy"],
 	EDQUOT: ["ENOSPC", "the disk quota is exceeded"],
@@ -108,7 +105,7 @@ const WORDS_OF_WRITING: Words = {
 	EXDEV: ["EXDEV", "the new name is on another file system"],
 };
 
-const WORDS: Words = {
+const READ_MESSAGES: ErrnoMessages = {
 	EACCES: ["EACCES", "permission to read is denied"],
 	EEXIST: ["EINVAL", "it already exists"],
 	EISDIR: ["EISDIR", "it is a directory"],

@@ -1,23 +1,23 @@
 /**
- * Tells people which files the programs of a node have read or written lately, in which thread, and how much.
+ * Reports which files a node's programs have recently read or written, in which thread, and how many bytes.
  *
- * U1  a worker thread tells the program's own thread at most once a second, so it may be busy when somebody asks.
- * U2  the name, the password and the query of an address are left out, because they may be secret.
+ * U1  a worker thread pushes its report to the main thread, at most once a second, so a query need not wait for it.
+ * U2  the user name, password and query of an address are removed, because they may be secret.
  */
 import { BroadcastChannel, isMainThread, threadId } from "node:worker_threads";
 import { realClock, realDate } from "@skein/kernel";
 import { distributed, findCurrentTask, type NodeService, serviceFunctions } from "@skein/runtime/seam";
 
 export interface FileView {
-	/** Several nodes of one process tell of the same use with the same id. */
+	/** Several nodes in one process report the same use with the same id. */
 	readonly id: string;
 	readonly address: string;
 	/** The bytes that were read and written. */
 	readonly read: number;
 	readonly written: number;
-	/** The milliseconds since it was used last. */
+	/** Milliseconds since its last use. */
 	readonly ago: number;
-	/** The worker thread. Absent for the program's own thread. */
+	/** The worker thread. Absent for the main thread. */
 	readonly thread?: number;
 	/** The node of the task that used it first. Absent if that was the program. */
 	readonly node?: string;
@@ -30,66 +30,65 @@ interface Use extends Omit<FileView, "ago" | "read" | "written"> {
 	at: number;
 }
 
-/** In milliseconds. */
-const LATELY = 300_000;
-const PAUSE = 1_000;
-/** The most files that a thread remembers, and that a node lists. */
+const RECENT_MS = 300_000;
+const REPORT_INTERVAL_MS = 1_000;
+/** The limit for the files that a thread tracks, and for those that a node lists. */
 const MAX_FILES = 200;
-const NAME = "skein.files";
+const CHANNEL_NAME = "skein.files";
 
-const own = new Map<string, Use>();
-/** What worker threads have told, by their numbers. */
-const told = new Map<number, readonly Use[]>();
+const localUses = new Map<string, Use>();
+/** The latest report of each worker thread, by thread id. */
+const reported = new Map<number, readonly Use[]>();
 let channel: BroadcastChannel | undefined;
-let toldAt = Number.NEGATIVE_INFINITY;
-let isPlanned = false;
+let reportedAt = Number.NEGATIVE_INFINITY;
+let isScheduled = false;
 
-export function noteUse(address: string, what: "read" | "written", bytes: number): void {
-	const use = own.get(address) ?? begin(address);
-	use[what] += bytes;
+export function recordUse(address: string, counter: "read" | "written", bytes: number): void {
+	const use = localUses.get(address) ?? startTracking(address);
+	use[counter] += bytes;
 	use.at = realDate();
-	if (isMainThread || isPlanned) return;
-	const left = toldAt + PAUSE - use.at;
-	if (left <= 0) tell();
+	if (isMainThread || isScheduled) return;
+	const delay = reportedAt + REPORT_INTERVAL_MS - use.at;
+	if (delay <= 0) report();
 	else {
-		isPlanned = true;
-		realClock.schedule(left, tell);
+		isScheduled = true;
+		realClock.schedule(delay, report);
 	}
 }
 
-function begin(address: string): Use {
-	if (own.size >= MAX_FILES) {
-		const oldest = [...own].sort(([, one], [, other]) => one.at - other.at).slice(0, MAX_FILES / 2);
-		for (const [key] of oldest) own.delete(key);
+function startTracking(address: string): Use {
+	if (localUses.size >= MAX_FILES) {
+		const oldest = [...localUses].sort(([, one], [, other]) => one.at - other.at).slice(0, MAX_FILES / 2);
+		for (const [key] of oldest) localUses.delete(key);
 	}
 	const node = findCurrentTask()?.node;
 	const where = { ...(!isMainThread && { thread: threadId }), ...(node !== undefined && { node }) };
 	const use = { id: crypto.randomUUID(), address: withoutSecrets(address), read: 0, written: 0, at: 0, ...where };
-	own.set(address, use);
+	localUses.set(address, use);
 	if (!isMainThread) open();
 	return use;
 }
 
-/** @param address one address, or several with commas in between */
+/** @param address one address, or several separated by commas */
 const withoutSecrets = (address: string): string =>
 	address.replace(/\/\/[^/\s]*@/g, "//").replace(/(https?:\/\/[^?#]*?)[?#].*?(?=, \w+:|$)/gi, "$1");
 
-function tell(): void {
-	isPlanned = false;
-	toldAt = realDate();
-	open().postMessage([threadId, [...own.values()]]);
+function report(): void {
+	isScheduled = false;
+	reportedAt = realDate();
+	open().postMessage([threadId, [...localUses.values()]]);
 }
 
-/** The program's own thread asks with a message that is no list. */
+/** The main thread requests reports by posting null. */
 function open(): BroadcastChannel {
 	if (channel !== undefined) return channel;
-	channel = new BroadcastChannel(NAME);
+	channel = new BroadcastChannel(CHANNEL_NAME);
 	(channel as unknown as { unref(): void }).unref();
 	channel.onmessage = (message: unknown) => {
 		const { data } = message as { data: [number, Use[]] | null };
 		if (data === null) {
-			if (own.size > 0) tell();
-		} else if (isMainThread) told.set(...data);
+			if (localUses.size > 0) report();
+		} else if (isMainThread) reported.set(...data);
 	};
 	return channel;
 }
@@ -100,7 +99,7 @@ export class FileUseService implements NodeService {
 	readonly runsOn = "main";
 	readonly module = import.meta.url;
 
-	/** Nobody has heard what threads told before. */
+	/** Requests the reports again, because nothing was listening to earlier ones. */
 	start(): void {
 		open().postMessage(null);
 	}
@@ -113,10 +112,10 @@ export const listFiles = distributed(
 	{ id: "$skein/files", module: import.meta.url, service: "files-in-use" },
 	(): readonly FileView[] => {
 		const now = realDate();
-		const isLate = ({ at }: Use): boolean => now - at < LATELY;
-		for (const [thread, uses] of told) if (!uses.some(isLate)) told.delete(thread);
-		return [...own.values(), ...[...told.values()].flat()]
-			.filter(isLate)
+		const isRecent = ({ at }: Use): boolean => now - at < RECENT_MS;
+		for (const [thread, uses] of reported) if (!uses.some(isRecent)) reported.delete(thread);
+		return [...localUses.values(), ...[...reported.values()].flat()]
+			.filter(isRecent)
 			.sort((one, other) => other.at - one.at)
 			.slice(0, MAX_FILES)
 			.map(({ at, ...use }) => ({ ...use, ago: Math.max(0, now - at) }));

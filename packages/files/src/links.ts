@@ -1,9 +1,9 @@
 /**
- * Links in mounts. The kernel of the reader follows a link by its text, so a text must never lead out of the mount.
+ * Symbolic links in mounts. The reader's kernel resolves them, so their targets must never point outside the mount.
  *
- * N1  a link that leads to something in the mount is shown as a link, with a text that stays in the mount.
- * N2  any other link is shown as a link that cannot be read or followed. If it were shown as what it leads to, a program that
- *     walks through the mount would change files outside of it.
+ * N1  a link to something in the mount is shown as a link, with a target that stays in the mount.
+ * N2  any other link is shown as a link that cannot be read or followed. If it were shown as its target, a program that
+ *     walks the mount would change files outside it.
  */
 import { lstat, readlink, realpath } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
@@ -11,19 +11,23 @@ import type { FileState } from "@skein/kernel";
 import { isInside, locate, namesOf, type Stats, stateOf, statOf } from "./source/local-paths.js";
 
 /**
- * Whether the text of a link stays in the mount. After a name, which may be a link, `..` could lead anywhere.
- * @param depth how many folders are between the top of the mount and the link
+ * Whether a link's target stays in the mount. After a name, which may itself be a link, `..` could lead anywhere.
+ * @param depth how many directories are between the root of the mount and the link
  */
-export function staysInMount(text: string, depth: number): boolean {
-	const names = namesOf(text);
-	const ups = names.lastIndexOf("..") + 1;
-	return /^[^/\0][^\0]*$/.test(text) && ups <= depth && names.slice(0, ups).every((name) => name === "..");
+export function staysInMount(linkText: string, depth: number): boolean {
+	const names = namesOf(linkText);
+	const parentSteps = names.lastIndexOf("..") + 1;
+	return (
+		/^[^/\0][^\0]*$/.test(linkText) &&
+		parentSteps <= depth &&
+		names.slice(0, parentSteps).every((name) => name === "..")
+	);
 }
 
-/** A path in an offered folder, for somebody who has mounted `top`. */
+/** A path in a served directory, for a client that has mounted `top`. */
 export interface MountedPath {
 	readonly folder: string;
-	/** The beginning of the path. */
+	/** A prefix of `path`. */
 	readonly top: string;
 	readonly path: string;
 	/** Names the path in errors. */
@@ -37,7 +41,7 @@ export async function shownState(at: MountedPath): Promise<FileState> {
 	return (await shownEntries({ ...at, path: names.slice(0, -1).join("/") }))(names.at(-1)!);
 }
 
-/** Returns a function that tells what a mount shows for a name in the folder at this path. */
+/** Returns a function that gives the state that a mount shows for each name in the directory at this path. */
 export async function shownEntries({
 	folder,
 	top,
@@ -47,15 +51,15 @@ export async function shownEntries({
 	const [mounted, real] = await Promise.all([locate(folder, top, where), locate(folder, path, where)]);
 	const between = namesOf(path).slice(namesOf(top).length);
 	const shown = join(mounted, ...between);
-	const textFor = (target: string): string => relative(shown, target).replaceAll(sep, "/") || ".";
+	const relativeLink = (target: string): string => relative(shown, target).replaceAll(sep, "/") || ".";
 	return async (name) => {
-		const place = join(real, name);
-		const found = await lstat(place, { bigint: true });
+		const entryPath = join(real, name);
+		const found = await lstat(entryPath, { bigint: true });
 		if (!found.isSymbolicLink()) return withMode(found);
-		const text = (await readlink(place)).replaceAll(sep, "/");
-		if (staysInMount(text, real === shown ? between.length : 0)) return asLink(found, text);
-		const target = await realpath(place).catch(() => undefined);
-		return asLink(found, target !== undefined && isInside(target, mounted) ? textFor(target) : "");
+		const linkText = (await readlink(entryPath)).replaceAll(sep, "/");
+		if (staysInMount(linkText, real === shown ? between.length : 0)) return asLink(found, linkText);
+		const target = await realpath(entryPath).catch(() => undefined);
+		return asLink(found, target !== undefined && isInside(target, mounted) ? relativeLink(target) : "");
 	};
 }
 

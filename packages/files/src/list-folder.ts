@@ -1,4 +1,4 @@
-/** Lists a folder for people, or all files below it. */
+/** Lists a directory, or all files below it. */
 import {
 	type Duration,
 	type FileSource,
@@ -8,8 +8,8 @@ import {
 	realClock,
 } from "@skein/kernel";
 import { addressBelow } from "./file-address.js";
-import { knowSources, openSource, type StoreOptions, sourceOptions } from "./open-source.js";
-import { type WaitLimit, withinLimit } from "./within-limit.js";
+import { loadSources, openSource, type StoreOptions, sourceOptions } from "./open-source.js";
+import { type WaitLimit, withRetries } from "./with-retries.js";
 
 export interface ListedEntry extends Omit<FolderEntry, "version"> {
 	readonly address: string;
@@ -20,17 +20,17 @@ export async function listFolder(
 	address: string,
 	{ timeout = "30s", ...options }: { readonly timeout?: Duration } & StoreOptions = {},
 ): Promise<ListedEntry[]> {
-	await knowSources([address]);
+	await loadSources([address]);
 	const source = openSource(address, sourceOptions(options));
 	const limit = { clock: realClock, timeout: parseDuration(timeout, "timeout"), address };
-	const whole = address.replace(/\/+$/, "");
+	const trimmed = address.replace(/\/+$/, "");
 	try {
-		const { version: _, ...state } = await withinLimit(limit, (patience) => source.stat("", patience));
-		if (state.kind !== "folder") return [{ name: whole.slice(whole.lastIndexOf("/") + 1), address, ...state }];
-		const entries = await withinLimit(limit, (patience) => source.list("", patience));
+		const { version: _, ...state } = await withRetries(limit, (idleTimer) => source.stat("", idleTimer));
+		if (state.kind !== "folder") return [{ name: trimmed.slice(trimmed.lastIndexOf("/") + 1), address, ...state }];
+		const entries = await withRetries(limit, (idleTimer) => source.list("", idleTimer));
 		return entries
 			.sort((a, b) => (a.name < b.name ? -1 : 1))
-			.map(({ version: _, name, ...rest }) => ({ name, address: addressBelow(whole, name), ...rest }));
+			.map(({ version: _, name, ...rest }) => ({ name, address: addressBelow(trimmed, name), ...rest }));
 	} finally {
 		await source.close();
 	}
@@ -41,13 +41,13 @@ export interface FoundFile {
 	readonly state: FileState;
 }
 
-/** Lists all files in a folder and in the folders below it. */
+/** Lists all files in a directory, recursively. */
 export async function filesBelow(source: FileSource, limit: WaitLimit): Promise<FoundFile[]> {
 	const files: FoundFile[] = [];
 	const folders = [""];
 	const known = { ...limit, isKnown: true };
 	for (const folder of folders) {
-		for (const { name, ...state } of await withinLimit(known, (patience) => source.list(folder, patience))) {
+		for (const { name, ...state } of await withRetries(known, (idleTimer) => source.list(folder, idleTimer))) {
 			const path = folder === "" ? name : `${folder}/${name}`;
 			if (state.kind === "folder") folders.push(path);
 			if (state.kind === "file") files.push({ path, state });

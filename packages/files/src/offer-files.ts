@@ -1,6 +1,7 @@
 /**
- * The node's side. Calls read and change the folders that `files` of the node's configuration names. They run on the main loop,
- * which only waits for the file system. A caller learns only of the folders that the rules of the node let it read.
+ * The node's side: service functions that read and change the directories in the node's `files` setting. They run on
+ * the main thread, which only waits for the file system. A caller sees only the directories that the node's access
+ * rules let it read.
  */
 
 import type { DraftPart, FileState, FolderEntry, ReadOrder } from "@skein/kernel";
@@ -18,9 +19,9 @@ import type { DraftTicket } from "./source/local-drafts.js";
 import { LocalSource } from "./source/local-source.js";
 import type { LocalWriting } from "./source/local-writing.js";
 
-type Offered = string | { readonly folder: string; readonly write?: boolean };
+type ServedFolder = string | { readonly folder: string; readonly write?: boolean };
 
-/** The most bytes of one answer. */
+/** The size limit for one read or write. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
 export class FilesService implements NodeService {
@@ -32,8 +33,8 @@ export class FilesService implements NodeService {
 	readonly #folders = new Map<string, LocalSource>();
 	readonly #writable = new Set<string>();
 
-	/** @param offered folders by the names that others use for them */
-	constructor(offered: Readonly<Record<string, Offered>>) {
+	/** @param offered the directories, by the names under which they are served */
+	constructor(offered: Readonly<Record<string, ServedFolder>>) {
 		for (const [name, one] of Object.entries(offered)) {
 			const { folder, write } = typeof one === "string" ? { folder: one, write: false } : one;
 			this.#folders.set(name, new LocalSource(folder, name, { isOffered: true }));
@@ -41,7 +42,7 @@ export class FilesService implements NodeService {
 		}
 	}
 
-	/** The names of the folders that the caller may read. */
+	/** The names of the directories that the caller may read. */
 	get names(): string[] {
 		const caller = currentCaller();
 		return [...this.#folders.keys()].filter((name) => caller.mayUsePart(this.name, name));
@@ -81,17 +82,19 @@ export class FilesService implements NodeService {
 
 const origin = { module: import.meta.url, service: "files" };
 
-/** The top folder, which contains everything that is offered. */
-const OFFERED: FileState = { kind: "folder", size: 0, modified: 0, version: "" };
+/** The virtual root, which contains all served directories. */
+const ROOT_STATE: FileState = { kind: "folder", size: 0, modified: 0, version: "" };
 
-/** The beginning of a path in its offered folder. */
+/** Removes the name of the served directory from a path. */
 const innerOf = (top: string): string => String(top).split("/").slice(1).join("/");
 
-/** @param top what the caller has mounted, if it wants links and rights. Nodes older than 0.3.0 do not look at it. */
+/**
+ * @param top the path that the caller has mounted, if it wants links and permissions. Nodes older than 0.3.0 ignore it.
+ */
 export const statOffered = distributed(
 	{ id: "skein/files/stat", ...origin },
 	async (path: string, top?: string): Promise<FileState> => {
-		if (path === "") return OFFERED;
+		if (path === "") return ROOT_STATE;
 		const [folder, inner] = currentService<FilesService>().find(path);
 		return (top === undefined ? folder : folder.withLinks(innerOf(top))).stat(inner);
 	},
@@ -101,7 +104,7 @@ export const listOffered = distributed(
 	{ id: "skein/files/list", ...origin },
 	async (path: string, top?: string): Promise<FolderEntry[]> => {
 		const service = currentService<FilesService>();
-		if (path === "") return service.names.map((name) => ({ name, ...OFFERED }));
+		if (path === "") return service.names.map((name) => ({ name, ...ROOT_STATE }));
 		const [folder, inner] = service.find(path);
 		return (top === undefined ? folder : folder.withLinks(innerOf(top))).list(inner);
 	},
@@ -109,18 +112,18 @@ export const listOffered = distributed(
 
 export const readOffered = distributed(
 	{ id: "skein/files/read", ...origin },
-	async (path: string, order: ReadOrder): Promise<Uint8Array> => transfer(await readHere(path, order)),
+	async (path: string, order: ReadOrder): Promise<Uint8Array> => transfer(await readLocal(path, order)),
 );
 
-/** The hash of a part, for those who want to compare files without fetching them. */
+/** Hashes a range, so that a caller can compare files without fetching them. */
 export const hashOffered = distributed(
 	{ id: "skein/files/hash", ...origin },
-	async (path: string, order: ReadOrder): Promise<string> => sha256(await readHere(path, order)),
+	async (path: string, order: ReadOrder): Promise<string> => sha256(await readLocal(path, order)),
 );
 
-async function readHere(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
-	const isWhole = [offset, length].every((number) => Number.isSafeInteger(number) && number >= 0);
-	if (!isWhole || length > MAX_BYTES)
+async function readLocal(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
+	const areIntegers = [offset, length].every((number) => Number.isSafeInteger(number) && number >= 0);
+	if (!areIntegers || length > MAX_BYTES)
 		throw fileError("EINVAL", `a read must have between 0 and ${MAX_BYTES} bytes, not ${length}`);
 	const [folder, inner] = currentService<FilesService>().find(path);
 	return folder.read(inner, { version, offset, length });

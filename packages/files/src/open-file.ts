@@ -1,17 +1,17 @@
-/** Opens files and folders on any machine. Only the parts that are read are transferred. */
+/** Opens files and directories on any machine. Only the parts that are read are transferred. */
 
 import { AsyncResource } from "node:async_hooks";
 import { type FileSource, realClock, SkeinError } from "@skein/kernel";
-import { joinSources, listFirst } from "./copies/join-sources.js";
+import { joinSources, manifestFromFirst } from "./copies/join-sources.js";
 import { pathOf } from "./file-address.js";
 import { fileError } from "./file-error.js";
-import { ListedFolder } from "./manifest/listed-folder.js";
-import { type FolderManifest, isOfFolder, type Manifest } from "./manifest/manifest.js";
+import { type FolderManifest, isFolderManifest, type Manifest } from "./manifest/manifest.js";
+import { ManifestFolder } from "./manifest/manifest-folder.js";
 import { fetchManifest } from "./manifest/stored-manifest.js";
-import { knowSources, openSource, sourceOptions, stateOfFile } from "./open-source.js";
+import { loadSources, openSource, sourceOptions, stateOfFile } from "./open-source.js";
 import { OpenedFile } from "./read/opened-file.js";
 import { type OpenOptions, readSettings } from "./read/read-settings.js";
-import { withinLimit } from "./within-limit.js";
+import { withRetries } from "./with-retries.js";
 import { openForWriting, type WriteOptions } from "./write/write-file.js";
 import type { WrittenFile } from "./write/written-file.js";
 
@@ -54,27 +54,29 @@ export function openFile(address: string | readonly string[], options?: OpenFile
 export function openFile(address: string, flag: "w" | "wx", options?: WriteOptions): Promise<WrittenFile>;
 export function openFile(
 	address: string | readonly string[],
-	how: OpenFileOptions | string = {},
+	flagOrOptions: OpenFileOptions | string = {},
 	options: WriteOptions = {},
 ): Promise<OpenedFile | WrittenFile> {
-	if (typeof how !== "string") return openForReading(address, how);
-	return how === "r" ? openForReading(address, options) : openForWriting(address as string, how, options);
+	if (typeof flagOrOptions !== "string") return openForReading(address, flagOrOptions);
+	return flagOrOptions === "r"
+		? openForReading(address, options)
+		: openForWriting(address as string, flagOrOptions, options);
 }
 
 async function openForReading(address: string | readonly string[], options: OpenFileOptions): Promise<OpenedFile> {
 	const settings = await readSettings(options, address);
 	const addresses = [...new Set([address].flat())];
-	await knowSources(addresses);
+	await loadSources(addresses);
 	const files = addresses.map((address) => ({
 		address,
 		source: openSource(address, sourceOptions(options, settings.cache.limit)),
 	}));
 	try {
 		const stored = fileIn(await storedManifest(options), addresses);
-		const manifest = stored ?? (files.length > 1 ? await listFirst(files, settings) : undefined);
+		const manifest = stored ?? (files.length > 1 ? await manifestFromFirst(files, settings) : undefined);
 		const file = { source: joinSources(files, manifest), address: addresses.join(", ") };
 		const limit = { clock: realClock, timeout: settings.timeout, address: file.address };
-		const state = await withinLimit(limit, (patience) => stateOfFile(file, patience));
+		const state = await withRetries(limit, (idleTimer) => stateOfFile(file, idleTimer));
 		const block = manifest?.block ?? settings.block;
 		return new OpenedFile({
 			...settings,
@@ -91,12 +93,12 @@ async function openForReading(address: string | readonly string[], options: Open
 	}
 }
 
-/** In the manifest of a folder, it is the file whose path is the end of an address. */
+/** In a directory's manifest, selects the file whose path is the longest suffix of an address. */
 function fileIn(listed: Manifest | FolderManifest | undefined, addresses: readonly string[]): Manifest | undefined {
-	if (listed === undefined || !isOfFolder(listed)) return listed;
+	if (listed === undefined || !isFolderManifest(listed)) return listed;
 	const paths = addresses.map((address) => `/${pathOf(address)}`);
-	const isEnd = (path: string): boolean => paths.some((whole) => whole.endsWith(`/${path}`));
-	const [longest] = [...listed.files.keys()].filter(isEnd).sort((a, b) => b.length - a.length);
+	const isSuffix = (path: string): boolean => paths.some((fullPath) => fullPath.endsWith(`/${path}`));
+	const [longest] = [...listed.files.keys()].filter(isSuffix).sort((a, b) => b.length - a.length);
 	if (longest !== undefined) return listed.files.get(longest);
 	throw fileError("ENOENT", `the manifest lists no file ${addresses.join(", ")}`);
 }
@@ -122,32 +124,32 @@ export interface FolderOptions extends OpenOptions {
 }
 
 export interface OpenedFolder {
-	/** It can also be a file, if there is no manifest. */
+	/** Without a manifest, this can also be a file. */
 	readonly source: FileSource;
 	/** Names the source in errors. */
 	readonly address: string;
-	/** The size of blocks that the manifest has. */
+	/** The manifest's block size. */
 	readonly block?: number;
 }
 
 /**
- * Opens a folder for mounts and caches: as one source has it, or as a manifest lists it.
- * @param from the addresses of all copies of the folder. Without a manifest, there can be only one.
+ * Opens a directory for mounts and caches: as one source has it, or as a manifest lists it.
+ * @param from the addresses of all replicas of the directory. Without a manifest, there can be only one.
  */
 export async function openFolder(from: string | readonly string[], options: FolderOptions): Promise<OpenedFolder> {
 	const addresses = [...new Set([from].flat())];
 	const [first, ...others] = addresses;
 	if (first === undefined) throw fileError("EINVAL", "no address was given");
-	await knowSources(addresses);
-	// Later reads come from the kernel. Calls to nodes are made by the runtime that is current now.
+	await loadSources(addresses);
+	// Later reads come from the kernel, so bind calls to nodes to the runtime that is current now.
 	const open = AsyncResource.bind((address: string): FileSource => openSource(address, sourceOptions(options)));
 	const manifest = await storedManifest(options);
 	if (manifest === undefined) {
 		if (others.length === 0) return { source: open(first), address: first };
 		throw fileError("EINVAL", "a directory with several sources needs a manifest; create one with `skein manifest`");
 	}
-	if (!isOfFolder(manifest))
+	if (!isFolderManifest(manifest))
 		throw fileError("ENOTDIR", `${options.manifest} is the manifest of a file, not of a directory`);
-	const source = new ListedFolder({ addresses, manifest, open });
+	const source = new ManifestFolder({ addresses, manifest, open });
 	return { source, address: addresses.join(", "), block: manifest.block };
 }

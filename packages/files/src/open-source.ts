@@ -26,26 +26,29 @@ export interface StoreOptions {
 	readonly restore?: boolean;
 }
 
-/** @param most the most bytes of a file that may be read as a whole. @throws SKEIN_CONFIG_INVALID */
-export const sourceOptions = ({ at, restore }: StoreOptions, most = 0): StoreSourceOptions => ({
-	most,
+/**
+ * @param maxBytes the size limit for a file that must be downloaded whole
+ * @throws SKEIN_CONFIG_INVALID
+ */
+export const sourceOptions = ({ at, restore }: StoreOptions, maxBytes = 0): StoreSourceOptions => ({
+	maxBytes,
 	restore,
-	at: at === undefined ? undefined : momentOf(at),
+	at: at === undefined ? undefined : timestampOf(at),
 });
 
-function momentOf(at: string | Date): number {
+function timestampOf(at: string | Date): number {
 	const day = /^\d{4}-\d\d-\d\d(?=$|[T ]\d\d:\d\d)/.exec(String(at))?.[0];
-	// JavaScript takes the 30th of February for a day in March.
+	// `Date` would roll February 30 over into March.
 	const isDay = day !== undefined && new Date(day).getUTCDate() === Number(day.slice(8));
-	const moment = at instanceof Date || isDay ? new Date(at).getTime() : Number.NaN;
-	if (!Number.isNaN(moment)) return moment;
+	const timestamp = at instanceof Date || isDay ? new Date(at).getTime() : Number.NaN;
+	if (!Number.isNaN(timestamp)) return timestamp;
 	throw new SkeinError(
 		"SKEIN_CONFIG_INVALID",
 		`at: expected a date such as "2026-12-01" or "2026-12-01T08:30Z", not "${String(at)}"`,
 	);
 }
 
-/** Calls to nodes are made by the runtime that is current at this moment. @throws EINVAL */
+/** Calls to nodes use the runtime that is current now. @throws EINVAL */
 export function openSource(address: string, options: StoreSourceOptions): FileSource {
 	const parsed = parseFileAddress(address);
 	if (options.at !== undefined && parsed.scheme !== "s3")
@@ -60,15 +63,15 @@ export function openSource(address: string, options: StoreSourceOptions): FileSo
 		case "s3":
 			return new StoreSource(parsed, options);
 		case "added":
-			return openAdded(parsed.kind, address);
+			return openCustomSource(parsed.kind, address);
 	}
 }
 
 /**
- * Must be called before addresses are opened. The configuration may add their sources, and in a program that has made no
- * call yet, nobody has read it.
+ * Must be called before addresses are opened. The configuration may define their sources, and a program that has not
+ * made a call yet has not loaded it.
  */
-export async function knowSources(addresses: readonly string[]): Promise<void> {
+export async function loadSources(addresses: readonly string[]): Promise<void> {
 	const isKnown = (address: string): boolean => !/^[a-z][a-z0-9+.-]+:/i.test(address) || fileSources.knows(address);
 	if (!addresses.every(isKnown)) await Runtime.current().ready;
 }
@@ -80,20 +83,20 @@ export interface NamedSource {
 }
 
 /**
- * Asks a source what it knows of the file that it was opened for.
- * @throws EISDIR, EINVAL for anything that is no file
+ * Gets the state of the file that a source was opened for.
+ * @throws EISDIR, EINVAL if it is not a regular file
  */
-export async function stateOfFile({ source, address }: NamedSource, patience: Patience): Promise<FileState> {
-	const state = await source.stat("", patience);
+export async function stateOfFile({ source, address }: NamedSource, idleTimer: Patience): Promise<FileState> {
+	const state = await source.stat("", idleTimer);
 	if (state.kind === "folder") throw fileError("EISDIR", `${address} is a directory; list it with skein ls`);
 	if (state.kind === "other") throw fileError("EINVAL", `${address} is a device, not a regular file`);
 	return state;
 }
 
-/** A source that `defineSource` has added. Its errors become those of files, with the address in their messages. */
-export function openAdded(kind: FileSourceKind, address: string): FileSource {
+/** Opens a source from `defineSource`. Its errors are converted to file errors, with the address in their messages. */
+export function openCustomSource(kind: FileSourceKind, address: string): FileSource {
 	const source = kind.open(address);
-	const saying = async <T>(path: string, work: () => Promise<T>): Promise<T> => {
+	const withFileErrors = async <T>(path: string, work: () => Promise<T>): Promise<T> => {
 		try {
 			return await work();
 		} catch (error) {
@@ -104,29 +107,34 @@ export function openAdded(kind: FileSourceKind, address: string): FileSource {
 	return {
 		isHere: source.isHere,
 		nameOf: (path) => source.nameOf(path),
-		stat: (path, patience) => saying(path, () => source.stat(path, patience)),
-		list: (path, patience) => saying(path, () => source.list(path, patience)),
-		read: (path, order, patience) => saying(path, () => source.read(path, order, patience)),
-		...(hash && { hash: (path, order, patience) => saying(path, () => hash.call(source, path, order, patience)) }),
-		...(typeof writing?.begin === "function" && { writing: writingOf(writing, saying) }),
+		stat: (path, idleTimer) => withFileErrors(path, () => source.stat(path, idleTimer)),
+		list: (path, idleTimer) => withFileErrors(path, () => source.list(path, idleTimer)),
+		read: (path, order, idleTimer) => withFileErrors(path, () => source.read(path, order, idleTimer)),
+		...(hash && {
+			hash: (path, order, idleTimer) => withFileErrors(path, () => hash.call(source, path, order, idleTimer)),
+		}),
+		...(typeof writing?.begin === "function" && { writing: writingOf(writing, withFileErrors) }),
 		close: () => source.close(),
 	};
 }
 
-function writingOf(writing: FileWriting, saying: <T>(path: string, work: () => Promise<T>) => Promise<T>): FileWriting {
+function writingOf(
+	writing: FileWriting,
+	withFileErrors: <T>(path: string, work: () => Promise<T>) => Promise<T>,
+): FileWriting {
 	return {
-		check: (path, patience) => saying(path, () => writing.check(path, patience)),
-		makeFolder: (path, patience) => saying(path, () => writing.makeFolder(path, patience)),
-		remove: (path, kind, patience) => saying(path, () => writing.remove(path, kind, patience)),
-		rename: (path, to, patience) => saying(path, () => writing.rename(path, to, patience)),
-		hasLink: (path, patience) => saying(path, async () => (await writing.hasLink?.(path, patience)) === true),
-		async begin(path, replaces, patience) {
-			const draft = await saying(path, () => writing.begin(path, replaces, patience));
+		check: (path, idleTimer) => withFileErrors(path, () => writing.check(path, idleTimer)),
+		makeFolder: (path, idleTimer) => withFileErrors(path, () => writing.makeFolder(path, idleTimer)),
+		remove: (path, kind, idleTimer) => withFileErrors(path, () => writing.remove(path, kind, idleTimer)),
+		rename: (path, to, idleTimer) => withFileErrors(path, () => writing.rename(path, to, idleTimer)),
+		hasLink: (path, idleTimer) => withFileErrors(path, async () => (await writing.hasLink?.(path, idleTimer)) === true),
+		async begin(path, replaces, idleTimer) {
+			const draft = await withFileErrors(path, () => writing.begin(path, replaces, idleTimer));
 			return {
 				partLength: (index) => draft.partLength(index),
-				write: (part, patience) => saying(path, () => draft.write(part, patience)),
-				store: (last, patience) => saying(path, () => draft.store(last, patience)),
-				discard: (patience) => saying(path, () => draft.discard(patience)),
+				write: (part, idleTimer) => withFileErrors(path, () => draft.write(part, idleTimer)),
+				store: (last, idleTimer) => withFileErrors(path, () => draft.store(last, idleTimer)),
+				discard: (idleTimer) => withFileErrors(path, () => draft.discard(idleTimer)),
 			};
 		},
 	};

@@ -68,7 +68,7 @@ it("a file in an archive is ordered only with restore, and once; the error says 
 });
 
 it("in a folder it has its size, and only reading orders it", async () => {
-	const source = new StoreSource({ bucket: "old", key: "" }, { most: 0, restore: true });
+	const source = new StoreSource({ bucket: "old", key: "" }, { maxBytes: 0, restore: true });
 	const { size, version } = await source.stat("deep", patient);
 	expect([size, orders]).toEqual([4, []]);
 	await expect(source.read("deep", { version, offset: 0, length: 4 }, patient)).rejects.toThrow(

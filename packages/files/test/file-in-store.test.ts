@@ -90,7 +90,7 @@ it("folders of a bucket are listed, whatever is in their names, and as many keys
 	await expect(openFile("s3://lists/2026")).rejects.toMatchObject({ code: "SKEIN_FILES_KIND" });
 	await expect(listFolder("s3://lists/20")).rejects.toMatchObject({ code: "SKEIN_FILES_MISSING" });
 	await expect(listFolder("s3://none")).rejects.toThrow("there is no such bucket");
-	const none = new StoreSource({ bucket: "none", key: "" }, { most: 0 });
+	const none = new StoreSource({ bucket: "none", key: "" }, { maxBytes: 0 });
 	await expect(none.stat("", patient)).rejects.toThrow("there is no such bucket");
 });
 
@@ -148,7 +148,8 @@ describe("an error says what to change, and shows no secret:", () => {
 	])("%s", async (_, address, variables, code, words) => {
 		await using store = await startObjectStore(folder);
 		use({ AWS_ENDPOINT_URL: store.url, ...variables });
-		const error: Error = await openFile(address, { timeout: "300ms" }).then(
+		// Only a store that hangs up is retried until the timeout.
+		const error: Error = await openFile(address, { timeout: code === "SKEIN_FILES_SOURCE" ? "5s" : "1m" }).then(
 			() => expect.fail("it was opened"),
 			(reason) => reason,
 		);

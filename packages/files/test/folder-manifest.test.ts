@@ -8,7 +8,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { warmCache } from "../src/cache/warm-cache.js";
 import { makeManifest } from "../src/manifest/make-manifest.js";
 import { type FolderOptions, openFile, openFolder } from "../src/open-file.js";
-import { withinLimit } from "../src/within-limit.js";
+import { withRetries } from "../src/with-retries.js";
 
 const place = mkdtempSync(join(tmpdir(), "skein-folder-"));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -34,8 +34,8 @@ describe("the manifest of a folder", () => {
 		const manifest = await store("manifest", makeManifest(`file:${folder}`));
 		const opened = await openFolder(`file:${copy}`, { manifest });
 		const list = (path: string) =>
-			withinLimit({ clock: realClock, timeout: 10_000, address: path }, (patience) =>
-				opened.source.list(path, patience),
+			withRetries({ clock: realClock, timeout: 10_000, address: path }, (idleTimer) =>
+				opened.source.list(path, idleTimer),
 			);
 		expect((await list("")).map(({ name, kind }) => `${kind} ${name}`)).toEqual([
 			"file a.txt",

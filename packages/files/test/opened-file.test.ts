@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { BlockCache } from "../src/cache/block-cache.js";
 import { fileError } from "../src/file-error.js";
 import { OpenedFile } from "../src/read/opened-file.js";
-import { Bandwidth } from "../src/read/read-pace.js";
+import { Bandwidth } from "../src/read/read-ahead.js";
 
 const BLOCK = 64 * 1024;
 const turn = () => new Promise((next) => setImmediate(next));
@@ -17,7 +17,7 @@ interface Played {
 	readonly limit?: number;
 	/** Bytes per second. */
 	readonly perSecond?: number;
-	readonly answer?: (order: ReadOrder, patience: Patience) => Promise<Uint8Array>;
+	readonly answer?: (order: ReadOrder, idleTimer: Patience) => Promise<Uint8Array>;
 }
 
 /** Byte `n` of the file is `n % 251`. */
@@ -39,10 +39,10 @@ function open({ blocks, limit = 100 * BLOCK, perSecond = Number.POSITIVE_INFINIT
 		nameOf: () => "skein://far/data/x",
 		stat: async () => state,
 		list: async () => [],
-		async read(_: string, order: ReadOrder, patience: Patience) {
+		async read(_: string, order: ReadOrder, idleTimer: Patience) {
 			ranges.push(Math.ceil(order.length / BLOCK));
 			for (let at = 0; at < order.length; at += BLOCK) asked.push((order.offset + at) / BLOCK);
-			return answer?.(order, patience) ?? bytesOf(order.offset, order.length);
+			return answer?.(order, idleTimer) ?? bytesOf(order.offset, order.length);
 		},
 		close: async () => undefined,
 	};
@@ -168,11 +168,11 @@ describe("an opened file", () => {
 	});
 
 	it("fails with ETIMEDOUT when no data comes for as long as the limit, and tells the source to stop", async () => {
-		let patience: Patience | undefined;
+		let idleTimer: Patience | undefined;
 		const { file, clock } = open({
 			blocks: 2,
 			answer: (_, given) => {
-				patience = given;
+				idleTimer = given;
 				return new Promise(() => undefined);
 			},
 		});
@@ -180,12 +180,12 @@ describe("an opened file", () => {
 		reading.catch(() => undefined);
 		await turn();
 		clock.advance(29_000);
-		patience?.heard();
+		idleTimer?.heard();
 		clock.advance(29_000);
-		expect(patience?.signal.aborted).toBe(false);
+		expect(idleTimer?.signal.aborted).toBe(false);
 		clock.advance(1_000);
 		await expect(reading).rejects.toMatchObject({ code: "SKEIN_FILES_TIMEOUT", details: { errno: "ETIMEDOUT" } });
-		expect(patience?.signal.aborted).toBe(true);
+		expect(idleTimer?.signal.aborted).toBe(true);
 		expect(clock.pending).toBe(0);
 	});
 

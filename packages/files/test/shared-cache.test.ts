@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { type BlockFolder, KeptBlocks, nameOf } from "../src/cache/kept-blocks.js";
+import { type BlockFolder, DiskCache, nameOf } from "../src/cache/disk-cache.js";
 import { encrypted, openShare } from "../src/cache/shared-cache.js";
 import { warmCache } from "../src/cache/warm-cache.js";
 import { openFile } from "../src/open-file.js";
@@ -13,7 +13,7 @@ const place = mkdtempSync(join(tmpdir(), "skein-shared-"));
 afterAll(() => rmSync(place, { recursive: true }));
 
 const block = new Uint8Array(1_000).fill(7);
-const open = (name: string): Promise<KeptBlocks> => KeptBlocks.open(join(place, name), 10_000);
+const open = (name: string): Promise<DiskCache> => DiskCache.open(join(place, name), 10_000);
 const SECRET = Buffer.alloc(32, "secret");
 
 it("a reader that has its share makes room with its own blocks, also in a later program, and reads those of others", async () => {

@@ -1,7 +1,7 @@
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { fileError } from "../src/file-error.js";
-import { SourceHealth } from "../src/mount/mount-watch.js";
+import { SourceHealth } from "../src/mount/mount-monitor.js";
 
 const turn = () => new Promise((next) => setImmediate(next));
 
@@ -14,7 +14,7 @@ it("after one failure of the source everything fails at once, until it answers a
 		if (!isThere) throw fileError("ETIMEDOUT", "no data");
 		return "data";
 	};
-	const health = new SourceHealth({ clock, ask: answer });
+	const health = new SourceHealth({ clock, probe: answer });
 	await expect(health.use(answer)).rejects.toThrow("ETIMEDOUT");
 	await turn();
 	for (let i = 0; i < 5; i += 1) await expect(health.use(answer)).rejects.toThrow("ETIMEDOUT");
@@ -26,7 +26,7 @@ it("after one failure of the source everything fails at once, until it answers a
 });
 
 it("a file that is not there says nothing against its source", async () => {
-	const health = new SourceHealth({ clock: createVirtualClock(), ask: async () => undefined });
+	const health = new SourceHealth({ clock: createVirtualClock(), probe: async () => undefined });
 	await expect(
 		health.use(async () => {
 			throw fileError("ENOENT", "no file");

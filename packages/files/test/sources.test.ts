@@ -4,7 +4,7 @@ import { sourceConformance } from "@skein/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { FilesService } from "../src/offer-files.js";
 import { openFile } from "../src/open-file.js";
-import { openAdded } from "../src/open-source.js";
+import { openCustomSource } from "../src/open-source.js";
 import { LocalSource } from "../src/source/local-source.js";
 import { NodeSource } from "../src/source/node-source.js";
 import { fileOnServer, WebSource } from "../src/source/web-source.js";
@@ -24,7 +24,7 @@ sourceConformance(runner, "a kind that a program has added", {
 	isWritable: true,
 	async start(folder) {
 		const kind = { scheme: "added", open: (address: string) => new LocalSource(folder + address.slice(6), address) };
-		return { open: (path) => openAdded(kind, path === "" ? "added:" : `added:/${path}`) };
+		return { open: (path) => openCustomSource(kind, path === "" ? "added:" : `added:/${path}`) };
 	},
 });
 
@@ -55,7 +55,7 @@ for (const ranges of [true, false]) {
 		return {
 			open(path: string) {
 				const url = server.url + path.split("/").map(encodeURIComponent).join("/");
-				return new WebSource(fileOnServer(url), { most: 1_000_000 });
+				return new WebSource(fileOnServer(url), { maxBytes: 1_000_000 });
 			},
 			keepsVersion: !ranges,
 			close: server.close,
@@ -73,7 +73,7 @@ sourceConformance(runner, "an S3-compatible store", {
 		vi.stubEnv("AWS_SESSION_TOKEN", undefined);
 		vi.stubEnv("AWS_REGION", undefined);
 		return {
-			open: (key: string) => new StoreSource({ bucket: basename(folder), key }, { most: 1_000_000 }),
+			open: (key: string) => new StoreSource({ bucket: basename(folder), key }, { maxBytes: 1_000_000 }),
 			hasNoLinks: true,
 			async close() {
 				vi.unstubAllEnvs();

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import type { FileSource } from "@skein/kernel";
 import { createVirtualClock, patient } from "@skein/testkit";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { Copy } from "../src/copies/several-copies.js";
+import { Replica } from "../src/copies/replicas.js";
 import { type OpenFileOptions, openFile } from "../src/open-file.js";
-import { rebuildBlock, spareBlocks } from "../src/parts/reed-solomon.js";
+import { parityBlocks, rebuildBlock } from "../src/parts/reed-solomon.js";
 import { splitFile } from "../src/parts/split-file.js";
 import { SplitSource } from "../src/parts/split-source.js";
 
@@ -15,7 +15,7 @@ describe("spare blocks", () => {
 	const data = [[1, 2, 3, 255], [4, 5, 6], [200]].map((block) => Uint8Array.from(block));
 
 	it("are those that another implementation computed", () => {
-		expect(spareBlocks(data, 3).map((block) => [...block])).toEqual([
+		expect(parityBlocks(data, 3).map((block) => [...block])).toEqual([
 			[62, 121, 2, 85],
 			[54, 143, 60, 246],
 			[225, 21, 123, 51],
@@ -23,7 +23,7 @@ describe("spare blocks", () => {
 	});
 
 	it("give back all others, whichever are lost", () => {
-		const all = [...data, ...spareBlocks(data, 3)];
+		const all = [...data, ...parityBlocks(data, 3)];
 		for (let lost = 0; lost < 64; lost += 1) {
 			const known = [...all.entries()].filter(([number]) => ((lost >> number) & 1) === 0);
 			if (known.length !== data.length) continue;
@@ -86,7 +86,7 @@ describe("a file in 4+2 parts", () => {
 it("a silent part is waited for only once in a while", async () => {
 	const clock = createVirtualClock();
 	const asked: number[] = [];
-	const play = (number: number, read: () => Promise<Uint8Array>): Copy => {
+	const play = (number: number, read: () => Promise<Uint8Array>): Replica => {
 		const source: FileSource = {
 			isHere: false,
 			nameOf: () => "x",
@@ -98,10 +98,10 @@ it("a silent part is waited for only once in a while", async () => {
 			},
 			close: async () => undefined,
 		};
-		return new Copy({ source, address: `part ${number}` }, clock);
+		return new Replica({ source, address: `part ${number}` }, clock);
 	};
 	const hello = Buffer.from("hello");
-	const parts = [play(0, () => new Promise(() => undefined)), play(1, async () => spareBlocks([hello], 1)[0]!)];
+	const parts = [play(0, () => new Promise(() => undefined)), play(1, async () => parityBlocks([hello], 1)[0]!)];
 	const manifest = { size: 5, modified: 0, block: 65_536, hashes: [""], parts: { data: 1, spare: 1, hashes: [""] } };
 	const file = new SplitSource(parts, manifest, clock);
 	const read = () => file.read("", { version: "", offset: 0, length: 5 }, patient);

@@ -58,7 +58,7 @@ describe.each(["fetch", "node:http"])("with %s", (way) => {
 			const headers = { etag: '"x"', "content-range": `bytes ${from}-${to}/700000` };
 			return new Response(new ReadableStream({ pull }, { highWaterMark: 0 }), { status: 206, headers });
 		};
-		const source = new WebSource({ url: "http://played/", ask }, { most: 0 });
+		const source = new WebSource({ url: "http://played/", request: ask }, { maxBytes: 0 });
 		const { version } = await source.stat("", patient);
 		const read = (length: number) => source.read("", { version, offset: 100, length }, patient);
 		expect(Buffer.compare(await read(100), bytes.subarray(100, 200))).toBe(0);

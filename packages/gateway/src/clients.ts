@@ -1,60 +1,60 @@
-/** Knows the clients of a gateway by their keys. Each one finds only the functions that its key allows. */
+/** Authenticates a gateway's clients by API key. Each client sees only the functions that its key allows. */
 import { createHash } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";
-import { KeptAnswers } from "./http/kept-answers.js";
-import { type OfferedFunctions, type OfferOptions, offerFunctions, patternOf } from "./offered-functions.js";
+import { type ExposedFunctions, type ExposeOptions, exposeFunctions, patternOf } from "./exposed-functions.js";
+import { ResponseCache } from "./http/response-cache.js";
 
 export interface Client {
 	/** Empty if the gateway has no keys. */
 	readonly name: string;
-	readonly functions: OfferedFunctions;
-	/** The same for all clients, however they ask. */
-	readonly answers: KeptAnswers;
+	readonly functions: ExposedFunctions;
+	/** One cache is shared by all clients and protocols. */
+	readonly responses: ResponseCache;
 	/** Whether a process of this client may serve the function. */
 	mayServe(id: string): boolean;
 }
 
-export interface ClientsOptions extends OfferOptions {
+export interface ClientsOptions extends ExposeOptions {
 	readonly settings: GatewaySettings;
 }
 
 export class Clients {
-	/** Everything that is offered, for whoever needs no key. */
-	readonly everybody: Client;
+	/** Has all exposed functions. Used where no key is required. */
+	readonly unrestricted: Client;
 	readonly #byKey: ReadonlyMap<string, Client> | undefined;
 
 	constructor(options: ClientsOptions) {
 		const { keys, serve } = options.settings;
-		const isServed = patternOf(serve);
-		const functions = offerFunctions(options);
-		const answers = new KeptAnswers(options.settings);
-		this.everybody = { name: "", functions, answers, mayServe: (id) => isServed.test(id) };
+		const servedPattern = patternOf(serve);
+		const functions = exposeFunctions(options);
+		const responses = new ResponseCache(options.settings);
+		this.unrestricted = { name: "", functions, responses, mayServe: (id) => servedPattern.test(id) };
 		if (keys === undefined) return;
 		const clients = Object.entries(keys).map(([name, key]): [string, Client] => {
-			const [isCalled, isOwn] = [key.call ?? "*", key.serve ?? []].map((ids) => patternOf([ids].flat()));
-			const known = functions.ids.filter((id) => isCalled!.test(id));
-			const own = offerFunctions({ ...options, known, tenant: key.tenant });
-			const mayServe = (id: string): boolean => isServed.test(id) && isOwn!.test(id);
-			return [digestOf(key.secret), { name, functions: own, answers, mayServe }];
+			const [callPattern, servePattern] = [key.call ?? "*", key.serve ?? []].map((ids) => patternOf([ids].flat()));
+			const known = functions.ids.filter((id) => callPattern!.test(id));
+			const allowed = exposeFunctions({ ...options, known, tenant: key.tenant });
+			const mayServe = (id: string): boolean => servedPattern.test(id) && servePattern!.test(id);
+			return [digestOf(key.secret), { name, functions: allowed, responses, mayServe }];
 		});
 		this.#byKey = new Map(clients);
 	}
 
 	/**
-	 * @param authorization the header of that name
+	 * @param authorization the value of the `authorization` header
 	 * @throws SKEIN_GATEWAY_ACCESS
 	 */
 	find(authorization: string | undefined): Client {
-		if (this.#byKey === undefined) return this.everybody;
+		if (this.#byKey === undefined) return this.unrestricted;
 		const [, secret = ""] = /^bearer +(\S+)\s*$/i.exec(authorization ?? "") ?? [];
 		const found = this.#byKey.get(digestOf(secret));
 		if (found !== undefined) return found;
-		const what =
+		const message =
 			secret === "" ? "requires an API key: send it as `authorization: Bearer …`" : "does not recognize this API key";
-		throw new SkeinError("SKEIN_GATEWAY_ACCESS", `the gateway ${what}`);
+		throw new SkeinError("SKEIN_GATEWAY_ACCESS", `the gateway ${message}`);
 	}
 }
 
-/** Looking for a digest takes a time that tells nothing about the keys. */
+/** Keys are looked up by digest, so the time of a lookup leaks nothing about them. */
 const digestOf = (secret: string): string => createHash("sha256").update(secret).digest("base64");

@@ -1,7 +1,7 @@
 /**
- * Finds the types of a program's functions in the manifest of its build. If no manifest fits, a separate thread reads
- * the entries with a TypeScript compiler, which needs no tsconfig.json. With `orWritten`, the types as they are written in the
- * source are enough, if they are whole or if there is no compiler.
+ * Finds the types of a program's functions in its build manifest. If no manifest is current, a worker thread runs the
+ * TypeScript compiler on the entries, which needs no tsconfig.json. With `orWritten`, the annotations in the source are
+ * used if they are complete or if the compiler fails.
  */
 import { once } from "node:events";
 import { existsSync, readFileSync, statSync } from "node:fs";
@@ -17,7 +17,7 @@ export interface TypedFunction {
 	readonly module: string;
 }
 
-export type TypePassAnswer = { readonly functions: readonly ManifestFunction[] } | { readonly failure: string };
+export type TypePassResult = { readonly functions: readonly ManifestFunction[] } | { readonly failure: string };
 
 /** @throws SKEIN_GATEWAY_TYPES */
 export async function findTypes(
@@ -30,52 +30,53 @@ export async function findTypes(
 		const { functions: described } = JSON.parse(decodeText(readFileSync(file))) as Manifest;
 		if (isCurrent(file, described, functions)) return described;
 	}
-	const written = orWritten ? readWrittenTypes(functions) : [];
-	if (orWritten && functions.every(({ id }) => written.some((one) => one.id === id && isWhole(one)))) return written;
+	const annotated = orWritten ? readAnnotatedTypes(functions) : [];
+	if (orWritten && functions.every(({ id }) => annotated.some((one) => one.id === id && isComplete(one))))
+		return annotated;
 	const thread = new Worker(new URL("./type-pass.js", import.meta.url), { workerData: entries });
-	// A gateway that is stopped must not wait for the thread.
+	// The thread must not keep a stopped gateway alive.
 	thread.unref();
 	try {
-		const [answer] = (await once(thread, "message")) as [TypePassAnswer];
-		if ("functions" in answer) return answer.functions;
-		throw new Error(answer.failure);
+		const [result] = (await once(thread, "message")) as [TypePassResult];
+		if ("functions" in result) return result.functions;
+		throw new Error(result.failure);
 	} catch (cause) {
-		if (orWritten) return written;
-		const why = (cause as Error).message;
-		throw new SkeinError("SKEIN_GATEWAY_TYPES", `the types of the functions could not be read: ${why}`, { cause });
+		if (orWritten) return annotated;
+		const reason = (cause as Error).message;
+		throw new SkeinError("SKEIN_GATEWAY_TYPES", `the types of the functions could not be read: ${reason}`, { cause });
 	} finally {
 		await thread.terminate();
 	}
 }
 
-/** Reads the types by the syntax of the modules alone. That needs no compiler and no time, and knows less. */
-function readWrittenTypes(functions: readonly TypedFunction[]): readonly ManifestFunction[] {
+/** Reads types from the syntax alone. This is fast and needs no compiler, but infers nothing. */
+function readAnnotatedTypes(functions: readonly TypedFunction[]): readonly ManifestFunction[] {
 	const files = new Set(functions.map(({ module }) => fileURLToPath(module.split("?", 1)[0]!)));
 	return [...files].flatMap((file) => functionsInSource(file, decodeText(readFileSync(file))));
 }
 
-/** Whether the syntax has told the types of all arguments. */
-const isWhole = ({ types }: ManifestFunction): boolean => !/\bunknown\b/.test(types?.parameters ?? "unknown");
+/** Whether the annotations give the types of all parameters. */
+const isComplete = ({ types }: ManifestFunction): boolean => !/\bunknown\b/.test(types?.parameters ?? "unknown");
 
-/** Searches from the folder of the entry up to that of its package. */
+/** Searches from the entry's directory up to the root of its package. */
 function manifestsAbove(entry: string): string[] {
 	const found: string[] = [];
-	for (let folder = dirname(entry); ; folder = dirname(folder)) {
-		const file = join(folder, "skein.manifest.json");
+	for (let directory = dirname(entry); ; directory = dirname(directory)) {
+		const file = join(directory, "skein.manifest.json");
 		if (existsSync(file)) found.push(file);
-		if (existsSync(join(folder, "package.json")) || folder === dirname(folder)) return found;
+		if (existsSync(join(directory, "package.json")) || directory === dirname(directory)) return found;
 	}
 }
 
 /**
- * Whether the manifest has the types of all functions, and no source file was edited since. A build is as old as its
- * manifest, whatever the times of its files say.
+ * Whether the manifest has the types of all functions, and no TypeScript source is newer than it. Compiled files count
+ * as current, whatever their modification times.
  */
 function isCurrent(file: string, described: readonly ManifestFunction[], functions: readonly TypedFunction[]): boolean {
 	const typed = new Set(described.filter(({ types }) => types !== undefined).map(({ id }) => id));
-	const written = statSync(file).mtimeMs;
+	const builtAt = statSync(file).mtimeMs;
 	return functions.every(({ id, module }) => {
 		const source = fileURLToPath(module.split("?")[0]!);
-		return typed.has(id) && (!/\.[cm]?tsx?$/.test(source) || statSync(source).mtimeMs <= written);
+		return typed.has(id) && (!/\.[cm]?tsx?$/.test(source) || statSync(source).mtimeMs <= builtAt);
 	});
 }

@@ -3,25 +3,25 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import { withCompiler } from "@skein/macros";
-import type { TypePassAnswer } from "./find-types.js";
+import type { TypePassResult } from "./find-types.js";
 
-/** This file may say how to resolve imports. */
-function nearestConfig(folder: string): string {
-	const file = join(folder, "tsconfig.json");
-	return existsSync(file) || folder === dirname(folder) ? file : nearestConfig(dirname(folder));
+/** The nearest tsconfig.json may configure module resolution. */
+function nearestConfig(directory: string): string {
+	const file = join(directory, "tsconfig.json");
+	return existsSync(file) || directory === dirname(directory) ? file : nearestConfig(dirname(directory));
 }
 
-const answer = (value: TypePassAnswer): void => parentPort!.postMessage(value);
+const reply = (value: TypePassResult): void => parentPort!.postMessage(value);
 
 try {
 	const files = workerData as string[];
 	const { createTsMorphEngine, describeProject, manifestOf } = await withCompiler(
 		() => import("@skein/macros/project"),
 	);
-	const folder = dirname(files[0]!);
-	const engine = createTsMorphEngine({ config: nearestConfig(folder), files });
+	const directory = dirname(files[0]!);
+	const engine = createTsMorphEngine({ config: nearestConfig(directory), files });
 	const described = describeProject(engine).flatMap(({ functions }) => functions);
-	answer({ functions: manifestOf(described, folder).functions });
+	reply({ functions: manifestOf(described, directory).functions });
 } catch (error) {
-	answer({ failure: (error as Error).message });
+	reply({ failure: (error as Error).message });
 }

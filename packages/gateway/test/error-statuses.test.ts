@@ -14,7 +14,7 @@ it("an error that fits into the trailers has no id", () => {
 
 it("the oldest long errors make room for new ones, and the last one stays whatever its length", () => {
 	const statuses = new ErrorStatuses();
-	const lengthOf = (id: string): number => JSON.parse(statuses.whole(id)).detail.length;
+	const lengthOf = (id: string): number => JSON.parse(statuses.getProblem(id)).detail.length;
 	const [first, second, third] = [1, 2, 3].map(() => idOf(statuses, "a".repeat(6e6))) as [string, string, string];
 	expect(() => lengthOf(first)).toThrow("the gateway retains only the latest ones");
 	expect([second, third].map(lengthOf)).toEqual([6e6, 6e6]);

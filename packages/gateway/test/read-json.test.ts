@@ -5,15 +5,15 @@ import { readValue } from "../src/grpc/read-value.js";
 import { compileReader } from "../src/json/compile-reader.js";
 import { parseJson } from "../src/json/parse-json.js";
 import { readArguments } from "../src/json/read-arguments.js";
-import { MISFIT, Reading } from "../src/json/reading.js";
+import { MISMATCH, ReadState } from "../src/json/read-state.js";
 import { writeJson } from "../src/json/write-json.js";
 
 /** What a function with one parameter of this type gets for the JSON text, or the reason why it gets nothing. */
 function read(type: string, json: string): unknown {
-	const reading = new Reading(json.length);
-	const args = compileReader(parseTypeText(`[${type}]`)!)(parseJson(`[${json}]`), reading);
-	if (args !== MISFIT) return (args as unknown[])[0];
-	const { message, details } = reading.error("my-app/f", ["x"]);
+	const state = new ReadState(json.length);
+	const args = compileReader(parseTypeText(`[${type}]`)!)(parseJson(`[${json}]`), state);
+	if (args !== MISMATCH) return (args as unknown[])[0];
+	const { message, details } = state.error("my-app/f", ["x"]);
 	return `${details.pointer}: ${message.replace("my-app/f: argument 1 (x)", "")}`;
 }
 

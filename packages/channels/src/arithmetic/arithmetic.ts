@@ -110,7 +110,7 @@ const PRIME = 65_521;
 /** After this many bytes, the sums may overflow 32 bits. */
 const CHECKSUM_RUN_BYTES = 5_552;
 
-/** Continues the checksum of what came before. */
+/** Continues the checksum of the preceding bytes. */
 export function checksumInLoop(bytes: Uint8Array, before = 1, from = 0): number {
 	let [sum, sums] = [before & 0xffff, before >>> 16];
 	for (let i = from; i < bytes.length; ) {

@@ -100,7 +100,7 @@ export class Parameters {
 		this.#pointers = BigUint64Array.from(types, (_, i) => start + BigInt(SIZE * i));
 	}
 
-	/** Returns the list of pointers to the values. It is used again by the next call. */
+	/** Returns the list of pointers to the values. It is reused by the next call. */
 	write(values: readonly (ArrayBufferView | number)[], addressOf: (data: ArrayBufferView) => bigint): BigUint64Array {
 		if (values.length !== this.#types.length) {
 			const message = `the kernel takes ${this.#types.length} values after its size, but got ${values.length}`;

@@ -34,8 +34,8 @@ export class Sharer {
 		const { slots, of, file } = options;
 		this.#options = options;
 		this.#mapping = mapping;
-		const { futex, ring: tell } = mapping;
-		this.#bell = new ProcessBell({ futex, tell, check: () => this.#check() });
+		const { futex, ring: notify } = mapping;
+		this.#bell = new ProcessBell({ futex, notify, check: () => this.#check() });
 		const memory = openMemory(mapping.memory, { slots, messageBytes: of.bytes }, this.#bell);
 		const number = file.process === process.pid ? threadId : NUMBER_FOR_OTHERS;
 		this.ring = openRing(memory, enterRing(memory, number));

@@ -77,12 +77,12 @@ export class Sharers {
 
 	private constructor(mapping: OwnMapping, shape: RingShape) {
 		this.#mapping = mapping;
-		this.#bell = new ProcessBell({ futex: mapping.futex, tell: () => this.#tell() });
+		this.#bell = new ProcessBell({ futex: mapping.futex, notify: () => this.#notify() });
 		this.#bell.isNotified = true;
 		const memory = openMemory(mapping.memory, shape, this.#bell);
 		this.ring = openRing(memory, enterRing(memory, threadId));
 		this.#pipe = new Socket({ fd: mapping.heard, readable: true, writable: false }).unref();
-		this.#pipe.on("data", () => this.#hear());
+		this.#pipe.on("data", () => this.#listen());
 		this.#sweep();
 	}
 
@@ -122,7 +122,7 @@ export class Sharers {
 	async close(): Promise<void> {
 		const { words } = this.ring.memory;
 		Atomics.store(words, WORD.end, END.regular);
-		this.#tell();
+		this.#notify();
 		while (this.#sockets.size > 0 && this.ring.claimed !== this.ring.taken) await wait(realClock, POLL_MS);
 	}
 
@@ -133,13 +133,13 @@ export class Sharers {
 		this.#mapping.close();
 	}
 
-	#hear(): void {
+	#listen(): void {
 		if (Atomics.load(this.ring.memory.words, WORD.end) === END.wanted) this.onCloseWanted();
 		this.#bell.wakeLoop();
-		this.#tell();
+		this.#notify();
 	}
 
-	#tell(): void {
+	#notify(): void {
 		// A reader with unread wake-up bytes will check the ring anyway.
 		for (const socket of this.#sockets)
 			if (!socket.destroyed && socket.writableLength === 0) socket.write(Buffer.of(1));
@@ -152,7 +152,7 @@ const BELL_POLL_MS = 5;
 interface ProcessBellOptions {
 	readonly futex: Futex;
 	/** Notifies the event loops of all other processes. */
-	readonly tell: () => void;
+	readonly notify: () => void;
 	/** Called periodically during a wait, to detect that the other process is gone. */
 	readonly check?: () => void;
 }
@@ -185,7 +185,7 @@ export class ProcessBell implements Bell {
 	ring(_words: Int32Array, at: number): void {
 		this.#options.futex.wake(at);
 		this.wakeLoop();
-		this.#options.tell();
+		this.#options.notify();
 	}
 
 	/** Wakes the waiters on this event loop. They check again, and may go back to sleep. */

@@ -94,7 +94,7 @@ export function checkCount(what: string, count: number, most: number = 2 ** 31 -
 	);
 }
 
-export function checkWord<T extends string>(option: string, word: T, known: readonly T[]): void {
+export function checkChoice<T extends string>(option: string, word: T, known: readonly T[]): void {
 	if (known.includes(word)) return;
 	const message = `${option} is ${JSON.stringify(word)}, but must be one of ${known.join(", ")}`;
 	throw new SkeinError("SKEIN_CHANNEL_INVALID", message);

@@ -4,7 +4,7 @@ import { callTracing } from "@skein/kernel";
 import { findCurrentTask, openTracing } from "@skein/runtime/seam";
 import type { ElementType } from "./elements.js";
 
-/** A type as plain data, for whoever opens the channel. Two types are the same if their descriptions are. */
+/** A type as plain data, for programs that open the channel. Two types are the same if their descriptions are. */
 export type MessageDescription = Kind & {
 	/** Whether each message carries a trace. See `traced.ts`. */
 	readonly trace?: true;

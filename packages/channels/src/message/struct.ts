@@ -30,7 +30,7 @@ const access: Record<ElementType, Access> = {
 	u64: { get: (view, at) => view.getBigUint64(at, true), set: (view, at, value) => view.setBigUint64(at, value, true) },
 };
 
-/** The longest fields are stored first, so that each one begins at a multiple of its size. */
+/** The longest fields are stored first, so that each one starts at a multiple of its size. */
 function placeFields(fields: Fields): { readonly offsets: Map<string, number>; readonly bytes: number } {
 	const sizeOf = (name: string): number => elements[fields[name]!].BYTES_PER_ELEMENT;
 	const offsets = new Map<string, number>();

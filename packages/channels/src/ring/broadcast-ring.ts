@@ -18,7 +18,7 @@
  *     somebody is about to read for one that is released.
  * B4  A producer that has found all readers past a message locks its slot, and checks whether another reader
  *     has joined since. One that joins later sees that the message is gone.
- * B5  A reader begins with the oldest message that is still in the ring. While there is no reader, messages that nobody has read
+ * B5  A reader starts with the oldest message that is still in the ring. While there is no reader, messages that nobody has read
  *     wait.
  */
 
@@ -157,7 +157,7 @@ export class BroadcastRing extends Ring {
 		return isOver;
 	}
 
-	/** Whether no reader needs the message any more. With `overwrites`, those who have not begun to read it miss it. */
+	/** Whether no reader needs the message any more. With `overwrites`, those who have not started to read it miss it. */
 	#isOver(position: number, overwrites: boolean): boolean {
 		const { words } = this;
 		const joins = Atomics.load(words, WORD.joins);
@@ -177,7 +177,7 @@ export class BroadcastRing extends Ring {
 		return true;
 	}
 
-	/** Advances all readers that have not begun to read the message, unless one of them holds it. */
+	/** Advances all readers that have not started to read the message, unless one of them holds it. */
 	#passOver(position: number): void {
 		const { words } = this;
 		const { readers } = this.memory;

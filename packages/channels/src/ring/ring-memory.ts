@@ -162,7 +162,7 @@ export const findPeer = ({ words }: RingMemory, thread: number): number =>
 export const threadsIn = ({ words }: RingMemory): readonly number[] =>
 	[...words.subarray(WORD.peers, WORD.peers + PEERS)].flatMap((entry) => (entry === 0 ? [] : [entry - 1]));
 
-/** Must be called after everything that the thread held was given back. */
+/** Must be called after everything that the thread held was released. */
 export const leaveRing = ({ words }: RingMemory, peer: number): void => void Atomics.store(words, WORD.peers + peer, 0);
 
 export function openMemory(shared: ArrayBufferLike, shape: RingShape, bell: Bell = threadBell): RingMemory {

@@ -10,17 +10,17 @@
  *                     └──────────────────── abandon ────────────────────────────┘
  * ```
  *
- * R1  Whoever changes FREE to CLAIMED, or READY to TAKEN, holds the slot; nobody else writes or reads its message.
+ * R1  The thread that changes FREE to CLAIMED, or READY to TAKEN, holds the slot; nobody else writes or reads its message.
  * R2  Messages are taken in the order in which their slots were claimed. A slot that is claimed and not committed
  *     delays those after it.
- * R3  TAIL and HEAD may lag behind the slots, because a thread can be stopped between two steps. Whoever notices this
+ * R3  TAIL and HEAD may lag behind the slots, because a thread can be stopped between two steps. Any thread that notices this
  *     advances them.
  * R4  After `close`, messages whose slots were claimed before still arrive, and no others. A producer reads WRITING
- *     after it has claimed a slot, and a consumer reads WRITING before it looks at the slot. So a claim that the last
- *     consumer did not see is given back.
- * R5  When a thread has ended, others can give back what it held, wherever it was stopped.
+ *     after it has claimed a slot, and a consumer reads WRITING before it reads the slot. So a claim that the last
+ *     consumer did not see is released.
+ * R5  When a thread has ended, others can release what it held, wherever it was stopped.
  * R6  If there is only one producer, WRITER names it, and only it moves TAIL, so it needs no atomic step for that. The same
- *     holds for the only consumer, READER and HEAD. Whoever comes next can take over after that one has left or ended.
+ *     holds for the only consumer, READER and HEAD. The next thread can take over after that one has left or ended.
  * R7  A ring that grows has several parts, which are used in turns. A turn ends like a ring that is closed (R4), and the
  *     next one begins at the same moment, because one word says both. Producers begin it when their part is full and
  *     consumers have left the next one. Consumers follow when they have taken everything. A consumer that finds no
@@ -78,7 +78,7 @@ export class Ring {
 	readonly #parts: readonly Part[];
 	/** A slot needs more attempts only if the ring's memory is corrupt. */
 	protected readonly attempts: number;
-	/** WRITING and READING when this thread went to the parts that it uses. Others may have gone on since (R7). */
+	/** WRITING and READING when this thread went to the parts that it uses. Others may have advanced since (R7). */
 	#writing = 0;
 	#reading = 0;
 	#to: Part;
@@ -110,7 +110,7 @@ export class Ring {
 
 	/**
 	 * Returns the next slot for a message. NONE if all are full, and OVER after `close`. With `overwrites`, the oldest
-	 * message is dropped to make room, unless somebody holds its slot.
+	 * message is dropped to free a slot, unless somebody holds its slot.
 	 */
 	claim(overwrites = false): number {
 		const words = this.words;
@@ -155,7 +155,7 @@ export class Ring {
 		if (wakes) this.items.wake();
 	}
 
-	/** Gives back a claimed slot without a message. Consumers that reach it see that its lap is over. */
+	/** Releases a claimed slot without a message. Consumers that reach it see that its lap is over. */
 	abandon(slot: number): void {
 		this.#free(slot);
 		this.items.wake();
@@ -209,7 +209,7 @@ export class Ring {
 		return length;
 	}
 
-	/** Gives back a slot that was taken. `wakes` is false if the caller wakes the writers later. */
+	/** Releases a slot that was taken. `wakes` is false if the caller wakes the writers later. */
 	release(slot: number, wakes = true): void {
 		this.#free(slot, wakes);
 	}
@@ -254,7 +254,7 @@ export class Ring {
 		this.#mayRead = !this.#isOnlyReader;
 	}
 
-	/** Gives back what an ended thread held. Messages that it was writing or reading are lost. */
+	/** Releases what an ended thread held. Messages that it was writing or reading are lost. */
 	evict(peer: number): void {
 		const words = this.words;
 		this.#vacate(peer);

@@ -25,7 +25,7 @@ export interface PeerOptions extends Dialled {
 	/** Whether this process would host the ring if no other did. */
 	readonly mayHost: boolean;
 	readonly of: MessageType<unknown>;
-	readonly wishes?: WireOptions | undefined;
+	readonly features?: WireOptions | undefined;
 	/** How many slots a new channel would get. */
 	readonly slots?: number;
 }
@@ -34,7 +34,7 @@ export interface PeerOptions extends Dialled {
  * @throws the error of Node's `connect` if nobody listens; SKEIN_CHANNEL_TYPE if the channel has messages of another type
  */
 export async function handshake(
-	{ of, mayHost, wishes, slots: wanted, ...dialled }: PeerOptions,
+	{ of, mayHost, features, slots: wanted, ...dialled }: PeerOptions,
 	does: Handshake["does"],
 	number?: number,
 ): Promise<Connection> {
@@ -52,13 +52,13 @@ export async function handshake(
 		process: process.pid,
 		...(isFar && { program: PROGRAM }),
 		...(name !== undefined && { name, slots: wanted }),
-		...(wishes && { wishes }),
+		...(features && { wishes: features }),
 		...(number === undefined ? {} : { number }),
 	});
 	const answer = await readHandshake(source);
 	const { slots = 0, file, knows = 1, isPacked = false, offers = [], isLocal = false } = answer ?? {};
 	if (Number.isInteger(slots) && slots > 0 && slots <= MAX_SLOTS) {
-		const missing = missingIn(offers, wishes);
+		const missing = missingIn(offers, features);
 		if (missing.length === 0) {
 			socket.unref();
 			if (isLocal && does === "write" && "host" in target && isWildcard(target.host)) warnLocal(address);
@@ -170,7 +170,7 @@ export class Breaker {
 			const message = `the channel ${address} did not respond; the next attempt is in ${wait} ms`;
 			throw new SkeinError("SKEIN_CHANNEL_LOST", message, { details: { retryIn: wait } });
 		}
-		this.#silent.set(address, { ...silence, until: this.#clock.now() + this.#pauseAfter(silence.failures) });
+		this.#silent.set(address, { ...silence, until: this.#clock.now() + this.#backoffAfter(silence.failures) });
 	}
 
 	answered(address: string): void {
@@ -179,10 +179,10 @@ export class Breaker {
 
 	wasSilent(address: string): void {
 		const failures = (this.#silent.get(address)?.failures ?? 0) + 1;
-		this.#silent.set(address, { failures, until: this.#clock.now() + this.#pauseAfter(failures) });
+		this.#silent.set(address, { failures, until: this.#clock.now() + this.#backoffAfter(failures) });
 	}
 
-	#pauseAfter(failures: number): number {
+	#backoffAfter(failures: number): number {
 		return reconnectBackoff(FIRST + failures - 1, MAX_BACKOFF_MS, this.#random);
 	}
 }

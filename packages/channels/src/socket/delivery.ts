@@ -30,7 +30,7 @@ export interface Delivering extends Ring {
 	/** Whether there are messages that somebody may still get. */
 	readonly hasMessages: boolean;
 	/**
-	 * The sequence number of the message after the last one that the program itself took. It is undefined if there is no history.
+	 * The sequence number of the message after the last one that the program itself took. Undefined if there is no history.
 	 */
 	readonly position: number | undefined;
 	forReader(): Delivering;
@@ -229,29 +229,29 @@ export interface Old {
 
 /** Retains copies of a channel's most recent messages. Sequence numbers start at 0. */
 class History {
-	readonly #most: number;
+	readonly #limit: number;
 	readonly #messages: Uint8Array[] = [];
 	/** The number of the next message. */
 	next = 0;
 
 	constructor(most: number) {
-		this.#most = most;
+		this.#limit = most;
 	}
 
 	/** Returns the number of the message. */
 	add(message: Uint8Array): number {
-		this.#messages[this.next % this.#most] = message;
+		this.#messages[this.next % this.#limit] = message;
 		this.next += 1;
 		return this.next - 1;
 	}
 
 	/** The retained messages from this sequence number on. */
 	since(from: "start" | number): readonly Old[] {
-		const oldest = Math.max(0, this.next - this.#most);
+		const oldest = Math.max(0, this.next - this.#limit);
 		const first = from === "start" ? oldest : Math.max(oldest, from);
 		return Array.from({ length: Math.max(0, this.next - first) }, (_, at) => {
 			const number = first + at;
-			return { number, message: this.#messages[number % this.#most]! };
+			return { number, message: this.#messages[number % this.#limit]! };
 		});
 	}
 }

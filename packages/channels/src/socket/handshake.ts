@@ -37,7 +37,7 @@ export interface Handshake {
 	readonly name?: string;
 	/** How many slots the channel gets if it is new. */
 	readonly slots?: number;
-	/** The options that this end requests. */
+	/** The optional features that this end requests. The name of the field is part of the protocol. */
 	readonly wishes?: WireOptions;
 }
 

@@ -109,7 +109,7 @@ const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** Reads the handshake of a new connection, and passes the connection to its channel. */
 export async function receive(socket: Socket, port: Port): Promise<void> {
 	withoutDelay(socket).unref();
-	// Whoever reads from the socket learns of its end.
+	// The socket's reader learns of its end.
 	socket.on("error", () => socket.destroy());
 	socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () => socket.destroy());
 	const source = new ByteSource(socket);

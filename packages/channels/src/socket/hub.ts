@@ -6,7 +6,7 @@
  *     is closed. So nothing that `send` has accepted is lost, in whatever order producers end and the channel is
  *     closed.
  * H2  A reader gets as many messages as it has free slots, and asks for one more with each slot that it releases.
- * H3  A closed channel still answers for some time, so that a function that got it as an argument can connect late, and
+ * H3  A closed channel still accepts connections for some time, so that a function that got it as an argument can connect late, and
  *     reads what is left. A program that opens a new channel at the address gets it at once.
  * H4  A program that has sent messages stays for up to 5 seconds, until a reader has them. If nobody has read from a channel
  *     that is closed, another program that opens it in this time gets these messages, and not a new channel.
@@ -33,7 +33,7 @@ const LATE_CONNECT_MS = 60_000;
 export interface HubOptions {
 	readonly ring: Delivering;
 	readonly of: MessageType<unknown>;
-	readonly wishes?: WireOptions | undefined;
+	readonly features?: WireOptions | undefined;
 	/** The processes that map the same memory, if that is possible. */
 	readonly sharers?: Sharers | undefined;
 	/** Called when nobody should find the channel any more. */
@@ -46,7 +46,7 @@ export class Hub {
 	readonly #ring: Delivering;
 	readonly #type: MessageType<unknown>;
 	readonly #of: string;
-	readonly #wishes: WireOptions;
+	readonly #features: WireOptions;
 	readonly #writers = new Set<Socket>();
 	/** The transfers to all connected readers. */
 	readonly #sendings = new Set<Sending>();
@@ -59,7 +59,7 @@ export class Hub {
 	#isReadHere = false;
 	#stopLingering = (): void => undefined;
 
-	constructor({ ring, of, wishes = {}, sharers, onRelease, isLocal }: HubOptions) {
+	constructor({ ring, of, features = {}, sharers, onRelease, isLocal }: HubOptions) {
 		this.#isLocal = isLocal;
 		this.#sharers = sharers;
 		if (sharers !== undefined) sharers.onCloseWanted = () => this.close();
@@ -67,7 +67,7 @@ export class Hub {
 		this.#ring = ring;
 		this.#type = of;
 		this.#of = JSON.stringify(of.description);
-		this.#wishes = wishes;
+		this.#features = features;
 	}
 
 	/** Whether nobody is connected and nothing waits to be read. */
@@ -83,18 +83,18 @@ export class Hub {
 
 	/** See H4. */
 	lingerAtEnd(): void {
-		this.#stopLingering = lingerAtEnd(() => this.#isUnderWay);
+		this.#stopLingering = lingerAtEnd(() => this.#isInFlight);
 	}
 
 	/** Resolves after `close` when the readers have everything. */
 	async arrived(): Promise<void> {
-		await linger(() => this.#isUnderWay && this.#sendings.size === 0);
+		await linger(() => this.#isInFlight && this.#sendings.size === 0);
 		await Promise.all([...this.#sendings].map(({ sent }) => sent));
 		// A reader disconnects when it has received the end of the stream.
 		await linger(() => this.#sendings.size > 0);
 	}
 
-	get #isUnderWay(): boolean {
+	get #isInFlight(): boolean {
 		const sendings = [...this.#sendings];
 		if (sendings.some(({ window }) => window.away > 0)) return true;
 		return this.#ring.hasMessages && (!this.#isReadHere || sendings.length > 0);
@@ -102,7 +102,7 @@ export class Hub {
 
 	/** Whether this closed channel still waits for the program that has sent the handshake (H4). */
 	#waitsFor({ process: other = process.pid }: Partial<Handshake>): boolean {
-		const isUnread = this.#isUnderWay && this.#ring.taken === 0 && this.#sendings.size === 0;
+		const isUnread = this.#isInFlight && this.#ring.taken === 0 && this.#sendings.size === 0;
 		return isUnread && other !== process.pid && (isLingering() || realClock.now() - this.#closedAt < LINGER_MS);
 	}
 
@@ -156,9 +156,9 @@ export class Hub {
 			return;
 		}
 		const hasControlFrames = (hello.knows ?? 1) >= 2;
-		const isPacked = hasControlFrames && (compress || this.#wishes.compress === true);
+		const isPacked = hasControlFrames && (compress || this.#features.compress === true);
 		const asked = hello.of === undefined ? { of: JSON.parse(this.#of) as MessageDescription } : {};
-		const [slots, offers] = [this.#ring.memory.slots, offersOf(this.#wishes)];
+		const [slots, offers] = [this.#ring.memory.slots, offersOf(this.#features)];
 		const [isLocal, longest] = [this.#isLocal, this.#type.bytes];
 		sendHandshake(socket, {
 			slots,
@@ -178,7 +178,7 @@ export class Hub {
 				sending = one;
 				this.#sendings.add(one);
 			};
-			const { acknowledge: acknowledges = false } = this.#wishes;
+			const { acknowledge: acknowledges = false } = this.#features;
 			const reader = {
 				wants,
 				from,
@@ -201,7 +201,7 @@ export class Hub {
 		const { ring, leave } = enterWriter(this.#ring);
 		let isRefused = false;
 		const claim = (): number => {
-			const slot = ring.claim(this.#wishes.all === "drop-oldest");
+			const slot = ring.claim(this.#features.all === "drop-oldest");
 			if (slot === OCCUPIED) {
 				isRefused = true;
 				socket.write(Buffer.of(REFUSED));

@@ -74,7 +74,7 @@ export class IncomingMessages {
 		return undefined;
 	}
 
-	/** Gives back the slot of an incomplete message. Returns false if there is none. */
+	/** Releases the slot of an incomplete message. Returns false if there is none. */
 	drop(): boolean {
 		if (this.#slot < 0) return false;
 		this.#ring.abandon(this.#slot);
@@ -85,7 +85,8 @@ export class IncomingMessages {
 	/** A control frame has a type, and then its length. */
 	#expectControlFrame(): void {
 		if (this.#mark !== undefined) {
-			if (this.#length === 0 || this.#length > this.#longest) throw wrong(`a control block of ${this.#length} bytes`);
+			if (this.#length === 0 || this.#length > this.#maxBatchBytes)
+				throw wrong(`a control block of ${this.#length} bytes`);
 			this.#frame = Buffer.allocUnsafe(this.#length);
 			this.#filled = 0;
 		} else if (this.#length === NUMBER || this.#length === COMPRESSED) this.#mark = this.#length;
@@ -93,7 +94,7 @@ export class IncomingMessages {
 	}
 
 	/** The maximum size of one batch, in bytes. */
-	get #longest(): number {
+	get #maxBatchBytes(): number {
 		return BATCH + this.#ring.memory.messageBytes;
 	}
 
@@ -113,7 +114,7 @@ export class IncomingMessages {
 		}
 		if (mark !== COMPRESSED || this.#isOpening) throw wrong("a control block at an invalid position");
 		this.#isOpening = true;
-		const end = await this.take(await unpack(frame, this.#longest));
+		const end = await this.take(await unpack(frame, this.#maxBatchBytes));
 		this.#isOpening = false;
 		return end;
 	}

@@ -86,15 +86,15 @@ export class Multiplexer {
 		for (let head = await source.exactly(HEAD); head !== undefined; head = await source.exactly(HEAD)) {
 			const [number, length] = [head.readUInt32LE(), head.readUInt32LE(4)];
 			const stream = this.#streams.get(number) ?? this.#accept(number);
-			if (length === ENDS) stream?.hearEnd();
+			if (length === ENDS) stream?.onPeerEnd();
 			else if (length === GONE) stream?.onPeerGone();
-			else if (length === READ) stream?.hearRead((await source.exactly(4))?.readUInt32LE() ?? 0);
+			else if (length === READ) stream?.onWindowUpdate((await source.exactly(4))?.readUInt32LE() ?? 0);
 			else {
 				for (let left = length; left > 0; ) {
 					const piece = await source.upTo(left);
 					if (piece === undefined) return;
 					left -= piece.length;
-					stream?.hear(piece);
+					stream?.onData(piece);
 				}
 			}
 		}
@@ -141,7 +141,7 @@ interface Writing {
 /** One stream of a multiplexer. It implements the parts of a socket that channels use. */
 class MultiplexedStream extends Duplex {
 	readonly #owner: StreamOwner;
-	#room = WINDOW_BYTES;
+	#credit = WINDOW_BYTES;
 	#isAlone = false;
 	#writing: Writing | undefined;
 	/** Received bytes that no window update has covered yet. */
@@ -154,14 +154,14 @@ class MultiplexedStream extends Duplex {
 		this.#owner = owner;
 	}
 
-	hear(piece: Buffer): void {
+	onData(piece: Buffer): void {
 		this.#unreportedBytes += piece.length;
 		if (this.#unreportedBytes > WINDOW_BYTES)
 			this.destroy(new SkeinError("SKEIN_CHANNEL_LOST", "the other end of a channel exceeded the flow control window"));
-		else if (this.push(piece)) this.#tell();
+		else if (this.push(piece)) this.#sendHeader();
 	}
 
-	hearEnd(): void {
+	onPeerEnd(): void {
 		this.push(null);
 	}
 
@@ -172,13 +172,13 @@ class MultiplexedStream extends Duplex {
 		this.push(null);
 	}
 
-	hearRead(count: number): void {
-		this.#room += count;
+	onWindowUpdate(count: number): void {
+		this.#credit += count;
 		this.#writeMore();
 	}
 
 	override _read(): void {
-		this.#tell();
+		this.#sendHeader();
 	}
 
 	override _write(bytes: Buffer, _: BufferEncoding, onWritten: Writing["onWritten"]): void {
@@ -221,17 +221,17 @@ class MultiplexedStream extends Duplex {
 			this.#writing?.onWritten();
 			this.#writing = undefined;
 		}
-		while (this.#writing !== undefined && this.#room > 0) {
+		while (this.#writing !== undefined && this.#credit > 0) {
 			const { bytes, onWritten } = this.#writing;
-			const piece = bytes.subarray(0, Math.min(this.#room, MAX_CHUNK_BYTES));
+			const piece = bytes.subarray(0, Math.min(this.#credit, MAX_CHUNK_BYTES));
 			const isLast = piece.length === bytes.length;
-			this.#room -= piece.length;
+			this.#credit -= piece.length;
 			this.#writing = isLast ? undefined : { bytes: bytes.subarray(piece.length), onWritten };
 			this.#owner.write(piece, isLast ? onWritten : () => undefined);
 		}
 	}
 
-	#tell(): void {
+	#sendHeader(): void {
 		if (this.#unreportedBytes < MIN_WINDOW_UPDATE_BYTES) return;
 		this.#owner.sendWindowUpdate(this.#unreportedBytes);
 		this.#unreportedBytes = 0;

@@ -63,12 +63,12 @@ async function dial<T, V>({
 	whenFull,
 	secret,
 	mayHost,
-	wishes,
+	features,
 	slots: wanted,
 }: SocketOptions<T, V>): Promise<OpenSocket<T, V> | undefined> {
 	if ("port" in target && target.port === 0) return undefined;
 	try {
-		const options = { address, target, secret, mayHost, wishes, slots: wanted, of: of as MessageType<unknown> };
+		const options = { address, target, secret, mayHost, features, slots: wanted, of: of as MessageType<unknown> };
 		const connection = await handshake(options, "write");
 		const { file, slots } = connection;
 		const shared = file && shareRing({ address, of, slots, whenFull }, file);

@@ -19,7 +19,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
 
 const UNREACHABLE = ["ETIMEDOUT", "EHOSTUNREACH", "EHOSTDOWN", "ENETUNREACH", "ENETDOWN"];
 
-/** Whether the other machine itself does not answer. */
+/** Whether the other machine itself does not respond. */
 export const isUnreachable = (error: unknown): boolean =>
 	UNREACHABLE.includes((error as NodeJS.ErrnoException).code ?? "");
 

@@ -13,7 +13,7 @@ import { messageStart } from "../ring/ring-memory.js";
 export const END = 0xffff_ffff;
 /** Means the same, and also asks the end with the ring to close the channel for all. */
 export const CLOSE = 0xffff_fffe;
-/** Asks the end with the ring to answer with the byte CONFIRMED when it has all earlier messages, if it offers that. */
+/** Asks the end with the ring to respond with the byte CONFIRMED when it has all earlier messages, if it offers that. */
 export const CONFIRM = 0xffff_fffb;
 export const CONFIRMED = 3;
 
@@ -39,7 +39,7 @@ export class OutgoingMessages {
 	#used = 0;
 	#leaving = 0;
 	/** Resolves when the socket has drained. Undefined while there is no backpressure. */
-	#room: Promise<void> | undefined;
+	#drained: Promise<void> | undefined;
 	/** Compressing takes time, and batches must leave in their order. */
 	#compressing: Promise<void> = Promise.resolve();
 
@@ -66,7 +66,7 @@ export class OutgoingMessages {
 			if (slot < 0) return slot;
 			this.#addSlot(slot);
 			if (this.#used >= BATCH) await this.flush();
-			if (this.#room !== undefined) await this.#room;
+			if (this.#drained !== undefined) await this.#drained;
 		}
 	}
 
@@ -128,10 +128,10 @@ export class OutgoingMessages {
 			if (this.#leaving === 0) this.#socket.unref();
 		});
 		if (hasRoom) return undefined;
-		this.#room ??= untilDrained(this.#socket).then(() => {
-			this.#room = undefined;
+		this.#drained ??= untilDrained(this.#socket).then(() => {
+			this.#drained = undefined;
 		});
-		return this.#room;
+		return this.#drained;
 	}
 }
 

@@ -33,7 +33,7 @@ export class Peer {
 		const shape = { slots: connection.slots, messageBytes: options.of.bytes };
 		this.#options = options;
 		this.to = createRing(shape);
-		this.from = createRing({ ...shape, consumers: options.wishes?.all === undefined ? "many" : "all" });
+		this.from = createRing({ ...shape, consumers: options.features?.all === undefined ? "many" : "all" });
 		this.#written = this.#write(connection);
 	}
 
@@ -53,7 +53,8 @@ export class Peer {
 	}
 
 	/**
-	 * The sequence number of the message after the last one that was taken here. Returns undefined if the channel has no replay, or nothing has arrived.
+	 * The sequence number of the message after the last one that was taken here. Returns undefined if the channel has no
+	 * replay, or nothing has arrived.
 	 */
 	get position(): number | undefined {
 		const taken = this.#taken;
@@ -82,7 +83,7 @@ export class Peer {
 		let confirmed = 0;
 		const asked: number[] = [];
 		let isEnded = false;
-		/** A slot that is claimed after the regular end is given back at once, and has no message. */
+		/** A slot that is claimed after the regular end is released at once, and has no message. */
 		let all: number | undefined;
 		const isWhole = (): boolean => confirmed === (all ?? to.claimed);
 		const ask = (): void => {
@@ -151,7 +152,7 @@ export class Peer {
 		};
 		void ask();
 		const onNumber = (number: number): void => {
-			if (this.#options.wishes?.all !== undefined) {
+			if (this.#options.features?.all !== undefined) {
 				from.countDropped(BigInt(number - filled - missed));
 				missed = number - filled;
 				return;

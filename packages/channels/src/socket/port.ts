@@ -7,7 +7,7 @@ import { threadId } from "node:worker_threads";
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import type { ChannelSettings } from "../channel.js";
 import type { Sharers } from "../mapped/sharers.js";
-import { checkCount, checkWord } from "../message/elements.js";
+import { checkChoice, checkCount } from "../message/elements.js";
 import type { MessageType } from "../message/message-type.js";
 import { typeOf } from "../message/type-of.js";
 import { WAYS } from "../overflow.js";
@@ -58,10 +58,10 @@ export class Port {
 	/** Creates a channel. */
 	add(
 		name: string,
-		{ of, slots, wishes, producers, consumers }: Omit<ChannelSettings<unknown>, "address" | "whenFull">,
+		{ of, slots, features, producers, consumers }: Omit<ChannelSettings<unknown>, "address" | "whenFull">,
 		sharers?: Sharers,
 	): Hosted {
-		const all = wishes?.all;
+		const all = features?.all;
 		const shape = {
 			slots,
 			messageBytes: of.bytes,
@@ -71,10 +71,10 @@ export class Port {
 		const memory = sharers?.ring.memory ?? openMemory(allocateRing(shape), shape);
 		const ring =
 			all === undefined
-				? new Delivery(memory, of, wishes, { wants: wishes?.where && testOf(of, wishes.where) })
+				? new Delivery(memory, of, features, { wants: features?.where && testOf(of, features.where) })
 				: new DeliveryToAll(memory, of, all === "drop-oldest");
 		const onRelease = (): void => this.#remove(name, hosted);
-		const hosted: Hosted = { ring, hub: new Hub({ ring, of, wishes, sharers, onRelease, isLocal: this.#isLocal }) };
+		const hosted: Hosted = { ring, hub: new Hub({ ring, of, features, sharers, onRelease, isLocal: this.#isLocal }) };
 		this.#channels.set(name, hosted);
 		return hosted;
 	}
@@ -97,20 +97,23 @@ export class Port {
 	}
 
 	/** @throws SKEIN_CHANNEL_LOST, SKEIN_CHANNEL_INVALID */
-	#addForeign(name: string, { mayHost, of: description, slots = 64, wishes = {} }: Partial<Handshake>): Hosted {
+	#addForeign(
+		name: string,
+		{ mayHost, of: description, slots = 64, wishes: features = {} }: Partial<Handshake>,
+	): Hosted {
 		if (mayHost !== true || description === undefined) {
 			throw new SkeinError("SKEIN_CHANNEL_LOST", `there is no channel ${JSON.stringify(name)} at this port`);
 		}
 		checkCount("slots", slots, MAX_SLOTS);
 		const of = typeOf(description);
-		const { where: _, from: __, all, ...asked } = wishes;
-		if (all !== undefined) checkWord("whenFull", all, WAYS);
+		const { where: _, from: __, all, ...asked } = features;
+		if (all !== undefined) checkChoice("whenFull", all, WAYS);
 		const shared = checkSocketOptions("tcp://", of, { ...asked, ...(all && { consumers: "all", whenFull: all }) });
 		if (bytesOfRing({ slots: slots + (shared?.replay ?? 0), messageBytes: of.bytes }) > MAX_CHANNEL_BYTES) {
 			const message = `a channel of more than ${MAX_CHANNEL_BYTES} bytes must be opened first by the program that listens on the port`;
 			throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 		}
-		const hosted = this.add(name, { of, slots, wishes: shared });
+		const hosted = this.add(name, { of, slots, features: shared });
 		this.#foreign.add(hosted);
 		return hosted;
 	}

@@ -130,7 +130,7 @@ const TOLERANCE_MS = 5;
  */
 export class ReaderWindow {
 	readonly #clock: Clock;
-	readonly #most: number;
+	readonly #limit: number;
 	#size = 1;
 	#given = 0;
 	#released = 0;
@@ -144,7 +144,7 @@ export class ReaderWindow {
 
 	constructor(clock: Clock, most: number) {
 		this.#clock = clock;
-		this.#most = most;
+		this.#limit = most;
 	}
 
 	get isFull(): boolean {
@@ -173,6 +173,6 @@ export class ReaderWindow {
 		const work = (now - this.#busySince) / count;
 		this.#work = this.#work === undefined ? work : (3 * this.#work + work) / 4;
 		this.#busySince = now;
-		this.#size = Math.min(this.#most, Math.ceil((this.#roundTrip + TOLERANCE_MS) / Math.max(this.#work, 0.001)) + 1);
+		this.#size = Math.min(this.#limit, Math.ceil((this.#roundTrip + TOLERANCE_MS) / Math.max(this.#work, 0.001)) + 1);
 	}
 }

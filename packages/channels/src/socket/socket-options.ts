@@ -5,7 +5,7 @@ import type { MessageType } from "../message/message-type.js";
 import type { Consumers, WhenFull } from "../ring/ring-memory.js";
 
 /** All programs that open the channel give the same `acknowledge`, `replay` and `routeBy`, because any of them may have the ring. */
-export interface Wishes<V> {
+export interface SocketFeatures<V> {
 	/**
 	 * At-least-once delivery: a message is retained until its reader releases it, and is redelivered to another reader if
 	 * that one ends first. Default: false.
@@ -27,7 +27,7 @@ export interface Wishes<V> {
 }
 
 /** The same as plain data. */
-export interface WireOptions extends Omit<Wishes<unknown>, "where" | "routeBy"> {
+export interface WireOptions extends Omit<SocketFeatures<unknown>, "where" | "routeBy"> {
 	readonly where?: WireWhere | undefined;
 	readonly routeBy?: string | undefined;
 	/** Set for a broadcast channel. The value is the policy for a reader without a free slot. */
@@ -46,7 +46,7 @@ export function checkSocketOptions(
 	{ acknowledge, replay, from, where, routeBy, compress, consumers, whenFull = "wait" }: GivenOptions,
 ): WireOptions | undefined {
 	const given = Object.entries({ acknowledge, replay, from, where, routeBy, compress }).filter(
-		([, wish]) => wish !== undefined && wish !== false,
+		([, value]) => value !== undefined && value !== false,
 	);
 	const all = consumers === "all" ? { all: whenFull } : undefined;
 	if (given.length === 0) return all;
@@ -69,11 +69,11 @@ export function checkSocketOptions(
 }
 
 /** The features that a ring offers its readers and writers. Sent in each handshake. */
-export const offersOf = (wishes: WireOptions = {}): readonly string[] => ["where", "confirm", ...keptBy(wishes)];
+export const offersOf = (features: WireOptions = {}): readonly string[] => ["where", "confirm", ...keptBy(features)];
 
 /** What an end needs that the ring does not offer. */
-export function missingIn(offers: readonly string[], wishes: WireOptions = {}): readonly string[] {
-	const needed = [...(wishes.where === undefined ? [] : ["where"]), ...keptBy(wishes)];
+export function missingIn(offers: readonly string[], features: WireOptions = {}): readonly string[] {
+	const needed = [...(features.where === undefined ? [] : ["where"]), ...keptBy(features)];
 	return needed.filter((one) => !offers.includes(one));
 }
 

@@ -1,15 +1,15 @@
-/** Copies a file, or a folder with everything in it, into a cache, so that later nobody has to wait for it. */
+/** Prefetches a file or a whole directory into a cache, so that later reads do not wait. */
 import { realClock } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { filesBelow } from "../list-folder.js";
 import { type FolderOptions, openFolder } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
 import { readSettings } from "../read/read-settings.js";
-import { withinLimit } from "../within-limit.js";
+import { withRetries } from "../with-retries.js";
 
 export interface WarmOptions extends FolderOptions {
 	readonly cache: string;
-	/** Called after each piece. */
+	/** Called after each chunk. */
 	readonly onProgress?: (progress: WarmProgress) => void;
 }
 
@@ -17,29 +17,32 @@ export interface WarmProgress {
 	readonly files: number;
 	/** How many bytes are in the cache. */
 	readonly done: number;
-	/** How many bytes all files have. */
+	/** The total size of the files in bytes. */
 	readonly total: number;
 }
 
 /** How many files are fetched at the same time. */
-const TOGETHER = 4;
+const CONCURRENCY = 4;
 
-/** @throws SKEIN_FILES_LIMIT if the cache has no room for all of it, and the errors of `openFile` */
+/** @throws SKEIN_FILES_LIMIT if the files do not fit into the cache, and the errors of `openFile` */
 export async function warmCache(
 	from: string | readonly string[],
 	{ onProgress, ...options }: WarmOptions,
 ): Promise<WarmProgress> {
-	const { kept, ...settings } = await readSettings(options, from);
+	const { disk, ...settings } = await readSettings(options, from);
 	const { source, address, block = settings.block } = await openFolder(from, options);
 	const limit = { clock: realClock, timeout: settings.timeout, address };
 	try {
-		const state = await withinLimit(limit, (patience) => source.stat("", patience));
+		const state = await withRetries(limit, (idleTimer) => source.stat("", idleTimer));
 		const found = state.kind === "folder" ? await filesBelow(source, limit) : [{ path: "", state }];
 		const total = found.reduce((sum, file) => sum + file.state.size, 0);
-		const most = kept?.limit ?? 0;
-		if (total > most)
-			throw fileError("EFBIG", `${address} has ${total} bytes, but the cache holds at most ${most}; raise its limit`);
-		const reading = {
+		const capacity = disk?.limit ?? 0;
+		if (total > capacity)
+			throw fileError(
+				"EFBIG",
+				`${address} has ${total} bytes, but the cache holds at most ${capacity}; raise its limit`,
+			);
+		const fileOptions = {
 			...settings,
 			block,
 			isChecked: options.manifest !== undefined,
@@ -48,17 +51,17 @@ export async function warmCache(
 			clock: realClock,
 		};
 		let done = 0;
-		const left = found.values();
-		const fetchSome = async (): Promise<void> => {
-			for (const { path, state } of left) {
-				const file = new OpenedFile({ ...reading, path, state });
+		const queue = found.values();
+		const worker = async (): Promise<void> => {
+			for (const { path, state } of queue) {
+				const file = new OpenedFile({ ...fileOptions, path, state });
 				for await (const { length } of file.stream()) {
 					done += length;
 					onProgress?.({ files: found.length, done, total });
 				}
 			}
 		};
-		await Promise.all(Array.from({ length: TOGETHER }, fetchSome));
+		await Promise.all(Array.from({ length: CONCURRENCY }, worker));
 		await settings.cache.written();
 		return { files: found.length, done, total };
 	} finally {

@@ -1,4 +1,4 @@
-/** Makes one source of several that have the same file, or parts of it. A manifest checks what each of them sends. */
+/** Combines sources that have the same file, or parts of it, into one. Their blocks are verified against a manifest. */
 import {
 	type FileSource,
 	type FileState,
@@ -8,20 +8,20 @@ import {
 	realClock,
 } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import { listBlocks, type Manifest, nameOfBlocks, sha256 } from "../manifest/manifest.js";
+import { hashBlocks, type Manifest, nameOfBlocks, sha256 } from "../manifest/manifest.js";
 import { type NamedSource, stateOfFile } from "../open-source.js";
 import { manifestOfPart, SplitSource } from "../parts/split-source.js";
 import type { ReadSettings } from "../read/read-settings.js";
-import { withinLimit } from "../within-limit.js";
-import { Copy, firstAnswer, type NamedCopy, SeveralCopies, SILENCE } from "./several-copies.js";
+import { withRetries } from "../with-retries.js";
+import { HEDGE_DELAY_MS, hedge, type NamedReplica, Replica, ReplicatedSource } from "./replicas.js";
 
 /** Without a manifest, there can be only one. @throws EINVAL if there are too few or too many */
-export function joinSources(files: readonly NamedCopy[], manifest: Manifest | undefined): FileSource {
+export function joinSources(files: readonly NamedReplica[], manifest: Manifest | undefined): FileSource {
 	const [first, ...others] = files;
 	if (first === undefined) throw fileError("EINVAL", "no address was given");
 	if (manifest === undefined) return first.source;
-	const check = (copy: NamedCopy, listed: Manifest): Copy =>
-		new Copy({ ...copy, source: new CheckedSource(copy.source, copy.address, listed) }, realClock);
+	const verified = (replica: NamedReplica, listed: Manifest): Replica =>
+		new Replica({ ...replica, source: new VerifiedSource(replica.source, replica.address, listed) }, realClock);
 	const { parts } = manifest;
 	if (parts !== undefined) {
 		const count = parts.data + parts.spare;
@@ -32,54 +32,58 @@ export function joinSources(files: readonly NamedCopy[], manifest: Manifest | un
 			);
 		const split = { ...manifest, parts };
 		return new SplitSource(
-			files.map((file, number) => check(file, manifestOfPart(split, number))),
+			files.map((file, number) => verified(file, manifestOfPart(split, number))),
 			split,
 			realClock,
 		);
 	}
-	if (others.length === 0) return new CheckedSource(first.source, first.address, manifest);
-	return new SeveralCopies(
-		files.map((file) => check(file, manifest)),
+	if (others.length === 0) return new VerifiedSource(first.source, first.address, manifest);
+	return new ReplicatedSource(
+		files.map((file) => verified(file, manifest)),
 		realClock,
 	);
 }
 
 /**
- * Makes the manifest of a file that several sources have, so that what they send can be compared.
- * Lists the first file that a source has. If the source fails meanwhile, the others are asked.
+ * Creates the manifest of a file from the first source that responds, so that the others can be verified against it. If
+ * that source fails, the others are tried.
  */
-export async function listFirst(files: readonly NamedSource[], settings: ReadSettings): Promise<Manifest> {
+export async function manifestFromFirst(files: readonly NamedSource[], settings: ReadSettings): Promise<Manifest> {
 	const clock = realClock;
 	const limit = { clock, timeout: settings.timeout, address: files.map(({ address }) => address).join(", ") };
-	const { file, state } = await withinLimit(limit, (patience) => {
-		const asked = files.map((file) => async (patience: Patience) => ({
+	const { file, state } = await withRetries(limit, (idleTimer) => {
+		const attempts = files.map((file) => async (idleTimer: Patience) => ({
 			file,
-			state: await stateOfFile(file, patience),
+			state: await stateOfFile(file, idleTimer),
 		}));
-		return firstAnswer(asked, { clock, after: SILENCE, patience });
+		return hedge(attempts, { clock, delay: HEDGE_DELAY_MS, idleTimer });
 	});
 	try {
-		return await listKept(file, state, settings);
+		return await cachedManifest(file, state, settings);
 	} catch (error) {
 		const others = files.filter((other) => other !== file);
 		if (others.length === 0) throw error;
-		return listFirst(others, settings);
+		return manifestFromFirst(others, settings);
 	}
 }
 
-/** The cache keeps the hashes, because a node reads the whole file for them. */
-async function listKept({ source, address }: NamedSource, state: FileState, settings: ReadSettings): Promise<Manifest> {
+/** The hashes are cached, because a node reads the whole file to compute them. */
+async function cachedManifest(
+	{ source, address }: NamedSource,
+	state: FileState,
+	settings: ReadSettings,
+): Promise<Manifest> {
 	const { cache, block, timeout } = settings;
 	const { size, modified, version } = state;
 	const hashes = await cache.get([source.nameOf(""), version, block, "hashes"].join("\0"), async () => {
-		const listed = await listBlocks({ source, state, block, limit: { clock: realClock, timeout, address } });
+		const listed = await hashBlocks({ source, state, block, limit: { clock: realClock, timeout, address } });
 		return Buffer.from(listed.hashes.join(""), "hex");
 	});
 	return { size, modified, block, hashes: Buffer.from(hashes).toString("hex").match(/.{64}/g) ?? [] };
 }
 
-/** A source of one file that returns only blocks which the file's manifest lists. */
-class CheckedSource implements FileSource {
+/** A source of one file that verifies each block against the file's manifest. */
+class VerifiedSource implements FileSource {
 	readonly #source: FileSource;
 	readonly #address: string;
 	readonly #manifest: Manifest;
@@ -102,10 +106,10 @@ class CheckedSource implements FileSource {
 		return this.#name;
 	}
 
-	/** @throws ESTALE if the file has another size than the manifest says */
-	async stat(path: string, patience: Patience): Promise<FileState> {
+	/** @throws ESTALE if the file's size differs from the manifest */
+	async stat(path: string, idleTimer: Patience): Promise<FileState> {
 		const { size, modified } = this.#manifest;
-		const { version, ...found } = await this.#source.stat(path, patience);
+		const { version, ...found } = await this.#source.stat(path, idleTimer);
 		if (found.kind !== "file") return { ...found, version };
 		if (found.size !== size)
 			throw fileError("ESTALE", `${this.#address} has ${found.size} bytes, but its manifest lists ${size}`);
@@ -117,10 +121,10 @@ class CheckedSource implements FileSource {
 		throw fileError("ENOTDIR", `${this.#address} is a file`);
 	}
 
-	/** Reads one block. @throws ESTALE if its bytes are not those that the manifest lists */
-	async read(path: string, { offset, length }: ReadOrder, patience: Patience): Promise<Uint8Array> {
-		if (this.#version === undefined) await this.stat(path, patience);
-		const bytes = await this.#source.read(path, { version: this.#version ?? "", offset, length }, patience);
+	/** Reads one block. @throws ESTALE if its hash differs from the manifest */
+	async read(path: string, { offset, length }: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+		if (this.#version === undefined) await this.stat(path, idleTimer);
+		const bytes = await this.#source.read(path, { version: this.#version ?? "", offset, length }, idleTimer);
 		if ((await sha256(bytes)) === this.#manifest.hashes[offset / this.#manifest.block]) return bytes;
 		throw fileError("ESTALE", `the content of ${this.#address} does not match its manifest`);
 	}

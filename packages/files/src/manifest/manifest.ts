@@ -1,13 +1,13 @@
-/** A manifest lists the hashes of a file's blocks. With it, a reader can check bytes from any source. */
+/** A manifest lists the hashes of a file's blocks. With it, a reader can verify bytes from any source. */
 import { createHash, webcrypto } from "node:crypto";
 import type { FileSource, FileState, Patience, ReadOrder } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import { type WaitLimit, withinLimit } from "../within-limit.js";
+import { type WaitLimit, withRetries } from "../with-retries.js";
 
 export interface Manifest {
 	/** The size of the file in bytes. */
 	readonly size: number;
-	/** Milliseconds since 1970. 0 if the source did not tell it. */
+	/** Milliseconds since 1970. 0 if the source did not report it. */
 	readonly modified: number;
 	/** The size of a block in bytes. The last one may be shorter. */
 	readonly block: number;
@@ -17,22 +17,22 @@ export interface Manifest {
 	readonly parts?: Parts;
 }
 
-/** The manifest of a folder. */
 export interface FolderManifest {
 	/** The size of the blocks of all files. */
 	readonly block: number;
-	/** By their paths inside the folder, such as `"2026/log.csv"`. */
+	/** By path inside the directory, such as `"2026/log.csv"`. */
 	readonly files: ReadonlyMap<string, Manifest>;
 }
 
-export const isOfFolder = (manifest: Manifest | FolderManifest): manifest is FolderManifest => "files" in manifest;
+export const isFolderManifest = (manifest: Manifest | FolderManifest): manifest is FolderManifest =>
+	"files" in manifest;
 
 export interface Parts {
 	/** How many parts are needed to read the file. */
 	readonly data: number;
 	/** How many parts may be missing. */
 	readonly spare: number;
-	/** The hashes of the spare blocks, row by row. */
+	/** The hashes of the parity blocks, row by row. */
 	readonly hashes: readonly string[];
 }
 
@@ -46,11 +46,10 @@ export const isPartCount = (count: unknown): boolean =>
 export const nameOfBlocks = ({ hashes }: Manifest): string =>
 	`sha256:${createHash("sha256").update(hashes.join()).digest("hex")}`;
 
-export interface ListOptions {
+export interface HashOptions {
 	readonly source: FileSource;
 	/** The path inside the source. Default `""`. */
 	readonly path?: string;
-	/** The state of the file that is listed. */
 	readonly state: FileState;
 	/** The size of a block in bytes. */
 	readonly block: number;
@@ -58,38 +57,41 @@ export interface ListOptions {
 }
 
 /** How many blocks are hashed at the same time. */
-const TOGETHER = 16;
+const CONCURRENCY = 16;
 
-/** A node hashes its files itself. From other sources, the whole file is read. @throws ESTALE if it changes meanwhile */
-export async function listBlocks({ source, path = "", state, block, limit }: ListOptions): Promise<Manifest> {
+/**
+ * A node hashes its files itself. From other sources, the whole file is read.
+ * @throws ESTALE if the file changes in the meantime
+ */
+export async function hashBlocks({ source, path = "", state, block, limit }: HashOptions): Promise<Manifest> {
 	const { size, modified, version } = state;
 	const count = Math.ceil(size / block);
 	const hashes: string[] = [];
 	const hash = (offset: number): Promise<string> => {
 		const order = { version, offset, length: Math.min(block, size - offset) };
-		return withinLimit({ ...limit, isKnown: true }, (patience) => hashOf({ source, path, order }, patience));
+		return withRetries({ ...limit, isKnown: true }, (idleTimer) => hashOf({ source, path, order }, idleTimer));
 	};
 	while (hashes.length < count) {
-		const some = Math.min(TOGETHER, count - hashes.length);
-		hashes.push(...(await Promise.all(Array.from({ length: some }, (_, i) => hash((hashes.length + i) * block)))));
+		const batchSize = Math.min(CONCURRENCY, count - hashes.length);
+		hashes.push(...(await Promise.all(Array.from({ length: batchSize }, (_, i) => hash((hashes.length + i) * block)))));
 	}
 	return { size, modified, block, hashes };
 }
 
-interface HashOrder {
+interface HashRequest {
 	readonly source: FileSource;
 	readonly path: string;
 	readonly order: ReadOrder;
 }
 
-async function hashOf({ source, path, order }: HashOrder, patience: Patience): Promise<string> {
-	if (source.hash !== undefined) return source.hash(path, order, patience);
-	const bytes = await source.read(path, order, patience);
+async function hashOf({ source, path, order }: HashRequest, idleTimer: Patience): Promise<string> {
+	if (source.hash !== undefined) return source.hash(path, order, idleTimer);
+	const bytes = await source.read(path, order, idleTimer);
 	if (bytes.length === order.length) return sha256(bytes);
 	throw fileError("EIO", `${source.nameOf(path)} returned ${bytes.length} of ${order.length} bytes`);
 }
 
-/** The SHA-256 hash of bytes, in hexadecimal digits. It is computed outside the main loop. */
+/** The SHA-256 hash in hexadecimal digits. It is computed off the main thread. */
 export async function sha256(bytes: Uint8Array): Promise<string> {
 	return Buffer.from(await webcrypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>)).toString("hex");
 }

@@ -1,8 +1,8 @@
 /**
- * Manifests as text, so that they can be stored and signed.
+ * Serializes, signs and parses manifests.
  *
- * The text is JSON: what it is, its `version`, the members of the manifest, and perhaps a signature. Version 1 is for a
- * file, and version 2 for a folder.
+ * The format is JSON with a type tag, a `version`, the fields of the manifest, and an optional signature. Version 1
+ * describes a file, and version 2 a directory.
  */
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -10,10 +10,10 @@ import { decodeText } from "@skein/kernel";
 import { isBlockSize } from "../cache/block-cache.js";
 import { fileError } from "../file-error.js";
 import type { OpenedFile } from "../read/opened-file.js";
-import { type FolderManifest, isOfFolder, isPartCount, type Manifest } from "./manifest.js";
+import { type FolderManifest, isFolderManifest, isPartCount, type Manifest } from "./manifest.js";
 
-const OF_FILE = 1;
-const OF_FOLDER = 2;
+const FILE_VERSION = 1;
+const FOLDER_VERSION = 2;
 
 /** @param key a private key, which signs the manifest */
 export function writeManifest(manifest: Manifest | FolderManifest, key?: KeyObject): string {
@@ -24,12 +24,12 @@ export function writeManifest(manifest: Manifest | FolderManifest, key?: KeyObje
 
 function versioned(manifest: Manifest | FolderManifest, signature: { readonly signature?: string }): object {
 	const { block } = manifest;
-	if (isOfFolder(manifest)) {
+	if (isFolderManifest(manifest)) {
 		const files = [...manifest.files].map(([path, { size, modified, hashes }]) => ({ path, size, modified, hashes }));
-		return { version: OF_FOLDER, block, ...signature, files };
+		return { version: FOLDER_VERSION, block, ...signature, files };
 	}
 	const { size, modified, hashes, parts } = manifest;
-	return { version: OF_FILE, size, modified, block, ...signature, hashes, parts };
+	return { version: FILE_VERSION, size, modified, block, ...signature, hashes, parts };
 }
 
 export interface ParseOptions {
@@ -39,17 +39,17 @@ export interface ParseOptions {
 	readonly signer?: KeyObject | undefined;
 }
 
-/** @throws EINVAL if it is no manifest, EACCES if the signer did not sign it */
+/** @throws EINVAL if it is not a manifest, EACCES if the signer did not sign it */
 function parseManifest(text: string, { address, signer }: ParseOptions): Manifest | FolderManifest {
 	const stored = readJson(text);
 	if (stored?.what !== "skein-manifest") throw fileError("EINVAL", `${address} is not a manifest`);
 	const { version, signature } = stored;
-	if (version !== OF_FILE && version !== OF_FOLDER)
+	if (version !== FILE_VERSION && version !== FOLDER_VERSION)
 		throw fileError(
 			"EINVAL",
-			`${address} has version ${String(version)}; this release reads versions up to ${OF_FOLDER}`,
+			`${address} has version ${String(version)}; this release reads versions up to ${FOLDER_VERSION}`,
 		);
-	const manifest = version === OF_FILE ? fileOf(stored) : folderOf(stored);
+	const manifest = version === FILE_VERSION ? fileOf(stored) : folderOf(stored);
 	if (manifest === undefined) throw fileError("EINVAL", `${address} is corrupt; recreate it with skein manifest`);
 	if (signer !== undefined && !isSigned(manifest, signature, signer))
 		throw fileError(
@@ -69,7 +69,7 @@ function readJson(text: string): Json | undefined {
 	}
 }
 
-/** Undefined if something is missing or wrong. */
+/** Undefined if a field is missing or invalid. */
 function fileOf({ size, modified, block, hashes, parts }: Json): Manifest | undefined {
 	const manifest = { size, modified, block, hashes, ...(parts === undefined ? {} : { parts }) } as Manifest;
 	return isComplete(manifest) ? manifest : undefined;
@@ -86,7 +86,7 @@ function folderOf({ block, files }: Json): FolderManifest | undefined {
 	return isBlockSize(block as number) ? { block: block as number, files: found } : undefined;
 }
 
-/** No path may lead out of the folder. */
+/** No path may escape the directory. */
 const isPathBelow = (path: unknown): path is string =>
 	typeof path === "string" && path.split("/").every((part) => !["", ".", ".."].includes(part));
 
@@ -102,7 +102,7 @@ function isComplete({ size, modified, block, hashes, parts }: Manifest): boolean
 const areHashes = (hashes: unknown, count: number): boolean =>
 	Array.isArray(hashes) && hashes.length === count && hashes.every((hash) => /^[0-9a-f]{64}$/.test(String(hash)));
 
-/** In bytes. This is enough for a file of 3 TiB with the default size of blocks. */
+/** Enough for a file of 3 TiB with the default block size. */
 const MAX_BYTES = 256 * 1024 * 1024;
 
 export interface FetchOptions {
@@ -125,13 +125,10 @@ export async function fetchManifest(
 	return parseManifest(text, { address, signer: signer === undefined ? undefined : await readPublicKey(signer) });
 }
 
-/**
- * Reads keys for signatures from PEM files.
- * @throws EINVAL
- */
+/** Reads a signing key from a PEM file. @throws EINVAL */
 export const readPrivateKey = (path: string): Promise<KeyObject> => readKey(path, "private key", createPrivateKey);
 
-/** The file may also have a certificate. @throws EINVAL */
+/** The file may also be a certificate. @throws EINVAL */
 const readPublicKey = (path: string): Promise<KeyObject> => readKey(path, "public key", createPublicKey);
 
 async function readKey(path: string, kind: string, parse: (pem: string) => KeyObject): Promise<KeyObject> {
@@ -142,22 +139,22 @@ async function readKey(path: string, kind: string, parse: (pem: string) => KeyOb
 	}
 }
 
-/** Signatures of manifests. They do not depend on how the text is laid out. */
+/** A signature does not depend on the formatting of the JSON. */
 const signatureOf = (manifest: Manifest | FolderManifest, key: KeyObject): string =>
 	sign(hashFor(key), signedPart(manifest), key).toString("base64");
 
 const isSigned = (manifest: Manifest | FolderManifest, signature: unknown, key: KeyObject): boolean =>
 	typeof signature === "string" && verify(hashFor(key), signedPart(manifest), key, Buffer.from(signature, "base64"));
 
-/** The two Edwards curves have a hash of their own. */
+/** Ed25519 and Ed448 have a built-in hash. */
 const hashFor = ({ asymmetricKeyType }: KeyObject): string | null =>
 	asymmetricKeyType?.startsWith("ed") === true ? null : "sha256";
 
-/** The first lines are what it is and the version of its format. */
+/** The canonical form that is signed. It starts with the type tag and the format version. */
 function signedPart(manifest: Manifest | FolderManifest): Buffer {
 	const { block } = manifest;
-	if (isOfFolder(manifest)) {
-		// In JSON, a path has no line ends.
+	if (isFolderManifest(manifest)) {
+		// JSON escapes any newline in a path.
 		const files = [...manifest.files].flatMap(([path, file]) => [JSON.stringify(path), ...linesOf(file)]);
 		return Buffer.from(["skein-manifest", 2, block, ...files].join("\n"));
 	}

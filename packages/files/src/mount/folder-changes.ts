@@ -1,45 +1,53 @@
-/** Answers the kernel's requests that change a mounted folder. */
+/** Handles the FUSE requests that change a mounted directory. */
 import { statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { posix } from "node:path";
 import type { FileState, FolderEntry } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
-import { ChangedFile } from "./changed-file.js";
 import {
-	entryAnswer,
+	EMPTY_REPLY,
+	entryReply,
 	modeOf,
-	NOTHING,
 	nameIn,
 	numberAt,
 	Op,
 	type Owner,
-	openedAnswer,
+	openReply,
 	type Request,
-	spaceAnswer,
-	writtenAnswer,
+	statfsReply,
+	writeReply,
 } from "./fuse-protocol.js";
 import { below, type Inode, isWithin } from "./inodes.js";
 import type { TreeWriting } from "./mounted-tree.js";
+import { WorkingCopy } from "./working-copy.js";
 import { isForWriting, WrittenFiles, type WrittenFilesOptions } from "./written-files.js";
 
 export interface FolderChangesOptions extends WrittenFilesOptions {
 	readonly writing: TreeWriting;
 	readonly owner: Owner;
-	/** Answers with the state that a file has now. */
+	/** Replies with a file's current attributes. */
 	readonly attributes: (inode: Inode) => Promise<Uint8Array>;
 	readonly warn: (message: string) => void;
 }
 
-/** The bits of a request to set attributes which say what it has. */
-const HAS = { mode: 0x1, user: 0x2, group: 0x4, size: 0x8, modified: 0x20, handle: 0x40, modifiedNow: 0x100 } as const;
+/** The bits of a setattr request that say which fields are valid. */
+const FATTR = {
+	mode: 0x1,
+	user: 0x2,
+	group: 0x4,
+	size: 0x8,
+	modified: 0x20,
+	handle: 0x40,
+	modifiedNow: 0x100,
+} as const;
 
-const CHANGING: readonly number[] = [Op.create, Op.setattr, Op.mkdir, Op.unlink, Op.rmdir, Op.rename];
+const MUTATING_OPS: readonly number[] = [Op.create, Op.setattr, Op.mkdir, Op.unlink, Op.rmdir, Op.rename];
 
 export class FolderChanges {
 	readonly files: WrittenFiles;
-	/** The number of the last question before a name was removed or changed. Earlier lists may have that name. */
+	/** The sequence number of the last removal or rename. Earlier listings may have stale names. */
 	changedAt = 0;
-	/** Resolves when no renaming is under way. */
+	/** Resolves when no rename is in progress. */
 	renamed: Promise<unknown> = Promise.resolve();
 	readonly #options: FolderChangesOptions;
 	readonly #warned = new Set<string>();
@@ -50,20 +58,20 @@ export class FolderChanges {
 	}
 
 	/** Undefined for other requests. */
-	answer({ op, inode, thread, user, body }: Request): Promise<Uint8Array> | undefined {
+	handle({ op, inode, thread, user, body }: Request): Promise<Uint8Array> | undefined {
 		const { inodes, owner, writing } = this.#options;
-		// The rights of a file may let everybody write it. That means the users of its own machine.
+		// A file may be world-writable, but that refers to the users of its own machine.
 		const isOwner = user === owner.user || user === 0;
-		if (!isOwner && (CHANGING.includes(op) || (op === Op.open && isForWriting(body.readUInt32LE(0)))))
+		if (!isOwner && (MUTATING_OPS.includes(op) || (op === Op.open && isForWriting(body.readUInt32LE(0)))))
 			throw fileError("EACCES", "other users have read-only access");
 		const modeAt = (at: number): number | undefined => writing.setMode && body.readUInt32LE(at) & 0o777;
 		const pathAt = (at: number, folder = inode): string => below(inodes.get(folder).path, newName(body, at));
-		const done = (work: Promise<void>): Promise<Uint8Array> => work.then(() => NOTHING);
+		const done = (work: Promise<void>): Promise<Uint8Array> => work.then(() => EMPTY_REPLY);
 		switch (op) {
 			case Op.write: {
 				const bytes = body.subarray(40, 40 + body.readUInt32LE(16));
 				const written = this.files.change(numberAt(body, 0), (copy) => copy.write(numberAt(body, 8), bytes));
-				return written.then(() => writtenAnswer(bytes.length));
+				return written.then(() => writeReply(bytes.length));
 			}
 			case Op.flush:
 				return done(this.files.flush(numberAt(body, 0), thread));
@@ -85,9 +93,9 @@ export class FolderChanges {
 				return done(renaming);
 			}
 			case Op.statfs: {
-				// No file can be larger than the room for its copy.
+				// No file can be larger than the free space for its working copy.
 				const { bavail, bsize } = statfsSync(tmpdir());
-				return Promise.resolve(spaceAnswer(bavail * bsize));
+				return Promise.resolve(statfsReply(bavail * bsize));
 			}
 			case Op.link:
 			case Op.symlink:
@@ -99,11 +107,11 @@ export class FolderChanges {
 	}
 
 	/** Adds the files that the source does not have yet. */
-	withUnstored(folder: string, entries: readonly FolderEntry[]): FolderEntry[] {
-		const here = this.#copiesWithin(folder).filter(
-			([{ path }, copy]) => copy.isUnstored && path === below(folder, posix.basename(path)),
+	withDirtyFiles(folder: string, entries: readonly FolderEntry[]): FolderEntry[] {
+		const dirty = this.#copiesWithin(folder).filter(
+			([{ path }, copy]) => copy.isDirty && path === below(folder, posix.basename(path)),
 		);
-		const added = new Map(here.map(([{ path }, { state }]) => [posix.basename(path), state]));
+		const added = new Map(dirty.map(([{ path }, { state }]) => [posix.basename(path), state]));
 		return [
 			...entries.filter(({ name }) => !added.has(name)),
 			...[...added].map(([name, state]) => ({ name, ...state })),
@@ -113,24 +121,24 @@ export class FolderChanges {
 	async #create(path: string, thread: number, mode: number | undefined): Promise<Uint8Array> {
 		const { inodes, owner } = this.#options;
 		inodes.remove(path);
-		const inode = inodes.tell(path);
+		const inode = inodes.lookup(path);
 		const handle = await this.files.create(inode, thread, mode);
-		return Buffer.concat([entryAnswer(inode.number, inode.seen!, owner), openedAnswer(handle, { writes: true })]);
+		return Buffer.concat([entryReply(inode.number, inode.seen!, owner), openReply(handle, { writes: true })]);
 	}
 
-	/** What the source does not keep is no error, because programs such as `cp -p` and `tar` must still work. */
+	/** Attributes that the source cannot store are not an error, because programs such as `cp -p` and `tar` must work. */
 	async #setAttributes(inode: Inode, thread: number, body: Buffer): Promise<Uint8Array> {
 		const has = body.readUInt32LE(0);
-		if ((has & HAS.size) !== 0) {
+		if ((has & FATTR.size) !== 0) {
 			const size = numberAt(body, 16);
-			if ((has & HAS.handle) === 0) await this.files.truncate(inode, thread, size);
+			if ((has & FATTR.handle) === 0) await this.files.truncate(inode, thread, size);
 			else await this.files.change(numberAt(body, 8), (copy) => copy.truncate(size));
 		}
-		if ((has & HAS.mode) !== 0) await this.#setMode(inode, body.readUInt32LE(68) & 0o777);
+		if ((has & FATTR.mode) !== 0) await this.#setMode(inode, body.readUInt32LE(68) & 0o777);
 		const { user, group } = this.#options.owner;
 		const differs = (bit: number, at: number, own: number) => (has & bit) !== 0 && body.readUInt32LE(at) !== own;
-		if (differs(HAS.user, 76, user) || differs(HAS.group, 80, group)) this.#warnOnce("owners", inode);
-		if ((has & (HAS.modified | HAS.modifiedNow | HAS.size)) === HAS.modified) this.#warnOnce("times", inode);
+		if (differs(FATTR.user, 76, user) || differs(FATTR.group, 80, group)) this.#warnOnce("owners", inode);
+		if ((has & (FATTR.modified | FATTR.modifiedNow | FATTR.size)) === FATTR.modified) this.#warnOnce("times", inode);
 		return this.#options.attributes(inode);
 	}
 
@@ -141,11 +149,11 @@ export class FolderChanges {
 			if (inode.seen !== undefined && modeOf(inode.seen, owner) !== mode) this.#warnOnce("rights", inode);
 			return;
 		}
-		await this.#inTurn([inode.path], async () => {
+		await this.#withLocks([inode.path], async () => {
 			const copy = this.files.copies.get(inode);
-			if (copy?.isUnstored !== true && !inode.isRemoved) {
+			if (copy?.isDirty !== true && !inode.isRemoved) {
 				await setMode(inode.path, mode);
-				await this.#follow(inode.path, inode);
+				await this.#reopen(inode.path, inode);
 			}
 			if (copy !== undefined) copy.mode = mode;
 		});
@@ -161,17 +169,17 @@ export class FolderChanges {
 		const { writing, inodes, owner } = this.#options;
 		await writing.makeFolder(path, mode);
 		inodes.remove(path);
-		const inode = inodes.tell(path);
+		const inode = inodes.lookup(path);
 		const rights = mode === undefined ? {} : { mode };
-		const state = { kind: "folder", size: 0, modified: 0, version: "", isUnstored: true, ...rights } as const;
-		inodes.see(inode, state);
-		return entryAnswer(inode.number, state, owner);
+		const state = { kind: "folder", size: 0, modified: 0, version: "", isDirty: true, ...rights } as const;
+		inodes.observe(inode, state);
+		return entryReply(inode.number, state, owner);
 	}
 
 	#remove(path: string, kind: "file" | "folder"): Promise<void> {
 		const { writing, inodes } = this.#options;
-		return this.#inTurn([path], async () => {
-			const copy = await this.#makeFree(path);
+		return this.#withLocks([path], async () => {
+			const copy = await this.#prepareRemoval(path);
 			if (copy === undefined || copy.base !== undefined) await writing.remove(path, kind);
 			inodes.remove(path);
 		});
@@ -179,8 +187,8 @@ export class FolderChanges {
 
 	#rename(path: string, to: string): Promise<void> {
 		const { writing, inodes } = this.#options;
-		return this.#inTurn([path, to], async () => {
-			await this.#makeFree(to);
+		return this.#withLocks([path, to], async () => {
+			await this.#prepareRemoval(to);
 			const inode = inodes.findAt(path);
 			const copy = this.#copyAt(path);
 			if (copy !== undefined && copy.base === undefined) {
@@ -190,16 +198,18 @@ export class FolderChanges {
 				}
 				// If it were stored under its new name, it would replace the file behind the link.
 				await copy.store();
-				inodes.see(inode!, copy.base);
+				inodes.observe(inode!, copy.base);
 			}
 			await writing.rename(path, to);
 			inodes.move(path, to);
-			await this.#follow(to, inode);
+			await this.#reopen(to, inode);
 		});
 	}
 
-	/** Files that are open are read on under their new path, or with their new rights. The source may call their version differently now. */
-	async #follow(to: string, renamed: Inode | undefined): Promise<void> {
+	/**
+	 * Points open files at their new path after a rename or chmod, which may have changed their version at the source.
+	 */
+	async #reopen(to: string, renamed: Inode | undefined): Promise<void> {
 		const { tree, inodes } = this.#options;
 		const now = renamed?.seen?.kind === "file" ? await this.#findState(to) : undefined;
 		const next = (inode: Inode, state: FileState): FileState =>
@@ -211,16 +221,16 @@ export class FolderChanges {
 		for (const open of inodes.files.values()) {
 			const { inode, content } = open;
 			if (inode.isRemoved || !isWithin(inode.path, to)) continue;
-			if (content instanceof ChangedFile) content.base &&= next(inode, content.base);
+			if (content instanceof WorkingCopy) content.base &&= next(inode, content.base);
 			else
 				open.content = { state: next(inode, content.state), file: tree.open(inode.path, next(inode, content.state)) };
 		}
-		if (renamed !== undefined && now !== undefined) inodes.see(renamed, this.files.stateOf(renamed) ?? now);
+		if (renamed !== undefined && now !== undefined) inodes.observe(renamed, this.files.stateOf(renamed) ?? now);
 	}
 
-	/** Prepares that what is at the path goes. Whoever has it open for writing keeps its bytes. @throws ENOTEMPTY */
-	async #makeFree(path: string): Promise<ChangedFile | undefined> {
-		if (this.#copiesWithin(path).some(([inode, { isUnstored }]) => isUnstored && inode.path !== path))
+	/** Prepares to remove or replace a path. A program that has it open for writing keeps its bytes. @throws ENOTEMPTY */
+	async #prepareRemoval(path: string): Promise<WorkingCopy | undefined> {
+		if (this.#copiesWithin(path).some(([inode, { isDirty }]) => isDirty && inode.path !== path))
 			throw fileError("ENOTEMPTY", `${path}: the directory is not empty`);
 		const copy = this.#copyAt(path);
 		// If that fails, the program gets the error when it reads.
@@ -228,29 +238,29 @@ export class FolderChanges {
 		return copy;
 	}
 
-	#copyAt(path: string): ChangedFile | undefined {
+	#copyAt(path: string): WorkingCopy | undefined {
 		return this.#copiesWithin(path).find(([inode]) => inode.path === path)?.[1];
 	}
 
-	#copiesWithin(top: string): [Inode, ChangedFile][] {
+	#copiesWithin(top: string): [Inode, WorkingCopy][] {
 		const isWanted = ({ path, isRemoved }: Inode): boolean => !isRemoved && (top === "" || isWithin(path, top));
 		return [...this.files.copies].filter(([inode, { isDropped }]) => !isDropped && isWanted(inode));
 	}
 
-	/** No file there is stored meanwhile, because it would get its earlier name. */
-	async #inTurn(paths: readonly string[], work: () => Promise<void>): Promise<void> {
+	/** Locks the working copies under these paths, so that none is stored under its old name. */
+	async #withLocks(paths: readonly string[], work: () => Promise<void>): Promise<void> {
 		const found = new Map(paths.flatMap((path) => this.#copiesWithin(path)));
-		// All take their turns in the same order, so none waits for one that waits for it.
+		// Locks are always taken in inode order, which prevents deadlocks.
 		const copies = [...found].sort(([a], [b]) => a.number - b.number);
 		try {
 			await copies.reduce(
 				(inner, [, copy]) =>
 					() =>
-						copy.inTurn(inner),
+						copy.withLock(inner),
 				work,
 			)();
 		} finally {
-			this.changedAt = this.#options.inodes.ask();
+			this.changedAt = this.#options.inodes.nextSequence();
 		}
 	}
 
@@ -262,7 +272,7 @@ export class FolderChanges {
 	}
 }
 
-/** A file is stored later, so a name that no source takes must be refused now. */
+/** A file is stored only later, so a name that no source accepts must be rejected now. */
 function newName(body: Buffer, at: number): string {
 	const name = nameIn(body, at);
 	const length = body.indexOf(0, at) - at;

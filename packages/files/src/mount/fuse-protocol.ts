@@ -1,4 +1,4 @@
-/** The numbers and layouts of the kernel's protocol for file systems, version 7.31. All numbers are little-endian. */
+/** The opcodes and message layouts of the FUSE protocol, version 7.31. All numbers are little-endian. */
 import type { FileState } from "@skein/kernel";
 
 export const Op = {
@@ -31,29 +31,30 @@ export const Op = {
 	readdirplus: 44,
 } as const;
 
-const HEADER = 40;
-const ENTRY = 128;
-const ATTRIBUTES = 88;
+const HEADER_BYTES = 40;
+const ENTRY_BYTES = 128;
+const ATTRIBUTES_BYTES = 88;
 
-/** For this many seconds the kernel relies on what it was told about a file. */
-const VALID = 1n;
+/** How long the kernel may cache an entry or its attributes. */
+const CACHE_TTL_SECONDS = 1n;
 
-/** The most bytes of one write. */
 export const MAX_WRITE_BYTES = 1024 * 1024;
 
-export interface ShownState extends FileState {
-	/** Whether the file has changes that are not stored yet. They may be lost, so the kernel must not rely on them. */
-	readonly isUnstored?: boolean;
+export interface VisibleState extends FileState {
+	/**
+	 * Whether the file has changes that are not stored yet. They may be lost, so the kernel must not cache this state.
+	 */
+	readonly isDirty?: boolean;
 }
 
-export const NOTHING = new Uint8Array();
+export const EMPTY_REPLY = new Uint8Array();
 
 export interface Request {
 	readonly op: number;
 	readonly id: bigint;
-	/** The number of the file or folder. The root is 1. */
+	/** The inode number. The root is 1. */
 	readonly inode: number;
-	/** The thread that waits for the answer. 0 if it cannot be seen from here, or if nobody waits. */
+	/** The thread that waits for the reply. 0 if it is not visible from here, or if no thread waits. */
 	readonly thread: number;
 	/** The user of that thread. */
 	readonly user: number;
@@ -69,7 +70,7 @@ export function readRequest(bytes: Uint8Array): Request {
 		inode: Number(all.readBigUInt64LE(16)),
 		thread: all.readUInt32LE(32),
 		user: all.readUInt32LE(24),
-		body: all.subarray(HEADER),
+		body: all.subarray(HEADER_BYTES),
 	};
 }
 
@@ -77,7 +78,7 @@ export const nameIn = (body: Buffer, at = 0): string => body.toString("utf8", at
 
 export const numberAt = (body: Buffer, at: number): number => Number(body.readBigUInt64LE(at));
 
-export function answerHeader(id: bigint, length: number, error: number): Buffer {
+export function replyHeader(id: bigint, length: number, error: number): Buffer {
 	const header = Buffer.alloc(16);
 	header.writeUInt32LE(16 + length, 0);
 	header.writeInt32LE(-error, 4);
@@ -86,24 +87,24 @@ export function answerHeader(id: bigint, length: number, error: number): Buffer 
 }
 
 /**
- * These flags allow several reads at the same time, lists of folders with the state of each entry, removing the
- * cached pages of a file that has changed, emptying a file as it is opened, and long writes.
+ * FUSE_ASYNC_READ, FUSE_ATOMIC_O_TRUNC, FUSE_BIG_WRITES, FUSE_AUTO_INVAL_DATA, FUSE_DO_READDIRPLUS,
+ * FUSE_PARALLEL_DIROPS and FUSE_MAX_PAGES.
  */
-const FLAGS = 0x1 | 0x8 | 0x20 | 0x1000 | 0x2000 | 0x40000 | 0x400000;
+const INIT_FLAGS = 0x1 | 0x8 | 0x20 | 0x1000 | 0x2000 | 0x40000 | 0x400000;
 
-export function initAnswer(body: Buffer): Buffer {
-	const answer = Buffer.alloc(64);
-	answer.writeUInt32LE(7, 0);
-	answer.writeUInt32LE(31, 4);
-	answer.writeUInt32LE(Math.min(body.readUInt32LE(8), 1024 * 1024), 8);
-	answer.writeUInt32LE((body.readUInt32LE(12) & FLAGS) >>> 0, 12);
-	answer.writeUInt16LE(32, 16);
-	answer.writeUInt16LE(24, 18);
-	answer.writeUInt32LE(MAX_WRITE_BYTES, 20);
-	answer.writeUInt32LE(1, 24);
+export function initReply(body: Buffer): Buffer {
+	const reply = Buffer.alloc(64);
+	reply.writeUInt32LE(7, 0);
+	reply.writeUInt32LE(31, 4);
+	reply.writeUInt32LE(Math.min(body.readUInt32LE(8), 1024 * 1024), 8);
+	reply.writeUInt32LE((body.readUInt32LE(12) & INIT_FLAGS) >>> 0, 12);
+	reply.writeUInt16LE(32, 16);
+	reply.writeUInt16LE(24, 18);
+	reply.writeUInt32LE(MAX_WRITE_BYTES, 20);
+	reply.writeUInt32LE(1, 24);
 	// The pages of one read: 1 MiB.
-	answer.writeUInt16LE(256, 28);
-	return answer;
+	reply.writeUInt16LE(256, 28);
+	return reply;
 }
 
 export interface Owner {
@@ -112,14 +113,14 @@ export interface Owner {
 	readonly mayWrite: boolean;
 }
 
-/** In a mount that is only read, everybody who may enter it can read all files, and none can be run. */
+/** In a read-only mount, every user with access can read all files, and no file is executable. */
 export function modeOf({ kind, mode, link }: FileState, { mayWrite }: Owner): number {
 	if (link !== undefined) return 0o777;
 	if (mayWrite && mode !== undefined) return mode & 0o777;
 	return (kind === "folder" ? 0o555 : 0o444) | (mayWrite ? 0o200 : 0);
 }
 
-/** The number for a kind in lists. In attributes, it stands before the rights. */
+/** The `d_type` of a directory entry. In a mode, the same number precedes the permission bits. */
 const kindOf = ({ kind, link }: FileState): number => (link === undefined ? KINDS[kind] : 10);
 const KINDS = { file: 8, folder: 4, other: 0 } as const;
 
@@ -143,66 +144,66 @@ function writeAttributes(to: Buffer, at: number, inode: number, state: FileState
 	to.writeUInt32LE(4096, at + 80);
 }
 
-export function attributesAnswer(inode: number, state: ShownState, owner: Owner): Buffer {
-	const answer = Buffer.alloc(16 + ATTRIBUTES);
-	answer.writeBigUInt64LE(state.isUnstored === true ? 0n : VALID, 0);
-	writeAttributes(answer, 16, inode, state, owner);
-	return answer;
+export function attributesReply(inode: number, state: VisibleState, owner: Owner): Buffer {
+	const reply = Buffer.alloc(16 + ATTRIBUTES_BYTES);
+	reply.writeBigUInt64LE(state.isDirty === true ? 0n : CACHE_TTL_SECONDS, 0);
+	writeAttributes(reply, 16, inode, state, owner);
+	return reply;
 }
 
-export function entryAnswer(inode: number, state: ShownState, owner: Owner): Buffer {
-	const answer = Buffer.alloc(ENTRY);
-	answer.writeBigUInt64LE(BigInt(inode), 0);
-	answer.writeBigUInt64LE(state.isUnstored === true ? 0n : VALID, 16);
-	answer.writeBigUInt64LE(state.isUnstored === true ? 0n : VALID, 24);
-	writeAttributes(answer, 40, inode, state, owner);
-	return answer;
+export function entryReply(inode: number, state: VisibleState, owner: Owner): Buffer {
+	const reply = Buffer.alloc(ENTRY_BYTES);
+	reply.writeBigUInt64LE(BigInt(inode), 0);
+	reply.writeBigUInt64LE(state.isDirty === true ? 0n : CACHE_TTL_SECONDS, 16);
+	reply.writeBigUInt64LE(state.isDirty === true ? 0n : CACHE_TTL_SECONDS, 24);
+	writeAttributes(reply, 40, inode, state, owner);
+	return reply;
 }
 
-export interface ListedName {
+export interface DirectoryEntry {
 	readonly name: string;
 	/** The position of the next entry. */
 	readonly next: number;
-	/** Undefined if the kernel should ask for it only when somebody needs it. */
+	/** Undefined if the kernel should look it up on demand. */
 	readonly known: { readonly inode: number; readonly state: FileState } | undefined;
 	readonly state: FileState;
 }
 
-/** How many bytes an entry of a folder takes. */
-export const listedLength = (name: string): number => ENTRY + ((24 + Buffer.byteLength(name) + 7) & ~7);
+/** The size of a directory entry in bytes. */
+export const direntLength = (name: string): number => ENTRY_BYTES + ((24 + Buffer.byteLength(name) + 7) & ~7);
 
-export function listedEntry({ name, next, known, state }: ListedName, owner: Owner): Buffer {
-	const entry = Buffer.alloc(listedLength(name));
-	if (known !== undefined) entryAnswer(known.inode, known.state, owner).copy(entry);
-	// With the number 0, the name would be hidden.
-	entry.writeBigUInt64LE(BigInt(known?.inode ?? 2 ** 52), ENTRY);
-	entry.writeBigUInt64LE(BigInt(next), ENTRY + 8);
-	entry.writeUInt32LE(Buffer.byteLength(name), ENTRY + 16);
-	entry.writeUInt32LE(kindOf(state), ENTRY + 20);
-	entry.write(name, ENTRY + 24);
+export function encodeDirent({ name, next, known, state }: DirectoryEntry, owner: Owner): Buffer {
+	const entry = Buffer.alloc(direntLength(name));
+	if (known !== undefined) entryReply(known.inode, known.state, owner).copy(entry);
+	// An entry with inode number 0 would be hidden.
+	entry.writeBigUInt64LE(BigInt(known?.inode ?? 2 ** 52), ENTRY_BYTES);
+	entry.writeBigUInt64LE(BigInt(next), ENTRY_BYTES + 8);
+	entry.writeUInt32LE(Buffer.byteLength(name), ENTRY_BYTES + 16);
+	entry.writeUInt32LE(kindOf(state), ENTRY_BYTES + 20);
+	entry.write(name, ENTRY_BYTES + 24);
 	return entry;
 }
 
-/** The kernel does not have to tell when a file that is only read is closed. */
-export function openedAnswer(handle: number, { keepsPages = false, writes = false } = {}): Buffer {
-	const answer = Buffer.alloc(16);
-	answer.writeBigUInt64LE(BigInt(handle), 0);
-	answer.writeUInt32LE((keepsPages ? 0x2 : 0) | (writes ? 0 : 0x20), 8);
-	return answer;
+/** A file that is open only for reading gets FOPEN_NOFLUSH, so that closing it sends no flush request. */
+export function openReply(handle: number, { keepsPages = false, writes = false } = {}): Buffer {
+	const reply = Buffer.alloc(16);
+	reply.writeBigUInt64LE(BigInt(handle), 0);
+	reply.writeUInt32LE((keepsPages ? 0x2 : 0) | (writes ? 0 : 0x20), 8);
+	return reply;
 }
 
-export function writtenAnswer(length: number): Buffer {
-	const answer = Buffer.alloc(8);
-	answer.writeUInt32LE(length, 0);
-	return answer;
+export function writeReply(length: number): Buffer {
+	const reply = Buffer.alloc(8);
+	reply.writeUInt32LE(length, 0);
+	return reply;
 }
 
-/** @param free bytes */
-export function spaceAnswer(free: number): Buffer {
-	const answer = Buffer.alloc(80);
-	for (const at of [0, 8, 16]) answer.writeBigUInt64LE(BigInt(Math.floor(free / 4096)), at);
-	answer.writeUInt32LE(4096, 40);
-	answer.writeUInt32LE(255, 44);
-	answer.writeUInt32LE(4096, 48);
-	return answer;
+/** @param free in bytes */
+export function statfsReply(free: number): Buffer {
+	const reply = Buffer.alloc(80);
+	for (const at of [0, 8, 16]) reply.writeBigUInt64LE(BigInt(Math.floor(free / 4096)), at);
+	reply.writeUInt32LE(4096, 40);
+	reply.writeUInt32LE(255, 44);
+	reply.writeUInt32LE(4096, 48);
+	return reply;
 }

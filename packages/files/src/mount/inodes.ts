@@ -1,18 +1,18 @@
-/** The numbers that the kernel uses for files and folders of a mount as long as it remembers them, and for open ones. */
+/** The inode table of a mount, and its open file and directory handles. */
 import type { FileState, FolderEntry } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import type { ChangedFile } from "./changed-file.js";
 import type { MountedFile } from "./mounted-tree.js";
+import type { WorkingCopy } from "./working-copy.js";
 
 export interface Inode {
 	readonly number: number;
 	path: string;
-	/** How often the kernel was told this number. */
-	told: number;
-	/** The state that was last seen, and the number of the question that saw it. */
+	/** The kernel's lookup count. */
+	lookups: number;
+	/** The latest observed state, and the sequence number of the request that observed it. */
 	seen: FileState | undefined;
-	asked: number;
-	/** The version whose pages the kernel may have. */
+	sequence: number;
+	/** The version whose pages the kernel may have cached. */
 	pages: string | undefined;
 	/** Whether a program has removed or replaced it through this mount. It may still be open. */
 	isRemoved: boolean;
@@ -20,17 +20,17 @@ export interface Inode {
 
 export interface OpenFile {
 	readonly inode: Inode;
-	/** The process that opened it. It is 0 in a mount that is only read. */
-	readonly program: number;
-	/** The version that is read, or the copy in which the program makes its changes. */
-	content: { readonly file: MountedFile; readonly state: FileState } | ChangedFile;
-	/** Undefined if it is only read. */
+	/** The process that opened it. 0 in a read-only mount. */
+	readonly pid: number;
+	/** The version that is being read, or the working copy. */
+	content: { readonly file: MountedFile; readonly state: FileState } | WorkingCopy;
+	/** Undefined if it is open only for reading. */
 	readonly writer?: { hasWritten: boolean; isClosed: boolean };
 }
 
 export interface OpenFolder {
 	readonly entries: readonly FolderEntry[];
-	readonly asked: number;
+	readonly sequence: number;
 }
 
 export class Inodes {
@@ -38,13 +38,13 @@ export class Inodes {
 	readonly folders = new Map<number, OpenFolder>();
 	readonly #byNumber = new Map<number, Inode>();
 	readonly #byPath = new Map<string, Inode>();
-	#last = 0;
+	#lastInode = 0;
 	#lastHandle = 0;
-	#lastQuestion = 0;
+	#lastSequence = 0;
 
 	constructor() {
 		// The root has number 1, and the kernel never forgets it.
-		this.tell("");
+		this.lookup("");
 	}
 
 	/** @throws ESTALE */
@@ -58,23 +58,31 @@ export class Inodes {
 		return this.#byPath.get(path);
 	}
 
-	tell(path: string): Inode {
+	lookup(path: string): Inode {
 		let inode = this.#byPath.get(path);
 		if (inode === undefined) {
-			this.#last += 1;
-			inode = { number: this.#last, path, told: 0, seen: undefined, asked: 0, pages: undefined, isRemoved: false };
+			this.#lastInode += 1;
+			inode = {
+				number: this.#lastInode,
+				path,
+				lookups: 0,
+				seen: undefined,
+				sequence: 0,
+				pages: undefined,
+				isRemoved: false,
+			};
 			this.#byNumber.set(inode.number, inode);
 			this.#byPath.set(path, inode);
 		}
-		inode.told += 1;
+		inode.lookups += 1;
 		return inode;
 	}
 
 	forget(number: number, times: number): void {
 		const inode = this.#byNumber.get(number);
 		if (inode === undefined || number === 1) return;
-		inode.told -= times;
-		if (inode.told > 0) return;
+		inode.lookups -= times;
+		if (inode.lookups > 0) return;
 		this.#byNumber.delete(number);
 		if (!inode.isRemoved) this.#byPath.delete(inode.path);
 	}
@@ -85,7 +93,7 @@ export class Inodes {
 		this.#byPath.delete(path);
 	}
 
-	/** Gives the file or folder, and all that is in it, the new path. */
+	/** Moves a file, or a directory with its contents, to the new path. */
 	move(path: string, to: string): void {
 		this.remove(to);
 		const inode = this.#byPath.get(path);
@@ -98,23 +106,23 @@ export class Inodes {
 		}
 	}
 
-	/** The number of a new question to the source. */
-	ask(): number {
-		this.#lastQuestion += 1;
-		return this.#lastQuestion;
+	/** The sequence number for a new request to the source. */
+	nextSequence(): number {
+		this.#lastSequence += 1;
+		return this.#lastSequence;
 	}
 
-	/** Answers may arrive in another order than the questions. */
-	see(inode: Inode, state: FileState | undefined, asked = this.ask()): void {
-		if (asked < inode.asked) return;
-		inode.asked = asked;
+	/** Responses may arrive out of order, so one to an older request is ignored. */
+	observe(inode: Inode, state: FileState | undefined, sequence = this.nextSequence()): void {
+		if (sequence < inode.sequence) return;
+		inode.sequence = sequence;
 		inode.seen = state;
 	}
 
-	/** Returns the number of the handle. It is odd if this process has opened the file: see `read-requests.ts`. */
-	hold(open: OpenFile | OpenFolder): number {
+	/** Returns the new handle's number. It is odd if this process has opened the file: see `read-requests.ts`. */
+	addHandle(open: OpenFile | OpenFolder): number {
 		this.#lastHandle += 2;
-		const number = this.#lastHandle + ("program" in open && open.program === process.pid ? 1 : 0);
+		const number = this.#lastHandle + ("pid" in open && open.pid === process.pid ? 1 : 0);
 		if ("entries" in open) this.folders.set(number, open);
 		else this.files.set(number, open);
 		return number;

@@ -1,11 +1,11 @@
-/** `mount` shows a folder of another node as a folder of this machine, for every program. */
+/** `mount` makes a remote directory available to every program on this machine. */
 import { stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { realClock } from "@skein/kernel";
 import { type MountMetrics, openMounts } from "@skein/runtime/seam";
 import type { FolderOptions } from "../open-file.js";
 import { openKernelMount } from "./kernel-mount.js";
-import { MountWatch } from "./mount-watch.js";
+import { MountMonitor } from "./mount-monitor.js";
 import { MountedFolder } from "./mounted-folder.js";
 import { openTree } from "./mounted-tree.js";
 
@@ -56,12 +56,12 @@ export async function mount(
 	options: MountOptions = {},
 ): Promise<Mount> {
 	const at = resolve(folder);
-	// Before the mount is there, the caller gets the errors.
+	// Until the mount is established, errors go to the caller instead.
 	const log = (message: string): void => {
-		if (openMounts.has(watch)) console.error(`${at}: ${message}`);
+		if (openMounts.has(monitor)) console.error(`${at}: ${message}`);
 	};
-	const watch = new MountWatch({ folder: at, clock: realClock, log });
-	const tree = await openTree(from, options, watch);
+	const monitor = new MountMonitor({ folder: at, clock: realClock, log });
+	const tree = await openTree(from, options, monitor);
 	const write = tree.writing !== undefined;
 	const kernel = await openKernelMount({
 		name: [from].flat()[0] ?? "",
@@ -76,30 +76,30 @@ export async function mount(
 		clock: realClock,
 		write: kernel.write,
 		log: ({ message }) => log(message),
-		counts: watch.counts,
+		counts: monitor.counts,
 	});
-	openMounts.add(watch);
-	// Each of these holds one of Node's four threads for files until the source has answered, which may need another.
-	lastSetting = lastSetting.then(() => readFarAhead(at));
-	await lastSetting;
+	openMounts.add(monitor);
+	// One at a time: each holds one of libuv's four pool threads until the source responds, which may need another.
+	readAheadQueue = readAheadQueue.then(() => raiseReadAhead(at));
+	await readAheadQueue;
 	const ended = kernel.ended.then(async () => {
 		await mounted.close();
-		openMounts.delete(watch);
+		openMounts.delete(monitor);
 		await tree.close();
 	});
 	const end = (): Promise<void> => kernel.close().then(() => ended);
-	return { folder: at, ended, metrics: () => watch.metrics(), close: end, [Symbol.asyncDispose]: end };
+	return { folder: at, ended, metrics: () => monitor.metrics(), close: end, [Symbol.asyncDispose]: end };
 }
 
-let lastSetting = Promise.resolve();
+let readAheadQueue = Promise.resolve();
 
-/** Lets the kernel read 1 MiB at once, and not 128 KiB. Where the system does not allow it, the mount is only slower. */
-async function readFarAhead(folder: string): Promise<void> {
+/** Raises the kernel's read-ahead from 128 KiB to 1 MiB. */
+async function raiseReadAhead(folder: string): Promise<void> {
 	try {
 		const { dev } = await stat(folder);
 		const minor = (dev & 0xff) | ((dev >>> 12) & 0xfff00);
 		await writeFile(`/sys/class/bdi/0:${minor}/read_ahead_kb`, "1024");
 	} catch {
-		// See above.
+		// Where this is not permitted, the mount is only slower.
 	}
 }

@@ -1,65 +1,65 @@
 /**
- * Answers the kernel's requests about a mounted folder.
+ * Handles the FUSE requests for a mounted directory.
  *
- * M1  everything that a process reads from a file, and all pages that the kernel keeps of it, belong to one version. A
- *     handle for an earlier version gets ESTALE as soon as a later one was seen.
- * M2  a process that is being ended does not wait for a slow source. Other signals end no request, because programs do not
- *     expect this of files.
+ * M1  everything that a process reads from a file, and all pages that the kernel caches of it, belong to one version. A
+ *     handle for an earlier version gets ESTALE as soon as a later one has been observed.
+ * M2  a process with a fatal signal does not wait for a slow source. Other signals do not interrupt a request, because
+ *     programs do not expect EINTR from files.
  */
 import { constants } from "node:os";
 import { type Clock, type FileState, wait } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
-import { ChangedFile } from "./changed-file.js";
 import { FolderChanges } from "./folder-changes.js";
 import {
-	answerHeader,
-	attributesAnswer,
-	entryAnswer,
-	initAnswer,
-	listedEntry,
-	listedLength,
-	NOTHING,
+	attributesReply,
+	direntLength,
+	EMPTY_REPLY,
+	encodeDirent,
+	entryReply,
+	initReply,
 	nameIn,
 	numberAt,
 	Op,
 	type Owner,
-	openedAnswer,
+	openReply,
 	type Request,
 	readRequest,
-	type ShownState,
-	spaceAnswer,
+	replyHeader,
+	statfsReply,
+	type VisibleState,
 } from "./fuse-protocol.js";
 import { below, type Inode, Inodes } from "./inodes.js";
 import type { MountedTree } from "./mounted-tree.js";
-import { isEnding, programOf } from "./programs.js";
+import { hasFatalSignal, pidOf } from "./processes.js";
+import { WorkingCopy } from "./working-copy.js";
 import { isForWriting } from "./written-files.js";
 
 export interface MountedFolderOptions {
 	readonly tree: MountedTree;
 	readonly owner: Owner;
 	readonly clock: Clock;
-	/** Sends an answer to the kernel. */
+	/** Sends a reply to the kernel. */
 	readonly write: (parts: readonly Uint8Array[]) => void;
 	/** Called with errors whose cause the kernel does not pass on. */
 	readonly log: (error: Error) => void;
 	readonly counts: { errors: number };
 }
 
-/** Undefined if the kernel expects no answer. */
-type Answer = Uint8Array | undefined | Promise<Uint8Array>;
+/** Undefined if the kernel expects no reply. */
+type Reply = Uint8Array | undefined | Promise<Uint8Array>;
 
-const OPENING: readonly number[] = [Op.open, Op.create, Op.opendir];
+const OPENING_OPS: readonly number[] = [Op.open, Op.create, Op.opendir];
 
-/** Milliseconds between two looks whether a process that got a signal is being ended. */
-const LOOK = 200;
+/** How often to check whether an interrupted process has a fatal signal. */
+const SIGNAL_POLL_MS = 200;
 
 export class MountedFolder {
 	readonly #options: MountedFolderOptions;
 	readonly #inodes = new Inodes();
 	readonly #changes: FolderChanges | undefined;
-	/** The requests without an answer, with the threads that wait for them. */
-	readonly #waiting = new Map<bigint, number>();
+	/** The thread that waits for each request, by request id. */
+	readonly #inFlight = new Map<bigint, number>();
 	#logged: unknown;
 
 	constructor(options: MountedFolderOptions) {
@@ -79,45 +79,45 @@ export class MountedFolder {
 			});
 	}
 
-	/** Resolves when all that programs have closed is stored. */
+	/** Resolves when all files that programs have closed are stored. */
 	async close(): Promise<void> {
 		await this.#changes?.files.close();
 	}
 
 	async receive(bytes: Uint8Array): Promise<void> {
 		const request = readRequest(bytes);
-		this.#waiting.set(request.id, request.thread);
+		this.#inFlight.set(request.id, request.thread);
 		try {
-			const answer = await (this.#changes?.answer(request) ?? this.#answer(request));
-			// The program has ended meanwhile, so the kernel will never close what was opened for it.
-			if (answer !== undefined && OPENING.includes(request.op) && !this.#waiting.has(request.id))
-				await this.#release(numberAt(Buffer.from(answer), answer.length - 16));
-			if (answer !== undefined) this.#write(request.id, answer, 0);
+			const reply = await (this.#changes?.handle(request) ?? this.#handle(request));
+			// The request was interrupted, so the kernel will never release this handle.
+			if (reply !== undefined && OPENING_OPS.includes(request.op) && !this.#inFlight.has(request.id))
+				await this.#release(numberAt(Buffer.from(reply), reply.length - 16));
+			if (reply !== undefined) this.#write(request.id, reply, 0);
 		} catch (error) {
 			const errno = errnoOf(error) ?? "EIO";
-			// A file that was not stored is in the log already.
+			// A failure to store a file has already been logged.
 			if (request.op !== Op.flush && /^(?:EIO|ETIMEDOUT|ENODATA)$/.test(errno)) this.#log(error as Error);
-			this.#write(request.id, NOTHING, constants.errno[errno]);
+			this.#write(request.id, EMPTY_REPLY, constants.errno[errno]);
 		} finally {
-			this.#waiting.delete(request.id);
+			this.#inFlight.delete(request.id);
 		}
 	}
 
-	/** One failure often ends many requests. */
+	/** One error often fails many requests, so it is logged only once. */
 	#log(error: Error): void {
 		this.#options.counts.errors += 1;
 		if (error !== this.#logged) this.#options.log(error);
 		this.#logged = error;
 	}
 
-	#write(id: bigint, answer: Uint8Array, error: number): void {
-		if (this.#waiting.delete(id)) this.#options.write([answerHeader(id, answer.length, error), answer]);
+	#write(id: bigint, reply: Uint8Array, error: number): void {
+		if (this.#inFlight.delete(id)) this.#options.write([replyHeader(id, reply.length, error), reply]);
 	}
 
-	#answer({ op, id, inode, thread, body }: Request): Answer {
+	#handle({ op, id, inode, thread, body }: Request): Reply {
 		switch (op) {
 			case Op.init:
-				return initAnswer(body);
+				return initReply(body);
 			case Op.lookup:
 				return this.#lookup(this.#inodes.get(inode), nameIn(body));
 			case Op.getattr:
@@ -136,10 +136,10 @@ export class MountedFolder {
 			case Op.releasedir:
 				return this.#release(numberAt(body, 0));
 			case Op.statfs:
-				return spaceAnswer(0);
+				return statfsReply(0);
 			case Op.flush:
 			case Op.destroy:
-				return NOTHING;
+				return EMPTY_REPLY;
 			case Op.interrupt:
 				void this.#interrupt(body.readBigUInt64LE(0));
 				return undefined;
@@ -151,36 +151,36 @@ export class MountedFolder {
 					this.#inodes.forget(numberAt(body, 8 + 16 * i), numberAt(body, 16 + 16 * i));
 				return undefined;
 			default:
-				this.#write(id, NOTHING, constants.errno.ENOSYS);
+				this.#write(id, EMPTY_REPLY, constants.errno.ENOSYS);
 				return undefined;
 		}
 	}
 
-	/** The kernel tells only of the first signal, and a later one may end the process. */
+	/** The kernel reports only the first signal, and a later one may be fatal. */
 	async #interrupt(id: bigint): Promise<void> {
-		for (let thread = this.#waiting.get(id); thread !== undefined; thread = this.#waiting.get(id)) {
-			if (isEnding(thread)) this.#write(id, NOTHING, constants.errno.EINTR);
-			else await wait(this.#options.clock, LOOK);
+		for (let thread = this.#inFlight.get(id); thread !== undefined; thread = this.#inFlight.get(id)) {
+			if (hasFatalSignal(thread)) this.#write(id, EMPTY_REPLY, constants.errno.EINTR);
+			else await wait(this.#options.clock, SIGNAL_POLL_MS);
 		}
 	}
 
 	async #lookup(folder: Inode, name: string): Promise<Uint8Array> {
 		const path = below(folder.path, name);
-		const asked = this.#inodes.ask();
+		const sequence = this.#inodes.nextSequence();
 		const state = this.#changes?.files.stateOf(this.#inodes.findAt(path)) ?? (await this.#options.tree.stat(path));
-		const inode = this.#inodes.tell(path);
-		this.#inodes.see(inode, state, asked);
-		return entryAnswer(inode.number, state, this.#options.owner);
+		const inode = this.#inodes.lookup(path);
+		this.#inodes.observe(inode, state, sequence);
+		return entryReply(inode.number, state, this.#options.owner);
 	}
 
 	async #attributes(inode: Inode): Promise<Uint8Array> {
-		const asked = this.#inodes.ask();
+		const sequence = this.#inodes.nextSequence();
 		const state = this.#changes?.files.stateOf(inode) ?? (await this.#stat(inode));
-		this.#inodes.see(inode, state, asked);
-		return attributesAnswer(inode.number, state, this.#options.owner);
+		this.#inodes.observe(inode, state, sequence);
+		return attributesReply(inode.number, state, this.#options.owner);
 	}
 
-	async #stat(inode: Inode): Promise<ShownState> {
+	async #stat(inode: Inode): Promise<VisibleState> {
 		const { path } = inode;
 		if (inode.isRemoved && inode.seen !== undefined) return inode.seen;
 		try {
@@ -192,7 +192,7 @@ export class MountedFolder {
 		}
 	}
 
-	/** The text is checked here, too, because the source may be one that is not trusted with the files of this machine. */
+	/** The target is checked here too, because the source may not be trusted with this machine's files. */
 	async #readLink(inode: Inode): Promise<Uint8Array> {
 		const { link } = await this.#stat(inode);
 		if (link === undefined) throw fileError("ESTALE", `${inode.path} is no longer a symbolic link`);
@@ -200,7 +200,7 @@ export class MountedFolder {
 		throw fileError("EACCES", `${inode.path} points outside the served directory`);
 	}
 
-	/** After ESTALE, the kernel looks for the name again, and then opens the file with its new size, or makes it. */
+	/** After ESTALE, the kernel looks the name up again, and then opens the file with its new size, or creates it. */
 	async #current(inode: Inode): Promise<FileState> {
 		const state = await this.#stat(inode).catch((error) => {
 			if (this.#changes === undefined || errnoOf(error) !== "ENOENT") throw error;
@@ -214,20 +214,20 @@ export class MountedFolder {
 
 	async #open(inode: Inode, thread: number, flags: number): Promise<Uint8Array> {
 		const changed = await this.#changes?.files.open(inode, thread, flags);
-		if (changed !== undefined) return openedAnswer(changed, { writes: isForWriting(flags) });
+		if (changed !== undefined) return openReply(changed, { writes: isForWriting(flags) });
 		const state = await this.#current(inode);
 		const keepsPages = inode.pages === state.version;
 		inode.pages = state.version;
 		const content = { file: this.#options.tree.open(inode.path, state), state };
-		const program = this.#changes === undefined ? 0 : programOf(thread);
-		return openedAnswer(this.#inodes.hold({ inode, program, content }), { keepsPages });
+		const pid = this.#changes === undefined ? 0 : pidOf(thread);
+		return openReply(this.#inodes.addHandle({ inode, pid, content }), { keepsPages });
 	}
 
 	async #read(body: Buffer): Promise<Uint8Array> {
 		const open = this.#inodes.file(numberAt(body, 0));
 		const { inode, content } = open;
 		const [offset, length] = [numberAt(body, 8), body.readUInt32LE(16)];
-		if (content instanceof ChangedFile) return this.#changes!.files.read(open, content, offset, length);
+		if (content instanceof WorkingCopy) return this.#changes!.files.read(open, content, offset, length);
 		const bytes = await content.file.read(offset, length);
 		if (content.state.version === inode.seen?.version) return bytes;
 		throw fileError("ESTALE", `${inode.path} changed while it was being read`);
@@ -237,36 +237,38 @@ export class MountedFolder {
 		await this.#changes?.files.release(handle);
 		this.#inodes.files.delete(handle);
 		this.#inodes.folders.delete(handle);
-		return NOTHING;
+		return EMPTY_REPLY;
 	}
 
 	async #openFolder({ path }: Inode): Promise<Uint8Array> {
-		const asked = this.#inodes.ask();
+		const sequence = this.#inodes.nextSequence();
 		const stored = await this.#options.tree.list(path);
-		return openedAnswer(this.#inodes.hold({ entries: this.#changes?.withUnstored(path, stored) ?? stored, asked }));
+		return openReply(
+			this.#inodes.addHandle({ entries: this.#changes?.withDirtyFiles(path, stored) ?? stored, sequence }),
+		);
 	}
 
 	#list(folder: Inode, body: Buffer): Uint8Array {
 		const handle = this.#inodes.folders.get(numberAt(body, 0));
 		if (handle === undefined) throw fileError("EIO", `${folder.path} is not open`);
-		let room = body.readUInt32LE(16);
-		const answer: Buffer[] = [];
+		let remainingBytes = body.readUInt32LE(16);
+		const reply: Buffer[] = [];
 		for (let i = numberAt(body, 8); i < handle.entries.length + 2; i += 1) {
 			const { name, ...state } = handle.entries[i - 2] ?? { ...FOLDER, name: i === 0 ? "." : ".." };
-			room -= listedLength(name);
-			if (room < 0) break;
-			const known = i < 2 ? undefined : this.#known(below(folder.path, name), state, handle.asked);
-			answer.push(listedEntry({ name, next: i + 1, known, state }, this.#options.owner));
+			remainingBytes -= direntLength(name);
+			if (remainingBytes < 0) break;
+			const known = i < 2 ? undefined : this.#known(below(folder.path, name), state, handle.sequence);
+			reply.push(encodeDirent({ name, next: i + 1, known, state }, this.#options.owner));
 		}
-		return Buffer.concat(answer);
+		return Buffer.concat(reply);
 	}
 
-	/** Undefined if the entry cannot be opened, or if something later is known about it than the list says. */
-	#known(path: string, state: ShownState, asked: number): { inode: number; state: FileState } | undefined {
+	/** Undefined if the entry cannot be opened, or if the listing is older than what is known about it. */
+	#known(path: string, state: VisibleState, sequence: number): { inode: number; state: FileState } | undefined {
 		const isUnknown = state.kind === "other" && state.link === undefined;
-		if (isUnknown || state.isUnstored === true || asked < (this.#changes?.changedAt ?? 0)) return undefined;
-		const inode = this.#inodes.tell(path);
-		this.#inodes.see(inode, state, asked);
+		if (isUnknown || state.isDirty === true || sequence < (this.#changes?.changedAt ?? 0)) return undefined;
+		const inode = this.#inodes.lookup(path);
+		this.#inodes.observe(inode, state, sequence);
 		if (inode.seen?.version === state.version) return { inode: inode.number, state };
 		this.#inodes.forget(inode.number, 1);
 		return undefined;

@@ -1,14 +1,14 @@
-/** What is mounted: the files of a source, behind the cache and the time limit. The errors are those of `fileError`. */
+/** The files of a mounted source, with caching, retries and timeouts. The errors are those of `fileError`. */
 import { setMaxListeners } from "node:events";
 import { type FileState, type FileWriting, type FolderEntry, type Patience, realClock } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { type FolderOptions, openFolder } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
 import { readSettings } from "../read/read-settings.js";
-import { type WaitLimit, withinLimit } from "../within-limit.js";
+import { type WaitLimit, withRetries } from "../with-retries.js";
 import { WrittenFile, writingOf } from "../write/written-file.js";
-import type { MountWatch } from "./mount-watch.js";
-import { SourceHealth } from "./mount-watch.js";
+import type { MountMonitor } from "./mount-monitor.js";
+import { SourceHealth } from "./mount-monitor.js";
 
 export interface MountedFile {
 	read(offset: number, length: number): Promise<Uint8Array>;
@@ -18,7 +18,7 @@ export interface MountedTree {
 	stat(path: string): Promise<FileState>;
 	list(path: string): Promise<FolderEntry[]>;
 	open(path: string, state: FileState): MountedFile;
-	/** Undefined if the mount is only read. */
+	/** Undefined for a read-only mount. */
 	readonly writing: TreeWriting | undefined;
 	close(): Promise<void>;
 }
@@ -27,7 +27,7 @@ export interface TreeWriting {
 	/** @param replaces the version that the file must still have; undefined if it must be new */
 	begin(path: string, replaces: string | undefined, mode: number | undefined): Promise<WrittenFile>;
 	makeFolder(path: string, mode: number | undefined): Promise<void>;
-	/** Undefined if the source keeps no rights. */
+	/** Undefined if the source does not store permissions. */
 	readonly setMode: ((path: string, mode: number) => Promise<void>) | undefined;
 	remove(path: string, kind: "file" | "folder"): Promise<void>;
 	rename(path: string, to: string): Promise<void>;
@@ -37,37 +37,47 @@ export interface TreeWriting {
 export async function openTree(
 	from: string | readonly string[],
 	options: FolderOptions & { readonly write?: boolean; readonly links?: boolean },
-	watch: MountWatch,
+	monitor: MountMonitor,
 ): Promise<MountedTree> {
 	const settings = await readSettings(options, from);
 	const { source: plain, address, block = settings.block } = await openFolder(from, options);
 	const origin = options.write === true || options.links === true ? (plain.withLinks?.() ?? plain) : plain;
-	const source = watch.around(origin);
-	const { counts } = watch;
+	const source = monitor.wrap(origin);
+	const { counts } = monitor;
 	const clock = realClock;
 	const limit = { clock, timeout: settings.timeout, address };
-	const ask = () => withinLimit(limit, (patience) => source.stat("", patience));
-	if ((await ask()).kind !== "folder")
+	const probe = () => withRetries(limit, (idleTimer) => source.stat("", idleTimer));
+	if ((await probe()).kind !== "folder")
 		throw fileError("ENOTDIR", `${address} is not a directory; use openFile() to read it`);
 	if (options.write === true && options.manifest !== undefined)
 		throw fileError("EROFS", "a mount with a manifest is read-only, because the manifest fixes its content");
 	if (options.write === true && options.at !== undefined)
 		throw fileError("EROFS", "a mount of an earlier version (`at`) is read-only");
 	const writing = options.write === true ? writingOf(origin, address) : undefined;
-	if (writing !== undefined) await withinLimit(limit, (patience) => writing.check("", patience));
-	const health = new SourceHealth({ clock, ask });
-	// Others read here. So the mount alone keeps no program running.
-	const over = new AbortController();
+	if (writing !== undefined) await withRetries(limit, (idleTimer) => writing.check("", idleTimer));
+	const health = new SourceHealth({ clock, probe });
+	// The readers are other processes, so their requests do not keep this one alive.
+	const closing = new AbortController();
 	// Every request of the kernel listens to it.
-	setMaxListeners(0, over.signal);
-	const ofMount = { inBackground: true, signal: over.signal };
+	setMaxListeners(0, closing.signal);
+	const background = { inBackground: true, signal: closing.signal };
 	const isChecked = options.manifest !== undefined;
-	const known = { ...limit, ...ofMount, isKnown: true };
+	const known = { ...limit, ...background, isKnown: true };
 	return {
-		stat: (path) => health.use(() => withinLimit(known, (patience) => source.stat(path, patience))),
-		list: (path) => health.use(() => withinLimit(known, (patience) => source.list(path, patience))),
+		stat: (path) => health.use(() => withRetries(known, (idleTimer) => source.stat(path, idleTimer))),
+		list: (path) => health.use(() => withRetries(known, (idleTimer) => source.list(path, idleTimer))),
 		open(path, state) {
-			const file = new OpenedFile({ ...settings, block, isChecked, source, path, address, state, clock, ...ofMount });
+			const file = new OpenedFile({
+				...settings,
+				block,
+				isChecked,
+				source,
+				path,
+				address,
+				state,
+				clock,
+				...background,
+			});
 			return {
 				async read(offset, length) {
 					const isHit = file.has(offset, length);
@@ -79,31 +89,31 @@ export async function openTree(
 				},
 			};
 		},
-		writing: writing && changesOf(writing, { ...limit, isKnown: true }, counts),
+		writing: writing && treeWritingOf(writing, { ...limit, isKnown: true }, counts),
 		async close() {
 			health.close();
-			over.abort();
+			closing.abort();
 			await source.close();
 		},
 	};
 }
 
-/** What a program has written gets the whole time limit, also if a read has just failed. */
-function changesOf(writing: FileWriting, limit: WaitLimit, counts: MountWatch["counts"]): TreeWriting {
-	const ask = <T>(work: (patience: Patience) => Promise<T>): Promise<T> => withinLimit(limit, work);
+/** Writes bypass the circuit breaker: they get the whole timeout, even if a read has just failed. */
+function treeWritingOf(writing: FileWriting, limit: WaitLimit, counts: MountMonitor["counts"]): TreeWriting {
+	const retrying = <T>(work: (idleTimer: Patience) => Promise<T>): Promise<T> => withRetries(limit, work);
 	return {
 		async begin(path, replaces, mode) {
-			const draft = await ask((patience) => writing.begin(path, replaces ?? null, patience, mode));
+			const draft = await retrying((idleTimer) => writing.begin(path, replaces ?? null, idleTimer, mode));
 			const onEnd = async (stored?: FileState): Promise<void> => {
 				counts.stored += stored === undefined ? 0 : 1;
 				counts.storedBytes += stored?.size ?? 0;
 			};
 			return new WrittenFile({ draft, onEnd, limit: { ...limit, address: `${limit.address}/${path}` } });
 		},
-		makeFolder: (path, mode) => ask((patience) => writing.makeFolder(path, patience, mode)),
-		setMode: writing.setMode && ((path, mode) => ask((patience) => writing.setMode!(path, mode, patience))),
-		remove: (path, kind) => ask((patience) => writing.remove(path, kind, patience)),
-		rename: (path, to) => ask((patience) => writing.rename(path, to, patience)),
-		hasLink: (path) => ask(async (patience) => (await writing.hasLink?.(path, patience)) === true),
+		makeFolder: (path, mode) => retrying((idleTimer) => writing.makeFolder(path, idleTimer, mode)),
+		setMode: writing.setMode && ((path, mode) => retrying((idleTimer) => writing.setMode!(path, mode, idleTimer))),
+		remove: (path, kind) => retrying((idleTimer) => writing.remove(path, kind, idleTimer)),
+		rename: (path, to) => retrying((idleTimer) => writing.rename(path, to, idleTimer)),
+		hasLink: (path) => retrying(async (idleTimer) => (await writing.hasLink?.(path, idleTimer)) === true),
 	};
 }

@@ -1,28 +1,28 @@
 /**
- * The thread of a mount. It reads the kernel's requests and passes them on. It is blocked in the kernel, where no
- * message reaches it, so the answers are written by another thread.
+ * The reader thread of a mount. It reads the kernel's requests and forwards them. It is blocked in the kernel, where no
+ * message reaches it, so another thread writes the replies.
  */
 import { existsSync, readSync, writeSync } from "node:fs";
 import { constants } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
-import { answerHeader, MAX_WRITE_BYTES, numberAt, Op, readRequest } from "./fuse-protocol.js";
+import { MAX_WRITE_BYTES, numberAt, Op, readRequest, replyHeader } from "./fuse-protocol.js";
 
-/** The kernel needs room for the longest request that it could send, and refuses to read into less. */
-const ROOM = MAX_WRITE_BYTES + 8 * 1024;
+/** The kernel rejects a read into a buffer that is too small for the largest possible request. */
+const BUFFER_BYTES = MAX_WRITE_BYTES + 8 * 1024;
 
-/** `ending` becomes 1 when this thread is to end. */
+/** `ending` becomes 1 when this thread must exit. */
 const { device, ending } = workerData as { readonly device: number; readonly ending: Int32Array };
-const buffer = new Uint8Array(ROOM);
+const buffer = new Uint8Array(BUFFER_BYTES);
 for (let length = readNext(); length > 0; length = readNext()) {
 	const request = buffer.slice(0, length);
 	const { op, id, thread, body } = readRequest(request);
 	if (Atomics.load(ending, 0) === 1) {
-		answer(id, constants.errno.ENOTCONN);
+		reply(id, constants.errno.ENOTCONN);
 		if (op === Op.statfs && isOwn(thread)) break;
 	}
-	// When this process starts a program, that one closes its copies of all open files, and the main thread waits for it.
-	// So the main thread cannot answer then. The handles of this process have odd numbers.
-	else if (op === Op.flush && numberAt(body, 0) % 2 === 1 && !isOwn(thread)) answer(id, 0);
+	// When this process spawns a child, the child closes its copies of all open files while the main thread waits for it.
+	// So the main thread cannot reply then. The handles of this process have odd numbers.
+	else if (op === Op.flush && numberAt(body, 0) % 2 === 1 && !isOwn(thread)) reply(id, 0);
 	else parentPort?.postMessage(request, [request.buffer]);
 }
 
@@ -30,11 +30,11 @@ function isOwn(thread: number): boolean {
 	return existsSync(`/proc/self/task/${thread}`);
 }
 
-function answer(id: bigint, error: number): void {
+function reply(id: bigint, error: number): void {
 	try {
-		writeSync(device, answerHeader(id, 0, error));
+		writeSync(device, replyHeader(id, 0, error));
 	} catch {
-		// Nobody waits for this answer.
+		// Nothing waits for this reply.
 	}
 }
 
@@ -42,7 +42,7 @@ function answer(id: bigint, error: number): void {
 function readNext(): number {
 	for (;;) {
 		try {
-			return readSync(device, buffer, 0, ROOM, null);
+			return readSync(device, buffer, 0, BUFFER_BYTES, null);
 		} catch (error) {
 			const { code } = error as NodeJS.ErrnoException;
 			// ENOENT means that the request was interrupted before this thread had read it.

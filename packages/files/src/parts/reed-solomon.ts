@@ -1,12 +1,12 @@
 /**
- * Reed-Solomon codes over the field of 256 elements. They compute spare blocks from data blocks, so that as many blocks as
- * there are data blocks give back all others.
+ * Reed-Solomon erasure coding over GF(256). It computes parity blocks from k data blocks, so that any k blocks can
+ * rebuild all others.
  *
- * Each block is a sum of the data blocks. The factors for spare blocks are a Cauchy matrix: every square part of it can be
- * inverted.
+ * Each block is a linear combination of the data blocks. The factors of the parity blocks form a Cauchy matrix, whose
+ * square submatrices are all invertible.
  */
 
-/** The powers of 2, for exponents up to 509, and the exponents of all elements. 0x11d is the polynomial of the field. */
+/** The exponent and logarithm tables for the generator 2. The field's polynomial is 0x11d. */
 const POWERS = new Uint8Array(510);
 const EXPONENTS = new Uint8Array(256);
 for (let i = 0, power = 1; i < 255; i += 1) {
@@ -19,20 +19,20 @@ for (let i = 0, power = 1; i < 255; i += 1) {
 const times = (a: number, b: number): number => (a === 0 || b === 0 ? 0 : POWERS[EXPONENTS[a]! + EXPONENTS[b]!]!);
 const inverse = (a: number): number => POWERS[255 - EXPONENTS[a]!]!;
 
-/** The blocks with the numbers `data.length` and up. All data blocks count as long as the first one; zeros fill the rest. */
-export function spareBlocks(data: readonly Uint8Array[], count: number): Uint8Array[] {
+/** Computes the blocks numbered `data.length` and up. Data blocks are zero-padded to the length of the first. */
+export function parityBlocks(data: readonly Uint8Array[], count: number): Uint8Array[] {
 	return Array.from({ length: count }, (_, i) =>
 		sumOf(data, factorsOf(data.length + i, data.length), data[0]?.length ?? 0),
 	);
 }
 
-export interface Wanted {
+export interface MissingBlock {
 	readonly number: number;
 	readonly length: number;
 }
 
 /** @param known as many blocks as there are data blocks, by their numbers */
-export function rebuildBlock(known: ReadonlyMap<number, Uint8Array>, { number, length }: Wanted): Uint8Array {
+export function rebuildBlock(known: ReadonlyMap<number, Uint8Array>, { number, length }: MissingBlock): Uint8Array {
 	const factors = solve([...known.keys()], number);
 	return sumOf([...known.values()], factors, length);
 }
@@ -45,7 +45,7 @@ const factorsOf = (number: number, data: number): number[] =>
 function solve(known: readonly number[], wanted: number): number[] {
 	const data = known.length;
 	const columns = [...known, wanted].map((number) => factorsOf(number, data));
-	// There is one equation for each data block. Its last number is the result.
+	// Gauss-Jordan elimination, with one equation per data block. The last column is the right-hand side.
 	let rows = Array.from({ length: data }, (_, i) => columns.map((column) => column[i]!));
 	for (let at = 0; at < data; at += 1) {
 		const pivot = rows.findIndex((row, i) => i >= at && row[at] !== 0);

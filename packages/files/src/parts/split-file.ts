@@ -1,4 +1,4 @@
-/** Writes the parts of a file, and their manifest, into a folder. From there they are copied to the machines that keep them. */
+/** Writes the parts of a file and their manifest into a directory, from which they can be copied to other machines. */
 import { open } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { SkeinError } from "@skein/kernel";
@@ -6,20 +6,20 @@ import { asFileError } from "../file-error.js";
 import { isPartCount, sha256 } from "../manifest/manifest.js";
 import { readPrivateKey, writeManifest } from "../manifest/stored-manifest.js";
 import { openFile } from "../open-file.js";
-import { spareBlocks } from "./reed-solomon.js";
+import { parityBlocks } from "./reed-solomon.js";
 
 export interface SplitOptions {
 	/** How many parts are needed to read the file, and how many may be lost: `"4+2"`. */
 	readonly parts: string;
-	/** A folder that exists. */
+	/** An existing directory. */
 	readonly out: string;
 	/** A PEM file with the private key that signs the manifest. */
 	readonly key?: string;
 }
 
-const BLOCK = 1024 * 1024;
+const BLOCK_BYTES = 1024 * 1024;
 
-/** Returns the paths of the parts in their order, and after them that of the manifest. */
+/** Returns the paths of the parts in order, followed by that of the manifest. */
 export async function splitFile(address: string, { parts, out, key }: SplitOptions): Promise<string[]> {
 	const [data = 0, spare = 0] = /^\d+\+\d+$/.test(parts) ? parts.split("+").map(Number) : [];
 	if (!isPartCount(data) || !isPartCount(spare))
@@ -28,34 +28,34 @@ export async function splitFile(address: string, { parts, out, key }: SplitOptio
 			`parts: expected two numbers from 1 to 16, such as 4+2, not "${parts}"`,
 		);
 	const signer = key === undefined ? undefined : await readPrivateKey(key);
-	await using file = await openFile(address, { block: BLOCK, limit: 2 * data * BLOCK });
+	await using file = await openFile(address, { block: BLOCK_BYTES, limit: 2 * data * BLOCK_BYTES });
 	const name = join(out, basename(address));
 	const paths = Array.from({ length: data + spare }, (_, i) => `${name}.${i + 1}`);
 	const hashes: string[] = [];
-	const spareHashes: string[] = [];
+	const parityHashes: string[] = [];
 	const targets = await Promise.all(paths.map((path) => create(path)));
 	try {
-		for (let offset = 0; offset < file.size; offset += data * BLOCK) {
-			const row = await file.read(offset, data * BLOCK);
-			const count = Math.ceil(row.length / BLOCK);
-			const blocks = Array.from({ length: count }, (_, i) => row.subarray(i * BLOCK, (i + 1) * BLOCK));
+		for (let offset = 0; offset < file.size; offset += data * BLOCK_BYTES) {
+			const row = await file.read(offset, data * BLOCK_BYTES);
+			const count = Math.ceil(row.length / BLOCK_BYTES);
+			const blocks = Array.from({ length: count }, (_, i) => row.subarray(i * BLOCK_BYTES, (i + 1) * BLOCK_BYTES));
 			while (blocks.length < data) blocks.push(new Uint8Array());
-			const more = spareBlocks(blocks, spare);
-			await Promise.all([...blocks, ...more].map((block, i) => targets[i]!.appendFile(block)));
+			const parity = parityBlocks(blocks, spare);
+			await Promise.all([...blocks, ...parity].map((block, i) => targets[i]!.appendFile(block)));
 			hashes.push(...(await Promise.all(blocks.slice(0, count).map(sha256))));
-			spareHashes.push(...(await Promise.all(more.map(sha256))));
+			parityHashes.push(...(await Promise.all(parity.map(sha256))));
 		}
 	} finally {
 		await Promise.all(targets.map((target) => target.close()));
 	}
 	const { size, modified } = file;
-	const manifest = { size, modified, block: BLOCK, hashes, parts: { data, spare, hashes: spareHashes } };
+	const manifest = { size, modified, block: BLOCK_BYTES, hashes, parts: { data, spare, hashes: parityHashes } };
 	const target = await create(`${name}.manifest`);
 	await target.writeFile(writeManifest(manifest, signer)).finally(() => target.close());
 	return [...paths, `${name}.manifest`];
 }
 
-/** Nothing that exists is replaced. */
+/** Never overwrites a file. */
 const create = (path: string) =>
 	open(path, "wx").catch((error: unknown) => {
 		throw asFileError(error, path);

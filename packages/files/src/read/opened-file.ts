@@ -3,10 +3,10 @@ import { ReadableStream } from "node:stream/web";
 import { type Clock, callTracing, type FileSource, type FileState } from "@skein/kernel";
 import type { BlockCache } from "../cache/block-cache.js";
 import { fileError, nameBelow } from "../file-error.js";
-import { noteUse } from "../files-in-use.js";
-import { withinLimit } from "../within-limit.js";
+import { recordUse } from "../files-in-use.js";
+import { withRetries } from "../with-retries.js";
+import { type Bandwidth, ReadAhead } from "./read-ahead.js";
 import { readLines } from "./read-lines.js";
-import { type Bandwidth, ReadAhead } from "./read-pace.js";
 
 export interface OpenedFileOptions {
 	readonly source: FileSource;
@@ -17,29 +17,29 @@ export interface OpenedFileOptions {
 	readonly cache: BlockCache;
 	/** The size of a block in bytes. */
 	readonly block: number;
-	/** Whether a manifest checks each block, so that only single blocks can be fetched. Default: false. */
+	/** Whether each block is verified against a manifest, so that only single blocks can be fetched. Default: false. */
 	readonly isChecked?: boolean;
 	/** A read fails after this many milliseconds without data. */
 	readonly timeout: number;
 	readonly bandwidth?: Bandwidth;
 	readonly clock: Clock;
-	/** Whether the process may end while somebody reads from a source in trouble. Default: false. */
+	/** Whether the process may exit while a read waits to be retried. Default: false. */
 	readonly inBackground?: boolean;
-	/** Fires when nobody reads any more. */
+	/** Aborts when the data is no longer needed. */
 	readonly signal?: AbortSignal;
 }
 
 interface Range {
 	readonly offset: number;
 	readonly length: number;
-	/** Whether the result may be a part of the cache. */
+	/** Whether the result may share memory with the cache. */
 	readonly isShared?: boolean;
 }
 
-/** How many blocks of one read are fetched at the same time. */
-const TOGETHER = 8;
-/** How many of the longer ranges are fetched ahead. */
-const TOGETHER_ONCE = 4;
+/** The limit for one read. */
+const MAX_PARALLEL_BLOCKS = 8;
+/** The limit for a stream that bypasses the cache. */
+const MAX_RANGES_AHEAD = 4;
 
 /** A file that is open for reading, through a block cache. `openFile` returns it. */
 export class OpenedFile implements AsyncDisposable {
@@ -49,9 +49,9 @@ export class OpenedFile implements AsyncDisposable {
 	readonly modified: number;
 	readonly #options: OpenedFileOptions;
 	readonly #ahead: ReadAhead;
-	/** What the source and the cache call it. */
+	/** The file's name in cache keys. */
 	#key: string | undefined;
-	/** What people see of it. */
+	/** The file's name in usage reports. */
 	readonly #name: string;
 
 	/** Use `openFile` instead. */
@@ -95,7 +95,7 @@ export class OpenedFile implements AsyncDisposable {
 		readonly start?: number;
 		readonly once?: boolean;
 	} = {}): ReadableStream<Uint8Array> {
-		return ReadableStream.from(once ? this.#piecesOnce(start) : this.#pieces(start)) as ReadableStream<Uint8Array>;
+		return ReadableStream.from(once ? this.#uncachedChunks(start) : this.#chunks(start)) as ReadableStream<Uint8Array>;
 	}
 
 	/**
@@ -103,7 +103,7 @@ export class OpenedFile implements AsyncDisposable {
 	 * @param options.encoding the encoding of other files, such as `"shift_jis"`
 	 */
 	lines({ encoding }: { readonly encoding?: string } = {}): AsyncGenerator<string, void, undefined> {
-		return readLines(this.#pieces(0), encoding);
+		return readLines(this.#chunks(0), encoding);
 	}
 
 	/** Releases what the source holds. Idempotent. */
@@ -116,42 +116,42 @@ export class OpenedFile implements AsyncDisposable {
 		return this.close();
 	}
 
-	async *#pieces(start: number): AsyncGenerator<Uint8Array, void, undefined> {
+	async *#chunks(start: number): AsyncGenerator<Uint8Array, void, undefined> {
 		const { block } = this.#options;
 		const ahead = new ReadAhead(block);
 		ahead.after(start, 0);
 		for (let offset = start; offset < this.size; ) {
-			const piece = await this.#read({ offset, length: block - (offset % block) }, ahead);
-			yield piece;
-			offset += piece.length;
+			const chunk = await this.#read({ offset, length: block - (offset % block) }, ahead);
+			yield chunk;
+			offset += chunk.length;
 		}
 	}
 
-	/** Ranges become longer as long as they arrive quickly, and several are under way. None is copied. */
-	async *#piecesOnce(start: number): AsyncGenerator<Uint8Array, void, undefined> {
+	/** Ranges grow as long as they arrive quickly, and several are in flight. None is copied. */
+	async *#uncachedChunks(start: number): AsyncGenerator<Uint8Array, void, undefined> {
 		const { block, isChecked = false } = this.#options;
-		this.#checkPlaces(start);
+		this.#checkOffsets(start);
 		const ahead = new ReadAhead(block);
-		const coming: Promise<Uint8Array>[] = [];
+		const pending: Promise<Uint8Array>[] = [];
 		let [offset, next] = [start, start - (start % block)];
 		while (offset < this.size) {
-			const count = 1 + Math.min(ahead.next(), TOGETHER_ONCE);
-			while (coming.length < count && next < this.size) {
+			const count = 1 + Math.min(ahead.next(), MAX_RANGES_AHEAD);
+			while (pending.length < count && next < this.size) {
 				const length = isChecked ? block : ahead.range;
 				const range = this.#timed(next / block, length / block, ahead);
-				// The reader gets the error when it comes to this range.
+				// The reader gets the error when it reaches this range.
 				range.catch(() => undefined);
-				coming.push(range);
+				pending.push(range);
 				next += length;
 			}
-			const piece = (await coming.shift()!).subarray(offset % block);
-			noteUse(this.#name, "read", piece.length);
-			offset += piece.length;
-			yield piece;
+			const chunk = (await pending.shift()!).subarray(offset % block);
+			recordUse(this.#name, "read", chunk.length);
+			offset += chunk.length;
+			yield chunk;
 		}
 	}
 
-	#checkPlaces(...numbers: readonly number[]): void {
+	#checkOffsets(...numbers: readonly number[]): void {
 		for (const number of numbers) {
 			if (!Number.isSafeInteger(number) || number < 0)
 				throw fileError(
@@ -162,25 +162,25 @@ export class OpenedFile implements AsyncDisposable {
 	}
 
 	async #read({ offset, length, isShared = false }: Range, ahead: ReadAhead): Promise<Uint8Array> {
-		this.#checkPlaces(offset, length);
+		this.#checkOffsets(offset, length);
 		const end = Math.min(this.size, offset + length);
 		if (end <= offset) return new Uint8Array();
 		const { block } = this.#options;
-		noteUse(this.#name, "read", end - offset);
+		recordUse(this.#name, "read", end - offset);
 		const first = Math.floor(offset / block);
 		const last = Math.floor((end - 1) / block);
-		const more = ahead.after(offset, end - offset);
+		const aheadCount = ahead.after(offset, end - offset);
 		if (first === last) {
-			const coming = this.#block(first, ahead);
-			this.#fetchAhead(last, more, ahead);
-			const part = (await coming).subarray(offset - first * block, end - first * block);
+			const pending = this.#block(first, ahead);
+			this.#fetchAhead(last, aheadCount, ahead);
+			const part = (await pending).subarray(offset - first * block, end - first * block);
 			return isShared ? part : part.slice();
 		}
 		const bytes = new Uint8Array(end - offset);
-		for (let next = first; next <= last; next += TOGETHER) {
-			const count = Math.min(TOGETHER, last + 1 - next);
+		for (let next = first; next <= last; next += MAX_PARALLEL_BLOCKS) {
+			const count = Math.min(MAX_PARALLEL_BLOCKS, last + 1 - next);
 			const blocks = Promise.all(Array.from({ length: count }, (_, i) => this.#block(next + i, ahead)));
-			if (next + count > last) this.#fetchAhead(last, more, ahead);
+			if (next + count > last) this.#fetchAhead(last, aheadCount, ahead);
 			for (const [i, one] of (await blocks).entries()) {
 				const from = (next + i) * block;
 				const part = one.subarray(Math.max(0, offset - from), end - from);
@@ -190,23 +190,23 @@ export class OpenedFile implements AsyncDisposable {
 		return bytes;
 	}
 
-	/** While blocks arrive quickly, several come with one request, and twice as many are fetched ahead. */
+	/** While blocks arrive quickly, one request fetches several, and the read-ahead doubles. */
 	#fetchAhead(last: number, count: number, ahead: ReadAhead): void {
 		const { block, cache, source, isChecked = false } = this.#options;
-		const longest = isChecked ? 1 : Math.min(count, ahead.range / block);
-		// If too many blocks were fetched, they would replace each other in the cache before anybody reads them.
-		const most = Math.min(longest > 1 ? 2 * count : count, Math.floor(cache.limit / block / 4));
-		const together = Math.max(1, Math.min(longest, Math.floor(most / 2)));
+		const maxRange = isChecked ? 1 : Math.min(count, ahead.range / block);
+		// Too many prefetched blocks would evict each other before they are read.
+		const maxAhead = Math.min(maxRange > 1 ? 2 * count : count, Math.floor(cache.limit / block / 4));
+		const rangeBlocks = Math.max(1, Math.min(maxRange, Math.floor(maxAhead / 2)));
 		const blocks = Math.ceil(this.size / block);
-		const end = Math.min(last + 1 + most, blocks);
+		const end = Math.min(last + 1 + maxAhead, blocks);
 		for (let first = last + 1; first < end; ) {
 			const keys: string[] = [];
-			for (let at = first; at < Math.min(first + together, end) && cache.lacks(this.#keyOf(at)); at += 1)
+			for (let at = first; at < Math.min(first + rangeBlocks, end) && cache.lacks(this.#keyOf(at)); at += 1)
 				keys.push(this.#keyOf(at));
-			// After the next reads, there is room for a whole range.
-			if (keys.length < together && first + keys.length === end && end < blocks) return;
+			// Wait until later reads have moved the window far enough for a whole range.
+			if (keys.length < rangeBlocks && first + keys.length === end && end < blocks) return;
 			const index = first;
-			// Whoever needs the block later asks for it again, and gets the error.
+			// A later read fetches the block again, and gets the error.
 			if (keys.length <= 1) this.#block(index, ahead).catch(() => undefined);
 			else cache.getRange(keys, () => this.#timed(index, keys.length, ahead), { block, isHere: source.isHere });
 			first += Math.max(1, keys.length);
@@ -222,7 +222,7 @@ export class OpenedFile implements AsyncDisposable {
 		const { block, clock } = this.#options;
 		const start = clock.now();
 		const bytes = await this.#traced(index * block, count * block);
-		ahead.took(clock.now() - start);
+		ahead.recordLatency(clock.now() - start);
 		return bytes;
 	}
 
@@ -232,13 +232,13 @@ export class OpenedFile implements AsyncDisposable {
 		return [this.#key, state.version, block, index].join("\0");
 	}
 
-	/** A program's fetches belong to its span. Those of a mount are for other programs, so each begins a trace. */
+	/** A program's fetches belong to its span. Those of a mount serve other programs, so each starts a trace. */
 	#traced(offset: number, length: number): Promise<Uint8Array> {
 		const { tracer } = callTracing;
 		const { source, path, inBackground = false } = this.#options;
 		const within = inBackground ? undefined : tracer?.current();
 		if (tracer?.around === undefined || (within === undefined && !inBackground)) return this.#fetch(offset, length);
-		// The query of an address may be a signature.
+		// The query of an address may contain a signature.
 		const attributes = {
 			"skein.file": source.nameOf(path).replace(/^(https?:[^?]*)\?.*/s, "$1"),
 			"skein.offset": offset,
@@ -251,8 +251,8 @@ export class OpenedFile implements AsyncDisposable {
 		const limit = { clock, timeout, address, isKnown: true, inBackground, signal };
 		const order = { version: state.version, offset, length: Math.min(length, this.size - offset) };
 		await bandwidth?.take(order.length);
-		return withinLimit(limit, async (patience) => {
-			const bytes = await source.read(path, order, patience);
+		return withRetries(limit, async (idleTimer) => {
+			const bytes = await source.read(path, order, idleTimer);
 			if (bytes.length === order.length) return bytes;
 			const what = `${address} returned ${bytes.length} of ${order.length} bytes`;
 			throw fileError("EIO", what, undefined, { retryIn: 0 });

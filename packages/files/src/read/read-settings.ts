@@ -2,11 +2,11 @@
 import { type Duration, parseBytes, parseDuration, realClock, SkeinError } from "@skein/kernel";
 import { openTracing } from "@skein/runtime/seam";
 import { BlockCache, isBlockSize } from "../cache/block-cache.js";
-import { type BlockFolder, KeptBlocks } from "../cache/kept-blocks.js";
+import { type BlockFolder, DiskCache } from "../cache/disk-cache.js";
 import { encrypted, openShare, readCacheKey } from "../cache/shared-cache.js";
 import { fileError } from "../file-error.js";
 import type { StoreOptions } from "../open-source.js";
-import { Bandwidth } from "./read-pace.js";
+import { Bandwidth } from "./read-ahead.js";
 
 /** Caching, timeout and bandwidth of reads. */
 export interface OpenOptions extends StoreOptions {
@@ -31,8 +31,8 @@ export interface OpenOptions extends StoreOptions {
 
 export interface ReadSettings {
 	readonly cache: BlockCache;
-	/** The folder behind the cache, if there is one. */
-	readonly kept?: BlockFolder;
+	/** The disk cache behind `cache`, if there is one. */
+	readonly disk?: BlockFolder;
 	/** Bytes. */
 	readonly block: number;
 	/** Milliseconds. */
@@ -41,17 +41,14 @@ export interface ReadSettings {
 	readonly bandwidth?: Bandwidth;
 }
 
-const MEMORY = 256 * 1024 * 1024;
+const MEMORY_CACHE_BYTES = 256 * 1024 * 1024;
 
-const shared = new BlockCache(MEMORY);
+const shared = new BlockCache(MEMORY_CACHE_BYTES);
 
-/**
- * The caches in folders. Files that are opened separately share them, so that the size of each folder is counted only
- * once.
- */
-const inFolders = new Map<string, Promise<{ cache: BlockCache; kept: KeptBlocks }>>();
+/** The caches by directory. Files that are opened separately share them, so that each directory is counted once. */
+const diskCaches = new Map<string, Promise<{ cache: BlockCache; disk: DiskCache }>>();
 
-/** The same for shares. */
+/** The same for quotas. */
 const shares = new Map<string, Promise<BlockFolder>>();
 
 /**
@@ -65,11 +62,11 @@ export async function readSettings(options: OpenOptions, from: string | readonly
 	const bytes = parseBytes(block, "block");
 	if (!isBlockSize(bytes))
 		throw new SkeinError("SKEIN_CONFIG_INVALID", `block: must be between 64 KiB and 16 MiB, not ${String(block)}`);
-	const settings = { block: bytes, timeout: parseDuration(timeout, "timeout"), ...limitOf(options) };
+	const settings = { block: bytes, timeout: parseDuration(timeout, "timeout"), ...bandwidthOf(options) };
 	if (cache !== undefined) {
-		const whole = await cacheIn(cache, parseBytes(limit ?? "10Gi", "limit"));
-		const kept = await partOf(whole.kept, options, [from].flat().join(" "));
-		return { ...settings, kept, cache: kept === whole.kept ? whole.cache : whole.cache.before(kept) };
+		const opened = await cacheIn(cache, parseBytes(limit ?? "10Gi", "limit"));
+		const disk = await viewOf(opened.disk, options, [from].flat().join(" "));
+		return { ...settings, disk, cache: disk === opened.disk ? opened.cache : opened.cache.before(disk) };
 	}
 	const needsFolder = (["share", "cacheKey"] as const).find((name) => options[name] !== undefined);
 	if (needsFolder !== undefined)
@@ -77,7 +74,7 @@ export async function readSettings(options: OpenOptions, from: string | readonly
 	return { ...settings, cache: limit === undefined ? shared : new BlockCache(parseBytes(limit, "limit")) };
 }
 
-function limitOf({ bandwidth }: OpenOptions): Pick<ReadSettings, "bandwidth"> {
+function bandwidthOf({ bandwidth }: OpenOptions): Pick<ReadSettings, "bandwidth"> {
 	if (bandwidth === undefined) return {};
 	const perSecond = parseBytes(bandwidth, "bandwidth");
 	if (perSecond >= 1) return { bandwidth: new Bandwidth(perSecond, realClock) };
@@ -87,32 +84,32 @@ function limitOf({ bandwidth }: OpenOptions): Pick<ReadSettings, "bandwidth"> {
 	);
 }
 
-/** If several limits were given for one folder, the last one applies. */
-async function cacheIn(folder: string, limit: number): Promise<{ cache: BlockCache; kept: KeptBlocks }> {
+/** If several limits were given for one directory, the last one applies. */
+async function cacheIn(folder: string, limit: number): Promise<{ cache: BlockCache; disk: DiskCache }> {
 	const opening =
-		inFolders.get(folder) ??
-		KeptBlocks.open(folder, limit).then((kept) => ({ kept, cache: new BlockCache(MEMORY, kept) }));
-	inFolders.set(folder, opening);
+		diskCaches.get(folder) ??
+		DiskCache.open(folder, limit).then((disk) => ({ disk, cache: new BlockCache(MEMORY_CACHE_BYTES, disk) }));
+	diskCaches.set(folder, opening);
 	try {
 		const opened = await opening;
-		opened.kept.limit = limit;
+		opened.disk.limit = limit;
 		return opened;
 	} catch (error) {
-		inFolders.delete(folder);
+		diskCaches.delete(folder);
 		throw error;
 	}
 }
 
-async function partOf(kept: KeptBlocks, { share, cacheKey }: OpenOptions, reader: string): Promise<BlockFolder> {
+async function viewOf(disk: DiskCache, { share, cacheKey }: OpenOptions, reader: string): Promise<BlockFolder> {
 	const secret = cacheKey === undefined ? undefined : await readCacheKey(cacheKey);
-	let folder: BlockFolder = kept;
+	let folder: BlockFolder = disk;
 	if (share !== undefined) {
 		const bytes = parseBytes(share, "share");
-		const id = [kept.folder, reader, bytes].join("\0");
-		if (!shares.has(id)) shares.set(id, openShare(kept, reader, bytes));
+		const id = [disk.folder, reader, bytes].join("\0");
+		if (!shares.has(id)) shares.set(id, openShare(disk, reader, bytes));
 		folder = await shares.get(id)!.catch((error: Error) => {
 			shares.delete(id);
-			throw fileError("EACCES", `${kept.folder} cannot be used as a cache: ${error.message}`);
+			throw fileError("EACCES", `${disk.folder} cannot be used as a cache: ${error.message}`);
 		});
 	}
 	return secret === undefined ? folder : encrypted(folder, secret);

@@ -1,4 +1,4 @@
-/** What reading and writing on this machine have in common: where a path leads, and which version a file has. */
+/** Path resolution and file versions, for reading and writing on this machine. */
 import { lstat, realpath, stat } from "node:fs/promises";
 import { join, sep } from "node:path";
 import type { FileState } from "@skein/kernel";
@@ -7,11 +7,11 @@ import { fileError } from "../file-error.js";
 export type Stats = Awaited<ReturnType<typeof statOf>>;
 export const statOf = (path: string) => stat(path, { bigint: true });
 
-/** A file that is being written lies beside its later place, under a name that no reader sees. */
-export const DRAFT = ".skein-draft-";
+/** A file that is being written is in its final directory, under a name that readers do not see. */
+export const DRAFT_PREFIX = ".skein-draft-";
 export const isDraft = (name: string): boolean => /^\.skein-draft-[0-9a-f-]{36}$/.test(name);
 
-/** The real path, if it is inside the folder. @param where names the path in errors */
+/** The real path, if it is inside the directory. @param where names the path in errors */
 export async function locate(folder: string, path: string, where: string): Promise<string> {
 	checkNames(path, where);
 	const [root, real] = await Promise.all([realpath(folder), realpath(join(folder, path))]);
@@ -40,17 +40,17 @@ export function stateOf(found: Stats): FileState {
 	return { kind, size, modified: Number(found.mtimeNs / 1_000_000n), version: versionOf(found) };
 }
 
-/** This includes the time of the last change of any kind, because programs can set the time of the last write. */
+/** This includes ctime, because programs can set mtime. */
 export const versionOf = ({ dev, ino, size, mtimeNs, ctimeNs }: Stats): string =>
 	[dev, ino, size, mtimeNs, ctimeNs].map((part) => part.toString(36)).join("-");
 
 export const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException).code;
 
-export const unless =
+export const ignoring =
 	(...codes: readonly string[]) =>
 	(error: unknown): undefined => {
 		if (!codes.includes(codeOf(error) ?? "")) throw error;
 	};
 
 export const findState = (path: string): Promise<Stats | undefined> =>
-	lstat(path, { bigint: true }).catch(unless("ENOENT"));
+	lstat(path, { bigint: true }).catch(ignoring("ENOENT"));

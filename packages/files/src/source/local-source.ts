@@ -1,8 +1,8 @@
 /**
- * A folder or file of this machine. Nodes use it for what they offer.
+ * A directory or file on this machine. Nodes use it for what they serve.
  *
- * L1  everything that is read is inside the folder, wherever links lead: the path is checked before the file is opened,
- *     and again afterwards.
+ * L1  everything that is read is inside the directory, wherever links point: the path is checked before the file is
+ *     opened, and again afterwards.
  * L2  the bytes belong to one version: the file is the same before and after they are read.
  */
 import { constants } from "node:fs";
@@ -14,8 +14,8 @@ import { type MountedPath, shownEntries, shownState } from "../links.js";
 import { checkNames, isDraft, locate, type Stats, stateOf, statOf, versionOf } from "./local-paths.js";
 import { LocalWriting } from "./local-writing.js";
 
-/** How many entries of a folder are read at the same time. */
-const TOGETHER = 64;
+/** How many entries of a directory are examined at the same time. */
+const CONCURRENCY = 64;
 
 export class LocalSource implements FileSource {
 	readonly isHere = true;
@@ -23,7 +23,7 @@ export class LocalSource implements FileSource {
 	readonly #folder: string;
 	readonly #address: string;
 
-	/** @param address the name of the folder in errors, which do not show its real path */
+	/** @param address names the directory in errors, which do not reveal its real path */
 	constructor(folder: string, address: string, { isOffered = false } = {}) {
 		this.#folder = folder;
 		this.#address = address;
@@ -35,11 +35,11 @@ export class LocalSource implements FileSource {
 	}
 
 	stat(path: string): Promise<FileState> {
-		return this.#saying(path, async () => stateOf(await statOf(await this.#locate(path))));
+		return this.#withFileErrors(path, async () => stateOf(await statOf(await this.#locate(path))));
 	}
 
 	list(path: string): Promise<FolderEntry[]> {
-		return this.#saying(path, async () => {
+		return this.#withFileErrors(path, async () => {
 			const folder = await this.#locate(path);
 			return entriesOf(folder, async (name) => {
 				const found = await lstat(join(folder, name), { bigint: true });
@@ -48,7 +48,7 @@ export class LocalSource implements FileSource {
 		});
 	}
 
-	/** @param top the beginning of all paths, which the caller has mounted */
+	/** @param top the prefix of all paths, which the caller has mounted */
 	withLinks(top = ""): FileSource & Pick<LocalSource, "stat" | "list"> {
 		const at = (path: string): MountedPath => {
 			const where = nameBelow(this.#address, path);
@@ -59,16 +59,16 @@ export class LocalSource implements FileSource {
 			isHere: true,
 			writing: this.writing,
 			nameOf: (path) => this.nameOf(path),
-			stat: (path: string) => this.#saying(path, () => shownState(at(path))),
+			stat: (path: string) => this.#withFileErrors(path, () => shownState(at(path))),
 			list: (path: string) =>
-				this.#saying(path, async () => entriesOf(await this.#locate(path), await shownEntries(at(path)))),
+				this.#withFileErrors(path, async () => entriesOf(await this.#locate(path), await shownEntries(at(path)))),
 			read: (path, order) => this.read(path, order),
 			close: () => this.close(),
 		};
 	}
 
 	read(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
-		return this.#saying(path, async () => {
+		return this.#withFileErrors(path, async () => {
 			const real = await this.#locate(path);
 			if (!(await statOf(real)).isFile())
 				throw fileError("EISDIR", `${nameBelow(this.#address, path)} is not a regular file`);
@@ -76,8 +76,8 @@ export class LocalSource implements FileSource {
 			try {
 				const opened = await this.#sameVersion(file, path, version);
 				const size = Math.max(0, Math.min(length, Number(opened.size) - offset));
-				const [bytes, now] = await Promise.all([readExactly(file, offset, size), this.#locate(path).then(statOf)]);
-				if (now.dev !== opened.dev || now.ino !== opened.ino) throw this.#changed(path);
+				const [bytes, current] = await Promise.all([readExactly(file, offset, size), this.#locate(path).then(statOf)]);
+				if (current.dev !== opened.dev || current.ino !== opened.ino) throw this.#changed(path);
 				await this.#sameVersion(file, path, version);
 				return bytes;
 			} finally {
@@ -93,40 +93,46 @@ export class LocalSource implements FileSource {
 	}
 
 	async #sameVersion(file: FileHandle, path: string, version: string): Promise<Stats> {
-		const now = await file.stat({ bigint: true });
-		if (versionOf(now) !== version) throw this.#changed(path);
-		return now;
+		const current = await file.stat({ bigint: true });
+		if (versionOf(current) !== version) throw this.#changed(path);
+		return current;
 	}
 
 	#changed(path: string): Error {
 		return fileError("ESTALE", `${nameBelow(this.#address, path)} changed while it was being read; open it again`);
 	}
 
-	async #saying<T>(path: string, work: () => Promise<T>): Promise<T> {
+	async #withFileErrors<T>(path: string, work: () => Promise<T>): Promise<T> {
 		try {
 			return await work();
 		} catch (error) {
-			// Callers of other machines learn no names of files.
-			const isOwn = this.#address.startsWith("file:");
-			throw asFileError(error, nameBelow(this.#address, path), isOwn ? nearestFileHint(join(this.#folder, path)) : "");
+			// Do not reveal file names to remote callers.
+			const isLocal = this.#address.startsWith("file:");
+			throw asFileError(
+				error,
+				nameBelow(this.#address, path),
+				isLocal ? nearestFileHint(join(this.#folder, path)) : "",
+			);
 		}
 	}
 }
 
-async function entriesOf(folder: string, look: (name: string) => Promise<FileState>): Promise<FolderEntry[]> {
+async function entriesOf(folder: string, statEntry: (name: string) => Promise<FileState>): Promise<FolderEntry[]> {
 	const found = (await readdir(folder)).filter((name) => !isDraft(name));
-	// This is a link that leads nowhere or outside, or a file that was deleted in the meantime.
+	// This is a link that is broken or points outside, or a file that was deleted in the meantime.
 	const unknown = (): FileState => ({ kind: "other", size: 0, modified: 0, version: "" });
 	const entries: FolderEntry[] = [];
 	while (entries.length < found.length) {
-		const some = found.slice(entries.length, entries.length + TOGETHER);
-		entries.push(...(await Promise.all(some.map(async (name) => ({ name, ...(await look(name).catch(unknown)) })))));
+		const batch = found.slice(entries.length, entries.length + CONCURRENCY);
+		entries.push(
+			...(await Promise.all(batch.map(async (name) => ({ name, ...(await statEntry(name).catch(unknown)) })))),
+		);
 	}
 	return entries;
 }
 
 async function readExactly(file: FileHandle, offset: number, length: number): Promise<Uint8Array> {
-	// Only the part that was filled is returned, so nobody has to clear the memory first.
+	// Only the filled part is returned, so the memory need not be zeroed.
 	const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
 	let filled = 0;
 	while (filled < length) {

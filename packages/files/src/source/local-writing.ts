@@ -1,10 +1,10 @@
 /**
- * Changes a folder of this machine. A file is written under a hidden name beside its place, and then renamed.
+ * Changes a directory on this machine. A file is written under a hidden name in its directory, and then renamed.
  *
- * W1  everything that is changed is inside the folder, wherever links lead, and is not the folder itself.
- * W2  all that is known of a draft is in its ticket and on the disk. So a node that was started again goes on with it,
- *     and can tell whether it has stored it.
- * W3  nothing is removed by a path that leads through a link. Links in the address do not count.
+ * W1  everything that is changed is inside the directory, wherever links point, and is not the directory itself.
+ * W2  a draft's whole state is in its ticket and on disk. So a restarted node can resume it, and can tell whether it
+ *     has already stored it.
+ * W3  nothing is removed by a path that goes through a link. Links in the address do not count.
  */
 import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
@@ -17,41 +17,40 @@ import {
 	type Patience,
 	syncDirectory,
 } from "@skein/kernel";
-import { asWriteError, fileError, nameBelow, writtenMeanwhile } from "../file-error.js";
+import { asWriteError, fileError, nameBelow, writeConflict } from "../file-error.js";
 import {
+	commitDraft,
 	createDraft,
 	type DraftTicket,
-	draftBeside,
+	draftPath,
 	identityOf,
-	noteRenamed,
-	putInPlace,
+	previousOwnership,
+	recordRename,
 	renameWithOwner,
-	rightsLeftAt,
 	writeInto,
 } from "./local-drafts.js";
 import {
 	checkNames,
 	codeOf,
 	findState,
+	ignoring,
 	isDraft,
 	locate,
 	namesOf,
 	type Stats,
 	stateOf,
 	statOf,
-	unless,
 	versionOf,
 } from "./local-paths.js";
 
-/** The bytes of one part. */
-export const PART = 2 * 1024 * 1024;
+export const PART_BYTES = 2 * 1024 * 1024;
 
 export class LocalWriting implements FileWriting {
 	readonly #folder: string;
 	readonly #address: string;
 	readonly #isOffered: boolean;
 
-	/** @param address the name of the folder in errors */
+	/** @param address names the directory in errors */
 	constructor(folder: string, address: string, isOffered: boolean) {
 		this.#isOffered = isOffered;
 		this.#folder = folder;
@@ -59,7 +58,7 @@ export class LocalWriting implements FileWriting {
 	}
 
 	check(path: string): Promise<void> {
-		return this.#saying(path, async () =>
+		return this.#withFileErrors(path, async () =>
 			fs.access(await locate(this.#folder, path, nameBelow(this.#address, path)), constants.W_OK),
 		);
 	}
@@ -67,7 +66,7 @@ export class LocalWriting implements FileWriting {
 	async begin(path: string, replaces: string | null | undefined, _?: Patience, mode?: number): Promise<FileDraft> {
 		const ticket = await this.makeDraft(path, replaces, mode);
 		return {
-			partLength: () => PART,
+			partLength: () => PART_BYTES,
 			write: (part) => this.writeDraft(path, ticket, part),
 			store: (last) => this.storeDraft(path, ticket, last),
 			discard: () => this.discardDraft(path, ticket),
@@ -75,44 +74,44 @@ export class LocalWriting implements FileWriting {
 	}
 
 	makeDraft(path: string, replaces: string | null | undefined, mode?: number): Promise<DraftTicket> {
-		return this.#saying(path, async () => {
+		return this.#withFileErrors(path, async () => {
 			const target = await this.#target(path, { makesFolders: true });
-			const now = await findState(target);
-			if (now?.isFile() === false)
+			const current = await findState(target);
+			if (current?.isFile() === false)
 				throw fileError(
-					now.isDirectory() ? "EISDIR" : "EINVAL",
+					current.isDirectory() ? "EISDIR" : "EINVAL",
 					`${nameBelow(this.#address, path)} exists and is not a regular file`,
 				);
-			if (replaces !== undefined && replaces !== (now === undefined ? null : versionOf(now)))
-				throw writtenMeanwhile(nameBelow(this.#address, path));
-			return createDraft(target, now, mode);
+			if (replaces !== undefined && replaces !== (current === undefined ? null : versionOf(current)))
+				throw writeConflict(nameBelow(this.#address, path));
+			return createDraft(target, current, mode);
 		});
 	}
 
 	writeDraft(path: string, ticket: DraftTicket, part: DraftPart): Promise<void> {
-		return this.#saying(path, async () => {
-			const draft = draftBeside(await this.#target(path), ticket);
+		return this.#withFileErrors(path, async () => {
+			const draft = draftPath(await this.#target(path), ticket);
 			if ((await writeInto(draft, part)) === undefined) throw this.#lost(path);
 		});
 	}
 
 	storeDraft(path: string, ticket: DraftTicket, last: DraftPart): Promise<FileState> {
-		return this.#saying(path, async () => {
+		return this.#withFileErrors(path, async () => {
 			const target = await this.#target(path);
-			const draft = draftBeside(target, ticket);
+			const draft = draftPath(target, ticket);
 			const size = await writeInto(draft, last);
 			if (size !== undefined && size !== last.offset + last.bytes.length) throw this.#lost(path);
-			const stored = await inTurn(target, async () => {
-				const now = await findState(target);
-				// If it is in its place, the answer to an earlier call was lost.
-				if (now === undefined || identityOf(now) !== ticket.identity) {
+			const stored = await withLock(target, async () => {
+				const current = await findState(target);
+				// If the draft is already in place, this is a retry of a call whose response was lost.
+				if (current === undefined || identityOf(current) !== ticket.identity) {
 					if (size === undefined) throw this.#lost(path);
-					const isSame = (now === undefined ? null : versionOf(now)) === ticket.replaces;
-					if (!isSame || !(await putInPlace(draft, target, now === undefined)))
-						throw writtenMeanwhile(nameBelow(this.#address, path));
+					const isSame = (current === undefined ? null : versionOf(current)) === ticket.replaces;
+					if (!isSame || !(await commitDraft(draft, target, current === undefined)))
+						throw writeConflict(nameBelow(this.#address, path));
 				}
 				await fs.rm(draft, { force: true });
-				if (ticket.mode !== undefined) await fs.chmod(target, ticket.mode & 0o777).catch(unless("EPERM", "ENOTSUP"));
+				if (ticket.mode !== undefined) await fs.chmod(target, ticket.mode & 0o777).catch(ignoring("EPERM", "ENOTSUP"));
 				return statOf(target);
 			});
 			await syncDirectory(dirname(target));
@@ -121,23 +120,23 @@ export class LocalWriting implements FileWriting {
 	}
 
 	discardDraft(path: string, ticket: DraftTicket): Promise<void> {
-		return this.#saying(path, async () => fs.rm(draftBeside(await this.#target(path), ticket), { force: true }));
+		return this.#withFileErrors(path, async () => fs.rm(draftPath(await this.#target(path), ticket), { force: true }));
 	}
 
 	makeFolder(path: string, _?: Patience, mode?: number): Promise<void> {
-		return this.#saying(path, async () => {
-			const place = await this.#place(path);
-			await fs.mkdir(place, (mode ?? 0o777) & 0o777);
-			if (mode !== undefined) await changeMode(place, mode).catch(unless("EPERM", "ENOTSUP"));
+		return this.#withFileErrors(path, async () => {
+			const entry = await this.#entryPath(path);
+			await fs.mkdir(entry, (mode ?? 0o777) & 0o777);
+			if (mode !== undefined) await changeMode(entry, mode).catch(ignoring("EPERM", "ENOTSUP"));
 		});
 	}
 
 	setMode(path: string, mode: number): Promise<void> {
-		return this.#saying(path, async () => {
+		return this.#withFileErrors(path, async () => {
 			if (namesOf(path).length === 0 && this.#isOffered)
 				throw fileError("EPERM", `${this.#address}: only its node can change the permissions of a served directory`);
 			const target = await this.#target(path);
-			await inTurn(target, () => changeMode(target, mode));
+			await withLock(target, () => changeMode(target, mode));
 		});
 	}
 
@@ -149,13 +148,13 @@ export class LocalWriting implements FileWriting {
 		return this.hasLinkBelow("", path);
 	}
 
-	/** @param top the beginning of the path, which the caller has named in its address */
+	/** @param top the prefix of the path that the caller has named in its address */
 	hasLinkBelow(top: string, path: string): Promise<boolean> {
-		return this.#saying(path, async () => {
+		return this.#withFileErrors(path, async () => {
 			const names = namesOf(path);
 			checkNames(path, nameBelow(this.#address, path));
 			for (let count = namesOf(top).length + 1; count <= names.length; count += 1) {
-				const found = await findState(await this.#place(names.slice(0, count).join("/")));
+				const found = await findState(await this.#entryPath(names.slice(0, count).join("/")));
 				if (found?.isSymbolicLink() === true) return true;
 			}
 			return false;
@@ -163,36 +162,39 @@ export class LocalWriting implements FileWriting {
 	}
 
 	removeBelow(top: string, path: string, kind: "file" | "folder"): Promise<void> {
-		return this.#saying(path, async () => {
-			const place = await this.#place(path);
+		return this.#withFileErrors(path, async () => {
+			const entry = await this.#entryPath(path);
 			if (await this.hasLinkBelow(top, namesOf(path).slice(0, -1).join("/")))
 				throw fileError(
 					"EPERM",
 					`${nameBelow(this.#address, path)} is reached through a symbolic link; remove it by its real path`,
 				);
-			if (kind === "file") return inTurn(place, () => fs.unlink(place));
-			// Outside of mounts, a link to a folder is shown as a folder.
-			const isLink = (await fs.lstat(place)).isSymbolicLink();
+			if (kind === "file") return withLock(entry, () => fs.unlink(entry));
+			// Outside mounts, a link to a directory is shown as a directory.
+			const isLink = (await fs.lstat(entry)).isSymbolicLink();
 			const real = await locate(this.#folder, path, nameBelow(this.#address, path));
 			const names = await fs.readdir(real);
 			if (!names.every(isDraft))
 				throw fileError("ENOTEMPTY", `${nameBelow(this.#address, path)}: the directory is not empty`);
-			if (isLink) return fs.unlink(place);
-			// Nobody sees the drafts, so nobody else could remove them. Their writers get an error.
+			if (isLink) return fs.unlink(entry);
+			// Drafts are hidden, so no client could remove them. Their writers get an error.
 			for (const name of names) await fs.rm(join(real, name), { force: true });
-			await fs.rmdir(place);
+			await fs.rmdir(entry);
 		});
 	}
 
 	rename(path: string, to: string): Promise<void> {
-		return this.#saying(path, async () => {
-			const [from, target] = [await this.#place(path), await this.#place(to)];
-			await inTurn(target, async () => {
+		return this.#withFileErrors(path, async () => {
+			const [from, target] = [await this.#entryPath(path), await this.#entryPath(to)];
+			await withLock(target, async () => {
 				const moved = await fs.lstat(from);
-				const [own, replaced = rightsLeftAt(target)] = await Promise.all([this.#findFile(path), this.#findFile(to)]);
+				const [own, replaced = previousOwnership(target)] = await Promise.all([
+					this.#findFile(path),
+					this.#findFile(to),
+				]);
 				const rename = () => fs.rename(from, target);
 				await (moved.isFile() && replaced !== undefined ? renameWithOwner(from, replaced, rename) : rename());
-				if (own !== undefined) noteRenamed(from, own);
+				if (own !== undefined) recordRename(from, own);
 			});
 			await syncDirectory(dirname(target));
 		});
@@ -202,12 +204,12 @@ export class LocalWriting implements FileWriting {
 	async #findFile(path: string): Promise<Stats | undefined> {
 		const found = await this.#target(path)
 			.then(statOf)
-			.catch(unless("ENOENT", "ENOTDIR", "ELOOP", "EACCES", "SKEIN_FILES_DENIED"));
+			.catch(ignoring("ENOENT", "ENOTDIR", "ELOOP", "EACCES", "SKEIN_FILES_DENIED"));
 		return found?.isFile() === true ? found : undefined;
 	}
 
-	/** The real path of a name, which itself may be missing or a link. */
-	async #place(path: string, { makesFolders = false } = {}): Promise<string> {
+	/** Resolves the parent directories of a path. The last name may be missing, or a link. */
+	async #entryPath(path: string, { makesFolders = false } = {}): Promise<string> {
 		const where = nameBelow(this.#address, path);
 		const [root, inner] = this.#within(path);
 		checkNames(inner, where);
@@ -218,21 +220,21 @@ export class LocalWriting implements FileWriting {
 			const attempt = () => locate(root, names.slice(0, count).join("/"), where);
 			return attempt().catch(async (error) => {
 				if (!makesFolders || count === 0 || codeOf(error) !== "ENOENT") throw error;
-				await fs.mkdir(join(await find(count - 1), names[count - 1]!)).catch(unless("EEXIST"));
+				await fs.mkdir(join(await find(count - 1), names[count - 1]!)).catch(ignoring("EEXIST"));
 				return attempt();
 			});
 		};
 		return join(await find(names.length), last);
 	}
 
-	/** The real path of a file that is written. A link stays, and the file to which it leads is replaced. */
+	/** The real path of a file that is written. A link is preserved, and its target is replaced. */
 	async #target(path: string, options?: { readonly makesFolders: boolean }): Promise<string> {
-		const place = await this.#place(path, options);
-		const isLink = (await findState(place))?.isSymbolicLink() === true;
-		return isLink ? locate(...this.#within(path), nameBelow(this.#address, path)) : place;
+		const entry = await this.#entryPath(path, options);
+		const isLink = (await findState(entry))?.isSymbolicLink() === true;
+		return isLink ? locate(...this.#within(path), nameBelow(this.#address, path)) : entry;
 	}
 
-	/** An address `file:…` that names the file itself has no folder that must not be left. */
+	/** A `file:` address that names the file itself is not confined to a directory. */
 	#within(path: string): [root: string, path: string] {
 		if (path !== "" || this.#isOffered) return [this.#folder, path];
 		const { root } = parse(this.#folder);
@@ -246,7 +248,7 @@ export class LocalWriting implements FileWriting {
 		);
 	}
 
-	async #saying<T>(path: string, work: () => Promise<T>): Promise<T> {
+	async #withFileErrors<T>(path: string, work: () => Promise<T>): Promise<T> {
 		try {
 			return await work();
 		} catch (error) {
@@ -255,17 +257,17 @@ export class LocalWriting implements FileWriting {
 	}
 }
 
-/** A folder keeps the bits that a mount does not show, such as the one that passes its group on. */
+/** A directory keeps the bits that a mount does not show, such as setgid. */
 async function changeMode(path: string, mode: number): Promise<void> {
 	const found = await fs.stat(path);
 	await fs.chmod(path, (mode & 0o777) | (found.isDirectory() ? found.mode & 0o7000 : 0));
 }
 
-const turns = new Map<string, Promise<unknown>>();
+const locks = new Map<string, Promise<unknown>>();
 
-/** Nothing else of this thread replaces the file between the look at its version and the renaming. */
-function inTurn<T>(target: string, work: () => Promise<T>): Promise<T> {
-	const turn = (turns.get(target) ?? Promise.resolve()).then(work, work);
-	turns.set(target, turn);
-	return turn.finally(() => turns.get(target) === turn && turns.delete(target));
+/** Keeps other writers in this thread from replacing the file between the version check and the rename. */
+function withLock<T>(target: string, work: () => Promise<T>): Promise<T> {
+	const result = (locks.get(target) ?? Promise.resolve()).then(work, work);
+	locks.set(target, result);
+	return result.finally(() => locks.get(target) === result && locks.delete(target));
 }

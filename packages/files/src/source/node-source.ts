@@ -1,4 +1,4 @@
-/** Files that a node offers. The node's files service answers. */
+/** The files that a node serves, through calls to its files service. */
 import {
 	type FileSource,
 	type FileState,
@@ -25,86 +25,88 @@ import {
 	storeOffered,
 	writeOffered,
 } from "../offer-files.js";
-import { PART } from "./local-writing.js";
+import { PART_BYTES } from "./local-writing.js";
 
 export class NodeSource implements FileSource {
 	readonly isHere = false;
 	readonly #node: string;
 	readonly #path: string;
-	readonly #by: Placer;
+	readonly #placer: Placer;
 	readonly #calls: AddressedSpawns;
-	/** The path, if the node is asked for links and rights. */
+	/** The path, if links and permissions are requested from the node. */
 	#top: string | undefined;
 
-	/** @param path begins with the name under which the folder is offered; `""` means everything that the node offers */
-	constructor(node: string, path: string, by: Placer) {
+	/**
+	 * @param path starts with the name under which the directory is served; `""` means everything that the node serves
+	 */
+	constructor(node: string, path: string, placer: Placer) {
 		this.#node = node;
 		this.#path = path;
-		this.#by = by;
-		this.#calls = callAt({ node }, {}, by);
+		this.#placer = placer;
+		this.#calls = callAt({ node }, {}, placer);
 	}
 
 	nameOf(path: string): string {
 		return `skein://${this.#node}/${this.#at(path)}`;
 	}
 
-	stat(path: string, patience: Patience): Promise<FileState> {
-		return this.#answer(this.#calls.spawnFn(statOffered, this.#at(path), this.#top), patience);
+	stat(path: string, idleTimer: Patience): Promise<FileState> {
+		return this.#result(this.#calls.spawnFn(statOffered, this.#at(path), this.#top), idleTimer);
 	}
 
-	list(path: string, patience: Patience): Promise<FolderEntry[]> {
-		return this.#answer(this.#calls.spawnFn(listOffered, this.#at(path), this.#top), patience);
+	list(path: string, idleTimer: Patience): Promise<FolderEntry[]> {
+		return this.#result(this.#calls.spawnFn(listOffered, this.#at(path), this.#top), idleTimer);
 	}
 
-	read(path: string, order: ReadOrder, patience: Patience): Promise<Uint8Array> {
-		return this.#answer(this.#calls.spawnFn(readOffered, this.#at(path), order), patience);
+	read(path: string, order: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+		return this.#result(this.#calls.spawnFn(readOffered, this.#at(path), order), idleTimer);
 	}
 
-	hash(path: string, order: ReadOrder, patience: Patience): Promise<string> {
-		return this.#answer(this.#calls.spawnFn(hashOffered, this.#at(path), order), patience);
+	hash(path: string, order: ReadOrder, idleTimer: Patience): Promise<string> {
+		return this.#result(this.#calls.spawnFn(hashOffered, this.#at(path), order), idleTimer);
 	}
 
 	withLinks(): FileSource {
-		const source = new NodeSource(this.#node, this.#path, this.#by);
+		const source = new NodeSource(this.#node, this.#path, this.#placer);
 		source.#top = this.#path;
 		return source;
 	}
 
 	readonly writing: FileWriting = {
-		check: (path, patience) => this.#change(path, { what: "check" }, patience),
-		makeFolder: (path, patience, mode) => this.#change(path, { what: "makeFolder", mode }, patience),
-		setMode: (path, mode, patience) => this.#change(path, { what: "setMode", mode }, patience),
-		remove: (path, kind, patience) => this.#change(path, { what: "remove", kind, top: this.#path }, patience),
-		rename: (path, to, patience) => this.#change(path, { what: "rename", to: this.#at(to) }, patience),
-		hasLink: (path, patience) =>
-			this.#written(this.#calls.spawnFn(hasLinkOffered, this.#at(path), this.#path), patience),
-		begin: async (path, replaces, patience, mode) => {
+		check: (path, idleTimer) => this.#change(path, { what: "check" }, idleTimer),
+		makeFolder: (path, idleTimer, mode) => this.#change(path, { what: "makeFolder", mode }, idleTimer),
+		setMode: (path, mode, idleTimer) => this.#change(path, { what: "setMode", mode }, idleTimer),
+		remove: (path, kind, idleTimer) => this.#change(path, { what: "remove", kind, top: this.#path }, idleTimer),
+		rename: (path, to, idleTimer) => this.#change(path, { what: "rename", to: this.#at(to) }, idleTimer),
+		hasLink: (path, idleTimer) =>
+			this.#writeResult(this.#calls.spawnFn(hasLinkOffered, this.#at(path), this.#path), idleTimer),
+		begin: async (path, replaces, idleTimer, mode) => {
 			const at = this.#at(path);
 			const calls = this.#calls;
-			const ticket = await this.#written(calls.spawnFn(beginOffered, at, replaces, mode), patience);
+			const ticket = await this.#writeResult(calls.spawnFn(beginOffered, at, replaces, mode), idleTimer);
 			return {
-				partLength: () => PART,
-				write: (part, patience) => this.#answer(calls.spawnFn(writeOffered, at, ticket, part), patience),
-				store: (last, patience) => this.#answer(calls.spawnFn(storeOffered, at, ticket, last), patience),
-				discard: (patience) => this.#answer(calls.spawnFn(discardOffered, at, ticket), patience),
+				partLength: () => PART_BYTES,
+				write: (part, idleTimer) => this.#result(calls.spawnFn(writeOffered, at, ticket, part), idleTimer),
+				store: (last, idleTimer) => this.#result(calls.spawnFn(storeOffered, at, ticket, last), idleTimer),
+				discard: (idleTimer) => this.#result(calls.spawnFn(discardOffered, at, ticket), idleTimer),
 			};
 		},
 	};
 
 	async close(): Promise<void> {}
 
-	#change(path: string, change: FolderChange, patience: Patience): Promise<void> {
-		return this.#written(this.#calls.spawnFn(changeOffered, this.#at(path), change), patience);
+	#change(path: string, change: FolderChange, idleTimer: Patience): Promise<void> {
+		return this.#writeResult(this.#calls.spawnFn(changeOffered, this.#at(path), change), idleTimer);
 	}
 
-	async #written<T>(call: JoinHandle<T>, patience: Patience): Promise<T> {
+	async #writeResult<T>(call: JoinHandle<T>, idleTimer: Patience): Promise<T> {
 		try {
-			return await this.#answer(call, patience);
+			return await this.#result(call, idleTimer);
 		} catch (error) {
 			const { cause } = error as Error;
 			if (!isSkeinError(cause) || cause.code !== "SKEIN_FUNCTION_UNKNOWN") throw error;
-			const why = "it serves no directories, or runs a Skein older than 0.3.0";
-			throw fileError("EROFS", `node ${this.#node} does not accept files: ${why}`, cause);
+			const reason = "it serves no directories, or runs a Skein older than 0.3.0";
+			throw fileError("EROFS", `node ${this.#node} does not accept files: ${reason}`, cause);
 		}
 	}
 
@@ -112,13 +114,13 @@ export class NodeSource implements FileSource {
 		return [this.#path, path].filter((part) => part !== "").join("/");
 	}
 
-	async #answer<T>(call: JoinHandle<T>, { signal, heard }: Patience): Promise<T> {
+	async #result<T>(call: JoinHandle<T>, { signal, heard }: Patience): Promise<T> {
 		const stop = (): void => call.abort();
 		signal.addEventListener("abort", stop, { once: true });
 		try {
-			const answer = await call;
+			const result = await call;
 			heard();
-			return answer;
+			return result;
 		} catch (error) {
 			if (errnoOf(error) !== undefined) throw error;
 			if (!isSkeinError(error)) throw fileError("EIO", `node ${this.#node} failed: ${String(error)}`, error);
@@ -127,7 +129,7 @@ export class NodeSource implements FileSource {
 				throw new SkeinError(error.code, error.message, { details, cause: error });
 			}
 			const what = `node ${this.#node} does not serve files: ${error.message}`;
-			// It may be started again. Of a node that was never there, the name may be wrong.
+			// The node may be restarting. If it has never responded, its name may be wrong.
 			throw fileError("EIO", what, error, { retryIn: 0, isAway: true });
 		} finally {
 			signal.removeEventListener("abort", stop);

@@ -1,6 +1,6 @@
 /**
- * Sends requests over HTTP. Programs use `fetch`, because they may have told it of a proxy or of certificates. Skein's
- * own commands ask for ranges with `node:http`, which needs less than half of the processor time.
+ * Sends HTTP requests. Programs use `fetch`, because they may have configured a proxy or certificates for it. Skein's
+ * own commands request ranges with `node:http`, which needs less than half the CPU time.
  */
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
@@ -8,8 +8,8 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 
-/** What is needed of a `Response`. */
-export interface WebAnswer extends Pick<Response, "ok" | "status" | "statusText" | "redirected" | "url" | "text"> {
+/** The subset of `Response` that is used. */
+export interface WebResponse extends Pick<Response, "ok" | "status" | "statusText" | "redirected" | "url" | "text"> {
 	readonly headers: Pick<Headers, "get" | "has">;
 	readonly body: Response["body"] | Readable;
 }
@@ -23,7 +23,7 @@ const MAX_REDIRECTS = 20;
 
 let isDirect = false;
 
-/** From now on, ranges pass `fetch` by. By default they do not if this process may have given it settings. */
+/** Makes range requests bypass `fetch`. By default, they do so unless this process may have configured `fetch`. */
 export function askForRangesDirectly(isWanted = !mayHaveSettings()): void {
 	isDirect = isWanted;
 }
@@ -31,17 +31,17 @@ export function askForRangesDirectly(isWanted = !mayHaveSettings()): void {
 const mayHaveSettings = (): boolean =>
 	process.env.NODE_USE_ENV_PROXY !== undefined || Symbol.for("undici.globalDispatcher.1") in globalThis;
 
-export async function sendRequest(url: string, request: WebRequest): Promise<WebAnswer> {
+export async function sendRequest(url: string, request: WebRequest): Promise<WebResponse> {
 	if (!isDirect || request.headers.range === undefined) return fetch(url, request);
 	let { headers } = request;
 	for (let at = new URL(url), count = 0; count <= MAX_REDIRECTS; count += 1) {
-		const answer = await getAsItIs(at.href, { ...request, headers });
-		const isRedirect = /^30[12378]$/.test(String(answer.status)) && request.redirect !== "manual";
-		const named = isRedirect ? answer.headers.get("location") : null;
-		if (named === null && !isPacked(answer)) return { ...answer, redirected: count > 0 };
-		await dropBody(answer);
-		if (named === null) return fetch(url, request);
-		const next = new URL(named, at);
+		const response = await getRaw(at.href, { ...request, headers });
+		const isRedirect = /^30[12378]$/.test(String(response.status)) && request.redirect !== "manual";
+		const location = isRedirect ? response.headers.get("location") : null;
+		if (location === null && !isCompressed(response)) return { ...response, redirected: count > 0 };
+		await dropBody(response);
+		if (location === null) return fetch(url, request);
+		const next = new URL(location, at);
 		const { authorization: _, ...others } = headers;
 		if (next.origin !== at.origin) headers = others;
 		at = next;
@@ -49,13 +49,13 @@ export async function sendRequest(url: string, request: WebRequest): Promise<Web
 	throw new Error(`it redirects more than ${MAX_REDIRECTS} times`);
 }
 
-/** Follows no redirect, and unpacks nothing. `fetch` cannot be told to leave a packed answer as it is. */
-export async function getAsItIs(url: string, { headers, signal }: WebRequest): Promise<WebAnswer> {
+/** Neither follows redirects nor decompresses. `fetch` cannot be configured to skip decompression. */
+export async function getRaw(url: string, { headers, signal }: WebRequest): Promise<WebResponse> {
 	const { get } = await (url.startsWith("https:") ? import("node:https") : import("node:http"));
-	const sent = get(url, { headers: { accept: "*/*", "user-agent": "node", ...headers }, signal });
-	const [body] = (await once(sent, "response")) as [IncomingMessage];
-	// From now on, whoever reads the body gets the errors.
-	sent.on("error", () => undefined);
+	const request = get(url, { headers: { accept: "*/*", "user-agent": "node", ...headers }, signal });
+	const [body] = (await once(request, "response")) as [IncomingMessage];
+	// From now on, the reader of the body gets the errors.
+	request.on("error", () => undefined);
 	const { statusCode: status = 500, statusMessage: statusText = "" } = body;
 	return {
 		url,
@@ -69,29 +69,29 @@ export async function getAsItIs(url: string, { headers, signal }: WebRequest): P
 	};
 }
 
-/** Gives the pieces of the body to `take` as they arrive, until that returns false. */
-export async function eachPiece({ body }: WebAnswer, take: (piece: Uint8Array) => boolean): Promise<void> {
+/** Passes the chunks of the body to `take` as they arrive, until it returns false. */
+export async function forEachChunk({ body }: WebResponse, take: (chunk: Uint8Array) => boolean): Promise<void> {
 	if (!(body instanceof Readable)) {
-		for await (const piece of body ?? []) if (!take(piece)) return;
+		for await (const chunk of body ?? []) if (!take(chunk)) return;
 		return;
 	}
-	// A loop over this stream would first copy the pieces that wait into a longer one.
+	// Iterating over this stream would first concatenate the buffered chunks.
 	await new Promise<void>((resolve, reject) => {
 		finished(body).then(resolve, reject);
-		body.on("data", (piece: Uint8Array) => {
-			if (body.destroyed || take(piece)) return;
+		body.on("data", (chunk: Uint8Array) => {
+			if (body.destroyed || take(chunk)) return;
 			resolve();
 			body.destroy();
 		});
 	});
 }
 
-/** Stores repeat whatever a writer has said, also `utf-8` and `aws-chunked`. */
-export const isPacked = ({ headers }: WebAnswer): boolean =>
+/** Object stores echo whatever encoding the writer set, even `utf-8` or `aws-chunked`. */
+export const isCompressed = ({ headers }: WebResponse): boolean =>
 	/\b(?:gzip|deflate|br|zstd)\b/i.test(headers.get("content-encoding") ?? "");
 
-/** A part of a packed file cannot be unpacked. That is no error if nobody reads it. */
-export async function dropBody({ body }: WebAnswer): Promise<void> {
+/** A range of a compressed file cannot be decompressed. That error is ignored, because the body is not needed. */
+export async function dropBody({ body }: WebResponse): Promise<void> {
 	if (body instanceof Readable) body.destroy();
 	else await body?.cancel().catch(() => undefined);
 }

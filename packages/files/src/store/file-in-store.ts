@@ -1,11 +1,18 @@
-/** Sends signed requests about a file in an S3-compatible store, or about its bucket. */
+/** Sends signed requests for an object in an S3-compatible store, or for its bucket. */
 import { createHash } from "node:crypto";
 import type { Patience } from "@skein/kernel";
 import { AwsV4Signer } from "aws4fetch";
-import { dropBody, getAsItIs, isPacked, sendRequest, type WebAnswer } from "../source/web-request.js";
+import { dropBody, getRaw, isCompressed, sendRequest, type WebResponse } from "../source/web-request.js";
 import type { WebFile } from "../source/web-source.js";
-import { isOfCredentials, readRefusal, refusalError } from "./store-refusal.js";
-import { bucketUrl, type Credentials, findCredentials, learnRegion, regionOf, searchAgain } from "./store-settings.js";
+import { isAuthError, readStoreError, toFileError } from "./store-errors.js";
+import {
+	bucketUrl,
+	type Credentials,
+	findCredentials,
+	learnRegion,
+	regionOf,
+	resetCredentials,
+} from "./store-settings.js";
 
 export interface StoreAddress {
 	readonly bucket: string;
@@ -13,96 +20,105 @@ export interface StoreAddress {
 }
 
 export interface StoreRequest extends StoreAddress {
-	/** In the order of the alphabet. */
+	/** In alphabetical order. */
 	readonly query?: Readonly<Record<string, string | number | undefined>>;
-	/** Whether a file with a `Content-Encoding` arrives as it is stored. Default: it is unpacked. */
-	readonly staysPacked?: boolean;
+	/** Whether an object with a `Content-Encoding` arrives as it is stored. Default: it is decompressed. */
+	readonly staysCompressed?: boolean;
 }
 
-export interface StoreOrder {
+export interface SendOptions {
 	readonly method: "GET" | "HEAD" | "PUT" | "POST" | "DELETE";
 	readonly headers?: Readonly<Record<string, string>>;
 	readonly body?: Uint8Array;
 }
 
 export interface StoredFile extends WebFile {
-	/** A file error says why the store refuses. Its `details` have the `status` and the store's own `refusal`. */
-	send(order: StoreOrder, patience: Patience): Promise<WebAnswer>;
+	/**
+	 * An error response is thrown as a file error. Its `details` have the `status`, and the store's code as `refusal`.
+	 */
+	send(options: SendOptions, idleTimer: Patience): Promise<WebResponse>;
 }
 
-/** Requests are signed if there are credentials. @throws EINVAL for a variable that cannot be used */
+/** Requests are signed if there are credentials. @throws EINVAL for an invalid environment variable */
 export function fileInStore(request: StoreRequest): StoredFile {
-	const send: StoredFile["send"] = (order, patience) => persuade(request, order, patience);
-	const ask: StoredFile["ask"] = (headers, signal) => send({ method: "GET", headers }, { signal, heard() {} });
-	return { url: urlOf(request, regionOf(request.bucket)), send, ask };
+	const send: StoredFile["send"] = (options, idleTimer) => sendWithFallbacks(request, options, idleTimer);
+	const get: StoredFile["request"] = (headers, signal) => send({ method: "GET", headers }, { signal, heard() {} });
+	return { url: urlOf(request, regionOf(request.bucket)), send, request: get };
 }
 
 function urlOf({ bucket, key, query = {} }: StoreRequest, region: string): string {
-	const asked = Object.entries(query).filter(([, value]) => value !== undefined);
-	const words = asked.map(([name, value], i) => `${i === 0 ? "?" : "&"}${name}=${escaped(String(value))}`).join("");
-	return `${bucketUrl(bucket, region)}/${key.split("/").map(escaped).join("/")}${words}`;
+	const parameters = Object.entries(query).filter(([, value]) => value !== undefined);
+	const search = parameters
+		.map(([name, value], i) => `${i === 0 ? "?" : "&"}${name}=${escaped(String(value))}`)
+		.join("");
+	return `${bucketUrl(bucket, region)}/${key.split("/").map(escaped).join("/")}${search}`;
 }
 
-/** After a refusal, it asks once more in the region that the store names, with newer credentials, and with none. */
-async function persuade(request: StoreRequest, order: StoreOrder, patience: Patience): Promise<WebAnswer> {
+/** After an error response, it retries in the region that the store names, with fresh credentials, and anonymously. */
+async function sendWithFallbacks(
+	request: StoreRequest,
+	options: SendOptions,
+	idleTimer: Patience,
+): Promise<WebResponse> {
 	const { bucket } = request;
-	let found = await findCredentials(patience.signal);
+	let found = await findCredentials(idleTimer.signal);
 	let region = regionOf(bucket);
-	const attempt = (credentials = found.credentials): Promise<WebAnswer> =>
-		sendOnce({ ...request, region, credentials }, order, patience);
-	let answer = await attempt();
-	if (isAccepted(answer)) return answer;
-	let refusal = await readRefusal(answer);
-	const again = async (): Promise<boolean> => {
-		answer = await attempt();
-		if (!isAccepted(answer)) refusal = await readRefusal(answer);
-		return isAccepted(answer);
+	const attempt = (credentials = found.credentials): Promise<WebResponse> =>
+		sendOnce({ ...request, region, credentials }, options, idleTimer);
+	let response = await attempt();
+	if (isAccepted(response)) return response;
+	let refusal = await readStoreError(response);
+	const retry = async (): Promise<boolean> => {
+		response = await attempt();
+		if (!isAccepted(response)) refusal = await readStoreError(response);
+		return isAccepted(response);
 	};
 	if (refusal.region !== undefined) learnRegion(bucket, refusal.region);
 	if (regionOf(bucket) !== region) {
 		region = regionOf(bucket);
-		if (await again()) return answer;
+		if (await retry()) return response;
 	}
-	const isWrite = !/^(?:GET|HEAD)$/.test(order.method);
-	if (isOfCredentials(refusal) && (found.credentials === undefined || !found.isOfVariables)) {
+	const isWrite = !/^(?:GET|HEAD)$/.test(options.method);
+	if (isAuthError(refusal) && (found.credentials === undefined || !found.isFromEnv)) {
 		const refused = found.credentials;
-		if (refused === undefined || refusal.code !== "AccessDenied") searchAgain();
-		found = await findCredentials(patience.signal);
-		if (JSON.stringify(found.credentials) !== JSON.stringify(refused) && (await again())) return answer;
-		// A public file can be read, whatever credentials lie around.
+		if (refused === undefined || refusal.code !== "AccessDenied") resetCredentials();
+		found = await findCredentials(idleTimer.signal);
+		if (JSON.stringify(found.credentials) !== JSON.stringify(refused) && (await retry())) return response;
+		// A public object must be readable, whatever credentials are configured.
 		if (found.credentials !== undefined && !isWrite) {
-			const unsigned = await sendOnce({ ...request, region, credentials: undefined }, order, patience);
+			const unsigned = await sendOnce({ ...request, region, credentials: undefined }, options, idleTimer);
 			if (isAccepted(unsigned)) return unsigned;
 			await unsigned.text();
 		}
 	}
 	const { origin } = new URL(urlOf(request, region));
-	throw refusalError(refusal, { name: `s3://${bucket}/${request.key}`, origin, region, found, isWrite });
+	throw toFileError(refusal, { name: `s3://${bucket}/${request.key}`, origin, region, found, isWrite });
 }
 
-const isAccepted = ({ ok, status }: WebAnswer): boolean => ok || status === 416;
+const isAccepted = ({ ok, status }: WebResponse): boolean => ok || status === 416;
 
 async function sendOnce(
 	request: StoreRequest & { readonly region: string; readonly credentials: Credentials | undefined },
-	{ method, headers: asked = {}, body }: StoreOrder,
+	{ method, headers: requested = {}, body }: SendOptions,
 	{ signal, heard }: Patience,
-): Promise<WebAnswer> {
+): Promise<WebResponse> {
 	const { region, credentials } = request;
 	const url = urlOf(request, region);
-	// The store wants its own headers signed.
-	const own = Object.fromEntries(Object.entries(asked).filter(([name]) => name.startsWith("x-amz-")));
+	// S3 requires its own headers to be signed.
+	const amzHeaders = Object.fromEntries(Object.entries(requested).filter(([name]) => name.startsWith("x-amz-")));
 	const signed =
-		credentials && (await new AwsV4Signer({ url, method, headers: own, region, service: "s3", ...credentials }).sign());
-	const headers = { ...Object.fromEntries(signed?.headers ?? []), ...asked, ...(body && headersOf(body)) };
-	const sent = body?.length ? ({ body: inPieces(body, heard), duplex: "half" } as const) : {};
+		credentials &&
+		(await new AwsV4Signer({ url, method, headers: amzHeaders, region, service: "s3", ...credentials }).sign());
+	const headers = { ...Object.fromEntries(signed?.headers ?? []), ...requested, ...(body && headersOf(body)) };
+	const sent = body?.length ? ({ body: inChunks(body, heard), duplex: "half" } as const) : {};
 	// A redirect is not followed: the signature is for this store alone, and the session token is a secret.
-	const answer = await sendRequest(url, { method, headers, ...sent, redirect: "manual", signal });
+	const response = await sendRequest(url, { method, headers, ...sent, redirect: "manual", signal });
 	heard();
-	if (request.staysPacked !== true || method !== "GET" || !answer.ok || !isPacked(answer)) return answer;
-	await dropBody(answer);
-	const packed = await getAsItIs(url, { headers, signal });
-	const get = (name: string) => (name === "content-encoding" ? null : packed.headers.get(name));
-	return { ...packed, headers: { get, has: (name) => get(name) !== null } };
+	if (request.staysCompressed !== true || method !== "GET" || !response.ok || !isCompressed(response)) return response;
+	await dropBody(response);
+	const raw = await getRaw(url, { headers, signal });
+	const get = (name: string) => (name === "content-encoding" ? null : raw.headers.get(name));
+	return { ...raw, headers: { get, has: (name) => get(name) !== null } };
 }
 
 const headersOf = (body: Uint8Array): Record<string, string> => ({
@@ -110,11 +126,11 @@ const headersOf = (body: Uint8Array): Record<string, string> => ({
 	"content-md5": createHash("md5").update(body).digest("base64"),
 });
 
-/** Each piece that the connection takes counts as a sign of life, so a slow connection is no silent one. */
-async function* inPieces(body: Uint8Array, heard: () => void): AsyncGenerator<Uint8Array> {
-	const PIECE = 256 * 1024;
-	for (let at = 0; at < body.length; at += PIECE) {
-		yield body.subarray(at, at + PIECE);
+/** Each chunk that is sent resets the idle timeout, so that a slow upload does not time out. */
+async function* inChunks(body: Uint8Array, heard: () => void): AsyncGenerator<Uint8Array> {
+	const CHUNK_BYTES = 256 * 1024;
+	for (let at = 0; at < body.length; at += CHUNK_BYTES) {
+		yield body.subarray(at, at + CHUNK_BYTES);
 		heard();
 	}
 }

@@ -1,4 +1,6 @@
-/** Where a store is and who asks it, by the variables and the profile that the tools of AWS read. */
+/**
+ * Finds a store's endpoint, region and credentials, from the environment variables and the profile that AWS tools use.
+ */
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
@@ -14,8 +16,8 @@ function setting(name: string, valid: RegExp = /^[!-~]+$/): string | undefined {
 
 export const REGION = /^[\w-]+$/;
 
-/** The regions that stores have named for their buckets. */
-const namedRegions = new Map<string, string>();
+/** The regions that stores have reported for their buckets. */
+const bucketRegions = new Map<string, string>();
 const bucketId = (bucket: string): string => `${endpoint()} ${bucket}`;
 
 const defaultRegion = (): string =>
@@ -25,14 +27,14 @@ const defaultRegion = (): string =>
 	"us-east-1";
 
 export const regionOf = (bucket: string): string =>
-	setting("AWS_REGION", REGION) ?? namedRegions.get(bucketId(bucket)) ?? defaultRegion();
+	setting("AWS_REGION", REGION) ?? bucketRegions.get(bucketId(bucket)) ?? defaultRegion();
 
-/** Later requests go to that region, unless AWS_REGION demands another. */
+/** Later requests go to that region, unless AWS_REGION overrides it. */
 export function learnRegion(bucket: string, region: string): void {
-	namedRegions.set(bucketId(bucket), region);
+	bucketRegions.set(bucketId(bucket), region);
 }
 
-/** The parts of Amazon's cloud that have domains of their own, by how their regions begin. */
+/** The AWS partitions that have their own domains, by region prefix. */
 const DOMAINS = [
 	["cn-", "amazonaws.com.cn"],
 	["eusc-", "amazonaws.eu"],
@@ -44,9 +46,9 @@ const DOMAINS = [
 
 /** @throws EINVAL */
 export function bucketUrl(bucket: string, region: string): string {
-	const named = endpoint();
-	if (named !== undefined) {
-		const url = URL.canParse(named) ? new URL(named) : undefined;
+	const customEndpoint = endpoint();
+	if (customEndpoint !== undefined) {
+		const url = URL.canParse(customEndpoint) ? new URL(customEndpoint) : undefined;
 		if (url === undefined || !/^https?:$/.test(url.protocol) || url.username + url.password !== "")
 			throw fileError(
 				"EINVAL",
@@ -58,7 +60,7 @@ export function bucketUrl(bucket: string, region: string): string {
 		(setting(`AWS_${name.toUpperCase()}`) ?? profile().values.get(name))?.toLowerCase() === "true";
 	const service = `s3${isOn("use_fips_endpoint") ? "-fips" : ""}${isOn("use_dualstack_endpoint") ? ".dualstack" : ""}`;
 	const host = `${service}.${region}.${DOMAINS.find(([start]) => region.startsWith(start))?.[1] ?? "amazonaws.com"}`;
-	// The certificate is not valid for a host name with one more dot.
+	// The wildcard certificate does not cover a bucket name with a dot.
 	return /^[a-z0-9-]+$/.test(bucket) ? `https://${bucket}.${host}` : `https://${host}/${bucket}`;
 }
 
@@ -71,19 +73,19 @@ interface Profile {
 	readonly endpoint: string | undefined;
 }
 
-let known: Profile | undefined;
+let cachedProfile: Profile | undefined;
 
 /** The file is read once. */
 function profile(): Profile {
 	const file = process.env.AWS_CONFIG_FILE || join(homedir(), ".aws", "config");
 	const name = process.env.AWS_PROFILE || "default";
 	const of = `${file}\0${name}`;
-	if (known?.of === of) return known;
+	if (cachedProfile?.of === of) return cachedProfile;
 	const sections = readSections(file);
 	const values = sections.get(`profile ${name}`) ?? sections.get(name) ?? new Map<string, string>();
 	const ofService = sections.get(`services ${values.get("services")}`)?.get("s3.endpoint_url");
-	known = { of, values, endpoint: ofService ?? values.get("endpoint_url") };
-	return known;
+	cachedProfile = { of, values, endpoint: ofService ?? values.get("endpoint_url") };
+	return cachedProfile;
 }
 
 /** A key without a value has the indented keys below it: `s3.endpoint_url`. */
@@ -91,7 +93,7 @@ function readSections(file: string): Map<string, Map<string, string>> {
 	const sections = new Map<string, Map<string, string>>();
 	let values = new Map<string, string>();
 	let outer = "";
-	for (const line of textOf(file).split(/\r?\n/)) {
+	for (const line of readOptionalFile(file).split(/\r?\n/)) {
 		const section = /^\s*\[(.*?)\]/.exec(line)?.[1];
 		const [, indent, key, value = ""] = /^(\s*)(\w+)\s*=\s*(\S*)/.exec(line) ?? [];
 		if (section !== undefined) {
@@ -108,12 +110,12 @@ function readSections(file: string): Map<string, Map<string, string>> {
 	return sections;
 }
 
-function textOf(file: string): string {
+function readOptionalFile(file: string): string {
 	try {
 		return readFileSync(file, "utf8");
 	} catch (error) {
 		const { code = "" } = error as NodeJS.ErrnoException;
-		// Services often run with the home folder of another user.
+		// Services often run with another user's home directory.
 		if (/^(?:ENOENT|ENOTDIR|EACCES)$/.test(code)) return "";
 		throw fileError("EINVAL", `${file} cannot be read: ${code}`);
 	}
@@ -125,51 +127,51 @@ export interface Credentials {
 	readonly sessionToken?: string;
 }
 
-export type Found =
-	| { readonly credentials: Credentials; readonly isOfVariables: boolean }
-	/** The text says what else the user can do. */
+export type CredentialsResult =
+	| { readonly credentials: Credentials; readonly isFromEnv: boolean }
+	/** `advice` says what else the user can do. */
 	| { readonly credentials?: undefined; readonly advice: string };
 
 /** The name is in a variable, so that bundlers do not look for the package. */
 const LIBRARY: string = "@aws-sdk/credential-provider-node";
 
-interface Library {
+interface Sdk {
 	defaultProvider(options: object): () => Promise<Credentials>;
 }
 
 interface Search {
-	/** The variables with which it was made. */
+	/** The environment variables that it was started with. */
 	readonly of: string;
-	/** The library renews credentials before they expire. */
+	/** The SDK refreshes credentials before they expire. */
 	readonly provider: Promise<() => Promise<Credentials>>;
 }
 
 let search: Search | undefined;
 
 /**
- * Finds the credentials for a store: in the variables, or else with the library of AWS, which knows profiles, SSO, and the
- * roles of pods and machines. It is large, so only those who need it install it.
- * A search without a result is not repeated, because it may wait for a metadata service that is not there.
+ * Finds the credentials for a store: in environment variables, or else with the AWS SDK, which supports profiles, SSO,
+ * and the roles of pods and instances. The SDK is large, so it is an optional peer dependency. A failed search is
+ * cached, because it may wait for a metadata service that does not exist.
  */
-export async function findCredentials(signal: AbortSignal): Promise<Found> {
+export async function findCredentials(signal: AbortSignal): Promise<CredentialsResult> {
 	const accessKeyId = setting("AWS_ACCESS_KEY_ID");
 	const secretAccessKey = setting("AWS_SECRET_ACCESS_KEY");
 	const sessionToken = setting("AWS_SESSION_TOKEN");
 	if (accessKeyId !== undefined && secretAccessKey !== undefined)
 		return {
 			credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) },
-			isOfVariables: true,
+			isFromEnv: true,
 		};
 	const names = Object.keys(process.env).filter((name) => name.startsWith("AWS_"));
 	const of = names.map((name) => `${name}=${process.env[name]}`).join("\0");
-	if (search?.of !== of) search = { of, provider: begin(defaultRegion()) };
-	// A search that never ends must not hold up all later requests.
-	signal.addEventListener("abort", searchAgain, { once: true });
+	if (search?.of !== of) search = { of, provider: loadProvider(defaultRegion()) };
+	// A search that hangs must not block all later requests.
+	signal.addEventListener("abort", resetCredentials, { once: true });
 	try {
 		const { accessKeyId, secretAccessKey, sessionToken } = await (await search.provider)();
 		return {
 			credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) },
-			isOfVariables: false,
+			isFromEnv: false,
 		};
 	} catch (error) {
 		const { code, message } = error as NodeJS.ErrnoException;
@@ -177,17 +179,17 @@ export async function findCredentials(signal: AbortSignal): Promise<Found> {
 			return { advice: `for profiles, SSO and roles, run \`npm install ${LIBRARY}\`` };
 		return { advice: `the AWS SDK found none: ${message}` };
 	} finally {
-		signal.removeEventListener("abort", searchAgain);
+		signal.removeEventListener("abort", resetCredentials);
 	}
 }
 
-/** Called when a store has refused. Somebody may have logged in meanwhile. */
-export function searchAgain(): void {
+/** Called when a store has denied a request, because the user may have logged in since. */
+export function resetCredentials(): void {
 	search = undefined;
 }
 
-async function begin(region: string): Search["provider"] {
-	const { defaultProvider } = (await import(LIBRARY)) as Library;
+async function loadProvider(region: string): Search["provider"] {
+	const { defaultProvider } = (await import(LIBRARY)) as Sdk;
 	const provider = defaultProvider({ ignoreCache: true, maxRetries: 1, parentClientConfig: { region } });
 	await provider();
 	return provider;

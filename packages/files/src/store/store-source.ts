@@ -1,18 +1,18 @@
-/** A file or folder in a bucket of an S3-compatible store. */
+/** A file or directory in a bucket of an S3-compatible store. */
 import type { FileSource, FileState, FileWriting, FolderEntry, Patience, ReadOrder } from "@skein/kernel";
-import { errnoOf, fileError, refusedIn } from "../file-error.js";
-import type { WebAnswer } from "../source/web-request.js";
-import { sayingWhere, WebSource, type WebSourceOptions } from "../source/web-source.js";
+import { errnoOf, fileError, httpFailureOf } from "../file-error.js";
+import type { WebResponse } from "../source/web-request.js";
+import { WebSource, type WebSourceOptions, withHttpErrors } from "../source/web-source.js";
+import { BucketSnapshot } from "./bucket-snapshot.js";
 import { fileInStore, type StoreAddress, type StoreRequest } from "./file-in-store.js";
 import { FOLDER, listBucket, stateOfObject } from "./list-bucket.js";
-import { PastBucket } from "./past-bucket.js";
-import { ARCHIVED } from "./store-refusal.js";
+import { ARCHIVED } from "./store-errors.js";
 import { StoreWriting } from "./store-writing.js";
 
 export interface StoreSourceOptions extends WebSourceOptions {
-	/** The earlier moment that is shown, in milliseconds since 1970. */
+	/** The point in time to read, in milliseconds since 1970. */
 	readonly at?: number | undefined;
-	/** Whether a file in an archive is ordered when somebody wants its bytes. Default false. */
+	/** Whether reading an archived object requests its restore. Default: false. */
 	readonly restore?: boolean | undefined;
 }
 
@@ -20,14 +20,14 @@ export class StoreSource implements FileSource {
 	readonly writing?: FileWriting;
 	readonly #address: StoreAddress;
 	readonly #options: StoreSourceOptions;
-	readonly #past: PastBucket | undefined;
-	/** The file that was opened, if the address is that of a file. It may have been read as a whole. */
+	readonly #snapshot: BucketSnapshot | undefined;
+	/** The opened file, if the address is that of a file. It may have been downloaded whole. */
 	#opened: WebSource | undefined;
 
 	constructor(address: StoreAddress, options: StoreSourceOptions) {
 		this.#address = address;
 		this.#options = options;
-		if (options.at !== undefined) this.#past = new PastBucket(address.bucket, options.at);
+		if (options.at !== undefined) this.#snapshot = new BucketSnapshot(address.bucket, options.at);
 		else this.writing = new StoreWriting(this, (path) => this.#at(path));
 	}
 
@@ -39,39 +39,40 @@ export class StoreSource implements FileSource {
 		return fileInStore(this.#at(path)).url;
 	}
 
-	async stat(path: string, patience: Patience): Promise<FileState> {
+	async stat(path: string, idleTimer: Patience): Promise<FileState> {
 		const { bucket, key } = this.#at(path);
-		// The store is asked for the bucket itself, too: it may not exist, or the credentials may be wrong.
-		const isFolder = async () => (await this.#hasKeys(prefixOf(key), patience)) || key === "";
+		// The bucket itself is checked too: it may not exist, or the credentials may be wrong.
+		const isFolder = async () => (await this.#hasKeys(prefixOf(key), idleTimer)) || key === "";
 		if (/(?:^|\/)$/.test(key)) {
 			if (await isFolder()) return FOLDER;
 			throw fileError("ENOENT", `s3://${bucket}/${key}: no key has this prefix`);
 		}
 		try {
-			return await this.#use(path, patience, (file) => file.stat("", patience));
+			return await this.#use(path, idleTimer, (file) => file.stat("", idleTimer));
 		} catch (error) {
 			if (errnoOf(error) === "ENOENT" && (await isFolder())) return FOLDER;
-			if (refusedIn(error).refusal !== ARCHIVED) throw error;
-			// Who only looks at a folder orders nothing.
-			if (!this.#isOpened(path)) return archivedState(await this.#request(path, patience), patience);
-			throw await this.#archived(path, patience);
+			if (httpFailureOf(error).refusal !== ARCHIVED) throw error;
+			// Browsing a directory must not start a restore.
+			if (!this.#isOpened(path)) return archivedState(await this.#request(path, idleTimer), idleTimer);
+			throw await this.#archived(path, idleTimer);
 		}
 	}
 
-	async list(path: string, patience: Patience): Promise<FolderEntry[]> {
+	async list(path: string, idleTimer: Patience): Promise<FolderEntry[]> {
 		const { bucket, key } = this.#at(path);
 		const prefix = prefixOf(key);
-		const { isThere, entries } = await (this.#past?.list(prefix, patience) ?? listBucket({ bucket, prefix }, patience));
-		if (isThere || key === "") return entries;
-		await this.stat(path, patience);
+		const { exists, entries } = await (this.#snapshot?.list(prefix, idleTimer) ??
+			listBucket({ bucket, prefix }, idleTimer));
+		if (exists || key === "") return entries;
+		await this.stat(path, idleTimer);
 		throw fileError("ENOTDIR", `s3://${bucket}/${key} is a file`);
 	}
 
-	async read(path: string, order: ReadOrder, patience: Patience): Promise<Uint8Array> {
+	async read(path: string, order: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
 		try {
-			return await this.#use(path, patience, (file) => file.read("", order, patience));
+			return await this.#use(path, idleTimer, (file) => file.read("", order, idleTimer));
 		} catch (error) {
-			throw refusedIn(error).refusal === ARCHIVED ? await this.#archived(path, patience) : error;
+			throw httpFailureOf(error).refusal === ARCHIVED ? await this.#archived(path, idleTimer) : error;
 		}
 	}
 
@@ -79,22 +80,22 @@ export class StoreSource implements FileSource {
 		await this.#opened?.close();
 	}
 
-	async #hasKeys(prefix: string, patience: Patience): Promise<boolean> {
-		if (this.#past !== undefined) return this.#past.has(prefix, patience);
-		return (await listBucket({ bucket: this.#address.bucket, prefix }, patience, 1)).isThere;
+	async #hasKeys(prefix: string, idleTimer: Patience): Promise<boolean> {
+		if (this.#snapshot !== undefined) return this.#snapshot.has(prefix, idleTimer);
+		return (await listBucket({ bucket: this.#address.bucket, prefix }, idleTimer, 1)).exists;
 	}
 
-	async #archived(path: string, patience: Patience): Promise<Error> {
-		return archivedError(await this.#request(path, patience), this.#options.restore === true, patience);
+	async #archived(path: string, idleTimer: Patience): Promise<Error> {
+		return archivedError(await this.#request(path, idleTimer), this.#options.restore === true, idleTimer);
 	}
 
-	/** Whether somebody has opened this file by its address, and it is not one of a folder. */
+	/** Whether this file was opened by its own address, and not as part of a directory. */
 	#isOpened(path: string): boolean {
-		return path === "" && this.#options.most > 0;
+		return path === "" && this.#options.maxBytes > 0;
 	}
 
-	async #use<T>(path: string, patience: Patience, work: (file: WebSource) => Promise<T>): Promise<T> {
-		const request = await this.#request(path, patience);
+	async #use<T>(path: string, idleTimer: Patience, work: (file: WebSource) => Promise<T>): Promise<T> {
+		const request = await this.#request(path, idleTimer);
 		const open = (): WebSource => new WebSource(fileInStore(request), this.#options);
 		if (path === "") {
 			this.#opened ??= open();
@@ -104,11 +105,11 @@ export class StoreSource implements FileSource {
 		return work(file).finally(() => file.close());
 	}
 
-	/** The list of a folder has the size that is stored, so its files must have the bytes that are stored. */
-	async #request(path: string, patience: Patience): Promise<StoreRequest> {
+	/** A listing has the stored sizes, so the files of a directory must not be decompressed. */
+	async #request(path: string, idleTimer: Patience): Promise<StoreRequest> {
 		const address = this.#at(path);
-		const versionId = await this.#past?.versionOf(address.key, patience);
-		return { ...address, query: { versionId }, staysPacked: !this.#isOpened(path) };
+		const versionId = await this.#snapshot?.versionOf(address.key, idleTimer);
+		return { ...address, query: { versionId }, staysCompressed: !this.#isOpened(path) };
 	}
 
 	#at(path: string): StoreAddress {
@@ -120,50 +121,55 @@ export class StoreSource implements FileSource {
 
 const prefixOf = (key: string): string => (key === "" || key.endsWith("/") ? key : `${key}/`);
 
-/** For so many days the store keeps the copy that can be read. */
-const DAYS = 7;
+/** How long the store keeps a restored copy. */
+const RESTORE_DAYS = 7;
 
 /**
- * A file that a store has moved to an archive, such as Glacier. It can be read only hours after somebody has ordered it.
- * The state of the file, which the store tells at once.
+ * The state of an archived object, for example in Glacier. It is available at once, while the content needs a restore.
  */
-async function archivedState(request: StoreRequest, patience: Patience): Promise<FileState> {
-	return stateOfObject(await headersOf(request, patience));
+async function archivedState(request: StoreRequest, idleTimer: Patience): Promise<FileState> {
+	return stateOfObject(await headersOf(request, idleTimer));
 }
 
-/** Returns the error that says when to come back. @param restore whether the file is ordered, which costs money */
-async function archivedError(request: StoreRequest, restore: boolean, patience: Patience): Promise<Error> {
-	const headers = await headersOf(request, patience);
+/**
+ * Returns the error that says when the object will be readable.
+ * @param restore whether to request a restore, which costs money
+ */
+async function archivedError(request: StoreRequest, restore: boolean, idleTimer: Patience): Promise<Error> {
+	const headers = await headersOf(request, idleTimer);
 	const archive = headers.get("x-amz-archive-status") ?? headers.get("x-amz-storage-class") ?? "GLACIER";
 	const hours = archive.startsWith("DEEP_") ? 12 : 5;
 	const what = `s3://${request.bucket}/${request.key} is archived (${archive})`;
-	const isOrdered = /ongoing-request="true"/.test(headers.get("x-amz-restore") ?? "");
-	if (!isOrdered && !restore) {
+	const isRestoring = /ongoing-request="true"/.test(headers.get("x-amz-restore") ?? "");
+	if (!isRestoring && !restore) {
 		const how = "request it with `restore: true` or --restore";
 		return fileError("ENODATA", `${what}; restoring it costs money and takes up to ${hours} hours; ${how}`);
 	}
-	if (!isOrdered) await order(request, headers.has("x-amz-archive-status"), patience);
+	if (!isRestoring) await order(request, headers.has("x-amz-archive-status"), idleTimer);
 	const readyIn = hours * 3_600_000;
 	const now = Date.parse(headers.get("date") ?? "");
 	const time = Number.isNaN(now) ? "" : `, at ${new Date(now + readyIn).toISOString().slice(0, 16)}Z`;
-	const state = isOrdered ? "a restore is already in progress" : "a restore has been requested";
+	const state = isRestoring ? "a restore is already in progress" : "a restore has been requested";
 	return fileError("ENODATA", `${what}, and ${state}; it will be available within ${hours} hours${time}`, undefined, {
 		readyIn,
 	});
 }
 
-/** @param isTiered whether the store has moved the file by itself. It then moves it back, and takes no number of days. */
-async function order(request: StoreRequest, isTiered: boolean, patience: Patience): Promise<void> {
-	const days = isTiered ? "" : `<Days>${DAYS}</Days>`;
+/**
+ * @param isTiered whether Intelligent-Tiering archived the object. Its restore is permanent, and takes no number of
+ * days.
+ */
+async function order(request: StoreRequest, isTiered: boolean, idleTimer: Patience): Promise<void> {
+	const days = isTiered ? "" : `<Days>${RESTORE_DAYS}</Days>`;
 	const speed = "<GlacierJobParameters><Tier>Standard</Tier></GlacierJobParameters>";
 	const body = Buffer.from(
 		`<RestoreRequest xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${days}${speed}</RestoreRequest>`,
 	);
 	const file = fileInStore({ ...request, query: { restore: "", ...request.query } });
 	try {
-		await sayingWhere(file.url, async () => (await file.send({ method: "POST", body }, patience)).text());
+		await withHttpErrors(file.url, async () => (await file.send({ method: "POST", body }, idleTimer)).text());
 	} catch (error) {
-		const { refusal } = refusedIn(error);
+		const { refusal } = httpFailureOf(error);
 		if (refusal === "AccessDenied")
 			throw fileError(
 				"EACCES",
@@ -173,8 +179,8 @@ async function order(request: StoreRequest, isTiered: boolean, patience: Patienc
 	}
 }
 
-function headersOf(request: StoreRequest, patience: Patience): Promise<WebAnswer["headers"]> {
+function headersOf(request: StoreRequest, idleTimer: Patience): Promise<WebResponse["headers"]> {
 	const file = fileInStore(request);
 	const head = { method: "HEAD", headers: { "accept-encoding": "identity" } } as const;
-	return sayingWhere(file.url, async () => (await file.send(head, patience)).headers);
+	return withHttpErrors(file.url, async () => (await file.send(head, idleTimer)).headers);
 }

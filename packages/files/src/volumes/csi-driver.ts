@@ -1,6 +1,6 @@
 /**
- * Answers what Kubernetes asks a driver for volumes: the services Identity, Controller and Node of CSI 1. The numbers are
- * those of the fields in `csi.proto`. A volume is an address with options, so the controller has no state.
+ * A volume driver for Kubernetes: the Identity, Controller and Node services of CSI 1. The numbers are field numbers of
+ * `csi.proto`. A volume is an address with options, so the controller is stateless.
  */
 import { hostname } from "node:os";
 import { isAbsolute } from "node:path";
@@ -8,15 +8,15 @@ import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import type * as Grpc from "@grpc/grpc-js";
 import { isSkeinError } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
-import { readVolume, type VolumeMounts, type VolumeWords } from "./volume-mounts.js";
+import { readVolume, type VolumeMounts, type VolumeParameters } from "./volume-mounts.js";
 
-type Value = number | string | Uint8Array | Answer;
-interface Answer {
+type Value = number | string | Uint8Array | ResponseMessage;
+interface ResponseMessage {
 	readonly [field: number]: Value | readonly Value[];
 }
-type Method = (asked: Asked) => Answer | Promise<Answer>;
+type Method = (request: RequestMessage) => ResponseMessage | Promise<ResponseMessage>;
 
-const NAME = "files.skein";
+const DRIVER_NAME = "files.skein";
 /** The first value of both enums: CONTROLLER_SERVICE, and CREATE_DELETE_VOLUME. */
 const CAPABILITY = { 1: { 1: { 1: 1 } } };
 /** SINGLE_NODE_READER_ONLY and MULTI_NODE_READER_ONLY. */
@@ -24,23 +24,23 @@ const READ_ONLY = [2, 3];
 
 export function createCsiDriver(grpc: typeof Grpc, mounts: VolumeMounts, version: string): Grpc.Server {
 	const methods: Readonly<Record<string, Method>> = {
-		"Identity/GetPluginInfo": () => ({ 1: NAME, 2: version }),
+		"Identity/GetPluginInfo": () => ({ 1: DRIVER_NAME, 2: version }),
 		"Identity/GetPluginCapabilities": () => CAPABILITY,
 		"Identity/Probe": () => ({ 1: { 1: 1 } }),
 		"Controller/ControllerGetCapabilities": () => CAPABILITY,
 		"Controller/CreateVolume": createVolume,
 		"Controller/ValidateVolumeCapabilities": validate,
-		// The files belong to their source, and stay.
-		"Controller/DeleteVolume": (asked) => {
-			asked.text(1, "volume_id");
+		// The files belong to their source, and are not deleted.
+		"Controller/DeleteVolume": (request) => {
+			request.text(1, "volume_id");
 			return {};
 		},
 		"Node/NodeGetCapabilities": () => ({}),
 		"Node/NodeGetInfo": () => ({ 1: hostname() }),
-		"Node/NodePublishVolume": (asked) => publish(asked, mounts),
-		"Node/NodeUnpublishVolume": async (asked) => {
-			asked.text(1, "volume_id");
-			await mounts.close(targetIn(asked, 2));
+		"Node/NodePublishVolume": (request) => publish(request, mounts),
+		"Node/NodeUnpublishVolume": async (request) => {
+			request.text(1, "volume_id");
+			await mounts.close(targetIn(request, 2));
 			return {};
 		},
 	};
@@ -54,7 +54,7 @@ export function createCsiDriver(grpc: typeof Grpc, mounts: VolumeMounts, version
 	};
 	const server = new grpc.Server();
 	for (const [name, method] of Object.entries(methods)) {
-		const handle: Grpc.handleUnaryCall<Asked, Answer> = async ({ request }, done) => {
+		const handle: Grpc.handleUnaryCall<RequestMessage, ResponseMessage> = async ({ request }, done) => {
 			try {
 				done(null, await method(request));
 			} catch (error) {
@@ -66,57 +66,58 @@ export function createCsiDriver(grpc: typeof Grpc, mounts: VolumeMounts, version
 		server.register(
 			`/csi.v1.${name}`,
 			handle,
-			(answer) => Buffer.from(write(answer)),
-			(bytes) => new Asked(bytes),
+			(response) => Buffer.from(write(response)),
+			(bytes) => new RequestMessage(bytes),
 			"unary",
 		);
 	}
 	return server;
 }
 
-function createVolume(asked: Asked): Answer {
-	const name = asked.text(1, "name");
-	if (!isFolder(asked.messages(3, "volume_capabilities"))) throw fileError("EINVAL", NO_BLOCKS);
-	if (asked.messages(6).length > 0) throw fileError("EINVAL", "a volume cannot be populated from another volume");
-	const words = ownWords(asked.map(4));
-	readVolume(words);
-	return { 1: { 2: name, 3: Object.entries(words).map(([key, value]) => ({ 1: key, 2: value })) } };
+function createVolume(request: RequestMessage): ResponseMessage {
+	const name = request.text(1, "name");
+	if (!isFolder(request.messages(3, "volume_capabilities"))) throw fileError("EINVAL", NO_BLOCKS);
+	if (request.messages(6).length > 0) throw fileError("EINVAL", "a volume cannot be populated from another volume");
+	const parameters = ownParameters(request.map(4));
+	readVolume(parameters);
+	return { 1: { 2: name, 3: Object.entries(parameters).map(([key, value]) => ({ 1: key, 2: value })) } };
 }
 
-function validate(asked: Asked): Answer {
-	asked.text(1, "volume_id");
-	if (!isFolder(asked.messages(3, "volume_capabilities"))) return { 2: NO_BLOCKS };
-	return { 1: { 1: asked.bytes(2), 2: asked.bytes(3), 3: asked.bytes(4) } };
+function validate(request: RequestMessage): ResponseMessage {
+	request.text(1, "volume_id");
+	if (!isFolder(request.messages(3, "volume_capabilities"))) return { 2: NO_BLOCKS };
+	return { 1: { 1: request.bytes(2), 2: request.bytes(3), 3: request.bytes(4) } };
 }
 
-async function publish(asked: Asked, mounts: VolumeMounts): Promise<Answer> {
-	asked.text(1, "volume_id");
-	const capabilities = asked.messages(5, "volume_capability");
+async function publish(request: RequestMessage, mounts: VolumeMounts): Promise<ResponseMessage> {
+	request.text(1, "volume_id");
+	const capabilities = request.messages(5, "volume_capability");
 	if (!isFolder(capabilities)) throw fileError("EINVAL", NO_BLOCKS);
-	const context = asked.map(8);
-	// Whoever may start a pod could then read all that the driver may read.
+	const context = request.map(8);
+	// Otherwise, anyone who may start a pod could read everything that the driver may read.
 	if (context["csi.storage.k8s.io/ephemeral"] === "true")
 		throw fileError("EINVAL", "only persistent volumes are supported, not ephemeral ones");
-	const isReadOnly = asked.number(6) === 1 || READ_ONLY.includes(capabilities[0]?.messages(3)[0]?.number(1) ?? 0);
-	await mounts.open(targetIn(asked, 4), { ...ownWords(context), ...(isReadOnly && { write: "false" }) });
+	const isReadOnly = request.number(6) === 1 || READ_ONLY.includes(capabilities[0]?.messages(3)[0]?.number(1) ?? 0);
+	await mounts.open(targetIn(request, 4), { ...ownParameters(context), ...(isReadOnly && { write: "false" }) });
 	return {};
 }
 
 const NO_BLOCKS = "only file system volumes are supported, not block devices";
-const isFolder = (capabilities: readonly Asked[]): boolean => capabilities.every((one) => one.messages(2).length > 0);
+const isFolder = (capabilities: readonly RequestMessage[]): boolean =>
+	capabilities.every((one) => one.messages(2).length > 0);
 
 /** Kubernetes adds keys of its own, which have a slash. */
-const ownWords = (words: VolumeWords): VolumeWords =>
-	Object.fromEntries(Object.entries(words).filter(([key]) => !key.includes("/")));
+const ownParameters = (parameters: VolumeParameters): VolumeParameters =>
+	Object.fromEntries(Object.entries(parameters).filter(([key]) => !key.includes("/")));
 
-function targetIn(asked: Asked, field: number): string {
-	const path = asked.text(field, "target_path");
+function targetIn(request: RequestMessage, field: number): string {
+	const path = request.text(field, "target_path");
 	if (isAbsolute(path)) return path;
 	throw fileError("EINVAL", "target_path must be absolute");
 }
 
-/** A message that was received. Fields that are asked for with their name must be there. */
-class Asked {
+/** A decoded request. A field is required if its getter is called with its name. */
+class RequestMessage {
 	readonly #fields: [field: number, value: number | Uint8Array][] = [];
 
 	constructor(bytes: Uint8Array) {
@@ -144,18 +145,18 @@ class Asked {
 		return text;
 	}
 
-	messages(field: number, name?: string): Asked[] {
-		return this.bytes(field, name).map((bytes) => new Asked(bytes));
+	messages(field: number, name?: string): RequestMessage[] {
+		return this.bytes(field, name).map((bytes) => new RequestMessage(bytes));
 	}
 
-	map(field: number): VolumeWords {
+	map(field: number): VolumeParameters {
 		return Object.fromEntries(this.messages(field).map((entry) => [entry.text(1), entry.text(2)]));
 	}
 }
 
-function write(answer: Answer): Uint8Array {
+function write(response: ResponseMessage): Uint8Array {
 	const writer = new BinaryWriter();
-	for (const [field, values] of Object.entries(answer))
+	for (const [field, values] of Object.entries(response))
 		for (const value of [values].flat() as Value[]) {
 			const isNumber = typeof value === "number";
 			writer.tag(Number(field), isNumber ? WireType.Varint : WireType.LengthDelimited);

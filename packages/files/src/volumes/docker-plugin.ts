@@ -1,37 +1,34 @@
-/** Answers what Docker asks a plugin for volumes: JSON over HTTP. */
+/** A volume plugin for Docker: JSON over HTTP. */
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileError } from "../file-error.js";
-import { readVolume, type VolumeMounts, type VolumeWords } from "./volume-mounts.js";
+import { readVolume, type VolumeMounts, type VolumeParameters } from "./volume-mounts.js";
 
-/** The version of the files in which the plugin keeps its volumes, because Docker does not. */
+/** The version of the files in which the plugin persists its volumes, because Docker does not. */
 const VERSION = 1;
 
-interface Question {
+interface PluginRequest {
 	readonly Name?: string;
-	readonly Opts?: VolumeWords | null;
+	readonly Opts?: VolumeParameters | null;
 	/** One for each container that uses the volume. */
 	readonly ID?: string;
 }
 
-/** @param folder has a file for each volume, and its mount */
+/** @param folder holds a file and a mount point for each volume */
 export function createDockerPlugin(mounts: VolumeMounts, folder: string): Server {
 	const volumes = new DockerVolumes(mounts, folder);
 	return createServer(async (request, response) => {
-		let [status, answer]: [number, object] = [200, {}];
+		let [status, reply]: [number, object] = [200, {}];
 		try {
-			const question = (JSON.parse((await text(request)) || "{}") ?? {}) as Question;
-			const found = await volumes.answer(request.url ?? "", question);
-			[status, answer] =
-				found === undefined ? [404, { Err: "the plugin does not support this request" }] : [200, found];
+			const body = (JSON.parse((await text(request)) || "{}") ?? {}) as PluginRequest;
+			const found = await volumes.handle(request.url ?? "", body);
+			[status, reply] = found === undefined ? [404, { Err: "the plugin does not support this request" }] : [200, found];
 		} catch (error) {
-			[status, answer] = [500, { Err: (error as Error).message }];
+			[status, reply] = [500, { Err: (error as Error).message }];
 		}
-		response
-			.writeHead(status, { "content-type": "application/vnd.docker.plugins.v1+json" })
-			.end(JSON.stringify(answer));
+		response.writeHead(status, { "content-type": "application/vnd.docker.plugins.v1+json" }).end(JSON.stringify(reply));
 	});
 }
 
@@ -46,7 +43,7 @@ class DockerVolumes {
 		this.#folder = folder;
 	}
 
-	async answer(path: string, { Name: name = "", Opts, ID: id = "" }: Question): Promise<object | undefined> {
+	async handle(path: string, { Name: name = "", Opts, ID: id = "" }: PluginRequest): Promise<object | undefined> {
 		switch (path) {
 			case "/Plugin.Activate":
 				return { Implements: ["VolumeDriver"] };
@@ -64,35 +61,35 @@ class DockerVolumes {
 				return this.#mount(name, id);
 			case "/VolumeDriver.Unmount":
 				this.#usersOf(name).delete(id);
-				if (this.#usersOf(name).size === 0) await this.#mounts.close(this.#place("mounts", name));
+				if (this.#usersOf(name).size === 0) await this.#mounts.close(this.#pathOf("mounts", name));
 				return {};
 			case "/VolumeDriver.Remove":
-				// Docker removes only volumes that no container has, also if it has not told of each end.
-				await this.#mounts.close(this.#place("mounts", name));
+				// Docker removes only unused volumes, even if it has not reported every unmount.
+				await this.#mounts.close(this.#pathOf("mounts", name));
 				this.#users.delete(name);
-				await rm(this.#place("volumes", name), { force: true });
+				await rm(this.#pathOf("volumes", name), { force: true });
 				return {};
 			default:
 				return undefined;
 		}
 	}
 
-	async #create(name: string, options: VolumeWords): Promise<object> {
+	async #create(name: string, options: VolumeParameters): Promise<object> {
 		readVolume(options);
 		await mkdir(join(this.#folder, "volumes"), { recursive: true, mode: 0o700 });
-		const [file, draft] = [this.#place("volumes", name), join(this.#folder, "volumes", `.${name}`)];
+		const [file, draft] = [this.#pathOf("volumes", name), join(this.#folder, "volumes", `.${name}`)];
 		await writeFile(draft, JSON.stringify({ version: VERSION, options }));
 		await rename(draft, file);
 		return {};
 	}
 
 	async #mount(name: string, id: string): Promise<object> {
-		const Mountpoint = this.#place("mounts", name);
-		// The end of another container must not take the mount away meanwhile.
+		const Mountpoint = this.#pathOf("mounts", name);
+		// Register first, so that another container's exit does not unmount it in the meantime.
 		this.#usersOf(name).add(id);
 		try {
 			const options = await this.#load(name);
-			// All users of a container may read a volume. Those of the machine must not get there.
+			// All users in a container may read a volume, but other users of the host must not reach it.
 			await mkdir(join(this.#folder, "mounts"), { recursive: true, mode: 0o700 });
 			await this.#mounts.open(Mountpoint, options);
 			return { Mountpoint };
@@ -102,11 +99,11 @@ class DockerVolumes {
 		}
 	}
 
-	async #load(name: string): Promise<VolumeWords> {
-		const stored = await readFile(this.#place("volumes", name), "utf8").catch((error) => {
+	async #load(name: string): Promise<VolumeParameters> {
+		const stored = await readFile(this.#pathOf("volumes", name), "utf8").catch((error) => {
 			throw error.code === "ENOENT" ? fileError("ENOENT", `there is no volume ${name}`) : error;
 		});
-		const { version, options } = JSON.parse(stored) as { version: number; options: VolumeWords };
+		const { version, options } = JSON.parse(stored) as { version: number; options: VolumeParameters };
 		if (version === VERSION) return options;
 		throw fileError("EINVAL", `the volume ${name} was created by a later release of Skein`);
 	}
@@ -117,7 +114,7 @@ class DockerVolumes {
 	}
 
 	#describe(name: string): { Name: string; Mountpoint: string } {
-		const folder = this.#place("mounts", name);
+		const folder = this.#pathOf("mounts", name);
 		return { Name: name, Mountpoint: this.#mounts.has(folder) ? folder : "" };
 	}
 
@@ -127,7 +124,7 @@ class DockerVolumes {
 		return users;
 	}
 
-	#place(kind: "volumes" | "mounts", name: string): string {
+	#pathOf(kind: "volumes" | "mounts", name: string): string {
 		if (/^[a-z0-9][\w.-]{0,250}$/i.test(name)) return join(this.#folder, kind, name);
 		throw fileError("EINVAL", `a volume name may contain only letters, digits, "_", "." and "-", not "${name}"`);
 	}

@@ -1,4 +1,4 @@
-/** Serves mounts to Docker or Kubernetes, at a socket that only this user can reach. */
+/** Serves mounts to Docker or Kubernetes, on a socket that only this user can access. */
 import { AsyncResource } from "node:async_hooks";
 import { once } from "node:events";
 import { lstat, mkdir, rm } from "node:fs/promises";
@@ -15,15 +15,15 @@ import { VolumeMounts } from "./volume-mounts.js";
 export interface ServeVolumesOptions {
 	readonly kind: "docker" | "csi";
 	readonly socket: string;
-	/** Where the plugin of Docker keeps its volumes. */
+	/** Where the Docker plugin persists its volumes. */
 	readonly folder: string;
-	/** The version that the CSI driver tells. */
+	/** The version that the CSI driver reports. */
 	readonly version: string;
-	/** The cache, and what else holds for all volumes. */
+	/** The cache and other options that apply to all volumes. */
 	readonly reading: OpenOptions;
 }
 
-/** Calls to nodes are made by the runtime that is current now. */
+/** Calls to nodes use the runtime that is current now. */
 export async function serveVolumes({
 	kind,
 	folder,
@@ -35,8 +35,8 @@ export async function serveVolumes({
 	await readSettings(reading);
 	const mounts = new VolumeMounts(reading);
 	mounts.open = AsyncResource.bind(mounts.open.bind(mounts));
-	await freeSocket(socket);
-	// Whoever reaches the socket can mount at any place.
+	await removeStaleSocket(socket);
+	// Anyone with access to the socket can mount at any path.
 	const mask = process.umask(0o077);
 	try {
 		const stop = await (kind === "docker"
@@ -66,8 +66,8 @@ async function serveCsi(mounts: VolumeMounts, socket: string, version: string): 
 	return promisify(server.tryShutdown.bind(server));
 }
 
-/** A process that was killed leaves its socket. */
-async function freeSocket(path: string): Promise<void> {
+/** A killed process leaves its socket file behind. */
+async function removeStaleSocket(path: string): Promise<void> {
 	await mkdir(dirname(path), { recursive: true });
 	const found = await lstat(path).catch(() => undefined);
 	if (found === undefined) return;

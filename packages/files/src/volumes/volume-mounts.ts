@@ -1,23 +1,23 @@
-/** The mounts that a Docker plugin or a CSI driver has made for containers. */
+/** The mounts that a Docker plugin or a CSI driver has created for containers. */
 import { mkdir, rmdir } from "node:fs/promises";
 import { parseFileAddress } from "../file-address.js";
 import { errnoOf, fileError } from "../file-error.js";
-import { makeFree } from "../mount/kernel-mount.js";
+import { prepareMountPoint } from "../mount/kernel-mount.js";
 import { type Mount, type MountOptions, mount } from "../mount/mount.js";
 import { sourceOptions } from "../open-source.js";
 import type { OpenOptions } from "../read/read-settings.js";
 
-/** What the maker of a volume says about it. */
-export type VolumeWords = Readonly<Record<string, string>>;
+/** The options with which a volume was created. */
+export type VolumeParameters = Readonly<Record<string, string>>;
 
-const KNOWN = ["address", "write", "at", "timeout", "share", "bandwidth", "user", "group"];
+const KNOWN_OPTIONS = ["address", "write", "at", "timeout", "share", "bandwidth", "user", "group"];
 
-/** The maker of a volume may have no rights on this machine, so nothing here names a path of it. @throws EINVAL */
-export function readVolume(words: VolumeWords): { readonly address: string; readonly options: MountOptions } {
-	const unknown = Object.keys(words).find((name) => !KNOWN.includes(name));
+/** The creator of a volume may have no privileges on this machine, so no option names a local path. @throws EINVAL */
+export function readVolume(parameters: VolumeParameters): { readonly address: string; readonly options: MountOptions } {
+	const unknown = Object.keys(parameters).find((name) => !KNOWN_OPTIONS.includes(name));
 	if (unknown !== undefined)
-		throw fileError("EINVAL", `unknown volume option "${unknown}"; the options are ${KNOWN.join(", ")}`);
-	const { address, write = "false", user = "0", group = user, ...others } = words;
+		throw fileError("EINVAL", `unknown volume option "${unknown}"; the options are ${KNOWN_OPTIONS.join(", ")}`);
+	const { address, write = "false", user = "0", group = user, ...others } = parameters;
 	if (address === undefined || /^(?:file|web)$/.test(parseFileAddress(address).scheme))
 		throw fileError("EINVAL", "a volume needs the option address, such as skein://node/folder or s3://bucket/folder");
 	if (write !== "true" && write !== "false") throw fileError("EINVAL", `write must be true or false, not "${write}"`);
@@ -30,10 +30,10 @@ export function readVolume(words: VolumeWords): { readonly address: string; read
 
 export class VolumeMounts {
 	readonly #options: OpenOptions;
-	readonly #mounts = new Map<string, { readonly view: Mount; readonly words: string }>();
-	readonly #turns = new Map<string, Promise<unknown>>();
+	readonly #mounts = new Map<string, { readonly view: Mount; readonly fingerprint: string }>();
+	readonly #locks = new Map<string, Promise<unknown>>();
 
-	/** @param options the cache, and what else holds for all volumes */
+	/** @param options the cache and other options that apply to all volumes */
 	constructor(options: OpenOptions) {
 		this.#options = options;
 	}
@@ -42,46 +42,46 @@ export class VolumeMounts {
 		return this.#mounts.has(folder);
 	}
 
-	/** Makes the folder, too. Idempotent. @throws EEXIST if it is mounted in another way */
-	open(folder: string, volume: VolumeWords): Promise<void> {
-		return this.#inTurn(folder, async () => {
-			const words = JSON.stringify(Object.entries(volume).sort());
+	/** Also creates the mount point. Idempotent. @throws EEXIST if it is mounted with different options */
+	open(folder: string, volume: VolumeParameters): Promise<void> {
+		return this.#withLock(folder, async () => {
+			const fingerprint = JSON.stringify(Object.entries(volume).sort());
 			const known = this.#mounts.get(folder);
-			if (known?.words === words) return;
+			if (known?.fingerprint === fingerprint) return;
 			if (known !== undefined) throw fileError("EEXIST", `${folder} is already mounted with different options`);
 			const { address, options } = readVolume(volume);
-			await freeIfThere(folder);
+			await prepareIfExists(folder);
 			await mkdir(folder, { recursive: true });
 			const view = await mount(address, folder, { ...this.#options, ...options });
-			this.#mounts.set(folder, { view, words });
+			this.#mounts.set(folder, { view, fingerprint });
 			void view.ended.then(() => this.#mounts.get(folder)?.view === view && this.#mounts.delete(folder));
 		});
 	}
 
-	/** Removes the folder, and a mount that an earlier process has left there. Idempotent. */
+	/** Removes the mount point, and a stale mount that an earlier process has left there. Idempotent. */
 	close(folder: string): Promise<void> {
-		return this.#inTurn(folder, async () => {
+		return this.#withLock(folder, async () => {
 			await this.#mounts.get(folder)?.view.close();
 			this.#mounts.delete(folder);
-			if (await freeIfThere(folder)) await rmdir(folder);
+			if (await prepareIfExists(folder)) await rmdir(folder);
 		});
 	}
 
 	async closeAll(): Promise<void> {
-		await Promise.allSettled(this.#turns.values());
+		await Promise.allSettled(this.#locks.values());
 		await Promise.all([...this.#mounts.values()].map(({ view }) => view.close()));
 	}
 
-	#inTurn(folder: string, work: () => Promise<void>): Promise<void> {
-		const turn = (this.#turns.get(folder) ?? Promise.resolve()).then(work, work);
-		this.#turns.set(folder, turn);
-		return turn.finally(() => this.#turns.get(folder) === turn && this.#turns.delete(folder));
+	#withLock(folder: string, work: () => Promise<void>): Promise<void> {
+		const result = (this.#locks.get(folder) ?? Promise.resolve()).then(work, work);
+		this.#locks.set(folder, result);
+		return result.finally(() => this.#locks.get(folder) === result && this.#locks.delete(folder));
 	}
 }
 
-async function freeIfThere(folder: string): Promise<boolean> {
+async function prepareIfExists(folder: string): Promise<boolean> {
 	try {
-		await makeFree(folder);
+		await prepareMountPoint(folder);
 		return true;
 	} catch (error) {
 		if (errnoOf(error) !== "ENOENT") throw error;

@@ -1,8 +1,8 @@
-/** `writeFile` and `openFile(address, "w")` store a file on any machine: as a whole, or not at all. */
+/** `writeFile` and `openFile(address, "w")` store a file atomically on any machine. */
 import { type Duration, parseDuration, realClock } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
-import { knowSources, openSource } from "../open-source.js";
-import { withinLimit } from "../within-limit.js";
+import { loadSources, openSource } from "../open-source.js";
+import { withRetries } from "../with-retries.js";
 import { WrittenFile, writingOf } from "./written-file.js";
 
 /** The options of `openFile` for writing. */
@@ -29,8 +29,8 @@ type Piece = string | ArrayBufferView | ArrayBuffer;
  *
  * @param data a string, bytes, or an iterable of chunks, such as a stream
  * @param options the options, or only the encoding
- * @throws SKEIN_FILES_CHANGED if somebody else has written it meanwhile, SKEIN_FILES_DENIED, SKEIN_FILES_CONFLICT, and the
- * errors of `openFile`
+ * @throws SKEIN_FILES_CHANGED if another writer has changed it meanwhile, SKEIN_FILES_DENIED, SKEIN_FILES_CONFLICT,
+ * and the errors of `openFile`
  * @example await writeFile("s3://bucket/out.csv", "a,b\n");
  */
 export async function writeFile(
@@ -39,7 +39,7 @@ export async function writeFile(
 	options: WriteFileOptions | BufferEncoding = {},
 ): Promise<void> {
 	const all: WriteFileOptions = typeof options === "string" ? { encoding: options } : options;
-	refuseUnknown(all, ["encoding", "flag", "signal", "timeout"]);
+	rejectUnknown(all, ["encoding", "flag", "signal", "timeout"]);
 	const { flag = "w", signal, encoding, ...rest } = all;
 	if (!Buffer.isEncoding(encoding ?? "utf8"))
 		throw fileError("EINVAL", `"${encoding}" is not a valid encoding, such as "utf8", "latin1" or "base64"`);
@@ -48,8 +48,8 @@ export async function writeFile(
 	signal?.addEventListener("abort", stop);
 	try {
 		const isOne = ArrayBuffer.isView(data) || typeof data !== "object" || !isIterable(data);
-		for await (const piece of isOne ? [data as Piece] : data)
-			await file.write(typeof piece === "string" ? Buffer.from(piece, encoding) : piece);
+		for await (const chunk of isOne ? [data as Piece] : data)
+			await file.write(typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk);
 		signal?.throwIfAborted();
 		await file.close();
 	} catch (error) {
@@ -63,7 +63,7 @@ export async function writeFile(
 const isIterable = (data: object | null): data is Iterable<Piece> | AsyncIterable<Piece> =>
 	data !== null && (Symbol.iterator in data || Symbol.asyncIterator in data);
 
-function refuseUnknown(options: object, known: readonly string[]): void {
+function rejectUnknown(options: object, known: readonly string[]): void {
 	if (typeof options !== "object" || options === null)
 		throw fileError("EINVAL", `the write options must be an object, not ${String(options)}`);
 	const [name] = Object.entries(options).find(([name, value]) => value !== undefined && !known.includes(name)) ?? [];
@@ -77,16 +77,18 @@ export async function openForWriting(address: string, flag: string, options: Wri
 			"EINVAL",
 			`a file is always written as a whole; use the flag "w", or "wx" if it must be new, not "${flag}"`,
 		);
-	refuseUnknown(options, ["timeout"]);
+	rejectUnknown(options, ["timeout"]);
 	if (address.endsWith("/")) throw fileError("EISDIR", `${address} is a directory; name a file in it`);
 	const timeout = parseDuration(options.timeout ?? "30s", "timeout");
-	await knowSources([address]);
-	const source = openSource(address, { most: 0 });
+	await loadSources([address]);
+	const source = openSource(address, { maxBytes: 0 });
 	const limit = { clock: realClock, timeout, address };
 	try {
-		// The password in the address of a web server must stand in no error.
+		// A password in a URL must not appear in errors.
 		const writing = writingOf(source, source.nameOf(""));
-		const draft = await withinLimit(limit, (patience) => writing.begin("", flag === "wx" ? null : undefined, patience));
+		const draft = await withRetries(limit, (idleTimer) =>
+			writing.begin("", flag === "wx" ? null : undefined, idleTimer),
+		);
 		return new WrittenFile({ draft, limit, onEnd: () => source.close() });
 	} catch (error) {
 		await source.close();

@@ -1,20 +1,19 @@
 /**
- * A file that is being written from its first byte to its last. Its parts leave while the program goes on writing.
+ * A file that is written sequentially. Its parts are uploaded while the program continues to write.
  *
- * F1  nobody sees any of it before `close`, and after an error nothing is stored.
- * F2  a few parts are in memory, however large the file is.
+ * F1  readers see nothing before `close`, and after an error nothing is stored.
+ * F2  only a few parts are in memory, however large the file is.
  */
 import { WritableStream } from "node:stream/web";
 import type { FileDraft, FileSource, FileState, FileWriting, Patience } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import { noteUse } from "../files-in-use.js";
-import { type WaitLimit, withinLimit } from "../within-limit.js";
+import { recordUse } from "../files-in-use.js";
+import { type WaitLimit, withRetries } from "../with-retries.js";
 
-/** How many parts are under way at the same time. */
-const TOGETHER = 4;
+const MAX_PARTS_IN_FLIGHT = 4;
 
-/** In milliseconds. Nobody waits long for a source that may just have failed. */
-const FOR_DISCARDING = 3_000;
+/** Short, because the source may just have failed. */
+const DISCARD_TIMEOUT_MS = 3_000;
 
 export interface WrittenFileOptions {
 	readonly draft: FileDraft;
@@ -38,7 +37,7 @@ export class WrittenFile implements AsyncDisposable {
 	#index = 0;
 	#offset = 0;
 	readonly #sending = new Set<Promise<void>>();
-	/** The last write. Writes that nobody has awaited keep their order. */
+	/** The last write. Writes that are not awaited keep their order. */
 	#writes: Promise<void> = Promise.resolve();
 	#failure: { readonly error: unknown } | undefined;
 	#closing: Promise<FileState> | undefined;
@@ -71,7 +70,7 @@ export class WrittenFile implements AsyncDisposable {
 
 	/**
 	 * Stores the file as a whole, or fails. Idempotent.
-	 * @throws SKEIN_FILES_CHANGED if somebody else has written it since it was opened, and the errors of `write`
+	 * @throws SKEIN_FILES_CHANGED if another writer has changed it since it was opened, and the errors of `write`
 	 */
 	close(): Promise<FileState> {
 		this.#closing ??= this.#store();
@@ -96,20 +95,20 @@ export class WrittenFile implements AsyncDisposable {
 
 	async #add(bytes: Uint8Array): Promise<void> {
 		this.#check();
-		noteUse(this.#address, "written", bytes.length);
+		recordUse(this.#address, "written", bytes.length);
 		for (let at = 0; at < bytes.length; ) {
 			const length = this.#options.draft.partLength(this.#index);
 			if (this.#filled === length) await this.#send();
 			else {
-				const piece = bytes.subarray(at, at + length - this.#filled);
-				if (this.#filled + piece.length > this.#part.length) {
-					const larger = new Uint8Array(this.#index > 0 ? length : Math.min(length, 2 * this.#filled + piece.length));
+				const chunk = bytes.subarray(at, at + length - this.#filled);
+				if (this.#filled + chunk.length > this.#part.length) {
+					const larger = new Uint8Array(this.#index > 0 ? length : Math.min(length, 2 * this.#filled + chunk.length));
 					larger.set(this.#part.subarray(0, this.#filled));
 					this.#part = larger;
 				}
-				this.#part.set(piece, this.#filled);
-				this.#filled += piece.length;
-				at += piece.length;
+				this.#part.set(chunk, this.#filled);
+				this.#filled += chunk.length;
+				at += chunk.length;
 			}
 		}
 	}
@@ -120,13 +119,13 @@ export class WrittenFile implements AsyncDisposable {
 		this.#offset += this.#filled;
 		this.#part = new Uint8Array();
 		this.#filled = 0;
-		const sending: Promise<void> = this.#ask((patience) => this.#options.draft.write(part, patience))
+		const sending: Promise<void> = this.#withRetries((idleTimer) => this.#options.draft.write(part, idleTimer))
 			.catch((error) => {
 				this.#failure ??= { error };
 			})
 			.finally(() => this.#sending.delete(sending));
 		this.#sending.add(sending);
-		if (this.#sending.size >= TOGETHER) await Promise.race(this.#sending);
+		if (this.#sending.size >= MAX_PARTS_IN_FLIGHT) await Promise.race(this.#sending);
 		this.#check();
 	}
 
@@ -136,7 +135,7 @@ export class WrittenFile implements AsyncDisposable {
 			await Promise.all(this.#sending);
 			this.#check();
 			const last = { index: this.#index, offset: this.#offset, bytes: this.#part.subarray(0, this.#filled) };
-			const state = await this.#ask((patience) => this.#options.draft.store(last, patience));
+			const state = await this.#withRetries((idleTimer) => this.#options.draft.store(last, idleTimer));
 			this.#part = new Uint8Array();
 			await this.#options.onEnd?.(state);
 			return state;
@@ -155,8 +154,8 @@ export class WrittenFile implements AsyncDisposable {
 	async #discard(): Promise<void> {
 		const { draft, limit, onEnd } = this.#options;
 		await Promise.all(this.#sending);
-		const briefly = { ...limit, isKnown: false, timeout: Math.min(limit.timeout, FOR_DISCARDING) };
-		await withinLimit(briefly, (patience) => draft.discard(patience)).catch(({ message }: Error) =>
+		const discardLimit = { ...limit, isKnown: false, timeout: Math.min(limit.timeout, DISCARD_TIMEOUT_MS) };
+		await withRetries(discardLimit, (idleTimer) => draft.discard(idleTimer)).catch(({ message }: Error) =>
 			process.emitWarning(`temporary parts of ${this.#address} may be left over: ${message}`, "SkeinWarning"),
 		);
 		await onEnd?.();
@@ -166,8 +165,8 @@ export class WrittenFile implements AsyncDisposable {
 		if (this.#failure !== undefined) throw this.#failure.error;
 	}
 
-	#ask<T>(work: (patience: Patience) => Promise<T>): Promise<T> {
-		return withinLimit({ ...this.#options.limit, isKnown: true }, work);
+	#withRetries<T>(work: (idleTimer: Patience) => Promise<T>): Promise<T> {
+		return withRetries({ ...this.#options.limit, isKnown: true }, work);
 	}
 }
 

@@ -3,9 +3,9 @@
  * represents them.
  */
 import { type TypeModel, typeText } from "@skein/macros/types";
-import type { OfferedFunction } from "../offered-functions.js";
+import type { ExposedFunction } from "../exposed-functions.js";
 
-const HEAD = `/** Written by skein gateway for the functions that it offers. */
+const HEADER = `/** Written by skein gateway for the functions that it offers. */
 export declare class SkeinError extends Error {
 	readonly status?: number;
 	readonly code?: string;
@@ -19,7 +19,7 @@ export interface Program {
 }
 `;
 
-export function declareTypes(functions: readonly OfferedFunction[]): string {
+export function declareTypes(functions: readonly ExposedFunction[]): string {
 	const writer = new TypeWriter();
 	const members = (isStream: boolean): string =>
 		functions
@@ -27,18 +27,18 @@ export function declareTypes(functions: readonly OfferedFunction[]): string {
 			.map((fn) => `${commentOf(fn)}\t${JSON.stringify(fn.id)}: ${writer.signature(fn)};\n`)
 			.join("");
 	const all = `export interface Functions {\n${members(false)}}\nexport interface Streams {\n${members(true)}}\n`;
-	return [HEAD, all, ...writer.aliases].join("");
+	return [HEADER, all, ...writer.aliases].join("");
 }
 
-const commentOf = ({ documentation }: OfferedFunction): string =>
+const commentOf = ({ documentation }: ExposedFunction): string =>
 	documentation === "" ? "" : `\t/** ${documentation.replaceAll("*/", "*\\/").replaceAll("\n", "\n\t * ")} */\n`;
 
 class TypeWriter {
-	/** Types that refer to themselves need a name. */
+	/** Recursive types need a name. */
 	readonly aliases: string[] = [];
 	#names = 0;
 
-	signature({ names, parameters: { items, rest }, result }: OfferedFunction): string {
+	signature({ names, parameters: { items, rest }, result }: ExposedFunction): string {
 		const nameOf = (at: number): string =>
 			/^[A-Za-z$_][\w$]*$/.test(names[at] ?? "") ? `${names[at]}_` : `argument${at + 1}`;
 		const parameters = items.map(
@@ -48,8 +48,8 @@ class TypeWriter {
 		return `(${parameters.join(", ")}) => ${this.#text(result.kind === "stream" ? result.item : result, true)}`;
 	}
 
-	#text(type: TypeModel, isResult: boolean, around: readonly string[] = []): string {
-		const part = (one: TypeModel): string => this.#text(one, isResult, around);
+	#text(type: TypeModel, isResult: boolean, enclosing: readonly string[] = []): string {
+		const part = (one: TypeModel): string => this.#text(one, isResult, enclosing);
 		switch (type.kind) {
 			case "array":
 				return `Array<${part(type.item)}>`;
@@ -75,11 +75,11 @@ class TypeWriter {
 			case "recursive": {
 				this.#names += 1;
 				const name = `Type${this.#names}`;
-				this.aliases.push(`type ${name} = ${this.#text(type.of, isResult, [name, ...around])};\n`);
+				this.aliases.push(`type ${name} = ${this.#text(type.of, isResult, [name, ...enclosing])};\n`);
 				return name;
 			}
 			case "self":
-				return around[type.up] ?? "unknown";
+				return enclosing[type.up] ?? "unknown";
 			default:
 				return isResult ? inJson(type) : typeText(type);
 		}

@@ -1,21 +1,20 @@
 /**
- * Offers the functions as gRPC methods: through the generic service, which takes their ids, and as one method for each
- * function.
+ * Exposes the functions over gRPC: through the generic service, which takes their ids, and as one method per function.
  */
 import { SkeinError } from "@skein/kernel";
 import { jsonSchema } from "@skein/macros/types";
 import type { Runtime } from "@skein/runtime";
 import type { Shared } from "@skein/runtime/seam";
+import type { ExposedFunction } from "../exposed-functions.js";
 import * as generic from "../generated/skein/gateway/v1/gateway.js";
 import { parseJson } from "../json/parse-json.js";
 import { findBuffer, writeJson } from "../json/write-json.js";
-import type { OfferedFunction } from "../offered-functions.js";
 import { type FindMemory, readExact, writeExact } from "../python/exact-json.js";
-import { callFunction, expectKind, type FunctionCall, type SentArguments, streamFunction } from "./call-function.js";
+import { callFunction, expectKind, type FunctionCall, type RawArguments, streamFunction } from "./call-function.js";
 import { type FunctionService, isStream } from "./function-services.js";
-import { type Asker, BYTES, decode, type GrpcCalls } from "./grpc-calls.js";
+import { BYTES, type Caller, decode, type GrpcCalls } from "./grpc-calls.js";
 import { HeldValues } from "./held-values.js";
-import { type Beside, readFields, writeFields } from "./message-codec.js";
+import { type DecodeContext, readFields, writeFields } from "./message-codec.js";
 import type { MessageType } from "./message-type.js";
 
 export const GENERIC_SERVICE = "skein.gateway.v1.GatewayService";
@@ -24,56 +23,56 @@ export interface Sharing {
 	readonly runtime: Pick<Runtime, "run">;
 	share(value: unknown): Promise<Shared<unknown>>;
 	readonly findMemory: FindMemory;
-	/** How many values clients may have at once. */
-	readonly most: number;
-	/** Fires when the gateway ends. */
+	/** How many shared values clients may hold at once. */
+	readonly maxValues: number;
+	/** Aborts when the gateway closes. */
 	readonly closing: AbortSignal;
 }
 
-export function addFunctions(calls: GrpcCalls, { runtime, share, findMemory, most, closing }: Sharing): void {
+export function addFunctions(calls: GrpcCalls, { runtime, share, findMemory, maxValues, closing }: Sharing): void {
 	const path = `/${GENERIC_SERVICE}`;
-	const held = new HeldValues(runtime, most);
-	const callOf = async (request: generic.CallRequest, asker: Asker, wantsStream = false): Promise<FunctionCall> => {
-		const fn = await asker.client.functions.find(request.function);
+	const held = new HeldValues(runtime, maxValues);
+	const callOf = async (request: generic.CallRequest, caller: Caller, wantsStream = false): Promise<FunctionCall> => {
+		const fn = await caller.client.functions.find(request.function);
 		expectKind(fn, wantsStream);
-		return { fn, args: await held.read(fn, { ...sent(request.arguments), ids: request.shared }, asker) };
+		return { fn, args: await held.read(fn, { ...parseArguments(request.arguments), ids: request.shared }, caller) };
 	};
-	calls.value([`${path}/Call`, generic.CallRequest, BYTES], async (request, asker) => {
-		const call = await callOf(request, asker);
-		return callFunction(call, asker, (result) =>
-			generic.CallResponse.encode({ result: written(call.fn, result) }).finish(),
+	calls.unary([`${path}/Call`, generic.CallRequest, BYTES], async (request, caller) => {
+		const call = await callOf(request, caller);
+		return callFunction(call, caller, (result) =>
+			generic.CallResponse.encode({ result: toValue(call.fn, result) }).finish(),
 		);
 	});
-	calls.stream([`${path}/Stream`, generic.StreamRequest, generic.StreamResponse], async function* (request, asker) {
-		const call = await callOf(request, asker, true);
-		for await (const { value, isEnd } of streamFunction(call, asker)) yield { value: written(call.fn, value), isEnd };
+	calls.stream([`${path}/Stream`, generic.StreamRequest, generic.StreamResponse], async function* (request, caller) {
+		const call = await callOf(request, caller, true);
+		for await (const { value, isEnd } of streamFunction(call, caller)) yield { value: toValue(call.fn, value), isEnd };
 	});
-	async function* hold({ value, call }: generic.HoldRequest, asker: Asker): AsyncGenerator<generic.HoldResponse> {
+	async function* hold({ value, call }: generic.HoldRequest, caller: Caller): AsyncGenerator<generic.HoldResponse> {
 		if (call === undefined) {
-			// A process that only serves functions has no use for it.
-			if (asker.client.functions.ids.length === 0)
+			// A client that only serves functions has no use for shared values.
+			if (caller.client.functions.ids.length === 0)
 				throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", "this gateway exposes no function that could use a shared value");
-			yield { id: await held.hold(asker, async () => share(readExact(value ?? { json: "null", buffers: [] }))) };
+			yield { id: await held.hold(caller, async () => share(readExact(value ?? { json: "null", buffers: [] }))) };
 			return;
 		}
-		yield { id: await held.keep(await callOf(call, asker), call.shared, asker) };
+		yield { id: await held.keep(await callOf(call, caller), call.shared, caller) };
 	}
 	calls.stream([`${path}/Hold`, generic.HoldRequest, generic.HoldResponse], hold, closing);
 	const findFile: FindMemory = (buffer) => {
 		const memory = findMemory(buffer);
 		return memory?.file === undefined ? undefined : memory;
 	};
-	calls.value([`${path}/Fetch`, generic.FetchRequest, generic.FetchResponse], async ({ id, mapsMemory }, asker) =>
-		writeExact(await held.value(id, asker), mapsMemory ? findFile : undefined),
+	calls.unary([`${path}/Fetch`, generic.FetchRequest, generic.FetchResponse], async ({ id, mapsMemory }, caller) =>
+		writeExact(await held.value(id, caller), mapsMemory ? findFile : undefined),
 	);
-	calls.value([`${path}/GetProblem`, generic.GetProblemRequest, generic.GetProblemResponse], async ({ id }) => ({
-		problem: calls.errors.whole(id),
+	calls.unary([`${path}/GetProblem`, generic.GetProblemRequest, generic.GetProblemResponse], async ({ id }) => ({
+		problem: calls.errors.getProblem(id),
 	}));
 	const list = [`${path}/ListFunctions`, generic.ListFunctionsRequest, generic.ListFunctionsResponse] as const;
-	calls.value(list, async (_, { client }) => ({ functions: (await client.functions.all()).map(describe) }));
+	calls.unary(list, async (_, { client }) => ({ functions: (await client.functions.all()).map(describe) }));
 }
 
-/** Says on which nodes calls run. Nodes without worker threads take none. */
+/** Adds the methods that report on nodes. Nodes without worker threads run no calls, and are left out. */
 export function addNodes(calls: GrpcCalls, runtime: Pick<Runtime, "nodes">): void {
 	const path = `/${GENERIC_SERVICE}`;
 	const list = (): generic.Node[] =>
@@ -81,43 +80,44 @@ export function addNodes(calls: GrpcCalls, runtime: Pick<Runtime, "nodes">): voi
 			.nodes()
 			.filter(({ threads }) => threads > 0)
 			.map(({ name, threads, running, draining }) => ({ name, threads, running, isDraining: draining }));
-	calls.value([`${path}/ListNodes`, generic.ListNodesRequest, generic.ListNodesResponse], async () => ({
+	calls.unary([`${path}/ListNodes`, generic.ListNodesRequest, generic.ListNodesResponse], async () => ({
 		nodes: list(),
 	}));
-	calls.value([`${path}/GetStatus`, generic.GetStatusRequest, generic.GetStatusResponse], async (_, { client }) => {
-		const open = list().filter(({ isDraining }) => !isDraining);
+	calls.unary([`${path}/GetStatus`, generic.GetStatusRequest, generic.GetStatusResponse], async (_, { client }) => {
+		const active = list().filter(({ isDraining }) => !isDraining);
 		const running = list().reduce((sum, node) => sum + node.running, 0);
-		return { functions: client.functions.ids.length, nodes: open.length, running };
+		return { functions: client.functions.ids.length, nodes: active.length, running };
 	});
 }
 
-/** @param isStrict whether the client is known to send each number, also one that is 0 */
+/** @param isStrict whether the client is known to send every number, even 0 */
 export function addService(
 	calls: GrpcCalls,
 	{ name, methods }: Pick<FunctionService, "name" | "methods">,
-	isStrict: (asker: Asker) => boolean,
+	isStrict: (caller: Caller) => boolean,
 ): void {
 	for (const { name: method, fn, request, response } of methods) {
 		const path = `/${name}/${method}`;
 		const asZero = zeroWithWarning(path);
-		const callOf = async (asker: Asker): Promise<FunctionCall> => {
-			const own = await asker.client.functions.find(fn.id);
-			const absent = isStrict(asker) ? () => undefined : asZero;
+		const callOf = async (caller: Caller): Promise<FunctionCall> => {
+			const allowed = await caller.client.functions.find(fn.id);
+			const absent = isStrict(caller) ? () => undefined : asZero;
 			const read = { decode: (bytes: Uint8Array) => argumentsOf(fn, request, { bytes, absent }) };
-			const { list, length, buffers } = decode(read, asker.bytes);
-			return { fn: own, args: own.read(list, length, buffers) };
+			const { list, length, buffers } = decode(read, caller.bytes);
+			return { fn: allowed, args: allowed.read(list, length, buffers) };
 		};
 		const write = (result: unknown): Uint8Array => writeFields(response, { result }).finish();
 		if (isStream(fn))
-			calls.stream([path, BYTES, BYTES], async function* (_, asker) {
-				for await (const { value, isEnd } of streamFunction(await callOf(asker), asker)) if (!isEnd) yield write(value);
+			calls.stream([path, BYTES, BYTES], async function* (_, caller) {
+				for await (const { value, isEnd } of streamFunction(await callOf(caller), caller))
+					if (!isEnd) yield write(value);
 			});
-		else calls.value([path, BYTES, BYTES], async (_, asker) => callFunction(await callOf(asker), asker, write));
+		else calls.unary([path, BYTES, BYTES], async (_, caller) => callFunction(await callOf(caller), caller, write));
 	}
 }
 
-/** Clients that were generated from the definitions of 0.2.0 leave out a number that is 0. */
-function zeroWithWarning(path: string): Beside["absent"] {
+/** Clients that were generated from the definitions of 0.2.0 omit a number that is 0. */
+function zeroWithWarning(path: string): DecodeContext["absent"] {
 	let hasWarned = false;
 	return ({ name }) => {
 		const remedy =
@@ -132,22 +132,22 @@ function zeroWithWarning(path: string): Beside["absent"] {
 }
 
 function argumentsOf(
-	{ parameters }: OfferedFunction,
+	{ parameters }: ExposedFunction,
 	request: MessageType,
-	{ bytes, absent }: Pick<Beside, "absent"> & { bytes: Uint8Array },
-): SentArguments {
+	{ bytes, absent }: Pick<DecodeContext, "absent"> & { bytes: Uint8Array },
+): RawArguments {
 	const buffers: Uint8Array[] = [];
 	const list = readFields(request, bytes, { buffers, absent });
 	return { list: parameters.rest === undefined ? list : spreadLast(list, buffers), length: bytes.length, buffers };
 }
 
-/** The last field has all further arguments. */
+/** The last field holds the rest parameter. */
 function spreadLast(list: readonly unknown[], buffers: readonly Uint8Array[]): unknown[] {
 	const rest = list.at(-1);
 	return [...list.slice(0, -1), ...((findBuffer(rest, buffers) ?? rest) as Iterable<unknown>)];
 }
 
-const describe = (fn: OfferedFunction): generic.OfferedFunction => ({
+const describe = (fn: ExposedFunction): generic.OfferedFunction => ({
 	id: fn.id,
 	type: fn.type,
 	documentation: fn.documentation,
@@ -156,7 +156,7 @@ const describe = (fn: OfferedFunction): generic.OfferedFunction => ({
 	schema: jsonSchema(fn.parameters, { isExact: true }) as Record<string, unknown>,
 });
 
-function sent({ json, buffers }: generic.Value = { json: "[]", buffers: [] }): SentArguments {
+function parseArguments({ json, buffers }: generic.Value = { json: "[]", buffers: [] }): RawArguments {
 	try {
 		return { list: parseJson(json), length: json.length, buffers };
 	} catch (cause) {
@@ -166,7 +166,7 @@ function sent({ json, buffers }: generic.Value = { json: "[]", buffers: [] }): S
 	}
 }
 
-function written(fn: OfferedFunction, value: unknown): generic.Value {
+function toValue(fn: ExposedFunction, value: unknown): generic.Value {
 	const buffers: Buffer[] = [];
 	return { json: writeJson(value, fn.isPlain, buffers), buffers };
 }

@@ -1,8 +1,8 @@
 /**
- * Describes functions as methods of gRPC services, with one service for each package: `my-app/embed` becomes
- * `my_app.Functions/embed`. The parameters are the fields of its request, and its answer has the field `result`.
+ * Describes functions as gRPC methods, with one service per package: `my-app/embed` becomes `my_app.Functions/embed`.
+ * The parameters are the fields of the request, and the response has the field `result`.
  */
-import type { OfferedFunction } from "../offered-functions.js";
+import type { ExposedFunction } from "../exposed-functions.js";
 import { asRequest, type MessageType, messageType } from "./message-type.js";
 
 export interface FunctionService {
@@ -17,19 +17,19 @@ export interface FunctionService {
 
 export interface FunctionMethod {
 	readonly name: string;
-	readonly fn: OfferedFunction;
+	readonly fn: ExposedFunction;
 	readonly request: MessageType;
 	readonly response: MessageType;
 }
 
-export function functionServices(functions: readonly OfferedFunction[]): FunctionService[] {
+export function functionServices(functions: readonly ExposedFunction[]): FunctionService[] {
 	const services = new Map<string, FunctionMethod[]>();
 	for (const fn of functions) {
 		const slash = fn.id.lastIndexOf("/");
-		const name = `${wordOf(fn.id.slice(0, Math.max(0, slash)))}.Functions`;
+		const name = `${identifierOf(fn.id.slice(0, Math.max(0, slash)))}.Functions`;
 		const methods = services.get(name) ?? [];
 		services.set(name, methods);
-		const plain = wordOf(fn.id.slice(slash + 1));
+		const plain = identifierOf(fn.id.slice(slash + 1));
 		const isTaken = (word: string): boolean =>
 			methods.some((method) => method.name.toLowerCase() === word.toLowerCase());
 		let method = plain;
@@ -44,9 +44,9 @@ export function functionServices(functions: readonly OfferedFunction[]): Functio
 	}));
 }
 
-function describe(name: string, fn: OfferedFunction): FunctionMethod {
+function describe(name: string, fn: ExposedFunction): FunctionMethod {
 	const { items, rest } = fn.parameters;
-	// The compiler gives a parameter such as `{ width }` a name that no program uses.
+	// The compiler gives a destructured parameter such as `{ width }` a synthetic name.
 	const nameOf = (at: number): string => (/^[A-Za-z]/.test(fn.names[at] ?? "") ? fn.names[at]! : `argument${at + 1}`);
 	const parameters = items.map((item, at) => ({ ...item, name: nameOf(at) }));
 	if (rest !== undefined)
@@ -62,10 +62,10 @@ function describe(name: string, fn: OfferedFunction): FunctionMethod {
 	};
 }
 
-const wordOf = (text: string): string =>
+const identifierOf = (text: string): string =>
 	text
 		.replace(/[^A-Za-z0-9_]+/g, "_")
 		.replace(/^_+/, "")
 		.replace(/^(?![A-Za-z])/, "f");
 
-export const isStream = ({ result }: OfferedFunction): boolean => result.kind === "stream";
+export const isStream = ({ result }: ExposedFunction): boolean => result.kind === "stream";

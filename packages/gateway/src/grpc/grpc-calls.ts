@@ -1,60 +1,60 @@
-/** Adds methods to a gRPC server. Their errors become a status, and their work ends when the client's call does. */
+/** Adds methods to a gRPC server. Errors become statuses, and handlers are cancelled with the client's call. */
 
 import { once } from "node:events";
 import type * as Grpc from "@grpc/grpc-js";
 import { isSkeinError, realDate, SkeinError, untilAborted } from "@skein/kernel";
-import { type CallTerms, readTerms } from "../call-terms.js";
+import { type CallContext, readCallContext } from "../call-context.js";
 import type { Client, Clients } from "../clients.js";
 import type { CallLimits } from "../http/call-limits.js";
 import { ErrorStatuses } from "./error-statuses.js";
 
-export interface Read<T> {
+export interface Decoder<T> {
 	decode(bytes: Uint8Array): T;
 }
 
-export interface Write<T> {
+export interface Encoder<T> {
 	encode(message: T): { finish(): Uint8Array };
 }
 
-/** The path of a method, and how its messages are read and written. */
-export type Method<Q, A> = readonly [path: string, request: Read<Q>, response: Write<A>];
+/** A method's path, and the codecs of its messages. */
+export type Method<Q, A> = readonly [path: string, request: Decoder<Q>, response: Encoder<A>];
 
-/** For methods that read and write their messages themselves. */
-export const BYTES: Read<Uint8Array> & Write<Uint8Array> = {
+/** For methods that encode and decode their own messages. */
+export const BYTES: Decoder<Uint8Array> & Encoder<Uint8Array> = {
 	decode: (bytes) => bytes,
 	encode: (bytes) => ({ finish: () => bytes }),
 };
 
-/** Who makes a call. */
-export interface Asker {
+/** The client of a call, and its request. */
+export interface Caller {
 	readonly client: Client;
-	/** Names the connection, and the program that uses it. Several programs may use one connection of a proxy. */
+	/** Identifies the connection and the user agent. Several programs may share one connection of a proxy. */
 	readonly peer: string;
-	/** Fires when the client has left. */
-	readonly gone: AbortSignal;
-	readonly terms: CallTerms;
+	/** Aborts when the client cancels the call or disconnects. */
+	readonly cancelled: AbortSignal;
+	readonly context: CallContext;
 	readonly path: string;
-	/** The request as it came. */
+	/** The encoded request. */
 	readonly bytes: Uint8Array;
 }
 
-type Called = Pick<Grpc.ServerUnaryCall<unknown, unknown>, "getPeer" | "getDeadline" | "metadata">;
-type Requested = Called & Pick<Grpc.ServerUnaryCall<Uint8Array, unknown>, "getPath" | "request">;
+type ServerCall = Pick<Grpc.ServerUnaryCall<unknown, unknown>, "getPeer" | "getDeadline" | "metadata">;
+type SingleRequestCall = ServerCall & Pick<Grpc.ServerUnaryCall<Uint8Array, unknown>, "getPath" | "request">;
 
-/** The milliseconds by which the timers of a call and of gRPC's server may differ. */
-const SLACK = 50;
+/** How far the timers of a call and of the gRPC server may differ. */
+const TIMER_SLACK_MS = 50;
 const DEADLINE_EXCEEDED = 4;
 
-export interface Answers<A> {
+export interface ResponseStream<A> {
 	send(message: A): void;
-	/** Ends the exchange from this side. */
+	/** Ends the stream from the server's side. */
 	end(): void;
 }
 
-export interface Exchange<Q> {
-	/** If it rejects, the client gets the error, and the exchange is over. */
+export interface DuplexHandler<Q> {
+	/** If it rejects, the client gets the error, and the stream ends. */
 	receive(message: Q): Promise<void>;
-	/** Called at the end, maybe twice. */
+	/** Called when the stream ends, possibly twice. */
 	close(): Promise<void>;
 }
 
@@ -64,26 +64,28 @@ export class GrpcCalls {
 	readonly #server: Grpc.Server;
 	readonly #limits: CallLimits;
 	readonly #clients: Pick<Clients, "find">;
-	readonly #longest: number;
+	readonly #maxBytes: number;
 
 	/** @param longest the most bytes of a request */
 	constructor(
 		grpc: typeof Grpc,
 		server: Grpc.Server,
-		{ limits, clients, longest }: { limits: CallLimits; clients: Pick<Clients, "find">; longest: number },
+		{ limits, clients, maxBytes }: { limits: CallLimits; clients: Pick<Clients, "find">; maxBytes: number },
 	) {
 		this.#grpc = grpc;
 		this.#server = server;
 		this.#limits = limits;
 		this.#clients = clients;
-		this.#longest = longest;
+		this.#maxBytes = maxBytes;
 	}
 
-	/** Adds a method with one answer to one request. */
-	value<Q, A>([path, read, write]: Method<Q, A>, answer: (request: Q, asker: Asker) => Promise<A>): void {
+	unary<Q, A>([path, read, write]: Method<Q, A>, handler: (request: Q, caller: Caller) => Promise<A>): void {
 		const call = async (call: Grpc.ServerUnaryCall<Uint8Array, A>, reply: Grpc.sendUnaryData<A>): Promise<void> => {
 			try {
-				reply(null, await this.#limited(call, goneOf(call), (asker) => answer(decode(read, asker.bytes), asker)));
+				reply(
+					null,
+					await this.#limited(call, cancellationOf(call), (caller) => handler(decode(read, caller.bytes), caller)),
+				);
 			} catch (error) {
 				reply(this.#statusOf(error, call));
 			}
@@ -92,35 +94,38 @@ export class GrpcCalls {
 	}
 
 	/**
-	 * Adds a method with any number of answers to one request. They are sent no faster than the client reads them.
-	 * @param lastsUntil the call stays open after the last answer, until this fires or the client leaves. During that
-	 * time it counts against no limit.
+	 * Adds a server-streaming method, with backpressure.
+	 * @param keepOpenUntil keeps the call open after the last response, until this aborts or the client disconnects.
+	 * During that time the call does not count against any limit.
 	 */
 	stream<Q, A>(
 		[path, read, write]: Method<Q, A>,
-		answer: (request: Q, asker: Asker) => AsyncIterable<A>,
-		lastsUntil?: AbortSignal,
+		handler: (request: Q, caller: Caller) => AsyncIterable<A>,
+		keepOpenUntil?: AbortSignal,
 	): void {
 		const call = async (call: Grpc.ServerWritableStream<Uint8Array, A>): Promise<void> => {
-			const gone = goneOf(call);
+			const cancelled = cancellationOf(call);
 			try {
-				await this.#limited(call, gone, async (asker) => {
-					for await (const one of answer(decode(read, asker.bytes), asker))
-						if (!call.write(one)) await once(call, "drain", { signal: gone });
+				await this.#limited(call, cancelled, async (caller) => {
+					for await (const one of handler(decode(read, caller.bytes), caller))
+						if (!call.write(one)) await once(call, "drain", { signal: cancelled });
 				});
-				// The library would keep a long request for as long as the call lasts.
+				// Otherwise grpc-js would retain a large request for as long as the call lasts.
 				call.request = new Uint8Array();
-				if (lastsUntil !== undefined) await untilAborted(AbortSignal.any([gone, lastsUntil]));
+				if (keepOpenUntil !== undefined) await untilAborted(AbortSignal.any([cancelled, keepOpenUntil]));
 				call.end();
 			} catch (error) {
-				if (!gone.aborted) call.emit("error", this.#statusOf(error, call));
+				if (!cancelled.aborted) call.emit("error", this.#statusOf(error, call));
 			}
 		};
 		this.#server.addService({ call: methodOf([path, BYTES, write], { responseStream: true }) }, { call });
 	}
 
-	/** Adds a method in which each side sends when it wants. The exchange is over when the client ends it or is gone. */
-	exchange<Q, A>(method: Method<Q, A>, open: (answers: Answers<A>, client: Client, peer: string) => Exchange<Q>): void {
+	/** Adds a bidirectional streaming method. The stream lasts until the client ends it or disconnects. */
+	duplex<Q, A>(
+		method: Method<Q, A>,
+		open: (responses: ResponseStream<A>, client: Client, peer: string) => DuplexHandler<Q>,
+	): void {
 		const call = (call: Grpc.ServerDuplexStream<Q, A>): void => {
 			let client: Client;
 			try {
@@ -148,47 +153,47 @@ export class GrpcCalls {
 		);
 	}
 
-	async #limited<T>(call: Requested, gone: AbortSignal, run: (asker: Asker) => Promise<T>): Promise<T> {
+	async #limited<T>(call: SingleRequestCall, cancelled: AbortSignal, run: (caller: Caller) => Promise<T>): Promise<T> {
 		const { request: bytes } = call;
-		if (bytes.length > this.#longest) {
-			const what = `the request has ${bytes.length} bytes, but gateway.maxBody allows ${this.#longest}`;
-			throw new SkeinError("SKEIN_GATEWAY_SIZE", what);
+		if (bytes.length > this.#maxBytes) {
+			const message = `the request has ${bytes.length} bytes, but gateway.maxBody allows ${this.#maxBytes}`;
+			throw new SkeinError("SKEIN_GATEWAY_SIZE", message);
 		}
 		const client = this.#clientOf(call);
-		const terms = readTerms(call.metadata.getMap(), timeLeft(call));
+		const context = readCallContext(call.metadata.getMap(), remainingTime(call));
 		this.#limits.enter(client.name || call.getPeer().replace(/:\d+$/, ""));
 		try {
-			return await run({ client, peer: peerOf(call), gone, terms, path: call.getPath(), bytes });
+			return await run({ client, peer: peerOf(call), cancelled, context, path: call.getPath(), bytes });
 		} finally {
 			this.#limits.leave();
 		}
 	}
 
 	/** @throws SKEIN_GATEWAY_ACCESS */
-	#clientOf({ metadata }: Called): Client {
+	#clientOf({ metadata }: ServerCall): Client {
 		return this.#clients.find(metadata.get("authorization")[0]?.toString());
 	}
 
-	#statusOf(error: unknown, call: Called): Grpc.StatusObject {
+	#statusOf(error: unknown, call: ServerCall): Grpc.StatusObject {
 		const metadata = new this.#grpc.Metadata();
-		// The client gets the same, whichever of its own timer, the server's and the call's is first.
-		if (isSkeinError(error) && error.code === "SKEIN_TASK_DEADLINE" && timeLeft(call) < SLACK)
+		// The client gets the same status whichever timer fires first: its own, the server's or the call's.
+		if (isSkeinError(error) && error.code === "SKEIN_TASK_DEADLINE" && remainingTime(call) < TIMER_SLACK_MS)
 			return { code: DEADLINE_EXCEEDED, details: "Deadline exceeded", metadata };
 		return this.errors.statusOf(error, metadata, Number(call.metadata.get("skein-error-bytes")[0]));
 	}
 }
 
-const timeLeft = (call: Called): number => Number(call.getDeadline()) - realDate();
+const remainingTime = (call: ServerCall): number => Number(call.getDeadline()) - realDate();
 
-const peerOf = (call: Called): string => `${call.getPeer()} ${call.metadata.get("user-agent")}`;
+const peerOf = (call: ServerCall): string => `${call.getPeer()} ${call.metadata.get("user-agent")}`;
 
 /** @throws SKEIN_GATEWAY_BODY */
-export function decode<Q>(read: Read<Q>, bytes: Uint8Array): Q {
+export function decode<Q>(read: Decoder<Q>, bytes: Uint8Array): Q {
 	try {
 		return read.decode(bytes);
 	} catch (cause) {
-		const what = `the request is not a valid message for this method: ${(cause as Error).message}`;
-		throw new SkeinError("SKEIN_GATEWAY_BODY", what, { cause });
+		const message = `the request is not a valid message for this method: ${(cause as Error).message}`;
+		throw new SkeinError("SKEIN_GATEWAY_BODY", message, { cause });
 	}
 }
 
@@ -214,8 +219,8 @@ function onlyForClients(): never {
 	throw new TypeError("a server does not encode requests or decode responses");
 }
 
-function goneOf(call: { on(event: "cancelled", listener: () => void): unknown }): AbortSignal {
-	const gone = new AbortController();
-	call.on("cancelled", () => gone.abort());
-	return gone.signal;
+function cancellationOf(call: { on(event: "cancelled", listener: () => void): unknown }): AbortSignal {
+	const cancelled = new AbortController();
+	call.on("cancelled", () => cancelled.abort());
+	return cancelled.signal;
 }

@@ -1,9 +1,9 @@
 /**
- * Shared values and kept results that clients have, each under an id that only its client was told.
+ * The shared values and kept results that clients hold, each under an id that only its client knows.
  *
- * V1  a value is freed when the call that has made it is over, so also when its client is killed.
- * V2  a function gets only what fits its parameter. That is checked once for each type.
- * V3  a kept call does not lose its arguments, although its client does not wait for it.
+ * V1  a value is freed when the gRPC call that created it ends, which includes the death of its client.
+ * V2  a function gets only values that match its parameters. This is checked once per type.
+ * V3  the arguments of a kept call stay alive until it ends, although its client does not wait for it.
  */
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
@@ -11,113 +11,115 @@ import { SkeinError, untilAborted } from "@skein/kernel";
 import { type TypeModel, typeText } from "@skein/macros/types";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import type { Shared } from "@skein/runtime/seam";
+import type { ExposedFunction } from "../exposed-functions.js";
 import { compileReader } from "../json/compile-reader.js";
 import { parseJson } from "../json/parse-json.js";
-import { MISFIT, Reading } from "../json/reading.js";
+import { MISMATCH, ReadState } from "../json/read-state.js";
 import { writeJson } from "../json/write-json.js";
-import type { OfferedFunction } from "../offered-functions.js";
-import type { FunctionCall, SentArguments } from "./call-function.js";
-import type { Asker } from "./grpc-calls.js";
+import type { FunctionCall, RawArguments } from "./call-function.js";
+import type { Caller } from "./grpc-calls.js";
 
 interface Held {
 	/** The name of its client. */
 	readonly owner: string;
 	readonly shared: Shared<unknown>;
-	/** The types that it is known to have, as text. */
+	/** The types that it is known to match, as strings. */
 	readonly types: Set<string>;
-	/** Its client, and the kept calls that have it as an argument. */
-	users: number;
+	/** One for its client, and one for each kept call that has it as an argument. */
+	references: number;
 }
 
 const ANY: TypeModel = { kind: "any", why: "a shared value stands in its place" };
 
 export class HeldValues {
 	readonly #values = new Map<string, Held>();
-	readonly #most: number;
+	readonly #maxValues: number;
 	readonly #runtime: Pick<Runtime, "run">;
 	#count = 0;
 
-	constructor(runtime: Pick<Runtime, "run">, most: number) {
+	constructor(runtime: Pick<Runtime, "run">, maxValues: number) {
 		this.#runtime = runtime;
-		this.#most = most;
+		this.#maxValues = maxValues;
 	}
 
 	/**
 	 * Resolves with the id of the value.
-	 * @param type the type that the value has, if that is known
-	 * @throws SKEIN_OVERLOADED, and the errors of `make`
+	 * @param type the value's type, if known
+	 * @throws SKEIN_OVERLOADED, and the errors of `create`
 	 */
-	async hold({ client, gone }: Asker, make: () => Promise<Shared<unknown>>, type?: TypeModel): Promise<string> {
-		if (this.#count >= this.#most) {
-			const what = `clients hold ${this.#most} shared values at this gateway, which is the limit (gateway.maxCalls)`;
-			throw new SkeinError("SKEIN_OVERLOADED", what);
+	async hold({ client, cancelled }: Caller, create: () => Promise<Shared<unknown>>, type?: TypeModel): Promise<string> {
+		if (this.#count >= this.#maxValues) {
+			const message = `clients hold ${this.#maxValues} shared values at this gateway, which is the limit (gateway.maxCalls)`;
+			throw new SkeinError("SKEIN_OVERLOADED", message);
 		}
 		this.#count += 1;
-		const shared = await this.#runtime.run(make).catch((error: unknown) => {
+		const shared = await this.#runtime.run(create).catch((error: unknown) => {
 			this.#count -= 1;
 			throw error;
 		});
 		const id = randomUUID();
 		const types = new Set(type === undefined ? [] : [typeText(type)]);
-		const held = { owner: client.name, shared, types, users: 1 };
+		const held = { owner: client.name, shared, types, references: 1 };
 		this.#values.set(id, held);
-		void untilAborted(gone).then(() => {
+		void untilAborted(cancelled).then(() => {
 			this.#values.delete(id);
-			this.#leave(held);
+			this.#release(held);
 		});
 		return id;
 	}
 
-	/** Makes the call, and resolves with the id of its result. @param ids those of the values among its arguments */
-	keep({ fn, args }: FunctionCall, ids: readonly string[], asker: Asker): Promise<string> {
-		const make = async (): Promise<Shared<unknown>> => {
+	/**
+	 * Starts the call, and resolves with the id of its kept result.
+	 * @param ids the held values among its arguments
+	 */
+	keep({ fn, args }: FunctionCall, ids: readonly string[], caller: Caller): Promise<string> {
+		const create = async (): Promise<Shared<unknown>> => {
 			const used = ids.flatMap((id) => this.#values.get(id) ?? []);
-			const handle = fn.call(args, asker.terms);
-			for (const one of used) one.users += 1;
+			const handle = fn.call(args, caller.context);
+			for (const one of used) one.references += 1;
 			void endOf(handle).then(() => {
-				for (const one of used) this.#leave(one);
+				for (const one of used) this.#release(one);
 			});
 			return handle.keep();
 		};
-		return this.hold(asker, make, fn.result);
+		return this.hold(caller, create, fn.result);
 	}
 
-	/** @throws SKEIN_OBJECT_GONE, and the error of the call whose result it is */
-	value(id: string, asker: Asker): Promise<unknown> {
-		const { shared } = this.#find(id, asker);
+	/** @throws SKEIN_OBJECT_GONE, or the error of the call that should have produced the value */
+	value(id: string, caller: Caller): Promise<unknown> {
+		const { shared } = this.#find(id, caller);
 		return this.#runtime.run(() => shared.value());
 	}
 
 	/**
-	 * Reads the arguments of a call.
-	 * @param ids for each argument, the id of the value that stands in its place, or empty text
-	 * @throws SKEIN_CONTRACT_VIOLATION, and as `value`
+	 * Reads the arguments of a call. `raw.ids` has, for each argument, the id of the value that replaces it, or "".
+	 * @throws SKEIN_CONTRACT_VIOLATION, and the errors of `value`
 	 */
-	async read(fn: OfferedFunction, sent: SentArguments & { ids: readonly string[] }, asker: Asker): Promise<unknown[]> {
-		const { list, length, buffers, ids } = sent;
+	async read(fn: ExposedFunction, raw: RawArguments & { ids: readonly string[] }, caller: Caller): Promise<unknown[]> {
+		const { list, length, buffers, ids } = raw;
 		if (ids.length === 0 || !Array.isArray(list)) return fn.read(list, length, buffers);
 		const { items, rest } = fn.parameters;
-		const further = rest === undefined ? [] : list.slice(items.length).map(() => ({ type: rest, optional: false }));
-		const all = [...items, ...further];
-		const own = all.map((one, at) => (ids[at] ? { ...one, type: ANY } : one));
-		const others = compileReader({ ...fn.parameters, items: own });
-		const reading = new Reading(length, buffers);
-		const args = others(list, reading);
-		if (args === MISFIT) throw reading.error(fn.id, fn.names);
-		const inPlace = async (one: unknown, at: number): Promise<unknown> =>
-			ids[at] ? argumentOf(this.#find(ids[at], asker), { fn, at, type: all[at]!.type }) : one;
-		return this.#runtime.run(() => Promise.all((args as unknown[]).map(inPlace)));
+		const restItems = rest === undefined ? [] : list.slice(items.length).map(() => ({ type: rest, optional: false }));
+		const all = [...items, ...restItems];
+		const withPlaceholders = all.map((one, at) => (ids[at] ? { ...one, type: ANY } : one));
+		const readInline = compileReader({ ...fn.parameters, items: withPlaceholders });
+		const state = new ReadState(length, buffers);
+		const args = readInline(list, state);
+		if (args === MISMATCH) throw state.error(fn.id, fn.names);
+		const substitute = async (one: unknown, at: number): Promise<unknown> =>
+			ids[at] ? argumentOf(this.#find(ids[at], caller), { fn, at, type: all[at]!.type }) : one;
+		return this.#runtime.run(() => Promise.all((args as unknown[]).map(substitute)));
 	}
 
-	#leave(held: Held): void {
-		held.users -= 1;
-		if (held.users > 0) return;
+	#release(held: Held): void {
+		held.references -= 1;
+		if (held.references > 0) return;
 		this.#count -= 1;
-		// It fails only if its node is gone, and the memory with it.
+		// This fails only if the value's node is gone, and then so is its memory.
 		held.shared.free().catch(() => undefined);
 	}
 
-	#find(id: string, { client }: Asker): Held {
+	#find(id: string, { client }: Caller): Held {
 		const held = this.#values.get(id);
 		if (held?.owner === client.name) return held;
 		throw new SkeinError(
@@ -127,24 +129,24 @@ export class HeldValues {
 	}
 }
 
-/** The reports end with the task. To wait for the handle itself would fetch the result. */
+/** The progress stream ends with the task. Awaiting the handle would fetch the result. */
 async function endOf({ progress }: JoinHandle<unknown>): Promise<void> {
 	for await (const _ of progress);
 }
 
-/** The shared value itself if it has the type. If it only can be read as that type, as a list can as a set, then a copy. */
+/** Returns the shared value if it has the type, or a copy if it needs a conversion, such as from an array to a set. */
 async function argumentOf(
 	{ shared, types }: Held,
-	{ fn, at, type }: { fn: OfferedFunction; at: number; type: TypeModel },
+	{ fn, at, type }: { fn: ExposedFunction; at: number; type: TypeModel },
 ): Promise<unknown> {
 	if (type.kind === "any" || types.has(typeText(type))) return shared;
 	const value = await shared.value();
 	const buffers: Buffer[] = [];
 	const json = writeJson(value, false, buffers);
-	const reading = new Reading(json.length, buffers);
-	reading.path.push(at);
-	const read = compileReader(type)(parseJson(json), reading);
-	if (read === MISFIT) throw reading.error(fn.id, fn.names);
+	const state = new ReadState(json.length, buffers);
+	state.path.push(at);
+	const read = compileReader(type)(parseJson(json), state);
+	if (read === MISMATCH) throw state.error(fn.id, fn.names);
 	if (!isDeepStrictEqual(read, value)) return read;
 	types.add(typeText(type));
 	return shared;

@@ -1,6 +1,6 @@
 /**
- * Reads and writes the messages that `message-type.ts` describes. What is read has the form of JSON, with bytes and arrays
- * of numbers beside it, and is still to be checked against the types.
+ * Encodes and decodes the messages that `message-type.ts` describes. Decoding yields JSON values with out-of-band
+ * buffers, which still have to be validated against the types.
  */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Value } from "../generated/google/protobuf/struct.js";
@@ -10,15 +10,15 @@ import { readValue } from "./read-value.js";
 
 type Members = Readonly<Record<string, unknown>>;
 
-export interface Beside {
-	/** Gets the bytes and the arrays of numbers. */
+export interface DecodeContext {
+	/** Collects bytes and typed arrays. */
 	readonly buffers: Uint8Array[];
-	/** Returns what stands for a number that is needed and not there. */
+	/** Returns the value for a required number that is missing. */
 	absent(field: MessageField): unknown;
 }
 
 /** Returns the values of the fields in their order. */
-export function readFields({ fields }: MessageType, bytes: Uint8Array, own: Beside): unknown[] {
+export function readFields({ fields }: MessageType, bytes: Uint8Array, context: DecodeContext): unknown[] {
 	const found = new Map(fields.map(({ number }): [number, Uint8Array[]] => [number, []]));
 	const reader = new BinaryReader(bytes);
 	while (reader.pos < reader.len) {
@@ -32,37 +32,37 @@ export function readFields({ fields }: MessageType, bytes: Uint8Array, own: Besi
 			found.get(number)?.push(bytes.subarray(start, reader.pos));
 		}
 	}
-	return fields.map((field) => readField(field, found.get(field.number)!, own));
+	return fields.map((field) => readField(field, found.get(field.number)!, context));
 }
 
-function readField(field: MessageField, parts: readonly Uint8Array[], own: Beside): unknown {
-	const { type, isList, view, mayLack } = field;
+function readField(field: MessageField, parts: readonly Uint8Array[], context: DecodeContext): unknown {
+	const { type, isList, view, isOptional } = field;
 	if (parts.length === 0) {
-		if (mayLack === true) return null;
-		if (field.isNeeded === true) return own.absent(field);
-		if (!isList) return typeof type === "string" ? ABSENT[type] : null;
+		if (isOptional === true) return null;
+		if (field.isRequired === true) return context.absent(field);
+		if (!isList) return typeof type === "string" ? DEFAULTS[type] : null;
 	}
-	if (view !== undefined) return beside(Buffer.concat(parts), view, own.buffers);
-	return isList ? parts.map((part) => readOne(field, part, own)) : readOne(field, parts.at(-1)!, own);
+	if (view !== undefined) return addBuffer(Buffer.concat(parts), view, context.buffers);
+	return isList ? parts.map((part) => readOne(field, part, context)) : readOne(field, parts.at(-1)!, context);
 }
 
-/** In protocol buffers, a field that is not there has this value unless it is optional. */
-const ABSENT: Readonly<Record<string, unknown>> = { bool: false, string: "", bytes: "", [VALUE]: null };
+/** Protobuf's default values, for missing fields that are not optional. */
+const DEFAULTS: Readonly<Record<string, unknown>> = { bool: false, string: "", bytes: "", [VALUE]: null };
 
-function readOne({ type }: MessageField, part: Uint8Array, own: Beside): unknown {
+function readOne({ type }: MessageField, part: Uint8Array, context: DecodeContext): unknown {
 	const { buffer, byteOffset, length } = part;
 	if (typeof type !== "string") {
-		const values = readFields(type, part, own);
+		const values = readFields(type, part, context);
 		return Object.fromEntries(type.fields.map(({ member }, at) => [member, values[at]]));
 	}
 	if (type === VALUE) return readValue(part);
 	if (type === "double") return new DataView(buffer, byteOffset).getFloat64(0, true);
 	if (type === "bool") return part[0] !== 0;
 	if (type === "string") return Buffer.from(buffer, byteOffset, length).toString();
-	return beside(part, "Uint8Array", own.buffers);
+	return addBuffer(part, "Uint8Array", context.buffers);
 }
 
-function beside(content: Uint8Array, type: keyof typeof bufferTypes, buffers: Uint8Array[]): object {
+function addBuffer(content: Uint8Array, type: keyof typeof bufferTypes, buffers: Uint8Array[]): object {
 	buffers.push(content);
 	return { "@buffer": buffers.length - 1, type };
 }
@@ -82,18 +82,18 @@ function writeOne({ type, number }: MessageField, value: unknown, writer: Binary
 	if (type === "double") writer.tag(number, 1).double(value as number);
 	else if (type === "bool") writer.tag(number, 0).bool(value as boolean);
 	else if (type === "string") writer.tag(number, 2).string(value instanceof Date ? value.toISOString() : String(value));
-	else if (type === "bytes") writer.tag(number, 2).bytes(plainBytes(value));
+	else if (type === "bytes") writer.tag(number, 2).bytes(rawBytes(value));
 	else if (typeof type !== "string") writeFields(type, value as Members, writer.tag(number, 2).fork()).join();
 	else Value.encode(Value.wrap(JSON.parse(writeJson(value, false))), writer.tag(number, 2).fork()).join();
 }
 
-/** Numbers as the field has them, which are those of the array in memory where it has the same size. */
+/** Encodes numbers as a packed field. A typed array of the field's type is not copied. */
 function bytesOf(value: unknown, view: keyof typeof bufferTypes): Uint8Array {
 	const View = bufferTypes[view] as Float64ArrayConstructor;
-	return plainBytes(value instanceof View ? value : View.from(value as Iterable<number>));
+	return rawBytes(value instanceof View ? value : View.from(value as Iterable<number>));
 }
 
-function plainBytes(value: unknown): Uint8Array {
+function rawBytes(value: unknown): Uint8Array {
 	if (!ArrayBuffer.isView(value)) return new Uint8Array(value as ArrayBuffer);
 	return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
 }

@@ -1,7 +1,6 @@
 /**
- * Says how the types of functions look as messages of protocol buffers.
- *
- * What these have no form for, such as unions, maps and lists of lists, is a `google.protobuf.Value`, which holds any JSON.
+ * Maps the types of functions to Protobuf messages. Types without a counterpart, such as unions, maps and nested
+ * arrays, become `google.protobuf.Value`, which holds any JSON.
  */
 import { crc32 } from "node:zlib";
 import type { MemberModel, TypeModel } from "@skein/macros/types";
@@ -12,32 +11,32 @@ export interface MessageType {
 	readonly fields: readonly MessageField[];
 }
 
-export interface MessageField extends Form {
+export interface MessageField extends FieldType {
 	readonly name: string;
 	readonly number: number;
-	/** The name in JSON, which is that of the source. */
+	/** The JSON name, as written in the source. */
 	readonly member: string;
-	/** True for a number that the function needs. It is marked as optional, so that clients send it even if it is 0. */
-	readonly isNeeded?: boolean;
+	/** True for a required number. The definition marks it `optional`, so that clients send it even if it is 0. */
+	readonly isRequired?: boolean;
 }
 
 export const VALUE = "google.protobuf.Value";
 
 export type Scalar = "double" | "float" | "bool" | "string" | "bytes" | `${"s" | ""}fixed${32 | 64}`;
 
-interface Form {
+interface FieldType {
 	readonly type: Scalar | typeof VALUE | MessageType;
 	readonly isList: boolean;
 	/** True if the value may be absent, as `undefined` or `null`. */
-	readonly mayLack?: boolean;
-	/** For a list of numbers: the array that has the same bytes as the field. */
+	readonly isOptional?: boolean;
+	/** For repeated numbers: the typed array whose layout matches the packed field. */
 	readonly view?: keyof typeof bufferTypes;
 }
 
-const list = (type: Scalar, view: keyof typeof bufferTypes): Form => ({ type, isList: true, view });
-const one = (type: Scalar): Form => ({ type, isList: false });
+const list = (type: Scalar, view: keyof typeof bufferTypes): FieldType => ({ type, isList: true, view });
+const one = (type: Scalar): FieldType => ({ type, isList: false });
 
-const BUILT_IN: Readonly<Record<string, Form>> = {
+const BUILT_IN: Readonly<Record<string, FieldType>> = {
 	Date: one("string"),
 	URL: one("string"),
 	Uint8Array: one("bytes"),
@@ -56,17 +55,17 @@ const BUILT_IN: Readonly<Record<string, Form>> = {
 	BigUint64Array: list("fixed64", "BigUint64Array"),
 };
 
-const ANY: Form = { type: VALUE, isList: false };
+const ANY: FieldType = { type: VALUE, isList: false };
 const BY_LITERAL = { string: "string", number: "double", boolean: "bool", bigint: "string" } as const;
 
-/** Numbers below are reserved in protocol buffers, or shorter than needed for so many names. */
-const FIRST = 20_000;
-const NUMBERS = 2 ** 21;
+/** Hashed field numbers start above Protobuf's reserved range, 19,000 to 19,999. */
+const FIRST_HASHED_NUMBER = 20_000;
+const HASHED_NUMBERS = 2 ** 21;
 
 /**
- * @param name of the message; those of its members begin with it
- * @param isOrdered true if the position of a member is its number. Otherwise the number comes from its name, so that it
- * stays when the type gets further members.
+ * @param name the message's name, which is also the prefix of its nested messages
+ * @param isOrdered true to number the fields by position. Otherwise a number is a hash of the name, so that it stays
+ * the same when members are added.
  */
 export function messageType(name: string, members: readonly MemberModel[], isOrdered = false): MessageType {
 	const taken = new Set<string | number>();
@@ -74,17 +73,17 @@ export function messageType(name: string, members: readonly MemberModel[], isOrd
 		const plain = member.name.replace(/[^A-Za-z0-9_]+/g, "_").replace(/^(?![A-Za-z])/, "f");
 		const field = taken.has(plain.toLowerCase()) ? `${plain}_${at + 1}` : plain;
 		taken.add(field.toLowerCase());
-		const form = formOf(member.type, `${name}${field[0]!.toUpperCase()}${field.slice(1)}`);
-		const mayLack = member.optional || form.mayLack === true;
-		let number = isOrdered ? at + 1 : FIRST + (crc32(member.name) % NUMBERS);
+		const fieldType = fieldTypeOf(member.type, `${name}${field[0]!.toUpperCase()}${field.slice(1)}`);
+		const isOptional = member.optional || fieldType.isOptional === true;
+		let number = isOrdered ? at + 1 : FIRST_HASHED_NUMBER + (crc32(member.name) % HASHED_NUMBERS);
 		while (taken.has(number)) number += 1;
 		taken.add(number);
-		return { ...form, mayLack, name: field, number, member: member.name };
+		return { ...fieldType, isOptional, name: field, number, member: member.name };
 	});
 	return { name, fields };
 }
 
-function formOf(type: TypeModel, name: string): Form {
+function fieldTypeOf(type: TypeModel, name: string): FieldType {
 	switch (type.kind) {
 		case "number":
 			return one("double");
@@ -99,40 +98,43 @@ function formOf(type: TypeModel, name: string): Form {
 			return BUILT_IN[type.name] ?? ANY;
 		case "array":
 		case "set": {
-			const item = formOf(type.item, name);
-			if (item.isList || item.mayLack === true) return ANY;
+			const item = fieldTypeOf(type.item, name);
+			if (item.isList || item.isOptional === true) return ANY;
 			return item.type === "double" ? list("double", "Float64Array") : { ...item, isList: true };
 		}
 		case "object":
 			return type.index === undefined ? { type: messageType(name, type.members), isList: false } : ANY;
 		case "union":
-			return formOfUnion(type.of, name);
+			return fieldTypeOfUnion(type.of, name);
 		default:
 			return ANY;
 	}
 }
 
-/** A union has a form of its own if one type is left without `null` and `undefined`, or if all are literals of one type. */
-function formOfUnion(of: readonly TypeModel[], name: string): Form {
+/**
+ * A union has a specific field type if one variant remains without `null` and `undefined`, or if all are literals of
+ * one type.
+ */
+function fieldTypeOfUnion(of: readonly TypeModel[], name: string): FieldType {
 	const present = of.filter(({ kind }) => kind !== "undefined" && kind !== "null");
-	const [first = ANY, ...others] = present.map((part) => formOf(part, name));
+	const [first = ANY, ...others] = present.map((part) => fieldTypeOf(part, name));
 	const areAlike = present.every(({ kind }) => kind === "literal") && others.every(({ type }) => type === first.type);
-	return others.length === 0 || areAlike ? { ...first, mayLack: present.length < of.length } : ANY;
+	return others.length === 0 || areAlike ? { ...first, isOptional: present.length < of.length } : ANY;
 }
 
-/** Marks the numbers that a request must have, at any depth. */
+/** Marks the required numbers of a request, at any depth. */
 export const asRequest = ({ name, fields }: MessageType): MessageType => ({
 	name,
 	fields: fields.map((field) => {
-		const { type, isList, mayLack } = field;
+		const { type, isList, isOptional } = field;
 		if (typeof type !== "string") return { ...field, type: asRequest(type) };
-		return { ...field, isNeeded: type === "double" && !isList && mayLack !== true };
+		return { ...field, isRequired: type === "double" && !isList && isOptional !== true };
 	}),
 });
 
-/** Whether a field says itself that it is absent. Lists cannot, and messages always do. */
-export const isMarkedOptional = ({ type, isList, mayLack, isNeeded }: MessageField): boolean =>
-	isNeeded === true || (mayLack === true && !isList && typeof type === "string" && type !== VALUE);
+/** Whether a field gets the label `optional`. Repeated fields cannot have it, and messages always track presence. */
+export const isMarkedOptional = ({ type, isList, isOptional, isRequired }: MessageField): boolean =>
+	isRequired === true || (isOptional === true && !isList && typeof type === "string" && type !== VALUE);
 
 /** All messages of some methods, with those inside them. */
 export function messagesOf(

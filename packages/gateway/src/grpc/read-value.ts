@@ -25,7 +25,7 @@ export function readValue(bytes: Uint8Array, depth = 0): unknown {
 	return Object.fromEntries(entries);
 }
 
-/** The fields of a message in their order, with the content of those that have a length. */
+/** The fields of a message in order, with the content of the length-delimited ones. */
 function fieldsOf(bytes: Uint8Array): [number: number, content: Uint8Array | undefined][] {
 	const fields: [number, Uint8Array | undefined][] = [];
 	for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {

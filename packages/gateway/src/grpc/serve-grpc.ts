@@ -9,11 +9,11 @@ import { HealthCheckRequest, HealthCheckResponse } from "../generated/grpc/healt
 import { ServerReflectionRequest, ServerReflectionResponse } from "../generated/grpc/reflection/v1/reflection.js";
 import { CallLimits } from "../http/call-limits.js";
 import type { FindMemory } from "../python/exact-json.js";
-import { longestAnswer, serveFunctions } from "../python/serve-functions.js";
+import { maxResponseBytes, serveFunctions } from "../python/serve-functions.js";
 import { addFunctions, addNodes, addService, GENERIC_SERVICE, type Sharing } from "./add-functions.js";
-import { DescribedFiles } from "./described-files.js";
 import { functionServices } from "./function-services.js";
-import { type Answers, GrpcCalls } from "./grpc-calls.js";
+import { GrpcCalls, type ResponseStream } from "./grpc-calls.js";
+import { ReflectionService } from "./reflection-service.js";
 import { fileDescriptor } from "./service-definitions.js";
 
 const HEALTH = "grpc.health.v1.Health";
@@ -27,12 +27,12 @@ const [SERVING, NOT_SERVING, SERVICE_UNKNOWN] = [1, 2, 3] as const;
 export interface GrpcGateway {
 	/** Such as `127.0.0.1:8081`. */
 	readonly address: string;
-	/** Takes no new calls, and waits for the present ones to end. Processes that serve functions get `grace` for that. */
+	/** Stops accepting calls, and waits for those in flight. Processes that serve functions get `grace` to finish. */
 	close(grace: Duration): Promise<void>;
 }
 
 export interface GrpcOptions {
-	/** The gRPC library, which not every program has. */
+	/** The gRPC library, which is an optional peer dependency. */
 	readonly grpc: typeof Grpc;
 	readonly clients: Clients;
 	readonly runtime: Pick<Runtime, "nodes" | "address" | "ready" | "run">;
@@ -48,43 +48,53 @@ export interface GrpcOptions {
 export async function serveGrpc(options: GrpcOptions): Promise<GrpcGateway> {
 	const { grpc, clients, runtime, settings, objects, listenAt } = options;
 	const server = new grpc.Server({
-		// A client whose machine is gone says nothing, and may be serving functions.
+		// Keep-alive detects a client whose machine has died, which may have been serving functions.
 		"grpc.keepalive_time_ms": 10_000,
 		"grpc.keepalive_timeout_ms": 10_000,
-		// A longer message ends its whole stream, so answers of Python processes have more room than requests.
-		"grpc.max_receive_message_length": longestAnswer(settings),
+		// An oversized message ends its whole stream, so responses from Python processes get a higher limit than requests.
+		"grpc.max_receive_message_length": maxResponseBytes(settings),
 		"grpc.max_send_message_length": -1,
 	});
-	const calls = new GrpcCalls(grpc, server, { limits: new CallLimits(settings), clients, longest: settings.maxBody });
-	const services = functionServices(await clients.everybody.functions.all());
+	const calls = new GrpcCalls(grpc, server, { limits: new CallLimits(settings), clients, maxBytes: settings.maxBody });
+	const services = functionServices(await clients.unrestricted.functions.all());
 	const closing = new AbortController();
 	const findMemory = objects.watchMemory((id) => serving.forget(id));
-	addFunctions(calls, { runtime, share: objects.share, findMemory, most: settings.maxCalls, closing: closing.signal });
+	addFunctions(calls, {
+		runtime,
+		share: objects.share,
+		findMemory,
+		maxValues: settings.maxCalls,
+		closing: closing.signal,
+	});
 	addNodes(calls, runtime);
 	const serving = serveFunctions(calls, `/${GENERIC_SERVICE}/ServeFunctions`, { ...options, findMemory });
-	/** The peers that have asked for the definitions, and so have those of today. */
-	const informed = new Set<string>();
+	/** The peers that have fetched the definitions through reflection, and so have the current ones. */
+	const reflectedPeers = new Set<string>();
 	for (const { name, strictName, methods } of services) {
-		addService(calls, { name, methods }, ({ peer }) => settings.strictNumbers || informed.has(peer));
+		addService(calls, { name, methods }, ({ peer }) => settings.strictNumbers || reflectedPeers.has(peer));
 		addService(calls, { name: strictName, methods }, () => true);
 	}
 	const names = [GENERIC_SERVICE, HEALTH, REFLECTION[0]!, ...services.flatMap((one) => [one.name, one.strictName])];
-	// Whoever watches over the gateway has no key.
-	const open = { find: () => clients.everybody };
+	// Health checks need no API key.
+	const noAuthentication = { find: () => clients.unrestricted };
 	addHealth(
-		new GrpcCalls(grpc, server, { limits: new CallLimits(settings), clients: open, longest: settings.maxBody }),
+		new GrpcCalls(grpc, server, {
+			limits: new CallLimits(settings),
+			clients: noAuthentication,
+			maxBytes: settings.maxBody,
+		}),
 		names,
 		closing.signal,
 	);
-	const files = new DescribedFiles(services.map(fileDescriptor), names);
+	const reflection = new ReflectionService(services.map(fileDescriptor), names);
 	for (const name of REFLECTION)
-		calls.exchange(
+		calls.duplex(
 			[`/${name}/ServerReflectionInfo`, ServerReflectionRequest, ServerReflectionResponse],
-			({ send }: Answers<ServerReflectionResponse>, _client, peer) => ({
+			({ send }: ResponseStream<ServerReflectionResponse>, _client, peer) => ({
 				async receive(request: ServerReflectionRequest) {
-					if (informed.size >= MAX_PEERS) informed.delete(informed.values().next().value!);
-					if (request.messageRequest?.$case !== "listServices") informed.add(peer);
-					send(files.answer(request));
+					if (reflectedPeers.size >= MAX_PEERS) reflectedPeers.delete(reflectedPeers.values().next().value!);
+					if (request.messageRequest?.$case !== "listServices") reflectedPeers.add(peer);
+					send(reflection.respond(request));
 				},
 				close: async () => {},
 			}),
@@ -100,19 +110,22 @@ export async function serveGrpc(options: GrpcOptions): Promise<GrpcGateway> {
 	};
 }
 
-/** Every existing service counts as serving until the gateway ends. */
+/** Every known service is reported as serving until the gateway closes. */
 function addHealth(calls: GrpcCalls, names: readonly string[], closing: AbortSignal): void {
 	const isKnown = (service: string): boolean => service === "" || names.includes(service);
-	calls.value([`/${HEALTH}/Check`, HealthCheckRequest, HealthCheckResponse], async ({ service }) => {
+	calls.unary([`/${HEALTH}/Check`, HealthCheckRequest, HealthCheckResponse], async ({ service }) => {
 		if (isKnown(service)) return { status: closing.aborted ? NOT_SERVING : SERVING };
 		throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", `unknown service ${service}`);
 	});
-	calls.stream([`/${HEALTH}/Watch`, HealthCheckRequest, HealthCheckResponse], async function* ({ service }, { gone }) {
-		if (!closing.aborted) yield { status: isKnown(service) ? SERVING : SERVICE_UNKNOWN };
-		// The gateway waits for all calls before it ends.
-		await untilAborted(AbortSignal.any([gone, closing]));
-		if (isKnown(service) && !gone.aborted) yield { status: NOT_SERVING };
-	});
+	calls.stream(
+		[`/${HEALTH}/Watch`, HealthCheckRequest, HealthCheckResponse],
+		async function* ({ service }, { cancelled }) {
+			if (!closing.aborted) yield { status: isKnown(service) ? SERVING : SERVICE_UNKNOWN };
+			// The watch must end on close, because the gateway waits for all calls.
+			await untilAborted(AbortSignal.any([cancelled, closing]));
+			if (isKnown(service) && !cancelled.aborted) yield { status: NOT_SERVING };
+		},
+	);
 }
 
 async function listen(grpc: typeof Grpc, server: Grpc.Server, listenAt: HttpAddress): Promise<string> {
@@ -120,8 +133,8 @@ async function listen(grpc: typeof Grpc, server: Grpc.Server, listenAt: HttpAddr
 	const port = await new Promise<number>((resolve, reject) => {
 		server.bindAsync(`${host}:${listenAt.port}`, grpc.ServerCredentials.createInsecure(), (cause, bound) => {
 			if (cause === null) return resolve(bound);
-			const what = `${listenAt.name} ${listenAt.written} cannot be used: ${cause.message}`;
-			return reject(new SkeinError("SKEIN_TRANSPORT_ADDRESS", what, { cause }));
+			const message = `${listenAt.name} ${listenAt.written} cannot be used: ${cause.message}`;
+			return reject(new SkeinError("SKEIN_TRANSPORT_ADDRESS", message, { cause }));
 		});
 	});
 	return `${host}:${port}`;

@@ -1,14 +1,11 @@
-/**
- * Writes the definitions of a service: as text for people who generate clients, and as a descriptor for tools that ask
- * the server.
- */
+/** Writes a service's definition: as a .proto file for code generators, and as a descriptor for server reflection. */
 
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { type FunctionService, isStream } from "./function-services.js";
 import { isMarkedOptional, type MessageField, type MessageType, messagesOf, VALUE } from "./message-type.js";
 
 export function protoText({ name, strictName, methods }: FunctionService): string {
-	const [folder, earlier] = name.split(".");
+	const [packageName, lenient] = name.split(".");
 	const [, strict] = strictName.split(".");
 	const calls = methods.flatMap(({ name: method, fn, request, response }) => [
 		"",
@@ -18,11 +15,11 @@ export function protoText({ name, strictName, methods }: FunctionService): strin
 			.map((line) => `  // ${line}`.trimEnd()),
 		`  rpc ${method}(${request.name}) returns (${isStream(fn) ? "stream " : ""}${response.name});`,
 	]);
-	const head = `syntax = "proto3";\n\npackage ${folder};\n\nimport "google/protobuf/struct.proto";\n`;
+	const head = `syntax = "proto3";\n\npackage ${packageName};\n\nimport "google/protobuf/struct.proto";\n`;
 	const messages = messagesOf(methods).map(messageText).join("");
 	const body = `{${calls.join("\n")}\n}\n`;
 	const note = `// The same for clients older than 0.3.0: a number that is not there may count as 0. New clients use ${strict}.`;
-	return `${head}\nservice ${strict} ${body}\n${note}\nservice ${earlier} ${body}${messages}`;
+	return `${head}\nservice ${strict} ${body}\n${note}\nservice ${lenient} ${body}${messages}`;
 }
 
 const messageText = ({ name, fields }: MessageType): string =>
@@ -31,8 +28,8 @@ const messageText = ({ name, fields }: MessageType): string =>
 function fieldText(field: MessageField): string {
 	const { name, number, member, type, isList } = field;
 	const label = isList ? "repeated " : isMarkedOptional(field) ? "optional " : "";
-	const ownName = name === member && !name.includes("_") ? "" : ` [json_name = ${JSON.stringify(member)}]`;
-	return `\n  ${label}${typeof type === "string" ? type : type.name} ${name} = ${number}${ownName};`;
+	const jsonName = name === member && !name.includes("_") ? "" : ` [json_name = ${JSON.stringify(member)}]`;
+	return `\n  ${label}${typeof type === "string" ? type : type.name} ${name} = ${number}${jsonName};`;
 }
 
 /** The numbers of google.protobuf.FieldDescriptorProto.Type. */
@@ -41,23 +38,23 @@ const TYPES = {
 	[VALUE]: 11,
 } as const;
 
-/** Writes a service and its messages as a `google.protobuf.FileDescriptorProto`, which tools request from a server. */
+/** Encodes a service and its messages as a `google.protobuf.FileDescriptorProto`. */
 export function fileDescriptor({ name, strictName, file, methods }: FunctionService): Uint8Array {
-	const [folder = ""] = name.split(".");
+	const [packageName = ""] = name.split(".");
 	const writer = new BinaryWriter();
 	const text = (number: number, value: string): BinaryWriter => writer.tag(number, 2).string(value);
 	text(1, file);
-	text(2, folder);
+	text(2, packageName);
 	text(3, "google/protobuf/struct.proto");
-	for (const message of messagesOf(methods)) writeMessage(message, folder, writer.tag(4, 2).fork()).join();
+	for (const message of messagesOf(methods)) writeMessage(message, packageName, writer.tag(4, 2).fork()).join();
 	for (const service of [name, strictName]) {
 		writer.tag(6, 2).fork();
-		text(1, service.slice(folder.length + 1));
+		text(1, service.slice(packageName.length + 1));
 		for (const { name: method, fn, request, response } of methods) {
 			writer.tag(2, 2).fork();
 			text(1, method);
-			text(2, `.${folder}.${request.name}`);
-			text(3, `.${folder}.${response.name}`);
+			text(2, `.${packageName}.${request.name}`);
+			text(3, `.${packageName}.${response.name}`);
 			if (isStream(fn)) writer.tag(6, 0).bool(true);
 			writer.join();
 		}
@@ -66,28 +63,28 @@ export function fileDescriptor({ name, strictName, file, methods }: FunctionServ
 	return text(12, "proto3").finish();
 }
 
-function writeMessage({ name, fields }: MessageType, folder: string, writer: BinaryWriter): BinaryWriter {
+function writeMessage({ name, fields }: MessageType, packageName: string, writer: BinaryWriter): BinaryWriter {
 	writer.tag(1, 2).string(name);
 	const optional = fields.filter(isMarkedOptional);
 	for (const field of fields)
-		writeField(field, { folder, optional: optional.indexOf(field) }, writer.tag(2, 2).fork()).join();
-	// An optional field is the only one of a group that people do not see.
+		writeField(field, { packageName, optional: optional.indexOf(field) }, writer.tag(2, 2).fork()).join();
+	// In proto3, each optional field is the only member of a synthetic oneof.
 	for (const field of optional) writer.tag(8, 2).fork().tag(1, 2).string(`_${field.name}`).join();
 	return writer;
 }
 
-interface Place {
-	readonly folder: string;
+interface FieldContext {
+	readonly packageName: string;
 	/** The position among the optional fields. -1 for others. */
 	readonly optional: number;
 }
 
-function writeField(field: MessageField, { folder, optional }: Place, writer: BinaryWriter): BinaryWriter {
+function writeField(field: MessageField, { packageName, optional }: FieldContext, writer: BinaryWriter): BinaryWriter {
 	const { name, number, member, type, isList } = field;
 	writer.tag(1, 2).string(name).tag(3, 0).int32(number);
 	writer.tag(4, 0).int32(isList ? 3 : 1);
 	writer.tag(5, 0).int32(typeof type === "string" ? TYPES[type] : TYPES[VALUE]);
-	if (typeof type !== "string") writer.tag(6, 2).string(`.${folder}.${type.name}`);
+	if (typeof type !== "string") writer.tag(6, 2).string(`.${packageName}.${type.name}`);
 	else if (type === VALUE) writer.tag(6, 2).string(`.${VALUE}`);
 	writer.tag(10, 2).string(member);
 	if (optional >= 0) writer.tag(9, 0).int32(optional).tag(17, 0).bool(true);

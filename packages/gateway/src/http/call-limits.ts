@@ -1,21 +1,21 @@
-/** Limits how many calls may be under way, and how many one client may make in a second. */
+/** Limits the number of calls in flight, and each client's calls per second. */
 import { type Clock, realClock } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";
-import { Refusal } from "./problems.js";
+import { HttpError } from "./problems.js";
 
-interface Allowance {
-	left: number;
-	at: number;
+interface TokenBucket {
+	tokens: number;
+	updatedAt: number;
 }
 
-/** If there are more clients than this, all counts are reset. */
-const KNOWN = 100_000;
+/** With more clients than this, all buckets are reset. */
+const MAX_CLIENTS = 100_000;
 
 export class CallLimits {
 	readonly #settings: Pick<GatewaySettings, "maxCalls" | "callsPerSecond">;
 	readonly #clock: Clock;
-	readonly #clients = new Map<string, Allowance>();
-	#running = 0;
+	readonly #buckets = new Map<string, TokenBucket>();
+	#inFlight = 0;
 
 	constructor(settings: Pick<GatewaySettings, "maxCalls" | "callsPerSecond">, clock: Clock = realClock) {
 		this.#settings = settings;
@@ -28,38 +28,38 @@ export class CallLimits {
 	 */
 	enter(client: string): void {
 		const { maxCalls, callsPerSecond } = this.#settings;
-		if (callsPerSecond > 0 && !this.#take(client, callsPerSecond))
-			throw new Refusal(
+		if (callsPerSecond > 0 && !this.#takeToken(client, callsPerSecond))
+			throw new HttpError(
 				"SKEIN_GATEWAY_RATE",
 				`${client} has exceeded the rate limit of ${callsPerSecond} calls per second (gateway.callsPerSecond)`,
 				limitHeaders("calls", `q=${callsPerSecond};w=1`),
 			);
-		if (this.#running >= maxCalls)
-			throw new Refusal(
+		if (this.#inFlight >= maxCalls)
+			throw new HttpError(
 				"SKEIN_OVERLOADED",
 				`${maxCalls} calls are in flight through this gateway, which is the limit (gateway.maxCalls)`,
 				limitHeaders("running", `q=${maxCalls};qu="concurrent-requests"`),
 			);
-		this.#running += 1;
+		this.#inFlight += 1;
 	}
 
 	leave(): void {
-		this.#running -= 1;
+		this.#inFlight -= 1;
 	}
 
-	/** Unused calls can be made up to one second later. */
-	#take(client: string, perSecond: number): boolean {
+	/** A bucket holds at most one second's worth of tokens. */
+	#takeToken(client: string, perSecond: number): boolean {
 		const now = this.#clock.now();
-		const { left, at } = this.#clients.get(client) ?? { left: perSecond, at: now };
-		const allowed = Math.min(perSecond, left + ((now - at) * perSecond) / 1_000);
-		if (this.#clients.size >= KNOWN) this.#clients.clear();
-		this.#clients.set(client, { left: allowed >= 1 ? allowed - 1 : allowed, at: now });
-		return allowed >= 1;
+		const { tokens, updatedAt } = this.#buckets.get(client) ?? { tokens: perSecond, updatedAt: now };
+		const available = Math.min(perSecond, tokens + ((now - updatedAt) * perSecond) / 1_000);
+		if (this.#buckets.size >= MAX_CLIENTS) this.#buckets.clear();
+		this.#buckets.set(client, { tokens: available >= 1 ? available - 1 : available, updatedAt: now });
+		return available >= 1;
 	}
 }
 
-/** They say which limit is used up, and to ask again in a second, as `retry-after` does. */
-const limitHeaders = (name: string, policy: string): Refusal["headers"] => ({
+/** These headers name the exhausted limit and, like `retry-after`, ask for a retry in one second. */
+const limitHeaders = (name: string, policy: string): HttpError["headers"] => ({
 	ratelimit: `"${name}";r=0;t=1`,
 	"ratelimit-policy": `"${name}";${policy}`,
 });

@@ -1,8 +1,8 @@
 /** Describes the functions as an OpenAPI document (3.1), whose schemas are JSON Schema. */
 import { type JsonSchema, jsonSchema } from "@skein/macros/types";
-import type { OfferedFunction } from "../offered-functions.js";
-import { MAX_KEY_LENGTH } from "./kept-answers.js";
-import { BYTES_TYPE, plainBytes } from "./read-body.js";
+import type { ExposedFunction } from "../exposed-functions.js";
+import { BYTES_TYPE, rawBytes } from "./read-body.js";
+import { MAX_KEY_LENGTH } from "./response-cache.js";
 
 const PROBLEM = {
 	type: "object",
@@ -22,14 +22,14 @@ const PROBLEM = {
 
 const BYTES = { [BYTES_TYPE]: {} };
 
-const KEY = {
+const IDEMPOTENCY_KEY = {
 	name: "idempotency-key",
 	in: "header",
 	description: "Repeated requests with the same key get the same response, and the function runs once.",
 	schema: { type: "string", minLength: 1, maxLength: MAX_KEY_LENGTH },
 };
 
-export function openApi(functions: readonly OfferedFunction[], needsKey = false): object {
+export function openApi(functions: readonly ExposedFunction[], needsKey = false): object {
 	const schemas = new Map<string, JsonSchema>();
 	const paths = functions.map((one) => [`/call/${encodeURI(one.id)}`, { post: operation(one, schemas) }]);
 	return {
@@ -49,14 +49,14 @@ const problem = (description: string): object => ({
 	content: { "application/problem+json": { schema: { $ref: "#/components/schemas/Problem" } } },
 });
 
-/** @param schemas gets the types that refer to themselves */
-function operation(one: OfferedFunction, schemas: Map<string, JsonSchema>): object {
+/** @param schemas collects the schemas of recursive types */
+function operation(one: ExposedFunction, schemas: Map<string, JsonSchema>): object {
 	const { id, documentation, type, result } = one;
 	const options = { named: { at: "#/components/schemas", schemas } };
 	const isStream = result.kind === "stream";
 	const [first, ...others] = one.parameters.items;
 	const media = isStream ? "text/event-stream" : "application/json";
-	const answer = isStream
+	const response = isStream
 		? { schema: { type: "string" }, "x-item": jsonSchema(result.item, options) }
 		: { schema: jsonSchema(result, options) };
 	const parameters = jsonSchema(one.parameters, { ...options, isExact: true });
@@ -65,18 +65,18 @@ function operation(one: OfferedFunction, schemas: Map<string, JsonSchema>): obje
 		tags: [id.slice(0, id.lastIndexOf("/"))],
 		summary: documentation.split("\n")[0] || id,
 		description: `${documentation}\n\n\`${type}\``.trim(),
-		...(isStream ? {} : { parameters: [KEY] }),
+		...(isStream ? {} : { parameters: [IDEMPOTENCY_KEY] }),
 		requestBody: {
 			required: true,
 			content: {
-				"application/json": { schema: named(parameters, one.names) },
-				...(plainBytes.areType(first?.type) && others.every(({ optional }) => optional) ? BYTES : {}),
+				"application/json": { schema: withTitles(parameters, one.names) },
+				...(rawBytes.areType(first?.type) && others.every(({ optional }) => optional) ? BYTES : {}),
 			},
 		},
 		responses: {
 			200: {
 				description: isStream ? "The values of the stream, one per event" : "The result",
-				content: { [media]: answer, ...(plainBytes.areType(result) ? BYTES : {}) },
+				content: { [media]: response, ...(rawBytes.areType(result) ? BYTES : {}) },
 			},
 			"4XX": problem("The request is invalid"),
 			default: problem("The call failed"),
@@ -85,7 +85,7 @@ function operation(one: OfferedFunction, schemas: Map<string, JsonSchema>): obje
 }
 
 /** Gives each argument the name of its parameter. */
-function named(schema: JsonSchema, names: readonly string[]): JsonSchema {
+function withTitles(schema: JsonSchema, names: readonly string[]): JsonSchema {
 	const { prefixItems = [], ...others } = schema as { prefixItems?: readonly JsonSchema[] };
 	const items = prefixItems.map((one, at) =>
 		typeof one === "object" ? { title: names[at], ...one } : { title: names[at] },

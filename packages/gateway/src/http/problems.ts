@@ -1,18 +1,18 @@
-/** Turns errors into problem details (RFC 9457) with the right status, and answers requests with them. */
+/** Converts errors to problem details (RFC 9457) with a matching HTTP status, and sends them. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import { type ErrorCode, errorCodes, isSkeinError, SkeinError } from "@skein/kernel";
 
-export interface Answer {
+export interface HttpResponse {
 	readonly status: number;
 	readonly headers: Readonly<Record<string, string>>;
 	readonly body: string | Uint8Array;
 }
 
-/** An error of the gateway itself, whose answer has further headers. */
-export class Refusal extends SkeinError {
-	readonly headers: Answer["headers"];
+/** An error of the gateway that adds headers to its response. */
+export class HttpError extends SkeinError {
+	readonly headers: HttpResponse["headers"];
 
-	constructor(code: ErrorCode, message: string, headers: Answer["headers"]) {
+	constructor(code: ErrorCode, message: string, headers: HttpResponse["headers"]) {
 		super(code, message);
 		this.headers = headers;
 	}
@@ -28,17 +28,17 @@ export function sendProblem(
 		response.destroy();
 		return;
 	}
-	const { status, headers: own, body } = problemAnswer(error);
-	// The rest of the body is not read.
-	const last = request.complete ? {} : { connection: "close" };
-	response.writeHead(status, { ...headers, ...own, ...last }).end(body);
+	const { status, headers: problemHeaders, body } = problemResponse(error);
+	// The rest of the body will not be read, so the connection cannot be reused.
+	const connection = request.complete ? {} : { connection: "close" };
+	response.writeHead(status, { ...headers, ...problemHeaders, ...connection }).end(body);
 }
 
-export function problemAnswer(error: unknown): Answer {
+export function problemResponse(error: unknown): HttpResponse {
 	const problem = problemOf(error);
 	const headers = {
 		"content-type": "application/problem+json",
-		...(error instanceof Refusal ? error.headers : {}),
+		...(error instanceof HttpError ? error.headers : {}),
 		...(problem.status === 401 ? { "www-authenticate": "Bearer" } : {}),
 		...(problem.status === 429 || problem.retryable === true ? { "retry-after": "1" } : {}),
 	};
@@ -54,16 +54,13 @@ export interface Problem {
 	readonly code?: string;
 	/** The class name of the function's own error. */
 	readonly name?: string;
-	/** Whether the same call may succeed if it is made again. */
+	/** Whether a retry of the same call may succeed. */
 	readonly retryable?: boolean;
-	/** Points to the wrong part of the body. */
+	/** A JSON Pointer to the invalid part of the body. */
 	readonly pointer?: string;
 }
 
-/**
- * The status for each error that the caller can cause. All other errors of Skein are faults of the server, or
- * temporary: 500, or 503 if trying again may help.
- */
+/** The errors that have a specific status. Any other error of Skein gets 503 if it is retryable, and otherwise 500. */
 const STATUS: Partial<Record<ErrorCode, number>> = {
 	SKEIN_CONTRACT_VIOLATION: 422,
 	SKEIN_DURABLE_UNKNOWN: 404,
@@ -83,12 +80,11 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
 	SKEIN_UNSCHEDULABLE: 503,
 };
 
-/** Turns an error into problem details (RFC 9457) with the right HTTP status. */
 export function problemOf(error: unknown): Problem {
 	if (isSkeinError(error)) {
 		const { code, message, retryable, details } = error;
 		const { pointer, where } = details;
-		// Only what the caller sent has a position in the body. A wrong result is not the caller's mistake.
+		// Only the caller's input has a position in the body. An invalid result is not the caller's fault.
 		const isOfResult =
 			code === "SKEIN_CONTRACT_VIOLATION" && pointer === undefined && !`${where}`.startsWith("argument");
 		return {
@@ -102,12 +98,14 @@ export function problemOf(error: unknown): Problem {
 		};
 	}
 	const { name, message, code, status, statusCode } = (error ?? {}) as Readonly<Record<string, unknown>>;
-	const own = [status, statusCode].find((one) => Number.isInteger(one) && Number(one) >= 400 && Number(one) < 600);
-	const answered = (own as number | undefined) ?? 500;
+	const errorStatus = [status, statusCode].find(
+		(one) => Number.isInteger(one) && Number(one) >= 400 && Number(one) < 600,
+	);
+	const httpStatus = (errorStatus as number | undefined) ?? 500;
 	return {
 		type: "about:blank",
-		title: STATUS_CODES[answered] ?? "Error",
-		status: answered,
+		title: STATUS_CODES[httpStatus] ?? "Error",
+		status: httpStatus,
 		detail: typeof message === "string" ? message : String(error),
 		...(typeof name === "string" ? { name } : {}),
 		...(typeof code === "string" ? { code } : {}),

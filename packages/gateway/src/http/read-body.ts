@@ -1,47 +1,44 @@
-/** Reads the body of a request up to a limit: as text in any common encoding, or as plain bytes. */
+/** Reads a request body up to a size limit: as a string in any common encoding, or as raw bytes. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { SkeinError, textEncodingOf } from "@skein/kernel";
 import type { TypeModel } from "@skein/macros/types";
+import type { ExposedFunction } from "../exposed-functions.js";
 import { bufferTypes } from "../json/write-json.js";
-import type { OfferedFunction } from "../offered-functions.js";
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /** @throws SKEIN_GATEWAY_SIZE, SKEIN_GATEWAY_ENCODING */
-export async function readBody(request: IncomingMessage, longest: number): Promise<Buffer> {
-	checkHeaders(request, longest);
-	const chunks = await collect(request, longest);
+export async function readBody(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
+	checkHeaders(request, maxBytes);
+	const chunks = await collect(request, maxBytes);
 	return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
 }
 
-/**
- * This does not use `for await`, because ending such a loop closes the connection, and then the client could not read
- * the reason.
- */
-function collect(request: IncomingMessage, longest: number): Promise<Buffer[]> {
+/** Avoids `for await`: leaving that loop closes the connection, so the client could not read the error. */
+function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer[]> {
 	return new Promise((resolve, reject) => {
 		const chunks: Buffer[] = [];
 		let length = 0;
 		request.on("data", (chunk: Buffer) => {
 			length += chunk.length;
-			if (length <= longest) chunks.push(chunk);
-			else reject(tooLong(longest));
+			if (length <= maxBytes) chunks.push(chunk);
+			else reject(tooLarge(maxBytes));
 		});
 		request.on("end", () => resolve(chunks));
 		request.on("error", reject);
 	});
 }
 
-/** Checks what can be refused before the body is sent. */
-export function checkHeaders({ headers }: IncomingMessage, longest: number): void {
-	if (Number(headers["content-length"] ?? 0) > longest) throw tooLong(longest);
-	const packed = headers["content-encoding"] ?? "identity";
-	if (packed !== "identity")
-		throw new SkeinError("SKEIN_GATEWAY_ENCODING", `the body is compressed (${packed}); send it uncompressed`);
+/** Makes the checks that are possible before the body is sent. */
+export function checkHeaders({ headers }: IncomingMessage, maxBytes: number): void {
+	if (Number(headers["content-length"] ?? 0) > maxBytes) throw tooLarge(maxBytes);
+	const encoding = headers["content-encoding"] ?? "identity";
+	if (encoding !== "identity")
+		throw new SkeinError("SKEIN_GATEWAY_ENCODING", `the body is compressed (${encoding}); send it uncompressed`);
 }
 
-const tooLong = (longest: number): SkeinError =>
-	new SkeinError("SKEIN_GATEWAY_SIZE", `the body exceeds the limit of ${longest} bytes (gateway.maxBody)`);
+const tooLarge = (maxBytes: number): SkeinError =>
+	new SkeinError("SKEIN_GATEWAY_SIZE", `the body exceeds the limit of ${maxBytes} bytes (gateway.maxBody)`);
 
 /**
  * If the header and the bytes disagree about the encoding, the bytes decide.
@@ -49,9 +46,9 @@ const tooLong = (longest: number): SkeinError =>
  * @throws SKEIN_GATEWAY_ENCODING, SKEIN_GATEWAY_BODY
  */
 export function decodeText(bytes: Buffer, type: string | undefined): string {
-	const shown = textEncodingOf(bytes);
-	const said = /charset\s*=\s*"?([^\s";]+)/i.exec(type ?? "")?.[1]?.toLowerCase() ?? "utf-8";
-	const encoding = shown === "utf-8" ? said : shown;
+	const detected = textEncodingOf(bytes);
+	const declared = /charset\s*=\s*"?([^\s";]+)/i.exec(type ?? "")?.[1]?.toLowerCase() ?? "utf-8";
+	const encoding = detected === "utf-8" ? declared : detected;
 	try {
 		return (encoding === "utf-8" ? utf8 : new TextDecoder(encoding, { fatal: true })).decode(bytes);
 	} catch (cause) {
@@ -70,31 +67,31 @@ export function decodeText(bytes: Buffer, type: string | undefined): string {
 export const BYTES_TYPE = "application/octet-stream";
 
 const IS_BYTES = /^\s*application\/octet-stream\s*(?:;|$)/i;
-const OTHERS = ["Buffer", "ArrayBuffer", "DataView"];
+const OTHER_BYTE_TYPES = ["Buffer", "ArrayBuffer", "DataView"];
 
 /**
- * Bytes and arrays of numbers without JSON: a request whose body is the first argument, and an answer whose body is the
- * result. Both have the type `application/octet-stream`. Numbers are in the order of this machine, little-endian.
+ * Bytes and typed arrays without JSON: the request body is the first argument, and the response body is the result.
+ * Both have the type `application/octet-stream`. Numbers are in this machine's byte order, little-endian.
  */
-export const plainBytes = {
+export const rawBytes = {
 	areSent: ({ "content-type": type = "" }: IncomingHttpHeaders): boolean => IS_BYTES.test(type),
 
 	areWanted: ({ accept = "" }: IncomingHttpHeaders): boolean => accept.toLowerCase().includes(BYTES_TYPE),
 
 	/** The arguments of a request whose body is the first one. @throws SKEIN_CONTRACT_VIOLATION */
-	toArguments(fn: OfferedFunction, body: Uint8Array): unknown[] {
+	toArguments(fn: ExposedFunction, body: Uint8Array): unknown[] {
 		const first = fn.parameters.items[0]?.type;
 		const type = first?.kind === "built-in" && Object.hasOwn(bufferTypes, first.name) ? first.name : "Uint8Array";
 		return fn.read([{ "@buffer": 0, type }], body.length, [body]);
 	},
 
-	/** Undefined if the result is something else. */
+	/** Undefined if the result is not binary. */
 	ofResult(value: unknown): Uint8Array | undefined {
 		if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
 		return value instanceof ArrayBuffer ? new Uint8Array(value) : undefined;
 	},
 
-	/** Whether all values of the type can be sent so. */
+	/** Whether all values of the type can be sent as raw bytes. */
 	areType: (type: TypeModel | undefined): boolean =>
-		type?.kind === "built-in" && (Object.hasOwn(bufferTypes, type.name) || OTHERS.includes(type.name)),
+		type?.kind === "built-in" && (Object.hasOwn(bufferTypes, type.name) || OTHER_BYTE_TYPES.includes(type.name)),
 };

@@ -1,10 +1,10 @@
 /**
- * Serves the functions over HTTP: `/call/…`, `/runs/…` for signals, `/openapi.json`, `/mcp` for agents, `/` to try them, and `/errors/…` to
- * read what a code means.
+ * Serves the functions over HTTP: `/call/…`, `/runs/…` for signals, `/openapi.json`, `/mcp` for agents, `/` to try
+ * them, and `/errors/…` to explain error codes.
  *
- * H1  a request from another site gets 403 before anything else is checked, whatever its method.
- * H2  every refusal is a problem that says what to do.
- * H3  a call ends with its connection, unless its request has an idempotency key.
+ * H1  a cross-site request gets 403 before anything else is checked, whatever its method.
+ * H2  every rejection has problem details that say what to do.
+ * H3  a call is aborted when its connection closes, unless its request has an idempotency key.
  */
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -12,19 +12,19 @@ import { errorCodes, SkeinError } from "@skein/kernel";
 import { type HttpAddress, listenHttp, pageHeaders, refuseForeign } from "@skein/kernel/http";
 import type { GatewaySettings } from "@skein/runtime/config";
 import type { Client, Clients } from "../clients.js";
-import { AgentDesk } from "../mcp/agent-desk.js";
-import { answerAgent } from "./answer-agent.js";
-import { answerCall } from "./answer-call.js";
-import { answerSignal, type StoredRuns } from "./answer-signal.js";
+import { McpServer } from "../mcp/mcp-server.js";
 import { CallLimits } from "./call-limits.js";
-import { Refusal, sendProblem } from "./problems.js";
+import { generatedDocument, pageFiles, type ServedDocument } from "./documents.js";
+import { handleCall } from "./handle-call.js";
+import { handleMcp } from "./handle-mcp.js";
+import { handleSignal, type StoredRuns } from "./handle-signal.js";
+import { HttpError, sendProblem } from "./problems.js";
 import { checkHeaders } from "./read-body.js";
-import { describedText, pageFiles, type ServedText } from "./served-texts.js";
 
 export interface HttpGateway {
 	/** Such as `http://127.0.0.1:8080`. */
 	readonly origin: string;
-	/** Takes no new requests, and waits for the present ones to end. */
+	/** Stops accepting requests, and waits for those in flight. */
 	close(): Promise<void>;
 }
 
@@ -38,23 +38,23 @@ export async function serveHttp(
 	runs: StoredRuns,
 ): Promise<HttpGateway> {
 	const limits = new CallLimits(settings);
-	const desks = new Map<Client, AgentDesk>();
-	const server = createServer((request, response) => void answer(request, response));
-	// A client with a long body may ask first whether it would be accepted.
+	const mcpServers = new Map<Client, McpServer>();
+	const server = createServer((request, response) => void handle(request, response));
+	// A client with a large body may send `expect: 100-continue` first.
 	server.on("checkContinue", (request: IncomingMessage, response: ServerResponse) => {
-		void answer(request, response, () => {
+		void handle(request, response, () => {
 			checkHeaders(request, settings.maxBody);
 			response.writeContinue();
 		});
 	});
 	server.on("connect", (_request, socket) => {
-		// The client may have left before it reads this.
+		// The client may disconnect before it reads this.
 		socket.on("error", () => socket.destroy());
 		socket.end("HTTP/1.1 403 Forbidden\r\nconnection: close\r\n\r\n");
 	});
 	const origin = await listenHttp(server, listenAt);
 
-	async function answer(request: IncomingMessage, response: ServerResponse, accept?: () => void): Promise<void> {
+	async function handle(request: IncomingMessage, response: ServerResponse, accept?: () => void): Promise<void> {
 		const headers = headersFor(request, settings.origins);
 		try {
 			const foreign = refuseForeign(request.headers, settings.origins);
@@ -76,30 +76,36 @@ export async function serveHttp(
 			requireMethod(request, "POST");
 			const client = clients.find(request.headers.authorization);
 			const id = decode(path.slice(6));
-			await answerCall(request, response, { id, client, settings, limits, headers });
+			await handleCall(request, response, { id, client, settings, limits, headers });
 		} else if (path.startsWith("/runs/")) {
 			requireMethod(request, "POST");
-			await answerSignal(request, response, { clients, runs, limits, maxBody: settings.maxBody, headers });
+			await handleSignal(request, response, { clients, runs, limits, maxBody: settings.maxBody, headers });
 		} else if (path === "/mcp") {
 			requireMethod(request, "POST");
 			const client = clients.find(request.headers.authorization);
-			const desk = desks.get(client) ?? new AgentDesk(client);
-			desks.set(client, desk);
-			await answerAgent(request, response, { client: client.name, desk, limits, maxBody: settings.maxBody, headers });
+			const mcpServer = mcpServers.get(client) ?? new McpServer(client);
+			mcpServers.set(client, mcpServer);
+			await handleMcp(request, response, {
+				client: client.name,
+				server: mcpServer,
+				limits,
+				maxBody: settings.maxBody,
+				headers,
+			});
 		} else {
 			requireMethod(request, "GET", "HEAD");
-			const { type, text } = await textAt(path, request.headers.authorization);
+			const { type, text } = await documentAt(path, request.headers.authorization);
 			response.writeHead(200, { ...pageHeaders, ...headers, "content-type": type }).end(text);
 		}
 	}
 
-	async function textAt(path: string, authorization: string | undefined): Promise<ServedText> {
+	async function documentAt(path: string, authorization: string | undefined): Promise<ServedDocument> {
 		const code = path.slice("/errors/".length);
 		if (path.startsWith("/errors/") && Object.hasOwn(errorCodes, code)) {
 			const { meaning } = errorCodes[code as keyof typeof errorCodes];
 			return { type: "text/plain; charset=utf-8", text: `${code}: ${meaning}\n` };
 		}
-		const file = pageFiles.get(path) ?? (await describedText(path, clients.find(authorization)));
+		const file = pageFiles.get(path) ?? (await generatedDocument(path, clients.find(authorization)));
 		if (file !== undefined) return file;
 		throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", `${path} was not found; functions are at /call/<function>`);
 	}
@@ -117,7 +123,7 @@ export async function serveHttp(
 
 function requireMethod({ method = "" }: IncomingMessage, ...allowed: readonly string[]): void {
 	if (allowed.includes(method)) return;
-	throw new Refusal("SKEIN_GATEWAY_METHOD", `the method ${method} is not allowed here; use ${allowed[0]}`, {
+	throw new HttpError("SKEIN_GATEWAY_METHOD", `the method ${method} is not allowed here; use ${allowed[0]}`, {
 		allow: allowed.join(", "),
 	});
 }
@@ -130,14 +136,14 @@ function decode(path: string): string {
 	}
 }
 
-const DATA: Headers = { "cache-control": "no-store", "x-content-type-options": "nosniff" };
+const DEFAULT_HEADERS: Headers = { "cache-control": "no-store", "x-content-type-options": "nosniff" };
 
-/** Headers for every answer. They allow the pages of permitted origins to read it. */
+/** Headers for every response, with CORS headers if the origin is allowed. */
 function headersFor({ headers }: IncomingMessage, origins: ReadonlySet<string>): Headers {
 	const { origin } = headers;
-	if (origin === undefined || !origins.has(origin)) return DATA;
+	if (origin === undefined || !origins.has(origin)) return DEFAULT_HEADERS;
 	return {
-		...DATA,
+		...DEFAULT_HEADERS,
 		"access-control-allow-origin": origin,
 		"access-control-allow-methods": "GET, POST",
 		"access-control-allow-headers": String(headers["access-control-request-headers"] ?? "content-type"),

@@ -1,13 +1,13 @@
 /**
- * Parses JSON. Integers that a number cannot represent exactly are kept as they were written, so that code which knows
- * their type can still read them.
+ * Parses JSON. An integer that a number cannot represent exactly keeps its digits, so that code that knows its type can
+ * still read it.
  */
 import { SkeinError } from "@skein/kernel";
 
-/** A whole number that JavaScript would write with other digits, such as 2^53 + 1. */
+/** An integer that JavaScript would print with different digits, such as 2^53 + 1. */
 export class LongInteger {
 	readonly digits: string;
-	/** Undefined if no number stands for it. */
+	/** Undefined if it cannot be read as a number. */
 	readonly number: number | undefined;
 
 	constructor(digits: string, number: number | undefined) {
@@ -16,17 +16,17 @@ export class LongInteger {
 	}
 }
 
-/** Gives the number in place of a `LongInteger` that has one, and leaves all else as it is. */
+/** Replaces a `LongInteger` with its number if it has one. Other values are returned unchanged. */
 export const withNumber = (json: unknown): unknown => (json instanceof LongInteger ? (json.number ?? json) : json);
 
-/** The time that a whole number takes to read and to write grows faster than its length. */
+/** Parsing and printing a bigint take superlinear time. */
 export const MAX_DIGITS = 100_000;
 
-/** Reads a whole number, written as a number or as text. */
+/** Reads an integer that was written as a number or a string. */
 export function readBigint(json: unknown): bigint | undefined {
 	if (typeof json === "number") {
 		if (!Number.isInteger(json)) return undefined;
-		// These are the digits that were typed. In memory, 1e30 is another number than a one with thirty zeros.
+		// Use the digits as written: the double 1e30 is not exactly a one with thirty zeros.
 		const [, first, others = "", power] = /^(-?\d)\.?(\d*)e\+(\d+)$/.exec(json.toExponential())!;
 		return BigInt(first + others.padEnd(Number(power), "0"));
 	}
@@ -60,9 +60,9 @@ function requireNumber({ digits, number }: LongInteger): number {
 	);
 }
 
-const DEEPEST = 1_000;
+const MAX_DEPTH = 1_000;
 
-/** Reads text that is known to be valid JSON. */
+/** Parses a string that is known to be valid JSON. */
 class ExactReader {
 	readonly #text: string;
 	readonly #readLong: (long: LongInteger) => unknown;
@@ -77,9 +77,9 @@ class ExactReader {
 	read(): unknown {
 		const first = this.#next();
 		if (first === '"') return JSON.parse(this.#takeString());
-		if (first !== "[" && first !== "{") return this.#takeWord();
+		if (first !== "[" && first !== "{") return this.#takeLiteral();
 		this.#depth += 1;
-		if (this.#depth > DEEPEST) throw new SyntaxError(`it is nested more than ${DEEPEST} levels deep`);
+		if (this.#depth > MAX_DEPTH) throw new SyntaxError(`it is nested more than ${MAX_DEPTH} levels deep`);
 		this.#at += 1;
 		const read = first === "[" ? this.#items() : this.#members();
 		this.#depth -= 1;
@@ -124,7 +124,7 @@ class ExactReader {
 		return this.#text.slice(start, this.#at);
 	}
 
-	#takeWord(): unknown {
+	#takeLiteral(): unknown {
 		const word = /[^\s,\]}]+/y;
 		word.lastIndex = this.#at;
 		const [text] = word.exec(this.#text)!;
@@ -132,7 +132,7 @@ class ExactReader {
 		const value = JSON.parse(text) as number;
 		const [, digits, fraction] = /^(-?\d{16,})(\.0+)?$/.exec(text) ?? [];
 		if (digits === undefined || String(value) === digits) return value;
-		// Whoever writes a point means a number that may be rounded.
+		// With a decimal point, it is a floating-point number and may be rounded.
 		const isNumber = Number.isFinite(value) && (fraction !== undefined || BigInt(value) === BigInt(digits));
 		return this.#readLong(new LongInteger(digits, isNumber ? value : undefined));
 	}

@@ -1,31 +1,31 @@
-/** Reads the arguments of a command line by the types of a function's parameters. */
+/** Parses command-line arguments according to a function's parameter types. */
 import { SkeinError } from "@skein/kernel";
 import { type ManifestFunction, parseTypeText, type TypeModel } from "@skein/macros/types";
 import { compileReader } from "./compile-reader.js";
 import { parseJson } from "./parse-json.js";
-import { MISFIT, Reading } from "./reading.js";
+import { MISMATCH, ReadState } from "./read-state.js";
 
 /**
- * Each argument is JSON, or else a string. One that does not fit as JSON is tried as a string, too, because a shell
- * removes the quotes around "42". That does not apply to a mistake inside an object or a list, or to a parameter that takes
- * anything: the JSON was meant as such there.
+ * Each argument is JSON, or else a string. If the JSON does not match its parameter, it is tried as a string too,
+ * because a shell strips the quotes from "42". There is no such fallback for an error inside an object or array, or for
+ * a parameter that accepts any value.
  * @throws SKEIN_CONTRACT_VIOLATION, SKEIN_GATEWAY_TYPES
  */
 export function readArguments({ id, parameters, types }: ManifestFunction, texts: readonly string[]): unknown[] {
 	const type = parseTypeText(types?.parameters ?? "");
 	if (type === undefined) throw new SkeinError("SKEIN_GATEWAY_TYPES", `the parameter types of ${id} are not known`);
 	const read = compileReader(type);
-	/** Why arguments did not fit as JSON, by their position. */
+	/** The errors of the arguments that did not match as JSON, by position. */
 	const errors = new Map<number, Error>();
 	for (;;) {
-		const reading = new Reading(texts.join().length);
+		const state = new ReadState(texts.join().length);
 		const json = texts.map((text, at) => (errors.has(at) ? text : jsonOrString(text)));
-		const values = read(json, reading);
-		if (values !== MISFIT) return values as unknown[];
-		const { path } = reading.misfit!;
+		const values = read(json, state);
+		if (values !== MISMATCH) return values as unknown[];
+		const { path } = state.mismatch!;
 		const at = path[0] as number;
 		if (errors.has(at)) throw errors.get(at);
-		const error = reading.error(id, parameters.names);
+		const error = state.error(id, parameters.names);
 		if (path.length > 1 || parameterAt(type, at)?.kind === "any") throw error;
 		errors.set(at, error);
 	}

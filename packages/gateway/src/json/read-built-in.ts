@@ -1,11 +1,11 @@
-/** Reads values that JSON cannot represent, from a text or a list. */
+/** Reads built-in types that JSON cannot represent, from a string or an array. */
 import type { BuiltInName } from "@skein/macros/types";
 import { readBigint, withNumber } from "./parse-json.js";
 
 export interface BuiltInForm {
-	/** A description for people. */
+	/** Describes the accepted input in error messages. */
 	readonly expected: string;
-	/** Undefined if the value does not fit. */
+	/** Undefined if the value does not match. */
 	read(json: unknown): unknown;
 }
 
@@ -26,18 +26,18 @@ const bytes = (name: string, wrap: (buffer: Buffer) => unknown): BuiltInForm => 
 	},
 });
 
-/** Copies the bytes into a buffer of their own. */
-const alone = (buffer: Buffer): Uint8Array<ArrayBuffer> => new Uint8Array(buffer);
+/** The copy has its own `ArrayBuffer`. */
+const copyOf = (buffer: Buffer): Uint8Array<ArrayBuffer> => new Uint8Array(buffer);
 
 interface NumberArray {
 	new (length: number): ArrayLike<number>;
 	from(list: ArrayLike<number>): ArrayLike<number>;
 }
 
-/** The numbers of a list or a buffer, whatever size they have there. Undefined if a number cannot hold one of them. */
+/** The elements of an array or typed array, as numbers. Undefined if one of them cannot be represented as a number. */
 export function numbersOf(json: unknown): ArrayLike<number> | undefined {
 	if (json instanceof BigInt64Array || json instanceof BigUint64Array) {
-		// Whole numbers of numpy have 64 bits unless somebody says otherwise.
+		// NumPy's integers have 64 bits by default.
 		const all = Array.from(json as Iterable<bigint>, Number);
 		return all.every(Number.isSafeInteger) ? all : undefined;
 	}
@@ -49,14 +49,14 @@ export function numbersOf(json: unknown): ArrayLike<number> | undefined {
 	return all.every(isNumber) ? all : undefined;
 }
 
-const numbers = (name: string, type: NumberArray, isWhole: boolean): BuiltInForm => ({
+const numbers = (name: string, type: NumberArray, isInteger: boolean): BuiltInForm => ({
 	expected: `${name} as an array of numbers within its range`,
 	read: (json) => {
 		if (json instanceof type) return json;
 		const all = numbersOf(json);
 		if (all === undefined) return undefined;
 		const read = type.from(all);
-		return isWhole && Array.prototype.some.call(all, (one, at) => read[at] !== one) ? undefined : read;
+		return isInteger && Array.prototype.some.call(all, (one, at) => read[at] !== one) ? undefined : read;
 	},
 });
 
@@ -71,7 +71,7 @@ const bigints = (name: string, type: typeof BigInt64Array | typeof BigUint64Arra
 	},
 });
 
-const never = (name: string): BuiltInForm => ({
+const unsupported = (name: string): BuiltInForm => ({
 	expected: `${name}, which JSON cannot represent`,
 	read: () => undefined,
 });
@@ -85,12 +85,12 @@ export const builtInForms: Readonly<Record<BuiltInName, BuiltInForm>> = {
 		expected: "URL as a string",
 		read: (json) => (typeof json === "string" && URL.canParse(json) ? new URL(json) : undefined),
 	},
-	RegExp: never("RegExp"),
-	Error: never("Error"),
+	RegExp: unsupported("RegExp"),
+	Error: unsupported("Error"),
 	Buffer: bytes("Buffer", (buffer) => buffer),
-	Uint8Array: bytes("Uint8Array", alone),
-	ArrayBuffer: bytes("ArrayBuffer", (buffer) => alone(buffer).buffer),
-	DataView: bytes("DataView", (buffer) => new DataView(alone(buffer).buffer)),
+	Uint8Array: bytes("Uint8Array", copyOf),
+	ArrayBuffer: bytes("ArrayBuffer", (buffer) => copyOf(buffer).buffer),
+	DataView: bytes("DataView", (buffer) => new DataView(copyOf(buffer).buffer)),
 	Uint8ClampedArray: numbers("Uint8ClampedArray", Uint8ClampedArray, true),
 	Int8Array: numbers("Int8Array", Int8Array, true),
 	Uint16Array: numbers("Uint16Array", Uint16Array, true),
@@ -106,13 +106,13 @@ export const builtInForms: Readonly<Record<BuiltInName, BuiltInForm>> = {
 const ISO =
 	/^(\d{4})-(\d\d)-(\d\d)(?:[Tt ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?\s?(?:[Zz]|UTC|GMT|([+-])(\d\d):?(\d\d)?))?$/;
 /** `Wed, 01 May 2024 10:00:00 GMT`, as in headers and e-mails. */
-const MAIL =
+const RFC_2822 =
 	/^(?:[A-Z][a-z]{2}, )?(\d{1,2}) ([A-Z][a-z]{2}) (\d{4}) (\d\d):(\d\d)(?::(\d\d))? (?:GMT|UTC|Z|([+-])(\d\d)(\d\d))$/;
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
 /**
- * Reads a point in time. It accepts only formats with exactly one meaning, because a text without a time zone, or a
- * plain number, can mean several times.
+ * Parses a date. Only unambiguous formats are accepted: a time without a zone, or a plain number, could mean several
+ * instants.
  */
 function readDate(text: string): Date | undefined {
 	const iso = ISO.exec(text);
@@ -121,9 +121,9 @@ function readDate(text: string): Date | undefined {
 		const milliseconds = Number((fraction ?? "").padEnd(3, "0").slice(0, 3));
 		return dateOf([year, month, day, hour, minute, second], milliseconds, zone(sign, hours, minutes));
 	}
-	const mail = MAIL.exec(text);
-	if (mail === null) return undefined;
-	const [, day, name, year, hour, minute, second, sign, hours, minutes] = mail;
+	const rfc2822 = RFC_2822.exec(text);
+	if (rfc2822 === null) return undefined;
+	const [, day, name, year, hour, minute, second, sign, hours, minutes] = rfc2822;
 	const month = String(MONTHS.indexOf(name!) + 1);
 	return dateOf([year, month, day, hour, minute, second], 0, zone(sign, hours, minutes));
 }

@@ -1,6 +1,6 @@
 /**
- * Writes a result as JSON. Values that JSON cannot represent are written in the same form in which arguments may be
- * written. Bytes and arrays of numbers may stand beside the text, in both directions.
+ * Writes a result as JSON. Values that JSON cannot represent get the same form that is accepted for arguments. Bytes
+ * and typed arrays may be sent out of band, in both directions.
  */
 import { hasCycle } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
@@ -36,7 +36,7 @@ export function isPlainJson(type: TypeModel): boolean {
 }
 
 /**
- * @param buffers gets bytes and arrays of numbers, if they may be sent beside the text
+ * @param buffers collects bytes and typed arrays, if they may be sent out of band
  * @throws SKEIN_CODEC_UNSENDABLE if the value has a cycle
  */
 export function writeJson(value: unknown, isPlain: boolean, buffers?: Buffer[]): string {
@@ -53,8 +53,8 @@ function stringify(value: unknown, isPlain: boolean, buffers: Buffer[] | undefin
 	if (buffers === undefined) return JSON.stringify(value, inJson) ?? "null";
 	return (
 		JSON.stringify(value, function (this: Readonly<Record<string, unknown>>, key, written) {
-			const own = this[key];
-			return isBufferView(own) ? takeBuffer(own, buffers) : inJson.call(this, key, written);
+			const original = this[key];
+			return isBufferView(original) ? takeBuffer(original, buffers) : inJson.call(this, key, written);
 		}) ?? "null"
 	);
 }
@@ -77,8 +77,8 @@ const base64 = ({ buffer, byteOffset, byteLength }: Uint8Array): string =>
 	Buffer.from(buffer, byteOffset, byteLength).toString("base64");
 
 /**
- * Bytes and arrays of numbers can be sent beside a JSON text. In their position, the text has `{ "@buffer": 0, "type":
- * "Float32Array" }`, where 0 means the first of them.
+ * The typed arrays that can be sent out of band. The JSON then has a placeholder such as
+ * `{ "@buffer": 0, "type": "Float32Array" }`, where 0 is the index of the buffer.
  */
 export const bufferTypes = {
 	Uint8Array,
@@ -96,20 +96,19 @@ export const bufferTypes = {
 
 export type BufferView = InstanceType<(typeof bufferTypes)[keyof typeof bufferTypes]>;
 
-/** The buffer for a value such as `{ "@buffer": 0 }`. `undefined` for every other value. */
+/** Resolves a placeholder such as `{ "@buffer": 0 }`. Returns undefined for any other value. */
 export function findBuffer(json: unknown, buffers: readonly Uint8Array[]): BufferView | undefined {
 	if (buffers.length === 0 || typeof json !== "object" || json === null || !("@buffer" in json)) return undefined;
-	const { "@buffer": place, type = "Uint8Array" } = json as { "@buffer": unknown; type?: unknown };
-	const bytes = buffers[place as number];
+	const { "@buffer": index, type = "Uint8Array" } = json as { "@buffer": unknown; type?: unknown };
+	const bytes = buffers[index as number];
 	if (bytes === undefined || !Object.hasOwn(bufferTypes, type as string)) return undefined;
 	const View = bufferTypes[type as keyof typeof bufferTypes];
 	if (bytes.length % View.BYTES_PER_ELEMENT !== 0) return undefined;
-	// Numbers must begin at a multiple of their size, but their position in the message may be anywhere. So they are
-	// copied.
+	// Copy the bytes, because a typed array must be aligned, and its offset in the message is arbitrary.
 	return new View(new Uint8Array(bytes).buffer);
 }
 
-/** Adds the bytes of a value to the buffers, and returns what the text has in their position. */
+/** Appends the value's bytes to `buffers`, and returns its placeholder. */
 export function takeBuffer(value: BufferView, buffers: Buffer[]): object {
 	buffers.push(Buffer.from(value.buffer, value.byteOffset, value.byteLength));
 	return { "@buffer": buffers.length - 1, type: typeNameOf(value) };

@@ -1,18 +1,18 @@
 /**
- * Describes functions as tools for agents, and calls them. Each tool has a name that all agents can write, and its
- * arguments have the names of its parameters.
+ * Describes functions as MCP tools, and calls them. Tool names use only characters that all agents accept, and
+ * arguments are named after the function's parameters.
  */
 import { SkeinError } from "@skein/kernel";
 import { type JsonSchema, jsonSchema } from "@skein/macros/types";
-import type { CallTerms } from "../call-terms.js";
+import type { CallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
-import { resultOnce } from "../http/kept-answers.js";
+import type { ExposedFunction } from "../exposed-functions.js";
+import { resultOnce } from "../http/response-cache.js";
 import { writeJson } from "../json/write-json.js";
-import type { OfferedFunction } from "../offered-functions.js";
 
 export interface Tool {
-	readonly fn: OfferedFunction;
-	/** What agents are told about the tool. */
+	readonly fn: ExposedFunction;
+	/** The tool's entry in `tools/list`. */
 	readonly description: {
 		readonly name: string;
 		readonly title: string;
@@ -20,15 +20,15 @@ export interface Tool {
 		readonly inputSchema: JsonSchema;
 	};
 	/**
-	 * Returns the arguments in order.
+	 * Converts named arguments to positional ones.
 	 * @throws SKEIN_CONTRACT_VIOLATION
 	 */
-	order(given: unknown): unknown[];
+	toArguments(input: unknown): unknown[];
 }
 
 const MAX_NAME_LENGTH = 64;
 
-export function toolsOf(functions: readonly OfferedFunction[]): ReadonlyMap<string, Tool> {
+export function toolsOf(functions: readonly ExposedFunction[]): ReadonlyMap<string, Tool> {
 	const tools = new Map<string, Tool>();
 	for (const fn of functions) {
 		const plain = fn.id.replace(/[^A-Za-z0-9_-]+/g, "_").replace(/^[_-]+/, "");
@@ -42,7 +42,7 @@ export function toolsOf(functions: readonly OfferedFunction[]): ReadonlyMap<stri
 	return tools;
 }
 
-function toolOf(fn: OfferedFunction, name: string): Tool {
+function toolOf(fn: ExposedFunction, name: string): Tool {
 	const { id, parameters, documentation, type } = fn;
 	const { items, rest } = parameters;
 	const names = items.map((_, at) => nameOf(fn.names[at], at));
@@ -66,14 +66,14 @@ function toolOf(fn: OfferedFunction, name: string): Tool {
 				additionalProperties: false,
 			},
 		},
-		order(given = {}) {
-			const unknown = Object.keys(given as object).find((one) => !all.includes(one));
+		toArguments(input = {}) {
+			const unknown = Object.keys(input as object).find((one) => !all.includes(one));
 			if (unknown !== undefined)
 				throw new SkeinError(
 					"SKEIN_CONTRACT_VIOLATION",
 					`${id}: unknown argument "${unknown}"; the arguments are ${all.join(", ")}`,
 				);
-			const values = given as Readonly<Record<string, unknown>>;
+			const values = input as Readonly<Record<string, unknown>>;
 			const ordered = names.map((one) => values[one]);
 			const others = restName === undefined ? undefined : values[restName];
 			if (Array.isArray(others)) return [...ordered, ...others];
@@ -86,10 +86,10 @@ function toolOf(fn: OfferedFunction, name: string): Tool {
 const nameOf = (name: string | undefined, at: number): string =>
 	name === undefined || !/^[A-Za-z$][\w$]*$/.test(name) ? `argument${at + 1}` : name;
 
-/** The result has at most so many values of a stream. */
-const MAX_VALUES = 1_000;
-/** No agent would write longer arguments, in characters. */
-const MAX_LENGTH = 1_000_000;
+/** A longer stream is truncated. */
+const MAX_STREAM_VALUES = 1_000;
+/** In characters. No agent writes longer arguments. */
+const MAX_ARGUMENTS_LENGTH = 1_000_000;
 
 export interface Progress {
 	readonly progress: number;
@@ -99,41 +99,41 @@ export interface Progress {
 
 export interface ToolCall {
 	readonly client: Client;
-	readonly terms: CallTerms;
-	/** Fires when nobody waits for the result any longer. */
+	readonly context: CallContext;
+	/** Aborts when the agent cancels the request or disconnects. */
 	readonly signal: AbortSignal;
 	/** Undefined if the agent has not asked for progress. */
-	readonly tell: ((progress: Progress) => void) | undefined;
+	readonly onProgress: ((progress: Progress) => void) | undefined;
 }
 
 /**
- * Calls a tool for an agent, and tells it meanwhile what the task reports, or what its stream gives.
- * Resolves with the texts of the result. Rejects with the error of the function, or of its arguments.
+ * Calls a tool, and forwards the task's progress reports or the values of its stream as progress. Resolves with the
+ * strings of the result. Rejects with the function's error, or if the arguments are invalid.
  */
-export async function callTool({ fn, order }: Tool, given: unknown, asked: ToolCall): Promise<string[]> {
-	const { client, terms, signal, tell } = asked;
-	const args = fn.read(order(given), MAX_LENGTH);
+export async function callTool({ fn, toArguments }: Tool, input: unknown, toolCall: ToolCall): Promise<string[]> {
+	const { client, context, signal, onProgress } = toolCall;
+	const args = fn.read(toArguments(input), MAX_ARGUMENTS_LENGTH);
 	const write = (value: unknown): string => (typeof value === "string" ? value : writeJson(value, fn.isPlain));
 	signal.throwIfAborted();
 	if (fn.result.kind === "stream") {
-		const stream = fn.stream(args, terms);
+		const stream = fn.stream(args, context);
 		signal.addEventListener("abort", () => stream.abort());
 		const texts: string[] = [];
 		for await (const value of stream) {
 			const message = write(value);
 			texts.push(message);
-			tell?.({ progress: texts.length, message });
-			if (texts.length === MAX_VALUES)
-				return [...texts, `The stream was truncated: these are its first ${MAX_VALUES} values.`];
+			onProgress?.({ progress: texts.length, message });
+			if (texts.length === MAX_STREAM_VALUES)
+				return [...texts, `The stream was truncated: these are its first ${MAX_STREAM_VALUES} values.`];
 		}
 		return texts;
 	}
 	const call = (): ReturnType<typeof fn.call> => {
-		const handle = fn.call(args, terms);
-		if (tell !== undefined) void tellReports(handle.progress, tell);
+		const handle = fn.call(args, context);
+		if (onProgress !== undefined) void forwardProgress(handle.progress, onProgress);
 		return handle;
 	};
-	const { key } = terms;
+	const { key } = context;
 	if (key !== undefined)
 		return [await resultOnce({ id: fn.id, client, key, type: "MCP", body: writeJson(args, false), call }, write)];
 	const handle = call();
@@ -141,17 +141,23 @@ export async function callTool({ fn, order }: Tool, given: unknown, asked: ToolC
 	return [write(await handle)];
 }
 
-/** The protocol wants a number that grows, so a report without one is counted, and one that is behind is left out. */
-async function tellReports(reports: AsyncIterable<unknown>, tell: (progress: Progress) => void): Promise<void> {
+/**
+ * MCP requires progress to increase. So reports without a number are counted, and those that do not increase it are
+ * dropped.
+ */
+async function forwardProgress(
+	reports: AsyncIterable<unknown>,
+	onProgress: (progress: Progress) => void,
+): Promise<void> {
 	let last: number | undefined;
 	for await (const report of reports) {
-		const told = progressOf(report) ?? {
+		const update = progressOf(report) ?? {
 			progress: (last ?? 0) + 1,
 			message: typeof report === "string" ? report : writeJson(report, false),
 		};
-		if (last !== undefined && told.progress <= last) continue;
-		last = told.progress;
-		tell(told);
+		if (last !== undefined && update.progress <= last) continue;
+		last = update.progress;
+		onProgress(update);
 	}
 }
 

@@ -1,7 +1,7 @@
 /**
- * Writes and reads values for a process in another language. No type says what they mean there, so the text itself does:
- * what JSON does not know is an object with one member such as `{"@date": "2024-05-01T10:00:00.000Z"}`. Bytes and arrays of
- * numbers stand beside the text.
+ * Encodes and decodes values for a process in another language. No types are available there, so the JSON is
+ * self-describing: a value that JSON cannot represent is an object with one marker, such as
+ * `{"@date": "2024-05-01T10:00:00.000Z"}`. Bytes and typed arrays are sent out of band.
  */
 import { SkeinError } from "@skein/kernel";
 import type { Value } from "../generated/skein/gateway/v1/gateway.js";
@@ -14,36 +14,36 @@ export interface ValueMemory {
 	readonly id: string;
 	readonly isKept: boolean;
 	readonly bytes: Uint8Array;
-	/** How processes of this machine can map them. */
+	/** How processes on this machine can map the bytes. */
 	readonly file: object | undefined;
 }
 
-/** Undefined for a buffer that is no such memory. */
+/** Returns undefined if the buffer does not belong to a shared value or a kept result. */
 export type FindMemory = (buffer: ArrayBufferLike) => ValueMemory | undefined;
 
 export interface ExactValue {
 	readonly value: Value;
-	/** Describes the memories to which the value refers, as the field of this name does. */
+	/** Describes the memories that the value refers to, for the message field of the same name. */
 	readonly memories: string;
 	/** The same, by id. */
 	readonly used: ReadonlyMap<string, ValueMemory>;
 }
 
-/** @param find arrays in the memories that it finds are not sent; the text says where they are */
+/** @param find arrays inside the memories that it finds are sent by reference */
 export function writeExact(value: unknown, find?: FindMemory): ExactValue {
 	const buffers: Buffer[] = [];
-	const used = new Map<string, ValueMemory & { readonly place: number }>();
+	const used = new Map<string, ValueMemory & { readonly index: number }>();
 	const refer = (view: BufferView): object | undefined => {
 		const memory = find?.(view.buffer);
 		if (memory === undefined) return undefined;
-		const { place = used.size } = used.get(memory.id) ?? {};
-		used.set(memory.id, { ...memory, place });
+		const { index = used.size } = used.get(memory.id) ?? {};
+		used.set(memory.id, { ...memory, index });
 		const at = view.byteOffset - memory.bytes.byteOffset;
-		return { "@memory": place, at, length: view.byteLength, type: typeNameOf(view) };
+		return { "@memory": index, at, length: view.byteLength, type: typeNameOf(view) };
 	};
 	const json = JSON.stringify([value], function (this: Members, key, written) {
-		const own = this[key];
-		return (isBufferView(own) ? refer(own) : undefined) ?? formOf(own, written, buffers);
+		const original = this[key];
+		return (isBufferView(original) ? refer(original) : undefined) ?? encodeValue(original, written, buffers);
 	});
 	const memories = [...used.values()].map(({ id, isKept, bytes, file }) => ({
 		id,
@@ -58,8 +58,8 @@ export function writeExact(value: unknown, find?: FindMemory): ExactValue {
 	};
 }
 
-/** `JSON.stringify` has already called `toJSON` of what it writes. */
-function formOf(value: unknown, written: unknown, buffers: Buffer[]): unknown {
+/** `written` is the value after `toJSON`, which `JSON.stringify` has already called. */
+function encodeValue(value: unknown, written: unknown, buffers: Buffer[]): unknown {
 	if (typeof value === "number") return Number.isFinite(value) ? value : { "@number": String(value) };
 	if (typeof value === "bigint") return { "@int": String(value) };
 	if (typeof value !== "object" || value === null) return written;
@@ -70,14 +70,14 @@ function formOf(value: unknown, written: unknown, buffers: Buffer[]): unknown {
 	if (value instanceof DataView)
 		return takeBuffer(Buffer.from(value.buffer as ArrayBuffer, value.byteOffset, value.byteLength), buffers);
 	if (isBufferView(value)) {
-		// Nobody may write to a shared value, so the other side needs no copy of its own.
+		// A shared value is immutable, so the receiver does not need a copy.
 		const isShared = value.buffer instanceof SharedArrayBuffer;
 		return { ...takeBuffer(value, buffers), ...(isShared && { isShared }) };
 	}
 	if (value instanceof RegExp) return String(value);
 	if (value instanceof Error) return { name: value.name, message: value.message };
-	// An object of the user whose members look like the marks above.
-	if (!Array.isArray(written) && Object.keys(written as object).some(isMark))
+	// Escape a user's object whose keys look like markers.
+	if (!Array.isArray(written) && Object.keys(written as object).some(isMarker))
 		return { "@object": Object.entries(written as object) };
 	return written;
 }
@@ -88,23 +88,23 @@ export function readExact({ json, buffers }: Value): unknown {
 		const value: unknown = JSON.parse(json);
 		return json.includes('"@') ? read(value, buffers) : value;
 	} catch (cause) {
-		const what = `the process sent an invalid value: ${(cause as Error).message}`;
-		throw new SkeinError("SKEIN_GATEWAY_BODY", what, { cause });
+		const message = `the process sent an invalid value: ${(cause as Error).message}`;
+		throw new SkeinError("SKEIN_GATEWAY_BODY", message, { cause });
 	}
 }
 
 function read(json: unknown, buffers: readonly Uint8Array[]): unknown {
 	if (typeof json !== "object" || json === null) return json;
 	if (Array.isArray(json)) return json.map((item) => read(item, buffers));
-	const [mark = "", ...others] = Object.keys(json);
-	const inside = (json as Members)[mark];
-	if (mark === "@buffer") return findBuffer(json, buffers) ?? notMarked(mark);
-	if (isMark(mark) && others.length === 0) return readMarked(mark, read(inside, buffers));
+	const [marker = "", ...others] = Object.keys(json);
+	const inside = (json as Members)[marker];
+	if (marker === "@buffer") return findBuffer(json, buffers) ?? invalidMarker(marker);
+	if (isMarker(marker) && others.length === 0) return readMarked(marker, read(inside, buffers));
 	return Object.fromEntries(Object.entries(json).map(([key, value]) => [key, read(value, buffers)]));
 }
 
-function readMarked(mark: string, value: unknown): unknown {
-	switch (mark) {
+function readMarked(marker: string, value: unknown): unknown {
+	switch (marker) {
 		case "@number":
 			return Number(value);
 		case "@int":
@@ -118,12 +118,12 @@ function readMarked(mark: string, value: unknown): unknown {
 		case "@object":
 			return Object.fromEntries(value as [string, unknown][]);
 		default:
-			return notMarked(mark);
+			return invalidMarker(marker);
 	}
 }
 
-function notMarked(mark: string): never {
-	throw new TypeError(`the marker ${mark} is not valid at this position`);
+function invalidMarker(marker: string): never {
+	throw new TypeError(`the marker ${marker} is not valid at this position`);
 }
 
-const isMark = (key: string): boolean => key.startsWith("@");
+const isMarker = (key: string): boolean => key.startsWith("@");

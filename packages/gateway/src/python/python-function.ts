@@ -1,4 +1,4 @@
-/** Stands for a function that a Python process serves, so that programs can call it like their own. */
+/** Creates a stub for a function that a Python process serves, so that programs can call it like their own. */
 import { type DistributedOptions, SkeinError } from "@skein/kernel";
 import { distributed } from "@skein/runtime/seam";
 
@@ -30,11 +30,11 @@ export function pythonFunction<F extends (...args: any[]) => unknown>(
 	return distributed({ ...options, ...needs, ...own }, elsewhere as unknown as F);
 }
 
-/** Each function has a service of its own, because every process serves other functions. */
+/** Each function has its own service, because each process may serve different functions. */
 export const serviceOf = (id: string): string => `python:${id}`;
 
-/** What each call holds of its node, which has as many of it as the process runs calls at once. */
+/** The resource that one call requests. A node has as many units as its process runs concurrent calls. */
 export const ONE_CALL = { python: 1 } as const;
 
-/** Keeps away what would run in place of the process: programs, memory and actors. */
+/** Keeps work that the process cannot run off its node: programs, shared memory and actors. */
 export const PYTHON_TAINT = "skein/python=true:NoSchedule";

@@ -1,11 +1,12 @@
 /**
- * A process in another language that runs functions for the cluster. A node of its own stands for it, with the labels,
- * GPUs and other resources that the process tells of.
+ * A process in another language that runs functions for the cluster. A dedicated node represents it, with the labels,
+ * GPUs and other resources that the process declares.
  *
- * P1  the process gets no more calls at once than it said.
- * P2  when the process is gone its node is, too: what it ran is lost, and calls are made again where that is allowed.
- * P3  calls do not carry the arrays of shared values and kept results. The process maps their memory, or asks for it in parts and
- *     keeps it until it is told that the value is gone. It can ask only for the memory of a call that it runs.
+ * P1  the process never gets more concurrent calls than it declared.
+ * P2  when the process disconnects, its node shuts down: its running calls are lost, and retried where that is allowed.
+ * P3  calls do not carry the arrays of shared values and kept results. The process maps their memory, or fetches it in
+ *     parts and caches it until it is notified that the value was freed. It can fetch only the memory of a call that it
+ *     runs.
  */
 import { SkeinError } from "@skein/kernel";
 import { learnOptionsOf, realmFunctions } from "@skein/registry";
@@ -14,7 +15,7 @@ import type { ServeFunctionsRequest, ServeFunctionsResponse } from "../generated
 import { type FindMemory, readExact, type ValueMemory, writeExact } from "./exact-json.js";
 import { serviceOf } from "./python-function.js";
 
-const NOTHING: ServeFunctionsResponse = {
+const EMPTY_MESSAGE: ServeFunctionsResponse = {
 	node: "",
 	call: 0,
 	function: "",
@@ -31,30 +32,30 @@ const NOTHING: ServeFunctionsResponse = {
 	gone: "",
 };
 
-/** In bytes. Other calls of the process wait while one part is sent. */
-const PART = 2 * 2 ** 20;
+/** The process's other calls wait while one part is sent. */
+const PART_BYTES = 2 * 2 ** 20;
 
 export class ServedProcess {
 	/** Undefined for a process that needs all arrays in the message. */
 	findMemory: FindMemory | undefined;
-	/** The ids of the memories that the process may have. */
-	readonly #told = new Set<string>();
+	/** The ids of the memories that the process may have cached. */
+	readonly #announced = new Set<string>();
 	readonly #send: (message: ServeFunctionsResponse) => void;
 	readonly #calls = new Map<number, ServedCall>();
-	#last = 0;
+	#lastCall = 0;
 
 	constructor(send: (message: ServeFunctionsResponse) => void) {
 		this.#send = send;
 	}
 
-	/** A service for each of the functions, for the node that stands for the process. */
+	/** One service per function, for the node that represents the process. */
 	services(ids: readonly string[]): NodeService[] {
 		return ids.map((id) => new ServedFunction(id, this));
 	}
 
-	/** Called when the node takes calls. @param longest the most bytes that an answer may have */
+	/** Called when the node accepts calls. @param longest the size limit for a response, in bytes */
 	welcome(node: string, longest: number): void {
-		this.#send({ ...NOTHING, node, longest });
+		this.#send({ ...EMPTY_MESSAGE, node, longest });
 	}
 
 	/** @throws SKEIN_GATEWAY_BODY */
@@ -69,24 +70,24 @@ export class ServedProcess {
 	}
 
 	forget(id: string): void {
-		if (this.#told.delete(id)) this.#send({ ...NOTHING, gone: id });
+		if (this.#announced.delete(id)) this.#send({ ...EMPTY_MESSAGE, gone: id });
 	}
 
-	/** To be called as a task. */
+	/** Must run inside a task. */
 	async run(id: string, args: readonly unknown[]): Promise<unknown> {
 		const { signal, gpus, deadline, attempt, trace = new Uint8Array() } = currentTask() as RunningTask;
-		this.#last = (this.#last % 0xffff_ffff) + 1;
-		const number = this.#last;
-		const tell = (message: Partial<ServeFunctionsResponse>): void =>
-			this.#send({ ...NOTHING, call: number, ...message });
+		this.#lastCall = (this.#lastCall % 0xffff_ffff) + 1;
+		const number = this.#lastCall;
+		const send = (message: Partial<ServeFunctionsResponse>): void =>
+			this.#send({ ...EMPTY_MESSAGE, call: number, ...message });
 		const { value, memories, used } = writeExact(args, this.findMemory);
-		for (const memory of used.keys()) this.#told.add(memory);
-		const call = new ServedCall(tell, used);
-		const begin = { function: id, arguments: value, memories, gpus: [...gpus], attempt };
+		for (const memory of used.keys()) this.#announced.add(memory);
+		const call = new ServedCall(send, used);
+		const start = { function: id, arguments: value, memories, gpus: [...gpus], attempt };
 		const timeout = deadline === undefined ? 0 : Math.max(1, Math.ceil(deadline));
 		this.#calls.set(number, call);
-		tell({ ...begin, timeout, trace: Buffer.from(trace).toString() });
-		signal.addEventListener("abort", () => tell({ isAborted: true }));
+		send({ ...start, timeout, trace: Buffer.from(trace).toString() });
+		signal.addEventListener("abort", () => send({ isAborted: true }));
 		return call.result();
 	}
 }
@@ -116,78 +117,79 @@ class ServedFunction implements NodeService {
 	async close(): Promise<void> {}
 }
 
-type Answer = Pick<ServeFunctionsRequest, "value" | "error" | "isItem">;
+type CallMessage = Pick<ServeFunctionsRequest, "value" | "error" | "isItem">;
 
-/** How many values of a stream a process may send before any is read. The client of each language has the same number. */
-const AHEAD = 64;
+/**
+ * Flow control: how many unread values of a stream a process may send. The client of each language has the same number.
+ */
+const STREAM_WINDOW = 64;
 
-/** One call that a process runs: the answers of the process become the result of the call, or the values of its stream. */
+/** One call that a process runs. The process's messages become the call's result, or the values of its stream. */
 class ServedCall {
-	/** Tells the process something about the call. */
-	readonly #tell: (message: Partial<ServeFunctionsResponse>) => void;
+	readonly #send: (message: Partial<ServeFunctionsResponse>) => void;
 	readonly #memories: ReadonlyMap<string, ValueMemory>;
-	readonly #answers: Answer[] = [];
-	#onAnswer: (() => void) | undefined;
+	readonly #inbox: CallMessage[] = [];
+	#onMessage: (() => void) | undefined;
 
-	constructor(tell: (message: Partial<ServeFunctionsResponse>) => void, memories: ReadonlyMap<string, ValueMemory>) {
-		this.#tell = tell;
+	constructor(send: (message: Partial<ServeFunctionsResponse>) => void, memories: ReadonlyMap<string, ValueMemory>) {
+		this.#send = send;
 		this.#memories = memories;
 	}
 
 	/** @throws SKEIN_GATEWAY_BODY */
 	sendPart({ memory, part }: ServeFunctionsRequest): void {
-		const bytes = this.#memories.get(memory)?.bytes.subarray(part * PART, (part + 1) * PART);
+		const bytes = this.#memories.get(memory)?.bytes.subarray(part * PART_BYTES, (part + 1) * PART_BYTES);
 		if (bytes === undefined || bytes.length === 0)
 			throw new SkeinError("SKEIN_GATEWAY_BODY", "the process requested memory that does not belong to its call");
-		this.#tell({ part: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) });
+		this.#send({ part: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) });
 	}
 
-	receive(answer: Answer): void {
-		this.#answers.push(answer);
-		this.#onAnswer?.();
+	receive(message: CallMessage): void {
+		this.#inbox.push(message);
+		this.#onMessage?.();
 	}
 
-	/** The result, or an async iterable if the function gives a stream. Rejects with the function's error. */
+	/** Resolves with the result, or with an async iterable for a stream. Rejects with the function's error. */
 	async result(): Promise<unknown> {
 		const first = await this.#next();
 		return first.isItem ? this.#stream() : read(first);
 	}
 
 	async *#stream(): AsyncGenerator<unknown, unknown> {
-		let answer = await this.#next();
+		let message = await this.#next();
 		let taken = 0;
 		try {
-			for (; answer.isItem; answer = await this.#next()) {
-				yield read(answer);
+			for (; message.isItem; message = await this.#next()) {
+				yield read(message);
 				taken += 1;
-				if (taken % (AHEAD / 2) === 0) this.#tell({ wanted: AHEAD / 2 });
+				if (taken % (STREAM_WINDOW / 2) === 0) this.#send({ wanted: STREAM_WINDOW / 2 });
 			}
-			return read(answer);
+			return read(message);
 		} finally {
-			if (answer.isItem) this.#tell({ isAborted: true });
+			if (message.isItem) this.#send({ isAborted: true });
 		}
 	}
 
-	async #next(): Promise<Answer> {
-		while (this.#answers.length === 0) {
+	async #next(): Promise<CallMessage> {
+		while (this.#inbox.length === 0) {
 			await new Promise<void>((arrived) => {
-				this.#onAnswer = arrived;
+				this.#onMessage = arrived;
 			});
 		}
-		return this.#answers.shift()!;
+		return this.#inbox.shift()!;
 	}
 }
 
 /** @throws the error that the function has raised */
-function read({ value, error }: Answer): unknown {
+function read({ value, error }: CallMessage): unknown {
 	if (error !== "") throw errorOf(JSON.parse(error));
 	return value === undefined ? null : readExact(value);
 }
 
-/** Errors that both languages have under one name. */
-const COMMON = { TypeError, SyntaxError } as const;
+/** Error classes that have the same name in both languages. */
+const SHARED_ERRORS = { TypeError, SyntaxError } as const;
 
 function errorOf({ name, message, ...rest }: Readonly<Record<string, unknown>>): Error {
-	const Class = Object.hasOwn(COMMON, String(name)) ? COMMON[name as keyof typeof COMMON] : Error;
+	const Class = Object.hasOwn(SHARED_ERRORS, String(name)) ? SHARED_ERRORS[name as keyof typeof SHARED_ERRORS] : Error;
 	return Object.assign(new Class(String(message)), { name: String(name) }, rest);
 }

@@ -1,6 +1,6 @@
 /**
- * The functions that a gateway offers: those that the program has and the configuration exposes. Their names are known
- * at once, and their types once the manifest was read.
+ * The functions that a gateway exposes: those of the program that match `gateway.expose`. Their ids are known at once,
+ * and their types once the manifest has been read.
  */
 import { nearestName, parseDuration, realClock, SkeinError } from "@skein/kernel";
 import { type ManifestFunction, parseTypeText, type TupleModel, type TypeModel } from "@skein/macros/types";
@@ -8,12 +8,12 @@ import { type RegisteredFunction, realmFunctions } from "@skein/registry";
 import type { JoinHandle, Placer, Runtime, StreamHandle } from "@skein/runtime";
 import type { GatewaySettings } from "@skein/runtime/config";
 import { inTrace } from "@skein/runtime/seam";
-import type { CallTerms } from "./call-terms.js";
+import type { CallContext } from "./call-context.js";
 import { compileReader } from "./json/compile-reader.js";
-import { MISFIT, Reading } from "./json/reading.js";
+import { MISMATCH, ReadState } from "./json/read-state.js";
 import { isPlainJson } from "./json/write-json.js";
 
-export interface OfferedFunction {
+export interface ExposedFunction {
 	readonly id: string;
 	/** The names of the parameters. */
 	readonly names: readonly string[];
@@ -25,26 +25,26 @@ export interface OfferedFunction {
 	/** The type as TypeScript shows it. */
 	readonly type: string;
 	/**
-	 * Turns a list from JSON into the arguments.
-	 * @param length the length of the list's text; buffers may be beside it
+	 * Validates a JSON array and converts it to the arguments.
+	 * @param length the length of the JSON string, without out-of-band buffers
 	 * @throws SKEIN_CONTRACT_VIOLATION
 	 */
 	read(json: unknown, length: number, buffers?: readonly Uint8Array[]): unknown[];
-	/** @throws SKEIN_TASK_DEADLINE if the client waits no longer */
-	call(args: readonly unknown[], terms: CallTerms): JoinHandle<unknown>;
+	/** @throws SKEIN_TASK_DEADLINE if the client's deadline has passed */
+	call(args: readonly unknown[], context: CallContext): JoinHandle<unknown>;
 	/** @throws SKEIN_TASK_DEADLINE, SKEIN_GATEWAY_KEY */
-	stream(args: readonly unknown[], terms: CallTerms): StreamHandle<unknown, unknown>;
+	stream(args: readonly unknown[], context: CallContext): StreamHandle<unknown, unknown>;
 }
 
-export interface OfferedFunctions {
+export interface ExposedFunctions {
 	readonly ids: readonly string[];
 	/** @throws SKEIN_GATEWAY_UNKNOWN, SKEIN_GATEWAY_TYPES */
-	find(id: string): OfferedFunction | Promise<OfferedFunction>;
+	find(id: string): ExposedFunction | Promise<ExposedFunction>;
 	/** @throws SKEIN_GATEWAY_TYPES */
-	all(): Promise<readonly OfferedFunction[]>;
+	all(): Promise<readonly ExposedFunction[]>;
 }
 
-export interface OfferOptions {
+export interface ExposeOptions {
 	readonly runtime: Pick<Runtime, "place">;
 	/** The ids of the functions that the program has. */
 	readonly known: readonly string[];
@@ -54,23 +54,27 @@ export interface OfferOptions {
 	readonly tenant?: string | undefined;
 }
 
-export function offerFunctions({ runtime, known, types, settings, tenant }: OfferOptions): OfferedFunctions {
+export function exposeFunctions({ runtime, known, types, settings, tenant }: ExposeOptions): ExposedFunctions {
 	const isExposed = patternOf(settings.expose);
-	// The name of a closure changes with its text, so nobody could rely on it. A method needs an actor. Nodes ask each other by names with "$".
+	// Not exposed: closures (their ids change with their source), methods (they need an actor) and service functions
+	// ("$").
 	const ids = known.filter((id) => isExposed.test(id) && !/^\$|[~#]/.test(id)).sort();
 	const place = () => (tenant === undefined ? runtime.place() : runtime.place().withTenant(tenant));
-	const described = new Map<string, OfferedFunction>();
+	const described = new Map<string, ExposedFunction>();
 	const all = types.then((functions) => {
-		for (const one of functions) if (ids.includes(one.id)) described.set(one.id, offer(one, place, settings.timeout));
+		for (const one of functions) if (ids.includes(one.id)) described.set(one.id, expose(one, place, settings.timeout));
 		return [...described.values()];
 	});
-	// Whoever asks later gets this error.
+	// Later callers of `find` and `all` get this error.
 	all.catch(() => undefined);
-	const typed = async (id: string): Promise<OfferedFunction> => {
+	const typed = async (id: string): Promise<ExposedFunction> => {
 		await all;
 		const found = described.get(id);
 		if (found !== undefined) return found;
-		throw new SkeinError("SKEIN_GATEWAY_TYPES", `the types of ${id} are not known; is it in the manifest?`);
+		throw new SkeinError(
+			"SKEIN_GATEWAY_TYPES",
+			`the types of ${id} are not known, so the gateway cannot validate its arguments; run \`skein build\`, which writes them to skein.manifest.json`,
+		);
 	};
 	return {
 		ids,
@@ -78,10 +82,10 @@ export function offerFunctions({ runtime, known, types, settings, tenant }: Offe
 			const found = described.get(id);
 			if (found !== undefined) return found;
 			if (ids.includes(id)) {
-				const waiting = typed(id);
-				// The caller may still read its request when this fails.
-				waiting.catch(() => undefined);
-				return waiting;
+				const pending = typed(id);
+				// This may reject while the caller is still reading its request.
+				pending.catch(() => undefined);
+				return pending;
 			}
 			const nearest = nearestName(id, ids);
 			const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
@@ -91,42 +95,41 @@ export function offerFunctions({ runtime, known, types, settings, tenant }: Offe
 	};
 }
 
-function offer(one: ManifestFunction, place: () => Placer, timeout: number): OfferedFunction {
+function expose(one: ManifestFunction, place: () => Placer, timeout: number): ExposedFunction {
 	const { id, parameters, documentation, type, types } = one;
-	const [given, result] = [types?.parameters, types?.result].map((text) => parseTypeText(text ?? ""));
-	if (given?.kind !== "tuple" || result === undefined)
+	const [parameterTypes, result] = [types?.parameters, types?.result].map((text) => parseTypeText(text ?? ""));
+	if (parameterTypes?.kind !== "tuple" || result === undefined)
 		throw new SkeinError("SKEIN_GATEWAY_TYPES", `the manifest does not contain the types of ${id}; rebuild it`);
-	const readArguments = compileReader(given);
-	// This may change when a thread has loaded the function, because its options may be more than its source text
-	// shows.
+	const readArguments = compileReader(parameterTypes);
+	// The entry may be replaced when a thread loads the function, which can reveal options that its source does not show.
 	let known: RegisteredFunction | undefined;
-	let longest = timeout;
+	let timeoutMs = timeout;
 	let placer = place();
 	return {
 		id,
 		names: parameters.names,
-		parameters: given,
+		parameters: parameterTypes,
 		result,
 		isPlain: isPlainJson(result.kind === "stream" ? result.item : result),
 		documentation,
 		type,
 		read: (json, length, buffers) => {
-			const reading = new Reading(length, buffers);
-			const args = readArguments(json, reading);
-			if (args === MISFIT) throw reading.error(id, parameters.names);
+			const state = new ReadState(length, buffers);
+			const args = readArguments(json, state);
+			if (args === MISMATCH) throw state.error(id, parameters.names);
 			return args as unknown[];
 		},
 		call: (args, { deadline, trace, key }) => {
 			const entry = realmFunctions.findById(id)!;
 			if (entry !== known) {
-				longest = Math.min(ownTimeout(entry), timeout);
-				placer = place().withTimeout(longest);
+				timeoutMs = Math.min(ownTimeout(entry), timeout);
+				placer = place().withTimeout(timeoutMs);
 				known = entry;
 			}
-			// A call with a key goes on, because its client may ask again.
-			const left = key === undefined ? timeLeft(id, deadline) : longest;
-			const own = left < longest ? place().withTimeout(left) : placer;
-			return inTrace(trace, () => own.spawnFn(entry.fn, ...args));
+			// A call with an idempotency key outlives the client's deadline, because the client may retry.
+			const remainingMs = key === undefined ? remainingTime(id, deadline) : timeoutMs;
+			const callPlacer = remainingMs < timeoutMs ? place().withTimeout(remainingMs) : placer;
+			return inTrace(trace, () => callPlacer.spawnFn(entry.fn, ...args));
 		},
 		stream: (args, { deadline, trace, key }) => {
 			if (key !== undefined)
@@ -135,28 +138,29 @@ function offer(one: ManifestFunction, place: () => Placer, timeout: number): Off
 					`${id} returns a stream, which cannot be replayed for an idempotency key`,
 				);
 			const entry = realmFunctions.findById(id)!;
-			const left = timeLeft(id, deadline);
-			const own = left < Math.min(ownTimeout(entry), MAX_TIMER_MS) ? place().withTimeout(left) : place();
-			return inTrace(trace, () => own.spawnStream(entry.fn, ...args));
+			const remainingMs = remainingTime(id, deadline);
+			const callPlacer =
+				remainingMs < Math.min(ownTimeout(entry), MAX_TIMER_MS) ? place().withTimeout(remainingMs) : place();
+			return inTrace(trace, () => callPlacer.spawnStream(entry.fn, ...args));
 		},
 	};
 }
 
-/** In milliseconds, about 24 days. */
+/** About 24 days. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 const ownTimeout = ({ id, options: { timeout } }: RegisteredFunction): number =>
 	timeout === undefined ? Number.POSITIVE_INFINITY : parseDuration(timeout, `${id}: timeout`);
 
 /** In milliseconds. */
-function timeLeft(id: string, deadline: number | undefined): number {
+function remainingTime(id: string, deadline: number | undefined): number {
 	if (deadline === undefined) return Number.POSITIVE_INFINITY;
 	const left = Math.ceil(deadline - realClock.now());
 	if (left > 0) return left;
 	throw new SkeinError("SKEIN_TASK_DEADLINE", `${id} was not started, because its client's deadline had passed`);
 }
 
-/** Makes a regular expression of ids of functions in which `*` stands for any text. An empty list fits nothing. */
+/** Compiles function ids with the wildcard `*` to a regular expression. An empty list matches nothing. */
 export function patternOf(ids: readonly string[]): RegExp {
 	const escaped = ids.map((one) => one.replace(/[\\^$.+?()[\]{}|]/g, "\\$&").replaceAll("*", ".*"));
 	return new RegExp(`^(?:${ids.length === 0 ? "(?!)" : escaped.join("|")})$`);

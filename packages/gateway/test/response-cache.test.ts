@@ -1,22 +1,22 @@
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
-import { KeptAnswers } from "../src/http/kept-answers.js";
-import type { Answer } from "../src/http/problems.js";
+import type { HttpResponse } from "../src/http/problems.js";
+import { ResponseCache } from "../src/http/response-cache.js";
 
 const KIBI = 1_024;
 
 function open(answerMemory: number) {
 	const clock = createVirtualClock();
-	const answers = new KeptAnswers({ keepAnswers: 1_000, answerMemory }, clock);
+	const cache = new ResponseCache({ keepAnswers: 1_000, answerMemory }, clock);
 	let runs = 0;
-	/** Asks with a key. The body of an answer says which run it is from. */
-	const ask = (key: string, { input = "", length = 1, hasBegun = true } = {}): Promise<string> => {
+	/** Sends a request with a key. The response body says which run produced it. */
+	const ask = (key: string, { input = "", length = 1, hasStarted = true } = {}): Promise<string> => {
 		const run = async () => {
 			runs += 1;
-			const answer: Answer = { status: 200, headers: {}, body: String(runs).padEnd(length) };
-			return { answer, hasBegun };
+			const response: HttpResponse = { status: 200, headers: {}, body: String(runs).padEnd(length) };
+			return { response, hasStarted };
 		};
-		return answers.answer({ key, input, run }).then(({ body }) => String(body).trim());
+		return cache.getOrRun({ key, input, run }).then(({ body }) => String(body).trim());
 	};
 	return { clock, ask };
 }
@@ -42,7 +42,7 @@ it("a key that comes with other input is refused, also while its call runs", asy
 
 it("a key is free again if its function did not begin", async () => {
 	const { ask } = open(100 * KIBI);
-	expect(await ask("a", { hasBegun: false })).toBe("1");
+	expect(await ask("a", { hasStarted: false })).toBe("1");
 	expect(await ask("a", { input: "other" })).toBe("2");
 });
 
@@ -54,7 +54,7 @@ it("new keys are refused while the memory is used up, and those that are known a
 	expect(() => ask("c")).toThrow(expect.objectContaining(refusal));
 	expect(await Promise.all([ask("a"), running])).toEqual(["1", "2"]);
 	clock.advance(1_000);
-	// Each takes 1 KiB beside its text.
+	// Each takes 1 KiB in addition to its body.
 	expect(await Promise.all(["c", "d", "e"].map((key) => ask(key)))).toEqual(["3", "4", "5"]);
 	expect(() => ask("f")).toThrow(expect.objectContaining(refusal));
 });

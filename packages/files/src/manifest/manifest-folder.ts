@@ -1,4 +1,4 @@
-/** A folder whose manifest says what is in it. The bytes may come from any of several copies of the folder. */
+/** A directory whose contents a manifest lists. The bytes may come from any of its replicas. */
 
 import {
 	BoundedMap,
@@ -9,35 +9,34 @@ import {
 	type ReadOrder,
 } from "@skein/kernel";
 import { joinSources } from "../copies/join-sources.js";
-import type { CopyOrigin } from "../copies/several-copies.js";
+import type { ReplicaOrigin } from "../copies/replicas.js";
 import { addressBelow } from "../file-address.js";
 import { fileError } from "../file-error.js";
 import type { FolderManifest } from "./manifest.js";
 
-export interface ListedFolderOptions {
-	/** The addresses of all copies. */
+export interface ManifestFolderOptions {
+	/** The addresses of all replicas. */
 	readonly addresses: readonly string[];
 	readonly manifest: FolderManifest;
 	readonly open: (address: string) => FileSource;
 }
 
-/** The sources of this many files are kept for later reads. */
-const KEPT = 1_000;
+const MAX_CACHED_SOURCES = 1_000;
 const FOLDER: FileState = { kind: "folder", size: 0, modified: 0, version: "" };
 
-export class ListedFolder implements FileSource {
+export class ManifestFolder implements FileSource {
 	readonly isHere = false;
-	readonly #options: ListedFolderOptions;
-	/** The entries of each folder by their names. */
+	readonly #options: ManifestFolderOptions;
+	/** The entries of each directory, by name. */
 	readonly #folders = new Map<string, Map<string, FileState>>([["", new Map()]]);
-	readonly #files = new BoundedMap<string, FileSource>(KEPT);
-	readonly #copies: readonly { readonly folder: string; readonly origin: CopyOrigin }[];
+	readonly #files = new BoundedMap<string, FileSource>(MAX_CACHED_SOURCES);
+	readonly #replicas: readonly { readonly folder: string; readonly origin: ReplicaOrigin }[];
 	/** The last file that could not be read. */
 	#failed: string | undefined;
 
-	constructor(options: ListedFolderOptions) {
+	constructor(options: ManifestFolderOptions) {
 		this.#options = options;
-		this.#copies = options.addresses.map((folder) => ({ folder, origin: { pausesUntil: 0, hasWarned: false } }));
+		this.#replicas = options.addresses.map((folder) => ({ folder, origin: { cooldownUntil: 0, hasWarned: false } }));
 		for (const [path, { size, modified }] of options.manifest.files)
 			this.#add(path, { kind: "file", size, modified, version: "" });
 	}
@@ -57,10 +56,10 @@ export class ListedFolder implements FileSource {
 		return this.#file(path).nameOf("");
 	}
 
-	/** For the folder itself, this also finds out whether the copies answer again after a failure. */
-	async stat(path: string, patience: Patience): Promise<FileState> {
+	/** For the root, this also probes whether the replicas have recovered from a failure. */
+	async stat(path: string, idleTimer: Patience): Promise<FileState> {
 		if (path === "") {
-			if (this.#failed !== undefined) await this.#file(this.#failed).stat("", patience);
+			if (this.#failed !== undefined) await this.#file(this.#failed).stat("", idleTimer);
 			return FOLDER;
 		}
 		const [folder, name] = splitPath(path);
@@ -75,9 +74,9 @@ export class ListedFolder implements FileSource {
 		return [...entries].map(([name, state]) => ({ name, ...state }));
 	}
 
-	async read(path: string, order: ReadOrder, patience: Patience): Promise<Uint8Array> {
+	async read(path: string, order: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
 		try {
-			const bytes = await this.#file(path).read("", order, patience);
+			const bytes = await this.#file(path).read("", order, idleTimer);
 			this.#failed = undefined;
 			return bytes;
 		} catch (error) {
@@ -94,11 +93,11 @@ export class ListedFolder implements FileSource {
 		const known = this.#files.get(path);
 		if (known !== undefined) return known;
 		const { manifest, open } = this.#options;
-		const copies = this.#copies.map(({ folder, origin }) => {
+		const replicas = this.#replicas.map(({ folder, origin }) => {
 			const address = addressBelow(folder, path);
 			return { address, source: open(address), origin };
 		});
-		const file = joinSources(copies, manifest.files.get(path));
+		const file = joinSources(replicas, manifest.files.get(path));
 		this.#files.set(path, file);
 		return file;
 	}

@@ -1,6 +1,6 @@
 /**
- * Stores what a web server sends as a whole. The file is deleted right after it was opened, so that it is gone at the
- * latest when this process ends.
+ * Spools a whole HTTP response to a temporary file. The file is unlinked right after it is opened, so that it is gone
+ * at the latest when this process exits.
  */
 import { randomUUID } from "node:crypto";
 import { closeSync, openSync, read, unlinkSync, write } from "node:fs";
@@ -9,29 +9,28 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { FileState, Patience } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import type { WebAnswer } from "./web-request.js";
+import type { WebResponse } from "./web-request.js";
 
 const readInto = promisify(read);
 const writeFrom = promisify(write);
 
-/** The version of all files without bytes: a server has no range of them that would name another one. */
-export const EMPTY = "empty";
+/** The version of every empty file. It has no range whose response could report another one. */
+export const EMPTY_VERSION = "empty";
 
-export interface HeldFile {
+export interface SpooledFile {
 	readonly state: FileState;
 	read(offset: number, length: number): Promise<Uint8Array>;
 	close(): void;
 }
 
-export interface HoldOptions {
+export interface SpoolOptions {
 	readonly url: string;
-	/** The most bytes. */
-	readonly most: number;
-	readonly patience: Patience;
+	readonly maxBytes: number;
+	readonly idleTimer: Patience;
 }
 
 /** @throws EFBIG */
-export async function holdFile(answer: WebAnswer, options: HoldOptions): Promise<HeldFile> {
+export async function spoolFile(response: WebResponse, options: SpoolOptions): Promise<SpooledFile> {
 	const path = join(tmpdir(), `skein-${randomUUID()}`);
 	let file: number | undefined = openSync(path, "wx+", 0o600);
 	const close = (): void => {
@@ -40,10 +39,10 @@ export async function holdFile(answer: WebAnswer, options: HoldOptions): Promise
 	};
 	try {
 		unlinkSync(path);
-		const size = await fill(file, answer, options);
-		const modified = Date.parse(answer.headers.get("last-modified") ?? "") || 0;
+		const size = await fill(file, response, options);
+		const modified = Date.parse(response.headers.get("last-modified") ?? "") || 0;
 		return {
-			state: { kind: "file", size, modified, version: size === 0 ? EMPTY : path },
+			state: { kind: "file", size, modified, version: size === 0 ? EMPTY_VERSION : path },
 			async read(offset, length) {
 				if (file === undefined) throw fileError("EINVAL", `${options.url} was closed`);
 				const bytes = new Uint8Array(Math.max(0, Math.min(length, size - offset)));
@@ -59,19 +58,19 @@ export async function holdFile(answer: WebAnswer, options: HoldOptions): Promise
 	}
 }
 
-async function fill(file: number, answer: WebAnswer, { url, most, patience }: HoldOptions): Promise<number> {
+async function fill(file: number, response: WebResponse, { url, maxBytes, idleTimer }: SpoolOptions): Promise<number> {
 	let size = 0;
-	for await (const piece of answer.body ?? []) {
-		patience.heard();
-		if (size + piece.length > most) {
+	for await (const chunk of response.body ?? []) {
+		idleTimer.heard();
+		if (size + chunk.length > maxBytes) {
 			throw fileError(
 				"EFBIG",
-				`${url} does not support range requests and has more than ${most} bytes; raise the limit to read it`,
+				`${url} does not support range requests and has more than ${maxBytes} bytes; raise the limit to read it`,
 			);
 		}
-		for (let written = 0; written < piece.length; )
-			written += (await writeFrom(file, piece, written, piece.length - written, size + written)).bytesWritten;
-		size += piece.length;
+		for (let written = 0; written < chunk.length; )
+			written += (await writeFrom(file, chunk, written, chunk.length - written, size + written)).bytesWritten;
+		size += chunk.length;
 	}
 	return size;
 }

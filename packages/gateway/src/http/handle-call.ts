@@ -1,6 +1,6 @@
 /**
- * `POST /call/<function>` reads the arguments, makes the call and writes the result. If the client leaves, its call is
- * aborted, unless the request has an idempotency key.
+ * `POST /call/<function>` reads the arguments, calls the function and writes the result. If the client disconnects, the
+ * call is aborted, unless the request has an idempotency key.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
@@ -8,20 +8,19 @@ import { pipeline } from "node:stream/promises";
 import { nextTurn, realClock, SkeinError, type Timer } from "@skein/kernel";
 import type { JoinHandle, StreamHandle } from "@skein/runtime";
 import type { GatewaySettings } from "@skein/runtime/config";
-import { readTerms } from "../call-terms.js";
+import { readCallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
+import type { ExposedFunction } from "../exposed-functions.js";
 import { parseJson } from "../json/parse-json.js";
 import { writeJson } from "../json/write-json.js";
-import type { OfferedFunction } from "../offered-functions.js";
 import type { CallLimits } from "./call-limits.js";
-import { answerOnce } from "./kept-answers.js";
-import { type Answer, problemOf } from "./problems.js";
-import { BYTES_TYPE, decodeText, plainBytes, readBody } from "./read-body.js";
+import { type HttpResponse, problemOf } from "./problems.js";
+import { BYTES_TYPE, decodeText, rawBytes, readBody } from "./read-body.js";
+import { respondOnce } from "./response-cache.js";
 
 export interface CallRequest {
 	readonly id: string;
-	/** Who asks. */
-	readonly client: Pick<Client, "name" | "functions" | "answers">;
+	readonly client: Pick<Client, "name" | "functions" | "responses">;
 	readonly settings: Pick<GatewaySettings, "maxBody">;
 	readonly limits: CallLimits;
 	readonly headers: Readonly<Record<string, string>>;
@@ -29,76 +28,82 @@ export interface CallRequest {
 
 const JSON_TYPE = { "content-type": "application/json" };
 
-/** @throws every error that must be answered as a problem */
-export async function answerCall(
+/** @throws errors that the caller must send as problem details */
+export async function handleCall(
 	request: IncomingMessage,
 	response: ServerResponse,
 	{ id, client, settings, limits, headers }: CallRequest,
 ): Promise<void> {
 	limits.enter(client.name || (request.socket.remoteAddress ?? ""));
 	try {
-		const terms = readTerms(request.headers);
-		const offered = client.functions.find(id);
+		const context = readCallContext(request.headers);
+		const found = client.functions.find(id);
 		const body = await readBody(request, settings.maxBody);
-		await othersRead();
-		const fn = offered instanceof Promise ? await offered : offered;
-		const args = plainBytes.areSent(request.headers)
-			? plainBytes.toArguments(fn, body)
-			: readList(fn, decodeText(body, request.headers["content-type"]));
-		// The client may have left while it waited for the types.
+		await endOfTurn();
+		const fn = found instanceof Promise ? await found : found;
+		const args = rawBytes.areSent(request.headers)
+			? rawBytes.toArguments(fn, body)
+			: readJsonArguments(fn, decodeText(body, request.headers["content-type"]));
+		// The client may have disconnected while it waited for the types.
 		if (response.destroyed) return;
 		const write = (value: unknown): string => writeJson(value, fn.isPlain);
 		if (fn.result.kind === "stream")
-			return await sendEvents(heldBy(response, fn.stream(args, terms)), response, headers, write);
-		const answer = (value: unknown): Answer => {
-			const bytes = plainBytes.areWanted(request.headers) ? plainBytes.ofResult(value) : undefined;
+			return await sendEvents(abortOnClose(response, fn.stream(args, context)), response, headers, write);
+		const toResponse = (value: unknown): HttpResponse => {
+			const bytes = rawBytes.areWanted(request.headers) ? rawBytes.ofResult(value) : undefined;
 			if (bytes !== undefined) return { status: 200, headers: { "content-type": BYTES_TYPE }, body: bytes };
 			return { status: 200, headers: JSON_TYPE, body: write(value) };
 		};
-		const call = (): JoinHandle<unknown> => fn.call(args, terms);
-		const { key } = terms;
+		const call = (): JoinHandle<unknown> => fn.call(args, context);
+		const { key } = context;
 		const type = `HTTP ${request.headers["content-type"] ?? ""}`;
-		const sent =
+		const reply =
 			key === undefined
-				? answer(await heldBy(response, call()))
-				: await answerOnce({ id, client, key, type, body, call }, answer);
-		send(response, sent, headers);
+				? toResponse(await abortOnClose(response, call()))
+				: await respondOnce({ id, client, key, type, body, call }, toResponse);
+		send(response, reply, headers);
 	} finally {
 		limits.leave();
 	}
 }
 
-/** With the length, head and body leave in one write. A list of headers is made much faster than an object. */
-function send(response: ServerResponse, { status, headers, body }: Answer, common: Answer["headers"]): void {
+/**
+ * With `content-length`, the headers and the body go out in one write. An array of headers is much faster than an
+ * object.
+ */
+function send(
+	response: ServerResponse,
+	{ status, headers, body }: HttpResponse,
+	common: HttpResponse["headers"],
+): void {
 	const all = ["content-length", String(Buffer.byteLength(body))];
 	for (const name in common) all.push(name, common[name]!);
 	for (const name in headers) all.push(name, headers[name]!);
 	response.writeHead(status, all).end(body);
 }
 
-let reading: Promise<void> | undefined;
+let turnEnded: Promise<void> | undefined;
 
 /**
- * Resolves when the requests that have arrived on other connections were read, too. Their calls then wake a thread, or go
- * over a link, together. That takes longer than all else that is done for a short call.
+ * Resolves once the requests that have arrived on other connections have been read too. Their calls then share one
+ * thread wake-up or one write to a link, which is the largest cost of a short call.
  */
-function othersRead(): Promise<void> {
-	reading ??= new Promise((resolve) => {
+function endOfTurn(): Promise<void> {
+	turnEnded ??= new Promise((resolve) => {
 		nextTurn(() => {
-			reading = undefined;
+			turnEnded = undefined;
 			resolve();
 		});
 	});
-	return reading;
+	return turnEnded;
 }
 
-/** Aborts the call when the client leaves. */
-function heldBy<T extends { abort(): void }>(response: ServerResponse, handle: T): T {
+function abortOnClose<T extends { abort(): void }>(response: ServerResponse, handle: T): T {
 	response.once("close", () => handle.abort());
 	return handle;
 }
 
-function readList(fn: OfferedFunction, text: string): unknown[] {
+function readJsonArguments(fn: ExposedFunction, text: string): unknown[] {
 	let value: unknown;
 	try {
 		value = text.trim() === "" ? [] : parseJson(text);
@@ -109,14 +114,13 @@ function readList(fn: OfferedFunction, text: string): unknown[] {
 	throw new SkeinError("SKEIN_GATEWAY_BODY", `the body must be a JSON array of the arguments: ${fn.type}`);
 }
 
-/** In milliseconds. Something is sent after this time, because proxies close silent connections. */
-const SILENCE = 15_000;
+/** Proxies close idle connections, so an event stream sends a comment at this interval. */
+const KEEP_ALIVE_MS = 15_000;
 
 /**
- * Sends the values of a stream as server-sent events: an event without a name for each value, and then `end` with what
- * the function returned, or `error` with the problem. An error before the first value is answered in the same way as
- * for a call.
- * @throws the error of the stream if it fails before its first value
+ * Sends a stream as server-sent events: an unnamed event for each value, then `end` with the return value or `error`
+ * with the problem details.
+ * @throws the stream's error if it fails before its first value, so that it is reported like that of a call
  */
 async function sendEvents(
 	stream: StreamHandle<unknown, unknown>,
@@ -126,14 +130,14 @@ async function sendEvents(
 ): Promise<void> {
 	const first = await stream.next();
 	response.writeHead(200, { ...headers, "content-type": "text/event-stream" });
-	let silence: Timer;
-	const speak = (): void => {
-		silence = realClock.schedule(SILENCE, () => {
+	let keepAlive: Timer;
+	const scheduleKeepAlive = (): void => {
+		keepAlive = realClock.schedule(KEEP_ALIVE_MS, () => {
 			response.write(":\n\n");
-			speak();
+			scheduleKeepAlive();
 		});
 	};
-	speak();
+	scheduleKeepAlive();
 	async function* events(): AsyncGenerator<string> {
 		try {
 			let next = first;
@@ -146,8 +150,8 @@ async function sendEvents(
 	try {
 		await pipeline(Readable.from(events()), response);
 	} catch {
-		// If the reader has left, the stream is aborted.
+		// The client has disconnected, which aborts the stream.
 	} finally {
-		silence!.cancel();
+		keepAlive!.cancel();
 	}
 }

@@ -1,6 +1,6 @@
 /**
- * `POST /runs/<id>/signals/<name>` tells a durable run something. The client needs a key that may call the run's function, or
- * the link that the run has made for this signal, which ends in `?secret=…`.
+ * `POST /runs/<id>/signals/<name>` sends a signal to a workflow run. The client needs either a key that may call the
+ * workflow, or the link that the run created for this signal, which ends in `?secret=…`.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { SkeinError } from "@skein/kernel";
@@ -9,11 +9,11 @@ import { parseUntypedJson } from "../json/parse-json.js";
 import type { CallLimits } from "./call-limits.js";
 import { decodeText, readBody } from "./read-body.js";
 
-/** The durable runs that the program knows. */
+/** The workflow runs in the program's store. */
 export interface StoredRuns {
 	/** The id of the run's function. @throws SKEIN_DURABLE_UNKNOWN */
 	functionOf(run: string): Promise<string>;
-	/** Whether the run has made a link with this secret. */
+	/** Whether the run has created a link with this secret. */
 	hasLink(run: string, signal: string, secret: string): Promise<boolean>;
 	/** @throws SKEIN_DURABLE_UNKNOWN, also if the run has ended */
 	signal(run: string, signal: string, value: unknown): Promise<void>;
@@ -29,8 +29,8 @@ export interface SignalRequest {
 
 const PATH = /^\/runs\/([^/]+)\/signals\/([^/]+)$/;
 
-/** @throws every error that must be answered as a problem */
-export async function answerSignal(
+/** @throws errors that the caller must send as problem details */
+export async function handleSignal(
 	request: IncomingMessage,
 	response: ServerResponse,
 	{ clients, runs, limits, maxBody, headers }: SignalRequest,
@@ -39,12 +39,12 @@ export async function answerSignal(
 	const [, run = "", name = ""] = PATH.exec(pathname) ?? [];
 	const signal = decodeURIComponent(name);
 	const secret = searchParams.get("secret");
-	// Whoever guesses secrets is slowed down like any other client.
+	// Requests with a secret are rate-limited too, which slows down guessing.
 	const client = secret === null ? clients.find(request.headers.authorization) : undefined;
 	limits.enter(client?.name || (request.socket.remoteAddress ?? ""));
 	try {
-		const mayTell = client === undefined ? runs.hasLink(run, signal, secret!) : mayCall(client, runs, run);
-		if (!(await mayTell)) throw unknown(run);
+		const maySignal = client === undefined ? runs.hasLink(run, signal, secret!) : mayCall(client, runs, run);
+		if (!(await maySignal)) throw unknownRun(run);
 		const value = await readValue(request, maxBody);
 		await runs.signal(run, signal, value);
 		response.writeHead(204, headers).end();
@@ -56,11 +56,11 @@ export async function answerSignal(
 const mayCall = async ({ functions }: Client, runs: StoredRuns, run: string): Promise<boolean> =>
 	functions.ids.includes(await runs.functionOf(run));
 
-/** The same for a run that is not there and for one that the client may not know. */
-const unknown = (run: string): SkeinError =>
+/** The same error for a run that does not exist and for one that the client may not see. */
+const unknownRun = (run: string): SkeinError =>
 	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${run} is stored`);
 
-/** JSON, the fields of a form, or else text. Undefined for an empty body. */
+/** Reads JSON, form fields, or else a string. Returns undefined for an empty body. */
 async function readValue(request: IncomingMessage, maxBody: number): Promise<unknown> {
 	const body = await readBody(request, maxBody);
 	const type = request.headers["content-type"] ?? "";

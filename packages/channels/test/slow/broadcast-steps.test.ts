@@ -1,12 +1,12 @@
 // Tests a ring in which every reader gets every message, in every order of its atomic steps. The rule numbers are those of
 // broadcast-ring.ts.
 import { afterEach, expect, it, vi } from "vitest";
-import { BroadcastRing } from "../src/ring/broadcast-ring.js";
-import { Gate } from "../src/ring/gate.js";
-import { NONE } from "../src/ring/ring.js";
-import { allocateRing, openMemory, slotWord } from "../src/ring/ring-memory.js";
-import { blockUntil } from "../src/ring/ring-side.js";
-import { everyInterleaving, watched } from "./every-interleaving.js";
+import { BroadcastRing } from "../../src/ring/broadcast-ring.js";
+import { Gate } from "../../src/ring/gate.js";
+import { NONE } from "../../src/ring/ring.js";
+import { allocateRing, openMemory, slotWord } from "../../src/ring/ring-memory.js";
+import { blockUntil } from "../../src/ring/ring-side.js";
+import { everyInterleaving, watched } from "../every-interleaving.js";
 
 type Act = (ring: BroadcastRing) => unknown;
 type Results = readonly (readonly unknown[])[];

@@ -2,14 +2,14 @@ import type { FileSource } from "@skein/kernel";
 import { createVirtualClock, patient } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { fileError } from "../src/file-error.js";
-import { MountWatch } from "../src/mount/mount-watch.js";
+import { MountMonitor } from "../src/mount/mount-monitor.js";
 
 it("a source is in trouble when nothing succeeds for three seconds, which the log says once, and when it is over", async () => {
 	const clock = createVirtualClock();
 	const lines: string[] = [];
-	const watch = new MountWatch({ folder: "/mnt", clock, log: (line) => lines.push(line) });
+	const monitor = new MountMonitor({ folder: "/mnt", clock, log: (line) => lines.push(line) });
 	let failure: Error | undefined;
-	const source = watch.around({
+	const source = monitor.wrap({
 		list: () => (failure ? Promise.reject(failure) : Promise.resolve([])),
 	} as unknown as FileSource);
 	const ask = async (error: Error | undefined, then: number): Promise<void> => {
@@ -22,11 +22,11 @@ it("a source is in trouble when nothing succeeds for three seconds, which the lo
 	await ask(undefined, 60_000);
 	await ask(fileError("ENOENT", "no such file"), 60_000);
 	await ask(busy, 2_000);
-	expect([lines, watch.metrics().trouble]).toEqual([[], undefined]);
+	expect([lines, monitor.metrics().trouble]).toEqual([[], undefined]);
 	await ask(busy, 2_000);
 	await ask(busy, 60_000);
-	expect(watch.metrics()).toMatchObject({ sourceErrors: 4, trouble: "the source is unhealthy: EIO: it answers 503" });
+	expect(monitor.metrics()).toMatchObject({ sourceErrors: 4, trouble: "the source is unhealthy: EIO: it answers 503" });
 	await ask(undefined, 60_000);
 	expect(lines).toEqual(["the source is unhealthy: EIO: it answers 503", "the source is responding again"]);
-	expect(watch.metrics().trouble).toBeUndefined();
+	expect(monitor.metrics().trouble).toBeUndefined();
 });

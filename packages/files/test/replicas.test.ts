@@ -3,7 +3,7 @@
 import type { FileSource, Patience, ReadOrder } from "@skein/kernel";
 import { createVirtualClock, patient } from "@skein/testkit";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { Copy, type CopyOrigin, SeveralCopies } from "../src/copies/several-copies.js";
+import { Replica, type ReplicaOrigin, ReplicatedSource } from "../src/copies/replicas.js";
 import { fileError } from "../src/file-error.js";
 
 let warned: string[];
@@ -13,13 +13,13 @@ beforeEach(() => {
 });
 afterEach(() => void vi.restoreAllMocks());
 
-type Answer = (patience: Patience) => Promise<Uint8Array>;
+type Answer = (idleTimer: Patience) => Promise<Uint8Array>;
 
 /**
  * Each source answers with its name.
  * @param origins what the copies of several files have in common, by the names of the sources
  */
-function play(answers: Readonly<Record<string, Answer>>, origins: Record<string, CopyOrigin> = {}) {
+function play(answers: Readonly<Record<string, Answer>>, origins: Record<string, ReplicaOrigin> = {}) {
 	const clock = createVirtualClock();
 	const asked: string[] = [];
 	const copies = Object.entries(answers).map(([name, answer]) => {
@@ -28,16 +28,16 @@ function play(answers: Readonly<Record<string, Answer>>, origins: Record<string,
 			nameOf: () => "x",
 			stat: async () => ({ kind: "file", size: 10, modified: 0, version: name }),
 			list: async () => [],
-			read(_path: string, _order: ReadOrder, patience: Patience) {
+			read(_path: string, _order: ReadOrder, idleTimer: Patience) {
 				asked.push(name);
-				return answer(patience);
+				return answer(idleTimer);
 			},
 			close: async () => undefined,
 		};
-		origins[name] ??= { pausesUntil: 0, hasWarned: false };
-		return new Copy({ source, address: name, origin: origins[name] }, clock);
+		origins[name] ??= { cooldownUntil: 0, hasWarned: false };
+		return new Replica({ source, address: name, origin: origins[name] }, clock);
 	});
-	const file = new SeveralCopies(copies, clock);
+	const file = new ReplicatedSource(copies, clock);
 	const read = async () => Buffer.from(await file.read("", { version: "", offset: 0, length: 1 }, patient)).toString();
 	return { read, asked, clock, file };
 }
@@ -76,8 +76,8 @@ it("a source with other bytes is never asked again", async () => {
 it("a silent source is not waited for, is told to stop, and is asked last from then on", async () => {
 	let given: Patience | undefined;
 	const { read, asked, clock } = play({
-		a: (patience) => {
-			given = patience;
+		a: (idleTimer) => {
+			given = idleTimer;
 			return silent();
 		},
 		b: saying("b"),

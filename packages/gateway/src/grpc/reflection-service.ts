@@ -1,12 +1,9 @@
-/**
- * Answers gRPC's tools about the messages and services of a server: which file describes one, and the contents of that
- * file.
- */
+/** gRPC server reflection: lists the services, and finds the descriptor of a file by name or by symbol. */
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { descriptors } from "../generated/descriptors.js";
 import type { ServerReflectionRequest, ServerReflectionResponse } from "../generated/grpc/reflection/v1/reflection.js";
 
-interface DescribedFile {
+interface ProtoFile {
 	readonly name: string;
 	readonly bytes: Uint8Array;
 	/** The full names of the file's messages and services. */
@@ -20,34 +17,34 @@ const MESSAGE = 4;
 const SERVICE = 6;
 const NOT_FOUND = 5;
 
-export class DescribedFiles {
-	readonly #files: readonly DescribedFile[];
+export class ReflectionService {
+	readonly #files: readonly ProtoFile[];
 	readonly #services: readonly string[];
 
 	/** @param added each one is a google.protobuf.FileDescriptorProto */
 	constructor(added: readonly Uint8Array[], services: readonly string[]) {
-		const own = fieldsOf(Buffer.from(descriptors, "base64")).map(({ bytes }) => bytes);
-		this.#files = [...own, ...added].map(describe);
+		const builtIn = fieldsOf(Buffer.from(descriptors, "base64")).map(({ bytes }) => bytes);
+		this.#files = [...builtIn, ...added].map(describe);
 		this.#services = services;
 	}
 
-	answer(request: ServerReflectionRequest): ServerReflectionResponse {
+	respond(request: ServerReflectionRequest): ServerReflectionResponse {
 		return {
 			validHost: request.host,
 			originalRequest: request,
-			messageResponse: this.#answerTo(request.messageRequest),
+			messageResponse: this.#respondTo(request.messageRequest),
 		};
 	}
 
-	#answerTo(asked: ServerReflectionRequest["messageRequest"]): ServerReflectionResponse["messageResponse"] {
-		if (asked?.$case === "listServices") {
+	#respondTo(query: ServerReflectionRequest["messageRequest"]): ServerReflectionResponse["messageResponse"] {
+		if (query?.$case === "listServices") {
 			const service = this.#services.map((name) => ({ name }));
 			return { $case: "listServicesResponse", value: { service } };
 		}
 		const found = this.#files.find(({ name, symbols }) => {
-			if (asked?.$case === "fileByFilename") return name === asked.value;
-			if (asked?.$case !== "fileContainingSymbol") return false;
-			return symbols.some((symbol) => `${asked.value}.`.startsWith(`${symbol}.`));
+			if (query?.$case === "fileByFilename") return name === query.value;
+			if (query?.$case !== "fileContainingSymbol") return false;
+			return symbols.some((symbol) => `${query.value}.`.startsWith(`${symbol}.`));
 		});
 		if (found === undefined)
 			return { $case: "errorResponse", value: { errorCode: NOT_FOUND, errorMessage: "symbol or file not found" } };
@@ -55,15 +52,15 @@ export class DescribedFiles {
 	}
 }
 
-function describe(bytes: Uint8Array): DescribedFile {
+function describe(bytes: Uint8Array): ProtoFile {
 	const fields = fieldsOf(bytes);
-	const textOf = (number: number, of = fields): string =>
+	const stringField = (number: number, of = fields): string =>
 		Buffer.from(of.find((field) => field.number === number)?.bytes ?? []).toString();
-	const folder = textOf(PACKAGE);
+	const packageName = stringField(PACKAGE);
 	const symbols = fields
 		.filter(({ number }) => number === MESSAGE || number === SERVICE)
-		.map((field) => `${folder}.${textOf(NAME, fieldsOf(field.bytes))}`);
-	return { name: textOf(NAME), bytes, symbols };
+		.map((field) => `${packageName}.${stringField(NAME, fieldsOf(field.bytes))}`);
+	return { name: stringField(NAME), bytes, symbols };
 }
 
 /** The fields of a message that contain bytes. */

@@ -1,10 +1,10 @@
 /**
- * Blocks of files in a folder, where later programs can use them.
+ * Caches blocks of files in a directory, where later programs can use them.
  *
  * K1  a block is exactly what was stored, or it is missing. Its checksum is verified when it is read.
- * K2  as far as this program knows, there are never more bytes than the limit. The blocks that were not used for the
- *     longest time are removed first.
- * K3  if the folder cannot be written, reading becomes slower but never fails.
+ * K2  as far as this program knows, the cache never exceeds its limit. The least recently used blocks are evicted
+ *     first.
+ * K3  if the directory cannot be written, reading becomes slower but never fails.
  */
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -15,18 +15,18 @@ import { crc32 } from "node:zlib";
 import { fileError } from "../file-error.js";
 
 /**
- * The version of the format in which blocks are stored. Each version has a folder of its own, so that programs of
- * different releases can share a cache.
+ * The version of the storage format. Each version has its own directory, so that programs of different releases can
+ * share a cache.
  */
 const VERSION = 1;
 
-/** Before the bytes of a block there are `skbl`, the version, the checksum and the length, with 4 bytes each. */
-export const HEADER = 16;
-const MARK = 0x6c626b73;
+/** The header of a block: `skbl`, the version, the checksum and the length, with 4 bytes each. */
+export const HEADER_BYTES = 16;
+const MAGIC = 0x6c626b73;
 
-/** Where a cache keeps blocks for later programs. */
+/** The persistent tier of a block cache. */
 export interface BlockFolder {
-	/** The most bytes. */
+	/** In bytes. */
 	readonly limit: number;
 	has(key: string): boolean;
 	find(key: string): Promise<Uint8Array | undefined>;
@@ -34,14 +34,14 @@ export interface BlockFolder {
 	put(key: string, block: Uint8Array): Promise<void>;
 }
 
-export class KeptBlocks implements BlockFolder {
+export class DiskCache implements BlockFolder {
 	limit: number;
 	readonly #folder: string;
-	/** The size of each block in bytes, in the order of their last use. */
+	/** The size of each block in bytes, least recently used first. */
 	readonly #sizes = new Map<string, number>();
 	#bytes = 0;
-	/** Bytes written since the folder was last listed. Other programs write there, too. */
-	#written = 0;
+	/** Other programs write to the directory too, so it is rescanned from time to time. */
+	#writtenSinceScan = 0;
 	#isBroken = false;
 
 	private constructor(folder: string, limit: number) {
@@ -49,9 +49,9 @@ export class KeptBlocks implements BlockFolder {
 		this.limit = limit;
 	}
 
-	/** @throws EACCES if other users could read or change the folder */
-	static async open(folder: string, limit: number): Promise<KeptBlocks> {
-		const blocks = new KeptBlocks(join(resolve(folder.replace(/^~(?=\/|$)/, homedir())), `files-${VERSION}`), limit);
+	/** @throws EACCES if other users could read or change the directory */
+	static async open(folder: string, limit: number): Promise<DiskCache> {
+		const blocks = new DiskCache(join(resolve(folder.replace(/^~(?=\/|$)/, homedir())), `files-${VERSION}`), limit);
 		await blocks.#open();
 		return blocks;
 	}
@@ -70,7 +70,7 @@ export class KeptBlocks implements BlockFolder {
 		return this.#sizes.has(name) || existsSync(join(this.#folder, name));
 	}
 
-	/** Undefined if the block is not here. It must then be fetched again. */
+	/** Undefined if the block is missing or corrupt. */
 	async find(key: string): Promise<Uint8Array | undefined> {
 		const name = nameOf(key);
 		if (!this.has(key)) return undefined;
@@ -80,25 +80,25 @@ export class KeptBlocks implements BlockFolder {
 			await this.remove(name);
 			return undefined;
 		}
-		this.#add(name, block.length + HEADER);
+		this.#add(name, block.length + HEADER_BYTES);
 		const now = new Date();
 		await utimes(join(this.#folder, name), now, now).catch(() => undefined);
 		return block;
 	}
 
 	async put(key: string, block: Uint8Array): Promise<void> {
-		if (this.#isBroken || block.length + HEADER > this.limit) return;
+		if (this.#isBroken || block.length + HEADER_BYTES > this.limit) return;
 		const name = nameOf(key);
 		const part = join(this.#folder, `${randomUUID()}.part`);
 		try {
 			await writeFile(part, [headerOf(block), block], { mode: 0o600 });
 			await rename(part, join(this.#folder, name));
-			this.#add(name, block.length + HEADER);
-			this.#written += block.length;
-			if (this.#written > this.limit / 8) await this.#look();
-			await this.#shrink();
+			this.#add(name, block.length + HEADER_BYTES);
+			this.#writtenSinceScan += block.length;
+			if (this.#writtenSinceScan > this.limit / 8) await this.#scan();
+			await this.#evict();
 		} catch (error) {
-			// Another program may have removed the file to make room.
+			// Another program may have evicted the file.
 			if ((error as NodeJS.ErrnoException).code === "ENOENT") return;
 			this.#isBroken = true;
 			await rm(part, { force: true }).catch(() => undefined);
@@ -115,15 +115,15 @@ export class KeptBlocks implements BlockFolder {
 			const { uid, mode } = await stat(this.#folder);
 			if (uid !== (process.getuid?.() ?? uid)) throw new Error("it belongs to another user");
 			if ((mode & 0o077) !== 0) await chmod(this.#folder, 0o700);
-			await this.#look();
-			await this.#shrink();
+			await this.#scan();
+			await this.#evict();
 		} catch (error) {
 			throw fileError("EACCES", `${this.#folder} cannot be used as a cache: ${(error as Error).message}`);
 		}
 	}
 
-	async #look(): Promise<void> {
-		this.#written = 0;
+	async #scan(): Promise<void> {
+		this.#writtenSinceScan = 0;
 		const found = await Promise.all(
 			(await readdir(this.#folder)).map(async (name) => {
 				const state = await stat(join(this.#folder, name)).catch(() => undefined);
@@ -141,14 +141,14 @@ export class KeptBlocks implements BlockFolder {
 		this.#sizes.set(name, size);
 	}
 
-	async #shrink(): Promise<void> {
+	async #evict(): Promise<void> {
 		for (const name of this.#sizes.keys()) {
 			if (this.#bytes <= this.limit) return;
 			await this.remove(name);
 		}
 	}
 
-	/** @param name of the block's file */
+	/** @param name the name of the block's file */
 	async remove(name: string): Promise<void> {
 		this.#bytes -= this.#sizes.get(name) ?? 0;
 		this.#sizes.delete(name);
@@ -159,12 +159,12 @@ export class KeptBlocks implements BlockFolder {
 export const nameOf = (key: string): string => createHash("sha256").update(key).digest("hex");
 
 function headerOf(block: Uint8Array): Uint8Array {
-	return new Uint8Array(Uint32Array.of(MARK, VERSION, crc32(block), block.length).buffer);
+	return new Uint8Array(Uint32Array.of(MAGIC, VERSION, crc32(block), block.length).buffer);
 }
 
-/** Undefined for a file that is damaged or does not belong to the cache. */
+/** Undefined for a file that is corrupt or does not belong to the cache. */
 function contentOf(file: Buffer): Uint8Array | undefined {
-	if (file.length < HEADER) return undefined;
-	const block = new Uint8Array(file.buffer, file.byteOffset + HEADER, file.length - HEADER);
-	return Buffer.compare(file.subarray(0, HEADER), headerOf(block)) === 0 ? block : undefined;
+	if (file.length < HEADER_BYTES) return undefined;
+	const block = new Uint8Array(file.buffer, file.byteOffset + HEADER_BYTES, file.length - HEADER_BYTES);
+	return Buffer.compare(file.subarray(0, HEADER_BYTES), headerOf(block)) === 0 ? block : undefined;
 }

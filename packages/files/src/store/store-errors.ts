@@ -1,58 +1,61 @@
-/** Says what the refusal of a store means, and what the user can change. The store's own text is not shown: it repeats the request. */
-import { type FileErrno, fileError, type Passing } from "../file-error.js";
-import type { WebAnswer } from "../source/web-request.js";
-import { passingAnswer } from "../source/web-source.js";
-import type { Found } from "./store-settings.js";
+/**
+ * Explains an object store's error responses, and what the user can change. The store's own message is not shown,
+ * because it echoes the request.
+ */
+import { type FileErrno, fileError, type Transient } from "../file-error.js";
+import type { WebResponse } from "../source/web-request.js";
+import { transientStatus } from "../source/web-source.js";
+import type { CredentialsResult } from "./store-settings.js";
 import { REGION } from "./store-settings.js";
 
-export interface Refusal {
+export interface StoreError {
 	readonly status: number;
-	/** Such as `NoSuchKey`. The answer to HEAD has none. */
+	/** Such as `NoSuchKey`. A response to HEAD has none. */
 	readonly code: string;
 	/** The region of the bucket, if the store names it. */
 	readonly region: string | undefined;
-	readonly passing: Passing | undefined;
+	readonly transient: Transient | undefined;
 }
 
-export interface Asked {
+export interface RequestInfo {
 	/** The address of the file. */
 	readonly name: string;
 	readonly origin: string;
 	readonly region: string;
-	readonly found: Found;
+	readonly found: CredentialsResult;
 	readonly isWrite: boolean;
 }
 
-export async function readRefusal(answer: WebAnswer): Promise<Refusal> {
-	const text = await answer.text();
+export async function readStoreError(response: WebResponse): Promise<StoreError> {
+	const text = await response.text();
 	const code = /<Code>(\w+)<\/Code>/.exec(text)?.[1] ?? "";
-	const named = answer.headers.get("x-amz-bucket-region") ?? /<Region>(.*?)<\/Region>/.exec(text)?.[1];
-	// The bytes came too slowly, or damaged.
-	const isOfBytes = /^(?:RequestTimeout|IncompleteBody|BadDigest)$/.test(code);
-	const passing = passingAnswer(answer) ?? (isOfBytes ? { retryIn: 0 } : undefined);
-	return { status: answer.status, code, region: REGION.exec(named ?? "")?.[0], passing };
+	const named = response.headers.get("x-amz-bucket-region") ?? /<Region>(.*?)<\/Region>/.exec(text)?.[1];
+	// The body arrived too slowly, or corrupted.
+	const isUploadError = /^(?:RequestTimeout|IncompleteBody|BadDigest)$/.test(code);
+	const transient = transientStatus(response) ?? (isUploadError ? { retryIn: 0 } : undefined);
+	return { status: response.status, code, region: REGION.exec(named ?? "")?.[0], transient };
 }
 
 export const ARCHIVED = "InvalidObjectState";
 
-export const isOfCredentials = ({ status, code }: Refusal): boolean =>
+export const isAuthError = ({ status, code }: StoreError): boolean =>
 	code !== ARCHIVED && (status === 401 || status === 403 || /^(?:ExpiredToken|InvalidToken)$/.test(code));
 
-export function refusalError(refusal: Refusal, asked: Asked): Error {
-	const { status, code, passing } = refusal;
-	const [errno, what] = meaningOf(refusal, asked);
-	const message = `${asked.name}: ${what} (${asked.origin} responded with ${status})`;
-	return fileError(errno, message, undefined, { ...passing, status, refusal: code });
+export function toFileError(refusal: StoreError, request: RequestInfo): Error {
+	const { status, code, transient } = refusal;
+	const [errno, what] = meaningOf(refusal, request);
+	const message = `${request.name}: ${what} (${request.origin} responded with ${status})`;
+	return fileError(errno, message, undefined, { ...transient, status, refusal: code });
 }
 
 type Meaning = readonly [errno: FileErrno, what: string];
 
-function meaningOf(refusal: Refusal, { found, isWrite, region: asked }: Asked): Meaning {
+function meaningOf(refusal: StoreError, { found, isWrite, region: requestedRegion }: RequestInfo): Meaning {
 	const { status, code, region } = refusal;
-	if (region !== undefined && region !== asked && status <= 400)
+	if (region !== undefined && region !== requestedRegion && status <= 400)
 		return ["EACCES", `the bucket is in another region; set AWS_REGION to ${region}`];
 	if (status < 400) return ["EIO", "the store redirects to another address; check AWS_REGION and AWS_ENDPOINT_URL"];
-	const isDenied = isOfCredentials(refusal);
+	const isDenied = isAuthError(refusal);
 	if (isDenied && found.credentials === undefined) {
 		const needed = `credentials that may ${isWrite ? "write" : "read"} it`;
 		return [
@@ -61,7 +64,7 @@ function meaningOf(refusal: Refusal, { found, isWrite, region: asked }: Asked): 
 		];
 	}
 	if (isWrite && code === "AccessDenied") return ["EACCES", "the credentials do not allow writing it"];
-	if (found.credentials !== undefined && !found.isOfVariables && /Token$|^InvalidAccessKeyId$|^Signature/.test(code))
+	if (found.credentials !== undefined && !found.isFromEnv && /Token$|^InvalidAccessKeyId$|^Signature/.test(code))
 		return ["EACCES", `the store does not accept the credentials of the profile or role: ${code}`];
 	return (
 		MEANINGS[code] ?? [

@@ -1,6 +1,5 @@
 /**
- * The texts that the gateway serves: its own pages, and what it writes from the types of the functions, from which
- * others make clients.
+ * The documents that the gateway serves: its static pages, and the API descriptions from which clients are generated.
  */
 
 import { readFileSync } from "node:fs";
@@ -10,15 +9,18 @@ import { functionServices } from "../grpc/function-services.js";
 import { protoText } from "../grpc/service-definitions.js";
 import { openApi } from "./open-api.js";
 
-export interface ServedText {
+export interface ServedDocument {
 	readonly type: string;
 	readonly text: string;
 }
 
 const PLAIN = "text/plain; charset=utf-8";
 
-/** Undefined if there is no such text at the path. @throws SKEIN_GATEWAY_TYPES */
-export async function describedText(path: string, { name, functions }: Client): Promise<ServedText | undefined> {
+/** Undefined if there is no such document at the path. @throws SKEIN_GATEWAY_TYPES */
+export async function generatedDocument(
+	path: string,
+	{ name, functions }: Client,
+): Promise<ServedDocument | undefined> {
 	if (path === "/openapi.json")
 		return { type: "application/json", text: JSON.stringify(openApi(await functions.all(), name !== "")) };
 	if (path === "/client.d.mts") return { type: PLAIN, text: declareTypes(await functions.all()) };
@@ -27,10 +29,10 @@ export async function describedText(path: string, { name, functions }: Client): 
 	return service === undefined ? undefined : { type: PLAIN, text: protoText(service) };
 }
 
-const file = (url: URL, type: string): ServedText => ({ type, text: readFileSync(url, "utf8") });
+const file = (url: URL, type: string): ServedDocument => ({ type, text: readFileSync(url, "utf8") });
 
-/** Reads the files in `page`: the page on which people try the functions, and the client for other pages. */
-export const pageFiles: ReadonlyMap<string, ServedText> = new Map([
+/** The files in `page`: the page for trying the functions, and the browser client. */
+export const pageFiles: ReadonlyMap<string, ServedDocument> = new Map([
 	["/", file(new URL("../../page/gateway.html", import.meta.url), "text/html; charset=utf-8")],
 	["/gateway.css", file(new URL("../../page/gateway.css", import.meta.url), "text/css; charset=utf-8")],
 	["/client.mjs", file(new URL("../../page/client.mjs", import.meta.url), "text/javascript; charset=utf-8")],

@@ -1,0 +1,84 @@
+/**
+ * Runs a request to a source with an idle timeout, and retries it after transient errors. It fails when no data has
+ * arrived for too long, even if the source ignores the abort.
+ */
+import { type Clock, KeepAlive, type Patience, realRandom, reconnectBackoff, type Timer, wait } from "@skein/kernel";
+import { fileError, transientOf } from "./file-error.js";
+
+export interface WaitLimit {
+	readonly clock: Clock;
+	/** The idle timeout in milliseconds. */
+	readonly timeout: number;
+	/** Names the source in errors. */
+	readonly address: string;
+	/** Whether the source has responded before. If so, it is retried even while it is unreachable. Default: false. */
+	readonly isKnown?: boolean;
+	/** Whether the process may exit during a backoff. Default: false. */
+	readonly inBackground?: boolean;
+	/** Aborts when the data is no longer needed. */
+	readonly signal?: AbortSignal | undefined;
+}
+
+/** The upper bound of the backoff. */
+const MAX_DELAY_MS = 5_000;
+
+/** @throws the source's last error, or ETIMEDOUT if there was none */
+export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: Patience) => Promise<T>): Promise<T> {
+	const { clock, timeout, address, signal } = limit;
+	const stop = new AbortController();
+	let timer: Timer | undefined;
+	let expire: (error: Error) => void = () => undefined;
+	let lastError: Error | undefined;
+	const expired = new Promise<never>((_, reject) => {
+		expire = reject;
+	});
+	const end = (error: Error): void => {
+		expire(error);
+		stop.abort(error);
+	};
+	const heard = (): void => {
+		timer?.cancel();
+		timer = clock.schedule(timeout, () =>
+			end(lastError ?? fileError("ETIMEDOUT", `${address} sent no data for ${timeout / 1000} s`)),
+		);
+	};
+	const close = (): void => end(fileError("EIO", `${address} was closed`));
+	signal?.addEventListener("abort", close, { once: true });
+	heard();
+	const onRetry = (error: Error): void => {
+		lastError = error;
+	};
+	try {
+		return await Promise.race([retry(limit, { signal: stop.signal, heard }, work, onRetry), expired]);
+	} finally {
+		timer?.cancel();
+		signal?.removeEventListener("abort", close);
+	}
+}
+
+/** Retries with exponential backoff. Data from a failed attempt does not extend the total time for retries. */
+async function retry<T>(
+	{ clock, timeout, isKnown = false, inBackground = false }: WaitLimit,
+	idleTimer: Patience,
+	work: (idleTimer: Patience) => Promise<T>,
+	onRetry: (error: Error) => void,
+): Promise<T> {
+	let firstFailureAt: number | undefined;
+	for (let failures = 1; ; failures += 1) {
+		try {
+			return await work(idleTimer);
+		} catch (error) {
+			const transient = transientOf(error);
+			if (transient === undefined || (transient.isAway === true && !isKnown) || idleTimer.signal.aborted) throw error;
+			onRetry(error as Error);
+			firstFailureAt ??= clock.now();
+			const backoff = Math.max(transient.retryIn, reconnectBackoff(failures, MAX_DELAY_MS, realRandom));
+			if (clock.now() + backoff - firstFailureAt >= timeout) throw error;
+			const alive = new KeepAlive();
+			if (!inBackground) alive.hold();
+			await wait(clock, backoff);
+			alive.close();
+			if (idleTimer.signal.aborted) throw error;
+		}
+	}
+}

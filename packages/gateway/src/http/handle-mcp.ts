@@ -1,0 +1,54 @@
+/**
+ * `POST /mcp` takes one MCP message and sends its response. If there is progress first, it sends server-sent events.
+ */
+import { randomUUID } from "node:crypto";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { MAX_UNREAD_BYTES, type McpServer } from "../mcp/mcp-server.js";
+import { SESSION_VERSIONS } from "../mcp/versions.js";
+import type { CallLimits } from "./call-limits.js";
+import { decodeText, readBody } from "./read-body.js";
+
+export interface McpHttpRequest {
+	/** The client's name. */
+	readonly client: string;
+	readonly server: McpServer;
+	readonly limits: CallLimits;
+	readonly maxBody: number;
+	readonly headers: Readonly<Record<string, string>>;
+}
+
+/** @throws errors that the caller must send as problem details */
+export async function handleMcp(
+	request: IncomingMessage,
+	response: ServerResponse,
+	{ client, server, limits, maxBody, headers }: McpHttpRequest,
+): Promise<void> {
+	limits.enter(client || (request.socket.remoteAddress ?? ""));
+	try {
+		const text = decodeText(await readBody(request, maxBody), request.headers["content-type"]);
+		const disconnected = new AbortController();
+		response.once("close", () => disconnected.abort());
+		const { accept = "", "mcp-protocol-version": version = SESSION_VERSIONS[0] } = request.headers;
+		const hasSession = SESSION_VERSIONS.includes(version);
+		// The session id only tells agents apart, so a request without one is served too.
+		const name = String((hasSession && request.headers["mcp-session-id"]) || randomUUID());
+		const responseHeaders = hasSession ? { ...headers, "mcp-session-id": name } : headers;
+		const notify = (message: string): void => {
+			if (!accept.includes(EVENT_STREAM_TYPE) || response.writableLength > MAX_UNREAD_BYTES) return;
+			// `x-accel-buffering` stops nginx from buffering the events.
+			if (!response.headersSent)
+				response.writeHead(200, { ...responseHeaders, "content-type": EVENT_STREAM_TYPE, "x-accel-buffering": "no" });
+			response.write(eventOf(message));
+		};
+		const reply = await server.handle(text, { name, signal: disconnected.signal, headers: request.headers, notify });
+		if (response.headersSent) response.end(reply === undefined ? "" : eventOf(reply.text));
+		else if (reply === undefined) response.writeHead(202, responseHeaders).end();
+		else response.writeHead(reply.status, { ...responseHeaders, "content-type": "application/json" }).end(reply.text);
+	} finally {
+		limits.leave();
+	}
+}
+
+const EVENT_STREAM_TYPE = "text/event-stream";
+
+const eventOf = (message: string): string => `event: message\ndata: ${message}\n\n`;

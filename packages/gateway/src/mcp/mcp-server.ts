@@ -1,0 +1,181 @@
+/**
+ * A server for the Model Context Protocol (JSON-RPC 2.0), which lists tools and calls them. Messages arrive over HTTP
+ * or over standard input.
+ */
+
+import type { Readable, Writable } from "node:stream";
+import { SKEIN_VERSION, splitLines } from "@skein/kernel";
+import { type RequestHeaders, readCallContext } from "../call-context.js";
+import type { Client } from "../clients.js";
+import { parseJson } from "../json/parse-json.js";
+import { callTool, type Progress, type Tool, toolsOf } from "./tools.js";
+import {
+	CODES,
+	checkVersion,
+	InvalidRequest,
+	type McpRequest,
+	META_PREFIX,
+	SESSION_VERSIONS,
+	VERSIONS,
+} from "./versions.js";
+
+const SERVER = { name: "skein", version: SKEIN_VERSION };
+const CAPABILITIES = { tools: {} };
+/** The tools change only when the gateway restarts, and may differ between API keys. */
+const CACHE_HINTS = { ttlMs: 60_000, cacheScope: "private" };
+
+/** Progress notifications are dropped while an agent has this many unread bytes. */
+export const MAX_UNREAD_BYTES = 2 ** 20;
+
+export interface Agent {
+	/** Distinguishes agents that use the same request ids. */
+	readonly name: string;
+	/** Aborts when the agent disconnects. */
+	readonly signal: AbortSignal;
+	/** Undefined over standard input. */
+	readonly headers: RequestHeaders | undefined;
+	/** Sends a notification before the response. */
+	notify(text: string): void;
+}
+
+export interface McpResponse {
+	readonly text: string;
+	/** The HTTP status. */
+	readonly status: number;
+}
+
+export class McpServer {
+	readonly #client: Client;
+	readonly #inFlight = new Map<string, AbortController>();
+	#tools: Promise<ReadonlyMap<string, Tool>> | undefined;
+
+	constructor(client: Client) {
+		this.#client = client;
+	}
+
+	/** Handles a message or a batch of messages. Resolves with undefined if no response is expected. */
+	async handle(text: string, agent: Agent): Promise<McpResponse | undefined> {
+		let parsed: unknown;
+		try {
+			parsed = parseJson(text);
+		} catch (error) {
+			return failure(null, new InvalidRequest(CODES.parse, (error as Error).message));
+		}
+		if (!Array.isArray(parsed)) return this.#handleOne(parsed, agent);
+		const responses = await Promise.all(parsed.map((one) => this.#handleOne(one, agent)));
+		const texts = responses.flatMap((one) => one?.text ?? []);
+		if (texts.length === 0) return undefined;
+		return { text: `[${texts.join(",")}]`, status: responses.every((one) => one?.status === 400) ? 400 : 200 };
+	}
+
+	async #handleOne(message: unknown, agent: Agent): Promise<McpResponse | undefined> {
+		const { id, method, params: rawParams } = membersOf(message);
+		const params = membersOf(rawParams);
+		if (id === undefined) {
+			if (method === "notifications/cancelled") this.#inFlight.get(keyOf(agent, params.requestId))?.abort();
+			return undefined;
+		}
+		const key = keyOf(agent, id);
+		const cancelled = new AbortController();
+		this.#inFlight.set(key, cancelled);
+		const request = { method, params, meta: membersOf(params._meta) };
+		try {
+			const isStateless = checkVersion(request, agent.headers);
+			const signal = AbortSignal.any([agent.signal, cancelled.signal]);
+			const body = await this.#result(request, { ...agent, signal }, isStateless);
+			// A cancelled request gets no response.
+			if (cancelled.signal.aborted) return undefined;
+			const result = isStateless
+				? { ...body, resultType: "complete", _meta: { [`${META_PREFIX}serverInfo`]: SERVER } }
+				: body;
+			return { text: JSON.stringify({ jsonrpc: "2.0", id, result }), status: 200 };
+		} catch (error) {
+			return failure(id, error);
+		} finally {
+			this.#inFlight.delete(key);
+		}
+	}
+
+	async #result(request: McpRequest, agent: Agent, isStateless: boolean): Promise<object> {
+		const { method, params } = request;
+		if (isStateless && method === "server/discover")
+			return { supportedVersions: VERSIONS, capabilities: CAPABILITIES, ...CACHE_HINTS };
+		if (!isStateless && method === "initialize") {
+			const protocolVersion = SESSION_VERSIONS.includes(params.protocolVersion)
+				? params.protocolVersion
+				: SESSION_VERSIONS[0];
+			return { protocolVersion, capabilities: CAPABILITIES, serverInfo: SERVER };
+		}
+		if (!isStateless && method === "ping") return {};
+		if (method !== "tools/list" && method !== "tools/call")
+			throw new InvalidRequest(CODES.method, `unknown method ${method}`, { status: isStateless ? 404 : 200 });
+		this.#tools ??= this.#client.functions.all().then(toolsOf);
+		const tools = await this.#tools;
+		if (method === "tools/list")
+			return { tools: [...tools.values()].map(({ description }) => description), ...(isStateless && CACHE_HINTS) };
+		const tool = tools.get(String(params.name));
+		if (tool === undefined) throw new InvalidRequest(CODES.params, `unknown tool ${params.name}`);
+		return this.#call(tool, request, agent);
+	}
+
+	async #call(tool: Tool, { params, meta }: McpRequest, { signal, headers, notify }: Agent): Promise<object> {
+		const { progressToken, traceparent, tracestate } = meta;
+		let isDone = false;
+		const notifyProgress = (progress: Progress): void => {
+			const message = { jsonrpc: "2.0", method: "notifications/progress", params: { progressToken, ...progress } };
+			if (!isDone && !signal.aborted) notify(JSON.stringify(message));
+		};
+		try {
+			const context = readCallContext({ ...headers, ...(traceparent !== undefined && { traceparent, tracestate }) });
+			const toolCall = {
+				client: this.#client,
+				context,
+				signal,
+				onProgress: progressToken === undefined ? undefined : notifyProgress,
+			};
+			return { content: (await callTool(tool, params.arguments, toolCall)).map(contentOf) };
+		} catch (error) {
+			// Errors are returned as tool results, so that the agent can correct its arguments.
+			return { content: [contentOf(String((error as Error)?.message ?? error))], isError: true };
+		} finally {
+			isDone = true;
+		}
+	}
+}
+
+const membersOf = (json: unknown): Readonly<Record<string, unknown>> => Object(json);
+
+const keyOf = ({ name }: Agent, id: unknown): string => `${name} ${JSON.stringify(id)}`;
+
+const contentOf = (text: string): object => ({ type: "text", text });
+
+function failure(id: unknown, error: unknown): McpResponse {
+	const { code, message, data, status } =
+		error instanceof InvalidRequest ? error : new InvalidRequest(CODES.internal, (error as Error).message);
+	return { text: JSON.stringify({ jsonrpc: "2.0", id, error: { code, message, data } }), status };
+}
+
+/**
+ * Serves one agent over a pair of streams, with one message per line. Resolves when the agent has closed the input and
+ * all its requests have been handled.
+ */
+export async function serveAgent(client: Client, input: Readable, output: Writable): Promise<void> {
+	const server = new McpServer(client);
+	const disconnected = new AbortController();
+	const notify = (text: string): void => {
+		if (output.writableLength < MAX_UNREAD_BYTES) output.write(`${text}\n`);
+	};
+	const agent = { name: "", signal: disconnected.signal, headers: undefined, notify };
+	// A write error means that the agent has disconnected.
+	output.on("error", () => disconnected.abort());
+	const responses = new Set<Promise<void>>();
+	for await (const line of splitLines(input)) {
+		if (line.trim() === "") continue;
+		const responded = server.handle(line, agent).then((response) => {
+			if (response !== undefined) output.write(`${response.text}\n`);
+			responses.delete(responded);
+		});
+		responses.add(responded);
+	}
+	await Promise.all(responses);
+}
