@@ -1,5 +1,4 @@
 /** Compares actors with plain calls. */
-import { findPostgres } from "@skein/testkit";
 import type { Subject } from "../harness/subject.js";
 
 export const actorSubjects: readonly Subject[] = [
@@ -16,13 +15,5 @@ export const actorSubjects: readonly Subject[] = [
 		measure: { kind: "throughput", inFlight: 1000 },
 		ours: { name: "skein", module: "actors/many-actors.js" },
 		against: [{ name: "`spawnFn(add, 1, 2)` on them", module: "actors/four-nodes.js" }],
-	},
-	{
-		area: "actors",
-		title: "saves of 200 keyed actors in PostgreSQL without fsync, one thread",
-		measure: { kind: "throughput", inFlight: 200 },
-		missing: findPostgres() === undefined ? "PostgreSQL is not installed" : undefined,
-		ours: { name: "skein", module: "actors/saves.js" },
-		against: [{ name: "one `UPDATE` each with `pg`, ten connections", module: "actors/plain-updates.js" }],
 	},
 ];

@@ -1,10 +1,13 @@
 /** Builds an earlier commit of this repository in a folder of its own, so that it can be measured beside this one. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Subject } from "./subject.js";
+
+/** The release 0.3.0. */
+export const EARLIER_COMMIT = "47bd0e7c";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
@@ -46,6 +49,16 @@ export function buildFolder(hash: string): string {
 			execFileSync("npm", args, { cwd: folder, stdio: [0, 2, 2] });
 		writeFileSync(done, "");
 	}
+	return folder;
+}
+
+/** Returns a new temporary project with copies of `files`, which import the Skein that is installed in `project`. */
+export function createProject(project: string, files: readonly string[]): string {
+	const folder = mkdtempSync(join(tmpdir(), "skein-bench-"));
+	writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
+	mkdirSync(join(folder, "node_modules"));
+	symlinkSync(resolve(project, "node_modules/skein"), join(folder, "node_modules/skein"));
+	for (const file of files) copyFileSync(file, join(folder, basename(file)));
 	return folder;
 }
 

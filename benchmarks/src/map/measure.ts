@@ -1,9 +1,9 @@
 /** Measures `spawnMap` in one run, and prints a table: `npm run bench:map`. The progress goes to stderr. */
 import { readFileSync, writeFileSync } from "node:fs";
-import { parseArgs } from "node:util";
 import { describeMachine } from "../harness/machine.js";
 import { pasteBlock } from "../harness/paste-block.js";
 import { versionOf } from "../harness/peer-versions.js";
+import { readPartFlags } from "../harness/read-part-flags.js";
 import { allocation, type Cells, type MapOptions, peakMemory, smallItems, unevenItems } from "./rows.js";
 
 const PARTS = { small: smallItems, uneven: unevenItems, memory: peakMemory, allocation };
@@ -14,20 +14,7 @@ const USAGE = `usage: npm run bench:map -- [options]
   --earlier dir a project in which 0.3.0 is installed; default: it is built once from the git history
   --docs file   put the table between the map markers of a Markdown file, without the row against 0.3.0`;
 
-const { values } = parseArgs({
-	options: {
-		only: { type: "string", multiple: true },
-		quick: { type: "boolean", default: false },
-		earlier: { type: "string" },
-		docs: { type: "string" },
-		help: { type: "boolean", default: false },
-	},
-});
-const { only = Object.keys(PARTS), quick, earlier, docs, help } = values;
-if (help || only.some((part) => !Object.hasOwn(PARTS, part))) {
-	console.error(USAGE);
-	process.exit(help ? 0 : 2);
-}
+const { only, quick, earlier, docs } = readPartFlags(Object.keys(PARTS), USAGE);
 
 const options: MapOptions = quick
 	? { quick, earlier, rounds: 1, length: 100, patience: 0 }

@@ -1,10 +1,9 @@
 /** Measures the rows about `spawnMap`. Each function returns the cells of its rows: what, Skein, against, its figure, ratio. */
 import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { rmSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { buildFolder } from "../harness/earlier-commit.js";
+import { buildFolder, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
 import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
 import { isNoisy } from "../harness/markdown.js";
 import { median } from "../harness/median.js";
@@ -23,8 +22,6 @@ export interface MapOptions extends RoundsOptions {
 	readonly earlier: string | undefined;
 }
 
-/** 0.3.0, the last release without `spawnMap` and late binding. */
-const EARLIER_COMMIT = "47bd0e7c";
 const PROCESS_TIMEOUT_MS = 300_000;
 
 export async function smallItems(options: MapOptions): Promise<Cells[]> {
@@ -114,13 +111,8 @@ export function peakMemory({ quick, rounds }: MapOptions): Cells[] {
 }
 
 export function allocation({ rounds, earlier = buildFolder(EARLIER_COMMIT) }: MapOptions): Cells[] {
-	const installed = resolve(earlier, "node_modules/skein");
-	const folder = mkdtempSync(join(tmpdir(), "skein-bench-"));
+	const folder = createProject(earlier, ["allocation.js", "plain-add.js"].map(beside));
 	try {
-		writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-		mkdirSync(join(folder, "node_modules"));
-		symlinkSync(installed, join(folder, "node_modules/skein"));
-		for (const name of ["allocation.js", "plain-add.js"]) copyFileSync(beside(name), join(folder, name));
 		const flags = ["--expose-gc", "--min-semi-space-size=128", "--max-semi-space-size=128"];
 		const bytes = (file: string) => (): number => printedBy(...flags, file);
 		const [ours, theirs, ratio] = inTurns(rounds, bytes(beside("allocation.js")), bytes(join(folder, "allocation.js")));
