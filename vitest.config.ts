@@ -31,9 +31,9 @@ const everyProject = {
 export default defineConfig({
 	test: {
 		globalSetup: "tests/support/prepare.ts",
-		// Tests wait half of their time, for processes that they start or for time limits. So two workers leave half of two
-		// cores idle.
-		maxWorkers: 3,
+		// Tests wait half of their time, for processes that they start or for time limits. So it takes four workers to
+		// keep two cores busy.
+		maxWorkers: 4,
 		coverage: {
 			provider: "v8",
 			// A package's tests import its source, and the built files of other packages, which source maps lead back from.

@@ -43,12 +43,15 @@ class Customer {
 	/** The items whose calls have failed. They may be saved or not. */
 	readonly unsure = new Set<number>();
 	#next = 0;
-	constructor(key: string) {
+	/** The simulated time. Outside of a task, `Date.now()` is the real one. */
+	readonly #now: () => number;
+	constructor(key: string, now: () => number) {
 		this.key = key;
+		this.#now = now;
 	}
 	/** Adds items until one is acknowledged, and returns the time of that. */
 	async add(): Promise<number> {
-		const asked = Date.now();
+		const asked = this.#now();
 		for (;;) {
 			const item = this.#next++;
 			const outcome = await actorOf(Cart, this.key).add(item).outcome();
@@ -57,7 +60,7 @@ class Customer {
 				return outcome.value;
 			}
 			this.unsure.add(item);
-			if (Date.now() - asked > GRACE + DECISION) throw new Error(`${this.key} does not answer`, { cause: outcome });
+			if (this.#now() - asked > GRACE + DECISION) throw new Error(`${this.key} does not answer`, { cause: outcome });
 		}
 	}
 	/** Returns for how long the cart did not answer. */
@@ -74,7 +77,8 @@ it.each([1, 2])(
 	async (seed) => {
 		const random = createSeededRandom(seed);
 		await using cluster = createTestCluster({ nodes: NODES.length, seed });
-		const customers = Array.from({ length: 1_000 }, (_, at) => new Customer(`cart ${at}`));
+		const now = (): number => cluster.program.clock.now();
+		const customers = Array.from({ length: 1_000 }, (_, at) => new Customer(`cart ${at}`, now));
 		await cluster.program.run(async () => {
 			await Promise.all(customers.map((customer) => customer.add()));
 			let killed: string | undefined;

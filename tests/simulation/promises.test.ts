@@ -1,17 +1,19 @@
 // Each promise in the docs is a program that is explored here, or names the test that shows it on real
 // threads and processes. Without settings, the runs are always the same ones. `npm run explore` makes others, and more.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeSync } from "node:fs";
 import { explore } from "skein/testing";
 import { describe, expect, it } from "vitest";
 import { ACTOR_PROOFS } from "./promises/actors.js";
 import { CALL_PROOFS } from "./promises/calls.js";
 import { DATA_PROOFS } from "./promises/data.js";
 import { DURABLE_PROOFS } from "./promises/durable.js";
+import { KEYED_ACTOR_PROOFS } from "./promises/keyed-actors.js";
 import { type Program, stays } from "./promises/notes.js";
 
 const { SKEIN_TEST_EXPLORE_RUNS: runs = "20", SKEIN_TEST_EXPLORE_SEED: seed = "1" } = process.env;
 /** If it is set, all programs share this time, and each makes its runs again and again with further seeds. */
 const SECONDS = Number(process.env.SKEIN_TEST_EXPLORE_SECONDS ?? 0);
+const PROGRESS_RUNS = 100;
 const NIGHT = 12 * 3_600_000;
 
 const fileOf = (path: string): URL => new URL(`../../${path}`, import.meta.url);
@@ -23,7 +25,7 @@ const PAGES = [
 		promises: /^- \*\*.*/gm,
 		proofs: { ...CALL_PROOFS, ...DATA_PROOFS },
 	},
-	{ page: "ACTORS", promises: /^## Guarantees\n.*?\n## /gms, proofs: ACTOR_PROOFS },
+	{ page: "ACTORS", promises: /^## Guarantees\n.*?\n## /gms, proofs: { ...ACTOR_PROOFS, ...KEYED_ACTOR_PROOFS } },
 	{ page: "DURABLE", promises: /^## Guarantees\n.*?\n## /gms, proofs: DURABLE_PROOFS },
 ];
 const PROGRAMS = PAGES.flatMap(({ proofs }) => Object.values(proofs)).filter((proof) => typeof proof === "function");
@@ -34,15 +36,18 @@ const rowsOf = (text: string): string[] =>
 		([, row, item]) => (row ?? item)!,
 	);
 
-async function search(program: Program): Promise<void> {
+async function search(name: string, program: Program): Promise<void> {
 	const end = performance.now() + (1_000 * SECONDS) / PROGRAMS.length;
+	let done = 0;
 	const fresh: Program = (world) => {
+		if (done > 0 && done % PROGRESS_RUNS === 0) writeSync(2, `${name}: ${done} runs\n`);
+		done += 1;
 		stays.length = 0;
 		return program(world);
 	};
 	// With the same seed, all programs would get the same faults.
 	let next = Number(seed) + 2 ** 20 * PROGRAMS.indexOf(program);
-	do await explore(fresh, { runs: Number(runs), seed: next++ });
+	do await explore(fresh, { runs: Number(runs), seed: next++, faults: program.faults ?? true });
 	while (performance.now() < end);
 }
 
@@ -57,5 +62,5 @@ describe.each(PAGES.map((one) => [one.page, one] as const))("%s", (_, { page, pr
 	});
 
 	for (const [row, proof] of Object.entries(proofs))
-		if (typeof proof === "function") it(row, () => search(proof), NIGHT);
+		if (typeof proof === "function") it(row, () => search(row, proof), NIGHT);
 });

@@ -8,6 +8,8 @@ import { Deployment, NODES, type NodeName, type Program } from "./deployment.js"
 const [FROM = "", TO = ""] = (process.env.SKEIN_TEST_UPGRADE ?? `${RELEASES.at(-1)?.version} current`).split(" ");
 /** A node that misreads a value of the other release may only print this, if a retry on another node then succeeds. */
 const MISREAD = /Cannot (read|destructure) propert|is not (a function|iterable)/;
+/** New nodes give the store of the old ones an id, and must all take it for their own. */
+const OTHER_STORE = /has another actor store|actor store belongs to/;
 
 // The first test may have to build the release. Each wait inside a test has its own, shorter timeout.
 describe(`from ${FROM} to ${TO}`, { timeout: 1_200_000 }, () => {
@@ -34,6 +36,7 @@ describe(`from ${FROM} to ${TO}`, { timeout: 1_200_000 }, () => {
 		await enterStage(deployment, newProgram, "all-new");
 		await finish(newProgram, "verify");
 		expect(deployment.output).not.toMatch(MISREAD);
+		expect(deployment.output).not.toMatch(OTHER_STORE);
 	});
 
 	it("nodes and programs that each release has built call each other", async (context) => {
@@ -46,6 +49,7 @@ describe(`from ${FROM} to ${TO}`, { timeout: 1_200_000 }, () => {
 		await finish(oldProgram, "stop");
 		await finish(newProgram, "verify");
 		expect(deployment.output).not.toMatch(MISREAD);
+		expect(deployment.output).not.toMatch(OTHER_STORE);
 	});
 });
 

@@ -105,6 +105,14 @@ class Plain {
 	}
 }
 
+@actor({ runTimeout: "2s" })
+class Limited extends Plain {}
+
+function watchWarnings(): () => unknown[] {
+	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	return () => warn.mock.calls.map(([message]) => message);
+}
+
 const inProgram = (run: () => Promise<void>) => () => cluster.program.run(run);
 const KINDS = { keyed: () => actorOf(Visit, "ann"), spawned: () => spawnActor(Visit, "ann") };
 
@@ -172,19 +180,24 @@ it(
 );
 
 it(
-	"a disposer that hangs gets its signal, frees its key, and cannot save later",
+	"a disposer that blocks a call for too long gets its signal, frees its key, and cannot save later",
 	inProgram(async () => {
+		const warnings = watchWarnings();
 		const ann = actorOf(Visit, "ann");
 		await ann.hello();
 		hooks.dispose = async ({ count }) => {
 			currentTask().signal.addEventListener("abort", () => log.push("signal"));
-			await pause(20_000);
+			await pause(40_000);
 			await count.update(() => 7).catch(({ code }) => log.push(code));
 		};
-		await stopActor(ann);
+		const stopped = stopActor(ann);
+		await cluster.advance("20s");
+		expect([log, warnings()]).toEqual([["hello"], [expect.stringContaining("still running after 10000 ms")]]);
+		await expect(ann.hello()).rejects.toMatchObject({ code: "SKEIN_TASK_DEADLINE" });
+		await stopped;
 		expect(log).toEqual(["hello", "signal"]);
 		expect(errors).toEqual([
-			expect.stringMatching(/Visit "ann" did not stop cleanly: .*the disposer is still running/),
+			expect.stringMatching(/Visit "ann" did not stop cleanly: .*the disposer is still running.* are lost.*stopGrace/),
 		]);
 		expect(await ann.hello()).toBe(0);
 		await cluster.advance("20s");
@@ -193,29 +206,51 @@ it(
 );
 
 it(
-	"a reentrant method that hangs does not block the stop for ever",
+	"a disposer that outlasts the timeout of its class still saves, for a call that comes shortly before its end",
+	inProgram(async () => {
+		watchWarnings();
+		const ann = actorOf(Visit, "ann");
+		await ann.hello();
+		hooks.dispose = ({ count }) => pause(60_000).then(() => count.update(() => 7));
+		const stopped = stopActor(ann);
+		await cluster.advance("55s");
+		expect(await ann.hello()).toBe(7);
+		await stopped;
+	}),
+);
+
+it(
+	"a reentrant method that hangs does not block the key for ever",
 	inProgram(async () => {
 		const ann = actorOf(Visit, "ann");
 		tell(ann).hang();
 		await ann.hello();
-		await stopActor(ann);
+		const stopped = stopActor(ann);
+		await cluster.advance("1s");
+		await Promise.all([ann.hello().outcome(), stopped]);
 		expect(errors).toEqual([expect.stringContaining("a reentrant method is still running")]);
 	}),
 );
 
 it(
-	"without a timeout of the class, a slow disposer is abandoned in a keyed actor, and warned of in a spawned one",
+	"without a timeout of the class, a disposer of a minute only causes a warning",
 	inProgram(async () => {
-		const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-		for (const one of [spawnActor(Plain), actorOf(Plain, "ann")]) {
-			await one.hello();
-			await stopActor(one);
-			expect(log).toEqual(["disposed"]);
-		}
-		expect(warn.mock.calls.map(([message]) => message)).toEqual([
-			expect.stringContaining("still running after 30000 ms"),
-		]);
-		expect(errors).toEqual([expect.stringContaining('Plain "ann" did not stop cleanly')]);
+		const warnings = watchWarnings();
+		const [spawned, keyed] = [spawnActor(Plain), actorOf(Plain, "ann")];
+		await Promise.all([spawned.hello(), keyed.hello()]);
+		await Promise.all([stopActor(spawned), stopActor(keyed)]);
+		expect([log, errors]).toEqual([["disposed", "disposed"], []]);
+		expect(warnings()).toEqual(log.map(() => expect.stringContaining("still running after 30000 ms")));
+	}),
+);
+
+it(
+	"runTimeout limits a disposer that blocks nobody",
+	inProgram(async () => {
+		const limited = spawnActor(Limited);
+		await limited.hello();
+		await stopActor(limited);
+		expect([log, errors]).toEqual([[], [expect.stringContaining("still running after the timeout of 2000 ms")]]);
 	}),
 );
 

@@ -1,7 +1,7 @@
 // Tests actors that keep events instead of a value.
 import { actorOf, createRuntime, spawnActor } from "skein";
-import { expect, it } from "vitest";
-import { Account } from "../fixtures/accounts.js";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { Account, Changing } from "../fixtures/accounts.js";
 
 /** A store whose records the test sees. */
 function createStore() {
@@ -77,4 +77,35 @@ it("a log of version 1 is read, and a later version is refused", async () => {
 		saved.bytes[saved.bytes.indexOf("\n") + 2] = 2;
 		await expect(actorOf(Account, "bob").balance()).rejects.toThrow("the store has a log of version 2");
 	});
+});
+
+it("a field that was a log is not read as a state, nor the reverse, and the store stays as it is", async () => {
+	const store = createStore();
+	const saveAs = (kind: string, record: { bytes: Uint8Array }) => {
+		const load = async () => ({ ...record, revision: 1 });
+		return withStore({ ...store, load }, async () => actorOf(Changing, kind).change());
+	};
+	await withStore(store, async () => {
+		for (const kind of ["log", "state"]) await actorOf(Changing, kind).change();
+	});
+	const [log, state] = [...store.states.values()];
+	const refused = (text: string) => ({ code: "SKEIN_ACTOR_STATE_FORMAT", message: expect.stringContaining(text) });
+	await expect(saveAs("state", log!)).rejects.toMatchObject(refused("an event log"));
+	await expect(saveAs("migrated", log!)).rejects.toMatchObject(refused("an event log"));
+	await expect(saveAs("log", state!)).rejects.toMatchObject(refused("not an event log"));
+	expect([...store.states.values()]).toEqual([log, state]);
+});
+
+it("a shutdown of a program without nodes warns of changes that nobody has saved", async () => {
+	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	onTestFinished(() => warn.mockRestore());
+	await withStore(createStore(), async () => {
+		await Promise.all([actorOf(Account, "ann").rename("Ann"), actorOf(Account, "bob").name("Bob")]);
+	});
+	expect(warn.mock.calls).toEqual([
+		[
+			expect.stringContaining("unsaved changes of 1 actor"),
+			{ type: "SkeinWarning", code: "SKEIN_ACTOR_STATE_UNSAVED" },
+		],
+	]);
 });

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { fixture } from "../../support/start-node.js";
+import { userProject } from "../../support/user-project.js";
 
 const run = async (...args: string[]): Promise<string[]> => {
 	const onStart = (child: ChildProcess): void => onTestFinished(() => void child.kill("SIGKILL"));
@@ -27,4 +28,26 @@ it("actors by identity save when their program ends", async () => {
 	process.env.SKEIN_ACTORS_STORE = `file:${folder}`;
 	onTestFinished(() => void delete process.env.SKEIN_ACTORS_STORE);
 	expect([await run("visit"), await run("visit")]).toEqual([["1"], ["2"]]);
+	expect((await run("draft"))[0]).toMatch(/SKEIN_ACTOR_STATE_UNSAVED.* unsaved changes of 2 actors/);
+});
+
+it("a node of `skein run` is not killed while a keyed actor handles its last tell", async () => {
+	using project = userProject({
+		"app.js": `
+			import { setTimeout } from "node:timers/promises";
+			import { actorOf, tell } from "skein";
+			export class Mailer {
+				open() {}
+				async send() {
+					// Longer than a node without keyed actors is waited for.
+					await setTimeout(3_500);
+					console.log("sent");
+				}
+			}
+			const mailer = actorOf(Mailer, "ann");
+			await mailer.open();
+			tell(mailer).send();`,
+	});
+	const { code, stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1");
+	expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: "sent\n", stderr: "" });
 });

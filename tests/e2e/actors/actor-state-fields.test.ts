@@ -5,7 +5,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { actorOf, createRuntime, type Runtime, spawnActor } from "skein";
 import { expect, it } from "vitest";
-import { Diary, EarlierOrder, LaterOrder, LazyOrder, NamelessOrder, Order } from "../fixtures/orders.js";
+import {
+	AuditedOrder,
+	Diary,
+	EarlierOrder,
+	LaterOrder,
+	LazyOrder,
+	LimitedOrder,
+	NamelessOrder,
+	Order,
+} from "../fixtures/orders.js";
 
 type Fault = "refuses" | "writes, and reports an error";
 
@@ -61,10 +70,19 @@ it("states are saved together, and later releases of the class find each by its 
 		expect(await actorOf(LaterOrder, "b").read()).toEqual([["pear", "plum"], 3, "none", 3]);
 	}));
 
-it("what a class with one state has saved belongs to the first field when there are more", () =>
+it("what a class with one state has saved stays with its field when others are added before it", () =>
 	withStore(async (store) => {
 		await actorOf(EarlierOrder, "a").add("pear");
-		expect(store.head()).toEqual({ version: 1, actor: expect.stringContaining("EarlierOrder"), key: "a" });
+		expect(store.head()).toMatchObject({ version: 1, field: "items" });
+		expect(await actorOf(LaterOrder, "a").read()).toEqual([["pear"], 0, "none", 0]);
+		expect(await actorOf(AuditedOrder, "a").read()).toEqual([["pear"], [], 0]);
+		expect(await actorOf(LimitedOrder, "a").read()).toEqual([["pear"], 10]);
+	}));
+
+it("what a class with one state has saved without a name belongs to the first field when there are more", () =>
+	withStore(async (store) => {
+		await actorOf(LazyOrder, "a").add("pear");
+		expect(store.head()).toEqual({ version: 1, actor: expect.stringContaining("LazyOrder"), key: "a" });
 		expect(await actorOf(Order, "a").read()).toEqual([["pear"], 0]);
 		await actorOf(Order, "a").add("plum", 2);
 		expect(await actorOf(Order, "b").read()).toEqual([["pear", "plum"], 2]);

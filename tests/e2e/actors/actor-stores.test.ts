@@ -14,8 +14,9 @@ class Cart {
 		await this.items.update((items) => [...items, item]);
 		return `${currentTask().node}: ${this.items.value}`;
 	}
-	async plan(): Promise<number> {
-		await currentActor<Cart>().remind("add", "1h", "tea");
+	visit(): void {}
+	async plan(method = "add"): Promise<number> {
+		await currentActor().remind(method, "1h", "tea");
 		return (await currentActor().reminders()).length;
 	}
 }
@@ -74,13 +75,17 @@ it("K1, K3: a node that joins with another store warns, and takes only actors th
 	expect(await b.run(() => actorOf(Cart, "last").add("tea"))).toBe("b: tea");
 });
 
-it("a second cluster cannot set reminders in a store, until it has its own namespace", async () => {
+it("a second cluster in a store has its own reminders, and its own states once it has a namespace", async () => {
 	const { folder, start, warnings } = await setUp();
 	const store = `file:${folder}/states`;
 	const production = await start("production", { actors: { store }, cluster: { name: "production" } });
 	await production.run(() => Promise.all([actorOf(Cart, "ann").plan(), actorOf(Cart, "ann").add("pear")]));
 	const staging = await start("staging", { actors: { store }, cluster: { name: "staging" } });
-	await expect(staging.run(() => actorOf(Cart, "ann").plan())).rejects.toThrow('belongs to the cluster "production"');
+	const shared = staging.run(() => actorOf(Cart, "ann"));
+	expect([await shared.plan("visit"), await shared.add("fig")]).toEqual([1, "staging: pear,fig"]);
+	const actors = { store, renamedFrom: "production" };
+	const renamed = await start("renamed", { actors, cluster: { name: "live" } });
+	expect(await renamed.run(() => actorOf(Cart, "ann").plan("visit"))).toBe(2);
 	const apart = await start("apart", { actors: { store, namespace: "staging" }, cluster: { name: "staging" } });
 	const ann = apart.run(() => actorOf(Cart, "ann"));
 	expect([await ann.plan(), await ann.add("plum")]).toEqual([1, "apart: plum"]);

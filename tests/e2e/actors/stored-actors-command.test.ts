@@ -29,13 +29,16 @@ class Ledger {
 	}
 }
 
+/** Pasted text may contain a line separator. */
+const KEY = "ann\u2028é";
+
 it("an actor moves to another store with all that it has stored, and can be shown and deleted", async () => {
 	const cwd = mkdtempSync(join(tmpdir(), "skein-stored-"));
 	onTestFinished(() => rmSync(cwd, { recursive: true }));
 	const skein = (...words: string[]) => runCommand(process.execPath, [CLI, "actors", ...words], { cwd });
 	const call = async (store: string, method: "fill" | "read"): Promise<unknown> => {
 		await using runtime = await createRuntime({ pool: { threads: 1 }, actors: { store } });
-		return await runtime.run(() => actorOf(Ledger, "ann")[method]());
+		return await runtime.run(() => actorOf(Ledger, KEY)[method]());
 	};
 	await call(`file:${cwd}/.skein/state`, "fill");
 	const exported = await skein("export");
@@ -46,13 +49,13 @@ it("an actor moves to another store with all that it has stored, and can be show
 	expect(await call(other, "read")).toEqual(["Ann", 70_001, 2, [{ every: 86_400_000 }]]);
 
 	const id = JSON.parse(exported.stdout.split("\n")[1]!).class;
-	expect(JSON.parse((await skein("show", id, "ann", "--json")).stdout)).toMatchObject({
+	expect(JSON.parse((await skein("show", id, KEY, "--json")).stdout)).toMatchObject({
 		states: [
 			{ field: "owner", value: "Ann" },
 			{ field: "sum", log: { snapshot: 70_000, events: ["y"] } },
 		],
 		reminders: [{ method: "read" }],
 	});
-	expect(await skein("delete", id, "ann")).toMatchObject({ code: 0 });
-	expect(await skein("show", id, "ann")).toMatchObject({ code: 1, stderr: expect.stringContaining("has nothing of") });
+	expect(await skein("delete", id, KEY)).toMatchObject({ code: 0 });
+	expect(await skein("show", id, KEY)).toMatchObject({ code: 1, stderr: expect.stringContaining("has nothing of") });
 });

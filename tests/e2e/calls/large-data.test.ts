@@ -3,11 +3,12 @@ import { runInThisContext } from "node:vm";
 import { createRuntime, type Runtime, transfer } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { clusterOf, type TestCluster, TRANSPORTS } from "../../support/cluster-of.js";
+import { runCommand } from "../../support/run-command.js";
+import { fixture } from "../../support/start-node.js";
 import {
 	add,
 	blockAfterAwait,
 	bufferOf,
-	countCollections,
 	countUp,
 	describeFloats,
 	echo,
@@ -57,13 +58,12 @@ describe("a thread of this node", () => {
 	});
 
 	it("that takes 800 MB, a megabyte at a time, seldom has its whole heap collected", async () => {
-		// V8 searches the whole heap after every 64 MB that came from another thread, which makes 12 times, and more often in Node 24.
-		const most = Number.parseInt(process.versions.v8, 10) < 13 ? 20 : 50;
-		const before = await runtime.spawnFn(countCollections);
-		const floats = new Float64Array(MEGABYTE / 8);
-		for (let i = 0; i < 800; i += 1) await runtime.spawnFn(size, floats);
-		const after = await runtime.spawnFn(countCollections);
-		expect(after - before).toBeLessThanOrEqual(most);
+		// V8 collects the whole heap after every 64 MB that came from another thread, which makes 12 times. With a heap of
+		// over 8 MB it also starts incremental collections, whose number depends on the load of the machine.
+		const args = ["--no-incremental-marking", "--import", "skein/register", fixture("collections.mjs")];
+		const { stdout, stderr } = await runCommand(process.execPath, args);
+		expect(stdout, stderr).toMatch(/^\d+\n$/);
+		expect(Number(stdout)).toBeLessThanOrEqual(14);
 	});
 
 	it("begins a large call that arrives just before another task returns an object", async () => {

@@ -127,6 +127,18 @@ console.log(heap[1] - heap[0]);`,
 	expect(Number.parseInt(stdout, 10)).toBeLessThan(10_000_000);
 });
 
+it("warns when items change a captured variable, and not when they read it", async () => {
+	const { stdout, stderr } = await run(`import { spawnMap } from "skein";
+const add = (totals: { sum: number }, n: number) => (totals.sum += n);
+async function read(prices: Map<string, number>) { return await spawnMap((name) => prices.get(name), ["a", "b"]); }
+async function change(totals: { sum: number }) { return await spawnMap((n) => add(totals, n), [1, 2, 3, 4]); }
+console.log(await read(new Map([["a", 1], ["b", 2]])));
+await change({ sum: 0 });`);
+	expect(stdout).toBe("[ 1, 2 ]\n");
+	expect(stderr).toMatch(/spawnMap\(\S*change\S*\) has changed a variable that it captured/);
+	expect(stderr).not.toMatch(/spawnMap\(\S*read/);
+});
+
 it("loses nothing that its input emits while the runtime starts", async () => {
 	const { stdout } = await run(`import { createInterface } from "node:readline";
 import { Readable } from "node:stream";

@@ -86,7 +86,7 @@ describe("instances of sendable classes arrive", () => {
 		using shop = project(SHOP);
 		expect(await shop.skein("build")).toMatchObject({ stderr: "", code: 0 });
 		expect(await shop.node("dist/app.js")).toMatchObject({
-			stdout: `${PRINTED}my-app/add: argument 1: expected ValueKind<"class:Money">, got object\n`,
+			stdout: `${PRINTED}my-app/add: argument 1: expected Money, got object\n`,
 			stderr: "",
 		});
 	});

@@ -1,6 +1,8 @@
 /** Tests that calls and threads do not disturb each other through what they share: async context, output, files and the environment. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, it, vi } from "vitest";
 import { userProject } from "../../support/user-project.js";
@@ -43,25 +45,136 @@ await Promise.all(["a", "b"].map((letter) => runtime.spawnFn(print, letter, arri
 	expect(lines.map((line) => [...new Set(line)].join("")).sort()).toEqual([..."aaaaabbbbb"]);
 });
 
-it("a thread warns if a module empties a file that the program has written", async () => {
+/** The line and the first word of each warning. */
+const warningsIn = (stderr: string): string[] =>
+	[...stderr.matchAll(/SkeinWarning: \S*?(\w+\.js:\d+):\d+ (\w+)/g)].map((one) => one.slice(1).join(" "));
+
+it("a thread that loads a module keeps the files that the program has written", async () => {
 	using project = userProject({
 		"old.txt": "of an earlier run",
-		"jobs.js": `import { createWriteStream, openSync, writeFileSync } from "node:fs";
-import { threadId } from "node:worker_threads";
-import { distributed } from "skein";
-writeFileSync("rows.csv", "id\\n");
-createWriteStream("out.txt");
-createWriteStream("log.txt", { flags: "a" });
-if (threadId > 0) openSync("old.txt", "w");
-export const save = distributed((id) => writeFileSync("last.txt", id));`,
-		"app.js": `import { writeFileSync } from "node:fs";
-import { spawnFn } from "skein";
-import { save } from "./jobs.js";
-for (const name of ["out.txt", "log.txt", "last.txt"]) writeFileSync(name, "first");
-await spawnFn(save, "1");`,
+		"source.txt": "copied;",
+		"node_modules/report/index.js": 'require("node:fs").writeFileSync("package.txt", "head;");',
+		"jobs.js": `import fs from "node:fs"; import { threadId } from "node:worker_threads"; import { distributed } from "skein"; import "report";
+export const stream = fs.createWriteStream("stream.txt"); stream.write("head;");
+export const fd = fs.openSync("fd.txt", "w"); fs.writeSync(fd, "head;");
+fs.writeFileSync("state.txt", "initial");
+fs.rmSync("out", { recursive: true, force: true }); fs.mkdirSync("out");
+fs.writeFileSync("rows.txt", "head;"); fs.appendFileSync("rows.txt", "more;");
+await fs.promises.copyFile("source.txt", "copy.txt");
+export const handle = await fs.promises.open("handle.txt", "w"); await handle.write("head;");
+const idle = fs.createWriteStream("idle.txt");
+const piped = new Promise((done) => fs.createReadStream("source.txt").pipe(fs.createWriteStream("piped.txt")).on("close", done));
+const late = fs.promises.stat(".").then(() => fs.promises.writeFile("late.txt", "head;"));
+if (threadId > 0) for (const text of ["scratch", "own"]) fs.writeFileSync("old.txt", text);
+export const ready = Promise.all([piped, late, new Promise((done) => idle.write("head;", done))]);
+export const save = distributed(async (who) => {
+	await ready;
+	await new Promise((done) => stream.write(who, done));
+	fs.writeSync(fd, who);
+	await handle.write(who[0], 0);
+	for (const name of ["rows", "copy", "package", "late", "idle", "piped", "out/a"]) fs.appendFileSync(name + ".txt", who);
+	fs.writeFileSync("last.txt", who);
+});`,
+		"app.js": `import fs from "node:fs"; import { spawnFn } from "skein"; import { save } from "./jobs.js";
+await save("main;");
+fs.writeFileSync("state.txt", "changed");
+await spawnFn(save, "task;");
+const names = fs.readdirSync(".").filter((name) => name.endsWith(".txt"));
+console.log(JSON.stringify(Object.fromEntries(names.map((name) => [name.slice(0, -4), fs.readFileSync(name, "utf8")]))));`,
 	});
-	const { code, stderr } = await project.node("app.js");
-	expect([code, stderr.match(/(?<=thread overwrites )\S+(?=,)/g)]).toEqual([0, ["rows.csv", "out.txt"]]);
+	const { stdout, stderr } = await project.node("app.js");
+	const [all, copied] = ["head;main;task;", "copied;main;task;"];
+	expect(JSON.parse(stdout)).toEqual({
+		...{ stream: all, fd: all, package: all, late: all, idle: all, rows: "head;more;main;task;", handle: "tead;" },
+		...{ source: "copied;", copy: copied, piped: copied, state: "changed", old: "own", last: "task;" },
+	});
+	expect(warningsIn(stderr)).toEqual([
+		"jobs.js:4 is",
+		"jobs.js:5 removes",
+		"jobs.js:11 is",
+		"jobs.js:2 opens",
+		"jobs.js:3 opens",
+	]);
+});
+
+it("what a module's timer writes to its streams in a thread is appended, with a warning", async () => {
+	using project = userProject({
+		"jobs.js": `import fs from "node:fs"; import { once } from "node:events"; import { PassThrough } from "node:stream"; import { distributed } from "skein";
+const same = fs.createWriteStream("same.txt");
+const end = fs.createWriteStream("end.txt");
+const piped = fs.createWriteStream("piped.txt"), logger = new PassThrough(); logger.pipe(piped);
+const head = fs.createWriteStream("head.txt"), headed = once(head, "open").then(() => write(head, "head;"));
+const write = (stream, text) => new Promise((done) => stream.write(text, done));
+const queue = []; setInterval(() => queue.shift()?.(), 1).unref();
+const inTimer = (flush) => new Promise((done) => queue.push(() => done(flush())));
+export const open = () => Promise.all([headed, write(same, "ok;"), write(end, ""), write(piped, "")]);
+export const log = distributed(async () => {
+	await headed;
+	await inTimer(() => write(same, "ok;"));
+	await inTimer(async () => write(end, await "ok;"));
+	await inTimer(async () => write(logger, await "ok;"));
+});`,
+		"app.js": `import { spawnFn } from "skein"; import { log, open } from "./jobs.js";
+await open();
+await spawnFn(log);`,
+	});
+	const { stderr } = await project.node("app.js");
+	const texts = ["same", "end", "piped", "head"].flatMap((name) => project.lines(`${name}.txt`));
+	expect(texts).toEqual(["ok;ok;", "ok;", "ok;", "head;"]);
+	expect(warningsIn(stderr)).toEqual(["jobs.js:6 is", "jobs.js:2 opens", "jobs.js:3 opens", "jobs.js:4 opens"]);
+});
+
+it("a module's timer writes its files while the thread imports another module", async () => {
+	using project = userProject({
+		"stats.js": `import fs from "node:fs"; import { distributed } from "skein";
+export const queue = []; setInterval(() => queue.shift()?.(), 1).unref();
+export const save = (done) => { fs.writeFileSync("stats.txt", "new"); done(); };
+export const first = distributed(() => {});`,
+		"late.js": `import fs from "node:fs"; import { isMainThread } from "node:worker_threads"; import { distributed } from "skein";
+import { queue, save } from "./stats.js";
+if (!isMainThread) await new Promise((done) => queue.push(() => save(done)));
+fs.writeFileSync("rows.txt", "head;");
+export const nothing = distributed(() => {});`,
+		"app.js": `import fs from "node:fs"; import { createRuntime } from "skein"; import { first } from "./stats.js"; import { nothing } from "./late.js";
+const runtime = await createRuntime({ pool: { threads: 1 } });
+await runtime.spawnFn(first);
+fs.writeFileSync("stats.txt", "old"); fs.appendFileSync("rows.txt", "main;");
+await runtime.spawnFn(nothing);`,
+	});
+	expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: "" });
+	expect(["stats", "rows"].flatMap((name) => project.lines(`${name}.txt`))).toEqual(["new", "head;main;"]);
+});
+
+it("input that a task writes to a child process and does not await arrives whole", async () => {
+	using project = userProject({
+		"app.js": `import { spawn } from "node:child_process"; import { createWriteStream } from "node:fs"; import { distributed, spawnFn } from "skein";
+export const send = distributed(() => {
+	const child = spawn("sh", ["-c", "sleep 0.2; wc -c; sleep 0.1; echo done"]);
+	child.stdout.pipe(createWriteStream("count.txt"));
+	child.stdin.end("x".repeat(5e6));
+	spawn("cat").stdin.write("a helper that waits for more");
+});
+await spawnFn(send);`,
+	});
+	expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: "" });
+	expect(readFileSync(join(project.folder, "count.txt"), "utf8").trim()).toBe("5000000\ndone");
+});
+
+it("set-up of the entry that a function of another module misses is named once, and following the advice helps", async () => {
+	const setUp = 'import dns from "node:dns"; dns.setDefaultResultOrder("ipv4first");';
+	const app = 'import { spawnFn } from "skein"; import { order } from "./jobs.js"; console.log(await spawnFn(order));';
+	const jobs = `import dns from "node:dns"; import { distributed } from "skein";
+export const order = distributed(() => dns.getDefaultResultOrder());`;
+	using project = userProject({ "app.js": `\n${setUp}\n${app}`, "jobs.js": jobs, "set-up.js": setUp });
+	for (const flags of [[], ["--import", "skein/register"]]) {
+		const { stderr } = await project.node(...flags, "app.js");
+		expect(stderr.match(/\w+\.js:\d+(?=:\d+: warning SKEIN_MACRO_LEFT_OUT.*import that in jobs\.js)/g)).toEqual([
+			"app.js:2",
+		]);
+	}
+	writeFileSync(join(project.folder, "app.js"), app);
+	writeFileSync(join(project.folder, "jobs.js"), `import "./set-up.js"; ${jobs}`);
+	expect(await project.node("app.js")).toMatchObject({ stdout: "ipv4first\n", stderr: "" });
 });
 
 it("a thread has the variables of an object that the program has assigned to process.env", async () => {

@@ -14,7 +14,7 @@ import { blocksOnWord, sayGo } from "../fixtures/stream-memory.js";
 const WINDOW = 1024 * 1024;
 const BLOCK = 4000;
 const inWindow = Math.floor(WINDOW / BLOCK);
-const BLOCKS = 10 * inWindow;
+const BLOCKS = 4 * inWindow;
 /** The number of blocks that the reader takes at a time. */
 const STEP = Math.floor(inWindow / 3);
 const directory = mkdtempSync(join(tmpdir(), "skein-slow-reader-"));

@@ -7,7 +7,15 @@ import { createRuntime, distributed, place, threadLocal } from "skein";
 import { createTestCluster } from "skein/testing";
 import { afterAll, describe, expect, it, vi } from "vitest";
 import { userProject } from "../../support/user-project.js";
-import { currentThread, useFaulty, useFlaky, useHelper, useLibrary, writeLate } from "../fixtures/thread-locals.js";
+import {
+	compile,
+	currentThread,
+	useFaulty,
+	useFlaky,
+	useHelper,
+	useLibrary,
+	writeLate,
+} from "../fixtures/thread-locals.js";
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -95,6 +103,19 @@ describe("a helper process that a library starts at its first use", () => {
 		await first.outcome();
 		await until(async () => (await runtime.spawnFn(currentThread)) !== threadId);
 		expect(await runtime.spawnFn(useLibrary, library)).toMatchObject({ text: "let a;" });
+	});
+
+	it.each([
+		["is spared if it is the idle compiler of sass", "--embedded", /^let a;$/],
+		["fails the first task that writes to it after the abort", "--other", /thread-locals\.[jt]s:\d+.*in a threadLocal/],
+	])("%s", async (_, flag, expected) => {
+		await using runtime = await oneThread();
+		const first = runtime.spawnFn(compile, flag, true);
+		await first.progress.next();
+		first.abort();
+		await first.outcome();
+		expect(await runtime.spawnFn(compile, flag).catch(String)).toMatch(expected);
+		expect(await runtime.spawnFn(compile, flag)).toBe("let a;");
 	});
 
 	it("has its thread replaced, too, if the abort comes before the library's first write", async () => {

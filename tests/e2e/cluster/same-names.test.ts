@@ -25,11 +25,15 @@ it("two nodes and two callers of one name work side by side, and no call is lost
 		discovery: { static: nodes.map(({ address }) => address) },
 	};
 	callers = await Promise.all([createRuntime(config), createRuntime(config)]);
-	const pids = nodes.map(({ child }) => child.pid);
-	for (let round = 0; round < 20; round += 1) {
-		for (const caller of callers) {
+	const pids = new Set(nodes.map(({ child }) => child.pid));
+	const shares = callers.map((caller) => ({ caller, used: new Set<number>() }));
+	// A slow node may get no call of a round, because calls go to whoever is free. So each node also gets one by its name.
+	for (let round = 0; round < 20 || shares.some(({ used }) => used.size < pids.size); round += 1) {
+		for (const { caller, used } of shares) {
+			const named = ["service#2", "service#3"].map((name) => caller.place().onNode(name).spawnFn(whereAmI));
 			const places = await Promise.all(Array.from({ length: 20 }, () => caller.spawnFn(whereAmI)));
-			expect(new Set(places.map(({ pid }) => pid))).toEqual(new Set(pids));
+			for (const { pid } of places) used.add(pid);
+			expect(new Set((await Promise.all(named)).map(({ pid }) => pid))).toEqual(pids);
 		}
 	}
 	expect(callers[0]!.nodes().map(({ name }) => name)).toEqual(["service", "service#2", "service#3"]);

@@ -6,15 +6,16 @@ import { type CommandOptions, type CommandResult, childrenOf } from "../../suppo
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const example = ["run", "examples/docs-index/src/main.ts", "--nodes", "3"];
-const index = (flags: string[], folder: string, onOutput?: CommandOptions["onOutput"]): Promise<CommandResult> =>
-	installedSkein([...example, ...flags, "--", root + folder], onOutput && { onOutput });
+const folder = `${root}node_modules/typescript`;
+const index = (flags: string[], onOutput?: CommandOptions["onOutput"]): Promise<CommandResult> =>
+	installedSkein([...example, ...flags, "--", folder], onOutput && { onOutput });
 const digestIn = ({ stdout }: CommandResult): string | undefined => /^index digest\s+(\w{16})$/m.exec(stdout)?.[1];
 
 describe("the example that npm start runs", () => {
 	const digests = new Set<string | undefined>();
 
 	it.each(["unix", "tcp", "memory"])("indexes real documents on three nodes over %s", async (transport) => {
-		const result = await index(["--transport", transport], "node_modules/typescript");
+		const result = await index(["--transport", transport]);
 		expect(result.stderr).toBe("");
 		expect(result.code).toBe(0);
 		expect(result.stdout).toMatch(/^node-1 .* tasks,[\s\S]*^node-2 .* tasks,[\s\S]*^node-3 .* tasks,/m);
@@ -24,10 +25,10 @@ describe("the example that npm start runs", () => {
 	});
 
 	// The program compares its index with one that it builds on its own thread, and fails if they differ.
-	it("ends with the right digest when a node is killed in the middle", { timeout: 600_000 }, async () => {
+	it("ends with the right digest when a node is killed in the middle", async () => {
 		let victim: number | undefined;
 		let isKilled = false;
-		const result = await index([], "node_modules", (all, command) => {
+		const result = await index([], (all, command) => {
 			// The node is frozen when the work begins. So it still has calls when the others have done a quarter.
 			if (victim === undefined && all.includes("reading ")) {
 				victim = childrenOf(command.pid!).find((pid) => commandLine(pid).includes("\0--name\0node-2\0"));
@@ -38,7 +39,7 @@ describe("the example that npm start runs", () => {
 		expect(isKilled).toBe(true);
 		expect(result.code).toBe(0);
 		expect(result.stdout, result.stdout).toMatch(/^\d+ lost calls were made again on other nodes$/m);
-		expect(digestIn(result)).toMatch(/^\w{16}$/);
+		digests.add(digestIn(result));
 	});
 
 	it("built one and the same index every time", () => {

@@ -93,7 +93,26 @@ it.each([
 	expect(await project.node("out/app.js", ...ARGS)).toMatchObject(expected);
 });
 
-it("a function that reads the options of a program with subcommands is named, and gets them after following the warning", async () => {
+it("a function has the options that commander has parsed for subcommands", async () => {
+	using project = userProject({
+		"app.js": `import { spawnFn } from "skein"; import { migrate, program } from "./cli.js"; import { tidy } from "./jobs.js";
+program.option("--limit <n>", "", Number).option("--url <url>", "", (text) => new URL(text));
+program.addCommand(migrate.action(async () => console.log(JSON.stringify(await spawnFn(tidy)))));
+await program.parseAsync();`,
+		"cli.js": `import { Command } from "commander";
+export const program = new Command().option("--dry-run"), migrate = new Command("migrate").option("--to <name>", "", "last");`,
+		"jobs.js": `import { distributed } from "skein"; import { migrate, program } from "./cli.js";
+export const tidy = distributed(() => [migrate.optsWithGlobals(), migrate.getOptionValue("to"), program.opts()]);`,
+	});
+	install(project, "commander");
+	const { stdout, stderr } = await project.node("app.js", ...ARGS, "--limit", "3", "--to", "v2");
+	const globals = { dryRun: true, limit: 3 };
+	expect([JSON.parse(stdout), stderr]).toEqual([[{ ...globals, to: "v2" }, "v2", globals], ""]);
+	const withInstance = await project.node("app.js", ...ARGS, "--url", "file:///a");
+	expect(withInstance.stderr).toMatch(/: jobs\.js:2:\d+ reads a parser's results/);
+});
+
+it("in a bundle and on a node, a function that reads these options is named, and gets them after following the warning", async () => {
 	const jobs = `import { distributed } from "skein"; import { program } from "./cli.js";
 export const tidy = distributed((options) => program.opts().dryRun);`;
 	using project = userProject({
@@ -106,7 +125,7 @@ await program.parseAsync();`,
 	});
 	for (const name of ["commander", "esbuild"]) install(project, name);
 	expect(await project.node("build.js")).toMatchObject({ code: 0 });
-	for (const command of [["app.js"], ["out/app.js"], [CLI, "run", "app.js", "--nodes", "1", "--"]]) {
+	for (const command of [["out/app.js"], [CLI, "run", "app.js", "--nodes", "1", "--"]]) {
 		const { stderr } = await project.node(...command, ...ARGS);
 		expect(stderr).toMatch(/: jobs\.js:2:46 reads a parser's results.*spawnFn\(fn, options\)/);
 	}
@@ -117,8 +136,8 @@ await program.parseAsync();`,
 it("a read of commander's options that the syntax does not show is named when it happens", async () => {
 	using project = userProject({
 		"app.js": `import { program } from "commander"; import { distributed, spawnFn } from "skein";
-export const tidy = distributed(async () => (await import("commander")).program.opts().dryRun);
-program.option("--dry-run").command("migrate").action(() => spawnFn(tidy));
+export const tidy = distributed(async (read) => (await import("commander")).program[read]().dryRun);
+program.option("--dry-run").command("migrate").action(() => spawnFn(tidy, "opts"));
 await program.parseAsync();`,
 	});
 	install(project, "commander");

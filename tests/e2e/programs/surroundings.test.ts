@@ -311,6 +311,25 @@ describe("functions that read the results of parseArgs, yargs, commander and dot
 	});
 });
 
+it("a node names the statements of its entry that its functions will not see", async () => {
+	using project = userProject({
+		"rates.js": `import { distributed } from "skein";
+const rates = new Map();
+rates.set("EUR", 2);
+export const rateOf = distributed((currency) => rates.get(currency));
+`,
+	});
+	const flags = ["node", "--entry", "rates.js", "--threads", "1"];
+	const node = fork(CLI, flags, { cwd: project.folder, execArgv: [], stdio: ["ignore", "ignore", "pipe", "ipc"] });
+	const printed = text(node.stderr!);
+	try {
+		await once(node, "message");
+	} finally {
+		node.kill();
+	}
+	expect(await printed).toMatch(/rates\.js:3:1: warning SKEIN_MACRO_LEFT_OUT: .*"rates"/);
+});
+
 it("threads repeat neither the handler of a command nor an action that an argument asks for", async () => {
 	using project = withLibraries({
 		"migrate.js": 'if (process.argv.includes("charge")) console.log("migrated");\nexport const version = 2;',
@@ -341,6 +360,6 @@ await program.parseAsync();
 `,
 	});
 	const { stdout, stderr } = await project.node("app.js", "--dry-run");
-	expect(stdout).toBe("true undefined\n");
+	expect(stdout).toBe("true true\n");
 	expect(stderr).toMatch(/commands\.js:5:1: warning SKEIN_MACRO_LEFT_OUT: .*; pass the options to the function/);
 });

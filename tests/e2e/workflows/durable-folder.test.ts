@@ -55,6 +55,17 @@ await (await durable({ retries: 0 }).spawnFn(load)).result().catch(() => undefin
 	expect((await project.skein("durable", "list")).stdout).toContain("{ status: 404 }");
 });
 
+it("a run is not listed as running if the program exits as soon as it has the result", async () => {
+	using project = userProject({
+		"app.js": `import { distributed } from "skein"; import { durable } from "skein/durable";
+export const load = distributed({ idempotent: true }, () => 1);
+await (await durable().spawnFn(load)).result();
+process.exit(0);`,
+	});
+	await project.node("app.js");
+	expect((await project.skein("durable", "list", "--all")).stdout).toMatch(/my-app\/load +completed/);
+});
+
 it("a program without durable calls makes no folder, and a look at the runs makes none either", async () => {
 	using project = userProject(FILES);
 	expect((await project.skein("run", "hello.ts")).stdout).toBe("hello\n");

@@ -155,12 +155,14 @@ export const ACTOR_PROOFS: Proofs = {
 		};
 		expectAnswer(world, await endOf(read()), "SKEIN_ACTOR_GONE");
 	},
+	Aborts: real("threads whose messages are aborted", "tests/e2e/actors/actor-aborted-messages.test.ts"),
 	async "What can be called"(world) {
 		const clerk = spawnActor(Clerk);
 		await insist(() => clerk.count());
 		const end = await endOf((clerk as unknown as { hours(): PromiseLike<unknown> }).hours());
 		expectAnswer(world, end, "SKEIN_ACTOR_METHOD");
 	},
+	Copies: real("a store whose answers are slow", "packages/skein/test/actor-consistency.test.ts"),
 	Types: real("a built program", "tests/compiler/actors.test.ts"),
 	async Errors(world) {
 		const clerk = spawnActor(Clerk);

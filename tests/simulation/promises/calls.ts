@@ -79,7 +79,7 @@ export const CALL_PROOFS: Proofs = {
 			else expect([end, isCalm(world)]).toEqual([{ status: "lost", mayHaveRun: true }, false]);
 		}
 	},
-	"No task keeps a thread": real("threads", "tests/e2e/calls/runaway-tasks.test.ts"),
+	"A stopped task cannot block its thread forever": real("threads", "tests/e2e/calls/runaway-tasks.test.ts"),
 
 	async "At least once"(world) {
 		expect(await Promise.all(CALLS.map((call) => spawnFn(workAgain, call, 3 * call)))).toEqual(CALLS);

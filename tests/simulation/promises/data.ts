@@ -93,7 +93,7 @@ export const DATA_PROOFS: Proofs = {
 		const isWhole = expectEnd(world, await endOf(drain(spawnStream(countUp, 8, 5), read)), undefined);
 		expect(read).toEqual(numbers(isWhole ? 8 : read.length));
 	},
-	async "Read once"(world) {
+	async "No retries"(world) {
 		await endOf(drain(spawnStream(countUp, 8, 5), []));
 		await untilStopped(world);
 		expectAtMostOnce();

@@ -6,7 +6,10 @@ import { expect } from "vitest";
 
 export { pause };
 
-export type Program = (world: World) => Promise<void>;
+export type Program = ((world: World) => Promise<void>) & { readonly faults?: boolean };
+
+/** For a promise that holds only if no node fails. */
+export const withoutFaults = (program: Program): Program => Object.assign(program, { faults: false });
 
 /** For a promise that a simulation cannot show. `test` is the path of a file from the root of the repository. */
 export interface RealTest {
