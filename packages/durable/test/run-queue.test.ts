@@ -2,6 +2,7 @@
 import { getEventListeners } from "node:events";
 import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
+import { replicated } from "@skein/runtime/seam";
 import { createVirtualClock, startNatsServer } from "@skein/testkit";
 import { expect, it } from "vitest";
 import type { JetStreamQueue } from "../src/jetstream/jetstream-queue.js";
@@ -113,4 +114,50 @@ it("the record of an ended run that the server has kept although it was acknowle
 	await expect.poll(left).toEqual(["running", "waiting"]);
 	await queue.close();
 	await nats.stop();
+});
+
+it("nodes that start together on a new server all open the queue", async (context) => {
+	const nats = await startNatsServer();
+	if (nats.missing !== undefined) return context.skip(nats.missing);
+	context.onTestFinished(() => nats.stop());
+	const options = { clock: createVirtualClock(), keep: 600_000, lease: 600_000 };
+	const admin = await connect({ servers: nats.uri });
+	const { streams } = await jetstreamManager(admin);
+	// The race in the server shows in only a few rounds, so the next test provokes its error.
+	for (let round = 0; round < 20; round += 1) {
+		const connections = await Promise.all(Array.from({ length: 6 }, () => connect({ servers: nats.uri })));
+		const queues = await Promise.all(connections.map((connection) => openJetStream(connection, options)));
+		await Promise.all(queues.map((queue) => queue.close()));
+		const names = await streams.names().next();
+		expect(names).toHaveLength(9);
+		for (const name of names) await streams.delete(name);
+	}
+	await admin.close();
+});
+
+it("a stream is created although the first attempt reports an overlap", async (context) => {
+	const nats = await startNatsServer();
+	if (nats.missing !== undefined) return context.skip(nats.missing);
+	context.onTestFinished(() => nats.stop());
+	const connection = await connect({ servers: nats.uri });
+	const { streams } = await jetstreamManager(connection);
+	await streams.add({ name: "first", subjects: ["runs.*"] });
+	const create = () =>
+		streams.add({ name: "second", subjects: ["runs.*"] }).catch(async (error: unknown) => {
+			await streams.delete("first");
+			throw error;
+		});
+	expect((await replicated(connection, create)).config.name).toBe("second");
+	await connection.close();
+});
+
+it("a foreign stream with a subject of the queue is reported", async (context) => {
+	const nats = await startNatsServer();
+	if (nats.missing !== undefined) return context.skip(nats.missing);
+	context.onTestFinished(() => nats.stop());
+	const connection = await connect({ servers: nats.uri });
+	await (await jetstreamManager(connection)).streams.add({ name: "foreign", subjects: ["skein.runs.>"] });
+	const options = { clock: createVirtualClock(), keep: 600_000, lease: 600_000 };
+	await expect(openJetStream(connection, options)).rejects.toThrow("subjects overlap");
+	await connection.close();
 });

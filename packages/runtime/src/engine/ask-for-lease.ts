@@ -6,7 +6,7 @@ import { jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
 import { type LeaseClaim, type LeaseStore, takeLease } from "@skein/cluster";
 import type { NatsOptions } from "@skein/transport-nats";
-import { connectNats, unlessOtherWrote } from "../service/connect-nats.js";
+import { connectNats, createShared, unlessOtherWrote } from "../service/connect-nats.js";
 
 export interface SplitLeaseOptions {
 	/** The address of the server, `nats://host:port`. */
@@ -34,7 +34,8 @@ export async function askForLease(options: SplitLeaseOptions, claim: LeaseClaim 
 	try {
 		const life = TTL_FACTOR * detectionMs;
 		// All records of a bucket have the same time to live.
-		const bucket = await new Kvm(jetstream(connection, { timeout })).create(`skein-split-${life}`, { ttl: life });
+		const buckets = new Kvm(jetstream(connection, { timeout }));
+		const bucket = await createShared(() => buckets.create(`skein-split-${life}`, { ttl: life }));
 		return claim !== undefined && (await takeLease(storeIn(bucket, keyOf(clusterName)), claim));
 	} finally {
 		await connection.close();

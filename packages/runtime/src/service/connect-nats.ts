@@ -37,18 +37,36 @@ export async function unlessOtherWrote<T>(write: () => Promise<T>): Promise<T | 
 	}
 }
 
+/** The server's error code if another stream has one of the subjects. */
+const SUBJECTS_OVERLAP = 10_065;
+
+/**
+ * Creates a stream or bucket that another client may be creating at the same time. The server looks for the name first
+ * and for the subjects after that, so it reports an overlap with a stream that appeared in between. A second attempt
+ * finds that stream by its name. If the subjects belong to a different stream, it fails too.
+ */
+export async function createShared<T>(create: () => Promise<T>): Promise<T> {
+	try {
+		return await create();
+	} catch (error) {
+		if (isFromJetStream(error) && error.code === SUBJECTS_OVERLAP) return create();
+		throw error;
+	}
+}
+
 const COPIES = 3;
 /** The server's error codes if it has fewer peers than replicas are wanted, or none. */
 const TOO_FEW_PEERS: readonly unknown[] = [10_005, 10_074];
 
 /** Calls `create` with three replicas if the server belongs to a cluster that can keep them, or else with one. */
 export async function replicated<T>({ info }: NatsConnection, create: (copies: number) => Promise<T>): Promise<T> {
-	if (info?.cluster === undefined) return create(1);
+	const createWith = (copies: number): Promise<T> => createShared(() => create(copies));
+	if (info?.cluster === undefined) return createWith(1);
 	warnOfOld(info.version);
 	try {
-		return await create(COPIES);
+		return await createWith(COPIES);
 	} catch (error) {
-		if (isFromJetStream(error) && TOO_FEW_PEERS.includes(error.code)) return create(1);
+		if (isFromJetStream(error) && TOO_FEW_PEERS.includes(error.code)) return createWith(1);
 		throw error;
 	}
 }
