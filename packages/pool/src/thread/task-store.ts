@@ -17,13 +17,13 @@ export class TaskStore<Task extends object> extends AsyncLocalStorage<Task | Imp
 
 	override getStore(): Task | undefined {
 		const store = this.#now ?? super.getStore();
-		return isImport(store) ? undefined : store;
+		return store === undefined || "isImport" in store ? undefined : store;
 	}
 
 	/** The import whose top level is running, or has started the running code. */
 	getImport(): Import | undefined {
 		const store = this.#now ?? super.getStore();
-		return isImport(store) ? store : undefined;
+		return store !== undefined && "isImport" in store ? (store as Import) : undefined;
 	}
 
 	/** Like `run`, for a body that asks for its task only before its first await. */
@@ -37,5 +37,3 @@ export class TaskStore<Task extends object> extends AsyncLocalStorage<Task | Imp
 		}
 	}
 }
-
-const isImport = (store: object | undefined): store is Import => store !== undefined && "isImport" in store;
