@@ -92,10 +92,12 @@ export class Deployment implements AsyncDisposable {
 		return { id, nodes: [...this.#nodes].map(([name, { side }]) => ({ name, side })) };
 	}
 
-	async startProgram(side: Side): Promise<Program> {
+	/** @param seeds the nodes whose addresses it is given. It learns of the others from them. */
+	async startProgram(side: Side, seeds: readonly NodeName[] = NODES): Promise<Program> {
 		const name = `${side} program`;
 		const execArgv = this.#isBuilt ? [] : ["--import", "skein/register"];
-		const child = this.#fork(name, side, this.#module("program.ts"), { execArgv, env: { SKEIN_POOL_THREADS: "0" } });
+		const env = { SKEIN_POOL_THREADS: "0", SKEIN_DISCOVERY_STATIC: this.#addresses(seeds) };
+		const child = this.#fork(name, side, this.#module("program.ts"), { execArgv, env });
 		await reply(child, name);
 		return {
 			async ask(command) {
@@ -123,6 +125,10 @@ export class Deployment implements AsyncDisposable {
 		return `tcp://${this.#subnet}.${NODES.indexOf(name) + 1}:17420`;
 	}
 
+	#addresses(names: readonly NodeName[]): string {
+		return names.map((name) => this.#address(name)).join(",");
+	}
+
 	#fork(name: string, side: Side, file: string, { args = [], execArgv = [], env }: ForkOptions): ChildProcess {
 		const cwd = join(this.#root, side);
 		const child = fork(join(cwd, file), args, {
@@ -135,7 +141,7 @@ export class Deployment implements AsyncDisposable {
 				UPGRADE_SIDE: side,
 				UPGRADE_LEDGER: join(this.#root, "ledger"),
 				SKEIN_SECRET: "the secret of the upgrade test",
-				SKEIN_DISCOVERY_STATIC: NODES.map((node) => this.#address(node)).join(","),
+				SKEIN_DISCOVERY_STATIC: this.#addresses(NODES),
 				SKEIN_ACTORS_STORE: this.#nats,
 				SKEIN_DURABLE_SERVER: this.#nats,
 				SKEIN_DURABLE_LEASE: "30s",

@@ -20,7 +20,9 @@ describe(`from ${FROM} to ${TO}`, { timeout: 1_200_000 }, () => {
 			await deployment.startNode(name, "new");
 		};
 		const nodes = NODES.map((name) => deployment.startNode(name, "old"));
-		const [oldProgram] = await Promise.all([deployment.startProgram("old"), ...nodes]);
+		// A program may dial a node twice: as a seed, and because another node told of it. If such a node stops, 0.3.0 can
+		// fail an actor lookup, also in a plain restart. So its only seed is the node that outlives it.
+		const [oldProgram] = await Promise.all([deployment.startProgram("old", ["c"]), ...nodes]);
 		await enterStage(deployment, oldProgram, "all-old");
 		await replace("a");
 		await enterStage(deployment, oldProgram, "a-replaced");
