@@ -7,9 +7,17 @@ import { type CommandOptions, type CommandResult, childrenOf } from "../../suppo
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const example = ["run", "examples/docs-index/src/main.ts", "--nodes", "3"];
 const folder = `${root}node_modules/typescript`;
-const index = (flags: string[], onOutput?: CommandOptions["onOutput"]): Promise<CommandResult> =>
-	installedSkein([...example, ...flags, "--", folder], onOutput && { onOutput });
+const index = (flags: string[], options?: CommandOptions): Promise<CommandResult> =>
+	installedSkein([...example, ...flags, "--", folder], options);
 const digestIn = ({ stdout }: CommandResult): string | undefined => /^index digest\s+(\w{16})$/m.exec(stdout)?.[1];
+
+/** Preloaded into the program. Once it has printed that it is reading, it waits for a byte of input before it makes its calls. */
+const GATE = `import { readSync } from "node:fs";
+const { log } = console;
+console.log = (...values) => {
+	log(...values);
+	if (String(values[0]).startsWith("reading ")) readSync(0, Buffer.alloc(1));
+};`;
 
 describe("the example that npm start runs", () => {
 	const digests = new Set<string | undefined>();
@@ -28,14 +36,17 @@ describe("the example that npm start runs", () => {
 	it("ends with the right digest when a node is killed in the middle", async () => {
 		let victim: number | undefined;
 		let isKilled = false;
-		const result = await index([], (all, command) => {
-			// The node is frozen when the work begins. So it still has calls when the others have done a quarter.
+		const onOutput: CommandOptions["onOutput"] = (all, command) => {
+			// The node is frozen before the work begins. So it still has calls when the others have done a quarter.
 			if (victim === undefined && all.includes("reading ")) {
 				victim = childrenOf(command.pid!).find((pid) => commandLine(pid).includes("\0--name\0node-2\0"));
 				process.kill(victim!, "SIGSTOP");
+				command.stdin!.end("\n");
 			}
 			if (!isKilled && all.includes("25 %")) isKilled = process.kill(victim!, "SIGKILL");
-		});
+		};
+		const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(GATE)}` };
+		const result = await index([], { env, hasInput: true, onOutput });
 		expect(isKilled).toBe(true);
 		expect(result.code).toBe(0);
 		expect(result.stdout, result.stdout).toMatch(/^\d+ lost calls were made again on other nodes$/m);
