@@ -36,8 +36,9 @@ async function start(address: string): Promise<void> {
 /**
  * Returns the number of blocks that were made, and the bytes that the sender's loop and its thread use when nothing
  * changes.
+ * @param above the producer must first have made more blocks than this. One that waits for credit in flight stands still, too
  */
-async function whenStill(): Promise<readonly [made: number, held: number]> {
+async function whenStill(above = 0): Promise<readonly [made: number, held: number]> {
 	let now = [0, 0] as [number, number];
 	const since = async (): Promise<number> => {
 		const [before] = now;
@@ -45,7 +46,9 @@ async function whenStill(): Promise<readonly [made: number, held: number]> {
 		[now] = (await once(sender, "message")) as [[number, number]];
 		return now[0] - before;
 	};
-	await expect.poll(since, { interval: 20, timeout: 20_000 }).toBe(0);
+	const often = { interval: 20, timeout: 20_000 };
+	await expect.poll(() => since().then(() => now[0]), often).toBeGreaterThan(above);
+	await expect.poll(since, often).toBe(0);
 	return now;
 }
 
@@ -63,9 +66,8 @@ async function readSlowly(): Promise<number> {
 	let most = 0;
 	let read = 1;
 	for (; read + inWindow < BLOCKS; read += STEP) {
-		const [made, held] = await whenStill();
 		// The producer is as far ahead as it may be whenever the reader takes more.
-		expect(made - read).toBeGreaterThan(inWindow / 2 - 1);
+		const [made, held] = await whenStill(read + inWindow / 2 - 1);
 		expect(made - read).toBeLessThanOrEqual(inWindow + 1);
 		most = Math.max(most, held);
 		await take(stream, read, read + STEP);
