@@ -38,7 +38,7 @@ await runtime.run(async () => {
 	console.log(...new Set(await Promise.all(["c", "d", "e", "f", "g", "h"].map((key) => actorOf(Room, key).say("hi")))));
 	const open = async (round: number) => [...new Set(await Promise.all([..."abcdefgh"].map((key) => actorOf(Door, key + round).open())))];
 	// On a busy machine, the first activations may not wait until both nodes have named their release.
-	for (let round = 1; round < 5 && (await open(round)).length > 1; round += 1);
+	for (let round = 1; (await open(round)).includes("old code"); round += 1);
 	console.log(...(await open(0)));
 });
 `;
