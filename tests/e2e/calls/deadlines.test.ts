@@ -1,8 +1,9 @@
 // Tests deadlines over real links. The nodes are in this process, so that the test can count what they still hold.
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, isSkeinError, type JoinHandle, type Runtime } from "skein";
+import { advance, pause, resume } from "skein/sync";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import {
 	ancestor,
@@ -14,8 +15,10 @@ import {
 	timeLeft,
 	timesOfFamily,
 } from "../fixtures/families.js";
-import { spin } from "../fixtures/functions.js";
+import { blockUntil, spin } from "../fixtures/functions.js";
 
+/** In milliseconds. It is longer than a test may take, so it ends only when the test skips it. */
+const TIMEOUT = 600_000;
 const directory = mkdtempSync(join(tmpdir(), "skein-deadlines-"));
 let node: Runtime;
 let program: Runtime;
@@ -25,7 +28,8 @@ beforeEach(async () => {
 	rounds += 1;
 	node = await createRuntime({
 		transport: `unix://${join(directory, String(rounds))}`,
-		node: { name: "node" },
+		// A skipped timeout must not end a blocked thread.
+		node: { name: "node", stopGrace: "1h" },
 		pool: { threads: 1 },
 	});
 	program = await createRuntime({
@@ -48,6 +52,11 @@ const codeOf = (handle: JoinHandle<unknown>): PromiseLike<string> =>
 	);
 async function untilIdle(): Promise<void> {
 	while (node.metrics().running > 0 || node.metrics().pending > 0) await turn();
+}
+async function skipTimeout(): Promise<void> {
+	pause();
+	await advance(TIMEOUT);
+	resume();
 }
 
 describe("10,000 deadlines of a millisecond against a task that sleeps", () => {
@@ -74,11 +83,11 @@ describe("10,000 deadlines of a millisecond against a task that sleeps", () => {
 
 describe("a task's deadline", () => {
 	it("is what its children have at most, and less where they have a limit of their own (W76)", async () => {
-		const [own, inherited, limited] = await program.place().withTimeout(20_000).spawnFn(timesOfFamily);
-		expect(own).toBeLessThanOrEqual(20_000);
+		const [own, inherited, limited] = await program.place().withTimeout(TIMEOUT).spawnFn(timesOfFamily);
+		expect(own).toBeLessThanOrEqual(TIMEOUT);
 		expect(inherited).toBeGreaterThan(0);
 		expect(inherited).toBeLessThanOrEqual(own!);
-		expect(limited).toBeLessThanOrEqual(500);
+		expect(limited).toBeLessThanOrEqual(TIMEOUT / 2);
 	});
 
 	it("is unknown where nobody set one", async () => {
@@ -86,11 +95,15 @@ describe("a task's deadline", () => {
 	});
 
 	it("may stand in the configuration of the node, for the calls of tasks, too", async () => {
-		const functions = { "skein-e2e/timeLeft": { timeout: "3s" } };
+		const functions = { "skein-e2e/timeLeft": { timeout: TIMEOUT } };
 		const configured = await createRuntime({ functions, node: { name: "configured" }, pool: { threads: 1 } });
+		await configured.spawnFn(countsHere);
+		const start = performance.now();
 		const [own, inherited] = await configured.spawnFn(timesOfFamily);
 		expect(own).toBeUndefined();
-		expect(inherited).toBeGreaterThan(2_000);
+		// A deadline may be rounded each time it is passed on.
+		expect(inherited).toBeGreaterThanOrEqual(TIMEOUT - (performance.now() - start) - 10);
+		expect(inherited).toBeLessThanOrEqual(TIMEOUT);
 		await configured.shutdown();
 	});
 
@@ -98,8 +111,8 @@ describe("a task's deadline", () => {
 		const hog = program.spawnFn(spin, 60);
 		// These calls fill the queue that a thread gets in advance.
 		const fill = Array.from({ length: 20 }, () => program.spawnFn(spin, 5));
-		const left = await program.place().withTimeout(5_000).spawnFn(timeLeft);
-		expect(left).toBeLessThan(5_000 - 60);
+		const left = await program.place().withTimeout(TIMEOUT).spawnFn(timeLeft);
+		expect(left).toBeLessThan(TIMEOUT - 60);
 		await Promise.all([hog, ...fill]);
 	});
 
@@ -110,8 +123,11 @@ describe("a task's deadline", () => {
 
 	it("ends its children and lets it make no more", async () => {
 		await program.spawnFn(timeLeft);
-		const handle = program.place().withTimeout(2_000).spawnFn(outlivesItsTime);
-		expect(await codeOf(handle)).toBe("SKEIN_TASK_DEADLINE");
+		const handle = program.place().withTimeout(TIMEOUT).spawnFn(outlivesItsTime);
+		const code = codeOf(handle);
+		await expect.poll(async () => await program.spawnFn(countsHere)).toEqual({ started: 1, stopped: 0 });
+		await skipTimeout();
+		expect(await code).toBe("SKEIN_TASK_DEADLINE");
 		await untilIdle();
 		const [first, second] = await program.spawnFn(lateCodes);
 		// The deadline of the child and the end of the parent come at the same moment, so either may be reported.
@@ -121,11 +137,15 @@ describe("a task's deadline", () => {
 
 	it("settles the handle on time although the task holds its thread, and says that it is a deadline", async () => {
 		await program.spawnFn(timeLeft);
-		const handle = program.place().withTimeout(1_000).spawnFn(spin, 4_000);
+		const [begun, end] = [join(directory, "begun"), join(directory, "end")];
+		const code = codeOf(program.place().withTimeout(TIMEOUT).spawnFn(blockUntil, begun, end));
 		const after = program.spawnFn(timeLeft);
-		expect(await codeOf(handle)).toBe("SKEIN_TASK_DEADLINE");
+		await expect.poll(() => [existsSync(begun), node.metrics().running]).toEqual([true, 2]);
+		await skipTimeout();
+		expect(await code).toBe("SKEIN_TASK_DEADLINE");
 		expect(after.isFinished()).toBe(false);
 		expect(node.metrics().running).toBe(2);
+		writeFileSync(end, "");
 		await after;
 		expect(node.metrics().running).toBe(0);
 	});
@@ -138,13 +158,17 @@ describe("a task's deadline", () => {
 		});
 		await program.spawnFn(timeLeft);
 		await other.place().withNodeSelector({ at: "other" }).spawnFn(timeLeft);
-		const brief = program.place().withTimeout(1_000);
-		const handle = brief.spawnFn(ancestor, { at: ["other"], spins: 2_000 });
+		const gate = join(directory, "gate");
+		const limited = program.place().onNode("node").withTimeout(TIMEOUT);
+		const handle = limited.spawnFn(ancestor, { at: ["other"], blocksUntil: gate });
+		const code = codeOf(handle);
 		while (other.metrics().running === 0) await turn();
 		handle.abort();
-		expect(await codeOf(handle)).toBe("SKEIN_TASK_CANCELLED");
+		await expect.poll(() => other.metrics().running).toBe(0);
+		await skipTimeout();
+		expect(await code).toBe("SKEIN_TASK_CANCELLED");
 		expect(node.metrics().running).toBe(1);
-		expect(other.metrics().running).toBe(0);
+		writeFileSync(gate, "");
 		await untilIdle();
 		await other.shutdown();
 	});
