@@ -1,12 +1,21 @@
 // Tests how a command and a program label, taint, cordon and drain running nodes.
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type CommandResult, runCommand } from "../../support/run-command.js";
 import { CLI, type NodeProcess, startNode } from "../../support/start-node.js";
-import { add, holdThread, sleep, stoppable, stuckAtFirst, untilAborted, whereAmI } from "../fixtures/functions.js";
+import {
+	add,
+	holdThread,
+	sleep,
+	stoppable,
+	stoppableUntil,
+	stuckAtFirst,
+	untilAborted,
+	whereAmI,
+} from "../fixtures/functions.js";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-manage-"));
 let nodes: NodeProcess[];
@@ -39,6 +48,24 @@ const where = async (count: number): Promise<string[]> => {
 	const runs = await Promise.all(Array.from({ length: count }, () => program.spawnFn(whereAmI)));
 	return [...new Set(runs.map(({ node }) => node))].sort();
 };
+
+/**
+ * Starts three calls on each node, and waits until they have begun. The other node is tainted meanwhile, because it
+ * would take over the calls that a slow node has not begun.
+ */
+async function startOnBoth<T>(spawn: () => T): Promise<T[]> {
+	const handles: T[] = [];
+	for (const other of ["b", "a"]) {
+		await program.changeNode(other, { addTaints: [{ key: "aside", effect: "NoSchedule" }] });
+		await until(() => seen(other).taints.length === 1);
+		handles.push(spawn(), spawn(), spawn());
+		// The only thread of the node begins calls in order.
+		await program.spawnFn(whereAmI);
+		await program.changeNode(other, { removeTaints: [{ key: "aside" }] });
+		await until(() => seen(other).taints.length === 0);
+	}
+	return handles;
+}
 
 describe("skein label and taint", () => {
 	it("change what calls may ask of a running node, and a call that waited for it runs", async () => {
@@ -79,9 +106,9 @@ describe("skein label and taint", () => {
 
 describe("a NoExecute taint", () => {
 	it("stops what runs there; idempotent calls are made again elsewhere, others are lost and say why", async () => {
-		const again = Array.from({ length: 6 }, () => program.spawnFn(stoppable, 6_000));
-		const lost = Array.from({ length: 6 }, () => program.spawnFn(untilAborted));
-		await begun();
+		const gate = join(folder, "tainted");
+		const again = await startOnBoth(() => program.spawnFn(stoppableUntil, gate));
+		const lost = await startOnBoth(() => program.spawnFn(untilAborted));
 		const onA = lost.filter(({ node }) => node === "a");
 		expect(onA.length).toBeGreaterThan(0);
 		await program.changeNode("a", { addTaints: [{ key: "broken", effect: "NoExecute" }] });
@@ -89,6 +116,7 @@ describe("a NoExecute taint", () => {
 			expect(await handle.outcome()).toEqual({ status: "lost", mayHaveRun: true });
 			await expect(handle).rejects.toThrow(/node a has the taint broken:NoExecute/);
 		}
+		writeFileSync(gate, "");
 		const runs = await Promise.all(again);
 		expect(new Set(runs.map(({ node }) => node))).toEqual(new Set(["b"]));
 		expect(runs.some(({ attempt }) => attempt === 1)).toBe(true);
@@ -176,10 +204,11 @@ describe("skein cordon, drain and uncordon", () => {
 	});
 
 	it("stop what still runs when its grace is over", async () => {
-		const handles = Array.from({ length: 6 }, () => program.spawnFn(stoppable, 6_000));
-		await begun();
+		const gate = join(folder, "drained");
+		const handles = await startOnBoth(() => program.spawnFn(stoppableUntil, gate));
 		expect(handles.some(({ node }) => node === "a")).toBe(true);
 		expect((await skein("drain", "a", "--grace", "100ms")).code).toBe(0);
+		writeFileSync(gate, "");
 		const runs = await Promise.all(handles);
 		expect(new Set(runs.map(({ node }) => node))).toEqual(new Set(["b"]));
 		await skein("uncordon", "a");
