@@ -1,9 +1,22 @@
 // Tests all placement options with two nodes in other processes: rules about other calls, priorities, preemption, and
 // how long a call waits.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { clusterOf, type TestCluster } from "../../support/cluster-of.js";
-import { add, askNode, careful, leadGang, sleep, stoppable, waitForMars, whereAmI } from "../fixtures/functions.js";
+import {
+	add,
+	askNode,
+	careful,
+	leadGang,
+	sleep,
+	stoppable,
+	stoppableUntil,
+	waitForMars,
+	whereAmI,
+} from "../fixtures/functions.js";
 
 let cluster: TestCluster;
 let program: Runtime;
@@ -22,6 +35,14 @@ async function until(isTrue: () => boolean): Promise<void> {
 	while (!isTrue()) await new Promise((turn) => setImmediate(turn));
 }
 
+/** A call of `stoppableUntil` with this file runs until the gate is opened. */
+function createGate(): { readonly file: string; open(): void } {
+	const folder = mkdtempSync(join(tmpdir(), "skein-placement-"));
+	onTestFinished(() => rmSync(folder, { recursive: true }));
+	const file = join(folder, "open");
+	return { file, open: () => writeFileSync(file, "") };
+}
+
 describe("calls that go by what runs", () => {
 	it("lie evenly over zones, each seeing those before it", async () => {
 		const spread = { topologyKey: "zone", maxSkew: 1, whenUnsatisfiable: "DoNotSchedule" } as const;
@@ -31,12 +52,14 @@ describe("calls that go by what runs", () => {
 	});
 
 	it("stay near those that they want to be near, and away from others", async () => {
-		const db = program.place().inZone("eu-2").withLabels({ app: "db" }).spawnFn(sleep, 300);
+		const gate = createGate();
+		const db = program.place().inZone("eu-2").withLabels({ app: "db" }).spawnFn(stoppableUntil, gate.file);
 		const selector = { labels: "app=db" };
 		const near = program.place().withCallAffinity({ required: [{ topologyKey: "zone", selector }] });
 		const away = program.place().withCallAntiAffinity({ required: [{ topologyKey: "zone", selector }] });
 		expect(await nodesOf([near.spawnFn(whereAmI), near.spawnFn(whereAmI)])).toEqual(["b", "b"]);
 		expect(await nodesOf([away.spawnFn(whereAmI), away.spawnFn(whereAmI)])).toEqual(["a", "a"]);
+		gate.open();
 		await db;
 	});
 
@@ -46,8 +69,10 @@ describe("calls that go by what runs", () => {
 			.place()
 			.inZone("eu-1")
 			.withCallAntiAffinity({ required: [{ topologyKey: "zone", selector }] });
-		const guard = alone.spawnFn(sleep, 300);
+		const gate = createGate();
+		const guard = alone.spawnFn(stoppableUntil, gate.file);
 		expect(new Set(await nodesOf(Array.from({ length: 8 }, () => program.spawnFn(whereAmI))))).toEqual(new Set(["b"]));
+		gate.open();
 		await guard;
 	});
 
@@ -126,7 +151,8 @@ describe("calls that wait", () => {
 
 	it("for longer than they may fail, and say what they waited for", async () => {
 		const held = program.place().inZone("eu-1").withResources({ slots: 2 });
-		const first = held.spawnFn(sleep, 400);
+		const gate = createGate();
+		const first = held.spawnFn(stoppableUntil, gate.file);
 		await until(() => first.node === "a");
 		const waits = held.withPendingTimeout("50ms").spawnFn(add, 1, 1);
 		await expect(waits).rejects.toMatchObject({
@@ -135,6 +161,7 @@ describe("calls that wait", () => {
 				/no node accepted it within 50 ms: 0\/3 nodes fit: .*lack slots \(need 2, have 0\)/,
 			),
 		});
+		gate.open();
 		await first;
 		expect(program.metrics().pending).toBe(0);
 	});
@@ -181,13 +208,15 @@ describe("a call of higher priority", () => {
 
 	it("takes the place of one that may be stopped, which is made again when there is room", async () => {
 		const all = program.place().inZone("eu-2").withResources({ slots: 2 });
-		const low = all.withPriority(1).preemptible().spawnFn(stoppable, 2_000);
+		const gate = createGate();
+		const low = all.withPriority(1).preemptible().spawnFn(stoppableUntil, gate.file);
 		// The only thread of the node begins calls in order. A call that is stopped before it has begun makes no second
 		// attempt.
 		await program.place().inZone("eu-2").spawnFn(add, 1, 1);
 		await until(() => free("b") === 0);
 		const high = all.withPriority(9).spawnFn(whereAmI);
 		expect((await high).node).toBe("b");
+		gate.open();
 		expect(await low).toEqual({ node: "b", attempt: 1 });
 	});
 
