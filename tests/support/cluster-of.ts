@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startNatsServer } from "@skein/testkit";
 import { createRuntime, type Runtime, type SkeinConfig } from "skein";
+import { vi } from "vitest";
 import { type NodeProcess, startNode } from "./start-node.js";
 
 export type TransportName = "memory" | "unix" | "tcp" | "nats";
@@ -62,6 +63,8 @@ export async function clusterOf(
 		...(server === undefined ? { discovery: { static: seeds } } : { transport: server.uri }),
 		...config,
 	});
+	// A runtime waits only a second for further nodes once it has met one.
+	await vi.waitUntil(() => ["a", "b"].every((name) => program.nodes().some((node) => node.name === name)), 60_000);
 	return {
 		missing: undefined,
 		program,

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type JoinHandle, type Runtime } from "skein";
 import { type Shared, share } from "skein/objects";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { installedSkein } from "../../support/install-outside.js";
 import { runCommand } from "../../support/run-command.js";
 import { fixture, type NodeProcess, REGISTER, startNode } from "../../support/start-node.js";
@@ -27,6 +27,10 @@ const numbers = Float64Array.from({ length: 700_000 }, (_, i) => i % 10);
 const SUM = 3_150_000;
 const gone = { code: "SKEIN_OBJECT_GONE" };
 
+/** A runtime waits only a second for further nodes once it has met one. */
+const untilMet = (runtime: Runtime, nodes: readonly NodeProcess[]): Promise<unknown> =>
+	vi.waitUntil(() => runtime.nodes().length > nodes.length, 60_000);
+
 describe.each(["on threads of the program", "over unix", "over tcp"])("a shared value %s", (where) => {
 	let nodes: NodeProcess[] = [];
 	let runtime: Runtime;
@@ -39,6 +43,7 @@ describe.each(["on threads of the program", "over unix", "over tcp"])("a shared 
 			pool: { threads: nodes.length === 0 ? 2 : 0 },
 			discovery: { static: nodes.map(({ address }) => address) },
 		});
+		await untilMet(runtime, nodes);
 	});
 	afterAll(async () => {
 		await runtime.shutdown();
@@ -135,6 +140,7 @@ it("calls prefer the node that has the value while it has a thread free, and go 
 	const nodes = await Promise.all(["one", "two", "three"].map(start));
 	const discovery = { static: nodes.map(({ address }) => address) };
 	await using runtime = await createRuntime({ pool: { threads: 0 }, discovery });
+	await untilMet(runtime, nodes);
 	await using model = await runtime.run(() => share(numbers));
 	const { node } = await runtime.place().onNode("two").spawnFn(addUp, model, 1);
 	const places: string[] = [node];
