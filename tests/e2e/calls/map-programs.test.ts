@@ -139,6 +139,18 @@ await change({ sum: 0 });`);
 	expect(stderr).not.toMatch(/spawnMap\(\S*read/);
 });
 
+it("warns of a changed variable although the program ends before the thread's next tick", async () => {
+	const { stderr } = await run(`import { spawnMap } from "skein";
+function add(totals: { sum: number }, n: number) {
+	if (n === 2) process.nextTick(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10_000));
+	return (totals.sum += n);
+}
+async function change(totals: { sum: number }) { return await spawnMap((n) => add(totals, n), [1, 2], { chunk: 2 }); }
+await change({ sum: 0 });
+process.exit();`);
+	expect(stderr).toContain("has changed a variable that it captured");
+});
+
 it("loses nothing that its input emits while the runtime starts", async () => {
 	const { stdout } = await run(`import { createInterface } from "node:readline";
 import { Readable } from "node:stream";

@@ -5,6 +5,7 @@
  * Comparing means encoding again. So it happens after the 1st, 4th, 16th, … chunk, and only up to a number of bytes.
  */
 import { ByteWriter, encodeValue } from "@skein/codec";
+import { warnAtOnce } from "../disposal.js";
 
 const MAX_COMPARED_BYTES = 2 * 1024 * 1024;
 
@@ -34,9 +35,9 @@ export class ChangeCheck {
 		if (this.#comparedBytes + original.length > MAX_COMPARED_BYTES) this.#original = undefined;
 		if (tryEncode(this.#values)?.equals(original)) return;
 		warned.add(id);
-		process.emitWarning(
+		warnAtOnce(
+			"SKEIN_MAP_INVALID",
 			`spawnMap(${id}) has changed a variable that it captured. The items of a thread share one copy, so some of them see the change, and the caller does not; return the change as a result, change a structuredClone() of the variable, or keep a cache in a threadLocal()`,
-			{ type: "SkeinWarning", code: "SKEIN_MAP_INVALID" },
 		);
 	}
 }
