@@ -9,8 +9,6 @@ import { countDeadLetter } from "./home-calls.js";
 import { recordOwnTell } from "./identity/early-crashes.js";
 import { countSentTell } from "./identity/sent-tells.js";
 
-/** For how many milliseconds a stopping node waits without any of its tells arriving. Their receivers may be moving to a node that has just started. */
-const FLUSH_TIMEOUT_MS = 10_000;
 const POLL_MS = 10;
 
 /** By the clocks of their nodes, because simulated nodes share a thread. */
@@ -46,17 +44,14 @@ export function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: st
 	});
 }
 
-/** Resolves with true when the tells that were sent from this thread have arrived, or with false after the timeout, which is logged. */
+/**
+ * Resolves with true when the tells that were sent from this thread have arrived. Its deadline is the end of the node's grace period, at
+ * which the node counts the rest with `abandonTells`, and ends this task.
+ */
 export async function flushTells(task: RunningTask): Promise<boolean> {
 	const { clock } = task;
 	const here = pending.get(clock) ?? { count: 0 };
-	let [fewest, since] = [here.count, clock.now()];
-	while (here.count > 0 && clock.now() - since < FLUSH_TIMEOUT_MS && !task.aborted) {
-		await wait(clock, POLL_MS);
-		if (here.count < fewest) [fewest, since] = [here.count, clock.now()];
-	}
-	if (here.count > 0)
-		task.log(`node ${task.node} is shutting down, and ${here.count} of its tells may not have arrived`);
+	while (here.count > 0 && !task.aborted) await wait(clock, POLL_MS);
 	return here.count === 0;
 }
 

@@ -77,6 +77,8 @@ const MACHINE = { clock: callClock, random: realRandom, functions: realmFunction
 export class Runtime implements AsyncDisposable {
 	/** @internal True if `shutdown` has warned of data that was lost. */
 	hasLostData = false;
+	/** @internal The count in `metrics()`. Reading it here does not query services, which may be closed. */
+	deadLetters = 0;
 
 	/**
 	 * Returns the runtime that was entered with `run`, or else the default one, which reads the configuration and starts
@@ -101,7 +103,6 @@ export class Runtime implements AsyncDisposable {
 	#engine: Engine | undefined;
 	#servers: OpenServers | undefined;
 	#closing: Promise<void> | undefined;
-	#deadLetters = 0;
 
 	/** Use `createRuntime` instead. By default the environment is this machine. */
 	constructor(config: ResolvedConfig | Promise<ResolvedConfig>, environment?: Environment) {
@@ -317,7 +318,7 @@ export class Runtime implements AsyncDisposable {
 	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
 	countDeadLetter(): void {
-		this.#deadLetters += 1;
+		this.deadLetters += 1;
 	}
 
 	/** @internal What probes and scrapes ask of this node's services. Undefined while it starts. */
@@ -327,7 +328,7 @@ export class Runtime implements AsyncDisposable {
 
 	/** Returns a snapshot of this runtime's counters and gauges. */
 	metrics(): RuntimeMetrics {
-		return readMetrics(this.#engine, this.#deadLetters);
+		return readMetrics(this.#engine, this.deadLetters);
 	}
 
 	/**

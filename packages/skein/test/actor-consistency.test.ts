@@ -219,6 +219,17 @@ describe("a message", () => {
 		expect(warnings()).toContain(`${dropped} of the tells and topic values on this node were dropped`);
 	});
 
+	it("is handled if it is a tell, and the grace period of its node is long enough", () =>
+		run(async (cluster) => {
+			const order = actorOf(Order, "ann");
+			await order.notes();
+			for (let count = 0; count < 20; count += 1) tell(order).notesAfter(1_000);
+			await cluster.advance(100);
+			const node = cluster.runtimeOf("node-1")!;
+			await Promise.all([node.shutdown({ grace: "30s" }), cluster.advance("25s")]);
+			expect(node.metrics().deadLetters).toBe(0);
+		}));
+
 	it("is only counted if many tells are dropped at once", async () => {
 		const warnings = watchWarnings();
 		const log = vi.spyOn(console, "log").mockImplementation(() => undefined);

@@ -182,6 +182,32 @@ it("a node that stops waits for the tells of actors that have left it before", a
 	});
 });
 
+it.each([
+	[60_000, [1], 0],
+	[15_000, [], 1],
+])(
+	"a node that stops waits for a slow receiver as long as its grace period of %i ms",
+	async (grace, items, dropped) => {
+		const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		onTestFinished(() => warn.mockRestore());
+		await using cluster = await startCluster(3);
+		await cluster.program.run(async () => {
+			const [list, till] = [actorOf(List, "sales"), actorOf(Till, "ann")];
+			const [sender] = await separate(cluster, () => till.sell());
+			await list.delayCleanUp(20_000);
+			const stopped = stopActor(list);
+			await cluster.advance(100);
+			await till.sell();
+			const [node, { clock }] = [cluster.runtimeOf(sender)!, cluster.program];
+			const start = clock.now();
+			const ended = node.shutdown({ grace }).then(() => clock.now());
+			const [end] = await Promise.all([ended, stopped, cluster.advance("25s")]);
+			expect(Math.round((end - start) / 1_000)).toBe(Math.min(20, grace / 1_000));
+			expect([await list.read(), node.metrics().deadLetters]).toEqual([items, dropped]);
+		});
+	},
+);
+
 it("two moving actors that tell each other do not wait for each other", async () => {
 	await using cluster = await startCluster(2);
 	await cluster.program.run(async () => {

@@ -1,8 +1,9 @@
 // Tests actors by identity on real nodes, which keep their states in files.
+import type { ChildProcess } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ActorRef, actorOf, actorsOf, createRuntime } from "skein";
+import { type ActorRef, actorOf, actorsOf, createRuntime, tell } from "skein";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, startNode } from "../../support/start-node.js";
@@ -157,4 +158,37 @@ it("stays if its state cannot be saved, and `skein drain` and the stopping node 
 	expect(drained).toMatchObject({ code: 1, stderr: expect.stringContaining(`first is not drained, because ${count}`) });
 	expect([await cart.node(), await cart.read()]).toEqual(["first", ["pear"]]);
 	expect(await node.stop()).toBe(1);
+});
+
+it.each([
+	["drops tells exits with 1 and names their number", "hang", "1s", 1, "skein: node a dropped 3 messages to actors"],
+	["handles all tells exits with 0", "read", "1m", 0, /^$/],
+] as const)("a stopping node that %s", async (_, first, grace, code, message) => {
+	const folder = await mkdtemp(join(tmpdir(), "skein-carts-"));
+	onTestFinished(() => rm(folder, { recursive: true }));
+	const address = `unix://${join(folder, "a")}`;
+	const flags = ["--name", "a", "--transport", address, "--entry", fixture("carts.ts"), "--threads", "1"];
+	let node: ChildProcess | undefined;
+	let output = "";
+	const ended = runCommand(process.execPath, [CLI, "node", ...flags, "--grace", grace], {
+		env: { SKEIN_ACTORS_STORE: "memory:" },
+		onStart: (child) => (node = child),
+		onOutput: (all) => (output = all),
+	});
+	onTestFinished(() => void node?.kill("SIGKILL"));
+	await expect.poll(() => output, { timeout: 60_000 }).toContain("node a runs");
+	await using program = await createRuntime({ pool: { threads: 0 }, discovery: { static: [address] } });
+	await program.run(async () => {
+		const cart = actorOf(StuckCart, "ann");
+		await cart.add("pear");
+		tell(cart)[first]();
+		for (let count = 0; count < 3; count += 1) tell(cart).read();
+		if (first === "read") await cart.read();
+		else
+			await expect
+				.poll(async () => (await actorsOf(StuckCart).next()).value, { timeout: 60_000 })
+				.toMatchObject({ waiting: 4 });
+	});
+	node!.kill("SIGTERM");
+	expect(await ended).toMatchObject({ code, stderr: expect.stringMatching(message) });
 });

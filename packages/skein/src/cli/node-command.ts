@@ -99,12 +99,18 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	writeNodeLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
 	alive.close();
 	const chaosGrace = typeof flags.faults === "string" ? findStopGrace(flags.faults, name) : undefined;
+	const { deadLetters } = runtime;
 	// If the process that started this one has ended, nobody waits for the running calls.
 	await runtime.shutdown({ grace: told === "disconnect" ? 0 : (chaosGrace ?? callGrace) });
 	await heard;
 	if (chaosGrace !== undefined) return EXIT_RESTART;
-	return runtime.hasLostData ? 1 : 0;
+	const dropped = runtime.deadLetters - deadLetters;
+	if (dropped > 0) say("error", describeDropped(name, dropped));
+	return runtime.hasLostData || dropped > 0 ? 1 : 0;
 }
+
+const describeDropped = (node: string, count: number): string =>
+	`skein: node ${node} dropped ${count} ${count === 1 ? "message" : "messages"} to actors while it was shutting down, and exits with 1. Give it a longer --grace, and keep another node running for the receivers`;
 
 /** With a terminal, SIGHUP says that it was closed, and ends the node. */
 const hasTerminal = (): boolean => [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
