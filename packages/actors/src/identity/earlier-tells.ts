@@ -5,7 +5,7 @@
  * E2  a new owner gets the reports before the directory entries, so before it activates anything.
  * E3  a report only says whom to ask. So it is not withdrawn when the tells arrive, but expires.
  */
-import { type Timer, wait } from "@skein/kernel";
+import { errorMessage, type Timer, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { NodeNames } from "./node-names.js";
 import { retryWithOwner } from "./retry-with-owner.js";
@@ -88,7 +88,19 @@ export class EarlierTells implements ReportHandlers {
 		const all = [...this.#retained.values()].flat().map(({ report }) => report);
 		const reports = all.filter(({ actor, host }) => host === self && owns(actor));
 		// A failure must not keep the owner from its entries. It costs at most the order of these tells.
-		if (reports.length > 0) await this.#send(owner, reports).catch(() => undefined);
+		if (reports.length > 0) await this.#send(owner, reports).catch((error) => this.#warn(owner, reports, error));
+	}
+
+	#warn(owner: string, reports: readonly TellsReport[], error: unknown): void {
+		const [from, to] = [this.#nodes.self, owner].map((instance) => this.#nodes.nameOf(instance));
+		// An owner that is gone activates nothing, and the next one asks again.
+		if (to === undefined) return;
+		const { size } = new Set(reports.map(({ actor }) => actor));
+		const what = `the tells that ${size} keyed ${size === 1 ? "actor" : "actors"} had in flight at deactivation`;
+		process.emitWarning(
+			`node ${from} could not notify node ${to} of ${what}: ${errorMessage(error)}. The tells are not dropped, but messages of the next activations may overtake them`,
+			{ type: "SkeinWarning" },
+		);
 	}
 
 	async #send(owner: string, reports: readonly TellsReport[]): Promise<void> {
