@@ -11,7 +11,7 @@ import {
 import type { Unsaved } from "../actor-call.js";
 import type { ActorAddress } from "../home-actor.js";
 import type { Entry, OwnerResponse, Spot } from "./directory.js";
-import { identityOf } from "./identity.js";
+import { checkAccess, identityOf } from "./identity.js";
 import type { TellsReport } from "./tell-reports.js";
 
 /** A request to locate an actor. */
@@ -99,7 +99,7 @@ const here = (): IdentityHandlers => currentService<HasIdentities>().identities(
 
 /** Refuses a caller that may not call the class of the actor. */
 function hereFor(id: string): IdentityHandlers {
-	currentCaller().checkCall(identityOf(id)?.entry ?? id);
+	checkAccess(id);
 	return here();
 }
 
@@ -175,7 +175,7 @@ export const vacateNode = distributed(
 	{ id: "skein/actors/vacate", ...service },
 	(grace?: number): Promise<Unsaved | undefined> => {
 		const { ids } = here();
-		for (const id of ids) hereFor(id);
+		for (const id of ids) checkAccess(id);
 		return here().departures.vacate(ids, grace);
 	},
 );

@@ -1,5 +1,6 @@
 /** The identity of an actor is its class and its key. Its id consists of both, so they can be read from the id. */
 import { SkeinError } from "@skein/kernel";
+import { currentCaller } from "@skein/runtime/seam";
 import type { ActorEntry } from "../actor-call.js";
 import { learnClass } from "../actor-call.js";
 
@@ -27,6 +28,9 @@ export function identityOf(id: string): Identity | undefined {
 	const end = id.indexOf("\n");
 	return end < 0 ? undefined : { entry: id.slice(0, end), key: id.slice(end + 1) };
 }
+
+/** Refuses the current caller if it may not call the class of that keyed actor. */
+export const checkAccess = (id: string): void => currentCaller().checkCall(identityOf(id)?.entry ?? id);
 
 /** Returns the entry function through which threads handle requests for that keyed actor. */
 export const entryOf = (id: string): ActorEntry => learnClass(identityOf(id)!.entry).fn as ActorEntry;

@@ -1,14 +1,8 @@
 /** The service functions that carry reports of the tells which keyed actors had in flight when they ended. Releases before 0.4.0 lack them. */
 import { distributed } from "@skein/registry";
-import {
-	currentCaller,
-	currentService,
-	findCurrentTask,
-	type NodeService,
-	type RunningTask,
-} from "@skein/runtime/seam";
+import { currentService, findCurrentTask, type NodeService, type RunningTask } from "@skein/runtime/seam";
 import type { Spot } from "./directory.js";
-import { identityOf } from "./identity.js";
+import { checkAccess } from "./identity.js";
 
 /** The limit of each wait for the tells of an earlier activation, or for a report of them. */
 export const ARRIVAL_TIMEOUT_MS = 5_000;
@@ -40,7 +34,7 @@ interface HasReports extends NodeService {
 
 /** Refuses a caller that may not call the classes of the actors. */
 function hereFor(reports: readonly Pick<TellsReport, "actor">[]): ReportHandlers {
-	for (const { actor } of reports) currentCaller().checkCall(identityOf(actor)?.entry ?? actor);
+	for (const { actor } of reports) checkAccess(actor);
 	return currentService<HasReports>().identities(findCurrentTask()!).earlierTells;
 }
 

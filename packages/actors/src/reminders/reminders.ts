@@ -8,7 +8,7 @@ import { findMethod } from "../find-method.js";
 import { identityOf } from "../identity/identity.js";
 import { callLimits } from "../message-limits.js";
 import { outliveReader } from "../outlive-abort.js";
-import { refusal } from "../state/saved-fields.js";
+import { stateError } from "../state/state-errors.js";
 import { decodeState, encodeState } from "../state/state-record.js";
 import { cancelReminder, listReminders, setReminder } from "./reminder-calls.js";
 import type { Repetition, StoredReminder } from "./reminder-record.js";
@@ -120,5 +120,5 @@ const readable = (cell: ActorCell, { actor, method, number, due, repeat, args }:
 
 function checkIdentity(id: string): void {
 	if (identityOf(id) === undefined)
-		throw refusal("only keyed actors can have reminders; get one with actorOf(Class, key)");
+		throw stateError("only keyed actors can have reminders; get one with actorOf(Class, key)");
 }

@@ -10,8 +10,9 @@ import { callHere } from "@skein/runtime/seam";
 import { outliveReader } from "../outlive-abort.js";
 import { type Fields, findFields } from "./find-fields.js";
 import { isLog, type LogRecord, VERSION } from "./log-record.js";
-import { refusal, type SavedField } from "./saved-fields.js";
+import type { SavedField } from "./saved-fields.js";
 import { deleteState, loadState, saveState } from "./state-calls.js";
+import { stateError } from "./state-errors.js";
 import { decodeState, encodeState } from "./state-record.js";
 
 /** The event-sourced state of a keyed actor. `actorLog` creates it. */
@@ -137,7 +138,7 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 			if (stored === undefined)
 				throw this.#record!.earlier.includes(name)
 					? unreadable("lost some events of this log")
-					: refusal("the log was cleared while its events were being read");
+					: stateError("the log was cleared while its events were being read");
 			for (const event of stored) yield decodeState(event) as E;
 		}
 		for (const event of events) yield decodeState(event) as E;
@@ -145,7 +146,7 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 
 	#requireFields(): Fields {
 		if (this.#fields !== undefined) return this.#fields;
-		throw refusal("only keyed actors can save events; get one with actorOf(Class, key)");
+		throw stateError("only keyed actors can save events; get one with actorOf(Class, key)");
 	}
 
 	#apply(event: Uint8Array): void {

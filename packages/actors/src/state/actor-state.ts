@@ -4,7 +4,8 @@ import type { ActorCell } from "../actor-cell.js";
 import { type CompactBytes, compact, expand } from "./compact-bytes.js";
 import { type Fields, findFields } from "./find-fields.js";
 import { isLog } from "./log-record.js";
-import { fieldsOf, refusal, type SavedField } from "./saved-fields.js";
+import { fieldsOf, type SavedField } from "./saved-fields.js";
+import { stateError } from "./state-errors.js";
 import { decodeState, encodeState } from "./state-record.js";
 import { type ActorStateOptions, checkVersion } from "./state-version.js";
 
@@ -160,7 +161,7 @@ class UnsavedState<T> implements ActorState<T> {
 	}
 
 	save(): Promise<void> {
-		return Promise.reject(refusal("only keyed actors can save their state; get one with actorOf(Class, key)"));
+		return Promise.reject(stateError("only keyed actors can save their state; get one with actorOf(Class, key)"));
 	}
 
 	async clear(): Promise<void> {

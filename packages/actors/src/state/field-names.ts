@@ -1,5 +1,4 @@
 /** Finds the names of the fields under which an actor's states are saved. */
-import { SkeinError } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { ActorCell, ActorTurn } from "../actor-cell.js";
@@ -9,12 +8,6 @@ import type { VersionedValue } from "./state-version.js";
 
 /** The names of the fields that the actors of a class save, in their order. */
 export const knownNames: WeakMap<ActorClass, readonly string[]> = new WeakMap();
-
-export const unnamedError = ({ name }: ActorCell): SkeinError =>
-	new SkeinError(
-		"SKEIN_ACTOR_STATE",
-		`${name}: an actor with several states saves them under their field names, so each must be an instance field that is set during construction and does not start with #`,
-	);
 
 /** Returns the value with this name, or the only value of a record without names. */
 export function findValue({ only, named, versions }: SavedParts, name: string | undefined): VersionedValue | undefined {

@@ -3,7 +3,8 @@ import { SkeinError } from "@skein/kernel";
 import type { ActorCell } from "../actor-cell.js";
 import { identityOf } from "../identity/identity.js";
 import { type CompactBytes, compact } from "./compact-bytes.js";
-import { findValue, knownNames, unnamedError } from "./field-names.js";
+import { findValue, knownNames } from "./field-names.js";
+import { unnamedError } from "./state-errors.js";
 import { readRecord, type SavedParts } from "./state-record.js";
 import { type ActorStateOptions, migrateValue, type VersionedValue } from "./state-version.js";
 

@@ -15,10 +15,11 @@ import { doubt } from "../identity/doubts.js";
 import { type Identity, identityOf } from "../identity/identity.js";
 import { outliveReader } from "../outlive-abort.js";
 import { type CompactBytes, compact, expand } from "./compact-bytes.js";
-import { knownNames, nameIn, unnamedError, withTrialCell } from "./field-names.js";
+import { knownNames, nameIn, withTrialCell } from "./field-names.js";
 import { LoadedRecord, MisreadState } from "./loaded-record.js";
 import { queueUnlessNested, runChange } from "./nested-writes.js";
 import { loadState } from "./state-calls.js";
+import { unnamedError } from "./state-errors.js";
 import { nameOf, writeRecord } from "./state-record.js";
 import type { ActorStateOptions, VersionedValue } from "./state-version.js";
 import { type Refusal, refusalError } from "./store-refusals.js";
@@ -303,5 +304,3 @@ export class SavedFields {
 		else if ((found.value?.revision ?? 0) !== this.#revision) void this.#cell.stop(false, task);
 	}
 }
-
-export const refusal = (why: string): SkeinError => new SkeinError("SKEIN_ACTOR_STATE", why);
