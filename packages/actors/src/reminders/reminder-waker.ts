@@ -1,8 +1,7 @@
 /**
  * Decides which shards of reminders this node fires, and notifies other nodes of new reminders.
  *
- * Version 1 is shared among all nodes, as 0.3.0 does it, and version 2 among those that know it. While a node of 0.3.0 is a member, reminders
- * that do not repeat are stored in version 1, because their actors may move there.
+ * Version 1 is shared among all nodes, as 0.3.0 does it, and version 2 among those that know it.
  */
 import type { Clock, Timer } from "@skein/kernel";
 import { findFunctionById } from "@skein/registry";
@@ -24,6 +23,7 @@ import { RETRY_MS, ReminderDelivery, relativeModule } from "./reminder-delivery.
 import { nameOfPage, type Page, pageOf, SHARDS, type StoredReminder } from "./reminder-record.js";
 import { POLL_MS, ReminderShard, type ShardOptions } from "./reminder-shard.js";
 import type { StoredReminders } from "./stored-reminders.js";
+import { VersionChoice } from "./version-choice.js";
 
 /** After these events, the cluster has the same nodes as before. */
 const NO_CHANGE: ReadonlySet<string> = new Set(["suspected", "changed", "replaced", "moved"]);
@@ -35,6 +35,7 @@ export class ReminderWaker implements Waker {
 	readonly #stored: StoredReminders;
 	/** The nodes that know each version. */
 	readonly #nodes: Readonly<Record<1 | 2, NodeNames>>;
+	readonly #version: VersionChoice;
 	readonly #mayOpen: () => boolean;
 	readonly #shards: readonly ReminderShard[];
 	#timer: Timer | undefined;
@@ -47,6 +48,7 @@ export class ReminderWaker implements Waker {
 		this.#stored = stored;
 		this.#mayOpen = mayOpen;
 		this.#nodes = { 1: new NodeNames(runtime, REMIND), 2: new NodeNames(runtime, POLL_BUCKET) };
+		this.#version = new VersionChoice(this.#clock, () => this.#findOldNodes());
 		this.delivery = new ReminderDelivery(runtime);
 		const options: ShardOptions = {
 			stored,
@@ -65,8 +67,7 @@ export class ReminderWaker implements Waker {
 	async add(reminder: StoredReminder): Promise<number> {
 		const { actor, repeat, module } = reminder;
 		const due = repeat === undefined ? reminder.due : nextDue(repeat, reminder.due);
-		const current = new Set(this.#nodes[2].members());
-		const version = repeat !== undefined || this.#nodes[1].members().every((node) => current.has(node)) ? 2 : 1;
+		const version = repeat === undefined ? this.#version.choose() : 2;
 		await this.#stored.set({ ...reminder, due, module: version === 1 ? module : relativeModule(module) }, version);
 		void this.#notify(actor, version);
 		return due;
@@ -123,8 +124,17 @@ export class ReminderWaker implements Waker {
 	/** Shards get other owners when members join and leave. */
 	async #watch(): Promise<void> {
 		await this.#runtime.settled;
-		void this.pollAll();
-		for await (const { kind } of this.#runtime.events()) if (!NO_CHANGE.has(kind)) void this.pollAll();
+		const onChange = (): void => {
+			this.#version.update();
+			void this.pollAll();
+		};
+		onChange();
+		for await (const { kind } of this.#runtime.events()) if (!NO_CHANGE.has(kind)) onChange();
+	}
+
+	#findOldNodes(): string[] {
+		const current = new Set(this.#nodes[2].members());
+		return this.#nodes[1].members().flatMap((node) => (current.has(node) ? [] : [this.#nodes[1].nameOf(node)!]));
 	}
 
 	#owned(): readonly ReminderShard[] {
