@@ -137,6 +137,8 @@ function sandboxCommand([file, args]: Command, { node, writes, gpus }: Sandbox):
 	}
 	const devices = gpus.length === 0 ? [] : [...GPU_FILES, ...gpus];
 	const files = ["--ro-bind", "/", "/", "--dev", "/dev", "--proc", "/proc", "--tmpfs", "/tmp", "--tmpfs", "/run"];
+	// The private directories would hide a program that is installed there.
+	if (/^\/(?:tmp|run)\//.test(file)) files.push("--ro-bind", file, file);
 	// This comes after /tmp, because the directory may be inside /tmp. The root directory is left out, because it would
 	// undo all restrictions.
 	const own = writes === undefined || writes === "/" ? [] : ["--bind", writes, writes];

@@ -229,6 +229,17 @@ it("a program in a sandbox writes in its directory alone, and reaches no network
 	server.close();
 });
 
+it("a program in the node's /tmp runs in a sandbox, which hides the rest of that directory", async (context) => {
+	context.skip(!existsSync("/usr/bin/bwrap"), "missing bubblewrap: not in /usr/bin");
+	const jobs = mkdtempSync("/tmp/skein-jobs-");
+	context.onTestFinished(() => rmSync(jobs, { recursive: true }));
+	for (const file of ["job", "other"]) writeFileSync(join(jobs, file), `#!/bin/sh\nls ${jobs}\n`, { mode: 0o755 });
+	await using local = await createRuntime({ processes: { allow: [`${jobs}/*`] }, pool: { threads: 1 } });
+	const run = local.place().spawnProcess(`${jobs}/job`, [], { sandbox: true });
+	expect(await text(run.stdout)).toBe("job\n");
+	expect(await run).toMatchObject({ code: 0 });
+});
+
 describe("what cannot be started is refused with its reason", () => {
 	const start = (program: string, options?: ProcessOptions): PromiseLike<unknown> =>
 		runtime.place().onNode("b").spawnProcess(program, [], options);
