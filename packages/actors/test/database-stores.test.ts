@@ -192,6 +192,18 @@ it("Redis: after a failover that leaves the connection open, states are saved on
 	await store.close();
 });
 
+it("Redis: the store sends no HELLO, which older servers and some proxies do not know", async (context) => {
+	if (redis.missing) context.skip(redis.missing);
+	const { createClient } = await import("redis" as string);
+	const admin = await createClient({ url: redis.uri }).connect();
+	await admin.configResetStat();
+	const store = await openRedisStore(redis.uri);
+	expect(await store.load("absent")).toBeUndefined();
+	await store.close();
+	expect(await admin.info("commandstats")).not.toContain("cmdstat_hello");
+	await admin.close();
+});
+
 it("Redis: a server that evicts keys is named in a warning, and a cluster in an error", async (context) => {
 	if (redis.missing) context.skip(redis.missing);
 	const { createClient } = await import("redis" as string);

@@ -103,7 +103,8 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 			});
 		});
 	const connect = async (): Promise<Client> => {
-		const client = createClient({ url: address, disableOfflineQueue: true, socket: SOCKET });
+		// By default, redis 6 sends HELLO, which older servers and some proxies do not know.
+		const client = createClient({ url: address, RESP: 2, disableOfflineQueue: true, socket: SOCKET });
 		// redis 4 would save states, and return them as strings that cannot be decoded.
 		if (typeof client.destroy !== "function") throw outdatedClient(address);
 		// Pending commands get the error.
