@@ -96,6 +96,8 @@ export class Member implements NodeView {
 	#own = 0;
 	#others = 0;
 	#busy = false;
+	/** Not part of the state, because an earlier state may still arrive on another link. */
+	#hasSaidGoodbye = false;
 	/** Each of these sets collects the members that changed since its owner emptied it. */
 	readonly #followers: readonly Set<Member>[];
 	readonly #ledger = new GroupLedger();
@@ -149,6 +151,7 @@ export class Member implements NodeView {
 	/** Records that its last link has ended while the node is alive. */
 	loseTouch(): void {
 		this.#touch();
+		this.#hasSaidGoodbye = false;
 		this.#hearState({ free: this.capacity, running: this.threads + this.#own, draining: false });
 	}
 
@@ -165,7 +168,7 @@ export class Member implements NodeView {
 	}
 
 	get draining(): boolean {
-		return this.#state.draining;
+		return this.#hasSaidGoodbye || this.#state.draining;
 	}
 
 	/** The number of calls there: unanswered ones of this node, and those of others at the node's last report. */
@@ -241,7 +244,7 @@ export class Member implements NodeView {
 			// A function that was registered during the handshake is reported twice. It keeps its first index.
 			this.#offer(message.functions.filter(({ id }) => !this.#offers.has(id)));
 		} else if (message.kind === "beat") this.beatPort = message.port;
-		else if (message.kind === "goodbye") this.#state = { ...this.#state, draining: true };
+		else if (message.kind === "goodbye") this.#hasSaidGoodbye = true;
 		else if (message.kind === "description") {
 			this.labels = message.node.labels;
 			this.taints = message.node.taints;
@@ -304,6 +307,7 @@ export class Member implements NodeView {
  */
 class Connection {
 	readonly #links: Link[] = [];
+	#goodbye: ControlMessage | undefined;
 
 	/** The link that calls use. */
 	get link(): Link | undefined {
@@ -312,6 +316,7 @@ class Connection {
 
 	add(link: Link): void {
 		this.#links.push(link);
+		if (this.#goodbye !== undefined) link.control(this.#goodbye);
 	}
 
 	remove(link: Link): void {
@@ -321,7 +326,11 @@ class Connection {
 
 	/** It does nothing if there is no link. */
 	tell(message: ControlMessage): void {
-		this.link?.control(message);
+		if (message.kind === "goodbye") {
+			// The peer's calls may use any link, and it must know why that one closes.
+			this.#goodbye = message;
+			for (const link of this.#links) link.control(message);
+		} else this.link?.control(message);
 	}
 
 	close(): Promise<unknown> {

@@ -216,8 +216,27 @@ describe("a peer", () => {
 		const { membership } = setUp();
 		const links = [linkTo("a"), linkTo("a"), linkTo("b")];
 		for (const link of links) membership.accept(link);
-		membership.broadcast({ kind: "goodbye", reason: "over" });
+		membership.broadcast({ kind: "state", state: { free: {}, running: 0, draining: false } });
 		expect(links.map(({ sent }) => sent.length)).toEqual([1, 0, 1]);
+	});
+
+	it("hears a goodbye on each link, also on a later spare, because its calls may travel on any of them", () => {
+		const { membership } = setUp();
+		const [late, ...links] = [linkTo("b"), linkTo("a"), linkTo("a"), linkTo("b")];
+		for (const link of links) membership.accept(link);
+		const goodbye = { kind: "goodbye", reason: "over" } as const;
+		membership.broadcast(goodbye);
+		membership.accept(late);
+		expect([...links, late].map(({ sent }) => sent)).toEqual(Array(4).fill([goodbye]));
+	});
+
+	it("stays draining after its goodbye, although an earlier state arrives later on another link", () => {
+		const { membership } = setUp();
+		for (const link of [linkTo("a"), linkTo("a")]) membership.accept(link);
+		const peer = membership.find("a")!;
+		membership.hear(peer, { kind: "goodbye", reason: "over" });
+		membership.hear(peer, { kind: "state", state: { free: {}, running: 3, draining: false } });
+		expect(peer).toMatchObject({ running: 3, draining: true });
 	});
 
 	it("changes the view by what it tells of itself (M2)", () => {
