@@ -144,8 +144,7 @@ describe("the command", () => {
 
 	it("splits a file into parts, of which some may be lost", async () => {
 		const out = join(folder, "parts");
-		mkdirSync(out);
-		const { stdout, stderr } = await run("split", `file:${join(folder, "large")}`, "--parts", "2+1", "--out", out);
+		const { stdout, stderr } = await run("split", "file:large", "--parts", "2+1", "--out", out);
 		const names = ["large.1", "large.2", "large.3", "large.manifest"];
 		expect([stderr, stdout]).toEqual(["", names.map((name) => `${join(out, name)}\n`).join("")]);
 		rmSync(join(out, "large.2"));

@@ -1,5 +1,5 @@
 /** Writes the parts of a file and their manifest into a directory, from which they can be copied to other machines. */
-import { open } from "node:fs/promises";
+import { mkdir, open } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { SkeinError } from "@skein/kernel";
 import { asFileError } from "../file-error.js";
@@ -11,7 +11,7 @@ import { parityBlocks } from "./reed-solomon.js";
 export interface SplitOptions {
 	/** How many parts are needed to read the file, and how many may be lost: `"4+2"`. */
 	readonly parts: string;
-	/** An existing directory. */
+	/** The directory, which is created if it is missing. */
 	readonly out: string;
 	/** A PEM file with the private key that signs the manifest. */
 	readonly key?: string;
@@ -29,7 +29,10 @@ export async function splitFile(address: string, { parts, out, key }: SplitOptio
 		);
 	const signer = key === undefined ? undefined : await readPrivateKey(key);
 	await using file = await openFile(address, { block: BLOCK_BYTES, limit: 2 * data * BLOCK_BYTES });
-	const name = join(out, basename(address));
+	await mkdir(out, { recursive: true }).catch((error: unknown) => {
+		throw asFileError(error, out);
+	});
+	const name = join(out, basename(address.replace(/^file:/, "")));
 	const paths = Array.from({ length: data + spare }, (_, i) => `${name}.${i + 1}`);
 	const hashes: string[] = [];
 	const parityHashes: string[] = [];
