@@ -3,7 +3,7 @@ import type { ChildProcess } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { fixture } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
@@ -29,6 +29,25 @@ it("actors by identity save when their program ends", async () => {
 	onTestFinished(() => void delete process.env.SKEIN_ACTORS_STORE);
 	expect([await run("visit"), await run("visit")]).toEqual([["1"], ["2"]]);
 	expect((await run("draft"))[0]).toMatch(/SKEIN_ACTOR_STATE_UNSAVED.* unsaved changes of 2 actors/);
+});
+
+it("a state with an actor reference does not count as changed after a deploy into another folder", async () => {
+	const app = `
+		import { actorOf, actorState } from "skein";
+		export class Person {
+			friend = actorState(null);
+			befriend(name) { return this.friend.update(() => actorOf(Person, name)); }
+			hasFriend() { return this.friend.value !== null; }
+		}
+		const ann = actorOf(Person, "ann");
+		if (!(await ann.hasFriend())) await ann.befriend("bob");
+		else console.log("has a friend");`;
+	using before = userProject({ "app.js": app });
+	using after = userProject({ "app.js": app });
+	vi.stubEnv("SKEIN_ACTORS_STORE", `file:${before.folder}/states`);
+	onTestFinished(() => void vi.unstubAllEnvs());
+	expect(await before.skein("run", "app.js")).toMatchObject({ code: 0, stdout: "", stderr: "" });
+	expect(await after.skein("run", "app.js")).toMatchObject({ code: 0, stdout: "has a friend\n", stderr: "" });
 });
 
 it("a node of `skein run` is not killed while a keyed actor handles its last tell", async () => {

@@ -106,7 +106,10 @@ class SavedState<T> implements ActorState<T>, SavedField {
 	}
 
 	isChanged(stored: Uint8Array = expand(this.#initial)): boolean {
-		return Buffer.compare(this.encode(), stored) !== 0;
+		const encoded = this.encode();
+		if (Buffer.compare(encoded, stored) === 0) return false;
+		// Another release may have encoded the same value differently: an actor reference has the path of its module.
+		return Buffer.compare(encoded, encodeState(decodeState(stored))) !== 0;
 	}
 
 	update(change: (value: T) => T | undefined | Promise<T | undefined>): Promise<void> {
