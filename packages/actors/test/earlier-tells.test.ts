@@ -5,10 +5,19 @@ import { NodeNames } from "../src/identity/node-names.js";
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** Hands the reports of two actors from node a to node b, which does not get them. Resolves with the warnings. */
-async function failHandOver({ ownerGoes }: { readonly ownerGoes: boolean }): Promise<unknown[]> {
+const report = (actor: string, key: number) => ({ actor, host: "a", key, last: 1, receivers: ["app/List\nsales"] });
+
+/** Node b owns all ids, and does not get what node a sends. */
+function setUp(ownerGoes: boolean): { tells: EarlierTells; warnings: () => unknown[] } {
 	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-	const nodes = ["a", "b"].map((name) => ({ name, instance: name, address: name, labels: {}, taints: [] }));
+	const nodes = ["a", "b"].map((name) => ({
+		name,
+		instance: name,
+		address: name,
+		labels: {},
+		taints: [],
+		draining: false,
+	}));
 	const spawnFn = async (): Promise<never> => {
 		if (ownerGoes) nodes.pop();
 		throw new Error("no response");
@@ -16,11 +25,24 @@ async function failHandOver({ ownerGoes }: { readonly ownerGoes: boolean }): Pro
 	vi.spyOn(NodeNames.prototype, "at").mockReturnValue({ spawnFn } as never);
 	const runtime = { clock: createVirtualClock(), nodes: () => nodes };
 	const tells = new EarlierTells(runtime as never, { ownerOf: () => "b", onTellsLeft: () => undefined });
-	const report = (actor: string, key: number) => ({ actor, host: "a", key, last: 1, receivers: ["app/List\nsales"] });
+	return { tells, warnings: () => warn.mock.calls.map(([message]) => message) };
+}
+
+/** Hands over the reports of two actors. Resolves with the warnings. */
+async function failHandOver({ ownerGoes }: { readonly ownerGoes: boolean }): Promise<unknown[]> {
+	const { tells, warnings } = setUp(ownerGoes);
 	tells.add([report("app/Till\nann", 0), report("app/Till\nann", 1), report("app/Till\nbob", 0)]);
 	await tells.handOver("b", () => true);
-	return warn.mock.calls.map(([message]) => message);
+	return warnings();
 }
+
+it("warns if the owner does not get the report of an actor that ends, and lets the actor end (E1)", async () => {
+	const { tells, warnings } = setUp(false);
+	await tells.report(report("app/Till\nann", 0));
+	expect(warnings()).toEqual([
+		expect.stringMatching(/^node a could not notify node b .* 1 keyed actor .* may overtake/),
+	]);
+});
 
 it("warns if a new owner does not get the reports, and lets the handover go on (E2)", async () => {
 	expect(await failHandOver({ ownerGoes: false })).toEqual([

@@ -53,7 +53,8 @@ export class EarlierTells implements ReportHandlers {
 		this.add(reports);
 		const view = { clock, nodes: this.#nodes, ownerOf };
 		const sent = retryWithOwner(actor, view, () => this.#send(ownerOf(actor), reports));
-		await Promise.race([sent, wait(clock, ARRIVAL_TIMEOUT_MS)]);
+		const warned = sent.catch((error) => this.#warn(ownerOf(actor), reports, error));
+		await Promise.race([warned, wait(clock, ARRIVAL_TIMEOUT_MS)]);
 	}
 
 	add(reports: readonly TellsReport[]): void {
