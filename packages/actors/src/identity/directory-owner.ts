@@ -163,7 +163,8 @@ export class DirectoryOwner {
 		return this.#choice.activate(lookup, (placement) => this.#place(lookup, placement));
 	}
 
-	async #place({ id, module }: ActorLookup, placement: PlacerOptions): Promise<Spot> {
+	async #place(lookup: ActorLookup, placement: PlacerOptions): Promise<Spot> {
+		const { id, module } = lookup;
 		const { entry } = identityOf(id)!;
 		const { fn } = learnClass(entry, module);
 		const isOutdated = this.directory.watchSync();
@@ -172,8 +173,9 @@ export class DirectoryOwner {
 			const located = withOptions(this.#runtime.place(), { ...placement, exclude }).spawnFn(fn as ActorEntry, [
 				"locate",
 			]);
+			const { status } = await this.#choice.waitForNode(lookup, located);
 			// No code of the actor has run on a node that was lost meanwhile.
-			if ((await located.outcome()).status === "lost" && attempt < MAX_ATTEMPTS) continue;
+			if (status === "lost" && attempt < MAX_ATTEMPTS) continue;
 			await located;
 			if (isOutdated()) throw superseded();
 			const host = this.#nodes.instanceOf(located.node!);

@@ -1,5 +1,5 @@
 /** One node's part in keyed actors. It locates them for callers on this node, owns a share of the directory, and hosts some of the actors. */
-import { backoff, type Clock, SkeinError, type StateStore, wait } from "@skein/kernel";
+import { backoff, type Clock, isClusterNode, SkeinError, type StateStore, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { PartitionGuard } from "@skein/runtime/seam";
 import type { ActorHome } from "../actor-home.js";
@@ -22,6 +22,7 @@ import {
 	type Move,
 } from "./identity-calls.js";
 import { DOUBT_MS, MemberWatch } from "./member-watch.js";
+import { isLastNodeError } from "./node-choice.js";
 import { NodeNames, ownersAmong } from "./node-names.js";
 import { missingMethods } from "./outdated-nodes.js";
 import { OwnerClaims } from "./owner-claims.js";
@@ -139,6 +140,7 @@ export class Identities implements IdentityHandlers {
 				// The node of the actor is gone, and the entry may be older than that.
 				isMissed ||= spot !== undefined;
 			} catch (error) {
+				if (isLastNodeError(error) && this.#nodes.isLeaving(this.#nodes.self)) throw error;
 				const mayRetry = !this.#nodes.members().includes(owner) || this.#owner.wasInterrupted(owner, error);
 				if (attempt >= MAX_ATTEMPTS || !mayRetry) throw error;
 			}
@@ -218,7 +220,8 @@ export class Identities implements IdentityHandlers {
 
 	#ask(owner: string, lookup: ActorLookup): PromiseLike<OwnerResponse> {
 		if (owner === this.#nodes.self) return this.own(lookup);
-		return this.#nodes.at(owner).spawnFn(askOwner, { ...lookup, members: this.members });
+		const isFromNode = isClusterNode(this.#runtime.nodes()[0]!);
+		return this.#nodes.at(owner).spawnFn(askOwner, { ...lookup, members: this.members, isFromNode });
 	}
 
 	/** Resolves with the arguments for an instance. All actors share this function, because their home retains it. */

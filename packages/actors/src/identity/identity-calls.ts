@@ -25,6 +25,8 @@ export interface ActorLookup {
 	readonly isSought?: boolean;
 	/** The instances of the nodes that the caller sees. Releases before 0.3.0 do not send them. */
 	readonly members?: readonly string[];
+	/** True if the caller is a node of the cluster, and not a program. Releases before 0.4.0 do not send it. */
+	readonly isFromNode?: boolean;
 }
 
 export interface FoundActor extends ActorAddress {

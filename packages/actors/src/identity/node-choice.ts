@@ -5,10 +5,10 @@
  * N2  a node refuses an actor if its release is earlier than the stored state, or if it has another store. The other nodes are tried then.
  * N3  a refusal because of the store also guides later activations of the class, but never makes them wait or fail.
  * N4  when the members change, all refusals are forgotten.
- * N5  a node that stops and has no other node does not wait for one on behalf of its own actors and tasks.
+ * N5  if all nodes are stopping, an activation waits for a new node only on behalf of a program. Any other wait would delay the stop.
  */
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import type { Runtime } from "@skein/runtime";
+import type { JoinHandle, Outcome, Runtime } from "@skein/runtime";
 import type { PlacerOptions } from "@skein/runtime/seam";
 import { describeLastNode } from "../actor-call.js";
 import { refuserOf } from "../state/store-refusals.js";
@@ -21,8 +21,12 @@ import type { Releases } from "./releases.js";
 export const NEWEST_TIMEOUT_MS = 2_000;
 /** How long an actor that was refused waits for another node. */
 const REFUSED_TIMEOUT_MS = 5_000;
-/** While some nodes are excluded, a pending actor checks this often whether they still should be. */
+/** A pending actor checks this often whether the excluded nodes still should be, and whether all nodes are stopping. */
 const RECHECK_MS = 100;
+
+/** Whether an activation has failed because all nodes are stopping (N5). */
+export const isLastNodeError = (error: unknown): boolean =>
+	isSkeinError(error, "SKEIN_NODE_DRAINING") && error.details.isLastNode === true;
 
 export class NodeChoice {
 	readonly #runtime: Pick<Runtime, "nodes" | "clock">;
@@ -42,7 +46,8 @@ export class NodeChoice {
 	async activate<T>(lookup: ActorLookup, place: (placement: PlacerOptions) => Promise<T>): Promise<T> {
 		const { entry } = identityOf(lookup.id)!;
 		const { clock } = this.#runtime;
-		this.#checkLastNode(lookup);
+		const hopeless = this.#findLastNodeError(lookup);
+		if (hopeless !== undefined) throw hopeless;
 		const refusals = new Map<string, unknown>();
 		let outdated = await this.#releases.outdated(entry, lookup.module);
 		let members = this.#refresh();
@@ -85,13 +90,34 @@ export class NodeChoice {
 		return stored > expected ? node : undefined;
 	}
 
-	#checkLastNode({ id, members }: ActorLookup): void {
+	/** Resolves with the outcome of the call that looks for a node. Aborts it and rejects if all nodes start to stop meanwhile (N5). */
+	waitForNode<T>(lookup: ActorLookup, located: Pick<JoinHandle<T>, "outcome" | "abort">): Promise<Outcome<T>> {
+		const { clock } = this.#runtime;
+		return new Promise((resolve, reject) => {
+			const check = (): void => {
+				const hopeless = this.#findLastNodeError(lookup);
+				if (hopeless === undefined) timer = clock.schedule(RECHECK_MS, check);
+				else {
+					reject(hopeless);
+					located.abort();
+				}
+			};
+			let timer = clock.schedule(RECHECK_MS, check);
+			void located.outcome().then((outcome) => {
+				timer.cancel();
+				resolve(outcome);
+			});
+		});
+	}
+
+	#findLastNodeError({ id, members, isFromNode }: ActorLookup): SkeinError | undefined {
 		const { name, draining } = this.#runtime.nodes()[0]!;
-		// Requests of other nodes and programs name their members. Those can wait for the successor of this node.
-		if (!draining || members !== undefined || this.#nodes.hasOthers) return;
+		// Only requests that have crossed a link name their members.
+		const isFromProgram = members !== undefined && isFromNode !== true;
+		if (!draining || isFromProgram || this.#nodes.hasOthers) return undefined;
 		const { entry, key } = identityOf(id)!;
-		const why = describeLastNode(name);
-		throw new SkeinError("SKEIN_NODE_DRAINING", `the actor ${entry} "${key}" cannot be activated: ${why}`);
+		const message = `the actor ${entry} "${key}" cannot be activated: ${describeLastNode(name)}`;
+		return new SkeinError("SKEIN_NODE_DRAINING", message, { details: { isLastNode: true } });
 	}
 
 	#remember(entry: string, node: string): void {

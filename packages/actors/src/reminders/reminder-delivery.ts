@@ -26,7 +26,7 @@ const MAX_FAILURES = 8;
 
 /** The errors after which the method may not have started. */
 const NOT_REACHED =
-	/^SKEIN_(ACTOR_GONE|CLUSTER_SPLIT|FUNCTION_UNKNOWN|LINK_.*|RUNTIME_CLOSED|TASK_EVICTED|TASK_LOST|UNSCHEDULABLE)$/;
+	/^SKEIN_(ACTOR_GONE|CLUSTER_SPLIT|FUNCTION_UNKNOWN|LINK_.*|NODE_DRAINING|RUNTIME_CLOSED|TASK_EVICTED|TASK_LOST|UNSCHEDULABLE)$/;
 
 /** The error of a call that the method has made to an actor that has ended is an error of the method. */
 const wasNotReached = (error: unknown, actor: string): boolean =>
