@@ -63,6 +63,8 @@ export class Encoding {
 	openKinds: Set<unknown> | undefined = undefined;
 	/** False if a thrown value keeps its notes, and is not written a second time to carry what they stand for. */
 	repairsLosses = true;
+	/** True if simple non-enumerable fields of errors are also written as ordinary fields, which 0.3.0 reads (error-extras.ts, X4). */
+	repeatsExtras = false;
 	/** How often `noteLoss` was called. */
 	losses = 0;
 	/** Set once a lenient encoding has found a cycle. `seen` has the containers that came after the limit of visits. */

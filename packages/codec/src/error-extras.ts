@@ -6,6 +6,8 @@
  *     ids that it does not know, so it decodes the same error as if they were not there.
  * X2  A thrown plain object has no ids. Its first key is written twice instead, first with that string. 0.3.0 overwrites it.
  * X3  If the receiver cannot read an instance in them, it gets what 0.3.0 gets, so the error itself is not lost.
+ * X4  A stored error has its simple extras a second time, as ordinary fields. So a workflow that 0.3.0 replays sees the same `status`
+ *     as its first attempt. Later releases read the extras last, which hides those fields again.
  */
 import { ByteWriter } from "./byte-writer.js";
 import { findPrivateUses } from "./class-table.js";
@@ -41,6 +43,9 @@ const MAX_HIDDEN_BYTES = 64 * 1024;
 const SMALL_FIELD_BYTES = 256;
 /** What a large field counts for although it is left out. Otherwise each of many errors would try the same one at length. */
 const FAILED_TRIAL_BYTES = 2048;
+
+export const isSimple = (value: unknown): boolean =>
+	typeof value === "string" ? value.length <= SMALL_FIELD_BYTES : /^(?:number|boolean)$/.test(typeof value);
 
 /** The other non-enumerable own fields of an error, and the constants of its class, as far as they can be sent. */
 export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
@@ -84,9 +89,8 @@ function inheritedFields(error: Error): ExtraField[] {
 	let prototype: object | null = Object.getPrototypeOf(error);
 	for (; prototype !== null && !isBuiltInError({ prototype }); prototype = Object.getPrototypeOf(prototype)) {
 		for (const [key, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
-			const isSmall =
-				typeof value === "string" ? value.length <= SMALL_FIELD_BYTES : /^(?:number|boolean)$/.test(typeof value);
-			if (isSmall && !seen.has(key) && !Object.hasOwn(error, key)) fields.push({ key, value, enumerable: false });
+			if (isSimple(value) && !seen.has(key) && !Object.hasOwn(error, key))
+				fields.push({ key, value, enumerable: false });
 			seen.add(key);
 		}
 	}

@@ -16,7 +16,7 @@ import { warnOfHiddenState } from "./class-table.js";
 import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
 import { errorClassIds, findErrorClass, isSkeinPrototype, warnIfAmbiguous } from "./error-classes.js";
-import { type ExtraField, hiddenFields, isExtras, readExtras, writeExtras } from "./error-extras.js";
+import { type ExtraField, hiddenFields, isExtras, isSimple, readExtras, writeExtras } from "./error-extras.js";
 import { readCount, writeCount } from "./numbers.js";
 import { Refusal } from "./refusal.js";
 import { isNewKey } from "./shapes.js";
@@ -89,13 +89,21 @@ function writeErrorBody(
 			write(key, () => value);
 		}
 	}
-	writeCount(writer, sent.length);
+	const repeated = encoding.repeatsExtras && !isInline ? extras.filter(isRepeatable) : [];
+	writeCount(writer, sent.length + repeated.length);
 	for (const key of sent) {
 		writeText(writer, key);
 		write(key);
 	}
+	for (const { key, value } of repeated) {
+		writeText(writer, key);
+		write(key, () => value);
+	}
 	return lossy;
 }
+
+const isRepeatable = ({ key, value, enumerable }: ExtraField): boolean =>
+	!enumerable && isSimple(value) && !isNewKey(key);
 
 const fieldOf = (error: Error, key: string): unknown => (error as unknown as Record<string, unknown>)[key];
 

@@ -41,15 +41,22 @@ export function encodeError(writer: ByteWriter, error: unknown, limits: CodecLim
 	append(writer, error, { limits, repairsLosses: true });
 }
 
-/** Like `encodeError`, but cycles and the like only become notes. That can halve the size. */
-export function encodeErrorWithNotes(writer: ByteWriter, error: unknown): void {
-	append(writer, error, { limits: defaultCodecLimits, repairsLosses: false });
+/**
+ * Like `encodeError`, for an error that an earlier release may read back from a store.
+ * @param repairsLosses false if cycles and the like only become notes. That can halve the size
+ */
+export function encodeStoredError(writer: ByteWriter, error: unknown, repairsLosses = true): void {
+	append(writer, error, { limits: defaultCodecLimits, repairsLosses, repeatsExtras: true });
+}
+
+interface AppendOptions extends Pick<Encoding, "limits" | "repairsLosses"> {
+	readonly repeatsExtras?: boolean;
 }
 
 function append(
 	writer: ByteWriter,
 	error: unknown,
-	{ limits, repairsLosses }: { readonly limits: CodecLimits; readonly repairsLosses: boolean },
+	{ limits, repairsLosses, repeatsExtras = false }: AppendOptions,
 ): void {
 	const { position, busy } = writer;
 	for (const attempt of [encodeWhole, encodeBare, encodeNote]) {
@@ -58,6 +65,7 @@ function append(
 		try {
 			const encoding = new Encoding(writer, { limits, lenient: true, encode: encodeAny });
 			encoding.repairsLosses = repairsLosses;
+			encoding.repeatsExtras = repeatsExtras;
 			attempt(encoding, error);
 			encoding.claim(0);
 			break;

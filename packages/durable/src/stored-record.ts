@@ -11,8 +11,7 @@ import {
 	decodeArguments,
 	decodeValue,
 	encodeArguments,
-	encodeError,
-	encodeErrorWithNotes,
+	encodeStoredError,
 	encodeValue,
 } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
@@ -75,8 +74,8 @@ export const valueBytes = {
 	/** @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
 	ofResult: (value: unknown): Uint8Array => write((writer) => encodeValue(writer, value, "result")),
 	ofError(error: unknown): Uint8Array {
-		const whole = write((writer) => encodeError(writer, error));
-		return whole.length <= LARGE_ERROR_BYTES ? whole : write((writer) => encodeErrorWithNotes(writer, error));
+		const whole = write((writer) => encodeStoredError(writer, error));
+		return whole.length <= LARGE_ERROR_BYTES ? whole : write((writer) => encodeStoredError(writer, error, false));
 	},
 	toArguments: (bytes: Uint8Array): unknown[] => decodeArguments(bytes, 0, bytes.length),
 	/** Decodes both results and errors. */
