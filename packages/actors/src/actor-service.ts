@@ -1,7 +1,7 @@
 /** The service that each node has for actors. It is the home of the actors that were spawned on the node, and the host of those that live there. */
-import type { Clock, StateStore } from "@skein/kernel";
+import { type Clock, isClusterNode, type StateStore } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { type NodeService, type ServiceSettings, serviceFunctions } from "@skein/runtime/seam";
+import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { describeUnknown, describeUnsaved } from "./actor-call.js";
 import { ActorHome } from "./actor-home.js";
 import { ActorMetrics } from "./actor-metrics.js";
@@ -70,6 +70,7 @@ export class ActorService implements NodeService {
 
 	start(runtime: Runtime): void {
 		this.#runtime = runtime;
+		if (isClusterNode(runtime.nodes()[0]!)) void warnOfNewStore(runtime, "actors.store", this.#settings.store);
 		this.#deadLetters = new DeadLetters(runtime);
 		this.#metrics = new ActorMetrics(runtime);
 		this.#monitor = new StoreMonitor(() => this.store(), runtime.clock);

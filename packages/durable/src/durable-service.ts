@@ -4,7 +4,7 @@
  */
 import { realClock, SkeinError } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { type NodeService, type ServiceSettings, serviceFunctions } from "@skein/runtime/seam";
+import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { type JournalEntry, type NewEntry, storedJournal } from "./journal/stored-journal.js";
 import { largeValues } from "./large-values.js";
 import "./look-at-runs.js";
@@ -60,6 +60,7 @@ export class DurableService implements NodeService {
 		const { durable, leavesMachine } = this.#settings;
 		// Nodes elsewhere would not see the runs in a folder of this machine, unless somebody has thought of that.
 		if (durable === undefined || (leavesMachine === true && !durable.isChosen)) return;
+		if (durable.server === undefined) void warnOfNewStore(runtime, "durable.store", durable.store);
 		const server = openQueueServer(durable, this.#memory);
 		this.#server = server;
 		const threads = runtime.nodes()[0]?.threads ?? 0;

@@ -57,6 +57,7 @@ export { type MountMetrics, openMounts } from "./runtime-metrics.js";
 export { callAt, callHere } from "./service/call-at.js";
 export { connectNats, replicated, unlessOtherWrote } from "./service/connect-nats.js";
 export { currentAmounts, currentCaller, currentService } from "./service/current-service.js";
+export { warnOfNewStore } from "./service/new-store.js";
 export type { LazyService, ServiceSettings } from "./service/node-service.js";
 export { openTrust } from "./service/open-trust.js";
 export { type NodeLogLine, subscribeToNodeLog, writeNodeLog } from "./service/own-log.js";

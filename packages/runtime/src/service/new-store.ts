@@ -1,0 +1,27 @@
+/**
+ * Warns a process that was upgraded into a new folder and has left its data behind. Nodes of 0.3.0 cannot say which store they use,
+ * so this is a guess, and it changes nothing.
+ */
+import { existsSync } from "node:fs";
+import { isAbsolute, resolve } from "node:path";
+import { isClusterNode, type NodeView } from "@skein/kernel";
+import type { Runtime } from "../runtime.js";
+
+const isOfEarlierRelease = (node: NodeView): boolean =>
+	isClusterNode(node) && node.functions?.has("skein/actors/compare-stores") === false;
+
+/**
+ * Call it before the store is opened.
+ * @param setting the name of the setting that has this address
+ */
+export async function warnOfNewStore(runtime: Runtime, setting: string, address: unknown): Promise<void> {
+	const path = /^(?:file|sqlite):(.+)/.exec(String(address))?.[1];
+	if (path === undefined || isAbsolute(path) || existsSync(path)) return;
+	await runtime.settled;
+	const earlier = runtime.nodes().slice(1).find(isOfEarlierRelease);
+	if (earlier === undefined) return;
+	process.emitWarning(
+		`${setting} is a relative path, and starts empty in ${resolve(path)}. If node ${earlier.name}, which runs a release before 0.4.0, has data in another folder, stop this process and set actors.store, durable.store and objects.folder to the absolute paths of that data`,
+		{ type: "SkeinWarning" },
+	);
+}
