@@ -17,7 +17,8 @@ export interface CutProxy {
 	close(): void;
 }
 
-export async function startCutProxy(target: number): Promise<CutProxy> {
+/** @param bytesPerSecond limits what the server sends on each connection. Default: no limit */
+export async function startCutProxy(target: number, bytesPerSecond?: number): Promise<CutProxy> {
 	let state: "whole" | "ended" | "silent" = "whole";
 	const sockets = new Set<Socket>();
 	/** The connections that were accepted during the cut. */
@@ -52,6 +53,11 @@ export async function startCutProxy(target: number): Promise<CutProxy> {
 			from.on("close", () => to.destroy());
 			from.on("end", () => to.end());
 		}
+		if (bytesPerSecond !== undefined)
+			far.on("data", ({ length }) => {
+				far.pause();
+				setTimeout(() => state === "whole" && far.resume(), (1_000 * length) / bytesPerSecond);
+			});
 	}
 
 	return {

@@ -26,6 +26,10 @@ export const durableCalls = {
 		(id: string, isKnown: boolean): Promise<Uint8Array> =>
 			currentService<DurableService>().end(id, isKnown, currentTask().signal),
 	),
+	hasAnyEnded: distributed(
+		{ id: "skein/durable/has-any-ended", ...origin },
+		(ids: readonly string[]): Promise<boolean> => currentService<DurableService>().hasAnyEnded(ids),
+	),
 	/** The latest report if it is later than `after`. Undefined when the run has ended and there is none. */
 	progress: distributed(
 		{ id: "skein/durable/progress", ...origin },

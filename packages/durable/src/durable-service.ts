@@ -110,6 +110,10 @@ export class DurableService implements NodeService {
 		return this.#waitFor({ id, isKnown, signal }, look);
 	}
 
+	hasAnyEnded(ids: readonly string[]): Promise<boolean> {
+		return this.#required().use((queue) => queue.hasAnyEnded(ids), QUEUE_TIMEOUT);
+	}
+
 	async progress(id: string, after: number, signal: AbortSignal): Promise<Report | undefined> {
 		const next = await this.#waitFor({ id, isKnown: false, signal }, (queue) => runProgress.next(queue, id, after));
 		return next === "ended" ? undefined : next;

@@ -66,8 +66,7 @@ export class NextState {
 		// What came before the record was there has not woken it.
 		const hasNews = await server.use(async (queue) => {
 			if (signal !== undefined && (await queue.list("signals", 1, { id, after: signal })).length > 0) return true;
-			const ends = await Promise.all(runs.map((run) => queue.find("ends", run)));
-			return ends.some((end) => end !== undefined);
+			return queue.hasAnyEnded(runs);
 		});
 		if (hasNews) await server.use((queue) => runControl.wake(queue, id));
 	}

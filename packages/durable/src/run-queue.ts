@@ -163,6 +163,11 @@ export abstract class RunQueue {
 		return (await look()) || look();
 	}
 
+	async hasAnyEnded(ids: readonly string[]): Promise<boolean> {
+		const ends = await Promise.all(ids.map((id) => this.find("ends", id)));
+		return ends.some((end) => end !== undefined);
+	}
+
 	/** Called before a run is stored whose id nobody has used yet. Whoever then waits for its end may need no request. */
 	expect(id: string): void {
 		this.#ends?.expect(id);

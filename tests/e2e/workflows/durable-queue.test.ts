@@ -9,10 +9,11 @@ import { connect } from "@nats-io/transport-node";
 import { findNatsServer, type NatsServer, startNatsCluster, startNatsServer, unpackNatsServer } from "@skein/testkit";
 import { createRuntime, type Runtime } from "skein";
 import { durable, durableRun } from "skein/durable";
-import { afterAll, beforeAll, beforeEach, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { startCutProxy } from "../../support/cut-proxy.js";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, startNode } from "../../support/start-node.js";
-import { doubleText, refuseText, sendSlowly } from "../fixtures/invoices.js";
+import { doubleText, measureChild, refuseText, sendSlowly } from "../fixtures/invoices.js";
 
 /** For how many seconds a server is away. */
 const AWAY = Number(process.env.SKEIN_TEST_OUTAGE_SECONDS ?? 3);
@@ -75,6 +76,28 @@ it("arguments and results can be larger than a message of the server", () =>
 		await expect.poll(kept).toBe(0);
 		await connection.close();
 	}));
+
+it("a parent fails with the reason if the result of its child does not fit in its journal", () =>
+	runtime.run(async () => {
+		const parent = await durable().spawnFn(measureChild, join(folder, "large.log"), 750_000);
+		await expect(parent.result()).rejects.toMatchObject({ code: "SKEIN_DURABLE_TOO_LARGE" });
+	}));
+
+it("a parent gets the result of its child although reading it takes longer than a run waits before it is parked", async () => {
+	const far = await startNatsServer();
+	const slow = await startCutProxy(Number(new URL(far.uri).port), 400_000);
+	const node = await createRuntime({ pool: { threads: 1 }, durable: { server: `nats://127.0.0.1:${slow.port}` } });
+	onTestFinished(async () => {
+		await node.shutdown();
+		slow.close();
+		await far.stop();
+	});
+	const log = join(folder, "slow.log");
+	const parent = await node.run(() => durable().spawnFn(measureChild, log, 350_000));
+	expect(await node.run(() => parent.result())).toBe(700_000);
+	// It may have been parked once before the child had ended.
+	expect(readFileSync(log, "utf8")).toMatch(/^(started\n){1,2}$/);
+});
 
 it("calls that the server has no room for are refused, and those before them are kept", async () => {
 	const small = await startNatsServer();

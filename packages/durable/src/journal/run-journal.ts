@@ -33,6 +33,8 @@ export interface JournalOptions extends WaitOptions {
 	readonly add: (entry: NewEntry, last: number) => Promise<number | undefined>;
 	/** Ends this attempt although the function goes on. */
 	readonly park: () => void;
+	/** Whether an outcome exists and is still being read. A run that parked then would be woken at once, and might never get it. */
+	readonly isOutcomeInFlight?: () => Promise<boolean>;
 	/** Called instead if a later attempt has begun. */
 	readonly lose: () => void;
 	readonly fail: (error: unknown) => void;
@@ -273,6 +275,7 @@ export class RunJournal {
 	}
 
 	async #parkWhenStored(): Promise<void> {
+		if (await this.#options.isOutcomeInFlight?.()) return this.#wait.anew();
 		// When a sleep was stored late, it may be over, and its end is stored next.
 		for (let stored: unknown; stored !== this.#stored; ) {
 			stored = this.#stored;

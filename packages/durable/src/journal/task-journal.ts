@@ -47,6 +47,8 @@ export class TaskJournal {
 	readonly #heard = new Map<number, Signal>();
 	#lastSignal = 0;
 	#isHearing = false;
+	/** True if this attempt no longer reads the end of an open run. Only the next attempt can get it. */
+	#hasReadFailed = false;
 
 	constructor(task: RunningTask, run: string) {
 		this.run = run;
@@ -61,6 +63,7 @@ export class TaskJournal {
 			rest: () => this.#rest(),
 			workTime: () => task.workTime,
 			park: () => task.fail(this.#parked()),
+			isOutcomeInFlight: () => this.#hasOpenRunEnded(),
 			lose: () => task.fail(sleeps(run, "replaced")),
 			fail: (error) => task.fail(error),
 			own: ownWorks.get(task),
@@ -167,11 +170,22 @@ export class TaskJournal {
 			entry = { group: "run", name: run, bytes: body, ...(head.status === "failed" ? { failed: true } : {}) };
 		} catch (error) {
 			// The node stops, or this task was parked.
-			if (this.#task.isOver || !isSkeinError(error)) return;
+			if (this.#task.isOver || !isSkeinError(error)) {
+				this.#hasReadFailed = true;
+				return;
+			}
 			entry = { group: "run", name: run, failed: true, bytes: valueBytes.ofError(error) };
 		}
 		this.#openRuns.delete(run);
 		await this.#journal.store(entry);
+	}
+
+	async #hasOpenRunEnded(): Promise<boolean> {
+		if (this.#openRuns.size === 0 || this.#hasReadFailed || this.#task.isOver) return false;
+		const ask = () => spawnBlocking(durableCalls.hasAnyEnded, [...this.#openRuns]);
+		const outcome = await this.#task.enter(ask).outcome();
+		// After a failure the run is parked, and its node asks the store again.
+		return outcome.status === "ok" && outcome.value;
 	}
 
 	/** Stores `end` at that time, or at the time that an earlier attempt has stored for it. */
