@@ -33,7 +33,8 @@ export type {
 	FileState,
 	FileWriting,
 	FolderEntry,
-	Patience,
+	IdleTimer,
+	IdleTimer as Patience,
 	ReadOrder,
 } from "./contract/file-source.js";
 export type {

@@ -98,7 +98,7 @@ describe("what a call says of itself", () => {
 		["a neighbour without a label", json(SectionTag.claim, { avoids: [{}] })],
 		["a neighbour whose label has no name", json(SectionTag.claim, { avoids: [{ topologyKey: "" }] })],
 		[
-			"a neighbour whose function is no text",
+			"a neighbour whose function is not a string",
 			json(SectionTag.claim, { avoids: [{ topologyKey: "a", selector: { function: 1 } }] }),
 		],
 		["more neighbours than a call may have", json(SectionTag.claim, { avoids: Array(101).fill({ topologyKey: "a" }) })],

@@ -36,7 +36,7 @@ export interface ReadOrder {
 }
 
 /** The idle timeout of one request to a `FileSource`. */
-export interface Patience {
+export interface IdleTimer {
 	/** Fires when the request has timed out or was abandoned. */
 	readonly signal: AbortSignal;
 	/** Call this whenever data arrives. It resets the idle timeout. */
@@ -53,19 +53,19 @@ export interface FileSource {
 	/** Returns the canonical name of a file, which is the same however its address was written. */
 	nameOf(path: string): string;
 	/** Returns the metadata of a path. Fails with ENOENT, or with EACCES if the path leads out of the source. */
-	stat(path: string, patience: Patience): Promise<FileState>;
+	stat(path: string, idleTimer: IdleTimer): Promise<FileState>;
 	/** The entries in any order. Fails with ENOTDIR for a file. */
-	list(path: string, patience: Patience): Promise<FolderEntry[]>;
+	list(path: string, idleTimer: IdleTimer): Promise<FolderEntry[]>;
 	/**
 	 * Returns bytes of that version, and fewer than requested only at its end. Fails with ESTALE if the file has
 	 * changed since.
 	 */
-	read(path: string, order: ReadOrder, patience: Patience): Promise<Uint8Array>;
+	read(path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array>;
 	/**
 	 * Returns the SHA-256 of what `read` would return, in hexadecimal. Implement it if that needs no transfer of the
 	 * bytes.
 	 */
-	hash?(path: string, order: ReadOrder, patience: Patience): Promise<string>;
+	hash?(path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<string>;
 	/** Returns the same source, but reporting symbolic links and permissions. Implement it if the source has either. */
 	withLinks?(): FileSource;
 	/** The write operations. Absent for a read-only source. */
@@ -77,7 +77,7 @@ export interface FileSource {
 /** Changes the files of a source. Paths and errors are those of the source; EROFS says that nothing can be written there. */
 export interface FileWriting {
 	/** Fails if it is certain that nothing can be written in this directory. */
-	check(path: string, patience: Patience): Promise<void>;
+	check(path: string, idleTimer: IdleTimer): Promise<void>;
 	/**
 	 * Starts a file that is invisible until it is stored. Missing parent directories are created.
 	 *
@@ -85,17 +85,17 @@ export interface FileWriting {
 	 * its current version
 	 * @param mode the permission bits, if the source has any. Default: the file's current ones
 	 */
-	begin(path: string, replaces: string | null | undefined, patience: Patience, mode?: number): Promise<FileDraft>;
+	begin(path: string, replaces: string | null | undefined, idleTimer: IdleTimer, mode?: number): Promise<FileDraft>;
 	/** Creates a directory. Fails with EEXIST if the path exists. */
-	makeFolder(path: string, patience: Patience, mode?: number): Promise<void>;
+	makeFolder(path: string, idleTimer: IdleTimer, mode?: number): Promise<void>;
 	/** Sets the permission bits. Implement it if the source has permissions. */
-	setMode?(path: string, mode: number, patience: Patience): Promise<void>;
+	setMode?(path: string, mode: number, idleTimer: IdleTimer): Promise<void>;
 	/** Removes a file or an empty directory. Fails with ENOTEMPTY for a directory with entries. */
-	remove(path: string, kind: "file" | "folder", patience: Patience): Promise<void>;
+	remove(path: string, kind: "file" | "folder", idleTimer: IdleTimer): Promise<void>;
 	/** Replaces what is at `to`. Fails with EXDEV if the source cannot do it, so that the caller has to copy. */
-	rename(path: string, to: string, patience: Patience): Promise<void>;
+	rename(path: string, to: string, idleTimer: IdleTimer): Promise<void>;
 	/** Whether the path is a link, or leads through one. A source implements this if `begin` follows links. */
-	hasLink?(path: string, patience: Patience): Promise<boolean>;
+	hasLink?(path: string, idleTimer: IdleTimer): Promise<boolean>;
 }
 
 /** One part of a multipart upload to a `FileDraft`. */
@@ -113,14 +113,14 @@ export interface FileDraft {
 	/** How many bytes this part has, unless it is the last. */
 	partLength(index: number): number;
 	/** Uploads one part. Several parts may be in flight at once. */
-	write(part: DraftPart, patience: Patience): Promise<void>;
+	write(part: DraftPart, idleTimer: IdleTimer): Promise<void>;
 	/**
 	 * Adds the last part, which may be empty, and commits the file atomically. Fails with ESTALE if another writer has
 	 * changed the file since `begin`.
 	 */
-	store(last: DraftPart, patience: Patience): Promise<FileState>;
+	store(last: DraftPart, idleTimer: IdleTimer): Promise<FileState>;
 	/** Frees what was written. Idempotent. */
-	discard(patience: Patience): Promise<void>;
+	discard(idleTimer: IdleTimer): Promise<void>;
 }
 
 /** Opens the files whose addresses begin with a scheme. */
