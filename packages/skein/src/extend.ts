@@ -1,5 +1,5 @@
 /** The contracts for parts of Skein that others write. The project's own parts use the same ones: docs/CAPABILITIES.md. */
-import type { FileSourceKind, StateStoreKind } from "@skein/kernel";
+import type { FileSourceKind, IdleTimer, StateStoreKind } from "@skein/kernel";
 import {
 	addPlaceVerb,
 	addScore,
@@ -23,7 +23,7 @@ export type {
 	FileState,
 	FileWriting,
 	FolderEntry,
-	Patience,
+	IdleTimer,
 	ReadOrder,
 	StateStore,
 	StateStoreKind,
@@ -49,6 +49,12 @@ export {
 export type { PlaceVerbs } from "@skein/runtime/verbs";
 export type { NodeScore } from "@skein/scheduler";
 export type { TransportKind } from "@skein/transport";
+
+/**
+ * An earlier name of `IdleTimer`.
+ * @deprecated Use `IdleTimer`, which is the same type.
+ */
+export type Patience = IdleTimer;
 
 /**
  * Registers a value kind, so that instances of a class can be arguments and results. Each thread must import the module
