@@ -1,6 +1,7 @@
 export { type DatabaseServer, findPostgres, startPostgres, startRedis } from "./database-server.js";
 export {
-	patient,
+	noTimeout,
+	noTimeout as patient,
 	type SourceSuiteOptions,
 	type SourceUnderTest,
 	sourceConformance,

@@ -4,11 +4,11 @@ import { createHash } from "node:crypto";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { FileSource, Patience } from "@skein/kernel";
+import type { FileSource, IdleTimer } from "@skein/kernel";
 import type { TestRunner } from "../transport/transport-conformance.js";
 
-/** Waits as long as it takes. */
-export const patient: Patience = { signal: new AbortController().signal, heard: () => undefined };
+/** An idle timer that never fires. */
+export const noTimeout: IdleTimer = { signal: new AbortController().signal, heard: () => undefined };
 
 /** A file source that `sourceConformance` tests. */
 export interface SourceUnderTest {
@@ -55,10 +55,10 @@ const changes: Readonly<Record<string, (path: string) => Promise<void>>> = {
 const fileCases: Readonly<Record<string, Case>> = {
 	async "says how large a file is, and gives any part of it"(tested, folder) {
 		const source = tested.open("digits.txt");
-		const { kind, size, version, modified } = await source.stat("", patient);
+		const { kind, size, version, modified } = await source.stat("", noTimeout);
 		const { mtimeMs } = await stat(join(folder, "digits.txt"));
 		assert.deepEqual([kind, size, Math.abs(modified - mtimeMs) < 2_000], ["file", 10, true]);
-		const read = (offset: number, length: number) => source.read("", { version, offset, length }, patient);
+		const read = (offset: number, length: number) => source.read("", { version, offset, length }, noTimeout);
 		const parts = await Promise.all([read(0, 10), read(3, 4), read(8, 100), read(0, 0)]);
 		assert.deepEqual(parts.map(textOf), ["0123456789", "3456", "89", ""]);
 		await source.close();
@@ -66,24 +66,24 @@ const fileCases: Readonly<Record<string, Case>> = {
 	},
 	async "hashes what it would give, if it can"(tested) {
 		const source = tested.open("digits.txt");
-		const { version } = await source.stat("", patient);
-		const hash = await source.hash?.("", { version, offset: 3, length: 4 }, patient);
+		const { version } = await source.stat("", noTimeout);
+		const hash = await source.hash?.("", { version, offset: 3, length: 4 }, noTimeout);
 		if (hash !== undefined) assert.equal(hash, createHash("sha256").update("3456").digest("hex"));
 		await source.close();
 	},
 	async "gives an empty file"(tested) {
 		const source = tested.open("empty");
-		const { kind, size, version } = await source.stat("", patient);
+		const { kind, size, version } = await source.stat("", noTimeout);
 		assert.deepEqual([kind, size], ["file", 0]);
-		assert.equal((await source.read("", { version, offset: 0, length: 0 }, patient)).length, 0);
+		assert.equal((await source.read("", { version, offset: 0, length: 0 }, noTimeout)).length, 0);
 		await source.close();
 	},
 	async "finds names with spaces, umlauts and signs"(tested) {
 		const source = tested.open("inner folder/grün & 100%.txt");
-		assert.equal((await source.stat("", patient)).size, 5);
+		assert.equal((await source.stat("", noTimeout)).size, 5);
 		await source.close();
 	},
-	"says ENOENT where nothing is": (tested) => failsWith("ENOENT", tested.open("none.txt").stat("", patient)),
+	"says ENOENT where nothing is": (tested) => failsWith("ENOENT", tested.open("none.txt").stat("", noTimeout)),
 	...Object.fromEntries(
 		Object.entries(changes).map(([how, change]): [string, Case] => [
 			`never mixes a file with what it is when it was ${how}`,
@@ -91,13 +91,13 @@ const fileCases: Readonly<Record<string, Case>> = {
 				const path = join(folder, "changing.txt");
 				await writeFile(path, "first version");
 				const source = tested.open("changing.txt");
-				const { version, size } = await source.stat("", patient);
+				const { version, size } = await source.stat("", noTimeout);
 				await change(path);
-				const reading = source.read("", { version, offset: 0, length: size }, patient);
+				const reading = source.read("", { version, offset: 0, length: size }, noTimeout);
 				if (tested.keepsVersion === true) assert.equal(textOf(await reading), "first version");
 				else await failsWith("ESTALE", reading);
 				const opened = tested.open("changing.txt");
-				assert.notEqual((await opened.stat("", patient)).version, version);
+				assert.notEqual((await opened.stat("", noTimeout)).version, version);
 				await opened.close();
 				await source.close();
 			},
@@ -108,34 +108,34 @@ const fileCases: Readonly<Record<string, Case>> = {
 const folderCases: Readonly<Record<string, Case>> = {
 	async "lists folders"(tested) {
 		const source = tested.open("");
-		const found = await source.list("", patient);
+		const found = await source.list("", noTimeout);
 		const kinds = Object.fromEntries(found.map(({ name, kind, size }) => [name, `${kind} ${size}`]));
 		assert.deepEqual([kinds["digits.txt"], kinds["inner folder"]], ["file 10", "folder 0"]);
 		if (tested.hasNoLinks !== true)
 			assert.deepEqual([kinds["inside.txt"], kinds["outside.txt"]], ["file 10", "other 0"]);
 		const digits = found.find(({ name }) => name === "digits.txt");
-		assert.deepEqual(digits, { name: "digits.txt", ...(await source.stat("digits.txt", patient)) });
-		assert.equal((await source.stat("inner folder", patient)).kind, "folder");
-		const inner = await source.list("inner folder", patient);
+		assert.deepEqual(digits, { name: "digits.txt", ...(await source.stat("digits.txt", noTimeout)) });
+		assert.equal((await source.stat("inner folder", noTimeout)).kind, "folder");
+		const inner = await source.list("inner folder", noTimeout);
 		assert.deepEqual(
 			inner.map(({ name }) => name),
 			["grün & 100%.txt"],
 		);
-		await failsWith("ENOTDIR", source.list("digits.txt", patient));
-		await failsWith("ENOENT", source.list("none", patient));
+		await failsWith("ENOTDIR", source.list("digits.txt", noTimeout));
+		await failsWith("ENOENT", source.list("none", noTimeout));
 	},
 	async "never leaves its folder"(tested) {
 		const source = tested.open("");
-		const { version } = await source.stat("digits.txt", patient);
+		const { version } = await source.stat("digits.txt", noTimeout);
 		const paths = ["../secret.txt", "inner folder/../../secret.txt", "../offered-too.txt"];
 		const links = ["outside.txt", "beside.txt", "up/secret.txt", "up"];
 		for (const path of tested.hasNoLinks === true ? paths : [...paths, ...links]) {
-			await failsWith("EACCES", source.stat(path, patient), path);
-			await failsWith("EACCES", source.read(path, { version, offset: 0, length: 5 }, patient), path);
-			await failsWith("EACCES", source.list(path, patient), path);
+			await failsWith("EACCES", source.stat(path, noTimeout), path);
+			await failsWith("EACCES", source.read(path, { version, offset: 0, length: 5 }, noTimeout), path);
+			await failsWith("EACCES", source.list(path, noTimeout), path);
 		}
 		if (tested.hasNoLinks === true) return;
-		assert.equal(textOf(await source.read("inside.txt", { version, offset: 0, length: 3 }, patient)), "012");
+		assert.equal(textOf(await source.read("inside.txt", { version, offset: 0, length: 3 }, noTimeout)), "012");
 	},
 };
 
@@ -144,27 +144,27 @@ const lastPart = (text: string) => ({ index: 0, offset: 0, bytes: new TextEncode
 const writingCases: Readonly<Record<string, Case>> = {
 	async "shows a file only when all of it is stored, also if each request comes twice"(tested, folder) {
 		const source = tested.open("");
-		const before = await source.list("", patient);
-		const draft = await source.writing!.begin("digits.txt", undefined, patient);
+		const before = await source.list("", noTimeout);
+		const draft = await source.writing!.begin("digits.txt", undefined, noTimeout);
 		const first = { index: 0, offset: 0, bytes: new Uint8Array(draft.partLength(0)).fill(1) };
-		for (const _ of [1, 2]) await draft.write(first, patient);
-		assert.deepEqual(await source.list("", patient), before);
+		for (const _ of [1, 2]) await draft.write(first, noTimeout);
+		assert.deepEqual(await source.list("", noTimeout), before);
 		const last = { ...lastPart("end"), index: 1, offset: first.bytes.length };
-		await draft.store(last, patient);
-		const { version } = await draft.store(last, patient);
-		assert.equal(version, (await source.stat("digits.txt", patient)).version);
+		await draft.store(last, noTimeout);
+		const { version } = await draft.store(last, noTimeout);
+		assert.equal(version, (await source.stat("digits.txt", noTimeout)).version);
 		assert.ok((await readFile(join(folder, "digits.txt"))).equals(Buffer.concat([first.bytes, last.bytes])));
 	},
 	async "stores the file of the first of two writers, and leaves nothing of the other"(tested, folder) {
 		const { writing } = tested.open("");
-		const begin = () => writing!.begin("made/new", undefined, patient);
+		const begin = () => writing!.begin("made/new", undefined, noTimeout);
 		const [first, second] = [await begin(), await begin()];
-		await first.store(lastPart("first"), patient);
-		await failsWith("ESTALE", second.store(lastPart("second"), patient));
-		await second.discard(patient);
+		await first.store(lastPart("first"), noTimeout);
+		await failsWith("ESTALE", second.store(lastPart("second"), noTimeout));
+		await second.discard(noTimeout);
 		await failsWith(
 			"ESTALE",
-			writing!.begin("made/new", null, patient).then((draft) => draft.store(lastPart("third"), patient)),
+			writing!.begin("made/new", null, noTimeout).then((draft) => draft.store(lastPart("third"), noTimeout)),
 		);
 		assert.deepEqual(
 			[await readdir(join(folder, "made")), await readFile(join(folder, "made/new"), "utf8")],
@@ -173,20 +173,20 @@ const writingCases: Readonly<Record<string, Case>> = {
 	},
 	async "makes, renames and removes, but nothing outside"(tested, folder) {
 		const writing = tested.open("").writing!;
-		await writing.check("", patient);
-		await writing.makeFolder("made", patient);
-		await failsWith("EEXIST", writing.makeFolder("made", patient));
-		await writing.rename("digits.txt", "made/moved", patient);
-		await failsWith("ENOTEMPTY", writing.remove("made", "folder", patient));
+		await writing.check("", noTimeout);
+		await writing.makeFolder("made", noTimeout);
+		await failsWith("EEXIST", writing.makeFolder("made", noTimeout));
+		await writing.rename("digits.txt", "made/moved", noTimeout);
+		await failsWith("ENOTEMPTY", writing.remove("made", "folder", noTimeout));
 		for (const path of tested.hasNoLinks === true ? ["../secret.txt"] : ["../secret.txt", "up/secret.txt"]) {
-			await failsWith("EACCES", writing.begin(path, undefined, patient), path);
-			await failsWith("EACCES", writing.remove(path, "file", patient), path);
-			await failsWith("EACCES", writing.rename(path, "taken", patient), path);
-			await failsWith("EACCES", writing.rename("made/moved", path, patient), path);
-			await failsWith("EACCES", writing.makeFolder(`${path}.d`, patient), path);
+			await failsWith("EACCES", writing.begin(path, undefined, noTimeout), path);
+			await failsWith("EACCES", writing.remove(path, "file", noTimeout), path);
+			await failsWith("EACCES", writing.rename(path, "taken", noTimeout), path);
+			await failsWith("EACCES", writing.rename("made/moved", path, noTimeout), path);
+			await failsWith("EACCES", writing.makeFolder(`${path}.d`, noTimeout), path);
 		}
-		await writing.remove("made/moved", "file", patient);
-		await writing.remove("made", "folder", patient);
+		await writing.remove("made/moved", "file", noTimeout);
+		await writing.remove("made", "folder", noTimeout);
 		await failsWith("ENOENT", stat(join(folder, "made")));
 	},
 };
