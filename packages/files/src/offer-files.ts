@@ -135,7 +135,7 @@ export const beginOffered = distributed(
 	{ id: "skein/files/begin", ...origin },
 	async (path: string, replaces: string | null | undefined, mode?: number): Promise<DraftTicket> => {
 		const [folder, inner] = writable(path);
-		return folder.makeDraft(inner, replaces, mode);
+		return folder.beginDraft(inner, replaces, mode);
 	},
 );
 

@@ -4,7 +4,7 @@ import {
 	type FileSourceKind,
 	type FileState,
 	type FileWriting,
-	type Patience,
+	type IdleTimer,
 	SkeinError,
 } from "@skein/kernel";
 import { Runtime } from "@skein/runtime";
@@ -86,7 +86,7 @@ export interface NamedSource {
  * Gets the state of the file that a source was opened for.
  * @throws EISDIR, EINVAL if it is not a regular file
  */
-export async function stateOfFile({ source, address }: NamedSource, idleTimer: Patience): Promise<FileState> {
+export async function stateOfFile({ source, address }: NamedSource, idleTimer: IdleTimer): Promise<FileState> {
 	const state = await source.stat("", idleTimer);
 	if (state.kind === "folder") throw fileError("EISDIR", `${address} is a directory; list it with skein ls`);
 	if (state.kind === "other") throw fileError("EINVAL", `${address} is a device, not a regular file`);

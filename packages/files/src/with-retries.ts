@@ -2,7 +2,7 @@
  * Runs a request to a source with an idle timeout, and retries it after transient errors. It fails when no data has
  * arrived for too long, even if the source ignores the abort.
  */
-import { type Clock, KeepAlive, type Patience, realRandom, reconnectBackoff, type Timer, wait } from "@skein/kernel";
+import { type Clock, type IdleTimer, KeepAlive, realRandom, reconnectBackoff, type Timer, wait } from "@skein/kernel";
 import { fileError, transientOf } from "./file-error.js";
 
 export interface WaitLimit {
@@ -23,7 +23,7 @@ export interface WaitLimit {
 const MAX_DELAY_MS = 5_000;
 
 /** @throws the source's last error, or ETIMEDOUT if there was none */
-export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: Patience) => Promise<T>): Promise<T> {
+export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> {
 	const { clock, timeout, address, signal } = limit;
 	const stop = new AbortController();
 	let timer: Timer | undefined;
@@ -36,7 +36,7 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: Patienc
 		expire(error);
 		stop.abort(error);
 	};
-	const heard = (): void => {
+	const resetTimer = (): void => {
 		timer?.cancel();
 		timer = clock.schedule(timeout, () =>
 			end(lastError ?? fileError("ETIMEDOUT", `${address} sent no data for ${timeout / 1000} s`)),
@@ -44,12 +44,12 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: Patienc
 	};
 	const close = (): void => end(fileError("EIO", `${address} was closed`));
 	signal?.addEventListener("abort", close, { once: true });
-	heard();
+	resetTimer();
 	const onRetry = (error: Error): void => {
 		lastError = error;
 	};
 	try {
-		return await Promise.race([retry(limit, { signal: stop.signal, heard }, work, onRetry), expired]);
+		return await Promise.race([retry(limit, { signal: stop.signal, heard: resetTimer }, work, onRetry), expired]);
 	} finally {
 		timer?.cancel();
 		signal?.removeEventListener("abort", close);
@@ -59,8 +59,8 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: Patienc
 /** Retries with exponential backoff. Data from a failed attempt does not extend the total time for retries. */
 async function retry<T>(
 	{ clock, timeout, isKnown = false, inBackground = false }: WaitLimit,
-	idleTimer: Patience,
-	work: (idleTimer: Patience) => Promise<T>,
+	idleTimer: IdleTimer,
+	work: (idleTimer: IdleTimer) => Promise<T>,
 	onRetry: (error: Error) => void,
 ): Promise<T> {
 	let firstFailureAt: number | undefined;

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { patient } from "@skein/testkit";
+import { noTimeout } from "@skein/testkit";
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { openFile } from "../src/open-file.js";
 import { StoreSource } from "../src/store/store-source.js";
@@ -69,9 +69,9 @@ it("a file in an archive is ordered only with restore, and once; the error says 
 
 it("in a folder it has its size, and only reading orders it", async () => {
 	const source = new StoreSource({ bucket: "old", key: "" }, { maxBytes: 0, restore: true });
-	const { size, version } = await source.stat("deep", patient);
+	const { size, version } = await source.stat("deep", noTimeout);
 	expect([size, orders]).toEqual([4, []]);
-	await expect(source.read("deep", { version, offset: 0, length: 4 }, patient)).rejects.toThrow(
+	await expect(source.read("deep", { version, offset: 0, length: 4 }, noTimeout)).rejects.toThrow(
 		"it will be available within 12 hours",
 	);
 	expect(orders).toEqual([["deep", expect.not.stringContaining("Days")]]);

@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { patient } from "@skein/testkit";
+import { noTimeout } from "@skein/testkit";
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { listFolder } from "../src/list-folder.js";
 import { openFile } from "../src/open-file.js";
@@ -91,7 +91,7 @@ it("folders of a bucket are listed, whatever is in their names, and as many keys
 	await expect(listFolder("s3://lists/20")).rejects.toMatchObject({ code: "SKEIN_FILES_MISSING" });
 	await expect(listFolder("s3://none")).rejects.toThrow("there is no such bucket");
 	const none = new StoreSource({ bucket: "none", key: "" }, { maxBytes: 0 });
-	await expect(none.stat("", patient)).rejects.toThrow("there is no such bucket");
+	await expect(none.stat("", noTimeout)).rejects.toThrow("there is no such bucket");
 });
 
 it("without credentials, requests are not signed", async () => {

@@ -1,5 +1,5 @@
 import type { FileSource } from "@skein/kernel";
-import { createVirtualClock, patient } from "@skein/testkit";
+import { createVirtualClock, noTimeout } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { fileError } from "../src/file-error.js";
 import { MountMonitor } from "../src/mount/mount-monitor.js";
@@ -14,7 +14,7 @@ it("a source is in trouble when nothing succeeds for three seconds, which the lo
 	} as unknown as FileSource);
 	const ask = async (error: Error | undefined, then: number): Promise<void> => {
 		failure = error;
-		await source.list("", patient).catch(() => undefined);
+		await source.list("", noTimeout).catch(() => undefined);
 		await clock.advance(then);
 	};
 	const busy = fileError("EIO", "it answers 503");

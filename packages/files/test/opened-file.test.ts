@@ -1,7 +1,7 @@
 // Tests what an open file requests from its source, what it keeps, and how long it waits. The test plays the source and
 // controls the clock.
 
-import type { Patience, ReadOrder } from "@skein/kernel";
+import type { IdleTimer, ReadOrder } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import { BlockCache } from "../src/cache/block-cache.js";
@@ -17,7 +17,7 @@ interface Played {
 	readonly limit?: number;
 	/** Bytes per second. */
 	readonly perSecond?: number;
-	readonly answer?: (order: ReadOrder, idleTimer: Patience) => Promise<Uint8Array>;
+	readonly answer?: (order: ReadOrder, idleTimer: IdleTimer) => Promise<Uint8Array>;
 }
 
 /** Byte `n` of the file is `n % 251`. */
@@ -39,7 +39,7 @@ function open({ blocks, limit = 100 * BLOCK, perSecond = Number.POSITIVE_INFINIT
 		nameOf: () => "skein://far/data/x",
 		stat: async () => state,
 		list: async () => [],
-		async read(_: string, order: ReadOrder, idleTimer: Patience) {
+		async read(_: string, order: ReadOrder, idleTimer: IdleTimer) {
 			ranges.push(Math.ceil(order.length / BLOCK));
 			for (let at = 0; at < order.length; at += BLOCK) asked.push((order.offset + at) / BLOCK);
 			return answer?.(order, idleTimer) ?? bytesOf(order.offset, order.length);
@@ -168,7 +168,7 @@ describe("an opened file", () => {
 	});
 
 	it("fails with ETIMEDOUT when no data comes for as long as the limit, and tells the source to stop", async () => {
-		let idleTimer: Patience | undefined;
+		let idleTimer: IdleTimer | undefined;
 		const { file, clock } = open({
 			blocks: 2,
 			answer: (_, given) => {

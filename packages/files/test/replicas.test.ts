@@ -1,7 +1,7 @@
 // Tests which source is asked for a block. The test plays the sources and controls the clock.
 
-import type { FileSource, Patience, ReadOrder } from "@skein/kernel";
-import { createVirtualClock, patient } from "@skein/testkit";
+import type { FileSource, IdleTimer, ReadOrder } from "@skein/kernel";
+import { createVirtualClock, noTimeout } from "@skein/testkit";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { Replica, type ReplicaOrigin, ReplicatedSource } from "../src/copies/replicas.js";
 import { fileError } from "../src/file-error.js";
@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => void vi.restoreAllMocks());
 
-type Answer = (idleTimer: Patience) => Promise<Uint8Array>;
+type Answer = (idleTimer: IdleTimer) => Promise<Uint8Array>;
 
 /**
  * Each source answers with its name.
@@ -28,7 +28,7 @@ function play(answers: Readonly<Record<string, Answer>>, origins: Record<string,
 			nameOf: () => "x",
 			stat: async () => ({ kind: "file", size: 10, modified: 0, version: name }),
 			list: async () => [],
-			read(_path: string, _order: ReadOrder, idleTimer: Patience) {
+			read(_path: string, _order: ReadOrder, idleTimer: IdleTimer) {
 				asked.push(name);
 				return answer(idleTimer);
 			},
@@ -38,7 +38,8 @@ function play(answers: Readonly<Record<string, Answer>>, origins: Record<string,
 		return new Replica({ source, address: name, origin: origins[name] }, clock);
 	});
 	const file = new ReplicatedSource(copies, clock);
-	const read = async () => Buffer.from(await file.read("", { version: "", offset: 0, length: 1 }, patient)).toString();
+	const read = async () =>
+		Buffer.from(await file.read("", { version: "", offset: 0, length: 1 }, noTimeout)).toString();
 	return { read, asked, clock, file };
 }
 
@@ -74,7 +75,7 @@ it("a source with other bytes is never asked again", async () => {
 });
 
 it("a silent source is not waited for, is told to stop, and is asked last from then on", async () => {
-	let given: Patience | undefined;
+	let given: IdleTimer | undefined;
 	const { read, asked, clock } = play({
 		a: (idleTimer) => {
 			given = idleTimer;

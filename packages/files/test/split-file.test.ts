@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { FileSource } from "@skein/kernel";
-import { createVirtualClock, patient } from "@skein/testkit";
+import { createVirtualClock, noTimeout } from "@skein/testkit";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Replica } from "../src/copies/replicas.js";
 import { type OpenFileOptions, openFile } from "../src/open-file.js";
@@ -104,7 +104,7 @@ it("a silent part is waited for only once in a while", async () => {
 	const parts = [play(0, () => new Promise(() => undefined)), play(1, async () => parityBlocks([hello], 1)[0]!)];
 	const manifest = { size: 5, modified: 0, block: 65_536, hashes: [""], parts: { data: 1, spare: 1, hashes: [""] } };
 	const file = new SplitSource(parts, manifest, clock);
-	const read = () => file.read("", { version: "", offset: 0, length: 5 }, patient);
+	const read = () => file.read("", { version: "", offset: 0, length: 5 }, noTimeout);
 	const reading = read();
 	clock.advance(1_000);
 	expect(Buffer.from(await reading).toString()).toBe("hello");

@@ -35,13 +35,13 @@ export class BlockCache {
 	/** @param limit the memory limit in bytes */
 	constructor(
 		limit: number,
-		kept?: BlockFolder,
+		disk?: BlockFolder,
 		memory: Memory = { blocks: new Map(), parts: new WeakMap(), bytes: 0 },
 	) {
 		this.#memory = memory;
 		this.#blocks = memory.blocks;
 		this.limit = limit;
-		this.#disk = kept;
+		this.#disk = disk;
 	}
 
 	get bytes(): number {
@@ -49,8 +49,8 @@ export class BlockCache {
 	}
 
 	/** Returns a cache that shares this one's memory, in front of another disk cache. */
-	before(kept: BlockFolder): BlockCache {
-		return new BlockCache(this.limit, kept, this.#memory);
+	before(disk: BlockFolder): BlockCache {
+		return new BlockCache(this.limit, disk, this.#memory);
 	}
 
 	has(key: string): boolean {
@@ -104,11 +104,11 @@ export class BlockCache {
 		return pending;
 	}
 
-	async #fetch(key: string, fetch: () => Promise<Uint8Array>, kept: BlockFolder | undefined): Promise<Uint8Array> {
+	async #fetch(key: string, fetch: () => Promise<Uint8Array>, disk: BlockFolder | undefined): Promise<Uint8Array> {
 		try {
-			const found = await kept?.find(key);
+			const found = await disk?.find(key);
 			const block = found ?? (await fetch());
-			if (found === undefined && kept !== undefined) await this.#write(kept.put(key, block));
+			if (found === undefined && disk !== undefined) await this.#write(disk.put(key, block));
 			this.#insert(key, block);
 			return block;
 		} finally {

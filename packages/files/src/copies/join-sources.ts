@@ -3,7 +3,7 @@ import {
 	type FileSource,
 	type FileState,
 	type FolderEntry,
-	type Patience,
+	type IdleTimer,
 	type ReadOrder,
 	realClock,
 } from "@skein/kernel";
@@ -52,7 +52,7 @@ export async function manifestFromFirst(files: readonly NamedSource[], settings:
 	const clock = realClock;
 	const limit = { clock, timeout: settings.timeout, address: files.map(({ address }) => address).join(", ") };
 	const { file, state } = await withRetries(limit, (idleTimer) => {
-		const attempts = files.map((file) => async (idleTimer: Patience) => ({
+		const attempts = files.map((file) => async (idleTimer: IdleTimer) => ({
 			file,
 			state: await stateOfFile(file, idleTimer),
 		}));
@@ -107,7 +107,7 @@ class VerifiedSource implements FileSource {
 	}
 
 	/** @throws ESTALE if the file's size differs from the manifest */
-	async stat(path: string, idleTimer: Patience): Promise<FileState> {
+	async stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		const { size, modified } = this.#manifest;
 		const { version, ...found } = await this.#source.stat(path, idleTimer);
 		if (found.kind !== "file") return { ...found, version };
@@ -122,7 +122,7 @@ class VerifiedSource implements FileSource {
 	}
 
 	/** Reads one block. @throws ESTALE if its hash differs from the manifest */
-	async read(path: string, { offset, length }: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+	async read(path: string, { offset, length }: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		if (this.#version === undefined) await this.stat(path, idleTimer);
 		const bytes = await this.#source.read(path, { version: this.#version ?? "", offset, length }, idleTimer);
 		if ((await sha256(bytes)) === this.#manifest.hashes[offset / this.#manifest.block]) return bytes;

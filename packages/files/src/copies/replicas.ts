@@ -12,7 +12,7 @@ import {
 	type FileSource,
 	type FileState,
 	type FolderEntry,
-	type Patience,
+	type IdleTimer,
 	type ReadOrder,
 	type Timer,
 } from "@skein/kernel";
@@ -39,10 +39,10 @@ export class ReplicatedSource implements FileSource {
 		return this.#replicas[0]?.source.nameOf(path) ?? "";
 	}
 
-	stat(path: string, idleTimer: Patience): Promise<FileState> {
+	stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		const attempts = this.#replicas.map(
 			({ source }) =>
-				(idleTimer: Patience) =>
+				(idleTimer: IdleTimer) =>
 					source.stat(path, idleTimer),
 		);
 		return hedge(attempts, { clock: this.#clock, delay: HEDGE_DELAY_MS, idleTimer });
@@ -52,13 +52,13 @@ export class ReplicatedSource implements FileSource {
 		throw fileError("ENOTDIR", "only files can have several sources");
 	}
 
-	async read(_path: string, order: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+	async read(_path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		const [first, ...others] = this.#replicas
 			.filter(({ fatalError }) => fatalError === undefined)
 			.sort((a, b) => a.cost - b.cost);
 		if (first === undefined) throw joinErrors(this.#replicas.map(({ fatalError }) => fatalError));
 		for (const replica of others) replica.decayLatency();
-		const attempts = [first, ...others].map((replica) => (idleTimer: Patience) => replica.read(order, idleTimer));
+		const attempts = [first, ...others].map((replica) => (idleTimer: IdleTimer) => replica.read(order, idleTimer));
 		return hedge(attempts, { clock: this.#clock, delay: Math.max(HEDGE_DELAY_MS, 4 * first.latency), idleTimer });
 	}
 
@@ -129,7 +129,7 @@ export class Replica {
 		if (this.#origin.latency !== undefined) this.#origin.latency *= 0.98;
 	}
 
-	async read(order: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+	async read(order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		if (this.fatalError !== undefined) throw this.fatalError;
 		const start = this.#clock.now();
 		this.#inFlight += 1;
@@ -171,7 +171,7 @@ export interface HedgeOptions {
 	readonly clock: Clock;
 	/** The next attempt starts when one has failed, or after this many milliseconds without a response. */
 	readonly delay: number;
-	readonly idleTimer: Patience;
+	readonly idleTimer: IdleTimer;
 }
 
 /**
@@ -179,7 +179,7 @@ export interface HedgeOptions {
  * @throws an error with all their reasons if every attempt fails
  */
 export async function hedge<T>(
-	attempts: readonly ((idleTimer: Patience) => Promise<T>)[],
+	attempts: readonly ((idleTimer: IdleTimer) => Promise<T>)[],
 	{ clock, delay, idleTimer: { signal, heard } }: HedgeOptions,
 ): Promise<T> {
 	const stop = new AbortController();

@@ -5,7 +5,7 @@ import {
 	type FileSource,
 	type FileState,
 	type FolderEntry,
-	type Patience,
+	type IdleTimer,
 	type ReadOrder,
 } from "@skein/kernel";
 import { joinSources } from "../copies/join-sources.js";
@@ -57,7 +57,7 @@ export class ManifestFolder implements FileSource {
 	}
 
 	/** For the root, this also probes whether the replicas have recovered from a failure. */
-	async stat(path: string, idleTimer: Patience): Promise<FileState> {
+	async stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		if (path === "") {
 			if (this.#failed !== undefined) await this.#file(this.#failed).stat("", idleTimer);
 			return FOLDER;
@@ -74,7 +74,7 @@ export class ManifestFolder implements FileSource {
 		return [...entries].map(([name, state]) => ({ name, ...state }));
 	}
 
-	async read(path: string, order: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+	async read(path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		try {
 			const bytes = await this.#file(path).read("", order, idleTimer);
 			this.#failed = undefined;

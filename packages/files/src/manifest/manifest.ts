@@ -1,6 +1,6 @@
 /** A manifest lists the hashes of a file's blocks. With it, a reader can verify bytes from any source. */
 import { createHash, webcrypto } from "node:crypto";
-import type { FileSource, FileState, Patience, ReadOrder } from "@skein/kernel";
+import type { FileSource, FileState, IdleTimer, ReadOrder } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { type WaitLimit, withRetries } from "../with-retries.js";
 
@@ -84,7 +84,7 @@ interface HashRequest {
 	readonly order: ReadOrder;
 }
 
-async function hashOf({ source, path, order }: HashRequest, idleTimer: Patience): Promise<string> {
+async function hashOf({ source, path, order }: HashRequest, idleTimer: IdleTimer): Promise<string> {
 	if (source.hash !== undefined) return source.hash(path, order, idleTimer);
 	const bytes = await source.read(path, order, idleTimer);
 	if (bytes.length === order.length) return sha256(bytes);

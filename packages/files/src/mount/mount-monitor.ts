@@ -1,5 +1,5 @@
 /** Collects a mount's metrics, reports when its source is unhealthy, and makes requests fail fast while it is. */
-import { type Clock, type FileSource, type Patience, type Timer, wait } from "@skein/kernel";
+import { type Clock, type FileSource, type IdleTimer, type Timer, wait } from "@skein/kernel";
 import { DurationTally, type MountMetrics } from "@skein/runtime/seam";
 import { errnoOf } from "../file-error.js";
 
@@ -62,7 +62,7 @@ export class MountMonitor {
 		};
 	}
 
-	async #watch<T>({ signal, heard }: Patience, work: (idleTimer: Patience) => Promise<T>): Promise<T> {
+	async #watch<T>({ signal, heard }: IdleTimer, work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> {
 		const { clock } = this.#options;
 		if (this.#inFlight === 0 && this.#failure === undefined) this.#since = clock.now();
 		this.#inFlight += 1;

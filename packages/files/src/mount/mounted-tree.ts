@@ -1,6 +1,6 @@
 /** The files of a mounted source, with caching, retries and timeouts. The errors are those of `fileError`. */
 import { setMaxListeners } from "node:events";
-import { type FileState, type FileWriting, type FolderEntry, type Patience, realClock } from "@skein/kernel";
+import { type FileState, type FileWriting, type FolderEntry, type IdleTimer, realClock } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { type FolderOptions, openFolder } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
@@ -100,7 +100,7 @@ export async function openTree(
 
 /** Writes bypass the circuit breaker: they get the whole timeout, even if a read has just failed. */
 function treeWritingOf(writing: FileWriting, limit: WaitLimit, counts: MountMonitor["counts"]): TreeWriting {
-	const retrying = <T>(work: (idleTimer: Patience) => Promise<T>): Promise<T> => withRetries(limit, work);
+	const retrying = <T>(work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> => withRetries(limit, work);
 	return {
 		async begin(path, replaces, mode) {
 			const draft = await retrying((idleTimer) => writing.begin(path, replaces ?? null, idleTimer, mode));

@@ -2,7 +2,7 @@
  * A file that was split into parts, each with its own source. A block is read from its own part. If that part is
  * missing or slow, the block is rebuilt from the others.
  */
-import type { Clock, FileSource, FileState, FolderEntry, Patience, ReadOrder } from "@skein/kernel";
+import type { Clock, FileSource, FileState, FolderEntry, IdleTimer, ReadOrder } from "@skein/kernel";
 import { HEDGE_DELAY_MS, hedge, joinErrors, type Replica } from "../copies/replicas.js";
 import { fileError } from "../file-error.js";
 import { type Manifest, nameOfBlocks, type SplitManifest } from "../manifest/manifest.js";
@@ -36,13 +36,13 @@ export class SplitSource implements FileSource {
 		throw fileError("ENOTDIR", "only files can be split into parts");
 	}
 
-	read(_path: string, { offset, length }: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+	read(_path: string, { offset, length }: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		const { block, parts } = this.#manifest;
 		const row = Math.floor(offset / block / parts.data);
 		const number = (offset / block) % parts.data;
 		const part = this.#parts[number]!;
-		const fromPart = (idleTimer: Patience) => this.#readPart(number, row, idleTimer);
-		const fromOthers = async (idleTimer: Patience) => {
+		const fromPart = (idleTimer: IdleTimer) => this.#readPart(number, row, idleTimer);
+		const fromOthers = async (idleTimer: IdleTimer) => {
 			const known = await this.#readOthers(number, row, idleTimer);
 			if (!part.isCoolingDown) part.coolDown();
 			return rebuildBlock(known, { number, length });
@@ -56,7 +56,7 @@ export class SplitSource implements FileSource {
 	}
 
 	/** In the last row some parts have no block. They count as zeros. */
-	async #readPart(number: number, row: number, idleTimer: Patience): Promise<Uint8Array> {
+	async #readPart(number: number, row: number, idleTimer: IdleTimer): Promise<Uint8Array> {
 		const offset = row * this.#manifest.block;
 		const length = Math.min(this.#manifest.block, this.#sizes[number]! - offset);
 		if (length <= 0) return new Uint8Array();
@@ -64,7 +64,7 @@ export class SplitSource implements FileSource {
 	}
 
 	/** Returns as many blocks of the row as are needed. It requests all other parts, and uses the fastest. */
-	#readOthers(missing: number, row: number, idleTimer: Patience): Promise<Map<number, Uint8Array>> {
+	#readOthers(missing: number, row: number, idleTimer: IdleTimer): Promise<Map<number, Uint8Array>> {
 		const { data, spare } = this.#manifest.parts;
 		return new Promise((resolve, reject) => {
 			const found = new Map<number, Uint8Array>();

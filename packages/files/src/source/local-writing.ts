@@ -14,7 +14,7 @@ import {
 	type FileDraft,
 	type FileState,
 	type FileWriting,
-	type Patience,
+	type IdleTimer,
 	syncDirectory,
 } from "@skein/kernel";
 import { asWriteError, fileError, nameBelow, writeConflict } from "../file-error.js";
@@ -63,8 +63,8 @@ export class LocalWriting implements FileWriting {
 		);
 	}
 
-	async begin(path: string, replaces: string | null | undefined, _?: Patience, mode?: number): Promise<FileDraft> {
-		const ticket = await this.makeDraft(path, replaces, mode);
+	async begin(path: string, replaces: string | null | undefined, _?: IdleTimer, mode?: number): Promise<FileDraft> {
+		const ticket = await this.beginDraft(path, replaces, mode);
 		return {
 			partLength: () => PART_BYTES,
 			write: (part) => this.writeDraft(path, ticket, part),
@@ -73,9 +73,9 @@ export class LocalWriting implements FileWriting {
 		};
 	}
 
-	makeDraft(path: string, replaces: string | null | undefined, mode?: number): Promise<DraftTicket> {
+	beginDraft(path: string, replaces: string | null | undefined, mode?: number): Promise<DraftTicket> {
 		return this.#withFileErrors(path, async () => {
-			const target = await this.#target(path, { makesFolders: true });
+			const target = await this.#target(path, { createsParents: true });
 			const current = await findState(target);
 			if (current?.isFile() === false)
 				throw fileError(
@@ -123,7 +123,7 @@ export class LocalWriting implements FileWriting {
 		return this.#withFileErrors(path, async () => fs.rm(draftPath(await this.#target(path), ticket), { force: true }));
 	}
 
-	makeFolder(path: string, _?: Patience, mode?: number): Promise<void> {
+	makeFolder(path: string, _?: IdleTimer, mode?: number): Promise<void> {
 		return this.#withFileErrors(path, async () => {
 			const entry = await this.#entryPath(path);
 			await fs.mkdir(entry, (mode ?? 0o777) & 0o777);
@@ -209,7 +209,7 @@ export class LocalWriting implements FileWriting {
 	}
 
 	/** Resolves the parent directories of a path. The last name may be missing, or a link. */
-	async #entryPath(path: string, { makesFolders = false } = {}): Promise<string> {
+	async #entryPath(path: string, { createsParents = false } = {}): Promise<string> {
 		const where = nameBelow(this.#address, path);
 		const [root, inner] = this.#within(path);
 		checkNames(inner, where);
@@ -219,7 +219,7 @@ export class LocalWriting implements FileWriting {
 		const find = async (count: number): Promise<string> => {
 			const attempt = () => locate(root, names.slice(0, count).join("/"), where);
 			return attempt().catch(async (error) => {
-				if (!makesFolders || count === 0 || codeOf(error) !== "ENOENT") throw error;
+				if (!createsParents || count === 0 || codeOf(error) !== "ENOENT") throw error;
 				await fs.mkdir(join(await find(count - 1), names[count - 1]!)).catch(ignoring("EEXIST"));
 				return attempt();
 			});
@@ -228,7 +228,7 @@ export class LocalWriting implements FileWriting {
 	}
 
 	/** The real path of a file that is written. A link is preserved, and its target is replaced. */
-	async #target(path: string, options?: { readonly makesFolders: boolean }): Promise<string> {
+	async #target(path: string, options?: { readonly createsParents: boolean }): Promise<string> {
 		const entry = await this.#entryPath(path, options);
 		const isLink = (await findState(entry))?.isSymbolicLink() === true;
 		return isLink ? locate(...this.#within(path), nameBelow(this.#address, path)) : entry;

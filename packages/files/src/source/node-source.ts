@@ -4,8 +4,8 @@ import {
 	type FileState,
 	type FileWriting,
 	type FolderEntry,
+	type IdleTimer,
 	isSkeinError,
-	type Patience,
 	type ReadOrder,
 	SkeinError,
 } from "@skein/kernel";
@@ -50,19 +50,19 @@ export class NodeSource implements FileSource {
 		return `skein://${this.#node}/${this.#at(path)}`;
 	}
 
-	stat(path: string, idleTimer: Patience): Promise<FileState> {
+	stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		return this.#result(this.#calls.spawnFn(statOffered, this.#at(path), this.#top), idleTimer);
 	}
 
-	list(path: string, idleTimer: Patience): Promise<FolderEntry[]> {
+	list(path: string, idleTimer: IdleTimer): Promise<FolderEntry[]> {
 		return this.#result(this.#calls.spawnFn(listOffered, this.#at(path), this.#top), idleTimer);
 	}
 
-	read(path: string, order: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+	read(path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		return this.#result(this.#calls.spawnFn(readOffered, this.#at(path), order), idleTimer);
 	}
 
-	hash(path: string, order: ReadOrder, idleTimer: Patience): Promise<string> {
+	hash(path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<string> {
 		return this.#result(this.#calls.spawnFn(hashOffered, this.#at(path), order), idleTimer);
 	}
 
@@ -95,11 +95,11 @@ export class NodeSource implements FileSource {
 
 	async close(): Promise<void> {}
 
-	#change(path: string, change: FolderChange, idleTimer: Patience): Promise<void> {
+	#change(path: string, change: FolderChange, idleTimer: IdleTimer): Promise<void> {
 		return this.#writeResult(this.#calls.spawnFn(changeOffered, this.#at(path), change), idleTimer);
 	}
 
-	async #writeResult<T>(call: JoinHandle<T>, idleTimer: Patience): Promise<T> {
+	async #writeResult<T>(call: JoinHandle<T>, idleTimer: IdleTimer): Promise<T> {
 		try {
 			return await this.#result(call, idleTimer);
 		} catch (error) {
@@ -114,7 +114,7 @@ export class NodeSource implements FileSource {
 		return [this.#path, path].filter((part) => part !== "").join("/");
 	}
 
-	async #result<T>(call: JoinHandle<T>, { signal, heard }: Patience): Promise<T> {
+	async #result<T>(call: JoinHandle<T>, { signal, heard }: IdleTimer): Promise<T> {
 		const stop = (): void => call.abort();
 		signal.addEventListener("abort", stop, { once: true });
 		try {

@@ -7,7 +7,7 @@ import { closeSync, openSync, read, unlinkSync, write } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { FileState, Patience } from "@skein/kernel";
+import type { FileState, IdleTimer } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import type { WebResponse } from "./web-request.js";
 
@@ -26,7 +26,7 @@ export interface SpooledFile {
 export interface SpoolOptions {
 	readonly url: string;
 	readonly maxBytes: number;
-	readonly idleTimer: Patience;
+	readonly idleTimer: IdleTimer;
 }
 
 /** @throws EFBIG */

@@ -4,7 +4,7 @@
  * If a server does not support ranges, or does not say which version they belong to, the file is downloaded once, into
  * a temporary file.
  */
-import type { FileSource, FileState, FolderEntry, Patience, ReadOrder } from "@skein/kernel";
+import type { FileSource, FileState, FolderEntry, IdleTimer, ReadOrder } from "@skein/kernel";
 import { errnoOf, fileError, type Transient } from "../file-error.js";
 import { type SpooledFile, spoolFile } from "./spool-file.js";
 import { dropBody, forEachChunk, isCompressed, sendRequest, type WebResponse } from "./web-request.js";
@@ -45,7 +45,7 @@ export class WebSource implements FileSource {
 		return this.#url;
 	}
 
-	stat(path: string, idleTimer: Patience): Promise<FileState> {
+	stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		return withHttpErrors(this.#url, () => this.#stat(path, idleTimer));
 	}
 
@@ -53,7 +53,7 @@ export class WebSource implements FileSource {
 		throw fileError("ENOTDIR", `${this.#url} is a file; directories on a web server cannot be listed`);
 	}
 
-	read(_path: string, order: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+	read(_path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		return withHttpErrors(this.#url, () => this.#read(order, idleTimer));
 	}
 
@@ -61,7 +61,7 @@ export class WebSource implements FileSource {
 		this.#spooled?.close();
 	}
 
-	async #stat(path: string, idleTimer: Patience): Promise<FileState> {
+	async #stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		if (path !== "")
 			throw fileError("ENOTDIR", `${this.#url} is a file; paths below it cannot be listed on a web server`);
 		if (this.#spooled !== undefined) return this.#spooled.state;
@@ -80,7 +80,7 @@ export class WebSource implements FileSource {
 	}
 
 	/** If a response ends early, only the rest is requested again. */
-	async #read({ version, offset, length }: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+	async #read({ version, offset, length }: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		if (this.#spooled !== undefined) return this.#spooled.read(offset, length);
 		// Only the filled part is returned, so the memory need not be zeroed.
 		const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
@@ -128,7 +128,7 @@ export class WebSource implements FileSource {
 	}
 
 	/** Repeats the request without a range, because the response was partial. */
-	async #requestWhole(response: WebResponse, idleTimer: Patience): Promise<WebResponse> {
+	async #requestWhole(response: WebResponse, idleTimer: IdleTimer): Promise<WebResponse> {
 		await dropBody(response);
 		const whole = await this.#request(idleTimer, {});
 		if (whole.status === 200) return whole;
@@ -136,7 +136,7 @@ export class WebSource implements FileSource {
 		throw fileError("EIO", `${this.#url} responded with ${whole.status} ${whole.statusText}`);
 	}
 
-	async #request({ signal, heard }: Patience, headers: Readonly<Record<string, string>>): Promise<WebResponse> {
+	async #request({ signal, heard }: IdleTimer, headers: Readonly<Record<string, string>>): Promise<WebResponse> {
 		const response = await this.#file.request({ ...headers, "accept-encoding": "identity" }, signal);
 		heard();
 		return response;

@@ -1,5 +1,5 @@
 /** A versioned bucket as it was at an earlier time. */
-import type { FolderEntry, Patience } from "@skein/kernel";
+import type { FolderEntry, IdleTimer } from "@skein/kernel";
 import { fileError, httpFailureOf } from "../file-error.js";
 import { withHttpErrors } from "../source/web-source.js";
 import { fileInStore, type StoreRequest } from "./file-in-store.js";
@@ -32,7 +32,7 @@ export class BucketSnapshot {
 	}
 
 	/** The id of the version that the key had. @throws ENOENT */
-	async versionOf(key: string, idleTimer: Patience): Promise<string> {
+	async versionOf(key: string, idleTimer: IdleTimer): Promise<string> {
 		const known = this.#ids.get(key);
 		if (known !== undefined) return known;
 		// A key sorts before all others that it is a prefix of.
@@ -41,13 +41,13 @@ export class BucketSnapshot {
 		throw fileError("ENOENT", `s3://${this.#bucket}/${key} did not exist at ${new Date(this.#at).toISOString()}`);
 	}
 
-	async has(prefix: string, idleTimer: Patience): Promise<boolean> {
+	async has(prefix: string, idleTimer: IdleTimer): Promise<boolean> {
 		for await (const _ of this.#walk({ prefix }, idleTimer)) return true;
 		return false;
 	}
 
 	/** The store lists every directory that ever had a key. Only those that had one at that time are included. */
-	async list(prefix: string, idleTimer: Patience): Promise<FoundKeys> {
+	async list(prefix: string, idleTimer: IdleTimer): Promise<FoundKeys> {
 		const entries = new Map<string, FolderEntry>();
 		const folders = new Set<string>();
 		let exists = false;
@@ -77,7 +77,7 @@ export class BucketSnapshot {
 	 * pages.
 	 * @param only stop after the page with this key
 	 */
-	async *#walk(wanted: Query, idleTimer: Patience, only?: string): AsyncGenerator<Version | string> {
+	async *#walk(wanted: Query, idleTimer: IdleTimer, only?: string): AsyncGenerator<Version | string> {
 		await this.#check(idleTimer);
 		const newest = new Map<string, Version>();
 		const yielded = new WeakSet<Version>();
@@ -106,7 +106,7 @@ export class BucketSnapshot {
 	}
 
 	/** Without versioning, every file that has changed since would be missing. Not all credentials may check this. */
-	async #check(idleTimer: Patience): Promise<void> {
+	async #check(idleTimer: IdleTimer): Promise<void> {
 		if (this.#isChecked) return;
 		const text = await this.#get({ versioning: "" }, idleTimer).catch((error) => {
 			if (httpFailureOf(error).refusal !== "AccessDenied") throw error;
@@ -116,7 +116,7 @@ export class BucketSnapshot {
 		this.#isChecked = true;
 	}
 
-	#get(query: Query, idleTimer: Patience): Promise<string> {
+	#get(query: Query, idleTimer: IdleTimer): Promise<string> {
 		const sorted = Object.fromEntries(Object.entries(query).sort(([a], [b]) => (a < b ? -1 : 1)));
 		const page = fileInStore({ bucket: this.#bucket, key: "", query: sorted });
 		return withHttpErrors(`s3://${this.#bucket}`, async () => (await page.send({ method: "GET" }, idleTimer)).text());

@@ -1,6 +1,6 @@
 /** Sends signed requests for an object in an S3-compatible store, or for its bucket. */
 import { createHash } from "node:crypto";
-import type { Patience } from "@skein/kernel";
+import type { IdleTimer } from "@skein/kernel";
 import { AwsV4Signer } from "aws4fetch";
 import { dropBody, getRaw, isCompressed, sendRequest, type WebResponse } from "../source/web-request.js";
 import type { WebFile } from "../source/web-source.js";
@@ -36,7 +36,7 @@ export interface StoredFile extends WebFile {
 	/**
 	 * An error response is thrown as a file error. Its `details` have the `status`, and the store's code as `refusal`.
 	 */
-	send(options: SendOptions, idleTimer: Patience): Promise<WebResponse>;
+	send(options: SendOptions, idleTimer: IdleTimer): Promise<WebResponse>;
 }
 
 /** Requests are signed if there are credentials. @throws EINVAL for an invalid environment variable */
@@ -58,7 +58,7 @@ function urlOf({ bucket, key, query = {} }: StoreRequest, region: string): strin
 async function sendWithFallbacks(
 	request: StoreRequest,
 	options: SendOptions,
-	idleTimer: Patience,
+	idleTimer: IdleTimer,
 ): Promise<WebResponse> {
 	const { bucket } = request;
 	let found = await findCredentials(idleTimer.signal);
@@ -100,7 +100,7 @@ const isAccepted = ({ ok, status }: WebResponse): boolean => ok || status === 41
 async function sendOnce(
 	request: StoreRequest & { readonly region: string; readonly credentials: Credentials | undefined },
 	{ method, headers: requested = {}, body }: SendOptions,
-	{ signal, heard }: Patience,
+	{ signal, heard }: IdleTimer,
 ): Promise<WebResponse> {
 	const { region, credentials } = request;
 	const url = urlOf(request, region);

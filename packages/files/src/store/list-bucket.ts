@@ -1,5 +1,5 @@
 /** Lists the keys of a bucket as directories and files, with `/` as the delimiter. */
-import type { FileState, FolderEntry, Patience } from "@skein/kernel";
+import type { FileState, FolderEntry, IdleTimer } from "@skein/kernel";
 import { EMPTY_VERSION } from "../source/spool-file.js";
 import type { WebResponse } from "../source/web-request.js";
 import { withHttpErrors } from "../source/web-source.js";
@@ -20,7 +20,7 @@ export interface FoundKeys {
 /** @param maxKeys default: all */
 export async function listBucket(
 	{ bucket, prefix }: BucketPrefix,
-	{ signal, heard }: Patience,
+	{ signal, heard }: IdleTimer,
 	maxKeys?: number,
 ): Promise<FoundKeys> {
 	const entries = new Map<string, FolderEntry>();

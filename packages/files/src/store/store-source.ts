@@ -1,5 +1,5 @@
 /** A file or directory in a bucket of an S3-compatible store. */
-import type { FileSource, FileState, FileWriting, FolderEntry, Patience, ReadOrder } from "@skein/kernel";
+import type { FileSource, FileState, FileWriting, FolderEntry, IdleTimer, ReadOrder } from "@skein/kernel";
 import { errnoOf, fileError, httpFailureOf } from "../file-error.js";
 import type { WebResponse } from "../source/web-request.js";
 import { WebSource, type WebSourceOptions, withHttpErrors } from "../source/web-source.js";
@@ -39,7 +39,7 @@ export class StoreSource implements FileSource {
 		return fileInStore(this.#at(path)).url;
 	}
 
-	async stat(path: string, idleTimer: Patience): Promise<FileState> {
+	async stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		const { bucket, key } = this.#at(path);
 		// The bucket itself is checked too: it may not exist, or the credentials may be wrong.
 		const isFolder = async () => (await this.#hasKeys(prefixOf(key), idleTimer)) || key === "";
@@ -58,7 +58,7 @@ export class StoreSource implements FileSource {
 		}
 	}
 
-	async list(path: string, idleTimer: Patience): Promise<FolderEntry[]> {
+	async list(path: string, idleTimer: IdleTimer): Promise<FolderEntry[]> {
 		const { bucket, key } = this.#at(path);
 		const prefix = prefixOf(key);
 		const { exists, entries } = await (this.#snapshot?.list(prefix, idleTimer) ??
@@ -68,7 +68,7 @@ export class StoreSource implements FileSource {
 		throw fileError("ENOTDIR", `s3://${bucket}/${key} is a file`);
 	}
 
-	async read(path: string, order: ReadOrder, idleTimer: Patience): Promise<Uint8Array> {
+	async read(path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		try {
 			return await this.#use(path, idleTimer, (file) => file.read("", order, idleTimer));
 		} catch (error) {
@@ -80,12 +80,12 @@ export class StoreSource implements FileSource {
 		await this.#opened?.close();
 	}
 
-	async #hasKeys(prefix: string, idleTimer: Patience): Promise<boolean> {
+	async #hasKeys(prefix: string, idleTimer: IdleTimer): Promise<boolean> {
 		if (this.#snapshot !== undefined) return this.#snapshot.has(prefix, idleTimer);
 		return (await listBucket({ bucket: this.#address.bucket, prefix }, idleTimer, 1)).exists;
 	}
 
-	async #archived(path: string, idleTimer: Patience): Promise<Error> {
+	async #archived(path: string, idleTimer: IdleTimer): Promise<Error> {
 		return archivedError(await this.#request(path, idleTimer), this.#options.restore === true, idleTimer);
 	}
 
@@ -94,7 +94,7 @@ export class StoreSource implements FileSource {
 		return path === "" && this.#options.maxBytes > 0;
 	}
 
-	async #use<T>(path: string, idleTimer: Patience, work: (file: WebSource) => Promise<T>): Promise<T> {
+	async #use<T>(path: string, idleTimer: IdleTimer, work: (file: WebSource) => Promise<T>): Promise<T> {
 		const request = await this.#request(path, idleTimer);
 		const open = (): WebSource => new WebSource(fileInStore(request), this.#options);
 		if (path === "") {
@@ -106,7 +106,7 @@ export class StoreSource implements FileSource {
 	}
 
 	/** A listing has the stored sizes, so the files of a directory must not be decompressed. */
-	async #request(path: string, idleTimer: Patience): Promise<StoreRequest> {
+	async #request(path: string, idleTimer: IdleTimer): Promise<StoreRequest> {
 		const address = this.#at(path);
 		const versionId = await this.#snapshot?.versionOf(address.key, idleTimer);
 		return { ...address, query: { versionId }, staysCompressed: !this.#isOpened(path) };
@@ -127,7 +127,7 @@ const RESTORE_DAYS = 7;
 /**
  * The state of an archived object, for example in Glacier. It is available at once, while the content needs a restore.
  */
-async function archivedState(request: StoreRequest, idleTimer: Patience): Promise<FileState> {
+async function archivedState(request: StoreRequest, idleTimer: IdleTimer): Promise<FileState> {
 	return stateOfObject(await headersOf(request, idleTimer));
 }
 
@@ -135,7 +135,7 @@ async function archivedState(request: StoreRequest, idleTimer: Patience): Promis
  * Returns the error that says when the object will be readable.
  * @param restore whether to request a restore, which costs money
  */
-async function archivedError(request: StoreRequest, restore: boolean, idleTimer: Patience): Promise<Error> {
+async function archivedError(request: StoreRequest, restore: boolean, idleTimer: IdleTimer): Promise<Error> {
 	const headers = await headersOf(request, idleTimer);
 	const archive = headers.get("x-amz-archive-status") ?? headers.get("x-amz-storage-class") ?? "GLACIER";
 	const hours = archive.startsWith("DEEP_") ? 12 : 5;
@@ -159,7 +159,7 @@ async function archivedError(request: StoreRequest, restore: boolean, idleTimer:
  * @param isTiered whether Intelligent-Tiering archived the object. Its restore is permanent, and takes no number of
  * days.
  */
-async function order(request: StoreRequest, isTiered: boolean, idleTimer: Patience): Promise<void> {
+async function order(request: StoreRequest, isTiered: boolean, idleTimer: IdleTimer): Promise<void> {
 	const days = isTiered ? "" : `<Days>${RESTORE_DAYS}</Days>`;
 	const speed = "<GlacierJobParameters><Tier>Standard</Tier></GlacierJobParameters>";
 	const body = Buffer.from(
@@ -179,7 +179,7 @@ async function order(request: StoreRequest, isTiered: boolean, idleTimer: Patien
 	}
 }
 
-function headersOf(request: StoreRequest, idleTimer: Patience): Promise<WebResponse["headers"]> {
+function headersOf(request: StoreRequest, idleTimer: IdleTimer): Promise<WebResponse["headers"]> {
 	const file = fileInStore(request);
 	const head = { method: "HEAD", headers: { "accept-encoding": "identity" } } as const;
 	return withHttpErrors(file.url, async () => (await file.send(head, idleTimer)).headers);

@@ -3,7 +3,7 @@
  * conditional on the key being unchanged since the write started.
  */
 import { randomUUID } from "node:crypto";
-import type { DraftPart, FileDraft, FileSource, FileState, FileWriting, Patience } from "@skein/kernel";
+import type { DraftPart, FileDraft, FileSource, FileState, FileWriting, IdleTimer } from "@skein/kernel";
 import { errnoOf, fileError, httpFailureOf, writeConflict } from "../file-error.js";
 import type { WebResponse } from "../source/web-request.js";
 import { withHttpErrors } from "../source/web-source.js";
@@ -30,7 +30,7 @@ export class StoreWriting implements FileWriting {
 	/** Write permission can be checked only by writing. */
 	async check(): Promise<void> {}
 
-	async begin(path: string, replaces: string | null | undefined, idleTimer: Patience): Promise<FileDraft> {
+	async begin(path: string, replaces: string | null | undefined, idleTimer: IdleTimer): Promise<FileDraft> {
 		const address = this.#at(path);
 		if (/(?:^|\/)$/.test(address.key))
 			throw fileError("EISDIR", `${nameOf(address)} is a directory; name a file in it`);
@@ -41,14 +41,14 @@ export class StoreWriting implements FileWriting {
 		return new StoreDraft(address, current?.tag);
 	}
 
-	async makeFolder(path: string, idleTimer: Patience): Promise<void> {
+	async makeFolder(path: string, idleTimer: IdleTimer): Promise<void> {
 		const address = this.#at(path);
 		if ((await findObject(address, idleTimer)) !== undefined || (await hasKeysBelow(address, idleTimer)))
 			throw fileError("EEXIST", `${nameOf(address)}: it already exists`);
 		await send(folderKey(address), EMPTY_FILE, idleTimer);
 	}
 
-	async remove(path: string, kind: "file" | "folder", idleTimer: Patience): Promise<void> {
+	async remove(path: string, kind: "file" | "folder", idleTimer: IdleTimer): Promise<void> {
 		const address = this.#at(path);
 		if (kind === "folder") {
 			const { exists, entries } = await listBucket({ ...address, prefix: `${address.key}/` }, idleTimer, 2);
@@ -62,7 +62,7 @@ export class StoreWriting implements FileWriting {
 			await send(folderKey(parent), EMPTY_FILE, idleTimer);
 	}
 
-	async rename(path: string, to: string, idleTimer: Patience): Promise<void> {
+	async rename(path: string, to: string, idleTimer: IdleTimer): Promise<void> {
 		const { bucket, key } = this.#at(path);
 		const { kind, size } = await this.#source.stat(path, idleTimer);
 		if (kind !== "file" || size > MAX_COPY_BYTES)
@@ -95,7 +95,7 @@ class StoreDraft implements FileDraft {
 		return 8 * 2 ** (20 + Math.min(6, Math.floor(index / 1_000)));
 	}
 
-	async write({ index, bytes }: DraftPart, idleTimer: Patience): Promise<void> {
+	async write({ index, bytes }: DraftPart, idleTimer: IdleTimer): Promise<void> {
 		if (index >= 10_000)
 			throw fileError("EFBIG", `${nameOf(this.#address)}: a file in an object store can have at most 2.4 TiB`);
 		this.#upload ??= this.#beginUpload(idleTimer);
@@ -104,7 +104,7 @@ class StoreDraft implements FileDraft {
 		this.#tags[index] = headers.get("etag") ?? "";
 	}
 
-	async store(last: DraftPart, idleTimer: Patience): Promise<FileState> {
+	async store(last: DraftPart, idleTimer: IdleTimer): Promise<FileState> {
 		const size = last.offset + last.bytes.length;
 		try {
 			const { tag, modified } = await (last.index === 0 ? this.#put(last, idleTimer) : this.#complete(last, idleTimer));
@@ -118,7 +118,7 @@ class StoreDraft implements FileDraft {
 		}
 	}
 
-	async discard(idleTimer: Patience): Promise<void> {
+	async discard(idleTimer: IdleTimer): Promise<void> {
 		const uploadId = await this.#upload?.catch(() => undefined);
 		if (uploadId === undefined) return;
 		await send({ ...this.#address, query: { uploadId } }, { method: "DELETE" }, idleTimer).catch((error) => {
@@ -126,7 +126,7 @@ class StoreDraft implements FileDraft {
 		});
 	}
 
-	async #beginUpload(idleTimer: Patience): Promise<string> {
+	async #beginUpload(idleTimer: IdleTimer): Promise<string> {
 		try {
 			const options = { method: "POST", headers: { [WRITE_ID_HEADER]: this.#writeId } } as const;
 			const { text } = await send({ ...this.#address, query: { uploads: "" } }, options, idleTimer);
@@ -137,7 +137,7 @@ class StoreDraft implements FileDraft {
 		}
 	}
 
-	async #put({ bytes }: DraftPart, idleTimer: Patience): Promise<Stored> {
+	async #put({ bytes }: DraftPart, idleTimer: IdleTimer): Promise<Stored> {
 		const options = {
 			method: "PUT",
 			headers: { ...this.#condition, [WRITE_ID_HEADER]: this.#writeId },
@@ -147,7 +147,7 @@ class StoreDraft implements FileDraft {
 		return { tag: headers.get("etag"), modified: timeIn(headers, "date") };
 	}
 
-	async #complete(last: DraftPart, idleTimer: Patience): Promise<Stored> {
+	async #complete(last: DraftPart, idleTimer: IdleTimer): Promise<Stored> {
 		if (last.bytes.length > 0 && this.#tags[last.index] === undefined) await this.write(last, idleTimer);
 		const parts = this.#tags.map((tag, i) => `<Part><PartNumber>${i + 1}</PartNumber><ETag>${tag}</ETag></Part>`);
 		const body = Buffer.from(`<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`);
@@ -166,7 +166,7 @@ interface Stored {
 function send(
 	request: StoreRequest,
 	options: SendOptions,
-	idleTimer: Patience,
+	idleTimer: IdleTimer,
 ): Promise<{ text: string; headers: WebResponse["headers"] }> {
 	return withHttpErrors(nameOf(request), async () => {
 		const { body, headers } = await fileInStore(request).send(options, idleTimer);
@@ -189,7 +189,7 @@ function send(
 }
 
 /** Also undefined for write-only credentials. They can then create files, but not replace any. */
-async function findObject(address: StoreAddress, idleTimer: Patience) {
+async function findObject(address: StoreAddress, idleTimer: IdleTimer) {
 	try {
 		const { headers } = await send(address, { method: "HEAD", headers: { "accept-encoding": "identity" } }, idleTimer);
 		return { tag: headers.get("etag") ?? "", state: stateOfObject(headers), mark: headers.get(WRITE_ID_HEADER) };
@@ -199,7 +199,7 @@ async function findObject(address: StoreAddress, idleTimer: Patience) {
 	}
 }
 
-async function hasKeysBelow({ bucket, key }: StoreAddress, idleTimer: Patience): Promise<boolean> {
+async function hasKeysBelow({ bucket, key }: StoreAddress, idleTimer: IdleTimer): Promise<boolean> {
 	try {
 		return (await listBucket({ bucket, prefix: `${key}/` }, idleTimer, 1)).exists;
 	} catch (error) {

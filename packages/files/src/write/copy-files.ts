@@ -80,7 +80,7 @@ async function addFolder({ from, to }: Copy, copies: Copy[], limit: SourceLimit)
 	const entries = await withSource(from, limit, (source) =>
 		withRetries({ ...limit, address: from }, (idleTimer) => source.list("", idleTimer)),
 	);
-	if (entries.length === 0) await makeFolders(to, { ...limit, options: {} });
+	if (entries.length === 0) await createDirectories(to, { ...limit, options: {} });
 	for (const { name, kind } of entries) {
 		const inner = { from: addressBelow(from, name), to: addressBelow(to, name) };
 		if (kind === "folder") await addFolder(inner, copies, limit);
@@ -93,10 +93,10 @@ async function addFolder({ from, to }: Copy, copies: Copy[], limit: SourceLimit)
 	}
 }
 
-async function makeFolders(address: string, limit: SourceLimit): Promise<void> {
+async function createDirectories(address: string, limit: SourceLimit): Promise<void> {
 	if ((await findState(address, limit, ["ENOENT"]))?.kind === "folder") return;
 	const parent = address.replace(/\/[^/]*$/, "");
-	if (parent !== address && pathOf(address).includes("/")) await makeFolders(parent, limit);
+	if (parent !== address && pathOf(address).includes("/")) await createDirectories(parent, limit);
 	await withSource(address, limit, (source) =>
 		withRetries(limit, (idleTimer) => writingOf(source, address).makeFolder("", idleTimer)),
 	);

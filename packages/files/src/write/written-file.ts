@@ -5,7 +5,7 @@
  * F2  only a few parts are in memory, however large the file is.
  */
 import { WritableStream } from "node:stream/web";
-import type { FileDraft, FileSource, FileState, FileWriting, Patience } from "@skein/kernel";
+import type { FileDraft, FileSource, FileState, FileWriting, IdleTimer } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { recordUse } from "../files-in-use.js";
 import { type WaitLimit, withRetries } from "../with-retries.js";
@@ -165,7 +165,7 @@ export class WrittenFile implements AsyncDisposable {
 		if (this.#failure !== undefined) throw this.#failure.error;
 	}
 
-	#withRetries<T>(work: (idleTimer: Patience) => Promise<T>): Promise<T> {
+	#withRetries<T>(work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> {
 		return withRetries({ ...this.#options.limit, isKnown: true }, work);
 	}
 }
