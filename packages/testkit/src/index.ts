@@ -1,7 +1,6 @@
 export { type DatabaseServer, findPostgres, startPostgres, startRedis } from "./database-server.js";
 export {
 	noTimeout,
-	noTimeout as patient,
 	type SourceSuiteOptions,
 	type SourceUnderTest,
 	sourceConformance,
