@@ -23,7 +23,6 @@ export type {
 	NodeNews,
 	NodeQuestion,
 	OfferedFunction,
-	RoomMessage,
 } from "./contract/control.js";
 export type {
 	DraftPart,
@@ -34,7 +33,6 @@ export type {
 	FileWriting,
 	FolderEntry,
 	IdleTimer,
-	IdleTimer as Patience,
 	ReadOrder,
 } from "./contract/file-source.js";
 export type {
@@ -82,7 +80,7 @@ export {
 export { decodeText, isUtf8, TextPieces, textEncodingOf } from "./decode-text.js";
 export { type ErrorCode, errorCodes } from "./error-codes.js";
 export { FailingRunners } from "./failing-runners.js";
-export { findMachine, type Machine } from "./find-machine.js";
+export { findMachine } from "./find-machine.js";
 export {
 	type CallAddress,
 	encodeAddress,
@@ -106,7 +104,6 @@ export {
 } from "./frame/chunks.js";
 export {
 	encodeClaim,
-	encodeDevices,
 	readClaim,
 	readDevices,
 	writeDevices,
@@ -167,7 +164,6 @@ export {
 	findRunTimeout,
 	findSection,
 	ReservedSection,
-	SECTION_HEADER_BYTES,
 	SectionTag,
 } from "./frame/section.js";
 export {
@@ -193,7 +189,7 @@ export {
 	TO_CALLER,
 	TYPED_VALUE,
 } from "./frame/streams.js";
-export { type FramePayload, findPayload, splitTail } from "./frame/tail.js";
+export { findPayload, splitTail } from "./frame/tail.js";
 export { findGlobalFlag, globalSlot, setGlobalFlag } from "./global-slots.js";
 export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
@@ -215,7 +211,6 @@ export type {
 	NodeRequirement,
 	NodeSelection,
 	NodeSelectorTerm,
-	PreferredCallAffinityTerm,
 	PreferredTerm,
 	ResourceAmounts,
 	ResourceRequest,
@@ -227,14 +222,13 @@ export type {
 } from "./option/placement.js";
 export { formatRequirement } from "./option/placement.js";
 export { KeepAlive, keepAliveUntil, realClock, realDate, realRandom } from "./real-world.js";
-export { SchemeTable, type SchemeTableOptions } from "./scheme-table.js";
+export { SchemeTable } from "./scheme-table.js";
 export { createLoopProbe, startServiceThread } from "./service-thread.js";
 export {
 	errorMessage,
 	isSkeinError,
 	JoinError,
 	SkeinError,
-	type SkeinErrorOptions,
 	withoutStack,
 } from "./skein-error.js";
 export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";
@@ -252,15 +246,11 @@ export { untilAborted, wait } from "./waiting.js";
 export {
 	type CallSpan,
 	type CallTracer,
-	type CheckpointWatch,
 	callTracing,
 	checkpoint,
 	checkpointWatch,
 	exploreWatch,
-	type Station,
-	type StationWatch,
 	stationWatch,
-	type WaitWatch,
 	type WatchedCall,
 	type WatchedMessage,
 	type WatchedPermit,

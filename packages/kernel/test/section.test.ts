@@ -4,12 +4,12 @@ import {
 	findSection,
 	HEADER_BYTES,
 	isSkeinError,
-	SECTION_HEADER_BYTES,
 	SectionTag,
 	writeHeader,
 } from "@skein/kernel";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { SECTION_HEADER_BYTES } from "../src/frame/section.js";
 
 const UNKNOWN = 99;
 const MANDATORY = 1;

@@ -129,7 +129,7 @@ const NONE: readonly number[] = Object.freeze([]);
  * none. The section has its full length from the beginning, so that whoever chooses the devices can write them in place
  * and nobody encodes the call again.
  */
-export function encodeDevices(gpu: number | undefined): Uint8Array {
+function encodeDevices(gpu: number | undefined): Uint8Array {
 	if (gpu === undefined || gpu === 0 || gpu > MAX_DEVICES) return new Uint8Array();
 	return encodeSection(SectionTag.devices, new Uint8Array(4 * Math.ceil(gpu)).fill(0xff));
 }
