@@ -38,7 +38,7 @@ export interface Frame<T> extends Disposable {
 	readonly data: T;
 	/** With `trace: true`, the `traceparent` of the span in which the message was sent, if there was one. Valid until `release`. */
 	readonly trace: string | undefined;
-	/** Calls `body`. The spans, calls and messages that it makes belong to the trace of this message. */
+	/** Calls `body`. The spans, calls and messages that it creates belong to the trace of this message. */
 	withinTrace<R>(body: () => R): R;
 	/** Returns the slot to the channel. `data` must not be used afterwards. */
 	release(): void;

@@ -151,9 +151,9 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 	/** `wakes` is false if the caller wakes the readers later. */
 	commit(length: number = this.#of.bytes - this.#trailerBytes, wakes = true): void {
 		if (this.#held !== "claimed") this.#refuse("commit");
-		const most = this.#of.bytes - this.#trailerBytes;
-		if (!Number.isInteger(length) || length < 0 || length > most) {
-			const message = `commit(${length}): a message of this channel must have 0 to ${most} bytes`;
+		const maxBytes = this.#of.bytes - this.#trailerBytes;
+		if (!Number.isInteger(length) || length < 0 || length > maxBytes) {
+			const message = `commit(${length}): a message of this channel must have 0 to ${maxBytes} bytes`;
 			throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 		}
 		this.#held = undefined;

@@ -40,23 +40,23 @@ interface ThreadChannel extends Pick<Known, "thread" | "address" | "of" | "whenF
 	readonly from: Ring;
 }
 
-let told: BroadcastChannel | undefined;
+let reports: BroadcastChannel | undefined;
 
 /** In a worker thread: reports its open channels, now and on each request. */
 export function announceChannels(all: () => readonly RingChannel<unknown>[]): void {
-	const channel = told ?? new BroadcastChannel(NAME);
-	const tell = (): void => {
+	const channel = reports ?? new BroadcastChannel(NAME);
+	const report = (): void => {
 		// Memory that processes share is known to the program that hosts the ring.
 		for (const one of all()) if (one.memory.shared instanceof SharedArrayBuffer) channel.postMessage(describe(one));
 	};
-	if (told === undefined) {
-		told = channel;
+	if (reports === undefined) {
+		reports = channel;
 		(channel as unknown as { unref(): void }).unref();
 		channel.onmessage = (message: unknown) => {
-			if ((message as { data: unknown }).data === QUERY) tell();
+			if ((message as { data: unknown }).data === QUERY) report();
 		};
 	}
-	tell();
+	report();
 }
 
 function describe({ address, of, whenFull, slots, rings: { to, from } }: RingChannel<unknown>): Known {
@@ -74,9 +74,9 @@ const sharedRing = ({ memory: { shared, slots, messageBytes } }: Ring): SharedRi
 export class ThreadChannels {
 	readonly #clock: Clock;
 	readonly #channel = new BroadcastChannel(NAME);
-	readonly #known = new Map<string, ThreadChannel & { readonly heard: number }>();
-	#asked = Number.NEGATIVE_INFINITY;
-	#answers: Promise<void> | undefined;
+	readonly #known = new Map<string, ThreadChannel & { readonly reportedAt: number }>();
+	#queriedAt = Number.NEGATIVE_INFINITY;
+	#responses: Promise<void> | undefined;
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -88,11 +88,11 @@ export class ThreadChannels {
 	async list(): Promise<readonly ThreadChannel[]> {
 		this.#channel.postMessage(QUERY);
 		const now = this.#clock.now();
-		if (now - this.#asked > RECENT_MS) this.#answers = wait(this.#clock, RESPONSE_TIMEOUT_MS);
-		this.#asked = now;
-		await this.#answers;
-		for (const [key, { to, heard }] of this.#known) {
-			if (to.isClosed || now - heard > EXPIRY_MS) this.#known.delete(key);
+		if (now - this.#queriedAt > RECENT_MS) this.#responses = wait(this.#clock, RESPONSE_TIMEOUT_MS);
+		this.#queriedAt = now;
+		await this.#responses;
+		for (const [key, { to, reportedAt }] of this.#known) {
+			if (to.isClosed || now - reportedAt > EXPIRY_MS) this.#known.delete(key);
 		}
 		return [...this.#known.values()];
 	}
@@ -101,11 +101,11 @@ export class ThreadChannels {
 		this.#channel.close();
 	}
 
-	#onReport(said: Known | string): void {
-		if (typeof said === "string") return;
+	#onReport(report: Known | string): void {
+		if (typeof report === "string") return;
 		const ringIn = ({ shared, ...shape }: SharedRing): Ring => openRing(openMemory(shared, shape), 0);
-		const rings = { to: ringIn(said.to), from: ringIn(said.from) };
-		this.#known.set(`${said.thread} ${said.address}`, { ...said, ...rings, heard: this.#clock.now() });
+		const rings = { to: ringIn(report.to), from: ringIn(report.from) };
+		this.#known.set(`${report.thread} ${report.address}`, { ...report, ...rings, reportedAt: this.#clock.now() });
 	}
 }
 

@@ -64,9 +64,9 @@ export class Datagrams {
 	static async open(options: DatagramOptions): Promise<Datagrams> {
 		const { address, of, secret, target } = options;
 		const seal = secret === undefined ? unsealed : await createSeal(secret);
-		const most = MAX_DATAGRAM_BYTES - HEAD - seal.bytes;
-		if (of.bytes > most) {
-			const message = `the channel ${address} has messages of up to ${of.bytes} bytes, but a datagram can have at most ${most}`;
+		const maxBytes = MAX_DATAGRAM_BYTES - HEAD - seal.bytes;
+		if (of.bytes > maxBytes) {
+			const message = `the channel ${address} has messages of up to ${of.bytes} bytes, but a datagram can have at most ${maxBytes}`;
 			throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 		}
 		const socket = createSocket({ type: isIPv6(target.group) ? "udp6" : "udp4", reuseAddr: true });
@@ -124,9 +124,9 @@ export class Datagrams {
 			this.to.release(slot);
 			await this.#send(datagram);
 		}
-		for (const pause of CLOSE_DELAYS_MS) {
+		for (const delayMs of CLOSE_DELAYS_MS) {
 			if (this.#isOver) break;
-			if (pause > 0) await holdLoop(wait(realClock, pause));
+			if (delayMs > 0) await holdLoop(wait(realClock, delayMs));
 			await this.#send(this.#write());
 		}
 		this.from.close();

@@ -24,7 +24,7 @@ export interface MappedFile {
 export interface OwnMapping extends Mapped {
 	readonly file: MappedFile;
 	/** The read end of the pipe. */
-	readonly heard: number;
+	readonly readEnd: number;
 	/** The memory stays mapped while it is in use, but no other process can open it any more. */
 	close(): void;
 }
@@ -42,13 +42,13 @@ const LAYOUT_VERSIONS = [2, 3, 4] as const;
 type LayoutVersion = (typeof LAYOUT_VERSIONS)[number];
 const identityOf = (inode: number, form: LayoutVersion): string => `${form}:${inode}`;
 
-let made = 0;
+let mappingCount = 0;
 
 /** Returns undefined if processes cannot share memory here. */
 export function createMapping(bytes: number, form: LayoutVersion): OwnMapping | undefined {
 	const library = findLibrary();
 	if (library === undefined) return undefined;
-	const name = `/dev/shm/skein-${process.pid}-${++made}-${process.hrtime.bigint()}`;
+	const name = `/dev/shm/skein-${process.pid}-${++mappingCount}-${process.hrtime.bigint()}`;
 	const memory = openSync(name, "wx+", 0o600);
 	unlinkSync(name);
 	ftruncateSync(memory, bytes);
@@ -57,10 +57,10 @@ export function createMapping(bytes: number, form: LayoutVersion): OwnMapping | 
 		closeSync(memory);
 		return undefined;
 	}
-	const [heard, bell] = library.pipe();
+	const [readEnd, bell] = library.pipe();
 	return {
 		...mapped,
-		heard,
+		readEnd,
 		file: { process: process.pid, memory, bell, bytes, identity: identityOf(fstatSync(memory).ino, form) },
 		close() {
 			closeSync(memory);

@@ -81,7 +81,7 @@ export class Sharers {
 		this.#bell.isNotified = true;
 		const memory = openMemory(mapping.memory, shape, this.#bell);
 		this.ring = openRing(memory, enterRing(memory, threadId));
-		this.#pipe = new Socket({ fd: mapping.heard, readable: true, writable: false }).unref();
+		this.#pipe = new Socket({ fd: mapping.readEnd, readable: true, writable: false }).unref();
 		this.#pipe.on("data", () => this.#listen());
 		this.#sweep();
 	}

@@ -86,11 +86,11 @@ export function checkLength(has: number, count: number, what: string): void {
 }
 
 /** Rejects options that are not a valid count, or not one of the allowed values. */
-export function checkCount(what: string, count: number, most: number = 2 ** 31 - 1): void {
-	if (Number.isInteger(count) && count >= 1 && count <= most) return;
+export function checkCount(what: string, count: number, max: number = 2 ** 31 - 1): void {
+	if (Number.isInteger(count) && count >= 1 && count <= max) return;
 	throw new SkeinError(
 		"SKEIN_CHANNEL_INVALID",
-		`${what} must be a whole number from 1 to ${most}, not ${String(count)}`,
+		`${what} must be a whole number from 1 to ${max}, not ${String(count)}`,
 	);
 }
 

@@ -54,7 +54,7 @@ export interface MessageType<T, V = T> {
 }
 
 export const TRACE_BYTES = 56;
-const LETTERS = 55;
+const TRACEPARENT_LENGTH = 55;
 
 /**
  * These messages carry the trace context in which they were sent: the 55 characters of a W3C `traceparent` and a zero, or only zeros. It
@@ -76,13 +76,13 @@ export function traced<T, V>(of: MessageType<T, V>): MessageType<T, V> {
 /** Writes the current trace context. A function in a thread without an SDK passes on that of its call. */
 export function writeTrace(memory: ArrayBufferLike, start: number): void {
 	const trace = callTracing.tracer?.current() ?? findCurrentTask()?.trace;
-	const room = new Uint8Array(memory, start, TRACE_BYTES).fill(0);
-	if (trace !== undefined) room.set(trace.subarray(0, LETTERS));
+	const target = new Uint8Array(memory, start, TRACE_BYTES).fill(0);
+	if (trace !== undefined) target.set(trace.subarray(0, TRACEPARENT_LENGTH));
 }
 
 export function readTrace(memory: ArrayBufferLike, start: number): string | undefined {
-	const letters = Buffer.from(memory, start, LETTERS);
-	return letters[0] === 0 ? undefined : letters.toString("latin1");
+	const traceparent = Buffer.from(memory, start, TRACEPARENT_LENGTH);
+	return traceparent[0] === 0 ? undefined : traceparent.toString("latin1");
 }
 
 export const withinTrace = <R>(trace: string | undefined, body: () => R): R =>

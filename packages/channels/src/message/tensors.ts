@@ -110,9 +110,9 @@ export function shaped<E extends Exclude<ElementType, "f16">>(
 		readonly #head: Uint32Array;
 		readonly #all: ArrayOf<E>;
 
-		constructor(memory: ArrayBufferLike, start: number, room: number) {
+		constructor(memory: ArrayBufferLike, start: number, byteLength: number) {
 			this.#head = new Uint32Array(memory, start, HEAD / 4);
-			this.#all = new Numbers(memory, start + HEAD, Math.max(0, Math.floor((room - HEAD) / size)));
+			this.#all = new Numbers(memory, start + HEAD, Math.max(0, Math.floor((byteLength - HEAD) / size)));
 		}
 
 		get shape(): readonly number[] {

@@ -24,9 +24,9 @@ export function quantised<E extends "i8" | "u8">(
 ): MessageType<ArrayOf<E>, Float32Array> {
 	const Bytes = arrayOf(element, ["i8", "u8"]);
 	const count = countOf(shape);
-	const [least, most] = element === "i8" ? [-128, 127] : [0, 255];
-	if (!(scale > 0 && scale < Number.POSITIVE_INFINITY) || !Number.isInteger(zero) || zero < least || zero > most) {
-		const message = `scale (${scale}) must be a number above 0, and zero (${zero}) a whole number from ${least} to ${most}`;
+	const [min, max] = element === "i8" ? [-128, 127] : [0, 255];
+	if (!(scale > 0 && scale < Number.POSITIVE_INFINITY) || !Number.isInteger(zero) || zero < min || zero > max) {
+		const message = `scale (${scale}) must be a number above 0, and zero (${zero}) a whole number from ${min} to ${max}`;
 		throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
 	}
 	return {
@@ -35,7 +35,7 @@ export function quantised<E extends "i8" | "u8">(
 		view: (memory, start) => new Bytes(memory, start, count),
 		fill(data, values) {
 			checkLength(values.length, count, "numbers");
-			for (let i = 0; i < count; i++) data[i] = Math.min(most, Math.max(least, Math.round(values[i]! / scale) + zero));
+			for (let i = 0; i < count; i++) data[i] = Math.min(max, Math.max(min, Math.round(values[i]! / scale) + zero));
 			return count;
 		},
 		copy: (data) => Float32Array.from(data as ArrayLike<number>, (byte) => (byte - zero) * scale),

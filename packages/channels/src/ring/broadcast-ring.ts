@@ -2,7 +2,7 @@
  * A ring in which every reader gets every message. Each reader has a record after the slots, with these words:
  *
  * ```
- * OWNER   the peer that reads; less than 0 while it takes the place, and 0 if the place is free
+ * OWNER   the peer that reads; less than 0 while it claims the record, and 0 if the record is free
  * NEXT    the position of the message that it reads next
  * HELD    the position of the oldest message that it has not released, or NONE
  * MISSED  how many messages were overwritten before it had read them
@@ -142,7 +142,7 @@ export class BroadcastRing extends Ring {
 		return (position >>> this.indexBits) * this.memory.slots + (position & this.indexMask);
 	}
 
-	protected override makeRoom(at: number, word: number, overwrites: boolean): boolean {
+	protected override reclaimSlot(at: number, word: number, overwrites: boolean): boolean {
 		const { words } = this;
 		if ((word & STATE_MASK) !== STATE.ready) return false;
 		const position = ((word >>> LAP_SHIFT) << this.indexBits) | this.#slotAt(at);

@@ -107,9 +107,9 @@ export interface Part {
 function partsOf({ slots, fewest = slots, messageBytes }: NewRing): readonly Part[] {
 	const ends: number[] = [];
 	for (let end = fewest; end < slots; end *= 2) ends.push(end);
-	const behind = HEADER_WORDS + slots * strideOf(messageBytes);
+	const afterSlots = HEADER_WORDS + slots * strideOf(messageBytes);
 	return [...ends, slots].map((end, i) => {
-		const [tail, head] = i === 0 ? [WORD.tail, WORD.head] : [behind + 32 * i - 32, behind + 32 * i - 16];
+		const [tail, head] = i === 0 ? [WORD.tail, WORD.head] : [afterSlots + 32 * i - 32, afterSlots + 32 * i - 16];
 		return { first: i === 0 ? 0 : ends[i - 1]!, last: end - 1, tail, head };
 	});
 }

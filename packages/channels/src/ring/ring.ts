@@ -139,7 +139,7 @@ export class Ring {
 					continue;
 				}
 				if (beginTurn(this.memory, this.#writing)) continue;
-				if (!this.makeRoom(at, word, overwrites)) return NONE;
+				if (!this.reclaimSlot(at, word, overwrites)) return NONE;
 				continue;
 			}
 			this.catchUp(this.#to.tail, tail, word, this.#to);
@@ -283,7 +283,7 @@ export class Ring {
 	 * Called when a producer needs a slot that still holds a message of the previous lap. Returns false if the message must stay. Otherwise
 	 * the producer checks the slot again.
 	 */
-	protected makeRoom(at: number, word: number, overwrites: boolean): boolean {
+	protected reclaimSlot(at: number, word: number, overwrites: boolean): boolean {
 		if (!overwrites || (word & STATE_MASK) !== STATE.ready) return false;
 		if (Atomics.compareExchange(this.words, at, word, this.freed(word)) === word) this.countDropped();
 		return true;

@@ -55,8 +55,8 @@ export async function handshake(
 		...(features && { wishes: features }),
 		...(number === undefined ? {} : { number }),
 	});
-	const answer = await readHandshake(source);
-	const { slots = 0, file, knows = 1, isPacked = false, offers = [], isLocal = false } = answer ?? {};
+	const response = await readHandshake(source);
+	const { slots = 0, file, knows = 1, isPacked = false, offers = [], isLocal = false } = response ?? {};
 	if (Number.isInteger(slots) && slots > 0 && slots <= MAX_SLOTS) {
 		const missing = missingIn(offers, features);
 		if (missing.length === 0) {
@@ -72,8 +72,8 @@ export async function handshake(
 	socket.destroy();
 	throw refusedWith(
 		dialled.address,
-		answer?.code,
-		answer?.refused ?? "it is not a channel, requires a secret, or has a different version",
+		response?.code,
+		response?.refused ?? "it is not a channel, requires a secret, or has a different version",
 	);
 }
 

@@ -234,8 +234,8 @@ class History {
 	/** The number of the next message. */
 	next = 0;
 
-	constructor(most: number) {
-		this.#limit = most;
+	constructor(limit: number) {
+		this.#limit = limit;
 	}
 
 	/** Returns the number of the message. */

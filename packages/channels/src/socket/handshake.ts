@@ -114,11 +114,11 @@ export class ByteSource {
 		return bytes;
 	}
 
-	/** The next bytes, but not more than `most`. Returns undefined if the socket has ended. */
-	async upTo(most: number): Promise<Buffer | undefined> {
+	/** The next bytes, but not more than `maxBytes`. Returns undefined if the socket has ended. */
+	async upTo(maxBytes: number): Promise<Buffer | undefined> {
 		const bytes = await this.next();
-		this.#rest = bytes?.subarray(most) ?? this.#rest;
-		return bytes?.subarray(0, most);
+		this.#rest = bytes?.subarray(maxBytes) ?? this.#rest;
+		return bytes?.subarray(0, maxBytes);
 	}
 
 	/** Returns undefined if the socket has ended. */

@@ -6,7 +6,7 @@
 import { SkeinError } from "@skein/kernel";
 import type { Ring } from "../ring/ring.js";
 import { messageStart } from "../ring/ring-memory.js";
-import { BATCH, CLOSE, COMPRESSED, CONFIRM, END, NUMBER, unpack } from "./outgoing-messages.js";
+import { BATCH, CLOSE, COMPRESSED, CONFIRM, decompress, END, NUMBER } from "./outgoing-messages.js";
 
 interface Marks {
 	/** Called with the next sequence number if it does not follow from the previous message. */
@@ -114,7 +114,7 @@ export class IncomingMessages {
 		}
 		if (mark !== COMPRESSED || this.#isOpening) throw wrong("a control block at an invalid position");
 		this.#isOpening = true;
-		const end = await this.take(await unpack(frame, this.#maxBatchBytes));
+		const end = await this.take(await decompress(frame, this.#maxBatchBytes));
 		this.#isOpening = false;
 		return end;
 	}

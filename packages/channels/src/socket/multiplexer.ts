@@ -48,20 +48,20 @@ export class Multiplexer {
 		const stream = new MultiplexedStream({
 			write: (bytes, onWritten) => {
 				this.#socket.cork();
-				this.#say(number, bytes.length);
+				this.#sendChunkHeader(number, bytes.length);
 				this.#socket.write(bytes, onWritten);
 				this.#socket.uncork();
 			},
-			end: (onWritten) => this.#say(number, ENDS, onWritten),
+			end: (onWritten) => this.#sendChunkHeader(number, ENDS, onWritten),
 			sendWindowUpdate: (count) => {
 				this.#socket.cork();
-				this.#say(number, READ);
+				this.#sendChunkHeader(number, READ);
 				this.#socket.write(Buffer.from(Uint32Array.of(count).buffer));
 				this.#socket.uncork();
 			},
 			leave: () => {
 				this.#streams.delete(number);
-				if (this.isOpen) this.#say(number, GONE);
+				if (this.isOpen) this.#sendChunkHeader(number, GONE);
 				// The connecting end opens a new connection when it needs one.
 				if (this.#streams.size === 0 && this.#onStream === undefined) this.#socket.end();
 			},
@@ -75,7 +75,7 @@ export class Multiplexer {
 		return stream as unknown as Socket;
 	}
 
-	#say(number: number, length: number, onWritten?: () => void): void {
+	#sendChunkHeader(number: number, length: number, onWritten?: () => void): void {
 		const head = Buffer.allocUnsafe(HEAD);
 		head.writeUInt32LE(number);
 		head.writeUInt32LE(length, 4);

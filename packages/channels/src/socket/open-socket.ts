@@ -23,7 +23,7 @@ export async function openSocket<T, V>(
 	isGivenUp: () => boolean = () => false,
 ): Promise<OpenSocket<T, V>> {
 	if ("group" in options.target) return openDatagrams(options, options.target);
-	for (let tries = 0, pauses = 0; tries < MAX_ATTEMPTS; ) {
+	for (let tries = 0, waits = 0; tries < MAX_ATTEMPTS; ) {
 		const opened =
 			openAtOwnPort(options) ?? (await dial(options)) ?? (options.mayHost ? await host(options) : undefined);
 		if (typeof opened === "object") return opened;
@@ -31,7 +31,7 @@ export async function openSocket<T, V>(
 		if (opened === undefined) tries += 1;
 		else if (isGivenUp()) break;
 		else {
-			if (++pauses === ATTEMPTS_BEFORE_WARNING) {
+			if (++waits === ATTEMPTS_BEFORE_WARNING) {
 				const message = `the channel ${options.address} is waiting for a program on that machine to open it`;
 				process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CHANNEL_LOST" });
 			}

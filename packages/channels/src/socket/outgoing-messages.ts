@@ -33,7 +33,7 @@ export class OutgoingMessages {
 	readonly #socket: Socket;
 	readonly #ring: Ring;
 	readonly #memory: Uint8Array;
-	readonly #isPacked: boolean;
+	readonly #isCompressed: boolean;
 	readonly #keepsSlots: boolean;
 	#batch: Buffer = Buffer.allocUnsafe(BATCH);
 	#used = 0;
@@ -47,7 +47,7 @@ export class OutgoingMessages {
 		this.#socket = socket;
 		this.#ring = ring;
 		this.#memory = new Uint8Array(ring.memory.shared);
-		this.#isPacked = isPacked;
+		this.#isCompressed = isPacked;
 		this.#keepsSlots = keepsSlots;
 	}
 
@@ -85,8 +85,8 @@ export class OutgoingMessages {
 		this.#used = 0;
 		this.#leaving += 1;
 		this.#socket.ref();
-		if (!this.#isPacked) return this.#write(sent);
-		this.#compressing = this.#compressing.then(async () => this.#write(await pack(sent)));
+		if (!this.#isCompressed) return this.#write(sent);
+		this.#compressing = this.#compressing.then(async () => this.#write(await compress(sent)));
 		return this.#compressing;
 	}
 
@@ -123,11 +123,11 @@ export class OutgoingMessages {
 	}
 
 	#write(bytes: Buffer): Promise<void> | undefined {
-		const hasRoom = this.#socket.write(bytes, () => {
+		const canWriteMore = this.#socket.write(bytes, () => {
 			this.#leaving -= 1;
 			if (this.#leaving === 0) this.#socket.unref();
 		});
-		if (hasRoom) return undefined;
+		if (canWriteMore) return undefined;
 		this.#drained ??= untilDrained(this.#socket).then(() => {
 			this.#drained = undefined;
 		});
@@ -171,10 +171,11 @@ export function sequenceFrame(number: number): Buffer {
 }
 
 /** Returns the messages as they are if they do not get shorter. */
-async function pack(messages: Buffer): Promise<Buffer> {
-	const packed = await deflate(messages, { level: constants.Z_BEST_SPEED });
-	return packed.length + 8 < messages.length ? controlFrame(COMPRESSED, packed) : messages;
+async function compress(messages: Buffer): Promise<Buffer> {
+	const compressed = await deflate(messages, { level: constants.Z_BEST_SPEED });
+	return compressed.length + 8 < messages.length ? controlFrame(COMPRESSED, compressed) : messages;
 }
 
-/** @throws Node's error if the bytes are not compressed, or would become more than `most` */
-export const unpack = (packed: Uint8Array, most: number): Promise<Buffer> => inflate(packed, { maxOutputLength: most });
+/** @throws Node's error if the bytes are not compressed, or would become more than `maxBytes` */
+export const decompress = (compressed: Uint8Array, maxBytes: number): Promise<Buffer> =>
+	inflate(compressed, { maxOutputLength: maxBytes });

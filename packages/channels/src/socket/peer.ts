@@ -111,12 +111,12 @@ export class Peer {
 			.catch((error) => this.#lose(error));
 		try {
 			// Besides acknowledgements, the hub sends only that it accepts no more messages, from any end or from this one.
-			for (let said = await source.next(); said !== undefined; said = await source.next()) {
-				if (said.includes(REFUSED)) {
+			for (let received = await source.next(); received !== undefined; received = await source.next()) {
+				if (received.includes(REFUSED)) {
 					this.#lose(occupied(this.#options.address, "writes to"));
 					socket.destroy();
 				}
-				for (const byte of said) {
+				for (const byte of received) {
 					if (byte === CONFIRMED) confirmed = asked.shift() ?? confirmed;
 					else to.close();
 				}

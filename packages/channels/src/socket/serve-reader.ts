@@ -57,7 +57,7 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 	const outgoing = new OutgoingMessages(socket, ring, { isPacked, keepsSlots: acknowledges });
 	/** The sequence number that the reader expects next. */
 	let expected = -1;
-	const tell = (number: number): void => {
+	const sendSequenceNumber = (number: number): void => {
 		if (counts && number !== expected) outgoing.add(sequenceFrame(number));
 		expected = number + 1;
 	};
@@ -72,7 +72,7 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 			ring.lend();
 			lent.push(slot);
 		}
-		if (counts) tell(ring.numberOf(slot));
+		if (counts) sendSequenceNumber(ring.numberOf(slot));
 		return slot;
 	};
 
@@ -86,7 +86,7 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 			if (socket.destroyed) return;
 			credit -= 1;
 			window.give();
-			tell(number);
+			sendSequenceNumber(number);
 			outgoing.addMessage(message);
 			if (acknowledges) lent.push(NO_SLOT);
 		}
@@ -101,12 +101,12 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 	reader.onSending({ sent: send().catch(() => socket.destroy()), window });
 	try {
 		for (let four = await source.exactly(4); four !== undefined; four = await source.exactly(4)) {
-			const asked = four.readUInt32LE();
-			credit += asked;
+			const granted = four.readUInt32LE();
+			credit += granted;
 			if (!isFirst) {
-				window.release(asked);
+				window.release(granted);
 				ring.show?.(reader.process, window.away);
-				for (const slot of lent.splice(0, asked)) if (slot !== NO_SLOT) ring.settle(slot);
+				for (const slot of lent.splice(0, granted)) if (slot !== NO_SLOT) ring.settle(slot);
 			}
 			isFirst = false;
 			more();
@@ -142,9 +142,9 @@ export class ReaderWindow {
 	#roundTrip = 0;
 	#work: number | undefined;
 
-	constructor(clock: Clock, most: number) {
+	constructor(clock: Clock, limit: number) {
 		this.#clock = clock;
-		this.#limit = most;
+		this.#limit = limit;
 	}
 
 	get isFull(): boolean {

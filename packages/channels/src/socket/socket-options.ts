@@ -69,15 +69,19 @@ export function checkSocketOptions(
 }
 
 /** The features that a ring offers its readers and writers. Sent in each handshake. */
-export const offersOf = (features: WireOptions = {}): readonly string[] => ["where", "confirm", ...keptBy(features)];
+export const offersOf = (features: WireOptions = {}): readonly string[] => [
+	"where",
+	"confirm",
+	...deliveryFeaturesOf(features),
+];
 
 /** What an end needs that the ring does not offer. */
 export function missingIn(offers: readonly string[], features: WireOptions = {}): readonly string[] {
-	const needed = [...(features.where === undefined ? [] : ["where"]), ...keptBy(features)];
+	const needed = [...(features.where === undefined ? [] : ["where"]), ...deliveryFeaturesOf(features)];
 	return needed.filter((one) => !offers.includes(one));
 }
 
-const keptBy = ({ acknowledge, replay, routeBy, all }: WireOptions): readonly string[] => [
+const deliveryFeaturesOf = ({ acknowledge, replay, routeBy, all }: WireOptions): readonly string[] => [
 	...(all === undefined ? [] : ['consumers: "all"']),
 	...(acknowledge === true ? ["acknowledge"] : []),
 	...(replay === undefined ? [] : ["replay"]),
@@ -132,8 +136,8 @@ export function testOf(of: MessageType<unknown>, where: WireWhere): Test {
 		const unknown = Object.keys(condition).find((key) => key !== "min" && key !== "max");
 		if (unknown !== undefined) throw invalid(`a range has min and max, not ${JSON.stringify(unknown)}`);
 		const { min, max } = condition as { readonly min?: unknown; readonly max?: unknown };
-		const [least, most] = [min, max].map((end) => (end === undefined ? undefined : stored(name, end)));
-		return (row) => (least === undefined || row[name]! >= least) && (most === undefined || row[name]! <= most);
+		const [lower, upper] = [min, max].map((end) => (end === undefined ? undefined : stored(name, end)));
+		return (row) => (lower === undefined || row[name]! >= lower) && (upper === undefined || row[name]! <= upper);
 	});
 	return (row) => tests.every((test) => test(row));
 }

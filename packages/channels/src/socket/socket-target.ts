@@ -74,11 +74,11 @@ function portOf(
 	rest: string,
 	isEncrypted?: boolean,
 ): { readonly host: string; readonly port: number; readonly isFar: boolean; readonly name?: string } {
-	const [, place = "", name] = /^([^/]*)(?:\/(.*))?$/s.exec(rest) ?? [];
+	const [, authority = "", name] = /^([^/]*)(?:\/(.*))?$/s.exec(rest) ?? [];
 	if (name !== undefined && !/^[\w.-]{1,100}$/.test(name)) {
 		throw refusal(address, "a channel name may contain up to 100 letters, digits, dots, dashes and underscores");
 	}
-	const { host, port } = hostAndPort(address, place);
+	const { host, port } = hostAndPort(address, authority);
 	const isLocal = host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
 	if (isLocal || isEncrypted) return { host, port, isFar: !isLocal, ...(name !== undefined && { name }) };
 	if (isEncrypted === undefined) {
