@@ -134,7 +134,7 @@ const failures = (rows) =>
 			const count = rows.filter(failedAlike(run)).length;
 			return html(
 				"li",
-				{ class: "trouble" },
+				{ class: "problem" },
 				html("span", { class: "state threw" }, glyph("threw")),
 				html(
 					"span",

@@ -44,12 +44,12 @@ function redraw() {
 	else void drawSubject(said);
 }
 
-function drawList({ troubles, changes, functions, failures, maps, calm, silent, denials }) {
+function drawList({ troubles: problems, changes, functions, failures, maps, calm, silent, denials }) {
 	update(
 		byId("calm"),
-		troubles.length === 0 ? [html("span", { class: "live" }, glyph("ok")), calm] : "Current problems",
+		problems.length === 0 ? [html("span", { class: "live" }, glyph("ok")), calm] : "Current problems",
 	);
-	keep(byId("troubles"), troubles, keyOf, (one) => problemRow(one));
+	keep(byId("problems"), problems, keyOf, (one) => problemRow(one));
 	keep(
 		byId("changes"),
 		changes,

@@ -33,7 +33,7 @@ export function problemRow({ kind, text, remedy, function: name, node, task }, i
 	return html(
 		"li",
 		{},
-		next ? html("a", { href: linkTo(next), class: "trouble" }, words) : html("p", { class: "trouble" }, words),
+		next ? html("a", { href: linkTo(next), class: "problem" }, words) : html("p", { class: "problem" }, words),
 	);
 }
 

@@ -59,7 +59,7 @@ export async function drawSubject(said) {
 const skeleton = ({ function: name, node }) => [
 	html("p", {}, html("a", { href: "#overview" }, "Overview"), " ›"),
 	html("h2", {}, name ?? `Node ${node}`),
-	html("ol", { id: "its-troubles", "aria-label": "Problems" }),
+	html("ol", { id: "its-problems", "aria-label": "Problems" }),
 	html("div", { id: "its-maps" }),
 	html("div", { id: "its-charts" }),
 	html("div", { id: "its-day" }),
@@ -80,10 +80,10 @@ const skeleton = ({ function: name, node }) => [
 	html("div", { id: "its-calls" }),
 ];
 
-function draw(subject, { troubles, failures, maps }) {
+function draw(subject, { troubles: problems, failures, maps }) {
 	const isIts = (one) =>
 		subject.function === undefined ? one.node === subject.node : one.function === subject.function;
-	keep(byId("its-troubles"), troubles.filter(isIts), keyOf, (one) => problemRow(one, true));
+	keep(byId("its-problems"), problems.filter(isIts), keyOf, (one) => problemRow(one, true));
 	const itsMaps = maps.filter((one) => one.function === subject.function || one.by === subject.node);
 	drawMaps(byId("its-maps"), itsMaps);
 	if (answer === undefined) return;

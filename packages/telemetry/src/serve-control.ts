@@ -42,10 +42,10 @@ export async function serveControl(
 	const scheme = place.isOwn ? "http" : "https";
 	const machines = new ProbeResponses(runtime);
 	const view = new LiveView(runtime);
-	let desk: Promise<FunctionHandler> | undefined;
+	let handler: Promise<FunctionHandler> | undefined;
 	const functions = (): Promise<FunctionHandler> => {
-		desk ??= openFunctions();
-		return desk;
+		handler ??= openFunctions();
+		return handler;
 	};
 	const server = await createControlServer(place, certificate, async (request, response) => {
 		const answer = await answerTo(request);

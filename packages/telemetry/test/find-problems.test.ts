@@ -45,8 +45,8 @@ describe("what is wrong", () => {
 				waiting: { ...waiting, task: `${at}-1`, count: 2, longest },
 			};
 		});
-		const troubles = findProblems(states.map((state, at) => report(`p-${at}`, { functions: [state] })));
-		expect(troubles).toEqual([
+		const problems = findProblems(states.map((state, at) => report(`p-${at}`, { functions: [state] })));
+		expect(problems).toEqual([
 			{
 				kind: "waiting",
 				function: "my-app/resize",

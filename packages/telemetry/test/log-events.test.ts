@@ -7,8 +7,8 @@ import { forwardThreadLogs, logEvents, logNodeMessages, openLines } from "../src
 it("the log of a node says which actor did not respond and is restarted", async () => {
 	await using runtime = await createRuntime({ node: { name: "a" }, pool: { threads: 0 } });
 	const written = new Promise<unknown[]>((write) => void logEvents(runtime, (...said) => write(said)));
-	runtime.noteReplaced("a", "Cart begins anew");
-	expect(await written).toEqual(["warn", "node a replaced an actor: Cart begins anew"]);
+	runtime.noteReplaced("a", "Cart restarts");
+	expect(await written).toEqual(["warn", "node a replaced an actor: Cart restarts"]);
 });
 
 it("the log of a node has what the node says and warns of, from the level on that is wanted", async () => {

@@ -32,7 +32,7 @@ async function ask(path: string, headers: Record<string, string> = {}, method = 
 }
 
 beforeAll(async () => {
-	const desk: FunctionHandler = {
+	const handler: FunctionHandler = {
 		describe: async () => "{}",
 		async call(path, _request, response) {
 			called.push(path);
@@ -41,7 +41,7 @@ beforeAll(async () => {
 	};
 	const changes = new Map([["/node", async (asked: URLSearchParams) => called.push(String(asked))]]);
 	provideControl(
-		async () => (observed, at) => serveControl(observed, at, { openFunctions: async () => desk, changes }),
+		async () => (observed, at) => serveControl(observed, at, { openFunctions: async () => handler, changes }),
 	);
 	runtime = await createRuntime({
 		control: "127.0.0.1:0",
@@ -106,10 +106,10 @@ describe("the control address of a node", () => {
 	});
 
 	it("sends which actors did not respond and are restarted", async () => {
-		runtime.noteReplaced("b", "Cart begins anew");
+		runtime.noteReplaced("b", "Cart restarts");
 		const { body } = await ask("/events", { cookie });
 		const { replaced } = JSON.parse(body.slice("data: ".length)) as { replaced: object[] };
-		expect(replaced).toEqual([{ time: expect.any(String), node: "b", reason: "Cart begins anew" }]);
+		expect(replaced).toEqual([{ time: expect.any(String), node: "b", reason: "Cart restarts" }]);
 	});
 
 	it("sends names as data, never as a part of the page", async () => {
