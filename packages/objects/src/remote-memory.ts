@@ -42,7 +42,7 @@ export interface MemoryAccess {
 export function createMemory(access: MemoryAccess): RemoteMemory {
 	const { node, byteLength, isKept } = access;
 	let isFree = false;
-	const underWay = new Set<Promise<unknown>>();
+	const inFlight = new Set<Promise<unknown>>();
 	const gone = (cause?: unknown): SkeinError => {
 		const message = isFree ? "was freed" : "was lost with its node";
 		const options = { details: { node }, ...(cause === undefined ? {} : { cause }) };
@@ -51,20 +51,20 @@ export function createMemory(access: MemoryAccess): RemoteMemory {
 	const whileHeld = async <T>(work: () => Promise<T>): Promise<T> => {
 		if (isFree || access.isOver()) throw gone();
 		const done = work();
-		underWay.add(done);
+		inFlight.add(done);
 		try {
 			return await done;
 		} catch (error) {
 			// The end of the node is reported slightly later than the call that was lost with it.
 			throw isLost(error) ? gone(error) : error;
 		} finally {
-			underWay.delete(done);
+			inFlight.delete(done);
 		}
 	};
 	/** Waits for earlier requests, because the release would otherwise overtake them. */
 	const letGo = async (): Promise<void> => {
 		isFree = true;
-		await Promise.allSettled(underWay);
+		await Promise.allSettled(inFlight);
 		await access.free();
 	};
 	return {
@@ -90,7 +90,7 @@ export function createMemory(access: MemoryAccess): RemoteMemory {
 			await letGo();
 		},
 		[Symbol.asyncDispose]: async () => {
-			if (isKept) await Promise.allSettled(underWay);
+			if (isKept) await Promise.allSettled(inFlight);
 			else await letGo();
 		},
 	};
