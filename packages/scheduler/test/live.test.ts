@@ -118,7 +118,7 @@ describe("a cluster that changes", () => {
 		expect(state.view.nodes.map(({ name, running }) => [name, running])).toEqual([["a", 5000]]);
 	});
 
-	it("is looked at anew by a scheduler that was away for too many changes", () => {
+	it("is read again by a scheduler that was away for too many changes", () => {
 		const state = createClusterState(Array.from({ length: 40 }, (_, index) => node(`n${index}`, { running: 9 })));
 		const scheduler = createScheduler();
 		const wanted: PlacementRequest = Object.freeze({ function: "f" });

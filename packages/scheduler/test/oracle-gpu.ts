@@ -9,14 +9,14 @@ interface Device {
 	readonly free: number;
 }
 
-export interface GpuWish {
+export interface RequestedGpus {
 	readonly devices: number;
 	readonly share: number;
 	readonly model: string | undefined;
 	readonly memory: number;
 }
 
-export function gpuNeedOf(request: PlacementRequest): GpuWish | undefined {
+export function gpuNeedOf(request: PlacementRequest): RequestedGpus | undefined {
 	const asked = request.resources?.gpu;
 	if (asked === undefined) return undefined;
 	const { count, model, memory = 0 } = typeof asked === "object" ? asked : { count: asked, model: undefined };
@@ -34,7 +34,7 @@ export function devicesOf(node: NodeView): Device[] {
 	});
 }
 
-export function suitable({ share, model, memory }: GpuWish, device: Device): boolean {
+export function suitable({ share, model, memory }: RequestedGpus, device: Device): boolean {
 	return (model === undefined || device.model === model) && device.memory * share + 1e-9 >= memory;
 }
 
@@ -48,7 +48,7 @@ export function roomOnDevices(request: PlacementRequest, node: NodeView, now: bo
 }
 
 /** How well a node suits a share of a device. Only devices that are already shared count. */
-export function sharing(need: GpuWish, node: NodeView): number {
+export function sharing(need: RequestedGpus, node: NodeView): number {
 	const shared = devicesOf(node)
 		.filter((device) => suitable(need, device) && device.free < 1 && device.free + 1e-9 >= need.share)
 		.map(({ free }) => free);

@@ -135,13 +135,13 @@ export function likingScores(
 	fitting: readonly NodeView[],
 	all: readonly NodeView[],
 ): Map<NodeView, number> | undefined {
-	const wishes: [CallAffinityTerm & { weight: number }, number][] = [
+	const preferences: [CallAffinityTerm & { weight: number }, number][] = [
 		...(request.callAffinity?.preferred ?? []).map((term) => [term, term.weight] as [typeof term, number]),
 		...(request.callAntiAffinity?.preferred ?? []).map((term) => [term, -term.weight] as [typeof term, number]),
 	];
-	if (wishes.length === 0) return undefined;
+	if (preferences.length === 0) return undefined;
 	const raws = fitting.map((node) =>
-		wishes.reduce((total, [{ topologyKey, selector }, weight]) => {
+		preferences.reduce((total, [{ topologyKey, selector }, weight]) => {
 			const value = domainValue(node, topologyKey);
 			if (value === undefined) return total;
 			return (

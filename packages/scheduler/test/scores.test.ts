@@ -98,7 +98,7 @@ describe("preferences", () => {
 	});
 });
 
-describe("calls with wishes that need not wait for them", () => {
+describe("calls with preferences that need not wait for them", () => {
 	const eager = createScheduler({ waitForPreferred: false });
 	it("goes past the node that an added score prefers, while that has no free thread", () => {
 		const first = { name: "first", weight: 100, prepare: () => (one: NodeView) => (one.name === "a" ? 100 : 0) };
@@ -107,7 +107,7 @@ describe("calls with wishes that need not wait for them", () => {
 		expect(own.place({}, view(node("a", { threads: 1, running: 1 }), node("b")))).toMatchObject({ node: "b" });
 	});
 	const old = [{ key: "old", value: "yes", effect: "PreferNoSchedule" as const }];
-	const wishes: Readonly<Record<string, [PlacementRequest, Partial<NodeView>, Partial<NodeView>]>> = {
+	const preferences: Readonly<Record<string, [PlacementRequest, Partial<NodeView>, Partial<NodeView>]>> = {
 		"keeps away from a taint": [{}, {}, { taints: old }],
 		"prefers a label": [
 			{ preferred: [{ weight: 100, expressions: [{ key: "ssd", operator: "Exists" }] }] },
@@ -116,10 +116,10 @@ describe("calls with wishes that need not wait for them", () => {
 		],
 		"reads a value that is there": [{ copies: { a: 1e9 } }, {}, {}],
 	};
-	it.each(Object.entries(wishes))(
+	it.each(Object.entries(preferences))(
 		"a call that %s goes there first, and elsewhere when it would have to wait",
-		(_, wish) => {
-			const [request, liked, other] = wish;
+		(_, preference) => {
+			const [request, liked, other] = preference;
 			for (const nodes of [3, 40]) {
 				const names = Array.from({ length: nodes }, (_, at) => (at === 0 ? "a" : `b${at}`));
 				const all = names.map((name, at) => node(name, { threads: 2, ...(at === 0 ? liked : other) }));

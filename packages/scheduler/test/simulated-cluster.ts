@@ -14,7 +14,7 @@ export interface Running {
 	readonly owner: number;
 }
 
-/** A node with its books, which decide what it admits. */
+/** A node with its resource ledger, which decides what it admits. */
 export class SimulatedNode {
 	readonly start: NodeView;
 	readonly running = new Map<number, Running>();

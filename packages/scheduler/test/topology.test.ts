@@ -69,7 +69,7 @@ describe("an even spread that is a rule", () => {
 	});
 });
 
-describe("an even spread that is a wish", () => {
+describe("an even spread that is a preference", () => {
 	const only: SchedulerOptions = { weights: { load: 0, softTaints: 0 } };
 	const scores = (...nodes: readonly NodeView[]): Record<string, number> =>
 		createScheduler(only)
