@@ -267,7 +267,7 @@ describe("a peer", () => {
 });
 
 describe("a seed", () => {
-	it("that does not answer is dialled again after pauses that double up to 5 s", async () => {
+	it("that does not answer is dialled again with exponential backoff up to 5 s", async () => {
 		const { membership, clock, dialled } = setUp(["memory://a"], 0.5);
 		await membership.join();
 		// The pauses are three quarters of 100, 200 and so on. Half of each is fixed, and with the random number 0.5,
@@ -293,7 +293,7 @@ describe("a seed", () => {
 		expect(dialled[1]![1]).toBeCloseTo(1000 + pause, 9);
 	});
 
-	it("is dialled by nodes that lost it together at moments of their own, after pauses that a bound holds, then anew (W56)", async () => {
+	it("is dialled by nodes that lost it together with jitter, after a bounded backoff that is then reset (W56)", async () => {
 		const [one, other] = await Promise.all([1, 2].map((seed) => pausesAfterLoss(createSeededRandom(seed))));
 		for (const pauses of [one!, other!]) {
 			const ceilings = [50, 100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000, 5_000, 50, 100];

@@ -19,7 +19,7 @@ interface Place {
 	readonly hello: Hello;
 	readonly events: ClusterEvent[];
 	readonly links: Set<End>;
-	/** Decides which side continues when the network is cut. This is the side with more nodes. */
+	/** Decides which side continues during a network partition. This is the side with more nodes. */
 	readonly split: SplitWatch;
 }
 

@@ -1,5 +1,5 @@
 /**
- * A cluster from a seed: nodes meet, one dies, and the network is cut and heals. `npm run simulate` runs it with other
+ * A cluster from a seed: nodes meet, one dies, and a partition begins and heals. `npm run simulate` runs it with other
  * numbers. The memberships are the real ones. Links, time and random numbers are simulated. No calls are made.
  */
 import { expect, it } from "vitest";

@@ -1,4 +1,4 @@
-// Tests which nodes take part when the network is cut. Each node decides this for itself.
+// Tests which nodes take part during a network partition. Each node decides this for itself.
 import { type SplitRules, SplitWatch, type SplitWatchOptions } from "@skein/cluster";
 import { CUT_OFF, type NodeView, SINCE, type Standing } from "@skein/kernel";
 import { createSeededRandom, createVirtualClock } from "@skein/testkit";
@@ -157,7 +157,7 @@ class Nodes {
 
 const majority: SplitRules = { strategy: "keep-majority" };
 
-describe("when the network is cut", () => {
+describe("during a network partition", () => {
 	it("each side decides a pause later, and who goes on waits for another one (P1)", () => {
 		const nodes = new Nodes(majority, "abcde");
 		nodes.cut("ab");

@@ -1,4 +1,4 @@
-// Who gets the lease that decides which side of a cut network goes on.
+// Who gets the lease that decides which side of a network partition goes on.
 import { type LeaseStore, takeLease } from "@skein/cluster";
 import { describe, expect, it } from "vitest";
 
@@ -22,7 +22,7 @@ function createStore(): LeaseStore & { expire(): void } {
 
 const claim = (own: string | undefined, here: string, lost: string) => ({ own, here: [...here], lost: [...lost] });
 
-describe("of a cut network", () => {
+describe("of a network partition", () => {
 	it("one side gets the lease, whoever of it asks (E1)", async () => {
 		const store = createStore();
 		const asked = [claim("a", "ab", "cde"), claim("c", "cde", "ab"), claim("b", "ab", "cde"), claim("d", "cde", "ab")];
