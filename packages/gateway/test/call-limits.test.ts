@@ -22,7 +22,7 @@ describe("the limits of a gateway", () => {
 		expect(["a", "a", "a"].map(isRefused)).toEqual([false, false, true]);
 	});
 
-	it("let as many calls be under way as there may be", () => {
+	it("let as many calls be in flight as there may be", () => {
 		const limits = new CallLimits({ maxCalls: 1, callsPerSecond: 0 });
 		limits.enter("a");
 		expect(() => limits.enter("b")).toThrow(/1 calls are in flight/);
