@@ -49,7 +49,7 @@ interface Bench {
 	readonly node: Node;
 	readonly pool: FakePool;
 	readonly sink: FakeSink;
-	/** How often the node said that its books have changed. */
+	/** How often the node said that its resource ledger has changed. */
 	changes(): number;
 	/** The number of running calls each time that the node reported a change. */
 	readonly loads: number[];
