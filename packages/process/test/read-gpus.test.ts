@@ -168,7 +168,7 @@ echo "  MIG 1g.18gb     Device  0: (UUID: MIG-a1)"
 	]);
 });
 
-it("has the sums of its node's devices in its metrics, and reads them anew", async (context) => {
+it("has the sums of its node's devices in its metrics, and reads them again", async (context) => {
 	context.skip(existsSync("/dev/nvidiactl"), "this machine has real devices, whose numbers change");
 	const { PATH } = process.env;
 	process.env.PATH = `${folder}:${PATH}`;
