@@ -11,7 +11,7 @@ const noted =
 	};
 
 describe("Semaphore", () => {
-	it("counts exactly, and serves in order, a large wish before later small ones", async () => {
+	it("counts exactly, and serves in order, a large request before later small ones", async () => {
 		const semaphore = new Semaphore(3);
 		const first = await semaphore.acquireMany(2);
 		const order: string[] = [];

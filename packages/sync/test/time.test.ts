@@ -123,7 +123,7 @@ describe("interval", () => {
 		["resetImmediately", (every: Interval) => every.resetImmediately(), [400, 700]],
 		["resetAfter", (every: Interval) => every.resetAfter(20), [420, 720]],
 		["resetAt", (every: Interval) => every.resetAt(now() + 40), [440, 740]],
-	])("%s sets the pace anew", async (_, change, expected) => {
+	])("%s restarts the schedule", async (_, change, expected) => {
 		const start = now();
 		const every = interval(300);
 		await ticks(every, 2, start);
