@@ -207,7 +207,7 @@ describe("a dialler", () => {
 		await expect(link).rejects.toThrow(/offers too many functions/);
 	});
 
-	it("of which too many are under way drops the oldest, and takes who comes (W34, W116)", async () => {
+	it("of which too many are in progress drops the oldest, and takes who comes (W34, W116)", async () => {
 		const here = createNode("here", { limits: { maxHandshakes: 3, handshakesPerSecond: Number.POSITIVE_INFINITY } });
 		const [first, second, third] = [await here.accept(), await here.accept(), await here.accept()];
 		expect([first, second, third].map(({ isDestroyed }) => isDestroyed)).toEqual([false, false, false]);

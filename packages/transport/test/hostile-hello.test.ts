@@ -53,7 +53,7 @@ const bad: readonly (readonly [string, Fields, RegExp])[] = [
 	["a taint without an effect", { node: node(message(3, text(1, "gpu"))) }, /unknown effect 0/],
 	["a taint without a key", { node: node(message(3, number(3, 1))) }, /key of a taint is empty/],
 	[
-		"a capacity that is no number",
+		"a capacity that is not a number",
 		{ node: node(message(4, text(1, "cpu"), double(2, Number.NaN))) },
 		/node.capacity.cpu is NaN/,
 	],

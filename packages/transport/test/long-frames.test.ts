@@ -200,7 +200,7 @@ describe("a long frame", () => {
 		expect(send(from.link, callFrame(1))).toBe(true);
 	});
 
-	it("of a reply keeps nobody from asking for more while it is under way, but the next one does (W22)", async () => {
+	it("of a reply keeps nobody from asking for more while it is in flight, but the next one does (W22)", async () => {
 		const { from } = await pair();
 		from.stream.block();
 		expect(send(from.link, long(FrameKind.ok, 1, 40 * 1024 * 1024))).toBe(true);
