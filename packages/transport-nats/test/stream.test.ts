@@ -75,7 +75,7 @@ describe("a stream", () => {
 		expect(pair.near.timesAllSent).toBe(1);
 	});
 
-	it("has no more under way than the window of a peer that does not read, and goes on when it does (W103)", async () => {
+	it("has no more in flight than the window of a peer that does not read, and goes on when it does (W103)", async () => {
 		const pair = createStreamPair({ clock: createVirtualClock() });
 		pair.far.stream.pause();
 		const chunk = Buffer.alloc(10_000, 7);
