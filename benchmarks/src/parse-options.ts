@@ -24,7 +24,7 @@ export interface Options {
 	/** The milliseconds of a round. */
 	readonly length: number;
 	/** The milliseconds that a row may spend on repetitions. */
-	readonly patience: number;
+	readonly retryBudgetMs: number;
 	readonly quick: boolean;
 	readonly help: boolean;
 	readonly from: string | undefined;
@@ -60,7 +60,7 @@ export function parseOptions(args: string[]): Options {
 		against: against === undefined ? undefined : findCommit(against),
 		rounds: toRounds(values.rounds ?? (quick ? "3" : "5")),
 		length: quick ? 250 : 750,
-		patience: toPatience(values.patience ?? (quick ? "0" : "30")),
+		retryBudgetMs: toRetryBudgetMs(values.patience ?? (quick ? "0" : "30")),
 		quick,
 		help,
 		from,
@@ -83,7 +83,7 @@ function toRounds(text: string): number {
 	return rounds;
 }
 
-function toPatience(text: string): number {
+function toRetryBudgetMs(text: string): number {
 	const seconds = Number(text);
 	if (!(seconds >= 0 && text.trim() !== "")) throw new TypeError(`--patience ${text}: seconds, 0 or more`);
 	return seconds * 1000;

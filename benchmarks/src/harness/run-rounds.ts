@@ -3,7 +3,7 @@
  *
  * R1  each round starts with another contestant than the one before.
  * R2  if other processes used more than FOREIGN_LIMIT of the machine during a turn, the turn is repeated after a pause
- *     that grows each time, as long as `patience` allows. After that, the attempt with the least foreign load counts,
+ *     that grows each time, as long as `retryBudgetMs` allows. After that, the attempt with the least foreign load counts,
  *     and is marked as noisy.
  */
 import { setTimeout as pause } from "node:timers/promises";
@@ -31,7 +31,7 @@ export interface RoundsOptions {
 	/** The milliseconds of one turn. */
 	readonly length: number;
 	/** The milliseconds that may be spent on pauses and repeated turns. */
-	readonly patience: number;
+	readonly retryBudgetMs: number;
 }
 
 export interface Rounds {
@@ -49,10 +49,10 @@ interface Turn {
 export async function runRounds(
 	contestants: readonly ContestantProcess[],
 	measure: Measure,
-	{ rounds, length, patience }: RoundsOptions,
+	{ rounds, length, retryBudgetMs }: RoundsOptions,
 ): Promise<Rounds> {
 	const results: Round[][] = contestants.map(() => []);
-	let left = patience;
+	let left = retryBudgetMs;
 	let noisy = 0;
 	let repeated = 0;
 	for (let turn = 0; turn < warmUpOf(measure); turn += 1) {

@@ -17,8 +17,8 @@ const USAGE = `usage: npm run bench:map -- [options]
 const { only, quick, earlier, docs } = readPartFlags(Object.keys(PARTS), USAGE);
 
 const options: MapOptions = quick
-	? { quick, earlier, rounds: 1, length: 100, patience: 0 }
-	: { quick, earlier, rounds: 5, length: 750, patience: 5_000 };
+	? { quick, earlier, rounds: 1, length: 100, retryBudgetMs: 0 }
+	: { quick, earlier, rounds: 5, length: 750, retryBudgetMs: 5_000 };
 const measured: { part: string; line: string }[] = [];
 for (const part of only) {
 	const rows: Cells[] = await PARTS[part as keyof typeof PARTS](options);

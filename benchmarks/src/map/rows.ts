@@ -57,7 +57,7 @@ async function bestPiscina(count: number, quick: boolean): Promise<Entrant> {
 		module: "map/piscina.js",
 		options: { ...setting, count: items },
 	});
-	const briefly = { rounds: 1, length: quick ? 1 : 400, patience: 0 };
+	const briefly = { rounds: 1, length: quick ? 1 : 400, retryBudgetMs: 0 };
 	const tried = [];
 	for (const setting of settings)
 		tried.push({ setting, rate: (await run(entrant(setting, 5_000), [], briefly)).ours.median });
