@@ -8,7 +8,7 @@ import threading
 from typing import Any, Callable, Dict, List, Mapping, Optional
 
 #: How many memories a process keeps for later calls. Each mapping needs an open file.
-_MOST = 128
+_MAX_MAPPINGS = 128
 
 
 def map_file(said: Mapping[str, Any], access: int = mmap.ACCESS_READ) -> Optional[memoryview]:
@@ -72,6 +72,6 @@ class Memories:
     def _use(self, said: Mapping[str, Any]) -> Memory:
         memory = self._known[said["id"]] = self._known.pop(said["id"], None) or Memory(said)
         memory.said = said
-        if len(self._known) > _MOST:
+        if len(self._known) > _MAX_MAPPINGS:
             del self._known[next(iter(self._known))]
         return memory

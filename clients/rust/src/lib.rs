@@ -122,7 +122,7 @@ impl Channel {
             if !is_connected {
                 return Err(Error::Lost);
             }
-            let left = self.patience.map_or(PAUSE, |patience| patience.saturating_sub(began.elapsed()));
+            let left = self.patience.map_or(PAUSE, |timeout| timeout.saturating_sub(began.elapsed()));
             if left.is_zero() {
                 return Err(Error::TimedOut);
             }

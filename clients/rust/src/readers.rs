@@ -137,7 +137,7 @@ impl Ring {
         used.filter(|place| self.load(place + OWNER) > 0)
     }
 
-    /// Whether `other` comes later in the order of messages. Laps begin again, so beyond half of them it comes earlier.
+    /// Whether `other` comes later in the order of messages. Laps wrap around, so beyond half of them it comes earlier.
     fn is_behind(&self, position: i32, other: i32) -> bool {
         match ((other >> self.index_bits) - (position >> self.index_bits)) & self.lap_mask {
             0 => self.slot_of(other) > self.slot_of(position),
