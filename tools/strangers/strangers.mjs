@@ -10,7 +10,7 @@ import { createMutator, createSeededRandom } from "@skein/testkit";
 /** The highest number of strangers that are connected at the same time. */
 const AT_ONCE = 64;
 /** The milliseconds after which a stranger leaves. */
-const PATIENCE = 20;
+const DISCONNECT_AFTER_MS = 20;
 
 const mutator = createMutator(createSeededRandom(Number(process.argv[2])));
 let isOver = true;
@@ -50,7 +50,7 @@ function visit(port, words) {
 	open += 1;
 	// The strangers use many addresses, because one address would run out of ports.
 	const socket = connect({ port, host: "127.0.0.1", localAddress: `127.0.1.${1 + (made % 200)}` });
-	const timer = setTimeout(() => socket.resetAndDestroy(), PATIENCE);
+	const timer = setTimeout(() => socket.resetAndDestroy(), DISCONNECT_AFTER_MS);
 	socket.on("error", () => {});
 	socket.on("close", () => {
 		clearTimeout(timer);
