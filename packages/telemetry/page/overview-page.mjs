@@ -20,7 +20,7 @@ export async function countProblems() {
 	if (!response?.ok) return;
 	said = await response.json();
 	const count = said.troubles.length;
-	const words = count === 1 ? "1 trouble" : `${whole(count)} problems`;
+	const words = count === 1 ? "1 problem" : `${whole(count)} problems`;
 	update(byId("health"), count > 0 && html("a", { href: "#overview", class: "degraded" }, glyph("degraded"), words));
 }
 
