@@ -61,9 +61,9 @@ typedef struct {
 
 enum { SKEIN_TAIL = 0, SKEIN_HEAD = 16, SKEIN_WRITING = 32, SKEIN_END = 33, SKEIN_DROPPED = 34, SKEIN_WRITER = 36, SKEIN_READER = 37 };
 enum { SKEIN_READING = 38, SKEIN_FEWEST = 39, SKEIN_HEARD = 40, SKEIN_JOINS = 41, SKEIN_PLACES = 42 };
-enum { SKEIN_ITEMS = 48, SKEIN_ROOM = 64, SKEIN_PEERS = 80, SKEIN_MAX_PEERS = 255, SKEIN_SLOTS = 336 };
+enum { SKEIN_ITEMS = 48, SKEIN_ROOM = 64, SKEIN_PEERS = 80, SKEIN_MOST_PEERS = 255, SKEIN_SLOTS = 336 };
 enum { SKEIN_FREE = 0, SKEIN_CLAIMED = 1, SKEIN_READY = 2, SKEIN_TAKEN = 3, SKEIN_STATE = 7, SKEIN_LAP = 11, SKEIN_NOBODY = 256, SKEIN_ALL = 512 };
-enum { SKEIN_OWNER = 0, SKEIN_NEXT = 1, SKEIN_HELD = 2, SKEIN_MISSED = 3, SKEIN_PLACE_WORDS = 16, SKEIN_MAX_READERS = 128, SKEIN_TURNS = 1 << 20 };
+enum { SKEIN_OWNER = 0, SKEIN_NEXT = 1, SKEIN_HELD = 2, SKEIN_MISSED = 3, SKEIN_PLACE_WORDS = 16, SKEIN_MOST_READERS = 128, SKEIN_TURNS = 1 << 20 };
 
 static inline int32_t skein_load(const int32_t *word) { return __atomic_load_n(word, __ATOMIC_SEQ_CST); }
 static inline void skein_store(int32_t *word, int32_t value) { __atomic_store_n(word, value, __ATOMIC_SEQ_CST); }
@@ -146,7 +146,7 @@ static inline int skein_measure(skein_channel *channel, const char *answer) {
 	channel->fewest = channel->words[SKEIN_FEWEST] == 0 ? slots : (uint32_t)channel->words[SKEIN_FEWEST];
 	for (channel->parts = 1; channel->fewest << (channel->parts - 1) < slots;) channel->parts += 1;
 	int is_for_all = channel->words[SKEIN_READER] == SKEIN_ALL;
-	size_t behind = channel->bytes / 4 - (is_for_all ? SKEIN_PLACE_WORDS * SKEIN_MAX_READERS : 32 * (channel->parts - 1));
+	size_t behind = channel->bytes / 4 - (is_for_all ? SKEIN_PLACE_WORDS * SKEIN_MOST_READERS : 32 * (channel->parts - 1));
 	channel->stride = (uint32_t)((behind - SKEIN_SLOTS) / slots);
 	long long longest = skein_number(answer, "\"longest\":");
 	channel->message_bytes = (longest < 0 ? 4 * (size_t)(channel->stride - 2) : (size_t)longest) - channel->trace_bytes;
@@ -167,8 +167,8 @@ static inline int32_t skein_choose_number(const skein_channel *channel) {
 	for (;;) {
 		int32_t own = (int32_t)(__atomic_fetch_add(&skein_opened, 1, __ATOMIC_SEQ_CST) % (1 << 9));
 		int32_t number = (1 << 20) + (getpid() % (1 << 21)) * (1 << 9) + own, peer = 1;
-		while (peer < SKEIN_MAX_PEERS && skein_load(channel->words + SKEIN_PEERS + peer) != number + 1) peer += 1;
-		if (peer == SKEIN_MAX_PEERS) return number;
+		while (peer < SKEIN_MOST_PEERS && skein_load(channel->words + SKEIN_PEERS + peer) != number + 1) peer += 1;
+		if (peer == SKEIN_MOST_PEERS) return number;
 	}
 }
 
@@ -292,7 +292,7 @@ static inline int skein_free_heard(skein_channel *channel, uint32_t slot, int32_
 
 /** Takes a place for this reader. Returns 0 if none is free. */
 static inline int skein_join(skein_channel *channel) {
-	for (int32_t i = 0, used; i < SKEIN_MAX_READERS; i++) {
+	for (int32_t i = 0, used; i < SKEIN_MOST_READERS; i++) {
 		int32_t *place = channel->places + i * SKEIN_PLACE_WORDS;
 		if (!skein_swap(place + SKEIN_OWNER, 0, -channel->peer)) continue;
 		while ((used = skein_load(channel->words + SKEIN_PLACES)) <= i) skein_swap(channel->words + SKEIN_PLACES, used, i + 1);
@@ -478,7 +478,7 @@ static inline int skein_open(skein_channel *channel, const char *address) {
 	if (skein_greet(channel, &to, "write", 0, answer, sizeof answer) != 0 || skein_map(channel, answer) != 0 || skein_measure(channel, answer) != 0) return -1;
 	int32_t number = skein_choose_number(channel), peer = 1;
 	if (skein_greet(channel, &to, "share", number, answer, sizeof answer) != 0) return -1;
-	while (peer < SKEIN_MAX_PEERS && !skein_swap(channel->words + SKEIN_PEERS + peer, 0, number + 1)) peer += 1;
+	while (peer < SKEIN_MOST_PEERS && !skein_swap(channel->words + SKEIN_PEERS + peer, 0, number + 1)) peer += 1;
 	channel->peer = peer;
 	return 0;
 }
