@@ -129,8 +129,8 @@ export class DurableService implements NodeService {
 	openJournal(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]> {
 		this.#work?.noteSteps(id);
 		return this.#required().use((queue) => {
-			const beginAgain = (run: string): Promise<void> => runControl.beginAgain(queue, run, id);
-			return storedJournal.open(queue, id, { token, isFirst, beginAgain });
+			const retryChild = (run: string): Promise<void> => runControl.retryChild(queue, run, id);
+			return storedJournal.open(queue, id, { token, isFirst, retryChild });
 		});
 	}
 

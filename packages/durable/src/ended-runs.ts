@@ -21,7 +21,7 @@ interface Wait {
 interface EndSource {
 	readonly closed: Promise<unknown>;
 	find(stream: "ends", id: string): Promise<{ readonly bytes: Uint8Array } | undefined>;
-	hear(stream: "ends", id: string, patience: number): { first: Promise<Uint8Array | undefined>; stop(): void };
+	hear(stream: "ends", id: string, timeout: number): { first: Promise<Uint8Array | undefined>; stop(): void };
 	hearEnds(tell: (id: string, end: Uint8Array) => void): () => void;
 }
 
@@ -49,8 +49,8 @@ export class EndedRuns {
 		if (this.#stop !== undefined) this.#unended.add(id);
 	}
 
-	/** Undefined if the run did not end within `patience` milliseconds, or if `signal` fired. */
-	async next(id: string, patience: number, clock: Clock, signal?: AbortSignal): Promise<Uint8Array | undefined> {
+	/** Undefined if the run did not end within `timeout` milliseconds, or if `signal` fired. */
+	async next(id: string, timeout: number, clock: Clock, signal?: AbortSignal): Promise<Uint8Array | undefined> {
 		let give = (): void => undefined;
 		const wait = new Promise<Uint8Array | undefined>((resolve, reject) => {
 			const one: Wait = { resolve, reject };
@@ -63,9 +63,9 @@ export class EndedRuns {
 			};
 		});
 		if (this.#waits.size > MANY) this.#stop ??= this.#source.hearEnds((ended, end) => this.#tell(ended, end));
-		const heard = this.#stop === undefined ? this.#source.hear("ends", id, patience) : undefined;
+		const heard = this.#stop === undefined ? this.#source.hear("ends", id, timeout) : undefined;
 		heard?.first.then((end) => end && this.#tell(id, end)).catch((error: unknown) => this.#fail(id, error));
-		const timer = clock.schedule(patience, give);
+		const timer = clock.schedule(timeout, give);
 		signal?.addEventListener("abort", give, { once: true });
 		if (!this.#unended.delete(id)) {
 			this.#unseen.add(id);

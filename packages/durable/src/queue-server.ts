@@ -1,5 +1,5 @@
 /**
- * The connection to the server of the queue, which is made again after an outage. Requests during an outage wait and
+ * The connection to the server of the queue, which reconnects after an outage. Requests during an outage wait and
  * are sent again, so it must be safe to send each request twice.
  */
 import { type Clock, errorMessage, isSkeinError, type Random, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
@@ -42,14 +42,14 @@ export class QueueServer {
 	}
 
 	/**
-	 * @param patience for how many milliseconds the server may be unreachable; default: no limit
+	 * @param timeout for how many milliseconds the server may be unreachable; default: no limit
 	 * @param signal ends the wait for an unreachable server
 	 * @throws the errors of `ask` that are not about the connection, SKEIN_TRANSPORT_UNREACHABLE,
 	 * SKEIN_TRANSPORT_DENIED
 	 */
 	async use<T>(
 		ask: (queue: RunQueue) => Promise<T>,
-		patience = Number.POSITIVE_INFINITY,
+		timeout = Number.POSITIVE_INFINITY,
 		signal?: AbortSignal,
 	): Promise<T> {
 		const { clock, random } = this.#options;
@@ -61,7 +61,7 @@ export class QueueServer {
 				return response;
 			} catch (error) {
 				if (signal?.aborted || !this.#waitsForServer || !isOutage(error)) throw error;
-				if (clock.now() - since > patience) throw unreachable(error);
+				if (clock.now() - since > timeout) throw unreachable(error);
 				if (clock.now() - since > SILENCE) this.#tell(error);
 			}
 			const pause = reconnectBackoff(failures, MAX_DELAY_MS, random);

@@ -1,4 +1,4 @@
-/** What programs and people can do with runs: look at them, cancel them, and make them again. */
+/** What programs and people can do with runs: look at them, cancel them, and retry them. */
 import { realDate, SkeinError } from "@skein/kernel";
 import { type JournalEntry, storedJournal } from "./journal/stored-journal.js";
 import { keptRun } from "./kept-run.js";
@@ -140,7 +140,7 @@ export const runControl = {
 	},
 
 	/**
-	 * Makes a failed run again with all its retries, and wakes a sleeping one.
+	 * Retries a failed run with all its retries, and wakes a sleeping one.
 	 * @throws SKEIN_DURABLE_UNKNOWN for other runs
 	 */
 	async retry(queue: RunQueue, id: string): Promise<void> {
@@ -164,13 +164,15 @@ export const runControl = {
 		if (end !== undefined) await queue.remove("ends", end);
 		const { function: name, key, retries, contract, calls, priority, limit, cron, value, hasJournal, parent } = head;
 		const kept = { function: name, key, retries, contract, calls, priority, limit, cron, value, hasJournal, parent };
-		const anew = Object.fromEntries(Object.entries(kept).filter(([, one]) => one !== undefined)) as unknown as RunHead;
-		await runSchedule.once(queue, id, { head: anew, body });
+		const restarted = Object.fromEntries(
+			Object.entries(kept).filter(([, one]) => one !== undefined),
+		) as unknown as RunHead;
+		await runSchedule.once(queue, id, { head: restarted, body });
 		await queue.remove("failed", failed);
 	},
 
-	/** Makes a run again that has failed, if `parent` has made it and is tried again itself. */
-	async beginAgain(queue: RunQueue, id: string, parent: string): Promise<void> {
+	/** Retries a failed run, if `parent` has started it and is being retried itself. */
+	async retryChild(queue: RunQueue, id: string, parent: string): Promise<void> {
 		const failed = await queue.find("failed", id);
 		if (failed !== undefined && readRecord<RunHead>(failed.bytes).head.parent === parent)
 			await runControl.retry(queue, id);

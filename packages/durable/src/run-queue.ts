@@ -117,8 +117,8 @@ export abstract class RunQueue {
 	 * called.
 	 */
 	abstract watchSleeping(tell: (run: SleepingRun) => void): Promise<() => void>;
-	/** The next record with this id that is stored within `patience` milliseconds. */
-	abstract hear(stream: "ends" | "progress" | "signals", id: string, patience: number): Heard;
+	/** The next record with this id that is stored within `timeout` milliseconds. */
+	abstract hear(stream: "ends" | "progress" | "signals", id: string, timeout: number): Heard;
 	/** Calls `tell` with the end of each run, until the returned function is called. */
 	abstract hearEnds(tell: (id: string, end: Uint8Array) => void): () => void;
 	/** Returns the name of the value. */
@@ -173,10 +173,10 @@ export abstract class RunQueue {
 		this.#ends?.expect(id);
 	}
 
-	/** The end of a run. Undefined if it did not end within `patience` milliseconds, or if `signal` fired. */
-	ended(id: string, patience: number, signal?: AbortSignal): Promise<Uint8Array | undefined> {
+	/** The end of a run. Undefined if it did not end within `timeout` milliseconds, or if `signal` fired. */
+	ended(id: string, timeout: number, signal?: AbortSignal): Promise<Uint8Array | undefined> {
 		this.#ends ??= new EndedRuns(this);
-		return this.#ends.next(id, patience, this.clock, signal);
+		return this.#ends.next(id, timeout, this.clock, signal);
 	}
 }
 

@@ -13,7 +13,7 @@ export interface RunHead {
 	readonly key: string;
 	/** Set if the key was made for this call, so that no other call can have it. */
 	readonly hasOwnKey?: true;
-	/** How often the run is made again after an error of the function. */
+	/** How often the run is retried after an error of the function. */
 	readonly retries: number;
 	/** How many attempts have failed. Absent if none has. */
 	readonly failures?: number;

@@ -42,7 +42,7 @@ it("it is asked when the server is back, and the outage is told once", async () 
 	warn.mockRestore();
 });
 
-it("who has no patience gets the reason", async () => {
+it("a request whose timeout has passed gets the reason", async () => {
 	const { server, pass } = start();
 	const refused = expect(server.use(async () => 1, 1_000)).rejects.toBe(away);
 	await pass(4_000);

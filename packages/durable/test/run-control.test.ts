@@ -24,7 +24,7 @@ async function openFailed(...entries: readonly NewEntry[]) {
 	return { queue, names };
 }
 
-it("a retry begins the time of a wait anew with which the run has failed, and leaves other times", async () => {
+it("a retry restarts the timeout with which the run has failed, and leaves other timers", async () => {
 	const first = { group: "time", name: "paid 0", bytes: valueBytes.ofResult(5) } as const;
 	const { queue, names } = await openFailed(
 		first,
@@ -52,7 +52,7 @@ it("one step is tried again although the function has dealt with its error", asy
 	expect(await names()).toEqual(["step charge", "step tell", expect.stringMatching(/^redo /)]);
 });
 
-it("a failed run is made again although the record of its last attempt is still in the queue", async () => {
+it("a failed run is retried although the record of its last attempt is still in the queue", async () => {
 	const { queue } = await openFailed();
 	await queue.add("runs", RUN, nothing);
 	await queue.add("ends", RUN, nothing);

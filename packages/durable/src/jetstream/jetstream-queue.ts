@@ -72,7 +72,7 @@ export class JetStreamQueue extends RunQueue {
 		// In a cluster any copy answers a direct request, also one that lacks the last write. The leader has all of them.
 		this.#reader = connection.info?.cluster === undefined ? manager.direct : manager.streams;
 		this.clock = options.clock;
-		this.#work = new WorkRequests(connection, { clock: options.clock, patience: MAX_POLL_MS });
+		this.#work = new WorkRequests(connection, { clock: options.clock, timeout: MAX_POLL_MS });
 		void connection.closed().then((error) => {
 			for (const fail of this.#listening) fail(error ?? new Error("the connection was closed"));
 		});
@@ -200,7 +200,7 @@ export class JetStreamQueue extends RunQueue {
 		return this.#work.take(signal);
 	}
 
-	hear(stream: keyof typeof REPEATED, id: string, patience: number): Heard {
+	hear(stream: keyof typeof REPEATED, id: string, timeout: number): Heard {
 		let settle: (record?: Uint8Array) => void = () => undefined;
 		const first = new Promise<Uint8Array | undefined>((resolve, reject) => {
 			const subscription = this.connection.subscribe(`skein.${REPEATED[stream]}.${id}`, {
@@ -219,7 +219,7 @@ export class JetStreamQueue extends RunQueue {
 				end();
 				resolve(record);
 			};
-			const timer = this.clock.schedule(patience, () => settle());
+			const timer = this.clock.schedule(timeout, () => settle());
 			this.#listening.add(fail);
 		});
 		first.catch(() => undefined);

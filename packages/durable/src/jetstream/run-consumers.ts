@@ -17,7 +17,7 @@ interface Waiter {
 export interface WorkRequestsOptions {
 	readonly clock: Clock;
 	/** After this many milliseconds, the server says that it has no run. */
-	readonly patience: number;
+	readonly timeout: number;
 }
 
 /** Asks the server for runs. All requests of a connection share one subscription. */
@@ -33,7 +33,7 @@ export class WorkRequests {
 	constructor(connection: NatsConnection, options: WorkRequestsOptions) {
 		this.#connection = connection;
 		this.#options = options;
-		this.#request = JSON.stringify({ batch: 1, expires: options.patience * NANOSECONDS });
+		this.#request = JSON.stringify({ batch: 1, expires: options.timeout * NANOSECONDS });
 		void connection.closed().then((error) => {
 			for (const { fail } of this.#waiting) fail(error ?? new Error("the connection was closed"));
 		});
@@ -67,7 +67,7 @@ export class WorkRequests {
 				if (this.#waiting.size === 0) this.#stopListening();
 			};
 			// A server that has nothing says so. This one does not answer at all, so a new connection is needed.
-			const timer = this.#options.clock.schedule(2 * this.#options.patience, () => void this.#connection.close());
+			const timer = this.#options.clock.schedule(2 * this.#options.timeout, () => void this.#connection.close());
 			signal.addEventListener("abort", stop, { once: true });
 			this.#waiting.add(waiter);
 		});

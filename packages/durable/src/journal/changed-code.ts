@@ -20,7 +20,7 @@ export const LONG = 60;
  * For how many seconds the function may do something else before it asks for `entry`.
  * @param waits for how many other outcomes it waits now
  */
-export function patienceFor(
+export function graceSecondsFor(
 	{ number, beside = Number.POSITIVE_INFINITY }: JournalEntry,
 	waits: number,
 	journal: readonly JournalEntry[],

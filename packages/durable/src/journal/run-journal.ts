@@ -5,7 +5,7 @@
  * J1  an outcome, a value or an error, is stored before the function gets it.
  * J2  stored outcomes come in the order in which they were stored, one in a turn of the loop. So each race has its winner again.
  * J3  a step whose outcome is stored does not run again. Others run when all stored outcomes are delivered.
- * J4  a run waits if no step runs, a sleep, a signal or another run is open, and the function has no work of its own under way or
+ * J4  a run waits if no step runs, a sleep, a signal or another run is open, and the function has no work of its own in flight or
  *     awaits a wait that it has asked for since its last outcome. Then it gives back its place, and soon it is parked.
  * J5  it is an error if the function ends well without having asked for an outcome that is stored, or asks for another one instead.
  * J6  when a later attempt has begun, this one stores nothing and gets nothing.
@@ -15,7 +15,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { nextTurn } from "@skein/kernel";
 import { valueBytes } from "../stored-record.js";
-import { changed, LONG, patienceFor, readOutcome } from "./changed-code.js";
+import { changed, graceSecondsFor, LONG, readOutcome } from "./changed-code.js";
 import type { OwnWork } from "./own-work.js";
 import { RunWait, type WaitOptions, type WaitState } from "./run-wait.js";
 import type { JournalReplay } from "./step-watch.js";
@@ -75,7 +75,7 @@ export class RunJournal {
 	#isOver = false;
 	#isLost = false;
 	#asksToWait = false;
-	/** The steps and calls that are under way. Each resolves when its outcome is stored. */
+	/** The steps and calls that are in flight. Each resolves when its outcome is stored. */
 	readonly #working = new Set<Promise<void>>();
 	#last = 0;
 	#stored: Promise<void> = Promise.resolve();
@@ -112,7 +112,7 @@ export class RunJournal {
 		else if (!this.#isOver) begin();
 		this.#replay ??= this.#replayAll();
 		this.#tell();
-		this.#wait.anew();
+		this.#wait.reset();
 		return outcome;
 	}
 
@@ -122,7 +122,7 @@ export class RunJournal {
 		this.#working.add(stored);
 		await stored;
 		this.#working.delete(stored);
-		this.#wait.anew();
+		this.#wait.reset();
 	}
 
 	/** Resolves when the entry is stored, and the function has got it. */
@@ -156,7 +156,7 @@ export class RunJournal {
 	 */
 	async end(hasFailed: boolean, error?: unknown): Promise<boolean> {
 		this.#isOver = true;
-		this.#wait.anew();
+		this.#wait.reset();
 		this.#tell();
 		// A function that has failed on its way to a stored outcome is only tried again.
 		await this.#replay?.catch((error: unknown) => {
@@ -196,7 +196,7 @@ export class RunJournal {
 			this.#errors.set(value, { entry, asked: this.#count });
 			wait.reject(value);
 		} else wait.resolve(value);
-		this.#wait.anew();
+		this.#wait.reset();
 		return true;
 	}
 
@@ -228,7 +228,7 @@ export class RunJournal {
 			const starts = [...this.#starts.values()];
 			this.#starts.clear();
 			if (!this.#isOver) for (const begin of starts) begin();
-			this.#wait.anew();
+			this.#wait.reset();
 		} catch (error) {
 			this.#isLost = true;
 			if (this.#isOver) throw error;
@@ -245,8 +245,8 @@ export class RunJournal {
 			if (!isOrdered) return void this.#unordered.set(nameOf(entry), entry);
 			const asked = [...this.#starts.keys()];
 			if (this.#isOver) throw changed(nameOf(entry), asked);
-			const patience = replay === undefined ? patienceFor(entry, asked.length, this.#all) : LONG;
-			if (asked.length > 0 && seconds >= patience) {
+			const grace = replay === undefined ? graceSecondsFor(entry, asked.length, this.#all) : LONG;
+			if (asked.length > 0 && seconds >= grace) {
 				await this.store({ group: "changed", name: entry.number, bytes: NOTHING });
 				throw changed(nameOf(entry), asked);
 			}
@@ -275,13 +275,13 @@ export class RunJournal {
 	}
 
 	async #parkWhenStored(): Promise<void> {
-		if (await this.#options.isOutcomeInFlight?.()) return this.#wait.anew();
+		if (await this.#options.isOutcomeInFlight?.()) return this.#wait.reset();
 		// When a sleep was stored late, it may be over, and its end is stored next.
 		for (let stored: unknown; stored !== this.#stored; ) {
 			stored = this.#stored;
 			await stored;
 		}
-		if (!this.#wait.isDue || this.#state() !== "waits") return this.#wait.anew();
+		if (!this.#wait.isDue || this.#state() !== "waits") return this.#wait.reset();
 		this.#isLost = true;
 		this.#options.park();
 	}

@@ -47,7 +47,7 @@ export class RunWait {
 	}
 
 	/** Called when the run has got an outcome, or has asked for one. */
-	anew(): void {
+	reset(): void {
 		this.#end();
 		this.look();
 	}

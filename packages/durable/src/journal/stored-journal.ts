@@ -61,7 +61,7 @@ export interface JournalOpening {
 	readonly token: number;
 	/** Whether it is the first attempt. */
 	readonly isFirst: boolean;
-	readonly beginAgain?: (run: string) => Promise<void>;
+	readonly retryChild?: (run: string) => Promise<void>;
 }
 
 interface EntryHead extends Omit<JournalEntry, "number" | "bytes" | "group" | "since"> {
@@ -107,12 +107,12 @@ export const storedJournal = {
 
 	/**
 	 * What is stored so far, without what is tried again. From now on, no earlier attempt can add anything.
-	 * @param beginAgain called with each run whose error is tried again, before that error is removed
+	 * @param retryChild called with each run whose error is tried again, before that error is removed
 	 */
 	async open(
 		queue: RunQueue,
 		run: string,
-		{ token, isFirst, beginAgain }: JournalOpening,
+		{ token, isFirst, retryChild }: JournalOpening,
 	): Promise<readonly JournalEntry[]> {
 		const entries = [...(await storedJournal.list(queue, run))];
 		while (!isFirst || entries.length > 0) {
@@ -121,7 +121,7 @@ export const storedJournal = {
 			const number = await storedJournal.add(queue, run, { ...begun, token }, last);
 			if (number !== undefined) {
 				const { kept, again } = splitEntries(entries);
-				for (const { group, name } of again) if (group === "run") await beginAgain?.(String(name));
+				for (const { group, name } of again) if (group === "run") await retryChild?.(String(name));
 				await storedJournal.remove(queue, again);
 				return [...kept, { ...begun, token, number }];
 			}
@@ -155,7 +155,7 @@ export const storedJournal = {
 		await Promise.all(entries.map(({ number }) => queue.remove("steps", { sequence: number })));
 	},
 
-	/** Lets the waits that were over begin their time anew, if the function is to try them again. */
+	/** Restarts the timeouts of the waits that timed out, if the function retries them. */
 	async renewWaits(queue: RunQueue, run: string): Promise<void> {
 		const { kept, again } = splitEntries(await storedJournal.list(queue, run));
 		const late = new Set(again.flatMap(({ group, name }) => (group === "signal" ? [name] : [])));

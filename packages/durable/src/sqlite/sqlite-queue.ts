@@ -150,7 +150,7 @@ export class SqliteQueue extends RunQueue {
 		return () => this.#watchers.delete(watch);
 	}
 
-	hear(stream: "ends" | "progress" | "signals", id: string, patience: number): Heard {
+	hear(stream: "ends" | "progress" | "signals", id: string, timeout: number): Heard {
 		let stop = (): void => undefined;
 		const first = new Promise<Uint8Array | undefined>((resolve, reject) => {
 			stop = () => {
@@ -163,7 +163,7 @@ export class SqliteQueue extends RunQueue {
 				if (change.stream !== stream || change.id !== id) return;
 				this.#bytesOf(change).then(resolve, reject);
 			};
-			const timer = this.clock.schedule(patience, stop);
+			const timer = this.clock.schedule(timeout, stop);
 			this.#watchers.add(watch);
 			this.#hearing.add(stop);
 			if (this.#isClosed) stop();
