@@ -63,11 +63,12 @@ export class RunWaker {
 	async #watch(queue: RunQueue, signal: AbortSignal): Promise<void> {
 		const stop = await queue.watchSleeping((run) => this.#sleeps(run));
 		await new Promise<void>((over) => {
-			const timer = this.#options.clock.schedule(LOOK_AGAIN, over);
 			const end = (): void => {
 				timer.cancel();
+				signal.removeEventListener("abort", end);
 				over();
 			};
+			const timer = this.#options.clock.schedule(LOOK_AGAIN, end);
 			signal.addEventListener("abort", end, { once: true });
 			void queue.closed.then(end);
 		});

@@ -1,4 +1,5 @@
 // Tests that a sleeping run wakes although something is in its way.
+import { getEventListeners } from "node:events";
 import { createSeededRandom, createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { RunMemory } from "../src/memory/run-memory.js";
@@ -26,7 +27,7 @@ async function open() {
 		expect(await queue.find("waits", "a")).toBeUndefined();
 		return readRecord<RunHead>((await queue.find("runs", "a"))!.bytes).head.woke;
 	};
-	return { queue, wake };
+	return { queue, wake, waker, clock: time.clock };
 }
 
 it("removes the record of the attempt before the sleep, which a killed server has brought back", async () => {
@@ -45,4 +46,17 @@ it("a run that gets a second reason to wake while the first try fails is not for
 		return false;
 	});
 	expect(await wake()).toBe(second);
+});
+
+it("an idle node does not collect listeners, however often it reads the sleeping runs again", async () => {
+	const { queue, waker, clock } = await open();
+	const watch = vi.spyOn(queue, "watchSleeping");
+	using listen = vi.spyOn(AbortSignal.prototype, "addEventListener");
+	void waker.start();
+	while (watch.mock.calls.length < 5) {
+		await new Promise(setImmediate);
+		clock.advance(3_600_000);
+	}
+	const signal = listen.mock.contexts[0] as AbortSignal;
+	expect(getEventListeners(signal, "abort").length).toBeLessThanOrEqual(1);
 });

@@ -85,7 +85,11 @@ function sleep<T>(machine: Machine, pause = 1, value?: T, { signal }: WaitOption
 			timer.close();
 			reject(new DOMException("The operation was aborted", { name: "AbortError", cause: signal?.reason }));
 		};
-		const timer = new SimulatedTimer(machine, () => resolve(value), pause, false);
+		const fire = (): void => {
+			signal?.removeEventListener("abort", stop);
+			resolve(value);
+		};
+		const timer = new SimulatedTimer(machine, fire, pause, false);
 		if (signal?.aborted) stop();
 		else signal?.addEventListener("abort", stop, { once: true });
 	});
