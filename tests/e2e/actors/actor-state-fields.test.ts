@@ -14,6 +14,7 @@ import {
 	LimitedOrder,
 	NamelessOrder,
 	Order,
+	RenamedOrder,
 } from "../fixtures/orders.js";
 
 type Fault = "refuses" | "writes, and reports an error";
@@ -68,6 +69,15 @@ it("states are saved together, and later releases of the class find each by its 
 		// A node with an earlier release of the program leaves what it does not know.
 		expect(await actorOf(EarlierOrder, "a").add("plum")).toEqual(["pear", "plum"]);
 		expect(await actorOf(LaterOrder, "b").read()).toEqual([["pear", "plum"], 3, "none", 3]);
+	}));
+
+it("a field that was renamed starts empty with one warning, and its value stays in the store", () =>
+	withStore(async () => {
+		await actorOf(Order, "a").add("pear", 3);
+		const warning = expect.stringMatching(/RenamedOrder has no field items, .* none for lines\. If you have renamed/);
+		expect(await actorOf(RenamedOrder, "a").read()).toEqual([[], [warning]]);
+		expect(await actorOf(RenamedOrder, "b").read()).toEqual([[], []]);
+		expect(await actorOf(Order, "b").read()).toEqual([["pear"], 3]);
 	}));
 
 it("what a class with one state has saved stays with its field when others are added before it", () =>

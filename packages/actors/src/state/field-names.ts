@@ -16,6 +16,18 @@ export function findValue({ only, named, versions }: SavedParts, name: string | 
 	return bytes && { bytes, version: versions?.[[...named.keys()].indexOf(name!)] ?? 1 };
 }
 
+const warnedOfRename = new WeakSet<ActorClass>();
+
+/** The store has a value for a field that is gone, and none for others. That may also be one removed field and one new field. */
+export function warnOfRename({ name, of }: ActorCell, gone: string, empty: readonly string[]): void {
+	if (warnedOfRename.has(of)) return;
+	warnedOfRename.add(of);
+	process.emitWarning(
+		`${name} has no field ${gone}, but the store has a state of that name, and none for ${empty.join(", ")}. If you have renamed the field, declare ${gone} again and move its value in onStart. It stays in the store`,
+		{ type: "SkeinWarning", code: "SKEIN_ACTOR_STATE" },
+	);
+}
+
 export const nameIn = (instance: object, field: object): string | undefined =>
 	Object.entries(Object.getOwnPropertyDescriptors(instance)).find(([, { value }]) => value === field)?.[0];
 

@@ -15,7 +15,7 @@ import { doubt } from "../identity/doubts.js";
 import { type Identity, identityOf } from "../identity/identity.js";
 import { outliveReader } from "../outlive-abort.js";
 import { type CompactBytes, compact, expand } from "./compact-bytes.js";
-import { knownNames, nameIn, withTrialCell } from "./field-names.js";
+import { knownNames, nameIn, warnOfRename, withTrialCell } from "./field-names.js";
 import { LoadedRecord, MisreadState } from "./loaded-record.js";
 import { queueUnlessNested, runChange } from "./nested-writes.js";
 import { loadState } from "./state-calls.js";
@@ -139,7 +139,11 @@ export class SavedFields {
 		this.#stored = this.#fields.map(({ shape }, at) => this.#stored[at] ?? loaded?.load(shape, at, names));
 		for (const field of this.#fields) field.begin();
 		const others = loaded?.othersThan(names) ?? NO_OTHERS;
-		if (others.length > 0) this.#others = others;
+		if (others.length > 0) {
+			this.#others = others;
+			const empty = names.filter((_, at) => this.#stored[at] === undefined);
+			if (empty.length > 0) warnOfRename(cell, others[0]![0], empty);
+		}
 		this.#loaded = undefined;
 	}
 
