@@ -41,6 +41,8 @@ export default defineConfig({
 		// Shiki gives up on a line after 500 ms, so a busy machine would get wrong colours.
 		codeTransformers: [{ preprocess: (_, options) => void Object.assign(options, { tokenizeTimeLimit: 0 }) }],
 		config(markdown) {
+			// Vue drops a line break between two elements, such as code and a link, but keeps a space.
+			markdown.renderer.rules.softbreak = () => " ";
 			for (const name of ["text", "code_inline"]) {
 				const render = /** @type {(...args: unknown[]) => string} */ (markdown.renderer.rules[name]);
 				markdown.renderer.rules[name] = (...args) => render(...args).replaceAll("{{", "{<!---->{");

@@ -18,6 +18,8 @@ it("the site builds: no dead link, no unlisted page, and no export without a doc
 	const { code, stdout, stderr } = await build();
 	expect(code, stdout + stderr).toBe(0);
 	expect(readFileSync(join(SITE, "dist/api/interfaces/skein.JoinHandle.html"), "utf8")).toContain("SKEIN_TASK_LOST");
+	// A line of the Markdown may end with code, and the next one start with a link.
+	expect(readFileSync(join(SITE, "dist/docs/DURABLE.html"), "utf8")).not.toContain("</code><a href");
 	const links = [...readFileSync(join(SITE, "dist/llms.txt"), "utf8").matchAll(/\]\((.+?)\)/g)].map(
 		([, link]) => link!,
 	);
