@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
+import { FOR_REGISTRY } from "../support/run-command.js";
 
 export interface Image {
 	/** Where the program is, as this machine sees it. */
@@ -65,7 +66,8 @@ export function buildImage(dockerfile: string, context: string, root: string): I
 		},
 		RUN(rest) {
 			const [program, ...args] = command(["sh", "-c", rest]);
-			execFileSync(program, args, { env: { ...process.env, ...env }, stdio: ["ignore", "ignore", "inherit"] });
+			const all = { ...process.env, ...FOR_REGISTRY, ...env };
+			execFileSync(program, args, { env: all, stdio: ["ignore", "ignore", "inherit"] });
 		},
 		USER(rest) {
 			user = rest;

@@ -21,12 +21,18 @@ export interface CommandOptions {
 	readonly onOutput?: (all: string, child: ChildProcess) => void;
 }
 
+/** The certificates that this machine needs to reach a registry. vitest.config.ts hides them from all other processes. */
+export const FOR_REGISTRY: NodeJS.ProcessEnv = {
+	NODE_EXTRA_CA_CERTS: process.env.REGISTRY_CA_CERTS || process.env.NODE_EXTRA_CA_CERTS,
+};
+
 export async function runCommand(
 	command: string,
 	args: readonly string[],
 	options: CommandOptions = {},
 ): Promise<CommandResult> {
-	const env: NodeJS.ProcessEnv = { ...process.env, NODE_OPTIONS: "", ...options.env };
+	const certificates = command === "npm" || command === "npx" ? FOR_REGISTRY : {};
+	const env: NodeJS.ProcessEnv = { ...process.env, NODE_OPTIONS: "", ...certificates, ...options.env };
 	const child = spawn(command, args, {
 		cwd: options.cwd,
 		env,
