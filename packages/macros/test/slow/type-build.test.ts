@@ -1,6 +1,6 @@
 import { buildProject, generateAllTypes, generateTypes } from "@skein/macros/project";
 import { expect, it } from "vitest";
-import { TSCONFIG, type TypeProject, typeProject } from "./type-project.js";
+import { TSCONFIG, type TypeProject, typeProject } from "../type-project.js";
 
 const JOBS = `import { distributed } from "skein";
 interface Order { id: number; name: string }

@@ -1,6 +1,6 @@
 // Tests that wrong views of the cluster are mended, and what this costs.
 import { expect, it } from "vitest";
-import { SimulatedNodes } from "./simulated-nodes.js";
+import { SimulatedNodes } from "../simulated-nodes.js";
 
 async function cluster(nodes: number): Promise<SimulatedNodes> {
 	const all = new SimulatedNodes({ seed: 1 });

@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 
-const folder = fileURLToPath(new URL("../proto", import.meta.url));
-const buf = fileURLToPath(new URL("../../../node_modules/.bin/buf", import.meta.url));
-const released = fileURLToPath(new URL("../proto-released", import.meta.url));
-const committed = fileURLToPath(new URL("../src/generated/skein/v1/link.ts", import.meta.url));
+const folder = fileURLToPath(new URL("../../proto", import.meta.url));
+const buf = fileURLToPath(new URL("../../../../node_modules/.bin/buf", import.meta.url));
+const released = fileURLToPath(new URL("../../proto-released", import.meta.url));
+const committed = fileURLToPath(new URL("../../src/generated/skein/v1/link.ts", import.meta.url));
 
 it("link.proto is clean, and generating from it again changes nothing (W114)", () => {
 	execFileSync(buf, ["lint"], { cwd: folder });

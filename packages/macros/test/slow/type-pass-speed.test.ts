@@ -1,7 +1,7 @@
 import { createTsMorphEngine, type DescribeCache, describeProject, typeText } from "@skein/macros/project";
 import { Project } from "ts-morph";
 import { describe, expect, it } from "vitest";
-import { typeProject } from "./type-project.ts";
+import { typeProject } from "../type-project.ts";
 
 const HEAD = 'import { distributed } from "skein";\nimport type { Shape } from "./shape.js";\n';
 

@@ -1,6 +1,6 @@
 import { diagnoseProject, projectWorkflows } from "@skein/macros/project";
 import { expect, it } from "vitest";
-import { typeProject } from "./type-project.ts";
+import { typeProject } from "../type-project.ts";
 
 const HEAD = `import { distributed } from "skein";
 import { durable, sleep, step, waitFor } from "skein/durable";

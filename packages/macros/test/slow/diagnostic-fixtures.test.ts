@@ -2,11 +2,11 @@ import { readFileSync } from "node:fs";
 import { errorCodes, isSkeinError } from "@skein/kernel";
 import { diagnoseProject, readLockOf } from "@skein/macros/project";
 import { describe, expect, it } from "vitest";
-import { createProgram, type ProgramFixture } from "./program-fixture.ts";
-import { openTypeProject, TSCONFIG } from "./type-project.ts";
+import { createProgram, type ProgramFixture } from "../program-fixture.ts";
+import { openTypeProject, TSCONFIG } from "../type-project.ts";
 
 const HEAD = 'import { distributed, spawnFn, spawnStream } from "skein";\n';
-const PAGE = readFileSync(new URL("../../../docs/DIAGNOSTICS.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../../../docs/DIAGNOSTICS.md", import.meta.url), "utf8");
 const listed = [...PAGE.matchAll(/^\| (SKEIN_\w+)/gm)].map(([, code]) => code!);
 
 /** The files of a project, with marks around what the diagnostic must point at. */

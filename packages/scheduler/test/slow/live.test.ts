@@ -2,8 +2,8 @@ import type { NodeView, PlacementRequest } from "@skein/kernel";
 import { createClusterState, createScheduler } from "@skein/scheduler";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { nodes, request, statusChange } from "./arbitraries.js";
-import { node } from "./nodes.js";
+import { nodes, request, statusChange } from "../arbitraries.js";
+import { node } from "../nodes.js";
 
 /** There are enough nodes here for indexes to be created. */
 const manyNodes = fc

@@ -2,7 +2,7 @@ import { isSkeinError } from "@skein/kernel";
 import { transformSource } from "@skein/macros";
 import { typeText } from "@skein/macros/project";
 import { describe, expect, it } from "vitest";
-import { TSCONFIG, typeProject } from "./type-project.ts";
+import { TSCONFIG, typeProject } from "../type-project.ts";
 
 const HEAD = 'import { distributed } from "skein";\n';
 

@@ -1,6 +1,6 @@
 // Tests clusters with more nodes than each node has links.
 import { describe, expect, it } from "vitest";
-import { SimulatedNodes } from "./simulated-nodes.js";
+import { SimulatedNodes } from "../simulated-nodes.js";
 
 /** Starts nodes that only know the address of the first one. */
 async function cluster(nodes: number, seed = 1): Promise<SimulatedNodes> {

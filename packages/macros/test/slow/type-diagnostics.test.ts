@@ -1,6 +1,6 @@
 import { type Diagnostic, diagnoseProject, formatDiagnostic } from "@skein/macros/project";
 import { describe, expect, it } from "vitest";
-import { typeProject } from "./type-project.ts";
+import { typeProject } from "../type-project.ts";
 
 const HEAD = 'import { distributed, place, spawnBlocking, spawnFn } from "skein";\n';
 /** These marks are around what a diagnostic must point at. */

@@ -14,8 +14,8 @@ import { createVirtualClock, type VirtualClock } from "@skein/testkit";
 import { type ByteStream, createStreamTransport, defaultLinkLimits } from "@skein/transport";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { callFrame, createSetup, settle } from "./support/node.js";
-import { createSimulatedWire, type SimulatedWire, type WireEnd } from "./support/simulated-wire.js";
+import { callFrame, createSetup, settle } from "../support/node.js";
+import { createSimulatedWire, type SimulatedWire, type WireEnd } from "../support/simulated-wire.js";
 
 const SEED = 20_261_121;
 const RUNS = 150;
