@@ -11,6 +11,8 @@
 
 /** Tests of one package that start servers or compilers, or try thousands of orders or inputs. */
 const SLOW = "packages/*/test/{slow,fuzz}/**/*.test.ts";
+/** Tests of our own tools that start vitest or compilers. */
+const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
 
 /** @param {string} directory below `tests`; its last part names the project */
 const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`tests/${directory}/**/*.test.ts`] });
@@ -19,7 +21,8 @@ const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`
 export const testProjects = [
 	{ name: "packages", include: ["packages/*/test/**/*.test.ts"], exclude: [SLOW], quick: true, node24: true },
 	{ name: "packages-slow", include: [SLOW] },
-	{ ...under("house"), quick: true },
+	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true },
+	{ name: "house-slow", include: [SLOW_HOUSE] },
 	{ ...under("e2e/smoke"), quick: true, node24: true },
 	{ ...under("e2e/actors"), node24: true },
 	{ ...under("e2e/calls"), node24: true },

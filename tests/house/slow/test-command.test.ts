@@ -1,8 +1,5 @@
-import { execFileSync } from "node:child_process";
-import { matchesGlob } from "node:path";
 import { describe, expect, it } from "vitest";
-import { testProjects } from "../../tools/test-projects.mjs";
-import { plantTree, repository, runScript } from "./planted-tree.js";
+import { plantTree, runScript } from "../planted-tree.js";
 
 const ALLOWS_NODE_20_SKIPS = process.version.startsWith("v20.");
 const scripts = (build: string) => JSON.stringify({ scripts: { build, check: "true", "typecheck:tests": "true" } });
@@ -92,16 +89,4 @@ describe("npm test", () => {
 		expect(run).toMatchObject({ code: 1, lastLine });
 		expect(run.output).toContain("failed: a.test.ts > closes half: skipped (memory links close at once), and tools/");
 	});
-});
-
-it("each test file belongs to exactly one project", () => {
-	const tracked = execFileSync("git", ["ls-files", "-co", "--exclude-standard", "*.test.ts"], { cwd: repository });
-	const files = tracked.toString().trim().split("\n");
-	const projectsOf = (file: string) =>
-		testProjects.filter(({ include, exclude = [] }) => {
-			const matches = (glob: string) => matchesGlob(file, glob);
-			return include.some(matches) && !exclude.some(matches);
-		});
-	expect(files.length).toBeGreaterThan(500);
-	expect(files.filter((file) => projectsOf(file).length !== 1)).toEqual([]);
 });

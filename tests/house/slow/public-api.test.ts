@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { specifierOf } from "../../tools/read-types.mjs";
-import { refuseInternal, stripInternal } from "../../tools/strip-internal.mjs";
-import { plantTree, repository, runScript } from "./planted-tree.js";
+import { specifierOf } from "../../../tools/read-types.mjs";
+import { refuseInternal, stripInternal } from "../../../tools/strip-internal.mjs";
+import { plantTree, repository, runScript } from "../planted-tree.js";
 
 const PACKED = join(repository, "node_modules/skein.tgz");
 const TYPES = join(repository, "node_modules/skein/dist/types");
