@@ -9,13 +9,15 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { projectFlags } from "./test-projects.mjs";
 
 /** @typedef {Record<(typeof MEASURES)[number], { covered: number, total: number }>} Counts */
 const MEASURES = /** @type {const} */ (["lines", "branches", "functions"]);
 
 const cwd = fileURLToPath(new URL("..", import.meta.url));
 const summary = new URL("../coverage/coverage-summary.json", import.meta.url);
-const args = ["--tests-only", "--coverage", "--project=packages", "--project=packages-slow", ...process.argv.slice(2)];
+const projects = projectFlags(({ name }) => name.startsWith("packages"));
+const args = ["--tests-only", "--coverage", ...projects, ...process.argv.slice(2)];
 
 rmSync(summary, { force: true });
 process.exitCode = spawnSync(process.execPath, ["tools/test.mjs", ...args], { cwd, stdio: "inherit" }).status ?? 1;

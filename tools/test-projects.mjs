@@ -11,6 +11,8 @@
 
 /** Tests of one package that start servers or compilers, or try thousands of orders or inputs. */
 const SLOW = "packages/*/test/{slow,fuzz}/**/*.test.ts";
+/** Tests of the packages that only compute: they load no modules, and have no threads or sockets. */
+const LOGIC = "packages/{mesh,node,scheduler}/test/**/*.test.ts";
 /** Tests of our own tools that start vitest or compilers. */
 const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
 
@@ -19,7 +21,8 @@ const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`
 
 /** @type {readonly TestProject[]} */
 export const testProjects = [
-	{ name: "packages", include: ["packages/*/test/**/*.test.ts"], exclude: [SLOW], quick: true, node24: true },
+	{ name: "packages", include: ["packages/*/test/**/*.test.ts"], exclude: [SLOW, LOGIC], quick: true, node24: true },
+	{ name: "packages-logic", include: [LOGIC], exclude: [SLOW], quick: true },
 	{ name: "packages-slow", include: [SLOW] },
 	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true },
 	{ name: "house-slow", include: [SLOW_HOUSE] },
