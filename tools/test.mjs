@@ -11,6 +11,7 @@
  * - Other arguments go to vitest: `npm test -- packages/codec`, `npm test -- --project=actors`.
  */
 import { spawn } from "node:child_process";
+import { rmSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isAllowedSkip } from "./allowed-skips.mjs";
@@ -79,6 +80,10 @@ async function runOnNode24() {
 	if (code !== 0) return onlyFailed("install Node 24", code);
 	const bin = join(directory, `node_modules/node-linux-${process.arch}/bin`);
 	process.env.PATH = `${bin}${delimiter}${process.env.PATH}`;
+	// Thousands of processes and threads load the same files, and Node 24 can reuse their compiled code.
+	const cache = join(directory, "compile-cache");
+	rmSync(cache, { recursive: true, force: true });
+	process.env.NODE_COMPILE_CACHE = cache;
 	const projects = projectFlags(({ node24 }) => node24);
 	return runTests("tests on Node 24", projects, join(bin, "node"));
 }
