@@ -1,8 +1,8 @@
 // @ts-check
 /**
- * `npm test` builds, checks, checks the types of the tests, and runs the quick projects of test-projects.mjs. It stops at
- * the first step that fails. The last line is always `N passed, N failed, N skipped`. A failed step counts as one failure.
- * No test is run again to get a pass.
+ * `npm test` builds, runs the checks and the type check of the tests concurrently, and runs the quick projects of
+ * test-projects.mjs. No step starts after one has failed. The last line is always `N passed, N failed, N skipped`. A failed
+ * step counts as one failure. No test is run again to get a pass.
  *
  * - `--all` (`npm run test:all`) then runs the other projects, and some projects again on Node 24.
  * - `--others` leaves out what `npm test` runs.
@@ -39,9 +39,10 @@ console.log(`${passed} passed, ${failures.length} failed, ${allowed.length} skip
 
 /** @returns {Promise<Totals>} */
 async function runSteps() {
-	for (const script of has("--tests-only") ? [] : ["build", "check", "typecheck:tests"]) {
-		const { code } = await runStep(script, "npm", ["run", "--silent", script]);
-		if (code !== 0) return onlyFailed(script, code);
+	// The checks leave a core idle for most of their time, so the compiler runs concurrently.
+	for (const scripts of has("--tests-only") ? [] : [["build"], ["check", "typecheck:tests"]]) {
+		const failures = (await Promise.all(scripts.map(runScript))).flat();
+		if (failures.length > 0) return { passed: 0, failures, skips: [] };
 	}
 	if (filters.length > 0) return runTests("tests", filters);
 	const quick = projectFlags(({ quick }) => quick);
@@ -53,6 +54,12 @@ async function runSteps() {
 		failures: runs.flatMap(({ failures }) => failures),
 		skips: runs.flatMap(({ skips }) => skips),
 	};
+}
+
+/** Returns the failure of a script of package.json, if it has one. @param {string} script */
+async function runScript(script) {
+	const { code } = await runStep(script, "npm", ["run", "--silent", script]);
+	return code === 0 ? [] : onlyFailed(script, code).failures;
 }
 
 /**

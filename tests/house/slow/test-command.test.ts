@@ -24,6 +24,13 @@ describe("npm test", () => {
 		expect(run.output).not.toContain("== check");
 	});
 
+	it.each(["check", "typecheck:tests"])("runs no test if %s fails", (script) => {
+		const manifest = { scripts: { build: "true", check: "true", "typecheck:tests": "true", [script]: "exit 3" } };
+		const run = runTests({ "package.json": JSON.stringify(manifest), "a.test.ts": testFile("") });
+		expect(run).toMatchObject({ code: 1, lastLine: "0 passed, 1 failed, 0 skipped" });
+		expect(run.output).toContain(`failed: ${script}: it ended with exit code 3`);
+	});
+
 	it("fails on a failed test, on errors outside of tests, and on files, processes and hooks that fail", () => {
 		const fails = {
 			"outside.test.ts": "Promise.reject(new Error());",
