@@ -33,10 +33,12 @@ export function createProjectProgram(
 	readLibraries(host);
 	const resolutions = ts.createModuleResolutionCache(dirname(config), host.getCanonicalFileName, options);
 	const { getSourceFile } = host;
+	const settings = ts.createDocumentRegistry().getKeyForCompilationSettings(options);
 	host.getSourceFile = (name, how, ...more) => {
 		const known = sources.get(name);
 		if (known !== undefined) return known;
-		const source = getSourceFile(name, parsing(name, how), ...more);
+		const parse = (): ts.SourceFile | undefined => getSourceFile(name, parsing(name, how), ...more);
+		const source = dirname(name) === LIBRARIES ? sharedLibrary(`${settings} ${name}`, parse) : parse();
 		if (source !== undefined) sources.set(name, source);
 		return source;
 	};
@@ -113,6 +115,14 @@ export function readReferredSources(host: ts.CompilerHost): void {
 
 /** Where ts-morph has the declarations of the standard library. It is a virtual directory. */
 const LIBRARIES = "/node_modules/typescript/lib";
+
+/** The syntax trees of the standard library. As in an editor, programs with the same settings share them. */
+const libraries = new Map<string, ts.SourceFile | undefined>();
+
+function sharedLibrary(key: string, parse: () => ts.SourceFile | undefined): ts.SourceFile | undefined {
+	if (!libraries.has(key)) libraries.set(key, parse());
+	return libraries.get(key);
+}
 
 /** The declarations of the language and of Node. Their comments are most of their text. */
 const PLATFORM = /[\\/]node_modules[\\/](?:typescript[\\/]lib|@types[\\/]node)[\\/]/;

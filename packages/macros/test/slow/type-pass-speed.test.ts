@@ -1,5 +1,4 @@
-import { createTsMorphEngine, type DescribeCache, describeProject, typeText } from "@skein/macros/project";
-import { Project } from "ts-morph";
+import { type DescribeCache, describeProject, typeText } from "@skein/macros/project";
 import { describe, expect, it } from "vitest";
 import { typeProject } from "../type-project.ts";
 
@@ -21,29 +20,8 @@ describe("a project of 60 files, 50 of them with a distributed function", () => 
 		project.fixture.write({
 			"src/f7.ts": `${HEAD}export const f7 = distributed((shape: Shape, n: string): number => shape.width + n.length);`,
 		});
-		const start = performance.now();
 		project.engine.refresh(project.fixture.path("src/f7.ts"));
 		const again = describeProject(project.engine, cache);
-		const edited = performance.now() - start;
-		const config = project.fixture.path("tsconfig.json");
-		const ours: number[] = [];
-		const theirs: number[] = [];
-		for (let round = 0; round < 3; round++) {
-			const cold = performance.now();
-			describeProject(createTsMorphEngine({ config }));
-			ours.push(performance.now() - cold);
-			const bare = performance.now();
-			const resolving = new Project({ tsConfigFilePath: config });
-			for (const file of resolving.getSourceFiles()) {
-				for (const constant of file.getVariableDeclarations()) {
-					constant.getType().getCallSignatures()[0]?.getReturnType().getText();
-				}
-			}
-			theirs.push(performance.now() - bare);
-		}
-		console.log(
-			`type pass: ${edited.toFixed(0)} ms after an edit, ${Math.min(...ours).toFixed(0)} ms cold, ts-morph resolving the same signatures ${Math.min(...theirs).toFixed(0)} ms`,
-		);
 		expect(again.filter((one) => !first.includes(one)).map(({ file }) => file)).toEqual([
 			project.fixture.path("src/f7.ts"),
 		]);
