@@ -1,4 +1,5 @@
 import { defineConfig } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { testProjects } from "./tools/test-projects.mjs";
 
 // By its path, because the name leads to the root of this repository from here, and not to the installed package.
@@ -32,12 +33,22 @@ const everyProject = {
 	expect: { poll: { timeout: 60_000 } },
 };
 
+/** Keeps vitest's order, except that the projects marked `last` follow the others. */
+class ShortFilesLast extends BaseSequencer {
+	override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+		const rankOf = ({ project }: TestSpecification): number =>
+			testProjects.some(({ name, last }) => last && name === project.name) ? 1 : 0;
+		return (await super.sort(files)).sort((a, b) => rankOf(a) - rankOf(b));
+	}
+}
+
 export default defineConfig({
 	test: {
 		globalSetup: "tests/support/prepare.ts",
 		// Tests wait half of their time, for processes that they start or for time limits. So it takes four workers to
 		// keep two cores busy.
 		maxWorkers: 4,
+		sequence: { sequencer: ShortFilesLast },
 		coverage: {
 			provider: "v8",
 			// A package's tests import its source, and the built files of other packages, which source maps lead back from.

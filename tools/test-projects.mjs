@@ -5,8 +5,9 @@
  * - `quick`: `npm test` runs it. `npm run test:all` runs every project.
  * - `node24`: `npm run test:all` runs it again on Node 24. Node's versions differ in how they load modules, and in
  *   threads, memory, sockets, streams and SQLite, so the projects about these have the mark.
+ * - `last`: its files start after those of other projects. They are many and short, so no worker is idle at the end.
  *
- * @typedef {{ name: string, include: string[], exclude?: string[], quick?: true, node24?: true }} TestProject
+ * @typedef {{ name: string, include: string[], exclude?: string[], quick?: true, node24?: true, last?: true }} TestProject
  */
 
 /** Tests of one package that start servers or compilers, or try thousands of orders or inputs. */
@@ -21,13 +22,20 @@ const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`
 
 /** @type {readonly TestProject[]} */
 export const testProjects = [
-	{ name: "packages", include: ["packages/*/test/**/*.test.ts"], exclude: [SLOW, LOGIC], quick: true, node24: true },
-	{ name: "packages-logic", include: [LOGIC], exclude: [SLOW], quick: true },
+	{
+		name: "packages",
+		include: ["packages/*/test/**/*.test.ts"],
+		exclude: [SLOW, LOGIC],
+		quick: true,
+		node24: true,
+		last: true,
+	},
+	{ name: "packages-logic", include: [LOGIC], exclude: [SLOW], quick: true, last: true },
 	{ name: "packages-slow", include: [SLOW] },
 	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true },
 	{ name: "house-slow", include: [SLOW_HOUSE] },
 	{ ...under("e2e/smoke"), quick: true, node24: true },
-	{ ...under("e2e/actors"), node24: true },
+	{ ...under("e2e/actors"), node24: true, last: true },
 	{ ...under("e2e/calls"), node24: true },
 	{ ...under("e2e/processes"), node24: true },
 	{ ...under("e2e/programs"), node24: true },
