@@ -58,7 +58,7 @@ async function read(path: string): Promise<Omit<Table, "rows"> & { readonly cell
 	return { columns, schema, cells: objects.map((row) => columns.map((name) => row[name])) };
 }
 
-/** If a node is lost, its calls are made again, and so are its results. A thread works on one file at a time. */
+/** If a node is lost, its calls are retried, and its results are computed again. A thread works on one file at a time. */
 export const load = distributed(
 	{ idempotent: true, retries: 3, tasks: 1 },
 	async (path: string, column: string): Promise<Table> => {

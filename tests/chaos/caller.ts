@@ -8,7 +8,7 @@ import { type Kind, write } from "./chaos-log.js";
 import { alwaysFails, countsUp, runsAgain, runsAtOnce, runsLonger } from "./functions.js";
 
 const [name = "", seed = "", directory = "", addresses = ""] = process.argv.slice(2);
-/** The number of calls that are under way at the same time. */
+/** The number of calls that are in flight at the same time. */
 const CALLERS = 24;
 const VALUES = 100;
 const random = createSeededRandom(Number(seed));

@@ -9,7 +9,7 @@ import { marksOrder, marksWorkflow } from "./functions.js";
 
 /** The number of calls that have no result yet. */
 const IN_FLIGHT = 60;
-/** Of this many calls, one is made again. */
+/** Of this many calls, one is repeated. */
 const AGAIN = 10;
 
 const [name = "", seed = "0", directory = "", start = "0"] = process.argv.slice(2);

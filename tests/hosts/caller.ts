@@ -1,6 +1,6 @@
 /**
  * Makes calls until it is told to stop, and says what became of them: `caller.ts FILE NODES`. It begins when it has met that many nodes. Half of
- * the calls may be made again when their node is lost.
+ * the calls may be retried when their node is lost.
  */
 import { setTimeout as wait } from "node:timers/promises";
 import { Runtime } from "skein";

@@ -79,7 +79,7 @@ async function measureCut(hosts) {
 	console.log(
 		`of the lost ones ${there.length} had begun on the side that was cut off, and ${lost.length - there.length} had not`,
 	);
-	console.log(`of those that may be made again, ${lost.filter((call) => call % 2 === 1).length} were lost`);
+	console.log(`of those that may be retried, ${lost.filter((call) => call % 2 === 1).length} were lost`);
 }
 
 /** @type {ReturnType<typeof makeHosts> | undefined} */

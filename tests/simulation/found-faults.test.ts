@@ -24,7 +24,7 @@ function once(program: Program): Promise<void> {
 	return explore(program, { runs: 1 });
 }
 
-it("an idempotent call is made again if its task ends with the AbortError that a stopping node causes", () =>
+it("an idempotent call is retried if its task ends with the AbortError that a stopping node causes", () =>
 	once(async ({ cluster }) => {
 		const handle = spawnFn(workAgain, 1, 5_000);
 		await until("the call begins", () => stays.length > 0);

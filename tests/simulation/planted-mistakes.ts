@@ -140,7 +140,7 @@ export const MISTAKES: readonly Mistake[] = [
 		},
 	},
 	{
-		name: "a call that is made again and charges again",
+		name: "a call that is retried and charges again",
 		async program(world) {
 			const { paid } = connect(world);
 			await spawnFn(chargeAgain, "tea");

@@ -21,7 +21,7 @@ declare module "vitest" {
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const PACKED = join(ROOT, "node_modules/skein.tgz");
 
-/** Returns the folder. It is made again only if the package has changed. */
+/** Returns the folder. It is installed again only if the package has changed. */
 export async function installOutside(): Promise<string> {
 	const version = createHash("sha256").update(readFileSync(PACKED)).digest("hex").slice(0, 16);
 	const folder = join(tmpdir(), `skein-installed-${version}`);

@@ -4,7 +4,7 @@ import { type Browser, chromium, type Page } from "playwright-core";
 
 export const CHROMIUM = "/usr/bin/chromium";
 /** In milliseconds. This includes the work of a compiler that reads types. */
-export const PATIENCE = 100_000;
+export const TIMEOUT_MS = 100_000;
 const quiet = ["--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update"];
 
 let browser: Browser | undefined;
@@ -14,7 +14,7 @@ export const wrong: string[] = [];
 export async function openPage(): Promise<Page> {
 	browser ??= await chromium.launch({ executablePath: CHROMIUM, args: quiet });
 	const page = await browser.newPage();
-	page.setDefaultTimeout(PATIENCE);
+	page.setDefaultTimeout(TIMEOUT_MS);
 	page.on("pageerror", ({ message }) => wrong.push(message));
 	return page;
 }

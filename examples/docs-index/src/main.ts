@@ -58,7 +58,7 @@ for (const query of QUERIES) {
 	console.log(`"${query}": ${found.length === 0 ? "nothing" : found.join(", ")}`);
 }
 const { retried } = Runtime.current().metrics();
-if (retried > 0) console.log(`\n${retried} lost calls were made again on other nodes`);
+if (retried > 0) console.log(`\n${retried} lost calls were retried on other nodes`);
 await Runtime.current().shutdown();
 
 function seconds(milliseconds: number): string {

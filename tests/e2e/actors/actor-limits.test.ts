@@ -101,7 +101,7 @@ function readReplaced(): ClusterEvent[] {
 	return replaced;
 }
 
-it("an actor by identity begins anew from its saved state, and answers the waiting messages in their order", async () => {
+it("an actor by identity restarts from its saved state, and answers the waiting messages in their order", async () => {
 	const [cart, same] = run(() => [actorOf(Cart, "ann"), actorOf(Cart, "ann")] as const);
 	await Promise.all([cart.add("pear"), same.note(0)]);
 	const replaced = readReplaced();
@@ -165,7 +165,7 @@ it("an actor that is replaced while its node stops goes on elsewhere, and nothin
 	expect(printed.mock.calls).toEqual([]);
 });
 
-it("a spawned actor begins anew by its restart, and so does the child of a supervisor", async () => {
+it("a spawned actor restarts by its `restart` option, and so does the child of a supervisor", async () => {
 	const team = run(() => supervise({ children: { plain: [Plain] } }));
 	const phoenix = run(() => spawnActor(Phoenix));
 	for (const ref of [phoenix, team.children.plain]) {

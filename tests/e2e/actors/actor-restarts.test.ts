@@ -30,7 +30,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 	const spawn = () => runtime.place();
 
 	it.each(["failLater", "rejectLater"] as const)(
-		"begins anew under the same reference after an error that nobody caught (%s), and its neighbour notices nothing",
+		"restarts under the same reference after an error that nobody caught (%s), and its neighbour notices nothing",
 		async (fail) => {
 			const [actor, neighbour] = [spawn().spawnActor(Phoenix, "ann"), spawn().spawnActor(Phoenix, "bob")];
 			await Promise.all([actor.add(1), neighbour.add(1)]);
@@ -50,7 +50,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		killActor(actor);
 	});
 
-	it("begins anew when its thread ends, as do its neighbours", async () => {
+	it("restarts when its thread ends, as do its neighbours", async () => {
 		const [actor, neighbour] = [spawn().spawnActor(Phoenix), spawn().spawnActor(Phoenix)];
 		const mortal = spawn().spawnActor(Mortal);
 		const ends = [actor, neighbour, mortal].map(endOf);
@@ -73,7 +73,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		await stopActor(log);
 	});
 
-	it("takes the calls that waited when it begins anew", async () => {
+	it("takes the calls that waited when it restarts", async () => {
 		const actor = spawn().spawnActor(Phoenix);
 		await actor.prepareToBurn();
 		const running = actor.burn();
@@ -119,7 +119,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		await stopActor(neighbour);
 	});
 
-	it("that is stuck ends its thread when it is killed, and its neighbours begin anew", async () => {
+	it("that is stuck ends its thread when it is killed, and its neighbours restart", async () => {
 		const [actor, neighbour] = [spawn().spawnActor(Phoenix), spawn().spawnActor(Phoenix)];
 		await Promise.all([actor.add(1), neighbour.add(1)]);
 		const stuck = actor.stuck();

@@ -134,7 +134,7 @@ describe("an actor by identity", () => {
 			expect(times("ann begins")).toBe(1);
 		}));
 
-	it("whose constructor throws gives that error, and the next call tries anew", () =>
+	it("whose constructor throws gives that error, and the next call tries again", () =>
 		inCluster(3, async () => {
 			const cart = actorOf(Cart, "bad");
 			await expect(cart.read()).rejects.toThrow("no cart today");
@@ -242,7 +242,7 @@ describe("an actor by identity", () => {
 			expect(log).toEqual(["ann begins", "ann ends"]);
 		}));
 
-	it("has what it saved when it begins again, and nothing else", () =>
+	it("has what it saved when it restarts, and nothing else", () =>
 		inCluster(3, async (cluster) => {
 			const cart = actorOf(Cart, "ann");
 			await cart.add("saved");

@@ -117,7 +117,7 @@ describe("the envelope of a call", () => {
 		expect(await answered).toEqual({ kind: FrameKind.ok, value: "node" });
 	});
 
-	it("is followed by a wish to keep the result: it is offered, and sent if the caller does not take it (W129, W130)", async () => {
+	it("is followed by a request to keep the result: it is offered, and sent if the caller does not take it (W129, W130)", async () => {
 		const offered = call([], 0, "textOf", [100_000]);
 		const keep = bareFrame(FrameKind.abort, 1, AbortMode.keep);
 		link.send(keep.bytes, keep.start, keep.end);

@@ -65,7 +65,7 @@ describe("a caller with a window of 50 calls on a link", () => {
 		expect(node.metrics().completed - before).toBe(WINDOW);
 	});
 
-	it("places waiting calls anew when their node goes away", async () => {
+	it("places waiting calls again when their node goes away", async () => {
 		const brief = await createRuntime({ transport: "memory://brief", node: { name: "brief" }, pool: { threads: 1 } });
 		await using caller = await createRuntime({
 			pool: { threads: 0 },

@@ -30,7 +30,7 @@ const later = distributed((date: Date): Date => new Date(date.getTime() + 1));
 const change = distributed((list: number[]): number => list.push(1));
 
 describe("calls in the thread of the test", () => {
-	it("meet its mocks, also those of a module that is imported anew", async () => {
+	it("meet its mocks, also those of a module that is imported again", async () => {
 		expect(await signUp("ann")).toBe("signed up, mocked ann");
 		vi.resetModules();
 		vi.doMock("../fixtures/mailer.ts", () => ({ send: async () => "second" }));

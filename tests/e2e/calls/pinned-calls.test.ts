@@ -56,7 +56,7 @@ describe.each(["unix", "tcp"] as const)("a key of a node over %s", (transport) =
 		});
 	});
 
-	it("loses all its calls with its thread, none is made again, and the next thread begins anew", async () => {
+	it("loses all its calls with its thread, none is retried, and the next thread starts empty", async () => {
 		const [at, beside] = here(program, () => [callAt({ node: "b", key: 2 }), callAt({ node: "b", key: 3 })]);
 		const before = await at.spawnFn(read, 2);
 		await beside.spawnFn(append, 3, 1);

@@ -79,13 +79,13 @@ describe.each(["threads", "two nodes"] as const)("calls on %s that do not end", 
 		expect(program.metrics().threadsLost).toBe(0);
 	});
 
-	it("cost no idempotent call of their thread, because that is made again", async () => {
+	it("cost no idempotent call of their thread, because that is retried", async () => {
 		const beside = Array.from({ length: 2 * THREADS }, () => program.spawnFn(waitOnce));
 		await Promise.all(beside.map(({ progress }) => progress.next()));
 		// A single one would go to the thread with the fewest tasks, which may have none.
 		const limited = program.place().withTimeout("1s");
 		await Promise.all(Array.from({ length: THREADS }, () => limited.spawnFn(isValid, ENDLESS).outcome()));
-		expect(await Promise.race(beside)).toBe("made again");
+		expect(await Promise.race(beside)).toBe("retried");
 		for (const call of beside) call.abort();
 		await Promise.all(beside.map((call) => call.outcome()));
 	});

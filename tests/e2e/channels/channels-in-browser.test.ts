@@ -7,8 +7,8 @@ import { channel, struct } from "skein/channels";
 import { expect, it, vi } from "vitest";
 
 const CHROMIUM = "/usr/bin/chromium";
-const PATIENCE = 100_000;
-vi.setConfig({ testTimeout: PATIENCE });
+const TIMEOUT_MS = 100_000;
+vi.setConfig({ testTimeout: TIMEOUT_MS });
 const quiet = ["--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update"];
 
 /** Runs in the page. It doubles the prices that it reads, and closes the channel that it writes. */

@@ -9,7 +9,7 @@ import { COUNT, readNumbers, type Sheet, writeNumbers } from "../fixtures/killed
 const MESSAGES = Number(process.env.SKEIN_TEST_KILLED_MESSAGES ?? 30_000);
 /** In the long form, a thread is killed after each two million messages. */
 const KILLS = Math.max(4, MESSAGES / 2_000_000);
-const PATIENCE = 120_000 + MESSAGES / 10;
+const TIMEOUT_MS = 120_000 + MESSAGES / 10;
 const of = vector("u32", 8);
 
 let runtime: Runtime;
@@ -26,7 +26,7 @@ it.each<[string, number, Pick<ChannelOptions<Uint32Array>, "slots" | "producers"
 	["one writer and one reader", 1, { slots: 64, producers: "one", consumers: "one" }],
 ])(
 	"%s, killed at random: no message is torn, doubled or out of order",
-	{ timeout: PATIENCE },
+	{ timeout: TIMEOUT_MS },
 	async (name, ends, options) => {
 		const messages = channel(`memory://${name}`, { of, ...options });
 		const sheet: Sheet = { total: MESSAGES, counts: shared(3), seen: shared(Math.ceil(MESSAGES / 32)) };
@@ -57,7 +57,7 @@ it.each<[string, number, Pick<ChannelOptions<Uint32Array>, "slots" | "producers"
 		const moments = Array.from({ length: KILLS }, () => random.next() * 0.9 * MESSAGES).sort((a, b) => a - b);
 		for (const [i, moment] of moments.entries()) {
 			await expect
-				.poll(() => Atomics.load(sheet.counts, COUNT.read), { interval: 5, timeout: PATIENCE })
+				.poll(() => Atomics.load(sheet.counts, COUNT.read), { interval: 5, timeout: TIMEOUT_MS })
 				.toBeGreaterThan(moment);
 			// Writers and readers take turns. Near the end, all writers may have finished.
 			const same = [...running].filter(({ does }) => does === (i % 2 === 0 ? writeNumbers : readNumbers));

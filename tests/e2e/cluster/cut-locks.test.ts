@@ -1,4 +1,4 @@
-// Tests permits of the whole cluster when the network is cut, as docs/TOKIO.md describes it.
+// Tests permits of the whole cluster when the partition begins, as docs/TOKIO.md describes it.
 import { currentTask, distributed } from "skein";
 import { Mutex } from "skein/sync";
 import { createTestCluster, type TestCluster, type TestClusterOptions } from "skein/testing";
@@ -90,9 +90,9 @@ it.each([1, 2, 3])(
 					const order = all.map(({ node, what }) => `${node} ${what}`).join(", ");
 					names.set(order, [...(names.get(order) ?? []), name]);
 				}
-				// Each part counts the locks that were counted there, and begins anew with the others.
-				const [lost, anew] = ["node-1 holds, node-1 lost, node-4 holds", "node-1 holds, node-4 holds"];
-				expect([...names.keys()].toSorted()).toEqual([lost, anew]);
+				// Each part counts the locks that were counted there, and starts from zero with the others.
+				const [lost, restarted] = ["node-1 holds, node-1 lost, node-4 holds", "node-1 holds, node-4 holds"];
+				expect([...names.keys()].toSorted()).toEqual([lost, restarted]);
 				lostInTime.push(names.get(lost)!.toSorted());
 			});
 		}

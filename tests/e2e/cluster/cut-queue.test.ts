@@ -9,7 +9,7 @@ import { add, blockUntil } from "../fixtures/functions.js";
 
 const LIMITS = { pingInterval: "200ms", idleTimeout: "3s" } as const;
 
-it("only the call that had begun is lost; those that waited there are made again (W197)", async () => {
+it("only the call that had begun is lost; those that waited there are retried (W197)", async () => {
 	const directory = mkdtempSync(join(tmpdir(), "skein-cut-"));
 	const [begun, end] = [join(directory, "begun"), join(directory, "end")];
 	const config = join(directory, "skein.config.json");

@@ -62,7 +62,7 @@ function runs(): Map<string, number> {
 	return counts;
 }
 
-it("who is away from a NATS server for 30 s loses what was under way, nothing else, and is in again without a restart (W107)", async () => {
+it("who is away from a NATS server for 30 s loses what was in flight, nothing else, and is in again without a restart (W107)", async () => {
 	const [ended, silent, cutOff] = [await viaProxy(), await viaProxy(), await viaProxy()];
 	nodes = await Promise.all([
 		startOn("ended", ended.uri),
@@ -82,7 +82,7 @@ it("who is away from a NATS server for 30 s loses what was under way, nothing el
 	const on = (at: string, caller = program) => caller.place().withNodeSelector({ at });
 	const AWAY = ["ended", "silent"] as const;
 
-	// These calls are under way when the network is cut.
+	// These calls are in flight when the partition begins.
 	const [lost, again] = [
 		AWAY.map((at) => call((id) => on(at).spawnFn(held, file, id))),
 		AWAY.map((at) => call((id) => on(at).waitForNodes().spawnFn(heldAtFirst, file, id))),

@@ -206,7 +206,7 @@ describe("a call of higher priority", () => {
 		expect(order).toEqual(["first", "high", "low", "between"]);
 	});
 
-	it("takes the place of one that may be stopped, which is made again when there is room", async () => {
+	it("takes the place of one that may be stopped, which is retried when there is room", async () => {
 		const all = program.place().inZone("eu-2").withResources({ slots: 2 });
 		const gate = createGate();
 		const low = all.withPriority(1).preemptible().spawnFn(stoppableUntil, gate.file);

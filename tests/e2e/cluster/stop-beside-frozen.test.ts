@@ -10,15 +10,15 @@ import { fixture, type NodeProcess, startNode } from "../../support/start-node.j
 import { sleep } from "../fixtures/functions.js";
 
 /** This is much longer than a test may take. */
-const PATIENT = { SKEIN_LIMITS_IDLE_TIMEOUT: "10m", SKEIN_LIMITS_HANDSHAKE_TIMEOUT: "10m" };
+const LONG_TIMEOUTS = { SKEIN_LIMITS_IDLE_TIMEOUT: "10m", SKEIN_LIMITS_HANDSHAKE_TIMEOUT: "10m" };
 const directory = mkdtempSync(join(tmpdir(), "skein-stop-"));
 let nodes: NodeProcess[] = [];
 let program: Runtime | undefined;
 
 async function start(name: string, ...flags: string[]): Promise<NodeProcess> {
-	Object.assign(process.env, PATIENT);
+	Object.assign(process.env, LONG_TIMEOUTS);
 	const starting = startNode(name, `unix://${join(directory, name)}`, ...flags);
-	for (const key of Object.keys(PATIENT)) delete process.env[key];
+	for (const key of Object.keys(LONG_TIMEOUTS)) delete process.env[key];
 	nodes.push(await starting);
 	return nodes.at(-1)!;
 }
@@ -41,7 +41,7 @@ it("a program that waits for its runtime to shut down ends with code 0, whoever 
 	const { address, child } = await start("a");
 	child.kill("SIGSTOP");
 	const { code, stdout } = await runCommand(process.execPath, [fixture("stops-early.mjs")], {
-		env: { ...PATIENT, SKEIN_DISCOVERY_STATIC: address },
+		env: { ...LONG_TIMEOUTS, SKEIN_DISCOVERY_STATIC: address },
 	});
 	expect({ code, stdout }).toEqual({ code: 0, stdout: "stopped\n" });
 });

@@ -44,7 +44,7 @@ export const write = distributed(async function* (gate: string): AsyncGenerator<
 const FLAGS = ["gateway", "--entry", "jobs.ts", "--expose", "my-app/*", "--threads", "1"];
 
 /** Only its agent ends a call here. */
-const PATIENT = { SKEIN_GATEWAY_TIMEOUT: "10m" };
+const LONG_TIMEOUTS = { SKEIN_GATEWAY_TIMEOUT: "10m" };
 
 let project: UserProject;
 let gateway: ChildProcess;
@@ -54,7 +54,7 @@ beforeAll(async () => {
 	project = userProject({ "jobs.ts": JOBS });
 	gateway = fork(CLI, [...FLAGS, "--http", "127.0.0.1:0"], {
 		cwd: project.folder,
-		env: { ...process.env, ...PATIENT },
+		env: { ...process.env, ...LONG_TIMEOUTS },
 		stdio: ["ignore", "ignore", "inherit", "ipc"],
 	});
 	const [{ ready }] = (await once(gateway, "message")) as [{ ready: string }];
@@ -70,7 +70,7 @@ const program = () => ({
 	command: process.execPath,
 	args: [CLI, ...FLAGS, "--mcp"],
 	cwd: project.folder,
-	env: { PATH: process.env.PATH ?? "", ...PATIENT },
+	env: { PATH: process.env.PATH ?? "", ...LONG_TIMEOUTS },
 	stderr: "ignore" as const,
 });
 const INFO = { name: "test", version: "1" };

@@ -49,7 +49,7 @@ describe("the example that npm start runs", () => {
 		const result = await index([], { env, hasInput: true, onOutput });
 		expect(isKilled).toBe(true);
 		expect(result.code).toBe(0);
-		expect(result.stdout, result.stdout).toMatch(/^\d+ lost calls were made again on other nodes$/m);
+		expect(result.stdout, result.stdout).toMatch(/^\d+ lost calls were retried on other nodes$/m);
 		digests.add(digestIn(result));
 	});
 

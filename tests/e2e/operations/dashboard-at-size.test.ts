@@ -2,11 +2,11 @@
 import { existsSync } from "node:fs";
 import { createRuntime, type NodeView } from "skein";
 import { afterAll, expect, it, vi } from "vitest";
-import { CHROMIUM, closeBrowser, openPage, PATIENCE, wrong } from "../../support/open-page.js";
+import { CHROMIUM, closeBrowser, openPage, TIMEOUT_MS, wrong } from "../../support/open-page.js";
 import { add } from "../fixtures/functions.js";
 import { greet } from "../fixtures/greeting.js";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 afterAll(closeBrowser);
 
 it("stays readable with 500 nodes and 100,000 tasks", async (context) => {

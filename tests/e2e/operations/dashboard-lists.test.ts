@@ -9,13 +9,13 @@ import { actorOf, createRuntime, tell } from "skein";
 import { durable } from "skein/durable";
 import { writeFile } from "skein/files";
 import { afterAll, expect, it, onTestFinished, vi } from "vitest";
-import { barriersOn, CHROMIUM, closeBrowser, openPage, PATIENCE, wrong } from "../../support/open-page.js";
+import { barriersOn, CHROMIUM, closeBrowser, openPage, TIMEOUT_MS, wrong } from "../../support/open-page.js";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, startNode } from "../../support/start-node.js";
 import { Cashier, deliver, fill, readStart, Till } from "../fixtures/deliveries.js";
 import { untilAborted } from "../fixtures/functions.js";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 const folder = mkdtempSync(join(tmpdir(), "skein-lists-"));
 afterAll(async () => {
 	await closeBrowser();
@@ -88,7 +88,7 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 		/^Waiting for a signal/,
 	];
 	const expected = lines.map((line) => expect.stringMatching(line));
-	await vi.waitFor(async () => expect(await entries.allTextContents()).toEqual(expected), PATIENCE);
+	await vi.waitFor(async () => expect(await entries.allTextContents()).toEqual(expected), TIMEOUT_MS);
 	expect(await barriersOn(page)).toEqual([]);
 	await page.setViewportSize({ width: 390, height: 800 });
 	await page.emulateMedia({ colorScheme: "dark" });
@@ -133,7 +133,7 @@ it("follows a drain and an update", async (context) => {
 		.waitFor();
 
 	const call = program.place().onNode("a").spawnFn(untilAborted);
-	await vi.waitFor(() => expect(program.nodes().find(({ name }) => name === "a")?.running).toBe(1), PATIENCE);
+	await vi.waitFor(() => expect(program.nodes().find(({ name }) => name === "a")?.running).toBe(1), TIMEOUT_MS);
 	const drained = runCommand(process.execPath, [CLI, "drain", "a", "--seed", b.address]);
 	await changes
 		.getByText("Node a accepts no new calls. 1 call is still running on it (skein-e2e/untilAborted).")
@@ -168,7 +168,7 @@ it("makes a form from the types that a function imports, on a node without a com
 	node.stderr.on("data", (text) => (said += text));
 	// The node prints its address when it is ready.
 	await once(node.stdout, "data");
-	const address = await vi.waitFor(() => /the dashboard is at (\S+)\n/.exec(said)![1]!, PATIENCE);
+	const address = await vi.waitFor(() => /the dashboard is at (\S+)\n/.exec(said)![1]!, TIMEOUT_MS);
 	const page = await openPage();
 	await page.goto(address);
 	await page.getByRole("link", { name: "Functions" }).click();

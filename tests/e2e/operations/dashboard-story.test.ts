@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime } from "skein";
 import { afterAll, expect, it, onTestFinished, vi } from "vitest";
-import { barriersOn, CHROMIUM, closeBrowser, openPage, PATIENCE, wrong } from "../../support/open-page.js";
+import { barriersOn, CHROMIUM, closeBrowser, openPage, TIMEOUT_MS, wrong } from "../../support/open-page.js";
 import { fixture, startNode } from "../../support/start-node.js";
 import { untilAborted } from "../fixtures/functions.js";
 import { resize, sell } from "../fixtures/shop.js";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 const folder = mkdtempSync(join(tmpdir(), "skein-story-"));
 afterAll(async () => {
 	await closeBrowser();

@@ -7,7 +7,7 @@ import { createRuntime, supervise } from "skein";
 import { channel, vector } from "skein/channels";
 import { durable } from "skein/durable";
 import { afterAll, expect, it, vi } from "vitest";
-import { barriersOn, CHROMIUM, closeBrowser, openPage, PATIENCE, wrong } from "../../support/open-page.js";
+import { barriersOn, CHROMIUM, closeBrowser, openPage, TIMEOUT_MS, wrong } from "../../support/open-page.js";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, startNode } from "../../support/start-node.js";
 import { untilAborted } from "../fixtures/functions.js";
@@ -16,7 +16,7 @@ import { refuseWithout, sendInvoice } from "../fixtures/invoices.js";
 import { Counter } from "../fixtures/rooms.js";
 
 const NAME = `<img src=x onerror="document.title='taken'">`;
-vi.setConfig({ testTimeout: 3 * PATIENCE });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 const folder = mkdtempSync(join(tmpdir(), "skein-dashboard-"));
 afterAll(async () => {
 	await closeBrowser();

@@ -105,7 +105,7 @@ describe("skein label and taint", () => {
 });
 
 describe("a NoExecute taint", () => {
-	it("stops what runs there; idempotent calls are made again elsewhere, others are lost and say why", async () => {
+	it("stops what runs there; idempotent calls are retried elsewhere, others are lost and say why", async () => {
 		const gate = join(folder, "tainted");
 		const again = await startOnBoth(() => program.spawnFn(stoppableUntil, gate));
 		const lost = await startOnBoth(() => program.spawnFn(untilAborted));
@@ -125,7 +125,7 @@ describe("a NoExecute taint", () => {
 		await Promise.all(lost.map((handle) => handle.outcome()));
 	});
 
-	it("ends the thread of a task that ignores its signal, and the call is made again elsewhere", async () => {
+	it("ends the thread of a task that ignores its signal, and the call is retried elsewhere", async () => {
 		const node = (name: string) => ({ name, labels: { disk: name }, stopGrace: 50 });
 		await using a = await createRuntime({ transport: "memory://a", node: node("a"), pool: { threads: 1 } });
 		await using b = await createRuntime({ transport: "memory://b", node: node("b"), pool: { threads: 1 } });

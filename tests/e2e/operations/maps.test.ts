@@ -2,12 +2,12 @@
 import { existsSync } from "node:fs";
 import { createRuntime } from "skein";
 import { afterAll, expect, it, vi } from "vitest";
-import { barriersOn, CHROMIUM, closeBrowser, openPage, PATIENCE, wrong } from "../../support/open-page.js";
+import { barriersOn, CHROMIUM, closeBrowser, openPage, TIMEOUT_MS, wrong } from "../../support/open-page.js";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, startNode } from "../../support/start-node.js";
 import { convert, convertFive } from "../fixtures/watched-maps.js";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 afterAll(closeBrowser);
 
 it("shows the maps of another program and of a task, and how they end", async (context) => {

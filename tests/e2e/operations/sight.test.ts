@@ -77,7 +77,7 @@ describe("skein tasks", () => {
 		});
 	});
 
-	it("looks each second anew with --watch, until it is told to stop", async () => {
+	it("refreshes each second with --watch, until it is told to stop", async () => {
 		const { stdout, code } = await runCommand(
 			process.execPath,
 			[CLI, "tasks", "--watch", "--json", "--seed", node.address],

@@ -24,7 +24,7 @@ it("timers of actors run as often as in that time, and before what is called nex
 	expect(await clock.count()).toBe(12);
 });
 
-it("an actor by identity ends after its idle time, and begins anew", async () => {
+it("an actor by identity ends after its idle time, and is activated again", async () => {
 	const clock = runtime.run(() => actorOf(Ticking, "one"));
 	await clock.count();
 	await advance("1d");

@@ -107,7 +107,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			await expect(run.result()).rejects.toThrow(new RangeError("there is no order 7"));
 		}));
 
-	it("an attempt that fails is made again after a pause, with a greater number and token", () =>
+	it("an attempt that fails is retried after a pause, with a greater number and token", () =>
 		runtime.run(async () => {
 			const run = await durable({ retries: 2 }).spawnFn(failTwice, log);
 			expect(await run.result()).toBe("attempt 2");
