@@ -20,7 +20,7 @@ export {
 	type RunningTask,
 } from "@skein/pool/thread";
 export { distributed } from "@skein/registry";
-export { DEFAULT_ACTOR_STORE, fileSources, serviceFunctions, stateStores } from "@skein/settings";
+export { DEFAULT_ACTOR_STORE, fileSources, serviceFunctions, stateStores, warnOfNewStore } from "@skein/settings";
 export { type AddressFinder, LateAddress } from "./call/address.js";
 export { DurationTally } from "./call/call-statistics.js";
 export { noteDefinition } from "./config/extensions.js";
@@ -57,7 +57,6 @@ export { type MountMetrics, openMounts } from "./runtime-metrics.js";
 export { callAt, callHere } from "./service/call-at.js";
 export { connectNats, replicated, unlessOtherWrote } from "./service/connect-nats.js";
 export { currentAmounts, currentCaller, currentService } from "./service/current-service.js";
-export { warnOfNewStore } from "./service/new-store.js";
 export type { LazyService, ServiceSettings } from "./service/node-service.js";
 export { openTrust } from "./service/open-trust.js";
 export { type NodeLogLine, subscribeToNodeLog, writeNodeLog } from "./service/own-log.js";

@@ -5,7 +5,13 @@
 import { existsSync } from "node:fs";
 import { isAbsolute, resolve } from "node:path";
 import { isClusterNode, type NodeView } from "@skein/kernel";
-import type { Runtime } from "../runtime.js";
+
+interface LinkedNode {
+	/** Resolves when the node has joined its cluster. */
+	readonly settled: Promise<unknown>;
+	/** The node itself comes first. */
+	nodes(): readonly NodeView[];
+}
 
 const isOfEarlierRelease = (node: NodeView): boolean =>
 	isClusterNode(node) && node.functions?.has("skein/actors/compare-stores") === false;
@@ -14,7 +20,7 @@ const isOfEarlierRelease = (node: NodeView): boolean =>
  * Call it before the store is opened.
  * @param setting the name of the setting that has this address
  */
-export async function warnOfNewStore(runtime: Runtime, setting: string, address: unknown): Promise<void> {
+export async function warnOfNewStore(runtime: LinkedNode, setting: string, address: unknown): Promise<void> {
 	const path = /^(?:file|sqlite):(.+)/.exec(String(address))?.[1];
 	if (path === undefined || isAbsolute(path) || existsSync(path)) return;
 	await runtime.settled;
