@@ -1,6 +1,19 @@
 /** What is stored about a run while it is kept, and what follows from that: its id, its rank, and its pause after an error. */
 import { createHash } from "node:crypto";
-import { backoff, type Random, withJitter } from "@skein/kernel";
+import { backoff, type Random, SkeinError, withJitter } from "@skein/kernel";
+
+/**
+ * The status of a run: `waiting` for a node, `running`, `sleeping` (suspended until a timer, a signal or its next
+ * retry), `completed` with a result, `failed` permanently, or `cancelled`.
+ */
+export type RunStatus = "waiting" | "running" | "sleeping" | EndHead["status"];
+
+/** What the journal has of a durable call that a run has made. */
+export interface MadeCall {
+	readonly run: string;
+	/** Whether it ends with the run: it has no key, delay or schedule of its own. */
+	readonly isOwn: boolean;
+}
 
 /** A run that must still happen. Its arguments follow this record. */
 export interface RunHead {
@@ -41,6 +54,17 @@ export interface RunHead {
 	readonly hasJournal?: true;
 	/** The run that has made this call. It may wait for the result. */
 	readonly parent?: string;
+	/** The call of the parent that has stored the run with `reuse` or `debounce`, so that a replay does not store another. */
+	readonly call?: string;
+	/**
+	 * Tells apart the runs that have had the same key, and is part of the keys of their children. The store sets it. Absent if the key
+	 * was made for this call, and in runs of releases before 0.4.0.
+	 */
+	readonly generation?: number;
+	/** The latest run of a schedule with `overlap`. */
+	readonly last?: string;
+	/** Set while a schedule with `overlap: "queue"` is behind: the time for which its next run is made. */
+	readonly owed?: number;
 	/** How often the run was lost with its thread or node before it was put back into the queue. */
 	readonly lost?: number;
 	/** Set if a node without the function has had the run. */
@@ -68,6 +92,8 @@ export interface CronRule {
 	readonly timeZone: string;
 	/** What happens after a time at which nobody woke the schedule. */
 	readonly missed: "run" | "skip";
+	/** What happens at a time at which the run before is still open. Absent if both may be open. */
+	readonly overlap?: "skip" | "queue";
 }
 
 export interface RunError {
@@ -98,6 +124,9 @@ export const runId = (key: string, of?: string): string =>
 
 /** Other text could not be a part of a subject, or would mean several runs there. */
 export const isRunId = (text: unknown): boolean => typeof text === "string" && /^[0-9a-f]{64}$/.test(text);
+
+export const unknownRun = (id: string): SkeinError =>
+	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${id} is stored`, { details: { run: id } });
 
 /** What all nodes know of a waiting run without reading it. Runs without a rank start in their order. */
 export interface Rank {

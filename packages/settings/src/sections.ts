@@ -77,12 +77,12 @@ function checkStore(store: StateStore, source: string): StateStore {
 
 export const durableTable = {
 	/**
-	 * Where runs are stored if there is no server: `file:` and a local directory, or `memory:` (in this process). All
-	 * processes that use the same directory share the runs. Default `file:./.skein/durable`.
+	 * Where runs are stored: `file:` and a local directory, `postgres://…`, or `memory:` (in this process). All processes
+	 * that use the same directory or database share the runs. Default `file:./.skein/durable`.
 	 */
 	store: refined(text({ removes: true, anchor: anchorFile }), (store, source, key) => {
-		if (!/^(?:memory:|file:.)/.test(store))
-			throw invalid(source, key, '"file:" and a directory, or "memory:"; for a NATS server, set durable.server', store);
+		const wanted = '"file:" and a directory, "postgres://…", or "memory:"; for a NATS server, set durable.server';
+		if (!/^(?:memory:|file:.|postgres(?:ql)?:\/\/)/.test(store)) throw invalid(source, key, wanted, store);
 		return store.startsWith("file:") ? checkOwnFolder(store, source, key) : store;
 	}),
 	/** A NATS server with JetStream that stores the runs instead, for nodes on several machines: `nats://host:port`. */
@@ -95,6 +95,11 @@ export const durableTable = {
 	 * value applies when the streams are created. Default 7 d.
 	 */
 	keep: duration({ default: "7d", least: 1_000 }),
+	/**
+	 * How many runs work at once on this node. A run that only waits for a timer, a signal or a child does not count. Default: four
+	 * for each thread, and as many again for runs with a priority or a limit.
+	 */
+	concurrency: whole({ least: 1 }),
 	/** How long after a node's last heartbeat another node takes over its runs. Default 10 s. */
 	lease: duration({ default: "10s", least: 1_000 }),
 	/**
@@ -107,7 +112,7 @@ export const durableTable = {
 export interface DurableSettings extends Values<Omit<typeof durableTable, "store" | "server">> {
 	/** The address of the server. It is undefined if the runs are in `store`. */
 	readonly server: string | undefined;
-	/** `file:…` or `memory:…`. */
+	/** `file:…`, `postgres://…` or `memory:…`. */
 	readonly store: string;
 	/** Whether the user has chosen where the runs are. */
 	readonly isChosen: boolean;

@@ -1,11 +1,5 @@
-/**
- * The journal of a run as it is stored: what the run has waited for and how that ended, in this order.
- *
- * P1  only the latest attempt adds to it. An attempt names the last record that it knows, and a later attempt has begun by
- *     adding one.
- */
-import type { RunQueue } from "../run-queue.js";
-import { readRecord, valueBytes, writeRecord } from "../stored-record.js";
+/** The journal of a run as it is stored: what the run has waited for and how that ended, in this order. */
+import { valueBytes } from "../stored-record.js";
 
 /**
  * What an entry is about. `time` is when a sleep or a wait ends, `attempt` says that another attempt has begun, `again` has the
@@ -56,22 +50,8 @@ export interface Parked {
 	readonly runs: readonly string[];
 }
 
-export interface JournalOpening {
-	/** The fencing token of the attempt. */
-	readonly token: number;
-	/** Whether it is the first attempt. */
-	readonly isFirst: boolean;
-	readonly retryChild?: (run: string) => Promise<void>;
-}
-
-interface EntryHead extends Omit<JournalEntry, "number" | "bytes" | "group" | "since"> {
-	readonly group?: EntryGroup;
-}
-
 /** The name of the step that makes the link of a signal. */
 export const linkStep = (signal: string): string => `link of the signal ${signal}`;
-
-const NOTHING = new Uint8Array();
 
 /** What the next attempt gets, and what it does not get, because it tries that again. */
 export function splitEntries(entries: readonly JournalEntry[]): Readonly<Record<"kept" | "again", JournalEntry[]>> {
@@ -94,99 +74,12 @@ export function findOrder(entries: readonly JournalEntry[]): (entry: JournalEntr
 		!removed.some((redo) => Number(redo.name) < number && number < redo.number);
 }
 
-export const storedJournal = {
-	async list(queue: RunQueue, run: string, after = 0): Promise<readonly JournalEntry[]> {
-		const records = await queue.list("steps", Number.POSITIVE_INFINITY, { id: run, after });
-		return records.map(({ sequence, since, bytes }) => {
-			const { head, body } = readRecord<EntryHead>(bytes);
-			// Without a group, a name is that of a step, and a number that of a sleep whose end is told.
-			const group = head.group ?? (typeof head.name === "string" ? "step" : "time");
-			return { ...head, group, number: sequence, since, bytes: body };
-		});
-	},
-
-	/**
-	 * What is stored so far, without what is tried again. From now on, no earlier attempt can add anything.
-	 * @param retryChild called with each run whose error is tried again, before that error is removed
-	 */
-	async open(
-		queue: RunQueue,
-		run: string,
-		{ token, isFirst, retryChild }: JournalOpening,
-	): Promise<readonly JournalEntry[]> {
-		const entries = [...(await storedJournal.list(queue, run))];
-		while (!isFirst || entries.length > 0) {
-			const last = entries.at(-1)?.number ?? 0;
-			const begun = { group: "attempt", name: token, bytes: NOTHING } as const;
-			const number = await storedJournal.add(queue, run, { ...begun, token }, last);
-			if (number !== undefined) {
-				const { kept, again } = splitEntries(entries);
-				for (const { group, name } of again) if (group === "run") await retryChild?.(String(name));
-				await storedJournal.remove(queue, again);
-				return [...kept, { ...begun, token, number }];
-			}
-			entries.push(...(await storedJournal.list(queue, run, last)));
-		}
-		return entries;
-	},
-
-	/**
-	 * Returns the number of the entry. Undefined if a later attempt has begun.
-	 * @param last the number of the last entry that this attempt knows
-	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
-	 */
-	async add(
-		queue: RunQueue,
-		run: string,
-		{ bytes, group, ...entry }: NewEntry & { readonly token: number },
-		last: number,
-	): Promise<number | undefined> {
-		// Releases before 0.3.0 read what they can: results of steps, and the ends of sleeps.
-		const isOld = entry.failed !== true && (group === "step" || (group === "time" && typeof entry.name === "number"));
-		const record = writeRecord(isOld ? entry : { ...entry, group }, bytes);
-		const number = await queue.put("steps", run, record, { sequence: last });
-		if (number !== undefined) return number;
-		// After an outage, the record may be there already.
-		const [next] = await queue.list("steps", 1, { id: run, after: last });
-		return next !== undefined && Buffer.compare(next.bytes, record) === 0 ? next.sequence : undefined;
-	},
-
-	async remove(queue: RunQueue, entries: readonly Pick<JournalEntry, "number">[]): Promise<void> {
-		await Promise.all(entries.map(({ number }) => queue.remove("steps", { sequence: number })));
-	},
-
-	/** Restarts the timeouts of the waits that timed out, if the function retries them. */
-	async renewWaits(queue: RunQueue, run: string): Promise<void> {
-		const { kept, again } = splitEntries(await storedJournal.list(queue, run));
-		const late = new Set(again.flatMap(({ group, name }) => (group === "signal" ? [name] : [])));
-		await storedJournal.remove(
-			queue,
-			kept.filter(({ group, name }) => group === "time" && late.has(name)),
-		);
-	},
-
-	/**
-	 * Lets the function try a step again that has failed, although it has dealt with the error. Returns false if no such
-	 * error is stored.
-	 */
-	async tryStepAgain(queue: RunQueue, run: string, step: string): Promise<boolean> {
-		const entries = await storedJournal.list(queue, run);
-		const errors = entries.filter(({ group, name, failed }) => group === "step" && name === step && failed === true);
-		const [first] = errors;
-		if (first === undefined) return false;
-		const redo = { group: "redo", name: first.number, bytes: NOTHING, token: first.token ?? 0 } as const;
-		const number = await storedJournal.add(queue, run, redo, entries.at(-1)!.number);
-		if (number === undefined) return storedJournal.tryStepAgain(queue, run, step);
-		await storedJournal.remove(queue, errors);
-		return true;
-	},
-
-	/** Whether the function would end with the same error again. */
-	async isFinal(queue: RunQueue, run: string): Promise<boolean> {
-		const last = await queue.find("steps", run);
-		return last !== undefined && readRecord<EntryHead>(last.bytes).head.group === "final";
-	},
-};
+/** The timers of the waits that timed out and that the function retries. Without them, their timeouts start again. */
+export function staleTimers(entries: readonly JournalEntry[]): readonly JournalEntry[] {
+	const { kept, again } = splitEntries(entries);
+	const late = new Set(again.flatMap(({ group, name }) => (group === "signal" ? [name] : [])));
+	return kept.filter(({ group, name }) => group === "time" && late.has(name));
+}
 
 /** One event in the history of a run, as `DurableRun.journal()` returns it. */
 export interface JournalLine {

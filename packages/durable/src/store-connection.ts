@@ -1,9 +1,9 @@
 /**
- * The connection to the server of the queue, which reconnects after an outage. Requests during an outage wait and
+ * The connection to the store of the runs, which reconnects after an outage. Requests during an outage wait and
  * are sent again, so it must be safe to send each request twice.
  */
 import { type Clock, errorMessage, isSkeinError, type Random, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
-import type { RunQueue } from "./run-queue.js";
+import type { RunStore } from "./run-store.js";
 
 /** Milliseconds. */
 const MAX_DELAY_MS = 1_000;
@@ -14,19 +14,17 @@ const LAST_ANSWERS = 1_000;
 /** An outage is reported after this many milliseconds. */
 const SILENCE = 3_000;
 
-export interface QueueServerOptions {
+export interface StoreConnectionOptions {
 	readonly clock: Clock;
 	readonly random: Random;
-	readonly connect: () => Promise<RunQueue>;
+	readonly connect: () => Promise<RunStore>;
 }
 
-export class QueueServer {
-	readonly #options: QueueServerOptions;
+export class StoreConnection {
+	readonly #options: StoreConnectionOptions;
 	/** Functions that are called with each new connection. */
-	readonly #openers: ((queue: RunQueue) => void)[] = [];
-	#queue: Promise<RunQueue> | undefined;
-	/** What `#queue` has resolved to. */
-	#opened: RunQueue | undefined;
+	readonly #openers: ((store: RunStore) => void)[] = [];
+	#store: Promise<RunStore> | undefined;
 	#isClosed = false;
 	#waitsForServer = true;
 	/** Those who wait for an answer. */
@@ -37,7 +35,7 @@ export class QueueServer {
 	#isTold = false;
 	#outage: string | undefined;
 
-	constructor(options: QueueServerOptions) {
+	constructor(options: StoreConnectionOptions) {
 		this.#options = options;
 	}
 
@@ -48,7 +46,7 @@ export class QueueServer {
 	 * SKEIN_TRANSPORT_DENIED
 	 */
 	async use<T>(
-		ask: (queue: RunQueue) => Promise<T>,
+		ask: (store: RunStore) => Promise<T>,
 		timeout = Number.POSITIVE_INFINITY,
 		signal?: AbortSignal,
 	): Promise<T> {
@@ -74,18 +72,8 @@ export class QueueServer {
 		return this.#outage;
 	}
 
-	/** True while nodes must take no runs. */
-	get isDrained(): boolean {
-		return this.#opened?.isDrained === true;
-	}
-
-	/** That of the queue, in milliseconds. Whoever has taken a run may read it. */
-	get lease(): number {
-		return this.#opened!.lease;
-	}
-
 	/** From now on `tell` is called with each new connection. */
-	onOpen(tell: (queue: RunQueue) => void): void {
+	onOpen(tell: (store: RunStore) => void): void {
 		this.#openers.push(tell);
 	}
 
@@ -104,7 +92,7 @@ export class QueueServer {
 	async close(): Promise<void> {
 		this.#isClosed = true;
 		this.stopWaiting();
-		const closed = this.#queue?.then((queue) => queue.close());
+		const closed = this.#store?.then((store) => store.close());
 		await this.#untilEnd(closed ?? Promise.resolve()).catch(() => undefined);
 	}
 
@@ -135,24 +123,23 @@ export class QueueServer {
 		});
 	}
 
-	#open(): Promise<RunQueue> {
+	#open(): Promise<RunStore> {
 		if (this.#isClosed) throw new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down");
-		this.#queue ??= this.#connect();
-		return this.#queue;
+		this.#store ??= this.#connect();
+		return this.#store;
 	}
 
-	async #connect(): Promise<RunQueue> {
+	async #connect(): Promise<RunStore> {
 		try {
-			const queue = await this.#options.connect();
-			this.#opened = queue;
+			const store = await this.#options.connect();
 			this.#isTold = false;
-			for (const tell of this.#openers) tell(queue);
-			void queue.closed.then(() => {
-				this.#queue = undefined;
+			for (const tell of this.#openers) tell(store);
+			void store.closed.then(() => {
+				this.#store = undefined;
 			});
-			return queue;
+			return store;
 		} catch (error) {
-			this.#queue = undefined;
+			this.#store = undefined;
 			throw error;
 		}
 	}

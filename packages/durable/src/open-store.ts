@@ -1,0 +1,53 @@
+/** Opens the store that a configuration names: on a server, in a folder, or in memory. */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { realClock, realDate, realRandom } from "@skein/kernel";
+import { connectNats, type ServiceSettings } from "@skein/runtime/seam";
+import type { RunStore } from "./run-store.js";
+import { SqlStore } from "./sql/sql-store.js";
+import { RunMemory } from "./sqlite/run-memory.js";
+import { StoreConnection } from "./store-connection.js";
+
+/** Milliseconds. */
+const CONNECT_TIMEOUT = 5_000;
+
+type Settings = NonNullable<ServiceSettings["durable"]>;
+
+/** By their addresses. They end with the process. */
+const memories = new Map<string, RunMemory>();
+
+/** @param memory is used instead of what the settings name */
+export function openStore(settings: Settings, memory?: () => Promise<RunStore>): StoreConnection {
+	/** The other servers of the cluster, in case the one that was named is gone. */
+	let cluster: readonly string[] = [];
+	// Each kind of store loads only what it needs.
+	const connect = async (): Promise<RunStore> => {
+		const { server, login, store, lease, keep, sync } = settings;
+		if (server !== undefined) {
+			const connection = await connectNats({ address: server, login, also: cluster, timeout: CONNECT_TIMEOUT });
+			cluster = connection.info?.connect_urls ?? [];
+			const { openJetStream } = await import("./jetstream/open-jetstream.js");
+			return openJetStream(connection, { lease, keep, clock: realClock });
+		}
+		if (store.startsWith("memory:")) return memoryOf(settings).open(realClock);
+		const link = store.startsWith("file:")
+			? await (await import("./sqlite/folder-link.js")).openFolderLink({ folder: folderOf(store), lease, keep, sync })
+			: await (await import("./postgres/postgres-link.js")).openPostgresLink(store, { lease, keep });
+		return new SqlStore({ link, clock: realClock, lease });
+	};
+	return new StoreConnection({ clock: realClock, random: realRandom, connect: memory ?? connect });
+}
+
+function memoryOf({ store, lease, keep }: Settings): RunMemory {
+	const memory = memories.get(store) ?? new RunMemory({ now: realDate, lease, keep });
+	memories.set(store, memory);
+	return memory;
+}
+
+/** False for a folder that does not exist, so that a look at the runs does not make it. */
+export const hasRuns = ({ server, store }: Settings): boolean =>
+	server !== undefined || !store.startsWith("file:") || existsSync(folderOf(store));
+
+const folderOf = (store: string): string =>
+	store.startsWith("file://") ? fileURLToPath(store) : resolve(store.slice("file:".length));

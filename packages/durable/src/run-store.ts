@@ -1,0 +1,226 @@
+/**
+ * The contract between the workflow engine and its stores: SQLite, PostgreSQL and JetStream. `test/conformance` checks each rule on all of them.
+ *
+ * S1  a run owns its journal, signals and report. They stay while it is open, however old it is, and a reused key starts without them.
+ * S2  a run has one end, and only its latest attempt stores anything.
+ * S3  the end of a run wakes the runs that wait for it, and a child's end is retained while its parent is open.
+ * S4  a method that rejects because the store cannot be reached is called again with the same arguments. That must be safe.
+ */
+import type { JournalEntry, NewEntry, Parked } from "./journal/stored-journal.js";
+import type { RunHead, RunStatus } from "./run-records.js";
+import type { StoreConnection } from "./store-connection.js";
+
+export interface RunStore {
+	/** Resolves when the store can no longer be asked through this object. */
+	readonly closed: Promise<unknown>;
+
+	/**
+	 * Stores a run or a schedule, unless its key is taken. Returns the id of the run that now has the key.
+	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
+	 */
+	add(run: NewRun): Promise<string>;
+	/** The statement that does the same inside a transaction of the user. Absent unless the store is PostgreSQL. */
+	addStatement?(run: NewRun): AddStatement;
+	/**
+	 * Returns false if the run had ended. A failed run is then dismissed. The run's own children are cancelled with it.
+	 * @throws SKEIN_DURABLE_UNKNOWN
+	 */
+	cancel(id: string): Promise<boolean>;
+	/**
+	 * Returns false if the run had ended, and true if the signal is stored or one with its key was.
+	 * @throws SKEIN_DURABLE_UNKNOWN
+	 */
+	signal(id: string, signal: NewSignal): Promise<boolean>;
+	/**
+	 * Resumes a failed run with all its retries, wakes a sleeping one, or triggers a schedule once.
+	 * @throws SKEIN_DURABLE_UNKNOWN for other runs
+	 */
+	retry(id: string): Promise<void>;
+	/** Removes the errors of a step, so that it runs again. Returns false if it has none. */
+	retryStep(id: string, step: string): Promise<boolean>;
+	/** While the queue is drained, no node claims a run. */
+	setDrained(isDrained: boolean): Promise<void>;
+
+	find(id: string): Promise<FoundRun | undefined>;
+	/**
+	 * The ids of the runs with this key, one for each function. For a debounced key, it is the latest run.
+	 * @param functions a function's id and its earlier ones; default: all functions
+	 */
+	findByKey(key: string, functions?: readonly string[]): Promise<readonly string[]>;
+	/** One page. Runs that get the status after the first page was read are left out, so that a list ends. */
+	list(query: RunQuery): Promise<RunPage>;
+	count(): Promise<QueueCounts>;
+	isDrained(): Promise<boolean>;
+	/** Undefined for an unknown or cancelled run, and if the store has not retained it. */
+	history(id: string): Promise<RunHistory | undefined>;
+
+	/**
+	 * Resolves when the run has ended, however long that takes.
+	 * @param isKnown whether this process has just stored the run
+	 * @throws SKEIN_DURABLE_UNKNOWN, the reason of `signal`
+	 */
+	ended(id: string, signal: AbortSignal, isKnown?: boolean): Promise<RunEnd>;
+	hasAnyEnded(ids: readonly string[]): Promise<boolean>;
+	/** Waits for signals that are later than `after` and that the run has not taken. May resolve with none after a while. */
+	signals(id: string, after: number, signal: AbortSignal): Promise<readonly Signal[]>;
+	/**
+	 * Waits for a report that is later than `after`. Undefined when the run has ended and there is none.
+	 * @throws SKEIN_DURABLE_UNKNOWN, the reason of `signal`
+	 */
+	progress(id: string, after: number, signal: AbortSignal): Promise<Report | undefined>;
+
+	/**
+	 * The journal for an attempt, without what it retries. Failed children that it retries are resumed. The attempt may run on
+	 * another node than the one that has claimed the run.
+	 */
+	openJournal(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]>;
+	/**
+	 * Returns the number of the entry, or undefined if the attempt is no longer the latest. The signal that it names is taken.
+	 * @param last the number of the last entry that the attempt knows
+	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
+	 */
+	addEntry(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined>;
+
+	/** Starts to claim runs for a node. It is called once, and goes on with later connections. */
+	claim(connection: StoreConnection, node: RunConsumer): Claims;
+	/** What was already asked is still stored. */
+	close(): Promise<void>;
+}
+
+export interface NewRun {
+	readonly id: string;
+	readonly head: RunHead;
+	readonly args: Uint8Array;
+	/** In milliseconds. */
+	readonly delay: number;
+	/** Earlier ids of the function. A run with the same key under one of them counts, and so does one under the id of 0.2.0. */
+	readonly aliases: readonly string[];
+	/** When the key is free before `durable.keep` is over: after any end, or after a failure or a cancel. */
+	readonly reuse?: "after-end" | "after-failure";
+	/**
+	 * If set, the latest run of the key gets these arguments and this delay as long as its delay lasts. Otherwise a new run with
+	 * another id is stored, so that earlier ones keep their results.
+	 */
+	readonly isDebounced?: true;
+}
+
+export interface AddStatement {
+	readonly text: string;
+	readonly values: readonly unknown[];
+}
+
+export interface NewSignal {
+	readonly name: string;
+	readonly bytes: Uint8Array;
+	/** A later signal of the run with the same name and key is ignored. */
+	readonly key?: string | undefined;
+}
+
+export interface Signal {
+	/** Greater than that of every earlier signal of the run. */
+	readonly number: number;
+	readonly name: string;
+	readonly bytes: Uint8Array;
+}
+
+export interface Report {
+	/** Greater than that of every earlier report of the run. */
+	readonly number: number;
+	readonly bytes: Uint8Array;
+}
+
+/** What people may see of a run. A run that has ended without failing may have only its function and key. */
+export interface FoundRun extends Omit<RunHead, "retries">, Partial<Pick<RunHead, "retries">> {
+	readonly id: string;
+	readonly status: RunStatus;
+	/** When it got this status, in ISO 8601. */
+	readonly since: string;
+}
+
+export interface RunQuery {
+	/** `dismissed` runs have failed and were then cancelled. Their status is still `failed`, but they are not listed as that. */
+	readonly status: RunStatus | "dismissed";
+	readonly limit: number;
+	/** `next` of the page before. */
+	readonly after?: string | undefined;
+}
+
+export interface RunPage {
+	/** There may be fewer than the limit, or none, although more follow. */
+	readonly runs: readonly FoundRun[];
+	/** Undefined for the last page. */
+	readonly next: string | undefined;
+}
+
+/** How many runs have each status. */
+export interface QueueCounts extends Readonly<Record<string, number>> {
+	readonly waiting: number;
+	readonly running: number;
+	readonly sleeping: number;
+	readonly failed: number;
+	/** How long the oldest of those that wait has waited. */
+	readonly oldestSeconds: number;
+}
+
+export interface RunHistory {
+	readonly args: Uint8Array;
+	/** The latest attempt, from 0. */
+	readonly attempt: number;
+	readonly journal: readonly JournalEntry[];
+}
+
+export interface RunEnd {
+	readonly status: "completed" | "failed" | "cancelled";
+	readonly function: string;
+	/** The result or the error. */
+	readonly bytes: Uint8Array;
+}
+
+/** Runs with a priority or a limit are `ranked`, and so are those that a node without their function has put back. */
+export type Lane = "plain" | "ranked";
+
+/** A node that runs workflows. */
+export interface RunConsumer {
+	readonly name: string;
+	/** How many more runs of a lane the node can start now. Without a lane: of both together, which may be less than their sum. */
+	free(lane?: Lane): number;
+	/** Whether a connected node has the function. */
+	hasFunction(id: string): boolean;
+	/** Takes a claimed run. If its slot was filled meanwhile, it waits for the next one. */
+	take(run: ClaimedRun): void;
+	/** Called when a run that the node may have was cancelled. */
+	cancelled(id: string): void;
+	warn(problem: unknown): void;
+}
+
+export interface Claims {
+	/** Called when `free` may have grown. It is also called about once a second while the node must take no runs. */
+	poll(): void;
+	/** Claims nothing more. Resolves when no run can reach `take` any more. Leases are renewed until their runs are released. */
+	stop(): Promise<void>;
+}
+
+/** A run that this node has. The store renews its lease until `release`. Each method waits for a store that cannot be reached. */
+export interface ClaimedRun {
+	readonly id: string;
+	readonly lane: Lane;
+	/** `attempts` and `lost` include the attempts of lost nodes. */
+	readonly head: RunHead;
+	/** True if the run is sure to have no journal yet. */
+	readonly isNew: boolean;
+	/** Called before the function. Undefined if the run has ended meanwhile. */
+	begin(): Promise<{ readonly token: number; readonly args: Uint8Array } | undefined>;
+	/** Stores the latest report of the attempt. */
+	report(bytes: Uint8Array): Promise<void>;
+	/** Whether this attempt has stored that the function would fail in the same way again. */
+	isFinal(): Promise<boolean>;
+	/** @param hasJournal false if the run is sure to have none */
+	complete(result: Uint8Array, hasJournal: boolean): Promise<void>;
+	fail(head: RunHead, error: Uint8Array): Promise<void>;
+	/** Puts the run back for `delay` milliseconds. */
+	sleep(head: RunHead, delay: number): Promise<void>;
+	/** Puts the run back until a time, a signal or the end of another run wakes it. */
+	park(head: RunHead, waits: Parked): Promise<void>;
+	/** Always called last. If no outcome was stored, the attempt counts as lost, and the run is claimed again. */
+	release(): Promise<void>;
+}

@@ -1,0 +1,102 @@
+/**
+ * What a process and an SQL store say to each other. A process has one exchange in flight, and all that happens meanwhile is the
+ * next one. So batches grow with the load, and a lone run waits for no timer.
+ */
+import type { ErrorCode } from "@skein/kernel";
+import type { AddStatement, NewRun } from "../run-store.js";
+
+export interface Request {
+	readonly number: number;
+	/** A name in `WRITES` or `READS`. */
+	readonly operation: string;
+	readonly values: readonly unknown[];
+}
+
+export interface Answer {
+	readonly number: number;
+	readonly value?: unknown;
+	readonly error?: { readonly code: ErrorCode; readonly message: string };
+}
+
+/** What a node with threads adds to an exchange. */
+export interface Demand {
+	readonly plain: number;
+	readonly ranked: number;
+	/** Of both lanes together. */
+	readonly total: number;
+	/** The functions of `Outcome.needed` that the node has. */
+	readonly functions: readonly string[];
+	/** Whether it has claimed runs whose lease must be renewed. */
+	readonly hasRuns: boolean;
+	/** False soon after an outage, when other nodes have had no chance to renew their leases. */
+	readonly recovers: boolean;
+}
+
+/** One transaction. */
+export interface Exchange {
+	/** A random id of the process. */
+	readonly owner: string;
+	/** Grows with each exchange of the owner. It is stored in `owners.exchange` if the exchange changes anything. */
+	readonly number: number;
+	readonly requests: readonly Request[];
+	readonly demand?: Demand | undefined;
+	/** Whether to remove a batch of the runs whose retention is over. */
+	readonly prunes?: boolean;
+}
+
+export interface Claim {
+	readonly id: string;
+	readonly token: number;
+	readonly isRanked: boolean;
+	/** Whether the run was never claimed before. */
+	readonly isNew: boolean;
+	/** JSON. */
+	readonly head: string;
+	readonly args: Uint8Array;
+}
+
+/** Hints for all processes of the store. They may be lost or repeated. */
+export interface News {
+	/** Whether a run can be claimed, now or later. */
+	readonly hasWork: boolean;
+	/** The runs that have ended, or have got a signal or a report. "all" if hints may have been lost. */
+	readonly changed: readonly string[] | "all";
+}
+
+export interface Outcome {
+	readonly answers: readonly Answer[];
+	readonly claims: readonly Claim[];
+	/** The link passes it to the other processes. */
+	readonly news: News & { readonly changed: readonly string[] };
+	/** False if the transaction has stored nothing. */
+	readonly hasWritten: boolean;
+	/** After how many milliseconds a node has something to do, such as waking a run. Absent without a demand, or if nothing is planned. */
+	readonly next?: number | undefined;
+	/** The functions for which runs wait because some node lacks them. */
+	readonly needed: readonly string[];
+	/** Whether there is more to prune. */
+	readonly hasExpired: boolean;
+}
+
+/** The way to a database. It reconnects by itself. Its errors are `SkeinError`s, with SKEIN_TRANSPORT_UNREACHABLE for an outage. */
+export interface SqlLink {
+	/**
+	 * Runs `runExchange` in a transaction. If it rejects, nothing was stored, unless the error has `details.isInDoubt`: then the link has
+	 * tried in vain to find out.
+	 */
+	exchange(exchange: Exchange): Promise<Outcome>;
+	/** Runs `runReads`. Two calls may be in flight, and neither should wait for an exchange. */
+	read(requests: readonly Request[]): Promise<readonly Answer[]>;
+	/** Calls `hear` with the news of other processes. */
+	onNews(hear: (news: News) => void): void;
+	/** Set if runs can reach the store through an inbox, which each exchange empties first. */
+	readonly addStatement?: (run: NewRun) => AddStatement;
+	close(): Promise<void>;
+}
+
+export interface StoreTimes {
+	/** Milliseconds. */
+	readonly lease: number;
+	/** Milliseconds. */
+	readonly keep: number;
+}
