@@ -1,0 +1,76 @@
+/** Stores a run inside a transaction of the application. The libraries are recognised by their shapes, and none is imported. */
+import { SkeinError } from "@skein/kernel";
+import type { AddStatement } from "./run-store.js";
+
+/**
+ * An open transaction in the PostgreSQL database of `durable.store`: a client of `pg` after `BEGIN`, a transaction of Kysely, or
+ * a transaction of Drizzle with the driver `node-postgres`.
+ */
+export type DurableTransaction =
+	| {
+			/** As on a `Client` or `PoolClient` of `pg`. */
+			query(text: string, values: never[]): unknown;
+	  }
+	| {
+			/** As on a `Transaction` of Kysely. */
+			readonly isTransaction: true;
+	  }
+	| {
+			/** As on a transaction of Drizzle. */
+			rollback(): never;
+	  };
+
+/** @throws SKEIN_FUNCTION_OPTIONS for a pool, and for anything else that cannot be a transaction */
+export function checkTransaction(value: unknown): void {
+	senderOf(value);
+}
+
+/** @throws SKEIN_FUNCTION_OPTIONS if the transaction is in another database than the store, and the errors of its client */
+export async function storeInTransaction(transaction: DurableTransaction, statement: AddStatement): Promise<void> {
+	const send = senderOf(transaction);
+	const { rows } = await send(statement.text, [...statement.values]).catch((error: unknown) => {
+		// Other errors stay as they are, because applications retry their transactions by the codes.
+		throw MISSING.includes((error as Shape | undefined)?.code) ? otherDatabase(error) : error;
+	});
+	if (rows.length !== 1) throw otherDatabase();
+}
+
+type Shape = Readonly<Record<string, unknown>>;
+type Result = Promise<{ readonly rows: readonly unknown[] }>;
+type Send = (text: string, values: unknown[]) => Result;
+
+/** The codes of PostgreSQL for a table and a schema that do not exist. */
+const MISSING: readonly unknown[] = ["42P01", "3F000"];
+
+function senderOf(value: unknown): Send {
+	const given = shapeOf(value);
+	if (typeof given.executeQuery === "function" && "isTransaction" in given) {
+		if (given.isTransaction !== true)
+			throw refusal("is a Kysely instance: pass the `trx` of `db.transaction().execute((trx) => …)`");
+		const kysely = value as { executeQuery(query: object): Result };
+		return (sql, parameters) => {
+			const query = { kind: "RawNode", sqlFragments: [sql], parameters: [] };
+			return kysely.executeQuery({ sql, parameters, query, queryId: { queryId: "skein" } });
+		};
+	}
+	const isDrizzle = "session" in given && typeof given.transaction === "function";
+	if (isDrizzle && typeof given.rollback !== "function")
+		throw refusal("is a Drizzle database: pass the `tx` of `db.transaction((tx) => …)`");
+	const client = isDrizzle ? shapeOf(shapeOf(given.session).client) : given;
+	if ("totalCount" in client)
+		throw refusal("is a pool, whose queries share no transaction: pass the client of `pool.connect()` after BEGIN");
+	if (typeof client.query !== "function" || typeof client.escapeLiteral !== "function")
+		throw refusal("must be a client of `pg`, or a transaction of Kysely or of Drizzle with node-postgres");
+	return async (text, values) => (client as { query: Send }).query(text, values);
+}
+
+const shapeOf = (value: unknown): Shape => (typeof value === "object" && value !== null ? (value as Shape) : {});
+
+const otherDatabase = (cause?: unknown): SkeinError =>
+	refusal("is in another database than `durable.store`, so the run was not stored: use one database for both", cause);
+
+const refusal = (problem: string, cause?: unknown): SkeinError =>
+	new SkeinError("SKEIN_FUNCTION_OPTIONS", `the option \`transaction\` ${problem}`, {
+		details: { option: "transaction" },
+		...(cause === undefined ? {} : { cause }),
+	});
