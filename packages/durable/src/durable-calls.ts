@@ -3,13 +3,17 @@
  * ordinary calls, so one without an answer keeps the process alive, and ends with its caller.
  */
 import { currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
-import type { DurableService, StoreOptions } from "./durable-service.js";
+import type { DurableService } from "./durable-service.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
-import type { RunStatus } from "./run-control.js";
-import type { Report, Signal } from "./run-messages.js";
-import type { RunHead } from "./run-records.js";
+import { checkedId, requireRun } from "./run-lists.js";
+import { isRunId, type RunHead, type RunStatus } from "./run-records.js";
+import type { NewRun, Report, RunEnd, RunStore, Signal } from "./run-store.js";
+
+export type StoreOptions = Omit<NewRun, "id" | "head" | "args">;
 
 const origin = { module: import.meta.url, service: "durable" };
+const service = (): DurableService => currentService<DurableService>();
+const use = <T>(ask: (store: RunStore) => Promise<T>): Promise<T> => service().use(ask);
 
 export const durableCalls = {
 	/** Resolves with the id of the run when it was stored. */
@@ -17,62 +21,66 @@ export const durableCalls = {
 		{ id: "skein/durable/store", ...origin },
 		(id: string, head: RunHead, args: Uint8Array, more: StoreOptions): Promise<string> => {
 			currentCaller().checkCall(head.function);
-			return currentService<DurableService>().store(id, head, args, more);
+			return service().store({ ...more, id: checkedId(id), head, args });
 		},
 	),
-	/** The record of how the run ended. */
 	end: distributed(
 		{ id: "skein/durable/end", ...origin },
-		(id: string, isKnown: boolean): Promise<Uint8Array> =>
-			currentService<DurableService>().end(id, isKnown, currentTask().signal),
+		(id: string, isKnown: boolean): Promise<RunEnd> => service().end(checkedId(id), isKnown, currentTask().signal),
 	),
 	hasAnyEnded: distributed(
 		{ id: "skein/durable/has-any-ended", ...origin },
-		(ids: readonly string[]): Promise<boolean> => currentService<DurableService>().hasAnyEnded(ids),
+		(ids: readonly string[]): Promise<boolean> => service().hasAnyEnded(ids.filter(isRunId)),
 	),
 	/** The latest report if it is later than `after`. Undefined when the run has ended and there is none. */
 	progress: distributed(
 		{ id: "skein/durable/progress", ...origin },
 		(id: string, after: number): Promise<Report | undefined> =>
-			currentService<DurableService>().progress(id, after, currentTask().signal),
+			service().progress(checkedId(id), after, currentTask().signal),
 	),
 	journal: distributed(
 		{ id: "skein/durable/journal", ...origin },
-		(id: string): Promise<readonly JournalEntry[]> => currentService<DurableService>().journal(id),
+		(id: string): Promise<readonly JournalEntry[]> =>
+			use(async (store) => {
+				const history = await store.history(checkedId(id));
+				if (history === undefined) await requireRun(store, id);
+				return history?.journal ?? [];
+			}),
 	),
 	/** What the run has waited for in earlier attempts, which can store nothing any more. */
 	openJournal: distributed(
 		{ id: "skein/durable/open-journal", ...origin },
 		(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]> =>
-			currentService<DurableService>().openJournal(id, token, isFirst),
+			service().openJournal(checkedId(id), token, isFirst),
 	),
 	/** Returns the number of the entry. Undefined if a later attempt has begun. */
 	addEntry: distributed(
 		{ id: "skein/durable/add-entry", ...origin },
 		(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined> =>
-			currentService<DurableService>().addEntry(id, entry, last),
+			service().addEntry(checkedId(id), entry, last),
 	),
 	/** Says whether the run only waits now, so that its node can take another one. */
 	rest: distributed({ id: "skein/durable/rest", ...origin }, (id: string, rests: boolean): void =>
-		currentService<DurableService>().rest(id, rests),
+		service().rest(id, rests),
 	),
 	/** The signals that are later than `after`. Empty if there are none for a while. */
 	signals: distributed(
 		{ id: "skein/durable/signals", ...origin },
-		(id: string, after: number): Promise<readonly Signal[]> => currentService<DurableService>().signals(id, after),
+		(id: string, after: number): Promise<readonly Signal[]> =>
+			service().signals(checkedId(id), after, currentTask().signal),
 	),
 	/** Returns false if the run had ended before. */
 	signal: distributed(
 		{ id: "skein/durable/signal", ...origin },
-		(id: string, name: string, value: Uint8Array): Promise<boolean> =>
-			currentService<DurableService>().signal(id, name, value),
+		(id: string, name: string, bytes: Uint8Array, key?: string): Promise<boolean> =>
+			use((store) => store.signal(checkedId(id), { name, bytes, key })),
 	),
 	status: distributed(
 		{ id: "skein/durable/status", ...origin },
-		(id: string): Promise<RunStatus> => currentService<DurableService>().status(id),
+		(id: string): Promise<RunStatus> => use(async (store) => (await requireRun(store, id)).status),
 	),
 	cancel: distributed(
 		{ id: "skein/durable/cancel", ...origin },
-		(id: string): Promise<boolean> => currentService<DurableService>().cancel(id),
+		(id: string): Promise<boolean> => use((store) => store.cancel(checkedId(id))),
 	),
 };

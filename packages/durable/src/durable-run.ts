@@ -4,9 +4,8 @@ import { durableCalls } from "./durable-calls.js";
 import { OwnWork } from "./journal/own-work.js";
 import { type JournalLine, journalLines } from "./journal/stored-journal.js";
 import { cancelledRun, TaskJournal } from "./journal/task-journal.js";
-import type { RunStatus } from "./run-control.js";
-import type { EndHead } from "./run-records.js";
-import { readRecord, valueBytes } from "./stored-record.js";
+import type { RunStatus } from "./run-records.js";
+import { valueBytes } from "./stored-record.js";
 
 /** A handle to a run: one stored execution of a workflow. Any program can get one with `durableRun(id)`. */
 export interface DurableRun<T = unknown> {
@@ -65,10 +64,10 @@ const runOf = <T>(id: string, isKnown: boolean): DurableRun<T> => ({
 		OwnWork.apart(async () => {
 			const journal = TaskJournal.find();
 			if (journal !== undefined) return (await journal.resultOf(id)) as T;
-			const { head, body } = readRecord<EndHead>(await spawnBlocking(durableCalls.end, id, isKnown));
-			if (head.status === "completed") return valueBytes.toValue(body) as T;
-			if (head.status === "failed") throw valueBytes.toValue(body);
-			throw cancelledRun(id, head.function);
+			const end = await spawnBlocking(durableCalls.end, id, isKnown);
+			if (end.status === "completed") return valueBytes.toValue(end.bytes) as T;
+			if (end.status === "failed") throw valueBytes.toValue(end.bytes);
+			throw cancelledRun(id, end.function);
 		}, true),
 	progress: reportsOf(id),
 	journal: async () => journalLines(await spawnBlocking(durableCalls.journal, id)),

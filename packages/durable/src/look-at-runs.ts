@@ -1,15 +1,14 @@
-/** Lets people look at the runs on the server, cancel them and make them again, as `skein durable` does. */
+/** Lets people look at the runs in the store, cancel them and retry them, as `skein durable` does. */
 import { createHash, timingSafeEqual } from "node:crypto";
 import { currentService, distributed, type NodeService } from "@skein/runtime/seam";
-import { linkStep, storedJournal } from "./journal/stored-journal.js";
-import { type RunStatus, runControl } from "./run-control.js";
-import type { QueueCounts, RunQueue } from "./run-queue.js";
-import type { RunError } from "./run-records.js";
-import { isRunId } from "./run-records.js";
+import { linkStep } from "./journal/stored-journal.js";
+import { checkedId, lastError, requireRun, runsWith } from "./run-lists.js";
+import { isRunId, type RunError, type RunStatus } from "./run-records.js";
+import type { FoundRun, QueueCounts, RunStore } from "./run-store.js";
 import { valueBytes } from "./stored-record.js";
 
-interface HasQueue extends NodeService {
-	ask<T>(question: (queue: RunQueue) => Promise<T>): Promise<T>;
+interface HasStore extends NodeService {
+	ask<T>(question: (store: RunStore) => Promise<T>): Promise<T>;
 }
 
 export interface RunView {
@@ -17,7 +16,7 @@ export interface RunView {
 	readonly key: string;
 	readonly function: string;
 	readonly status: RunStatus;
-	/** When its latest record was stored, in ISO 8601. */
+	/** When it got this status, in ISO 8601. */
 	readonly since: string;
 	/** When it must be woken, in milliseconds since 1970. */
 	readonly due?: number;
@@ -35,31 +34,34 @@ export interface RunList {
 	readonly runs: readonly RunView[];
 }
 
-/** How many runs of each kind are listed, the oldest first. */
+/** How many runs of each status are listed, the oldest first. */
 const MAX_ENTRIES = 50;
 
 const service = { module: import.meta.url, service: "durable" };
-const ask = <T>(question: (queue: RunQueue) => Promise<T>): Promise<T> => currentService<HasQueue>().ask(question);
+const ask = <T>(question: (store: RunStore) => Promise<T>): Promise<T> => currentService<HasStore>().ask(question);
 
 /** What waits, runs, sleeps or has failed. */
 export const listRuns = distributed(
 	{ id: "$skein/runs", ...service },
 	(): Promise<RunList> =>
-		ask(async (queue) => {
-			const lists = await Promise.all(
-				(["runs", "waits", "failed"] as const).map((place) => runControl.list(queue, place, MAX_ENTRIES)),
-			);
-			const runs = lists
-				.flat()
-				.map(({ id, key, function: name, status, since, due, failures = 0, errors = [], problem, isParked }) => ({
-					...{ id, key, function: name, status, since, failures, errors },
-					...(due === undefined ? {} : { due }),
-					...(isParked === undefined ? {} : { isParked }),
-					...(problem === undefined && errors.length === 0 ? {} : { error: problem ?? errors.at(-1)!.message }),
-				}));
-			return { counts: await queue.count(), runs };
+		ask(async (store) => {
+			const runs = new Map<string, RunView>();
+			for await (const run of runsWith(store, ["running", "waiting", "sleeping", "failed"], MAX_ENTRIES))
+				runs.set(run.id, viewOf(run));
+			return { counts: await store.count(), runs: [...runs.values()] };
 		}),
 );
+
+function viewOf(run: FoundRun): RunView {
+	const { id, key, function: name, status, since, due, failures = 0, errors = [], isParked } = run;
+	const error = lastError(run);
+	return {
+		...{ id, key, function: name, status, since, failures, errors },
+		...(due === undefined ? {} : { due }),
+		...(isParked === undefined ? {} : { isParked }),
+		...(error === undefined ? {} : { error }),
+	};
+}
 
 /**
  * Its id does not begin with `$skein/`, because whoever may only look at tasks must not change any.
@@ -68,7 +70,7 @@ export const listRuns = distributed(
 export const changeRun = distributed(
 	{ id: "skein/durable/change", ...service },
 	async (id: string, how: "retry" | "cancel"): Promise<void> => {
-		await ask<unknown>((queue) => runControl[how](queue, id));
+		await ask<unknown>((store) => (how === "retry" ? store.retry(checkedId(id)) : store.cancel(checkedId(id))));
 	},
 );
 
@@ -78,16 +80,17 @@ export const changeRun = distributed(
  */
 export const functionOf = distributed(
 	{ id: "skein/durable/function-of", ...service },
-	(id: string): Promise<string> => ask(async (queue) => (await runControl.find(queue, id)).function),
+	(id: string): Promise<string> => ask(async (store) => (await requireRun(store, id)).function),
 );
 
-/** Whether the run has made a link with this secret for the signal. */
+/** Whether the run has made a link with this secret for the signal, and has neither completed nor been cancelled. */
 export const hasLink = distributed(
 	{ id: "skein/durable/has-link", ...service },
 	(id: string, signal: string, secret: string): Promise<boolean> =>
-		ask(async (queue) => {
-			if (!isRunId(id)) return false;
-			const entries = await storedJournal.list(queue, id);
+		ask(async (store) => {
+			const run = isRunId(id) ? await store.find(id) : undefined;
+			if (run === undefined || run.status === "completed" || run.status === "cancelled") return false;
+			const entries = (await store.history(id))?.journal ?? [];
 			const known = entries.find(({ group, name }) => group === "step" && name === linkStep(signal));
 			return known !== undefined && isSame(String(valueBytes.toValue(known.bytes)), secret);
 		}),

@@ -7,15 +7,11 @@ export {
 	journalLines,
 	linkStep,
 	splitEntries,
-	storedJournal,
 } from "./journal/stored-journal.js";
-export { keptRun } from "./kept-run.js";
-export { largeValues } from "./large-values.js";
 export { changeRun, functionOf, hasLink, listRuns } from "./look-at-runs.js";
-export { RunMemory, type StoreRoad } from "./memory/run-memory.js";
-export { hasRuns, openQueueServer } from "./open-queue-server.js";
-export { queueDrain } from "./queue-drain.js";
-export { type FoundRun, runControl } from "./run-control.js";
-export type { RunQueue } from "./run-queue.js";
+export { hasRuns, openStore } from "./open-store.js";
+export { lastError, requireRun, runsWith } from "./run-lists.js";
 export { isRunId, runId } from "./run-records.js";
+export type { FoundRun, RunQuery, RunStore } from "./run-store.js";
+export { RunMemory, type StoreRoad } from "./sqlite/run-memory.js";
 export { valueBytes } from "./stored-record.js";

@@ -2,16 +2,7 @@
  * For `skein check --durable`: finds the stored calls that the functions of the project can no longer run, because the arguments
  * do not fit, or no longer continue, because the code asks for other steps than the run has.
  */
-import {
-	type FoundRun,
-	findOrder,
-	hasRuns,
-	type JournalEntry,
-	type RunQueue,
-	runControl,
-	splitEntries,
-	storedJournal,
-} from "@skein/durable/service";
+import { findOrder, hasRuns, type JournalEntry, type RunStore, runsWith, splitEntries } from "@skein/durable/service";
 import {
 	type GeneratedTypes,
 	generateTypes,
@@ -24,20 +15,21 @@ import { matchContract } from "@skein/registry";
 import { loadConfig } from "@skein/runtime/config";
 import type { OpenedProject } from "./open-project.js";
 import { truncate } from "./printing.js";
-import { askQueue } from "./stored-runs.js";
+import { askStore } from "./stored-runs.js";
 import { plainText } from "./terminal.js";
 
 /** The maximum number of runs that one line names. */
 const NAMED = 5;
+const OPEN = ["sleeping", "waiting", "running"] as const;
 
 /** Returns a warning for each function and each reason. */
 export async function checkStoredRuns(projects: readonly OpenedProject[], lock: Lock): Promise<readonly string[]> {
 	const { durable } = await loadConfig({ flags: {} });
 	if (durable === undefined || !hasRuns(durable)) return [];
-	return askQueue(durable, (queue) => checkRuns(queue, projects, lock));
+	return askStore(durable, (store) => checkRuns(store, projects, lock));
 }
 
-async function checkRuns(queue: RunQueue, projects: readonly OpenedProject[], lock: Lock): Promise<readonly string[]> {
+async function checkRuns(store: RunStore, projects: readonly OpenedProject[], lock: Lock): Promise<readonly string[]> {
 	const functions = projects.at(-1)!.functions;
 	const types = new Map<string, GeneratedTypes>(functions.map((one) => [one.id, generateTypes(one, lock)]));
 	const workflows = new Map(
@@ -46,13 +38,14 @@ async function checkRuns(queue: RunQueue, projects: readonly OpenedProject[], lo
 			.flatMap((one) => [one.id, ...aliasesOf(one.options)].map((id) => [id, one.workflow] as const)),
 	);
 	const packages = new Set(projects.flatMap(({ described }) => described.map(({ packageName }) => packageName)));
-	const stored = await Promise.all(
-		(["runs", "waits"] as const).map((place) => runControl.list(queue, place, Number.POSITIVE_INFINITY)),
-	);
+	const seen = new Set<string>();
 	const unfit = new Map<string, number>();
-	const changed = new Map<string, FoundRun[]>();
-	for (const run of stored.flat()) {
-		const { id, function: name, contract = "", calls = [] } = run;
+	/** The keys of the runs, by their problem. */
+	const changed = new Map<string, string[]>();
+	// A run whose status changes meanwhile can be missed, so each status is read twice.
+	for await (const { id, key, function: name, contract = "", calls = [] } of runsWith(store, [...OPEN, ...OPEN])) {
+		if (seen.has(id)) continue;
+		seen.add(id);
 		const now = types.get(name);
 		if (now !== undefined && matchContract({ contract, calls }, now) === "incompatible") {
 			unfit.set(name, (unfit.get(name) ?? 0) + 1);
@@ -62,31 +55,32 @@ async function checkRuns(queue: RunQueue, projects: readonly OpenedProject[], lo
 		const isOurs = packages.has(name.slice(0, name.lastIndexOf("/")));
 		const problem =
 			workflow !== undefined
-				? findChange(workflow, await storedJournal.list(queue, id))
+				? findChange(workflow, (await store.history(id))?.journal ?? [])
 				: now === undefined && isOurs
 					? "no function has this id any more; if it was renamed, add the old id to its aliases"
 					: undefined;
 		if (problem === undefined) continue;
 		const line = `${name}: ${problem}`;
-		changed.set(line, [...(changed.get(line) ?? []), run]);
+		if (!changed.has(line)) changed.set(line, []);
+		changed.get(line)!.push(key);
 	}
 	return [
 		...[...unfit].map(
 			([id, count]) =>
 				`${id}: the types no longer match ${count} stored durable calls, which will wait for a node with the earlier version`,
 		),
-		...[...changed].map(([line, runs]) => `${line}; stored runs that cannot resume: ${namesOf(runs)}`),
+		...[...changed].map(([line, keys]) => `${line}; stored runs that cannot resume: ${namesOf(keys)}`),
 	];
 }
 
 const aliasesOf = ({ aliases }: Readonly<Record<string, unknown>>): readonly string[] =>
 	Array.isArray(aliases) ? aliases.map(String) : [];
 
-const namesOf = (runs: readonly FoundRun[]): string =>
-	runs
+const namesOf = (keys: readonly string[]): string =>
+	keys
 		.slice(0, NAMED)
-		.map(({ key }) => plainText(truncate(key)))
-		.join(", ") + (runs.length > NAMED ? ` and ${runs.length - NAMED} others` : "");
+		.map((key) => plainText(truncate(key)))
+		.join(", ") + (keys.length > NAMED ? ` and ${keys.length - NAMED} others` : "");
 
 const GROUPS: ReadonlySet<string> = new Set<WorkflowAsk["group"]>(["step", "signal", "sleep", "call"]);
 

@@ -1,28 +1,18 @@
-/** `skein durable` shows the durable runs on a server, retries or cancels them, and drains the queue. */
-import {
-	type FoundRun,
-	hasRuns,
-	journalLines,
-	keptRun,
-	largeValues,
-	queueDrain,
-	type RunQueue,
-	runControl,
-	storedJournal,
-	valueBytes,
-} from "@skein/durable/service";
+/** `skein durable` shows the runs in a store, retries or cancels them, and drains the queue. */
+import { hasRuns, journalLines, type RunStore, requireRun, runsWith, valueBytes } from "@skein/durable/service";
 import { nearestName, realClock, wait } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { signalValue, unheardSignal } from "../internal/dashboard-jobs.js";
+import { chosenRuns, type Filters, idOf } from "./chosen-runs.js";
 import { configFlags, listOf, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
-import { printTable, truncate } from "./printing.js";
-import { askQueue, writeJournalLine } from "./stored-runs.js";
-import { plainText, print, printError, printJson, printJsonWithNotes, printValue } from "./terminal.js";
+import { printTable } from "./printing.js";
+import { askStore, rowOf, shownRun, storedValue, writeJournalLine } from "./stored-runs.js";
+import { print, printError, printJson, printJsonWithNotes, printValue } from "./terminal.js";
 
 const FLAGS = {
 	...configFlags(),
 	server: { type: "string", help: "nats://host:port; default: durable.server of the configuration" },
-	store: { type: "string", help: "file:<directory>; default: durable.store, or file:./.skein/durable" },
+	store: { type: "string", help: "file:<directory> or postgres://…; default: durable.store, or file:./.skein/durable" },
 	all: { type: "boolean", help: "list: include finished runs" },
 	status: { type: "string", help: "list, retry, cancel: only runs with this status, such as failed" },
 	function: { type: "string", help: "list, retry, cancel: only runs of this function" },
@@ -52,14 +42,8 @@ const USAGE = `usage: skein durable <command> [options]
 
 const DRAIN_POLL_MS = 500;
 
-interface Filters {
-	readonly status?: string | undefined;
-	readonly function?: string | undefined;
-	readonly search?: string | undefined;
-}
-
 interface Asked {
-	readonly queue: RunQueue;
+	readonly store: RunStore;
 	readonly id: string;
 	readonly signal: { readonly name: string; readonly payload: unknown };
 	readonly json: boolean;
@@ -73,45 +57,42 @@ interface Asked {
 type Later = (config: ResolvedConfig, entries: readonly string[]) => Promise<number>;
 
 const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined>>> = {
-	async list({ queue, json, ...asked }) {
-		const runs = await chosenRuns(queue, asked);
-		if (queue.isDrained) printError("the queue is drained: nodes take no runs until `skein durable resume`");
-		if (json) printJson(runs.map(withoutBody), 2);
+	async list({ store, json, ...asked }) {
+		const runs = await chosenRuns(store, asked);
+		if (await store.isDrained()) printError("the queue is drained: nodes take no runs until `skein durable resume`");
+		if (json) printJson(runs.map(shownRun), 2);
 		else printTable(runs.map(rowOf));
 	},
-	async show({ queue, id, json }) {
-		const run = await runControl.find(queue, id);
-		const { holds } = run;
-		const kind = holds === "arguments" ? holds : "results";
-		const body = await largeValues.get(queue, kind, { head: run, body: run.body });
-		const value = holds === "arguments" ? valueBytes.toArguments(body) : body.length > 0 && valueBytes.toValue(body);
-		const journal = journalLines(await runControl.journal(queue, run));
-		const shown = { ...withoutBody(run), ...(holds === "nothing" ? {} : { [holds]: value }) };
+	async show({ store, id, json }) {
+		const run = await requireRun(store, id);
+		const history = await store.history(id);
+		const journal = journalLines(history?.journal ?? []);
+		const shown = { ...shownRun(run), ...(await storedValue(store, run, history?.args)) };
 		if (json) printJsonWithNotes({ ...shown, ...(journal.length === 0 ? {} : { journal }) }, 2);
 		else {
 			printValue(shown);
 			for (const line of journal) print(writeJournalLine(line));
 		}
 	},
-	async signal({ queue, id, signal: { name, payload } }) {
-		const value = valueBytes.ofResult(payload);
-		if (!(await runControl.signal(queue, id, name, value))) throw new UsageError(unheardSignal(id, name));
+	async signal({ store, id, signal: { name, payload } }) {
+		const bytes = valueBytes.ofResult(payload);
+		if (!(await store.signal(id, { name, bytes }))) throw new UsageError(unheardSignal(id, name));
 		print(`${id}: signal sent`);
 	},
-	async retry({ queue, id, step }) {
-		if (step !== undefined && (await runControl.find(queue, id)).status === "running")
+	async retry({ store, id, step }) {
+		if (step !== undefined && (await requireRun(store, id)).status === "running")
 			throw new UsageError(`${id} is running; a step can be retried only while the run is failed or sleeping`);
-		if (step !== undefined && !(await storedJournal.tryStepAgain(queue, id, step)))
+		if (step !== undefined && !(await store.retryStep(id, step)))
 			throw new UsageError(`${id} has no failed step ${JSON.stringify(step)}`);
-		await runControl.retry(queue, id);
+		await store.retry(id);
 		print(`${id}: retry scheduled`);
 	},
-	async cancel({ queue, id }) {
-		print(`${id}: ${(await runControl.cancel(queue, id)) ? "cancelled" : "already finished"}`);
+	async cancel({ store, id }) {
+		print(`${id}: ${(await store.cancel(id)) ? "cancelled" : "already finished"}`);
 	},
-	async replay({ queue, id }) {
-		const run = await runControl.find(queue, id);
-		const history = await historyOf(queue, run);
+	async replay({ store, id }) {
+		const run = await requireRun(store, id);
+		const history = await store.history(id);
 		if (history === undefined)
 			throw new UsageError(`${id} is ${run.status}, and its arguments and journal were not retained`);
 		const { attempt, journal } = history;
@@ -121,13 +102,13 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 			return replayRun({ id, function: run.function, attempt, arguments: args, journal }, config, entries);
 		};
 	},
-	async drain({ queue }) {
-		await queueDrain.set(queue, true);
-		while (await runControl.areRunning(queue)) await wait(realClock, DRAIN_POLL_MS);
+	async drain({ store }) {
+		await store.setDrained(true);
+		while (await areRunning(store)) await wait(realClock, DRAIN_POLL_MS);
 		print("no durable run is running, and nodes take none until `skein durable resume`");
 	},
-	async resume({ queue }) {
-		await queueDrain.set(queue, false);
+	async resume({ store }) {
+		await store.setDrained(false);
 		print("nodes take durable runs again");
 	},
 };
@@ -170,75 +151,19 @@ export async function durableCommand(args: string[]): Promise<number> {
 	const step = flags.step as string | undefined;
 	const signal = { name: rest[0] ?? "", payload: signalValue(rest[1] ?? "") };
 	const asked = { signal, json: flags.json === true, all: flags.all === true, limit, filters, step };
-	const later = await askQueue(durable, async (queue) => {
-		const found = isForMany ? (await chosenRuns(queue, asked)).map(({ id }) => id) : [];
-		const ids = isForMany ? found : [name === undefined ? "" : await idOf(queue, name)];
+	const later = await askStore(durable, async (store) => {
+		const found = isForMany ? (await chosenRuns(store, asked)).map(({ id }) => id) : [];
+		const ids = isForMany ? found : [name === undefined ? "" : await idOf(store, name)];
 		let last: Later | undefined;
-		for (const id of ids) last = await run({ queue, id, ...asked });
+		for (const id of ids) last = await run({ store, id, ...asked });
 		if (ids.length === 0) print("no matching runs");
 		return last;
 	});
 	return later === undefined ? 0 : later(config, flags.entry === undefined ? config.entry : listOf(flags.entry));
 }
 
-/** The arguments and the journal of a run. Undefined if they were not retained. */
-async function historyOf(queue: RunQueue, run: FoundRun): ReturnType<typeof keptRun.find> {
-	const { id, status, holds, body, attempts, failures = 0 } = run;
-	if (holds !== "arguments") return status === "completed" ? keptRun.find(queue, id) : undefined;
-	return {
-		args: await largeValues.get(queue, "arguments", { head: run, body }),
-		journal: await storedJournal.list(queue, id),
-		attempt: Math.max(0, (attempts ?? failures) - (status === "failed" ? 1 : 0)),
-	};
+/** Whether a node has a run, or had one when it was lost. */
+async function areRunning(store: RunStore): Promise<boolean> {
+	// The count of a server leaves out the runs with a priority or a limit.
+	return (await store.count()).running > 0 || (await runsWith(store, ["running"], 1).next()).done !== true;
 }
-
-/** The runs that match the filters, without duplicates. */
-async function chosenRuns(
-	queue: RunQueue,
-	{ all, limit, filters }: Pick<Asked, "all" | "limit" | "filters">,
-): Promise<readonly FoundRun[]> {
-	const streams = ["runs", "waits", "failed", ...(all ? (["ends"] as const) : [])] as const;
-	const isFiltered = Object.values(filters).some((one) => one !== undefined);
-	const most = isFiltered ? Number.POSITIVE_INFINITY : limit;
-	const runs = (await Promise.all(streams.map((stream) => runControl.list(queue, stream, most)))).flat();
-	const matches = ({ key, status, function: name, errors = [], problem = "" }: FoundRun): boolean =>
-		status === (filters.status ?? status) &&
-		name === (filters.function ?? name) &&
-		`${key}\n${problem}\n${errors.at(-1)?.message}`.includes(filters.search ?? "");
-	const found = new Map<string, FoundRun>();
-	// A failed run is also listed among those that have ended, without its errors.
-	for (const run of runs) if (!found.has(run.id) && matches(run)) found.set(run.id, run);
-	return [...found.values()];
-}
-
-async function idOf(queue: RunQueue, name: string): Promise<string> {
-	const [id = "", ...others] = await runControl.withKey(queue, name);
-	if (others.length === 0) return id;
-	const runs = await Promise.all([id, ...others].map((one) => runControl.find(queue, one)));
-	const known = runs.map((one) => `${one.id} of ${plainText(one.function)}`).join(", ");
-	throw new UsageError(`several runs have the key ${name}; use one of their ids: ${known}`);
-}
-
-const withoutBody = ({
-	body: _,
-	holds: _holds,
-	woke: _woke,
-	value: _value,
-	attempts: _attempts,
-	isParked: _isParked,
-	due,
-	...run
-}: FoundRun) => ({
-	...run,
-	...(due === undefined ? {} : { due: new Date(due).toISOString() }),
-});
-
-const rowOf = ({ key, function: name, status, since, due, failures = 0, errors = [], problem }: FoundRun) => ({
-	key: truncate(key),
-	function: truncate(name),
-	status,
-	since,
-	due: due === undefined ? "" : new Date(due).toISOString(),
-	failures: String(failures),
-	error: truncate(problem ?? errors.at(-1)?.message ?? "", 300),
-});

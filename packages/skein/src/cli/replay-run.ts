@@ -41,10 +41,10 @@ class ReplayedRuns extends DurableService {
 	constructor(durable: NonNullable<ResolvedConfig["durable"]>, journal: readonly JournalEntry[]) {
 		const { lease, keep } = durable;
 		super({ durable, leavesMachine: false }, async () => {
-			const queue = await new RunMemory({ clock: realClock, now: realDate, lease, keep }).open(realClock);
+			const store = await new RunMemory({ now: realDate, lease, keep }).open(realClock);
 			// What other functions store here does not run either.
-			queue.isDrained = true;
-			return queue;
+			await store.setDrained(true);
+			return store;
 		});
 		this.#journal = journal;
 	}

@@ -1,5 +1,12 @@
-/** The commands for durable calls query their store and print journals with these functions. */
-import { type JournalLine, openQueueServer, type RunQueue } from "@skein/durable/service";
+/** The commands for durable calls query their store and print runs and journals with these functions. */
+import {
+	type FoundRun,
+	type JournalLine,
+	lastError,
+	openStore,
+	type RunStore,
+	valueBytes,
+} from "@skein/durable/service";
 import { KeepAlive } from "@skein/kernel";
 import { UsageError } from "./parse-flags.js";
 import { truncate } from "./printing.js";
@@ -7,19 +14,21 @@ import { formatValue, plainText } from "./terminal.js";
 
 /** For how long the server may be unreachable. */
 const CONNECT_TIMEOUT_MS = 5_000;
+/** For how long the result of a run that has ended may be read. */
+const READ_TIMEOUT_MS = 60_000;
 
 /** Runs a query on the store of durable calls, and keeps the process alive until the store is closed. */
-export async function askQueue<T>(
-	durable: Parameters<typeof openQueueServer>[0],
-	query: (queue: RunQueue) => Promise<T>,
+export async function askStore<T>(
+	durable: Parameters<typeof openStore>[0],
+	query: (store: RunStore) => Promise<T>,
 ): Promise<T> {
 	const alive = new KeepAlive();
 	alive.hold();
-	const server = openQueueServer(durable);
+	const connection = openStore(durable);
 	try {
-		const answer = await server.use(async (queue) => {
+		const answer = await connection.use(async (store) => {
 			try {
-				return { value: await query(queue) };
+				return { value: await query(store) };
 			} catch (error) {
 				// Any other error may come from the server.
 				if (!(error instanceof UsageError)) throw error;
@@ -29,9 +38,47 @@ export async function askQueue<T>(
 		if ("refusal" in answer) throw answer.refusal;
 		return answer.value;
 	} finally {
-		await server.close();
+		await connection.close();
 		alive.close();
 	}
+}
+
+/** The fields that are printed. The others are internal, and differ between stores. */
+const SHOWN = {
+	open: "function contract calls key retries priority limit cron parent failures errors problem id since status due",
+	finished: "status function key id since",
+};
+
+/** A run as `list --json` and `show` print it. */
+export function shownRun(run: FoundRun): object {
+	const fields: Record<string, unknown> = { ...run, due: dueOf(run) };
+	const names = SHOWN[run.status === "completed" || run.status === "cancelled" ? "finished" : "open"].split(" ");
+	return Object.fromEntries(names.flatMap((name) => (fields[name] === undefined ? [] : [[name, fields[name]]])));
+}
+
+/** A run as a row of the table of `list`. */
+export function rowOf(run: FoundRun): Record<string, string> {
+	const { key, function: name, status, since, failures = 0 } = run;
+	const isFinished = status === "completed" || status === "cancelled";
+	return {
+		key: truncate(key),
+		function: truncate(name),
+		status,
+		since,
+		due: (isFinished ? undefined : dueOf(run)) ?? "",
+		failures: String(isFinished ? 0 : failures),
+		error: truncate((isFinished ? undefined : lastError(run)) ?? "", 300),
+	};
+}
+
+const dueOf = ({ due }: FoundRun): string | undefined => (due === undefined ? undefined : new Date(due).toISOString());
+
+/** The result of a completed run, the arguments of an open or failed one, or the error if those were not retained. */
+export async function storedValue(store: RunStore, { id, status }: FoundRun, args?: Uint8Array): Promise<object> {
+	if (status !== "completed" && args !== undefined) return { arguments: valueBytes.toArguments(args) };
+	if (status !== "completed" && status !== "failed") return {};
+	const { bytes } = await store.ended(id, AbortSignal.timeout(READ_TIMEOUT_MS));
+	return { [status === "completed" ? "result" : "error"]: bytes.length > 0 && valueBytes.toValue(bytes) };
 }
 
 /** Writes one line of the journal of a run. */

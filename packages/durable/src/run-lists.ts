@@ -1,0 +1,42 @@
+/** Reads runs from a store for programs and people: one run by its id, or many page by page. */
+import { isRunId, unknownRun } from "./run-records.js";
+import type { FoundRun, RunQuery, RunStore } from "./run-store.js";
+
+/** How many runs one request reads. */
+export const PAGE_SIZE = 500;
+
+/**
+ * Returns the id if a run can have it. No other text may reach a store.
+ * @throws SKEIN_DURABLE_UNKNOWN
+ */
+export function checkedId(id: string): string {
+	if (isRunId(id)) return id;
+	throw unknownRun(id);
+}
+
+/** @throws SKEIN_DURABLE_UNKNOWN */
+export async function requireRun(store: RunStore, id: string): Promise<FoundRun> {
+	const run = await store.find(checkedId(id));
+	if (run === undefined) throw unknownRun(id);
+	return run;
+}
+
+/** The first `most` runs of each status. A run whose status changes meanwhile may be given twice. */
+export async function* runsWith(
+	store: RunStore,
+	statuses: readonly RunQuery["status"][],
+	most = Number.POSITIVE_INFINITY,
+): AsyncGenerator<FoundRun, void> {
+	for (const status of statuses) {
+		let after: string | undefined;
+		for (let left = most; left > 0; ) {
+			const { runs, next } = await store.list({ status, limit: Math.min(left, PAGE_SIZE), after });
+			yield* runs;
+			left = next === undefined ? 0 : left - runs.length;
+			after = next;
+		}
+	}
+}
+
+/** Why no node runs it, or else the error of its last attempt. */
+export const lastError = ({ problem, errors }: FoundRun): string | undefined => problem ?? errors?.at(-1)?.message;

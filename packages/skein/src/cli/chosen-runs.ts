@@ -1,0 +1,57 @@
+/** Finds the runs that the arguments of `skein durable` mean: by an id, by a key, or by filters. */
+import { type FoundRun, isRunId, type RunQuery, type RunStore, requireRun, runsWith } from "@skein/durable/service";
+import { SkeinError } from "@skein/kernel";
+import { UsageError } from "./parse-flags.js";
+import { plainText } from "./terminal.js";
+
+export interface Filters {
+	readonly status?: string | undefined;
+	readonly function?: string | undefined;
+	readonly search?: string | undefined;
+}
+
+interface Choice {
+	/** Whether finished runs are included. */
+	readonly all: boolean;
+	/** How many runs of each kind are returned if there is no filter. */
+	readonly limit: number;
+	readonly filters: Filters;
+}
+
+type Kind = readonly RunQuery["status"][];
+
+const LISTED: readonly Kind[] = [["running", "waiting"], ["sleeping"], ["failed"]];
+const FINISHED: Kind = ["completed", "cancelled", "dismissed"];
+
+/** The runs that match the filters, without duplicates. */
+export async function chosenRuns(store: RunStore, { all, limit, filters }: Choice): Promise<readonly FoundRun[]> {
+	const most = Object.values(filters).some((one) => one !== undefined) ? Number.POSITIVE_INFINITY : limit;
+	const isWanted = (status: Kind[number]): boolean =>
+		filters.status === undefined || filters.status === (status === "dismissed" ? "failed" : status);
+	const matches = ({ key, function: name, errors = [], problem = "" }: FoundRun): boolean =>
+		name === (filters.function ?? name) &&
+		`${key}\n${problem}\n${errors.at(-1)?.message ?? ""}`.includes(filters.search ?? "");
+	const found = new Map<string, FoundRun>();
+	for (const kind of all ? [...LISTED, FINISHED] : LISTED) {
+		const runs: FoundRun[] = [];
+		for await (const run of runsWith(store, kind.filter(isWanted), most)) if (matches(run)) runs.push(run);
+		if (kind === FINISHED) runs.sort((one, other) => Date.parse(one.since) - Date.parse(other.since));
+		for (const run of runs.slice(0, most)) found.set(run.id, run);
+	}
+	return [...found.values()];
+}
+
+/**
+ * @param name an id or a key
+ * @throws SKEIN_DURABLE_UNKNOWN
+ */
+export async function idOf(store: RunStore, name: string): Promise<string> {
+	if (isRunId(name)) return name;
+	const [id, ...others] = await store.findByKey(name);
+	if (id === undefined)
+		throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run with the key ${JSON.stringify(name)} is stored`);
+	if (others.length === 0) return id;
+	const runs = await Promise.all([id, ...others].map((one) => requireRun(store, one)));
+	const known = runs.map((one) => `${one.id} of ${plainText(one.function)}`).join(", ");
+	throw new UsageError(`several runs have the key ${name}; use one of their ids: ${known}`);
+}
