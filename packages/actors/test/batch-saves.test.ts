@@ -1,9 +1,9 @@
 import { setImmediate as turn } from "node:timers/promises";
 import type { StateStore, StateWrite } from "@skein/kernel";
+import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { batchSaves } from "../src/state/batch-saves.js";
-import { RESPONSE_TIMEOUT } from "../src/state/load-client.js";
 
 type Results = readonly (number | undefined)[];
 

@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StateStore } from "@skein/kernel";
 import { openSqlite } from "@skein/kernel";
+import { loadClient, RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createVirtualClock, startPostgres, startRedis, stateStoreConformance } from "@skein/testkit";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 // The store of SQLite has a thread, which loads built code.
 import { openDatabaseStore } from "../dist/state/open-store.js";
-import { loadClient, RESPONSE_TIMEOUT } from "../src/state/load-client.js";
 import { openRedisStore } from "../src/state/redis-store.js";
 
 const folder = await mkdtemp(join(tmpdir(), "skein-states-"));

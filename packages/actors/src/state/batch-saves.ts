@@ -14,7 +14,7 @@ import {
 	type StateStore,
 	type StateWrite,
 } from "@skein/kernel";
-import { RESPONSE_TIMEOUT } from "./load-client.js";
+import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 
 /** The contract of `saveMany` states these. A pool of `pg` has ten connections. */
 const BATCHED = { maxSaves: 500, maxInFlight: 10 };

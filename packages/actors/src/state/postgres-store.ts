@@ -1,23 +1,14 @@
 /** Stores states in a table of a PostgreSQL database, with the client `pg`. */
 import { nextTurn, type StateStore, type StateWrite } from "@skein/kernel";
-import { CONNECT_TIMEOUT, KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
+import { unreachable } from "@skein/kernel/database-client";
+import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 
-/** The subset of `pg` that is used. */
-interface Client {
-	on(event: "error", listener: () => void): void;
-}
-interface Pool extends Client {
-	query(text: string, values?: readonly unknown[]): Promise<{ readonly rows: readonly Row[] }>;
-	end(): Promise<void>;
-}
+type Pool = PostgresPool<Row>;
 interface Row {
 	readonly name: string;
 	readonly revision: string;
 	/** In base64. */
 	readonly bytes: string;
-}
-interface Postgres {
-	readonly default: { readonly Pool: new (options: object) => Pool; readonly Client: new (options: object) => Client };
 }
 
 /** Two nodes that start together must not both create the table. The number is the lock's, and has no meaning. */
@@ -55,7 +46,7 @@ const MAX_LOADS = 32;
 
 /** The revisions of all states are counted together, so that a state which was deleted and created again gets a new one. */
 export async function openPostgresStore(address: string): Promise<StateStore> {
-	const pool = await createPool(address);
+	const pool = await createPool<Row>(address, "actors.store");
 	try {
 		// A user who may not create tables can still use one that exists.
 		const { rows } = await pool.query("SELECT 1 WHERE to_regclass('skein_states') IS NOT NULL");
@@ -136,33 +127,4 @@ async function writeAll(pool: Pool, statement: string, writes: readonly StateWri
 	const [names, revisions] = [writes.map(({ name }) => name), writes.map(({ revision }) => revision)];
 	const bytes = Buffer.concat(writes.map((write) => write.bytes));
 	return (await pool.query(statement, [names, revisions, starts, sizes, bytes])).rows;
-}
-
-/** The pool drops a connection after any error, so the next query opens another. */
-async function createPool(address: string): Promise<Pool> {
-	const { default: postgres } = await loadClient<Postgres>("pg", address);
-	class Connection extends postgres.Client {
-		constructor(options: object) {
-			super({ ...options, connectionTimeoutMillis: CONNECT_TIMEOUT });
-			// The query in flight gets the error. Without a listener, a dropped connection would end the process.
-			this.on("error", () => undefined);
-		}
-	}
-	const pool = new postgres.Pool({
-		Client: Connection,
-		connectionString: address,
-		// In the pool, this limits the wait for a free connection.
-		connectionTimeoutMillis: RESPONSE_TIMEOUT,
-		query_timeout: RESPONSE_TIMEOUT,
-		keepAlive: true,
-		keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY,
-		// An idle connection does not keep a program running.
-		allowExitOnIdle: true,
-		// The type parsers and the binary mode of `pg` are global, and the application may have changed them. So every
-		// column is selected as text, and stays a string.
-		types: { getTypeParser: () => String },
-	});
-	// An idle connection has ended, and no query has failed.
-	pool.on("error", () => undefined);
-	return pool;
 }

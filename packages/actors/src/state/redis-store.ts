@@ -1,6 +1,12 @@
 /** Stores states in a Redis or Valkey server, with the client `redis`. Each state is a hash with its revision and its bytes. */
 import { type Clock, nextTurn, realClock, SkeinError, type StateStore, withoutLogin } from "@skein/kernel";
-import { CONNECT_TIMEOUT, KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT, unreachable } from "./load-client.js";
+import {
+	CONNECT_TIMEOUT,
+	KEEP_ALIVE_DELAY,
+	loadClient,
+	RESPONSE_TIMEOUT,
+	unreachable,
+} from "@skein/kernel/database-client";
 
 /** The subset of `redis` that is used. */
 interface Client {

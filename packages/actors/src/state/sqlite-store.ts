@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type StateStore, type StoredState, startSqliteThread } from "@skein/kernel";
-import { missingClient, unreachable } from "./load-client.js";
+import { missingClient, unreachable } from "@skein/kernel/database-client";
 import type { Opened, Reply, StoreRequest } from "./sqlite-thread.js";
 
 /** @param address `sqlite:` and a path, or a URL */

@@ -159,4 +159,4 @@ export interface Link {
  * `@`, too, and has none.
  */
 export const withoutLogin = (uri: string): string =>
-	uri.startsWith("unix:") ? uri : uri.replace(/^([^:]+:\/\/).*@/, "$1");
+	uri.startsWith("unix:") ? uri : uri.replace(/([?&](?:ssl)?password=)[^&]*/g, "$1…").replace(/^([^:]+:\/\/).*@/, "$1");

@@ -1,0 +1,147 @@
+/** Passes hints between the processes of a store with NOTIFY. Where LISTEN delivers nothing, as behind PgBouncer, it polls. */
+import { randomUUID } from "node:crypto";
+import type { Clock, Timer } from "@skein/kernel";
+import type { PostgresClient, PostgresPool } from "@skein/kernel/postgres-pool";
+import type { News } from "../sql/exchange.js";
+import { type Statement, sendAll } from "./pipeline.js";
+import { parameterOf } from "./wire-values.js";
+
+/** A notification has its sender, `work` or `none`, and the ids of the changed runs or `all`, with spaces between them. */
+export const WORK_NOTICE = "- work";
+
+export const channelOf = (schema: string): string => `skein_${schema}`;
+
+/** In milliseconds: how often processes poll without notifications, and with them. */
+const POLL = 200;
+const RARE_POLL = 5_000;
+/** Milliseconds until a lost connection is opened again. */
+const RECONNECT = 1_000;
+/** Milliseconds until LISTEN is tried again where it has delivered nothing. */
+const RETRY = 60_000;
+/** A notification can have 8000 bytes. */
+const IDS_PER_NOTICE = 100;
+/** With more changed runs, all are reported as changed. */
+const MAX_IDS = 2_000;
+
+export class Listener {
+	readonly #pool: PostgresPool;
+	readonly #channel: string;
+	readonly #clock: Clock;
+	readonly #sender = randomUUID();
+	readonly #hearers: ((news: News) => void)[] = [];
+	#client: PostgresClient | undefined;
+	/** Whether a probe, sent through another connection, has arrived on this one. */
+	#delivers = false;
+	#polledAt = 0;
+	#poll: Timer | undefined;
+	#check: Timer | undefined;
+	#isClosed = false;
+
+	constructor(pool: PostgresPool, schema: string, clock: Clock) {
+		this.#pool = pool;
+		this.#channel = channelOf(schema);
+		this.#clock = clock;
+	}
+
+	onNews(hear: (news: News) => void): void {
+		if (this.#hearers.push(hear) > 1) return;
+		this.#schedulePoll();
+		void this.#listen();
+	}
+
+	/** The statements that notify the other processes when their transaction commits. */
+	notices({ hasWork, changed }: News): Statement[] {
+		const start = `${this.#sender} ${hasWork ? "work" : "none"}`;
+		if (changed === "all" || changed.length > MAX_IDS) return [this.#notice(`${start} all`)];
+		if (changed.length === 0) return hasWork ? [this.#notice(start)] : [];
+		return Array.from({ length: Math.ceil(changed.length / IDS_PER_NOTICE) }, (_, at) =>
+			this.#notice([start, ...changed.slice(at * IDS_PER_NOTICE, (at + 1) * IDS_PER_NOTICE)].join(" ")),
+		);
+	}
+
+	/** Passes on what this process has stored outside of its own exchanges. */
+	emit(news: News): void {
+		if (!this.#isClosed) for (const hear of this.#hearers) hear(news);
+	}
+
+	close(): void {
+		this.#isClosed = true;
+		this.#poll?.cancel();
+		this.#check?.cancel();
+		this.#drop(this.#client, 0);
+	}
+
+	#notice(payload: string): Statement {
+		return { text: `SELECT pg_notify('${this.#channel}', $1)`, parameters: [parameterOf(payload)] };
+	}
+
+	#schedulePoll(): void {
+		this.#poll = this.#clock.schedule(POLL, () => {
+			this.#schedulePoll();
+			if (!this.#delivers || this.#clock.now() - this.#polledAt >= RARE_POLL) this.#pollNow();
+		});
+	}
+
+	#pollNow(): void {
+		this.#polledAt = this.#clock.now();
+		this.emit({ hasWork: true, changed: "all" });
+	}
+
+	/** Its failures need no report: the process polls meanwhile, and its exchanges report an outage. */
+	async #listen(): Promise<void> {
+		const client = await this.#pool.connect().catch(() => undefined);
+		if (this.#isClosed) return client?.release(true);
+		if (client === undefined) return this.#listenLater(RECONNECT);
+		this.#client = client;
+		client.connection.stream.unref();
+		client.on("error", () => this.#drop(client, RECONNECT));
+		client.on("notification", ({ payload = "" }) => this.#receive(payload));
+		try {
+			// A pooler gives its connection to the server to other clients. They must not get notifications for ever, so LISTEN
+			// stays only if the server has the process id that the connection was told at its start.
+			const [rows] = await sendAll(client, [{ text: "SELECT pg_backend_pid() AS pid" }]);
+			if (rows![0]!.pid !== client.processID) return this.#drop(client, RETRY);
+			await sendAll(client, [{ text: `LISTEN "${this.#channel}"` }]);
+			await this.#pool.query(`NOTIFY "${this.#channel}", '${this.#sender} probe'`);
+		} catch {
+			return this.#drop(client, RECONNECT);
+		}
+		this.#watch(client);
+	}
+
+	/** Gives up the connection if the probe has not arrived, or if it no longer responds. */
+	#watch(client: PostgresClient): void {
+		if (client !== this.#client) return;
+		this.#check = this.#clock.schedule(RARE_POLL, () => {
+			if (!this.#delivers) return this.#drop(client, RETRY);
+			sendAll(client, [{ text: "SELECT 1" }]).then(
+				() => this.#watch(client),
+				() => this.#drop(client, RECONNECT),
+			);
+		});
+	}
+
+	#receive(payload: string): void {
+		const [sender, kind, ...ids] = payload.split(" ");
+		if (sender !== this.#sender) {
+			if (kind !== "probe") this.emit({ hasWork: kind === "work", changed: ids[0] === "all" ? "all" : ids });
+		} else if (kind === "probe") {
+			this.#delivers = true;
+			this.#pollNow();
+		}
+	}
+
+	#drop(client: PostgresClient | undefined, delay: number): void {
+		if (client === undefined || client !== this.#client) return;
+		this.#client = undefined;
+		this.#delivers = false;
+		client.release(true);
+		client.connection.stream.destroy();
+		this.#listenLater(delay);
+	}
+
+	#listenLater(delay: number): void {
+		this.#check?.cancel();
+		if (!this.#isClosed) this.#check = this.#clock.schedule(delay, () => void this.#listen());
+	}
+}

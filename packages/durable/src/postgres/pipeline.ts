@@ -1,0 +1,99 @@
+/** Sends several statements to PostgreSQL in one round trip. They are unnamed, so they leave nothing behind in a pooler's connection. */
+import type { PostgresClient } from "@skein/kernel/postgres-pool";
+import { type Parameter, parserOf, type Scalar } from "./wire-values.js";
+
+export interface Statement {
+	readonly text: string;
+	readonly parameters?: readonly Parameter[];
+}
+
+export type Row = Record<string, Scalar>;
+
+/**
+ * The server's idle timeout runs only until the first message of a round trip has arrived whole. A node that froze later in a long
+ * write would hold its locks. So a round trip either fits in the socket's buffer, or has its large message first.
+ */
+const MAX_ROUND_TRIP_BYTES = 128 * 1024;
+
+/** Returns the rows of each statement. After an error, the later ones do not run. Several statements need a `BEGIN`. */
+export async function sendAll(client: PostgresClient, statements: readonly Statement[]): Promise<Row[][]> {
+	const results: Row[][] = [];
+	let steps: Step[] = [];
+	let bytes = 0;
+	const flush = async (): Promise<void> => {
+		if (steps.length > 0) results.push(...(await roundTrip(client, steps)));
+		steps = [];
+		bytes = 0;
+	};
+	for (const statement of statements) {
+		const size = (statement.parameters ?? []).reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
+		if (size > MAX_ROUND_TRIP_BYTES) {
+			steps.push({ parse: statement });
+			await flush();
+			steps.push({ run: statement });
+			continue;
+		}
+		if (bytes + size > MAX_ROUND_TRIP_BYTES) await flush();
+		steps.push({ parse: statement, run: statement });
+		bytes += size;
+	}
+	await flush();
+	return results;
+}
+
+interface Step {
+	readonly parse?: Statement;
+	readonly run?: Statement;
+}
+
+/** What `pg` passes to a custom query, as it does for `pg-cursor`. */
+interface Connection {
+	readonly stream: { cork(): void; uncork(): void };
+	parse(message: { text: string; types: readonly number[] }): void;
+	bind(message: { values: readonly Parameter["value"][] }): void;
+	describe(message: { type: "P" }): void;
+	execute(message: object): void;
+	sync(): void;
+}
+
+function roundTrip(client: PostgresClient, steps: readonly Step[]): Promise<Row[][]> {
+	return new Promise((resolve, reject) => {
+		const results: Row[][] = [];
+		let rows: Row[] = [];
+		let columns: (readonly [name: string, parse: (text: string) => Scalar])[] = [];
+		const query = {
+			// `pg` wraps this function to end its timer for `query_timeout`.
+			callback: (error?: Error): void => (error ? reject(error) : resolve(results)),
+			submit(connection: Connection): void {
+				connection.stream.cork();
+				for (const { parse, run } of steps) {
+					if (parse) connection.parse({ text: parse.text, types: (parse.parameters ?? []).map(({ type }) => type) });
+					if (run === undefined) continue;
+					connection.bind({ values: (run.parameters ?? []).map(({ value }) => value) });
+					connection.describe({ type: "P" });
+					connection.execute({});
+				}
+				connection.sync();
+				connection.stream.uncork();
+			},
+			handleRowDescription({ fields }: { fields: readonly { name: string; dataTypeID: number }[] }): void {
+				columns = fields.map(({ name, dataTypeID }) => [name, parserOf(dataTypeID)]);
+			},
+			handleDataRow({ fields }: { fields: readonly (string | null)[] }): void {
+				const row: Row = {};
+				for (const [index, [name, parse]] of columns.entries()) {
+					const text = fields[index] ?? null;
+					row[name] = text === null ? null : parse(text);
+				}
+				rows.push(row);
+			},
+			handleCommandComplete(): void {
+				results.push(rows);
+				rows = [];
+			},
+			handleError: (error: Error): void => query.callback(error),
+			handleReadyForQuery: (): void => query.callback(),
+		};
+		client.query(query);
+	});
+}

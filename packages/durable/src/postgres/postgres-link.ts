@@ -1,0 +1,211 @@
+/** The way of the SQL store to PostgreSQL: each exchange is one transaction, which is applied once even if the connection breaks. */
+import { createHash, randomUUID } from "node:crypto";
+import { type Clock, isSkeinError, realClock, realRandom, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
+import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
+import type { AddStatement, NewRun } from "../run-store.js";
+import type { Answer, Exchange, News, Outcome, Request, SqlLink, StoreTimes } from "../sql/exchange.js";
+import { runReads } from "../sql/reads.js";
+import { runExchange } from "../sql/run-exchange.js";
+import { inboxStatements, NOW, takeInbox } from "./inbox.js";
+import { Listener } from "./listener.js";
+import type { Statement } from "./pipeline.js";
+import { isConflict, isRejected, storeError } from "./postgres-errors.js";
+import { PostgresTransaction } from "./postgres-transaction.js";
+import { inSchema, prepareSchema, type StoreIdentity, schemaOf } from "./schema.js";
+import { beginning, Session } from "./session.js";
+import { parameterOf } from "./wire-values.js";
+
+/** For so many milliseconds, the link tries to find out whether a transaction has committed. */
+const MAX_DOUBT_MS = 60_000;
+/** After so many conflicts in a row, the exchange fails as in an outage. */
+const MAX_CONFLICTS = 20;
+
+/** @throws SKEIN_TRANSPORT_UNREACHABLE, SKEIN_CONFIG_INVALID, SKEIN_DURABLE_FORMAT */
+export async function openPostgresLink(address: string, times: StoreTimes, clock: Clock = realClock): Promise<SqlLink> {
+	schemaOf(address);
+	const pool = await createPool(address, "durable.store");
+	try {
+		const begin = beginning("READ COMMITTED", RESPONSE_TIMEOUT / 2);
+		const identity = await Session.run(pool, begin, (session) => prepareSchema(session, address));
+		return new PostgresLink(pool, address, identity, times, clock);
+	} catch (error) {
+		await pool.end();
+		throw storeError(address, error);
+	}
+}
+
+/** What the first round trip of a transaction returns. */
+interface Start {
+	readonly now: number;
+	/** The latest row of the inbox, or 0. */
+	readonly inbox: number;
+}
+
+class PostgresLink implements SqlLink {
+	readonly addStatement: (run: NewRun) => AddStatement;
+	readonly #pool: PostgresPool;
+	readonly #address: string;
+	readonly #schema: string;
+	readonly #times: StoreTimes;
+	readonly #clock: Clock;
+	readonly #listener: Listener;
+	readonly #beginWrite: readonly Statement[];
+	readonly #beginRead: readonly Statement[];
+	readonly #start: Statement;
+	/** The owner of the exchanges that only empty the inbox, and their count. */
+	readonly #drainer = randomUUID();
+	#drains = 0;
+	#closed: Promise<void> | undefined;
+
+	constructor(pool: PostgresPool, address: string, identity: StoreIdentity, times: StoreTimes, clock: Clock) {
+		this.#pool = pool;
+		this.#address = address;
+		this.#schema = schemaOf(address);
+		this.#times = times;
+		this.#clock = clock;
+		this.#listener = new Listener(pool, this.#schema, clock);
+		this.addStatement = inboxStatements(this.#schema, identity);
+		// Nodes that wait for the locks of a frozen one must get them in time to renew their own leases.
+		this.#beginWrite = beginning("READ COMMITTED", Math.min(times.lease, RESPONSE_TIMEOUT) / 2);
+		this.#beginRead = beginning("REPEATABLE READ", RESPONSE_TIMEOUT);
+		const start = `SELECT ${NOW} AS now, current_setting('transaction_read_only')::bool AS standby,
+			coalesce((SELECT seq FROM skein.inbox ORDER BY seq DESC LIMIT 1), 0) AS inbox`;
+		this.#start = { text: inSchema(start, this.#schema) };
+	}
+
+	async exchange(exchange: Exchange): Promise<Outcome> {
+		const commit: Commit = {};
+		for (let failures = 0; ; failures += 1) {
+			try {
+				return await this.#retryConflicts(() => this.#tryExchange(exchange, commit));
+			} catch (thrown) {
+				const error = storeError(this.#address, thrown);
+				if (commit.inDoubt === undefined) throw error;
+				if (this.#closed !== undefined || this.#clock.now() - commit.inDoubt.since > MAX_DOUBT_MS) {
+					const message = `${error.message}; it is unknown whether the last changes were stored`;
+					throw new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { cause: error, details: { isInDoubt: true } });
+				}
+			}
+			await wait(this.#clock, reconnectBackoff(failures, 1_000, realRandom));
+		}
+	}
+
+	async read(requests: readonly Request[]): Promise<readonly Answer[]> {
+		try {
+			const first = await this.#tryRead(requests, false);
+			if (typeof first !== "number") return first;
+			await this.#drain(first);
+			return (await this.#tryRead(requests, true)) as readonly Answer[];
+		} catch (error) {
+			throw storeError(this.#address, error);
+		}
+	}
+
+	onNews(hear: (news: News) => void): void {
+		this.#listener.onNews(hear);
+	}
+
+	close(): Promise<void> {
+		this.#listener.close();
+		this.#closed ??= this.#pool.end();
+		return this.#closed;
+	}
+
+	async #tryExchange(exchange: Exchange, commit: Commit): Promise<Outcome> {
+		const { owner, number } = exchange;
+		// An earlier transaction of the owner holds this lock until it has committed or failed.
+		const key = createHash("sha256").update(owner).digest().readBigInt64BE();
+		const begin = [...this.#beginWrite, { text: `SELECT pg_advisory_xact_lock('${key}'::bigint)` }];
+		/** Rows that reach the inbox later are left to the next exchange, so that this one is not put off for ever. */
+		let last: number | undefined;
+		for (;;) {
+			const outcome = await Session.run(this.#pool, begin, async (session) => {
+				const start = await this.#begin(session);
+				if (commit.inDoubt !== undefined) {
+					const text = inSchema("SELECT exchange FROM skein.owners WHERE id = $1", this.#schema);
+					const [stored] = await session.send({ text, parameters: [parameterOf(owner)] });
+					if (stored?.exchange === number) {
+						await session.commit();
+						return commit.inDoubt.outcome;
+					}
+					commit.inDoubt = undefined;
+				}
+				last ??= start.inbox;
+				const taken = last === 0 ? undefined : await takeInbox(session, this.#schema, last, start.now);
+				if (taken?.isFull) return this.#storeInbox(session, start.now, taken.runs);
+				const transaction = new PostgresTransaction(session, this.#schema, start.now, taken?.runs);
+				const outcome = await runExchange(transaction, exchange, this.#times);
+				session.defer(...this.#listener.notices(outcome.news));
+				try {
+					await session.commit();
+				} catch (error) {
+					if (outcome.hasWritten && !isRejected(error)) commit.inDoubt = { outcome, since: this.#clock.now() };
+					throw error;
+				}
+				return outcome;
+			});
+			if (outcome !== undefined) return outcome;
+		}
+	}
+
+	/** Returns the latest row of the inbox instead, if its runs must be stored first. */
+	#tryRead(requests: readonly Request[], isDrained: boolean): Promise<readonly Answer[] | number> {
+		return Session.run(this.#pool, this.#beginRead, async (session) => {
+			const { now, inbox } = await this.#begin(session);
+			const queries = new PostgresTransaction(session, this.#schema, now);
+			const answers = inbox > 0 && !isDrained ? inbox : await runReads(queries, now, requests);
+			await session.commit();
+			return answers;
+		});
+	}
+
+	/** Stores the runs of the inbox up to the row `last`. */
+	async #drain(last: number): Promise<void> {
+		const takeBatch = async (session: Session): Promise<boolean> => {
+			const { now } = await this.#begin(session);
+			const { runs, isFull } = await takeInbox(session, this.#schema, last, now);
+			await this.#storeInbox(session, now, runs);
+			return isFull;
+		};
+		for (let isFull = true; isFull; )
+			isFull = await this.#retryConflicts(() => Session.run(this.#pool, this.#beginWrite, takeBatch));
+	}
+
+	/** Commits an exchange without requests. If its response is lost, the inbox says what is left to do. */
+	async #storeInbox(session: Session, now: number, runs: readonly NewRun[]): Promise<undefined> {
+		this.#drains += 1;
+		const exchange = { owner: this.#drainer, number: this.#drains, requests: [] };
+		const { news } = await runExchange(
+			new PostgresTransaction(session, this.#schema, now, runs),
+			exchange,
+			this.#times,
+		);
+		session.defer(...this.#listener.notices(news));
+		await session.commit();
+		this.#listener.emit(news);
+	}
+
+	async #begin(session: Session): Promise<Start> {
+		const [start] = await session.send<Start & { readonly standby: number }>(this.#start);
+		// After a failover the old server may be a standby. A new connection looks the host up again.
+		if (start!.standby === 1) throw new Error("the server is read-only");
+		return start!;
+	}
+
+	async #retryConflicts<T>(attempt: () => Promise<T>): Promise<T> {
+		for (let conflicts = 0; ; conflicts += 1) {
+			try {
+				return await attempt();
+			} catch (error) {
+				if (isSkeinError(error) || !isConflict(error) || conflicts >= MAX_CONFLICTS) throw error;
+			}
+		}
+	}
+}
+
+/** What the attempts at one exchange share. */
+interface Commit {
+	/** Set while it is unknown whether an attempt with this outcome has committed. */
+	inDoubt?: { readonly outcome: Outcome; readonly since: number } | undefined;
+}

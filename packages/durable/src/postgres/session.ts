@@ -1,0 +1,91 @@
+/** One transaction on a connection of the pool. Statements whose result nobody needs are sent with the next one that has a result. */
+import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import type { PostgresClient, PostgresPool } from "@skein/kernel/postgres-pool";
+import { type Row, type Statement, sendAll } from "./pipeline.js";
+
+export class Session {
+	readonly #client: PostgresClient;
+	#unsent: Statement[] = [];
+	/** The round trip that `#unsent` will be part of. */
+	#next: Promise<Row[][]> | undefined;
+	/** After an error it stays rejected, so nothing more is sent. */
+	#last: Promise<unknown> = Promise.resolve();
+	/** Why the connection has ended between two statements. `pg` gives the next one an error without a reason. */
+	#fault: Error | undefined;
+	readonly #noteFault = (error?: Error): void => {
+		this.#fault ??= error;
+	};
+
+	private constructor(client: PostgresClient) {
+		this.#client = client;
+		client.on("error", this.#noteFault);
+	}
+
+	/** Calls `work` in a transaction, which `work` must commit. If it fails, the connection is closed, which rolls back. */
+	static async run<T>(
+		pool: PostgresPool,
+		begin: readonly Statement[],
+		work: (session: Session) => Promise<T>,
+	): Promise<T> {
+		const client = await pool.connect();
+		const session = new Session(client);
+		try {
+			session.defer(...begin);
+			const result = await work(session);
+			client.off("error", session.#noteFault);
+			client.release();
+			return result;
+		} catch (error) {
+			client.release(true);
+			// A silent server would never confirm an orderly close.
+			client.connection.stream.destroy();
+			throw error;
+		}
+	}
+
+	/** If one of the statements fails, the next `send` rejects. */
+	defer(...statements: readonly Statement[]): void {
+		this.#unsent.push(...statements);
+	}
+
+	/** Statements that are sent at the same time share a round trip. */
+	async send<Result = Row>(statement: Statement): Promise<Result[]> {
+		const index = this.#unsent.push(statement) - 1;
+		this.#next ??= this.#last.then(() => {
+			const statements = this.#unsent;
+			this.#unsent = [];
+			this.#next = undefined;
+			if (this.#fault !== undefined) throw this.#fault;
+			return sendAll(this.#client, statements);
+		});
+		this.#last = this.#next;
+		return (await this.#next)[index] as Result[];
+	}
+
+	async commit(): Promise<void> {
+		await this.send({ text: "COMMIT" });
+	}
+}
+
+/**
+ * The statements that begin a transaction. Its settings end with it, as a pooler needs.
+ * @param idle after how many milliseconds the server ends the transaction of a node that is frozen
+ */
+export function beginning(isolation: "READ COMMITTED" | "REPEATABLE READ", idle: number): readonly Statement[] {
+	const settings = {
+		idle_in_transaction_session_timeout: Math.ceil(idle),
+		// For a node that freezes while the server sends it a large result.
+		tcp_user_timeout: Math.ceil(idle),
+		statement_timeout: RESPONSE_TIMEOUT,
+		lock_timeout: 0,
+		bytea_output: "hex",
+		// The statistics of a queue are always out of date, and every statement has an index.
+		enable_seqscan: "off",
+		enable_bitmapscan: "off",
+		enable_sort: "off",
+		max_parallel_workers_per_gather: 0,
+		jit: "off",
+	};
+	const calls = Object.entries(settings).map(([name, value]) => `set_config('${name}', '${value}', true)`);
+	return [{ text: `BEGIN ISOLATION LEVEL ${isolation}` }, { text: `SELECT ARRAY[${calls.join(", ")}] IS NULL` }];
+}

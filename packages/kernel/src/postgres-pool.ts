@@ -1,0 +1,65 @@
+/** Opens connections to PostgreSQL with the client `pg`, for the stores of actors and workflows. */
+import {
+	CONNECT_TIMEOUT,
+	KEEP_ALIVE_DELAY,
+	loadClient,
+	RESPONSE_TIMEOUT,
+	type StoreSetting,
+} from "./database-client.js";
+
+/** The subset of a `Pool` of `pg` that is used. */
+export interface PostgresPool<Row = unknown> {
+	on(event: "error", listener: () => void): void;
+	query(text: string, values?: readonly unknown[]): Promise<{ readonly rows: readonly Row[] }>;
+	connect(): Promise<PostgresClient>;
+	end(): Promise<void>;
+}
+
+/** The subset of a `PoolClient` of `pg` that is used. */
+export interface PostgresClient {
+	/** The id of the server's process. A pooler makes one up. */
+	readonly processID: number;
+	readonly connection: { readonly stream: { destroy(): void; unref(): void } };
+	on(event: "error" | "end", listener: (error?: Error) => void): void;
+	on(event: "notification", listener: (message: { readonly payload?: string }) => void): void;
+	off(event: "error", listener: (error?: Error) => void): void;
+	query(query: object): unknown;
+	/** Returns the connection to the pool, or closes it. */
+	release(closes?: boolean): void;
+}
+
+interface Postgres<Row> {
+	readonly default: {
+		readonly Pool: new (options: object) => PostgresPool<Row>;
+		readonly Client: new (options: object) => Pick<PostgresClient, "on">;
+	};
+}
+
+/** The pool drops a connection after any error, so the next query opens another. */
+export async function createPool<Row = unknown>(address: string, key: StoreSetting): Promise<PostgresPool<Row>> {
+	const { default: postgres } = await loadClient<Postgres<Row>>("pg", address, key);
+	class Connection extends postgres.Client {
+		constructor(options: object) {
+			super({ ...options, connectionTimeoutMillis: CONNECT_TIMEOUT });
+			// The query in flight gets the error. Without a listener, a dropped connection would end the process.
+			this.on("error", () => undefined);
+		}
+	}
+	const pool = new postgres.Pool({
+		Client: Connection,
+		connectionString: address,
+		// In the pool, this limits the wait for a free connection.
+		connectionTimeoutMillis: RESPONSE_TIMEOUT,
+		query_timeout: RESPONSE_TIMEOUT,
+		keepAlive: true,
+		keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY,
+		// An idle connection does not keep a program running.
+		allowExitOnIdle: true,
+		// The type parsers and the binary mode of `pg` are global, and the application may have changed them. So every
+		// column is selected as text, and stays a string.
+		types: { getTypeParser: () => String },
+	});
+	// An idle connection has ended, and no query has failed.
+	pool.on("error", () => undefined);
+	return pool;
+}
