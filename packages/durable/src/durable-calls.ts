@@ -2,14 +2,22 @@
  * The calls that a program and its tasks make to their own node, which has the connection to the server. These are
  * ordinary calls, so one without an answer keeps the process alive, and ends with its caller.
  */
+import { SkeinError } from "@skein/kernel";
 import { currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { DurableService } from "./durable-service.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
-import { checkedId, requireRun } from "./run-lists.js";
-import { isRunId, type RunHead, type RunStatus } from "./run-records.js";
-import type { NewRun, Report, RunEnd, RunStore, Signal } from "./run-store.js";
+import { callableBy, checkedRun, retryFor } from "./run-access.js";
+import { checkedId, lastError, PAGE_SIZE, requireRun } from "./run-lists.js";
+import { isRunId, type RunHead, type RunStatus, runId } from "./run-records.js";
+import type { AddStatement, FoundRun, NewRun, Report, RunEnd, RunStore, Signal } from "./run-store.js";
 
 export type StoreOptions = Omit<NewRun, "id" | "head" | "args">;
+
+export interface ListPage {
+	readonly runs: readonly (Pick<FoundRun, "id" | "key" | "function" | "since"> & { readonly error?: string })[];
+	/** Undefined for the last page. */
+	readonly next: string | undefined;
+}
 
 const origin = { module: import.meta.url, service: "durable" };
 const service = (): DurableService => currentService<DurableService>();
@@ -19,11 +27,50 @@ export const durableCalls = {
 	/** Resolves with the id of the run when it was stored. */
 	store: distributed(
 		{ id: "skein/durable/store", ...origin },
-		(id: string, head: RunHead, args: Uint8Array, more: StoreOptions): Promise<string> => {
-			currentCaller().checkCall(head.function);
-			return service().store({ ...more, id: checkedId(id), head, args });
+		(id: string, head: RunHead, args: Uint8Array, more: StoreOptions): Promise<string> =>
+			service().store(checkedRun(currentCaller(), { ...more, id, head, args })),
+	),
+	/** The statement that stores the run in a transaction of the caller. */
+	addStatement: distributed(
+		{ id: "skein/durable/add-statement", ...origin },
+		(id: string, head: RunHead, args: Uint8Array, more: StoreOptions): Promise<AddStatement> => {
+			const run = checkedRun(currentCaller(), { ...more, id, head, args });
+			return use(async (store) => {
+				if (store.addStatement === undefined) throw needsPostgres();
+				return store.addStatement(run);
+			});
 		},
 	),
+	/** @param functions the id of a function, and its earlier ones */
+	findByKey: distributed(
+		{ id: "skein/durable/find-by-key", ...origin },
+		async (key: string, functions: readonly string[]): Promise<string> => {
+			const [name = ""] = functions;
+			currentCaller().checkCall(name);
+			const ids = await use((store) => store.findByKey(key, functions));
+			if (ids.length === 0) throw unknownKey(key, name);
+			return ids.find((id) => id === runId(key, name)) ?? ids[0]!;
+		},
+	),
+	/** One page. It has only runs of functions that the caller may call. */
+	list: distributed(
+		{ id: "skein/durable/list", ...origin },
+		async (
+			status: RunStatus,
+			functions: readonly string[] | undefined,
+			after: string | undefined,
+		): Promise<ListPage> => {
+			const caller = currentCaller();
+			if (functions !== undefined) caller.checkCall(functions[0] ?? "");
+			const page = await use((store) => store.list({ status, limit: PAGE_SIZE, after }));
+			const runs = page.runs.filter((run) => functions?.includes(run.function) !== false).filter(callableBy(caller));
+			return { runs: runs.map(entryOf), next: page.next };
+		},
+	),
+	retry: distributed({ id: "skein/durable/retry", ...origin }, (id: string): Promise<void> => {
+		const caller = currentCaller();
+		return use((store) => retryFor(caller, store, id));
+	}),
 	end: distributed(
 		{ id: "skein/durable/end", ...origin },
 		(id: string, isKnown: boolean): Promise<RunEnd> => service().end(checkedId(id), isKnown, currentTask().signal),
@@ -84,3 +131,21 @@ export const durableCalls = {
 		(id: string): Promise<boolean> => use((store) => store.cancel(checkedId(id))),
 	),
 };
+
+function entryOf(run: FoundRun): ListPage["runs"][number] {
+	const { id, key, function: name, since } = run;
+	const error = lastError(run);
+	return { id, key, function: name, since, ...(error === undefined ? {} : { error }) };
+}
+
+const unknownKey = (key: string, name: string): SkeinError =>
+	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run of ${name} with the key ${JSON.stringify(key)} is stored`, {
+		details: { function: name, key },
+	});
+
+const needsPostgres = (): SkeinError =>
+	new SkeinError(
+		"SKEIN_FUNCTION_OPTIONS",
+		'durable(): `transaction` needs the runs to be in PostgreSQL; set durable: { store: "postgres://…" } to the database of the transaction, and no durable.server',
+		{ details: { option: "transaction" } },
+	);

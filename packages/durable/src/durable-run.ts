@@ -1,15 +1,17 @@
-/** A stored run. Every program that knows its id can ask for it as long as it is kept. */
-import { spawnBlocking } from "@skein/runtime/seam";
+/** A stored run. Every program that knows its id or its key can ask for it as long as it is retained. */
+import { type RegisteredFunction, requireFunction } from "@skein/registry";
+import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "./durable-calls.js";
+import { checkKey, refusal } from "./durable-options.js";
 import { OwnWork } from "./journal/own-work.js";
-import { type JournalLine, journalLines } from "./journal/stored-journal.js";
+import { type JournalLine, journalLines, LOOKUP } from "./journal/stored-journal.js";
 import { cancelledRun, TaskJournal } from "./journal/task-journal.js";
-import type { RunStatus } from "./run-records.js";
+import { type MadeCall, type RunStatus, runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";
 
 /** A handle to a run: one stored execution of a workflow. Any program can get one with `durableRun(id)`. */
 export interface DurableRun<T = unknown> {
-	/** The id of the run. Calls of one function with the same key have the same id. */
+	/** The id of the run. Calls of one function with the same key have the same id, unless they use `debounce`. */
 	readonly id: string;
 	/**
 	 * Resolves with the result when the run has ended, however long that takes. Rejects with the function's own error.
@@ -44,39 +46,115 @@ export interface DurableRun<T = unknown> {
 	 * Sends a signal to the run's `waitFor` of that name. The signal is buffered until the run waits for it. Returns
 	 * false if the run had already ended.
 	 *
-	 * @throws SKEIN_DURABLE_UNKNOWN, SKEIN_CODEC_UNSENDABLE
+	 * @throws SKEIN_DURABLE_UNKNOWN, SKEIN_CODEC_UNSENDABLE, SKEIN_FUNCTION_OPTIONS
 	 */
-	signal(name: string, value?: unknown): Promise<boolean>;
+	signal(name: string, value?: unknown, options?: SignalOptions): Promise<boolean>;
+	/**
+	 * See `KeyedRun.retry`. Every handle from Skein has this method. It is optional so that a program's own implementations
+	 * of this interface, such as test doubles, need not have it.
+	 */
+	retry?(): Promise<void>;
 }
 
+/** The options of `DurableRun.signal`. */
+export interface SignalOptions {
+	/**
+	 * An idempotency key, such as the id of a payment. The run ignores later signals with the same name and key.
+	 * Default: each signal counts.
+	 */
+	readonly key?: string | number;
+}
+
+/** A handle to a run whose function and key are known, from `durableRun(fn, key)` or `durable.list`. */
+export interface KeyedRun<T = unknown> extends DurableRun<T> {
+	/** The key of the run. */
+	readonly key: string;
+	/** The id of its function. */
+	readonly function: string;
+	/**
+	 * Resumes a failed run with all its retries, wakes a sleeping one, or triggers a schedule once. Finished steps are not
+	 * repeated. Resolves when that is stored.
+	 *
+	 * @throws SKEIN_DURABLE_UNKNOWN if the run is neither failed nor sleeping
+	 */
+	retry(): Promise<void>;
+}
+
+/**
+ * Returns the handle of the run of `fn` with this key. Each method looks the key up, so it also finds a run under an
+ * alias of the function, and the latest run of a debounced key. Those have another id than the handle. If there is no
+ * run, the methods fail with SKEIN_DURABLE_UNKNOWN.
+ *
+ * @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_FUNCTION_OPTIONS
+ * @example await durableRun(sell, order.id).signal("approval", true);
+ */
+export function durableRun<A extends unknown[], R>(
+	fn: Spawnable<A, R>,
+	key: string | number,
+): KeyedRun<Arrived<Awaited<R>>>;
 /**
  * Returns the handle of an existing run by its id. Nothing is sent until one of its methods is called, so an unknown id
  * fails only then, with SKEIN_DURABLE_UNKNOWN.
  */
-export const durableRun = <T = unknown>(id: string): DurableRun<T> => runOf(id, false);
+export function durableRun<T = unknown>(id: string): DurableRun<T>;
+export function durableRun(of: string | Spawnable<never[], unknown>, key?: string | number): DurableRun {
+	if (typeof of !== "function") return runOf(of);
+	return keyedRun(requireFunction(of, "durableRun"), checkKey(key, "key", "durableRun()"));
+}
 
-/** The same for a run that this program has stored, so that nobody needs to look whether there is one. */
-export const storedRun = <T>(id: string): DurableRun<T> => runOf(id, true);
+export function keyedRun<T>(entry: RegisteredFunction, key: string): KeyedRun<T> {
+	const find = async (): Promise<string> => spawnBlocking(durableCalls.findByKey, key, idsOf(entry));
+	return { ...runOf<T>(runId(key, entry.id), { find }), key, function: entry.id };
+}
 
-const runOf = <T>(id: string, isKnown: boolean): DurableRun<T> => ({
-	id,
-	result: () =>
-		OwnWork.apart(async () => {
-			const journal = TaskJournal.find();
-			if (journal !== undefined) return (await journal.resultOf(id)) as T;
-			const end = await spawnBlocking(durableCalls.end, id, isKnown);
-			if (end.status === "completed") return valueBytes.toValue(end.bytes) as T;
-			if (end.status === "failed") throw valueBytes.toValue(end.bytes);
-			throw cancelledRun(id, end.function);
-		}, true),
-	progress: reportsOf(id),
-	journal: async () => journalLines(await spawnBlocking(durableCalls.journal, id)),
-	status: async () => spawnBlocking(durableCalls.status, id),
-	signal: async (name, value) => spawnBlocking(durableCalls.signal, id, name, valueBytes.ofResult(value)),
-	cancel: async () => spawnBlocking(durableCalls.cancel, id),
-});
+/** The id of a function, and its earlier ones. */
+export const idsOf = ({ id, options }: RegisteredFunction): readonly string[] => [id, ...(options.aliases ?? [])];
 
-async function* reportsOf(id: string): AsyncGenerator<unknown, void> {
+interface Target {
+	/** Whether this program has stored the run, so that nobody needs to look whether there is one. */
+	readonly isKnown?: boolean;
+	/** Finds the id of the run that is meant now. */
+	readonly find?: () => Promise<string>;
+	readonly position?: MadeCall["position"] | undefined;
+}
+
+export function runOf<T>(id: string, target: Target = {}): Omit<KeyedRun<T>, "key" | "function"> {
+	const find = target.find ?? (() => id);
+	return {
+		id,
+		result: () => OwnWork.apart(() => resultOf(id, target) as Promise<T>, true),
+		progress: reportsOf(find),
+		journal: async () => journalLines(await spawnBlocking(durableCalls.journal, await find())),
+		status: async () => spawnBlocking(durableCalls.status, await find()),
+		async signal(name, value, options = {}) {
+			if (typeof options !== "object" || options === null)
+				throw refusal("options", "an object such as { key }", options, "signal()");
+			const key = options.key === undefined ? undefined : checkKey(options.key, "key", "signal()");
+			const bytes = valueBytes.ofResult(value);
+			return spawnBlocking(durableCalls.signal, await find(), name, bytes, key);
+		},
+		cancel: async () => spawnBlocking(durableCalls.cancel, await find()),
+		retry: async () => spawnBlocking(durableCalls.retry, await find()),
+	};
+}
+
+async function resultOf(id: string, { isKnown = false, find, position }: Target): Promise<unknown> {
+	const journal = TaskJournal.find();
+	if (journal !== undefined) {
+		if (find === undefined) return journal.resultOf(id, position);
+		// A replay must wait for the same run, even if the key now means another.
+		const found = await journal.call(async (at) => ({ run: await find(), isOwn: false, position: at }), LOOKUP);
+		return journal.resultOf(found.run, found.position);
+	}
+	const run = find === undefined ? id : await find();
+	const end = await spawnBlocking(durableCalls.end, run, isKnown);
+	if (end.status === "completed") return valueBytes.toValue(end.bytes);
+	if (end.status === "failed") throw valueBytes.toValue(end.bytes);
+	throw cancelledRun(run, end.function);
+}
+
+async function* reportsOf(find: () => string | Promise<string>): AsyncGenerator<unknown, void> {
+	const id = await find();
 	for (let last = 0; ; ) {
 		const report = await spawnBlocking(durableCalls.progress, id, last);
 		if (report === undefined) return;

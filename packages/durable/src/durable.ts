@@ -3,8 +3,7 @@
  * runs them ends.
  */
 import { createHash, randomUUID } from "node:crypto";
-import { type Duration, parseDuration, SkeinError } from "@skein/kernel";
-import { nextTick } from "@skein/kernel/next-tick";
+import { SkeinError } from "@skein/kernel";
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
 import {
 	type ArgumentsOf,
@@ -15,65 +14,22 @@ import {
 	spawnBlocking,
 } from "@skein/runtime/seam";
 import { durableCalls } from "./durable-calls.js";
-import { type DurableRun, storedRun } from "./durable-run.js";
+import { list } from "./durable-list.js";
+import { checkOptions, type DurableOptions, refusal } from "./durable-options.js";
+import { type DurableRun, keyedRun, runOf } from "./durable-run.js";
 import { OwnWork } from "./journal/own-work.js";
 import { TaskJournal } from "./journal/task-journal.js";
-import type { CronRule, LimitRule, RunHead } from "./run-records.js";
-import { runId } from "./run-records.js";
+import { type MadeCall, type RunHead, runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";
-
-/** The greatest limit. The server has a record of that many starts, which each start replaces. */
-const MAX_LIMITED_STARTS = 1_000;
-
-/** The options of `durable`: idempotency key, retries, delay, priority, limits and schedule. */
-export interface DurableOptions {
-	/**
-	 * An idempotency key, such as the id of an order. While the run is retained (`durable.keep`), another call with the
-	 * same key returns that run and starts no new one. Default: a new key for each call.
-	 */
-	readonly key?: string | number;
-	/**
-	 * How often the run is retried after the function throws, with exponential backoff from 1 s to 5 minutes. Default: 0.
-	 */
-	readonly retries?: number;
-	/** The minimum time before the run starts. Default: none. */
-	readonly delay?: Duration;
-	/** Runs with a higher priority start first. Those with a negative one start only when no others wait. Default: 0. */
-	readonly priority?: number;
-	/** A concurrency or rate limit that all runs with the same `limit.key` share. Default: none. */
-	readonly limit?: DurableLimit;
-	/**
-	 * Creates a schedule instead of a single run. The five fields are minute, hour, day of month, month and day of week:
-	 * `"0 9 * * mon-fri"`. Creating the same schedule again changes nothing. A different expression replaces the schedule
-	 * with the same key, or with the same function and arguments.
-	 */
-	readonly cron?: string;
-	/** The time zone of `cron`, such as `"Europe/Berlin"`. Default `"UTC"`. */
-	readonly timeZone?: string;
-	/**
-	 * What to do about scheduled times at which no node was running: one run for all of them, or none. Default: `"run"`.
-	 */
-	readonly missed?: "run" | "skip";
-}
-
-/** A concurrency and rate limit for a group of runs. Give all runs of the group the same limit. */
-export interface DurableLimit {
-	/** What the runs have in common, such as the id of a customer. */
-	readonly key: string | number;
-	/** How many of them may run at the same time. Default: any number. */
-	readonly concurrency?: number;
-	/** How many of them may start within `per`, up to 1000. Default: any number. */
-	readonly rate?: number;
-	/** The window of `rate`. Default: 1 s. */
-	readonly per?: Duration;
-}
+import { type DurableTransaction, storeInTransaction } from "./user-transaction.js";
 
 /** Starts workflows with the options that were given to `durable`. */
 export interface DurableSpawns {
 	/**
 	 * Stores a call of `fn`, which must be declared `idempotent`. Resolves with its run as soon as it is stored.
 	 * @throws SKEIN_DURABLE_NOT_IDEMPOTENT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL,
-	 * SKEIN_CODEC_UNSENDABLE, SKEIN_TRANSPORT_UNREACHABLE if the server cannot be reached for a minute
+	 * SKEIN_CODEC_UNSENDABLE, SKEIN_TRANSPORT_UNREACHABLE if the server cannot be reached for a minute.
+	 * With `transaction`: SKEIN_FUNCTION_OPTIONS, and the errors of its client
 	 */
 	spawnFn<A extends unknown[], R>(
 		fn: Spawnable<A, R> & GivesValue<R>,
@@ -104,7 +60,10 @@ export interface DurableSpawns {
  * ```
  */
 export function durable(options: DurableOptions = {}): DurableSpawns {
-	const { retries, delay, cron, priority, limit } = checked(options);
+	const { retries, cron, priority, limit, ...storeOptions } = checkOptions(options);
+	const { transaction } = options;
+	/** Whether the same call would store another run later. */
+	const mayRepeat = storeOptions.reuse !== undefined || storeOptions.isDebounced === true;
 	return {
 		spawnFn: (fn, ...args) =>
 			OwnWork.apart(async () => {
@@ -113,22 +72,42 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 				const fetched = fetchInside(args);
 				const bytes = valueBytes.ofArguments(fetched === undefined ? args : await fetched);
 				const journal = TaskJournal.find();
-				if (journal === undefined) return storedRun(await store(entry, bytes));
-				const isOwn = options.key === undefined && cron === undefined && delay === 0;
-				const { run } = await journal.call(async (position) => {
+				if (transaction !== undefined) {
+					if (journal?.isInStep === false) throw outsideStep();
+					// The journal must not have this call: after a rollback, the step has to make it again.
+					return storeIn(transaction, entry, bytes);
+				}
+				if (journal === undefined) return runOf(await store(entry, bytes), { isKnown: true });
+				const isOwn = options.key === undefined && cron === undefined && storeOptions.delay === 0;
+				const { run, position } = await journal.call(async (position): Promise<MadeCall> => {
 					const parent = { run: journal.run, key: `${entry.id} ${position} of ${journal.run}` };
-					return { run: await store(entry, bytes, parent), isOwn };
+					return { run: await store(entry, bytes, parent), isOwn, ...(mayRepeat ? { position } : {}) };
 				});
-				return storedRun(run);
+				return runOf(run, { isKnown: true, position });
 			}),
 	};
 
-	/** @param parent the run that makes the call, and the key that the call has there */
-	async function store(
+	async function store(entry: RegisteredFunction, bytes: Uint8Array, parent?: Parent): Promise<string> {
+		return spawnBlocking(durableCalls.store, ...describe(entry, bytes, parent));
+	}
+
+	async function storeIn<T>(
+		open: DurableTransaction,
 		entry: RegisteredFunction,
 		bytes: Uint8Array,
-		parent?: { readonly run: string; readonly key: string },
-	): Promise<string> {
+	): Promise<DurableRun<T>> {
+		const run = describe(entry, bytes);
+		await storeInTransaction(open, await spawnBlocking(durableCalls.addStatement, ...run));
+		const [id, { key, hasOwnKey }] = run;
+		// Only the commit decides whether a run under an earlier id of the function has the key.
+		return hasOwnKey ? runOf(id) : keyedRun(entry, key);
+	}
+
+	function describe(
+		entry: RegisteredFunction,
+		bytes: Uint8Array,
+		parent?: Parent,
+	): Parameters<typeof durableCalls.store> {
 		const key = String(options.key ?? (cron === undefined ? (parent?.key ?? randomUUID()) : nameOf(entry, bytes)));
 		const head: RunHead = {
 			function: entry.id,
@@ -141,10 +120,17 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 			...(limit === undefined ? {} : { limit }),
 			...(cron === undefined ? {} : { cron }),
 			...(parent === undefined ? {} : { parent: parent.run }),
+			...(parent !== undefined && mayRepeat ? { call: parent.key } : {}),
 		};
 		const { aliases = [] } = entry.options;
-		return spawnBlocking(durableCalls.store, runId(key, entry.id), head, bytes, { delay, aliases });
+		return [runId(key, entry.id), head, bytes, { ...storeOptions, aliases }];
 	}
+}
+
+/** The run that makes a call, and the key that the call has there. */
+interface Parent {
+	readonly run: string;
+	readonly key: string;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: any parameter list is inferred here
@@ -162,66 +148,26 @@ type CheckedCalls<L extends readonly AnyCall[]> = {
  */
 async function many<const L extends readonly AnyCall[]>(
 	calls: L & CheckedCalls<L>,
-	options: Omit<DurableOptions, "key" | "cron" | "timeZone" | "missed"> = {},
+	options: Omit<DurableOptions, "key" | "reuse" | "debounce" | "cron" | "timeZone" | "missed" | "overlap"> = {},
 ): Promise<{ readonly [I in keyof L]: DurableRun<Arrived<Awaited<ReturnType<L[I][0]>>>> }> {
 	if ("key" in options || "cron" in options)
 		throw refusal("key or cron", "omitted when several calls are started together", "set");
 	const spawns = durable(options);
+	if (options.transaction !== undefined) {
+		// One by one: a statement that was sent after an error might follow the rollback, and be stored by itself.
+		const runs: DurableRun[] = [];
+		for (const [fn, ...args] of calls) runs.push(await spawns.spawnFn(fn, ...args));
+		return runs as never;
+	}
 	// Requests that are made in one turn are sent and stored together.
 	return Promise.all(calls.map(([fn, ...args]) => spawns.spawnFn(fn, ...args))) as never;
 }
 durable.many = many;
+durable.list = list;
 
 /** When a program starts again, it creates its schedules again. With this name they are the same ones. */
 const nameOf = ({ id }: RegisteredFunction, args: Uint8Array): string =>
 	`${id} ${createHash("sha256").update(args).digest("hex").slice(0, 8)}`;
-
-interface CheckedOptions {
-	readonly retries: number;
-	/** Milliseconds. */
-	readonly delay: number;
-	readonly cron: CronRule | undefined;
-	readonly priority: number;
-	readonly limit: LimitRule | undefined;
-}
-
-function checked(options: DurableOptions): CheckedOptions {
-	const { key, retries = 0, delay = 0, cron, timeZone = "UTC", missed = "run", priority = 0, limit } = options;
-	if (key !== undefined && !isKey(key)) throw refusal("key", "a non-empty string or a number", key);
-	if (!Number.isInteger(retries) || retries < 0) throw refusal("retries", "a whole number of 0 or more", retries);
-	if (!Number.isSafeInteger(priority)) throw refusal("priority", "a whole number", priority);
-	if (missed !== "run" && missed !== "skip") throw refusal("missed", '"run" or "skip"', missed);
-	const known = {
-		retries,
-		delay: parseDuration(delay, "durable(): delay"),
-		priority,
-		limit: limit && checkedLimit(limit),
-	};
-	if (cron === undefined) return { ...known, cron };
-	if (known.delay > 0) throw refusal("delay", "omitted when cron is set", delay);
-	nextTick(cron, timeZone, 0);
-	return { ...known, cron: { expression: cron, timeZone, missed } };
-}
-
-const isKey = (key: unknown): boolean =>
-	typeof key === "number" ? Number.isFinite(key) : typeof key === "string" && key !== "";
-
-function checkedLimit({ key, concurrency, rate, per = "1s" }: DurableLimit): LimitRule {
-	const isCount = (count: number | undefined, most: number): boolean =>
-		count === undefined || (Number.isInteger(count) && count >= 1 && count <= most);
-	if (!isKey(key)) throw refusal("limit.key", "a non-empty string or a number", key);
-	if (!isCount(concurrency, MAX_LIMITED_STARTS))
-		throw refusal("limit.concurrency", `from 1 to ${MAX_LIMITED_STARTS}`, concurrency);
-	if (!isCount(rate, MAX_LIMITED_STARTS)) throw refusal("limit.rate", `from 1 to ${MAX_LIMITED_STARTS}`, rate);
-	if (concurrency === undefined && rate === undefined)
-		throw refusal("limit", "an object with concurrency or rate", "one without either");
-	return {
-		key: String(key),
-		per: parseDuration(per, "durable(): limit.per"),
-		...(concurrency === undefined ? {} : { concurrency }),
-		...(rate === undefined ? {} : { rate }),
-	};
-}
 
 function requireIdempotent(entry: RegisteredFunction): RegisteredFunction {
 	if (entry.options.idempotent === true) return entry;
@@ -232,7 +178,9 @@ function requireIdempotent(entry: RegisteredFunction): RegisteredFunction {
 	);
 }
 
-const refusal = (option: string, wanted: string, value: unknown): SkeinError =>
-	new SkeinError("SKEIN_FUNCTION_OPTIONS", `durable(): ${option} must be ${wanted}, not ${String(value)}`, {
-		details: { option },
-	});
+const outsideStep = (): SkeinError =>
+	new SkeinError(
+		"SKEIN_FUNCTION_OPTIONS",
+		"durable(): a workflow can use `transaction` only in a step, because a replay would repeat the transaction; move all of it into a step",
+		{ details: { option: "transaction" } },
+	);

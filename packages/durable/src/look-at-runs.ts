@@ -1,7 +1,8 @@
 /** Lets people look at the runs in the store, cancel them and retry them, as `skein durable` does. */
 import { createHash, timingSafeEqual } from "node:crypto";
-import { currentService, distributed, type NodeService } from "@skein/runtime/seam";
+import { currentCaller, currentService, distributed, type NodeService } from "@skein/runtime/seam";
 import { linkStep } from "./journal/stored-journal.js";
+import { retryFor } from "./run-access.js";
 import { checkedId, lastError, requireRun, runsWith } from "./run-lists.js";
 import { isRunId, type RunError, type RunStatus } from "./run-records.js";
 import type { FoundRun, QueueCounts, RunStore } from "./run-store.js";
@@ -70,7 +71,8 @@ function viewOf(run: FoundRun): RunView {
 export const changeRun = distributed(
 	{ id: "skein/durable/change", ...service },
 	async (id: string, how: "retry" | "cancel"): Promise<void> => {
-		await ask<unknown>((store) => (how === "retry" ? store.retry(checkedId(id)) : store.cancel(checkedId(id))));
+		const caller = currentCaller();
+		await ask<unknown>((store) => (how === "retry" ? retryFor(caller, store, id) : store.cancel(checkedId(id))));
 	},
 );
 

@@ -38,5 +38,6 @@ export async function* runsWith(
 	}
 }
 
-/** Why no node runs it, or else the error of its last attempt. */
-export const lastError = ({ problem, errors }: FoundRun): string | undefined => problem ?? errors?.at(-1)?.message;
+/** Why no node runs it, or else the error of its last attempt. Undefined if it has completed or was cancelled. */
+export const lastError = ({ status, problem, errors }: FoundRun): string | undefined =>
+	status === "completed" || status === "cancelled" ? undefined : (problem ?? errors?.at(-1)?.message);

@@ -13,6 +13,8 @@ export interface MadeCall {
 	readonly run: string;
 	/** Whether it ends with the run: it has no key, delay or schedule of its own. */
 	readonly isOwn: boolean;
+	/** Set if the id can mean another run at another call. Then the journal has a result for each call. */
+	readonly position?: number | string;
 }
 
 /** A run that must still happen. Its arguments follow this record. */

@@ -5,6 +5,7 @@ export {
 	type JournalEntry,
 	type JournalLine,
 	journalLines,
+	LOOKUP,
 	linkStep,
 	splitEntries,
 } from "./journal/stored-journal.js";

@@ -37,6 +37,7 @@ export const serviceFunctions = {
 			"skein/durable",
 			"store end has-any-ended progress status cancel change signal signals",
 			"journal function-of has-link open-journal add-entry rest",
+			"add-statement find-by-key list retry",
 		),
 		"$skein/runs",
 	],

@@ -53,6 +53,12 @@ export interface Parked {
 /** The name of the step that makes the link of a signal. */
 export const linkStep = (signal: string): string => `link of the signal ${signal}`;
 
+/** The start of the name of a `call` entry that has started no run, but has found one by its key. */
+export const LOOKUP = "lookup ";
+
+/** The id of the run whose end a `run` entry has. Its name may also have the position of a call. */
+export const awaitedRun = ({ name }: Pick<NewEntry, "name">): string => String(name).split(" ")[0]!;
+
 /** What the next attempt gets, and what it does not get, because it tries that again. */
 export function splitEntries(entries: readonly JournalEntry[]): Readonly<Record<"kept" | "again", JournalEntry[]>> {
 	const numbers = new Set(
@@ -102,6 +108,10 @@ export const journalLines = (entries: readonly JournalEntry[]): readonly Journal
 	entries.flatMap(({ group, name, since = "", failed, bytes }) => {
 		if (!SHOWN.has(group)) return [];
 		const value = valueBytes.toValue(bytes);
-		const line = { at: since, what: group as JournalLine["what"], name: String(name) };
+		const line = {
+			at: since,
+			what: group as JournalLine["what"],
+			name: group === "run" ? awaitedRun({ name }) : String(name),
+		};
 		return [{ ...line, ...(failed === true ? { error: value } : value === undefined ? {} : { value }) }];
 	});

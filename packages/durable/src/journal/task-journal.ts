@@ -4,10 +4,9 @@ import { randomUUID } from "node:crypto";
 import { isSkeinError, realDate, SkeinError, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
-import type { MadeCall } from "../run-control.js";
-import type { Signal } from "../run-messages.js";
-import type { EndHead } from "../run-records.js";
-import { readRecord, valueBytes } from "../stored-record.js";
+import type { MadeCall } from "../run-records.js";
+import type { Signal } from "../run-store.js";
+import { valueBytes } from "../stored-record.js";
 import { OwnWork } from "./own-work.js";
 import { RunJournal } from "./run-journal.js";
 import { stepWatch } from "./step-watch.js";
@@ -42,7 +41,8 @@ export class TaskJournal {
 	readonly #signals: { readonly name: string; readonly wait: string }[] = [];
 	readonly #runs = new Map<string, Promise<unknown>>();
 	readonly #links = new Map<string, Promise<unknown>>();
-	readonly #openRuns = new Set<string>();
+	/** The runs whose end is awaited, by the name of its entry. */
+	readonly #openRuns = new Map<string, string>();
 	/** Signals that nobody has waited for yet, by number. */
 	readonly #heard = new Map<number, Signal>();
 	#lastSignal = 0;
@@ -67,7 +67,7 @@ export class TaskJournal {
 			lose: () => task.fail(sleeps(run, "replaced")),
 			fail: (error) => task.fail(error),
 			own: ownWorks.get(task),
-			isInStep: () => stepCode.getStore()?.journal === this,
+			isInStep: () => this.isInStep,
 			replay: stepWatch.replay,
 		});
 		task.ending = async (hasFailed, error) => {
@@ -86,6 +86,11 @@ export class TaskJournal {
 			journals.set(task, journal);
 		}
 		return journal;
+	}
+
+	/** Whether the running code belongs to a step. */
+	get isInStep(): boolean {
+		return stepCode.getStore()?.journal === this;
 	}
 
 	/** @param retries how often `body` makes its work again after an error */
@@ -133,19 +138,26 @@ export class TaskJournal {
 		return secret;
 	}
 
-	/** The result of another run. */
-	resultOf(run: string): Promise<unknown> {
-		let result = this.#runs.get(run);
+	/**
+	 * The result of another run.
+	 * @param position that of the call which has given the id, if the id can mean another run at another call
+	 */
+	resultOf(run: string, position?: number | string): Promise<unknown> {
+		const name = position === undefined ? run : `${run} ${position}`;
+		let result = this.#runs.get(name);
 		if (result === undefined) {
-			result = this.#journal.ask("run", run, () => void this.#awaitRun(run));
-			this.#runs.set(run, result);
+			result = this.#journal.ask("run", name, () => void this.#awaitRun(run, name));
+			this.#runs.set(name, result);
 		}
 		return result;
 	}
 
-	/** Makes a durable call, which is the same one in each attempt. */
-	async call(store: (position: number | string) => Promise<MadeCall>): Promise<MadeCall> {
-		const position = this.#next("call");
+	/**
+	 * Makes a durable call, which is the same one in each attempt.
+	 * @param prefix calls with it are counted by themselves
+	 */
+	async call(store: (position: number | string) => Promise<MadeCall>, prefix?: string): Promise<MadeCall> {
+		const position = prefix === undefined ? this.#next("call") : prefix + this.#next(prefix);
 		const body = (): Promise<MadeCall> => store(position);
 		return (await this.#journal.ask(
 			"call",
@@ -161,28 +173,28 @@ export class TaskJournal {
 		stepWatch.stored?.(name);
 	}
 
-	async #awaitRun(run: string): Promise<void> {
-		this.#openRuns.add(run);
+	async #awaitRun(run: string, name: string): Promise<void> {
+		this.#openRuns.set(name, run);
 		let entry: NewEntry;
 		try {
-			const { head, body } = readRecord<EndHead>(await spawnBlocking(durableCalls.end, run, false));
-			if (head.status === "cancelled") throw cancelledRun(run, head.function);
-			entry = { group: "run", name: run, bytes: body, ...(head.status === "failed" ? { failed: true } : {}) };
+			const end = await spawnBlocking(durableCalls.end, run, false);
+			if (end.status === "cancelled") throw cancelledRun(run, end.function);
+			entry = { group: "run", name, bytes: end.bytes, ...(end.status === "failed" ? { failed: true } : {}) };
 		} catch (error) {
 			// The node stops, or this task was parked.
 			if (this.#task.isOver || !isSkeinError(error)) {
 				this.#hasReadFailed = true;
 				return;
 			}
-			entry = { group: "run", name: run, failed: true, bytes: valueBytes.ofError(error) };
+			entry = { group: "run", name, failed: true, bytes: valueBytes.ofError(error) };
 		}
-		this.#openRuns.delete(run);
+		this.#openRuns.delete(name);
 		await this.#journal.store(entry);
 	}
 
 	async #hasOpenRunEnded(): Promise<boolean> {
 		if (this.#openRuns.size === 0 || this.#hasReadFailed || this.#task.isOver) return false;
-		const ask = () => spawnBlocking(durableCalls.hasAnyEnded, [...this.#openRuns]);
+		const ask = () => spawnBlocking(durableCalls.hasAnyEnded, [...this.#openRuns.values()]);
 		const outcome = await this.#task.enter(ask).outcome();
 		// After a failure the run is parked, and its node asks the store again.
 		return outcome.status === "ok" && outcome.value;
@@ -266,7 +278,7 @@ export class TaskJournal {
 		return sleeps(this.run, "waits", {
 			until: times.length === 0 ? undefined : Math.min(...times),
 			signal: this.#signals.length === 0 ? undefined : this.#lastSignal,
-			runs: [...this.#openRuns],
+			runs: [...this.#openRuns.values()],
 		});
 	}
 }

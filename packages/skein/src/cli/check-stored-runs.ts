@@ -2,7 +2,15 @@
  * For `skein check --durable`: finds the stored calls that the functions of the project can no longer run, because the arguments
  * do not fit, or no longer continue, because the code asks for other steps than the run has.
  */
-import { findOrder, hasRuns, type JournalEntry, type RunStore, runsWith, splitEntries } from "@skein/durable/service";
+import {
+	findOrder,
+	hasRuns,
+	type JournalEntry,
+	LOOKUP,
+	type RunStore,
+	runsWith,
+	splitEntries,
+} from "@skein/durable/service";
 import {
 	type GeneratedTypes,
 	generateTypes,
@@ -88,7 +96,8 @@ const GROUPS: ReadonlySet<string> = new Set<WorkflowAsk["group"]>(["step", "sign
  * Says why the function cannot continue what the run has stored. Returns undefined if its source shows no reason.
  */
 function findChange({ asks }: Workflow, journal: readonly JournalEntry[]): string | undefined {
-	const all = splitEntries(journal).kept.filter(({ group }) => GROUPS.has(group));
+	const isLookup = ({ group, name }: JournalEntry): boolean => group === "call" && String(name).startsWith(LOOKUP);
+	const all = splitEntries(journal).kept.filter((entry) => GROUPS.has(entry.group) && !isLookup(entry));
 	// The run continues without the others.
 	const stored = all.filter(findOrder(journal));
 	const fits = (ask: WorkflowAsk, { group, name }: JournalEntry): boolean =>

@@ -28,9 +28,9 @@ export async function chosenRuns(store: RunStore, { all, limit, filters }: Choic
 	const most = Object.values(filters).some((one) => one !== undefined) ? Number.POSITIVE_INFINITY : limit;
 	const isWanted = (status: Kind[number]): boolean =>
 		filters.status === undefined || filters.status === (status === "dismissed" ? "failed" : status);
-	const matches = ({ key, function: name, errors = [], problem = "" }: FoundRun): boolean =>
-		name === (filters.function ?? name) &&
-		`${key}\n${problem}\n${errors.at(-1)?.message ?? ""}`.includes(filters.search ?? "");
+	const matches = (run: FoundRun): boolean =>
+		run.function === (filters.function ?? run.function) &&
+		`${run.key}\n${run.problem ?? ""}\n${run.errors?.at(-1)?.message ?? ""}`.includes(filters.search ?? "");
 	const found = new Map<string, FoundRun>();
 	for (const kind of all ? [...LISTED, FINISHED] : LISTED) {
 		const runs: FoundRun[] = [];

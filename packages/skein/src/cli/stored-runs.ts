@@ -67,7 +67,7 @@ export function rowOf(run: FoundRun): Record<string, string> {
 		since,
 		due: (isFinished ? undefined : dueOf(run)) ?? "",
 		failures: String(isFinished ? 0 : failures),
-		error: truncate((isFinished ? undefined : lastError(run)) ?? "", 300),
+		error: truncate(lastError(run) ?? "", 300),
 	};
 }
 

@@ -1,0 +1,155 @@
+/** The options of `durable`, and their checks. */
+import { type Duration, parseDuration, SkeinError } from "@skein/kernel";
+import { nextTick } from "@skein/kernel/next-tick";
+import type { CronRule, LimitRule } from "./run-records.js";
+import type { NewRun } from "./run-store.js";
+import { checkTransaction, type DurableTransaction } from "./user-transaction.js";
+
+/** The greatest limit. The server has a record of that many starts, which each start replaces. */
+const MAX_LIMITED_STARTS = 1_000;
+
+/** The options of `durable`: idempotency key, retries, delay, priority, limits, schedule and transaction. */
+export interface DurableOptions {
+	/**
+	 * An idempotency key, such as the id of an order. While the run is retained (`durable.keep`), another call with the
+	 * same key returns that run and starts no new one. Default: a new key for each call.
+	 */
+	readonly key?: string | number;
+	/**
+	 * Frees `key` for a new run once its run has ended (`"after-end"`), or has failed or was cancelled
+	 * (`"after-failure"`). The new run has the same id, and replaces the earlier one with its result and journal.
+	 * Default: the key is taken until `durable.keep` after the end.
+	 */
+	readonly reuse?: "after-end" | "after-failure";
+	/**
+	 * Starts the run only when no call with the same `key` has come for this long, with the arguments of the last one.
+	 * A call after that gets a new run with another id. Default: none.
+	 */
+	readonly debounce?: Duration;
+	/**
+	 * How often the run is retried after the function throws, with exponential backoff from 1 s to 5 minutes. Default: 0.
+	 */
+	readonly retries?: number;
+	/** The minimum time before the run starts. Default: none. */
+	readonly delay?: Duration;
+	/** Runs with a higher priority start first. Those with a negative one start only when no others wait. Default: 0. */
+	readonly priority?: number;
+	/** A concurrency or rate limit that all runs with the same `limit.key` share. Default: none. */
+	readonly limit?: DurableLimit;
+	/**
+	 * Creates a schedule instead of a single run. The five fields are minute, hour, day of month, month and day of week:
+	 * `"0 9 * * mon-fri"`. Creating the same schedule again changes nothing. A different expression replaces the schedule
+	 * with the same key, or with the same function and arguments.
+	 */
+	readonly cron?: string;
+	/** The time zone of `cron`, such as `"Europe/Berlin"`. Default `"UTC"`. */
+	readonly timeZone?: string;
+	/**
+	 * What to do about scheduled times at which no node was running: one run for all of them, or none. Default: `"run"`.
+	 */
+	readonly missed?: "run" | "skip";
+	/**
+	 * What a schedule does at a time at which its previous run has not ended: it omits that time (`"skip"`), or starts
+	 * the run after that end (`"queue"`). Default: the runs overlap.
+	 */
+	readonly overlap?: "skip" | "queue";
+	/**
+	 * Stores the run if and only if this transaction commits. It must be in the PostgreSQL database of `durable.store`.
+	 * Await `spawnFn` before the commit, and use the handle only after it. In a workflow, it is allowed only in a step.
+	 * It cannot be combined with `debounce`. Default: none.
+	 */
+	readonly transaction?: DurableTransaction;
+}
+
+/** A concurrency and rate limit for a group of runs. Give all runs of the group the same limit. */
+export interface DurableLimit {
+	/** What the runs have in common, such as the id of a customer. */
+	readonly key: string | number;
+	/** How many of them may run at the same time. Default: any number. */
+	readonly concurrency?: number;
+	/** How many of them may start within `per`, up to 1000. Default: any number. */
+	readonly rate?: number;
+	/** The window of `rate`. Default: 1 s. */
+	readonly per?: Duration;
+}
+
+export interface CheckedOptions extends Pick<NewRun, "reuse" | "isDebounced"> {
+	readonly retries: number;
+	/** Milliseconds. */
+	readonly delay: number;
+	readonly cron: CronRule | undefined;
+	readonly priority: number;
+	readonly limit: LimitRule | undefined;
+}
+
+/** @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID */
+export function checkOptions(options: DurableOptions): CheckedOptions {
+	const { key, retries = 0, delay = 0, cron, timeZone = "UTC", missed = "run", priority = 0, limit } = options;
+	const { overlap, transaction } = options;
+	if (key !== undefined) checkKey(key, "key");
+	if (!Number.isInteger(retries) || retries < 0) throw refusal("retries", "a whole number of 0 or more", retries);
+	if (!Number.isSafeInteger(priority)) throw refusal("priority", "a whole number", priority);
+	if (missed !== "run" && missed !== "skip") throw refusal("missed", '"run" or "skip"', missed);
+	if (overlap !== undefined && overlap !== "skip" && overlap !== "queue")
+		throw refusal("overlap", '"skip" or "queue"', overlap);
+	if (overlap !== undefined && cron === undefined) throw refusal("overlap", "omitted unless cron is set", overlap);
+	if (transaction !== undefined) checkTransaction(transaction);
+	const known = {
+		retries,
+		delay: parseDuration(delay, "durable(): delay"),
+		priority,
+		limit: limit && checkedLimit(limit),
+		...checkedKeyRule(options),
+	};
+	if (cron === undefined) return { ...known, cron };
+	if (known.delay > 0) throw refusal("delay", "omitted when cron is set", delay);
+	nextTick(cron, timeZone, 0);
+	return { ...known, cron: { expression: cron, timeZone, missed, ...(overlap === undefined ? {} : { overlap }) } };
+}
+
+/**
+ * Returns the key as it is stored.
+ * @throws SKEIN_FUNCTION_OPTIONS
+ */
+export function checkKey(key: unknown, option: string, asked?: string): string {
+	if (typeof key === "number" ? Number.isFinite(key) : typeof key === "string" && key !== "") return String(key);
+	throw refusal(option, "a non-empty string or a number", key, asked);
+}
+
+function checkedKeyRule(options: DurableOptions): Partial<Pick<NewRun, "reuse" | "isDebounced" | "delay">> {
+	const { key, cron, reuse, debounce } = options;
+	if (reuse === undefined && debounce === undefined) return {};
+	const [option, value] = debounce === undefined ? ["reuse", reuse] : ["debounce", debounce];
+	if (key === undefined) throw refusal(option, "omitted unless key is set", value);
+	if (cron !== undefined) throw refusal(option, "omitted when cron is set", value);
+	if (debounce === undefined) {
+		if (reuse === "after-end" || reuse === "after-failure") return { reuse };
+		throw refusal("reuse", '"after-end" or "after-failure"', reuse);
+	}
+	for (const other of ["reuse", "delay", "transaction"] as const)
+		if (options[other] !== undefined) throw refusal("debounce", `omitted when ${other} is set`, debounce);
+	return { isDebounced: true, delay: parseDuration(debounce, "durable(): debounce") };
+}
+
+function checkedLimit({ key, concurrency, rate, per = "1s" }: DurableLimit): LimitRule {
+	const isCount = (count: number | undefined, most: number): boolean =>
+		count === undefined || (Number.isInteger(count) && count >= 1 && count <= most);
+	checkKey(key, "limit.key");
+	if (!isCount(concurrency, MAX_LIMITED_STARTS))
+		throw refusal("limit.concurrency", `from 1 to ${MAX_LIMITED_STARTS}`, concurrency);
+	if (!isCount(rate, MAX_LIMITED_STARTS)) throw refusal("limit.rate", `from 1 to ${MAX_LIMITED_STARTS}`, rate);
+	if (concurrency === undefined && rate === undefined)
+		throw refusal("limit", "an object with concurrency or rate", "one without either");
+	return {
+		key: String(key),
+		per: parseDuration(per, "durable(): limit.per"),
+		...(concurrency === undefined ? {} : { concurrency }),
+		...(rate === undefined ? {} : { rate }),
+	};
+}
+
+/** @param asked the function that has got the value */
+export const refusal = (option: string, wanted: string, value: unknown, asked = "durable()"): SkeinError =>
+	new SkeinError("SKEIN_FUNCTION_OPTIONS", `${asked}: ${option} must be ${wanted}, not ${String(value)}`, {
+		details: { option },
+	});
