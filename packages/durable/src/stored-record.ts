@@ -3,7 +3,7 @@
  * encoding.
  *
  * Version 2 has its value in the server's object store. Version 3 belongs to a run whose journal has more than the results of
- * steps. Records of later versions are refused, so that an older node leaves them to others.
+ * steps. Version 4 is for what 0.3.0 would handle wrongly. Records of later versions are refused, so that an older node leaves them to others.
  */
 
 import {
@@ -16,7 +16,7 @@ import {
 } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 
-const RECORD_VERSION = 3;
+const RECORD_VERSION = 4;
 
 const LINE_END = 10;
 const TEXT = new TextDecoder();
@@ -28,16 +28,20 @@ export interface StoredRecord<Head> {
 }
 
 export function writeRecord(head: object, body: Uint8Array): Uint8Array {
-	// Every release reads version 1, so only records that 0.2.0 would misread have another one.
-	const version = "group" in head || "hasJournal" in head ? 3 : "value" in head ? 2 : 1;
-	return Buffer.concat([Buffer.from(`${JSON.stringify({ version, ...head })}\n`), body]);
+	return Buffer.concat([Buffer.from(`${JSON.stringify({ version: versionOf(head), ...head })}\n`), body]);
+}
+
+/** The lowest version whose readers handle the record correctly. */
+function versionOf(head: { readonly cron?: { readonly overlap?: string } }): number {
+	if ("isReused" in head || "hasLargeEntries" in head || "entryValue" in head || head.cron?.overlap !== undefined) return 4;
+	return "group" in head || "hasJournal" in head ? 3 : "value" in head ? 2 : 1;
 }
 
 /** @throws SKEIN_DURABLE_FORMAT */
 export function readRecord<Head>(bytes: Uint8Array): StoredRecord<Head> {
 	const end = bytes.indexOf(LINE_END);
 	const { version, ...head } = parse(TEXT.decode(bytes.subarray(0, Math.max(0, end))));
-	if (version === 1 || version === 2 || version === RECORD_VERSION)
+	if (version === 1 || version === 2 || version === 3 || version === RECORD_VERSION)
 		return { head: head as Head, body: bytes.subarray(end + 1) };
 	const what = version === undefined ? "data that is not a record" : `a record of version ${String(version)}`;
 	throw new SkeinError(

@@ -17,11 +17,10 @@ interface Wait {
 	readonly reject: (error: unknown) => void;
 }
 
-/** What a `RunQueue` has for this. */
-interface EndSource {
+export interface EndSource {
 	readonly closed: Promise<unknown>;
-	find(stream: "ends", id: string): Promise<{ readonly bytes: Uint8Array } | undefined>;
-	hear(stream: "ends", id: string, timeout: number): { first: Promise<Uint8Array | undefined>; stop(): void };
+	find(id: string): Promise<{ readonly bytes: Uint8Array } | undefined>;
+	hear(id: string, timeout: number): { first: Promise<Uint8Array | undefined>; stop(): void };
 	hearEnds(tell: (id: string, end: Uint8Array) => void): () => void;
 }
 
@@ -63,7 +62,7 @@ export class EndedRuns {
 			};
 		});
 		if (this.#waits.size > MANY) this.#stop ??= this.#source.hearEnds((ended, end) => this.#tell(ended, end));
-		const heard = this.#stop === undefined ? this.#source.hear("ends", id, timeout) : undefined;
+		const heard = this.#stop === undefined ? this.#source.hear(id, timeout) : undefined;
 		heard?.first.then((end) => end && this.#tell(id, end)).catch((error: unknown) => this.#fail(id, error));
 		const timer = clock.schedule(timeout, give);
 		signal?.addEventListener("abort", give, { once: true });
@@ -93,7 +92,7 @@ export class EndedRuns {
 			this.#unseen.delete(id);
 			if (!this.#waits.has(id)) continue;
 			try {
-				const found = await this.#source.find("ends", id);
+				const found = await this.#source.find(id);
 				if (found !== undefined) this.#tell(id, found.bytes);
 			} catch (error) {
 				this.#fail(id, error);

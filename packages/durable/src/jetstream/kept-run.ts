@@ -4,14 +4,14 @@
  *
  * K1  short arguments are stored when an attempt begins, so a run without a journal needs no further request.
  */
-import { type JournalEntry, storedJournal } from "./journal/stored-journal.js";
+import type { JournalEntry } from "../journal/stored-journal.js";
+import { NOTHING } from "./streams.js";
 import { largeValues } from "./large-values.js";
 import type { RunQueue } from "./run-queue.js";
-import { readRecord, valueBytes, writeRecord } from "./stored-record.js";
+import { readRecord, valueBytes, writeRecord } from "../stored-record.js";
 
 /** In bytes. */
 const SHORT = 1_024;
-const NOTHING = new Uint8Array();
 
 export interface Attempt {
 	readonly node: string;
@@ -24,7 +24,15 @@ export interface KeptRun extends Omit<Attempt, "node"> {
 	readonly journal: readonly JournalEntry[];
 }
 
-interface BegunHead {
+/** The record in `runs` for which an attempt has begun. Nodes of 0.3.0 do not store this. */
+export interface Turn {
+	readonly record: number;
+	/** How many attempts have begun for that record, including this one. */
+	readonly times: number;
+}
+
+export interface BegunHead extends Partial<Turn> {
+	/** Empty if the record only keeps attempts from beginning, and from storing anything. */
 	readonly node: string;
 	readonly attempt?: number;
 	/** What follows this record. Absent if nothing does. */
@@ -35,16 +43,23 @@ interface BegunHead {
 
 export const keptRun = {
 	/** The record that says that an attempt begins. */
-	begun: ({ node, attempt, args }: Attempt): Uint8Array =>
-		args.length > SHORT ? writeRecord({ node }, NOTHING) : writeRecord({ node, attempt, holds: "arguments" }, args),
+	begun: ({ node, attempt, args }: Attempt, turn?: Turn): Uint8Array =>
+		args.length > SHORT
+			? writeRecord({ node, attempt, ...turn }, NOTHING)
+			: writeRecord({ node, attempt, ...turn, holds: "arguments" }, args),
+
+	/** Whether another attempt has begun after the one with this fencing token, or the run was cancelled. */
+	async isReplaced(queue: RunQueue, id: string, token: number): Promise<boolean> {
+		return ((await queue.find("begun", id))?.sequence ?? 0) > token;
+	},
 
 	/**
 	 * Stores what the record of the attempt does not have yet.
 	 * @throws SKEIN_DURABLE_FULL, SKEIN_DURABLE_TOO_LARGE
 	 */
-	async keep(queue: RunQueue, id: string, { node, attempt, args }: Attempt): Promise<void> {
+	async keep(queue: RunQueue, id: string, { node, attempt, args }: Attempt, journal: readonly JournalEntry[]): Promise<void> {
 		const head: BegunHead = { node, attempt, holds: "journal" };
-		const body = valueBytes.ofResult([args, await storedJournal.list(queue, id)]);
+		const body = valueBytes.ofResult([args, journal]);
 		const record = await largeValues.put(queue, "results", { head, body });
 		await queue.put("begun", id, writeRecord(record.head, record.body));
 	},

@@ -2,9 +2,11 @@
  * Arguments and results that are too large for a record. They are stored beside it, and the record has their name
  * instead.
  */
+import { randomUUID } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
-import type { RunQueue, ValueKind } from "./run-queue.js";
-import { readRecord, type StoredRecord, writeRecord } from "./stored-record.js";
+import type { RunQueue } from "./run-queue.js";
+import type { ValueKind } from "./streams.js";
+import { type StoredRecord } from "../stored-record.js";
 
 interface Named {
 	/** Set if the value is stored beside the record. */
@@ -23,7 +25,8 @@ export const largeValues = {
 	): Promise<StoredRecord<Head & Named>> {
 		// A record grows later, by the errors of its attempts for example.
 		if (body.length < queue.largestRecord / 2) return { head, body };
-		const value = await queue.putValue(kind, body);
+		const value = randomUUID();
+		await queue.putValue(kind, value, body);
 		return { head: { ...head, value }, body: new Uint8Array() };
 	},
 
@@ -33,13 +36,6 @@ export const largeValues = {
 		const found = await queue.getValue(kind, head.value);
 		if (found !== null) return found;
 		throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `the ${kind} of the run are no longer stored`);
-	},
-
-	/** The record, with its value in it. */
-	async whole(queue: RunQueue, kind: ValueKind, bytes: Uint8Array): Promise<Uint8Array> {
-		const record = readRecord<Named>(bytes);
-		const { value, ...head } = record.head;
-		return value === undefined ? bytes : writeRecord(head, await largeValues.get(queue, kind, record));
 	},
 
 	async remove(queue: RunQueue, { value }: Named): Promise<void> {

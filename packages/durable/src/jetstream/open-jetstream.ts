@@ -1,30 +1,27 @@
 /** Connects to a JetStream server, and creates the streams of the queue if they are missing. */
 import { AckPolicy, JetStreamApiError, jetstreamManager, RetentionPolicy } from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
-import type { Clock } from "@skein/kernel";
 import { replicated } from "@skein/runtime/seam";
-import { queueDrain } from "../queue-drain.js";
-import { CONSUMER, STREAMS, type StreamName } from "../run-queue.js";
-import { JetStreamQueue } from "./jetstream-queue.js";
+import type { RunStore } from "../run-store.js";
+import { queueDrain } from "./queue-drain.js";
+import { type QueueOptions, RunQueue } from "./run-queue.js";
+import { StreamStore } from "./stream-store.js";
+import { CONSUMER, STREAMS, type StreamName } from "./streams.js";
 
 const NANOSECONDS = 1e6;
 /** The server's error code for an existing stream with other settings. */
 const NAME_IN_USE = 10_058;
 /** Milliseconds. */
 const FAILED_KEPT = 30 * 24 * 3_600_000;
-/** In milliseconds. Steps are removed with their run. Those that were not, because a node was killed, go after this time. */
-const STEPS_KEPT = 400 * 24 * 3_600_000;
+/** Milliseconds. */
+const LIMITS_KEPT = 400 * 24 * 3_600_000;
 
-export interface QueueOptions {
-	readonly clock: Clock;
-	/** Milliseconds. */
-	readonly keep: number;
-	/** Milliseconds. */
-	readonly lease: number;
+export async function openJetStream(connection: NatsConnection, options: QueueOptions): Promise<RunStore> {
+	return new StreamStore(await openQueue(connection, options));
 }
 
 /** Creates missing streams. Existing ones stay as they are, so that operators may change them. */
-export async function openJetStream(connection: NatsConnection, options: QueueOptions): Promise<JetStreamQueue> {
+export async function openQueue(connection: NatsConnection, options: QueueOptions): Promise<RunQueue> {
 	const manager = await jetstreamManager(connection);
 	const add = async (of: StreamName, more: object): Promise<void> => {
 		const stream = { name: STREAMS[of], subjects: [`skein.${of}.*`], max_msgs_per_subject: 1, allow_direct: true };
@@ -42,13 +39,13 @@ export async function openJetStream(connection: NatsConnection, options: QueueOp
 	await add("waits", {});
 	await add("begun", { max_age: options.keep * NANOSECONDS });
 	await add("failed", { max_age: FAILED_KEPT * NANOSECONDS });
-	await add("steps", { max_age: STEPS_KEPT * NANOSECONDS, max_msgs_per_subject: -1 });
+	await add("steps", { max_msgs_per_subject: -1 });
 	await add("signals", {
-		max_age: STEPS_KEPT * NANOSECONDS,
 		max_msgs_per_subject: -1,
 		republish: { src: "skein.signals.*", dest: "skein.signalled.{{wildcard(1)}}" },
 	});
-	await add("limits", { max_age: STEPS_KEPT * NANOSECONDS });
+	await add("limits", { max_age: LIMITS_KEPT * NANOSECONDS });
+	await add("notes", {});
 	await add("progress", {
 		max_age: options.keep * NANOSECONDS,
 		republish: { src: "skein.progress.*", dest: "skein.told.{{wildcard(1)}}" },
@@ -64,7 +61,7 @@ export async function openJetStream(connection: NatsConnection, options: QueueOp
 		});
 	});
 	const lease = config.ack_wait! / NANOSECONDS;
-	const queue = new JetStreamQueue(connection, manager, { ...options, lease });
+	const queue = new RunQueue(connection, manager, { ...options, lease });
 	await queueDrain.follow(queue);
 	return queue;
 }

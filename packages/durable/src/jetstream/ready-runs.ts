@@ -2,7 +2,7 @@
  * This node knows the runs with a rank that are due. The one with the greatest priority is the next one, and of two with
  * the same priority the one that was stored first. Groups whose limit is reached are passed over.
  */
-import type { Rank } from "./run-records.js";
+import type { Rank } from "../run-records.js";
 
 export interface ReadyRun {
 	readonly id: string;

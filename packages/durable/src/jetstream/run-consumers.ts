@@ -3,95 +3,79 @@
 import { AckPolicy, DeliverPolicy, type JetStreamManager } from "@nats-io/jetstream";
 import { createInbox, type Msg, type NatsConnection, type Subscription } from "@nats-io/transport-node";
 import type { Clock, Timer } from "@skein/kernel";
-import { CONSUMER, type SleepingRun, STREAMS } from "../run-queue.js";
 import { rankHeader } from "../run-records.js";
-import type { TakenRun } from "../taken-run.js";
+import { CONSUMER, DUE, MAX_POLL_MS, RANK, type SleepingRun, STREAMS } from "./streams.js";
+import type { TakenRun } from "./taken-run.js";
 
 const NANOSECONDS = 1e6;
+const REQUEST = JSON.stringify({ batch: 1, expires: MAX_POLL_MS * NANOSECONDS });
+/** The status with which the server ends a request for which it had no run. */
+const EXPIRED = 408;
+/** In milliseconds. So long, the answers to withdrawn requests are waited for, and no request follows a refused one. */
+const PAUSE = 1_000;
 
-interface Waiter {
-	readonly settle: (run?: DeliveredRun) => void;
-	readonly fail: (error: Error) => void;
+export interface WorkListener {
+	readonly deliver: (message: Msg) => void;
+	/** Called when a request has ended without a run. */
+	readonly expire: () => void;
 }
 
-export interface WorkRequestsOptions {
-	readonly clock: Clock;
-	/** After this many milliseconds, the server says that it has no run. */
-	readonly timeout: number;
-}
-
-/** Asks the server for runs. All requests of a connection share one subscription. */
+/** Requests for runs that share one subscription. The server answers each of them once. */
 export class WorkRequests {
-	readonly #connection: NatsConnection;
-	readonly #options: WorkRequestsOptions;
+	/** How many have no answer yet. */
+	open = 0;
+	readonly #server: Server;
 	readonly #inbox = createInbox();
-	readonly #request: string;
-	/** The server answers each request once, so the first one that waits gets the next answer. */
-	readonly #waiting = new Set<Waiter>();
-	#answers: Subscription | undefined;
+	readonly #answers: Subscription;
+	#silence: Timer | undefined;
 
-	constructor(connection: NatsConnection, options: WorkRequestsOptions) {
-		this.#connection = connection;
-		this.#options = options;
-		this.#request = JSON.stringify({ batch: 1, expires: options.timeout * NANOSECONDS });
-		void connection.closed().then((error) => {
-			for (const { fail } of this.#waiting) fail(error ?? new Error("the connection was closed"));
-		});
-	}
-
-	/** The next run that nobody works on. Undefined if there was none for a while, or if `signal` fired. */
-	async take(signal: AbortSignal): Promise<DeliveredRun | undefined> {
-		if (signal.aborted) return undefined;
-		this.#answers ??= this.#listen();
-		const reply = this.#inbox;
-		this.#connection.publish(`$JS.API.CONSUMER.MSG.NEXT.${STREAMS.runs}.${CONSUMER}`, this.#request, { reply });
-		return new Promise((resolve, reject) => {
-			const end = (): void => {
-				timer.cancel();
-				// The signal outlives many connections.
-				signal.removeEventListener("abort", stop);
-				this.#waiting.delete(waiter);
-			};
-			const waiter: Waiter = {
-				settle(run) {
-					end();
-					resolve(run);
-				},
-				fail(error) {
-					end();
-					reject(error);
-				},
-			};
-			const stop = (): void => {
-				waiter.settle();
-				if (this.#waiting.size === 0) this.#stopListening();
-			};
-			// A server that has nothing says so. This one does not answer at all, so a new connection is needed.
-			const timer = this.#options.clock.schedule(2 * this.#options.timeout, () => void this.#connection.close());
-			signal.addEventListener("abort", stop, { once: true });
-			this.#waiting.add(waiter);
-		});
-	}
-
-	#listen(): Subscription {
-		return this.#connection.subscribe(this.#inbox, {
+	constructor(server: Server, listener: WorkListener) {
+		this.#server = server;
+		const answered = (): void => {
+			this.open -= 1;
+			listener.expire();
+		};
+		this.#answers = server.connection.subscribe(this.#inbox, {
 			callback: (error, message) => {
-				const [first] = this.#waiting;
-				if (error === null) first?.settle(message.headers?.code ? undefined : new DeliveredRun(message));
+				if (error !== null) return;
+				this.#silence?.cancel();
+				this.#silence = this.open > 1 && !this.#answers.isDraining() ? this.#watch() : undefined;
+				const status = message.headers?.code ?? 0;
+				if (status === 0) {
+					this.open -= 1;
+					listener.deliver(message);
+				} else if (status === EXPIRED) answered();
+				else server.clock.schedule(PAUSE, answered);
 			},
 		});
 	}
 
-	/** The server gives no run to requests whose answers nobody hears. */
-	#stopListening(): void {
-		if (!this.#connection.isClosed()) this.#answers?.unsubscribe();
-		this.#answers = undefined;
+	ask(): void {
+		this.#server.connection.publish(`$JS.API.CONSUMER.MSG.NEXT.${STREAMS.runs}.${CONSUMER}`, REQUEST, { reply: this.#inbox });
+		this.open += 1;
+		this.#silence ??= this.#watch();
+	}
+
+	/** The server gives no run to requests whose answers nobody hears. Runs that it has already sent are still delivered. */
+	withdraw(): Promise<void> {
+		this.#silence?.cancel();
+		if (this.#server.connection.isClosed()) return Promise.resolve();
+		return new Promise((over) => {
+			const end = (): void => {
+				timer.cancel();
+				over();
+			};
+			const timer = this.#server.clock.schedule(PAUSE, end);
+			// If the connection ends first, the leases of those runs end, too.
+			this.#answers.drain().then(end, end);
+		});
+	}
+
+	/** A server that has nothing says so. If it does not answer at all, a new connection is needed. */
+	#watch(): Timer {
+		return this.#server.clock.schedule(2 * MAX_POLL_MS, () => void this.#server.connection.close());
 	}
 }
-
-/** The headers of a sleeping run. The first is in milliseconds since 1970. */
-export const DUE = "Skein-Due";
-export const RANK = "Skein-Rank";
 
 /** In milliseconds. A server that has nothing to send says so this often. */
 const BEAT = 2_000;
@@ -163,32 +147,38 @@ export interface Delivery {
 	readonly sequence: number;
 	/** How often the server has given the run to a node, including this time. */
 	readonly deliveries: number;
+	/** When the record was stored, in milliseconds since 1970. */
+	readonly queuedAt: number;
 }
 
 function deliveryOf({ subject, reply }: Msg): Delivery {
 	// $JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.delivery.time.pending[.random]
 	const words = reply!.split(".");
-	const [deliveries, sequence] = words.slice(words.length > 9 ? 6 : 4).map(Number);
-	return { id: subject.split(".").at(-1)!, sequence: sequence!, deliveries: deliveries! };
+	const [deliveries, sequence, , time] = words.slice(words.length > 9 ? 6 : 4).map(Number);
+	return { id: subject.split(".").at(-1)!, sequence: sequence!, deliveries: deliveries!, queuedAt: Math.floor(time! / NANOSECONDS) };
 }
 
 /** A run that waited in the stream `runs` of a JetStream server, which has given it to this node. */
 export class DeliveredRun implements TakenRun {
 	readonly id: string;
 	readonly deliveries: number;
+	readonly sequence: number;
+	readonly queuedAt: number;
 	readonly bytes: Uint8Array;
 	readonly #message: Msg;
+	readonly #connection: () => NatsConnection;
 
-	constructor(message: Msg) {
+	/** @param connection returns the present connection, which renews the lease after an outage */
+	constructor(message: Msg, connection: () => NatsConnection) {
 		this.#message = message;
+		this.#connection = connection;
 		this.bytes = message.data;
-		const { id, deliveries } = deliveryOf(message);
-		this.id = id;
-		this.deliveries = deliveries;
+		({ id: this.id, deliveries: this.deliveries, sequence: this.sequence, queuedAt: this.queuedAt } = deliveryOf(message));
 	}
 
 	extend(): void {
-		this.#message.respond("+WPI");
+		const connection = this.#connection();
+		if (!connection.isClosed()) connection.publish(this.#message.reply!, "+WPI");
 	}
 
 	done(): void {

@@ -7,9 +7,9 @@
  */
 import { realDate } from "@skein/kernel";
 import type { RunQueue } from "./run-queue.js";
-import type { LimitRule, RunHead } from "./run-records.js";
-import { groupOf } from "./run-records.js";
-import { readRecord, writeRecord } from "./stored-record.js";
+import type { LimitRule, RunHead } from "../run-records.js";
+import { groupOf } from "../run-records.js";
+import { readRecord, writeRecord } from "../stored-record.js";
 
 /** What is stored for a key. */
 interface LimitHead {

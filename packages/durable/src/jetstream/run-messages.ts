@@ -1,84 +1,105 @@
 /** What others tell a run, and what it tells them: signals, and reports of its progress. */
-import { MAX_POLL_MS, type RunQueue } from "./run-queue.js";
-import { readRecord, valueBytes, writeRecord } from "./stored-record.js";
+import { runId } from "../run-records.js";
+import type { NewSignal, Report, Signal } from "../run-store.js";
+import { readRecord, writeRecord } from "../stored-record.js";
+import { findEnd, type Located } from "./locate-run.js";
+import { wakeRun } from "./run-ends.js";
+import { runNotes } from "./run-notes.js";
+import type { Heard, RunQueue } from "./run-queue.js";
+import { MAX_POLL_MS, NOTHING } from "./streams.js";
 
-export interface Signal {
-	/** Greater than that of every earlier signal of the run. */
-	readonly number: number;
-	readonly name: string;
-	readonly bytes: Uint8Array;
+/** A signal, or a mark that an earlier one was taken. To 0.3.0, a mark is a signal that nobody waits for. */
+interface SignalHead {
+	readonly name?: string;
+	/** The id of the note of its key. */
+	readonly keyNote?: string;
+	readonly taken?: number;
 }
 
-/** Each signal is stored until the run has got it. */
 export const runSignals = {
-	async add(queue: RunQueue, run: string, name: string, bytes: Uint8Array): Promise<void> {
-		await queue.put("signals", run, writeRecord({ name }, bytes));
+	async add(queue: RunQueue, { id, head }: Located, { name, bytes, key }: NewSignal): Promise<void> {
+		const keyNote = key === undefined ? undefined : runId(JSON.stringify([id, head.generation, name, key]));
+		if (keyNote === undefined) await queue.put("signals", id, writeRecord({ name }, bytes));
+		else if ((await runNotes.find(queue, "key", keyNote)) === undefined) {
+			const number = await queue.put("signals", id, writeRecord({ name, keyNote }, bytes));
+			await takesKey(queue, id, keyNote, number!);
+		}
+		await wakeRun(queue, id, ({ awaits }) => awaits !== "others");
+	},
+
+	/**
+	 * Called when the journal has the signal. Only the oldest record of a run is ever deleted, because NATS 2.9 can lose sight of the
+	 * others if they are deleted in another order.
+	 */
+	async take(queue: RunQueue, run: string, number: number): Promise<void> {
+		const [oldest] = await queue.list("signals", 1, { id: run });
+		if (oldest === undefined || oldest.sequence > number) return;
+		if (oldest.sequence === number) await queue.remove("signals", oldest);
+		else await queue.put("signals", run, writeRecord({ taken: number }, NOTHING));
 	},
 
 	/** The signals that are later than `after`. Empty if there are none for a while. */
-	async next(queue: RunQueue, run: string, after: number): Promise<readonly Signal[]> {
+	async next(queue: RunQueue, run: string, after: number, signal: AbortSignal): Promise<readonly Signal[]> {
 		// Hearing begins first, because something may happen while the stream is read.
 		const heard = queue.hear("signals", run, MAX_POLL_MS);
 		try {
 			const known = await runSignals.list(queue, run, after);
 			if (known.length > 0) return known;
-			await heard.first;
+			await firstOf([heard], signal);
 			return await runSignals.list(queue, run, after);
 		} finally {
 			heard.stop();
 		}
 	},
 
+	/** The signals that are later than `after`, and that the run has not taken. */
 	async list(queue: RunQueue, run: string, after: number): Promise<readonly Signal[]> {
-		const records = await queue.list("signals", Number.POSITIVE_INFINITY, { id: run, after });
-		return records.map(({ sequence, bytes }) => {
-			const { head, body } = readRecord<Pick<Signal, "name">>(bytes);
-			return { number: sequence, name: head.name, bytes: body };
-		});
+		const signals = new Map<number, Signal>();
+		for (const { sequence, bytes } of await queue.list("signals", Number.POSITIVE_INFINITY, { id: run, after })) {
+			const { head, body } = readRecord<SignalHead>(bytes);
+			if (head.name === undefined) signals.delete(head.taken!);
+			else if (head.keyNote === undefined || (await takesKey(queue, run, head.keyNote, sequence)))
+				signals.set(sequence, { number: sequence, name: head.name, bytes: body });
+		}
+		return [...signals.values()];
 	},
 };
 
-export interface Report {
-	/** Greater than that of every earlier report of the run. */
-	readonly number: number;
-	readonly bytes: Uint8Array;
+/** Of several signals with one key, the one counts that its sender or a reader has noted first. */
+async function takesKey(queue: RunQueue, run: string, keyNote: string, signal: number): Promise<boolean> {
+	let isFirst = true;
+	await runNotes.change(queue, "key", keyNote, (note) => {
+		isFirst = note === undefined || note.signal === signal;
+		return note === undefined ? { run, signal } : undefined;
+	});
+	return isFirst;
 }
 
-/** What a task has reported with `currentTask().report()`. The store keeps the latest report of each run. */
-export const runProgress = {
-	/** Stores the reports of a task. When they come faster than they can be stored, only the latest one counts. */
-	async store(reports: AsyncIterable<unknown>, put: (record: Uint8Array) => Promise<unknown>): Promise<void> {
-		let latest: Uint8Array | undefined;
-		let storing: Promise<void> | undefined;
-		const storeLatest = async (): Promise<void> => {
-			for (let next = latest; next !== undefined; next = latest) {
-				latest = undefined;
-				await put(next);
-			}
-			storing = undefined;
-		};
-		for await (const report of reports) {
-			latest = writeRecord({}, valueBytes.ofResult(report));
-			storing ??= storeLatest();
-		}
-		await storing;
-	},
+/** The latest report if it is later than `after`, or `"ended"`. Undefined if neither is known after a while. */
+export async function nextReport(queue: RunQueue, id: string, after: number, signal: AbortSignal): Promise<Report | "ended" | undefined> {
+	// Hearing begins first, because something may happen while the streams are read.
+	const heard = (["progress", "ends"] as const).map((stream) => queue.hear(stream, id, MAX_POLL_MS));
+	try {
+		// The last report is stored before the end.
+		const end = await findEnd(queue, id);
+		const report = await queue.find("progress", id);
+		if (report !== undefined && report.sequence > after) return { number: report.sequence, bytes: readRecord(report.bytes).body };
+		if (end !== undefined) return "ended";
+		await firstOf(heard, signal);
+		return undefined;
+	} finally {
+		for (const { stop } of heard) stop();
+	}
+}
 
-	/** The latest report if it is later than `after`, or `"ended"`. Undefined if neither is known after a while. */
-	async next(queue: RunQueue, id: string, after: number): Promise<Report | "ended" | undefined> {
-		// Hearing begins first, because something may happen while the streams are read.
-		const heard = (["progress", "ends"] as const).map((stream) => queue.hear(stream, id, MAX_POLL_MS));
-		try {
-			// The last report is stored before the end.
-			const end = await queue.find("ends", id);
-			const report = await queue.find("progress", id);
-			if (report !== undefined && report.sequence > after)
-				return { number: report.sequence, bytes: readRecord(report.bytes).body };
-			if (end !== undefined) return "ended";
-			await Promise.race(heard.map(({ first }) => first));
-			return undefined;
-		} finally {
-			for (const { stop } of heard) stop();
-		}
-	},
-};
+/** Resolves when one of them has ended, or `signal` has fired. */
+async function firstOf(heard: readonly Heard[], signal: AbortSignal): Promise<void> {
+	if (signal.aborted) return;
+	const { stop } = heard[0]!;
+	signal.addEventListener("abort", stop);
+	try {
+		await Promise.race(heard.map(({ first }) => first));
+	} finally {
+		signal.removeEventListener("abort", stop);
+	}
+}

@@ -1,205 +1,258 @@
 /**
- * The runs in a store, as records in streams. A JetStream server and an SQLite file each have their own form of this.
+ * The records of the runs on a JetStream server, used over one connection.
  *
  * Q1  a run is one record in `runs`, and a second one for the same id is taken only when the first is gone.
- * Q2  only the first end of a run counts: the store refuses every later one.
+ * Q2  only the first end of a run counts: the server refuses every later one.
  * Q3  a run is removed from `runs` after its end was stored, or after it was stored in another stream.
  */
-import type { Clock } from "@skein/kernel";
-import { EndedRuns } from "./ended-runs.js";
-import type { Rank } from "./run-records.js";
-import type { TakenRun } from "./taken-run.js";
+import {
+	JetStreamApiError,
+	type JetStreamClient,
+	type JetStreamManager,
+	type JetStreamPublishOptions,
+	type StoredMsg,
+} from "@nats-io/jetstream";
+import { type ObjectStore, Objm } from "@nats-io/obj";
+import { headers, type NatsConnection } from "@nats-io/transport-node";
+import { type Clock, SkeinError } from "@skein/kernel";
+import { replicated, unlessOtherWrote } from "@skein/runtime/seam";
+import { rankHeader } from "../run-records.js";
+import { AWAITS, CONSUMER, DUE, type Listed, type News, type PutOptions, RANK, STREAMS, type Stored, type StreamName, type ValueKind } from "./streams.js";
 
-/** After this many milliseconds, a node asks again for work, and whoever waits for the end of a run checks again. */
-export const MAX_POLL_MS = 10_000;
+/** What the server says of a message that is not there. One of its codes for this also means other failures. */
+const NOT_FOUND = /^(no message found|sequence \d+ not found)$/;
+/** Headers and the subject also count towards the limit. */
+const ENVELOPE_BYTES = 1_024;
+const NANOSECONDS = 1e6;
+/** The subjects on which the server repeats what it stores. */
+const REPEATED = { ends: "ended", progress: "told", signals: "signalled" } as const;
 
-/**
- * What nodes tell each other: a run was cancelled, a group of runs may start another one, or people have drained the
- * queue or let it go on.
- */
-export type News = "cancelled" | "freed" | "drained";
-
-export interface Stored {
-	readonly sequence: number;
-	/** ISO 8601. */
-	readonly since: string;
-	readonly bytes: Uint8Array;
+export interface QueueOptions {
+	readonly clock: Clock;
+	/** If a node gives no sign of life for this many milliseconds, its run goes to another node. */
+	readonly lease: number;
+	/** For how many milliseconds results are retained. */
+	readonly keep: number;
 }
-
-/** How many runs are in each state. Those with a priority or a limit count as sleeping until they have ended. */
-export interface QueueCounts extends Readonly<Record<string, number>> {
-	readonly waiting: number;
-	readonly running: number;
-	readonly sleeping: number;
-	readonly failed: number;
-	/** How long the oldest of those that wait has waited. */
-	readonly oldestSeconds: number;
-}
-
-export interface Listed extends Stored {
-	readonly id: string;
-}
-
-export interface SleepingRun {
-	readonly id: string;
-	/** The number of its record. */
-	readonly sequence: number;
-	/** In milliseconds since 1970. */
-	readonly due: number;
-	readonly rank: Rank | undefined;
-}
-
-export interface PutOptions {
-	/** When a sleeping run must be woken, in milliseconds since 1970. */
-	readonly due?: number;
-	readonly rank?: Rank | undefined;
-	/** The number of the record that must be the last one. 0 if there must be none, and absent if it does not matter. */
-	readonly sequence?: number | undefined;
-}
-
-/** What is kept apart from its record because it is too large for one. */
-export type ValueKind = "arguments" | "results";
 
 export interface Heard {
-	/** Undefined if there was none for a while. Rejects if the store can no longer be asked. */
+	/** Undefined if there was none for a while. Rejects if the connection ends. */
 	readonly first: Promise<Uint8Array | undefined>;
 	readonly stop: () => void;
 }
 
-export abstract class RunQueue {
-	/**
-	 * If a node gives no sign of life for this many milliseconds, its run goes to another node. All nodes use the value
-	 * that is stored.
-	 */
-	abstract readonly lease: number;
-	/** How many bytes a record can have. */
-	abstract readonly largestRecord: number;
-	/** Resolves when the store can no longer be asked through this object. */
-	abstract readonly closed: Promise<unknown>;
+export class RunQueue {
+	readonly connection: NatsConnection;
+	readonly manager: JetStreamManager;
+	readonly clock: Clock;
+	/** All nodes use the value that the server has. */
+	readonly lease: number;
+	readonly keep: number;
+	readonly closed: Promise<unknown>;
 	/** True while nodes must take no runs. */
 	isDrained = false;
-	protected abstract readonly clock: Clock;
-	#ends: EndedRuns | undefined;
+	/** Called when `isDrained` has changed. */
+	onDrainChange: (() => void) | undefined;
+	readonly #client: JetStreamClient;
+	readonly #reader: Pick<JetStreamManager["direct"], "getMessage">;
+	/** Functions that are called when the connection ends. */
+	readonly #listening = new Set<(error: Error) => void>();
+
+	constructor(connection: NatsConnection, manager: JetStreamManager, options: QueueOptions) {
+		this.connection = connection;
+		this.manager = manager;
+		this.clock = options.clock;
+		this.lease = options.lease;
+		this.keep = options.keep;
+		this.closed = connection.closed();
+		this.#client = manager.jetstream();
+		// In a cluster any copy answers a direct request, also one that lacks the last write. The leader has all of them.
+		this.#reader = connection.info?.cluster === undefined ? manager.direct : manager.streams;
+		void connection.closed().then((error) => {
+			for (const fail of this.#listening) fail(error ?? new Error("the connection was closed"));
+		});
+	}
+
+	/** How many bytes a record can have. */
+	get largestRecord(): number {
+		return (this.connection.info?.max_payload ?? Number.POSITIVE_INFINITY) - ENVELOPE_BYTES;
+	}
 
 	/**
 	 * Replaces the record with this id and returns the new number, or undefined if the present record is not the one that
 	 * `sequence` names. In `steps` and `signals`, the earlier records stay.
 	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
 	 */
-	abstract put(stream: StreamName, id: string, bytes: Uint8Array, options?: PutOptions): Promise<number | undefined>;
-	/** Removes a record if it is still there. */
-	abstract remove(stream: StreamName, record: Pick<Stored, "sequence">): Promise<void>;
-	/** Removes all records with this id. */
-	abstract clear(stream: StreamName, id: string): Promise<void>;
-	/** The last record with this id. */
-	abstract find(stream: StreamName, id: string): Promise<Stored | undefined>;
-	/** The oldest `most` records of a stream, or of one id in it, after the record with the number `after`. */
-	abstract list(
-		stream: StreamName,
-		most: number,
-		range?: { readonly id?: string; readonly after?: number },
-	): Promise<readonly Listed[]>;
-	/** How many runs in `runs` wait for a node. */
-	abstract waiting(): Promise<number>;
-	abstract count(): Promise<QueueCounts>;
-	/** Says of the number of a record in `runs` whether a node has the run. */
-	abstract taken(): Promise<(sequence: number) => boolean>;
-	/**
-	 * The next run that nobody works on. Undefined if there was none for a while, or if `signal` fired.
-	 * @param node the name of this node, with which the store may record that the run begins
-	 */
-	abstract take(signal: AbortSignal, node?: string): Promise<TakenRun | undefined>;
-	/** Tells all nodes. */
-	abstract tell(news: News, id: string): void;
-	abstract onTold(news: News, tell: (id: string) => void): void;
-	/**
-	 * Calls `tell` for each sleeping run, and for each one that goes to sleep later, until the returned function is
-	 * called.
-	 */
-	abstract watchSleeping(tell: (run: SleepingRun) => void): Promise<() => void>;
-	/** The next record with this id that is stored within `timeout` milliseconds. */
-	abstract hear(stream: "ends" | "progress" | "signals", id: string, timeout: number): Heard;
-	/** Calls `tell` with the end of each run, until the returned function is called. */
-	abstract hearEnds(tell: (id: string, end: Uint8Array) => void): () => void;
-	/** Returns the name of the value. */
-	abstract putValue(kind: ValueKind, value: Uint8Array): Promise<string>;
-	/** Null if it is no longer there. */
-	abstract getValue(kind: ValueKind, name: string): Promise<Uint8Array | null>;
-	abstract removeValue(kind: ValueKind, name: string): Promise<void>;
-	/** Begins to remove the records of ended runs that a killed server has brought back, if the store can have such. */
-	removeLeftovers?(): void;
-	/** What was already said is still stored. */
-	abstract close(): Promise<void>;
+	put(stream: StreamName, id: string, bytes: Uint8Array, options: PutOptions = {}): Promise<number | undefined> {
+		const { due = 0, rank, awaits, sequence } = options;
+		const expect = sequence === undefined ? {} : { expect: { lastSubjectSequence: sequence } };
+		if (stream !== "waits") return this.#publish(`skein.${stream}.${id}`, bytes, expect);
+		const about = headers();
+		about.set(DUE, String(due));
+		if (rank !== undefined) about.set(RANK, rankHeader.write(rank));
+		if (awaits !== undefined) about.set(AWAITS, String(awaits));
+		return this.#publish(`skein.${stream}.${id}`, bytes, { headers: about, ...expect });
+	}
 
-	/**
-	 * Stores the first record with this id in a stream. Returns false if there is one already.
-	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
-	 */
+	/** Stores the first record with this id in a stream. Returns false if there is one already. */
 	async add(to: StreamName, id: string, bytes: Uint8Array, more: Omit<PutOptions, "sequence"> = {}): Promise<boolean> {
 		return (await this.put(to, id, bytes, { ...more, sequence: 0 })) !== undefined;
 	}
 
-	/**
-	 * Records that an attempt begins. Its number is greater than that of every earlier attempt, even if the store was
-	 * killed in between.
-	 */
-	async begin(id: string, record: Uint8Array): Promise<number> {
-		return (await this.put("begun", id, record))!;
+	/** Removes the records with this id up to and including `last`. Later ones may belong to the next run with the key. */
+	async clear(stream: StreamName, id: string, last: Pick<Stored, "sequence">): Promise<void> {
+		await this.manager.streams.purge(STREAMS[stream], { filter: `skein.${stream}.${id}`, seq: last.sequence + 1 });
 	}
 
-	/** The same for a run that has not begun before. Returns undefined if it has, or if it was kept from beginning. */
-	beginFirst(id: string, record: Uint8Array): Promise<number | undefined> {
-		return this.put("begun", id, record, { sequence: 0 });
+	/** Removes a record if it is still there. */
+	async remove(stream: StreamName, { sequence }: Pick<Stored, "sequence">): Promise<void> {
+		try {
+			await this.manager.streams.deleteMessage(STREAMS[stream], sequence, false);
+		} catch (error) {
+			if (!(error instanceof JetStreamApiError && NOT_FOUND.test(error.message))) throw error;
+		}
 	}
 
-	/** Whether the run waits, runs, sleeps or has ended. */
-	async has(id: string): Promise<boolean> {
-		const look = async (): Promise<boolean> => {
-			for (const stream of ["runs", "waits", "ends"] as const)
-				if ((await this.find(stream, id)) !== undefined) return true;
-			return false;
+	/** The number of the new record. Undefined if the present record is not the expected one. */
+	async #publish(
+		subject: string,
+		bytes: Uint8Array,
+		options: Partial<JetStreamPublishOptions>,
+	): Promise<number | undefined> {
+		const most = this.largestRecord;
+		if (bytes.length > most) throw tooLarge(bytes.length, most);
+		try {
+			return (await unlessOtherWrote(() => this.#client.publish(subject, bytes, options)))?.seq;
+		} catch (error) {
+			if (!(error instanceof JetStreamApiError)) throw error;
+			throw notStored(error);
+		}
+	}
+
+	/** The last record with this id. */
+	async find(stream: StreamName, id: string): Promise<Stored | undefined> {
+		const found = await this.#reader.getMessage(STREAMS[stream], { last_by_subj: `skein.${stream}.${id}` });
+		return found === null ? undefined : storedOf(found);
+	}
+
+	/** The oldest `most` records of a stream, or of one id in it, after the record with the number `after`. */
+	async list(stream: StreamName, most: number, { id = "*", after = 0 } = {}): Promise<readonly Listed[]> {
+		const found: Listed[] = [];
+		for (let from = after + 1; found.length < most; from = found.at(-1)!.sequence + 1) {
+			const next = await this.#reader.getMessage(STREAMS[stream], {
+				seq: from,
+				next_by_subj: `skein.${stream}.${id}`,
+			});
+			if (next === null) break;
+			found.push({ ...storedOf(next), id: next.subject.split(".").at(-1)! });
+		}
+		return found;
+	}
+
+	/** How many records in `runs` wait for a node and how many are taken, and the number of the last one that was taken. */
+	async deliveries(): Promise<{ readonly waiting: number; readonly running: number; readonly last: number }> {
+		const { num_pending, num_ack_pending, delivered } = await this.manager.consumers.info(STREAMS.runs, CONSUMER);
+		return { waiting: num_pending, running: num_ack_pending, last: delivered.stream_seq };
+	}
+
+	/** Tells all nodes. */
+	tell(news: News, id: string): void {
+		this.connection.publish(`skein.${news}`, id);
+	}
+
+	onTold(news: News, tell: (id: string) => void): void {
+		this.connection.subscribe(`skein.${news}`, {
+			callback: (error, message) => {
+				if (error === null) tell(message.string());
+			},
+		});
+	}
+
+	/** The next record with this id that is stored within `timeout` milliseconds. */
+	hear(stream: keyof typeof REPEATED, id: string, timeout: number): Heard {
+		let settle: (record?: Uint8Array) => void = () => undefined;
+		const first = new Promise<Uint8Array | undefined>((resolve, reject) => {
+			const subscription = this.connection.subscribe(`skein.${REPEATED[stream]}.${id}`, {
+				callback: (error, message) => (error === null ? settle(message.data) : fail(error)),
+			});
+			const end = (): void => {
+				timer.cancel();
+				this.#listening.delete(fail);
+				if (!this.connection.isClosed()) subscription.unsubscribe();
+			};
+			const fail = (error: Error): void => {
+				end();
+				reject(error);
+			};
+			settle = (record) => {
+				end();
+				resolve(record);
+			};
+			const timer = this.clock.schedule(timeout, () => settle());
+			this.#listening.add(fail);
+		});
+		first.catch(() => undefined);
+		return { first, stop: () => settle() };
+	}
+
+	/** Calls `tell` with the end of each run, until the returned function is called. */
+	hearEnds(tell: (id: string, end: Uint8Array) => void): () => void {
+		const subscription = this.connection.subscribe(`skein.${REPEATED.ends}.*`, {
+			callback: (error, message) => {
+				if (error === null) tell(message.subject.split(".").at(-1)!, message.data);
+			},
+		});
+		return () => {
+			if (!this.connection.isClosed()) subscription.unsubscribe();
 		};
-		// It may have moved from one stream to another while they were read.
-		return (await look()) || look();
 	}
 
-	async hasAnyEnded(ids: readonly string[]): Promise<boolean> {
-		const ends = await Promise.all(ids.map((id) => this.find("ends", id)));
-		return ends.some((end) => end !== undefined);
+	async putValue(kind: ValueKind, name: string, value: Uint8Array): Promise<void> {
+		try {
+			await (await this.#values(kind)).putBlob({ name }, value);
+		} catch (error) {
+			throw error instanceof JetStreamApiError ? notStored(error) : error;
+		}
 	}
 
-	/** Called before a run is stored whose id nobody has used yet. Whoever then waits for its end may need no request. */
-	expect(id: string): void {
-		this.#ends?.expect(id);
+	/** Null if it is no longer there. */
+	async getValue(kind: ValueKind, name: string): Promise<Uint8Array | null> {
+		return (await this.#values(kind)).getBlob(name);
 	}
 
-	/** The end of a run. Undefined if it did not end within `timeout` milliseconds, or if `signal` fired. */
-	ended(id: string, timeout: number, signal?: AbortSignal): Promise<Uint8Array | undefined> {
-		this.#ends ??= new EndedRuns(this);
-		return this.#ends.next(id, timeout, this.clock, signal);
+	async removeValue(kind: ValueKind, name: string): Promise<void> {
+		await (await this.#values(kind)).delete(name);
+	}
+
+	async close(): Promise<void> {
+		if (this.connection.isClosed()) return;
+		await this.connection.flush().catch(() => undefined);
+		await this.connection.close();
+	}
+
+	/** Makes the object store when it is needed for the first time. */
+	#values(kind: ValueKind): Promise<ObjectStore> {
+		const ttl = kind === "results" ? this.keep * NANOSECONDS : 0;
+		return replicated(this.connection, (replicas) =>
+			new Objm(this.connection).create(`skein-${kind}`, { ttl, replicas }),
+		);
 	}
 }
 
-/**
- * The streams on the server. Each one is for runs in a certain state.
- * `runs` wait for a node or are running, `waits` sleep, `ends` have ended, and `failed` ones are kept for people to
- * look at. `begun` has the last attempt at each run, `steps` its journal, `signals` what it was told and has not got yet, and `progress` its last report. `limits`
- * has what runs with a limit have started.
- */
-export const STREAMS = {
-	runs: "skein-runs",
-	waits: "skein-waits",
-	ends: "skein-ends",
-	failed: "skein-failed",
-	begun: "skein-begun",
-	steps: "skein-steps",
-	progress: "skein-progress",
-	limits: "skein-limits",
-	signals: "skein-signals",
-} as const;
-export type StreamName = keyof typeof STREAMS;
-/** The streams that contain whole runs. */
-export type RunStream = Exclude<StreamName, "begun" | "steps" | "progress" | "limits" | "signals">;
+function storedOf({ seq, data, time, header }: StoredMsg): Stored {
+	const awaits = header?.get(AWAITS) ?? "";
+	const stored = { sequence: seq, bytes: data, since: time.toISOString() };
+	return awaits === "" ? stored : { ...stored, awaits: awaits === "others" ? awaits : Number(awaits) };
+}
 
-/** The name under which the server knows all nodes together. */
-export const CONSUMER = "nodes";
+const notStored = (error: JetStreamApiError): SkeinError =>
+	new SkeinError("SKEIN_DURABLE_FULL", `the server refused to store a durable call: ${error.message}`, {
+		cause: error,
+	});
+
+const tooLarge = (bytes: number, most: number): SkeinError =>
+	new SkeinError(
+		"SKEIN_DURABLE_TOO_LARGE",
+		`a durable call of ${bytes} bytes exceeds the server's limit of ${most}; store large data elsewhere and pass its address, or raise the server's max_payload`,
+		{ details: { bytes, most } },
+	);

@@ -1,20 +1,29 @@
 /**
- * Runs that start later, and schedules, which make a run at each of their times. Both are stored among the sleeping
- * runs.
- *
- * S1  the key of a scheduled run is its time, so that it runs once, however many nodes wake the schedule.
+ * Runs that start later, and schedules, which make a run at each of their times. Both are stored among the sleeping runs.
+ * The key of a scheduled run is its time, so that it runs once, however many nodes wake the schedule.
  */
-import { realDate } from "@skein/kernel";
+import { isDeepStrictEqual } from "node:util";
+import { realDate, SkeinError } from "@skein/kernel";
 import { nextTick } from "@skein/kernel/next-tick";
-import type { RunQueue, Stored } from "./run-queue.js";
-import type { RunHead } from "./run-records.js";
-import { rankOf, runId } from "./run-records.js";
-import { readRecord, writeRecord } from "./stored-record.js";
+import { type CronRule, type RunHead, rankOf, runId } from "../run-records.js";
+import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
+import { findIn, isOpen, locateRun } from "./locate-run.js";
+import { runEnds, wakeRun } from "./run-ends.js";
+import type { RunQueue } from "./run-queue.js";
+import { definedOf, type Stored } from "./streams.js";
 
 /** In milliseconds. A time that is further in the past counts as missed. */
 const LATE = 60_000;
-/** In milliseconds. If a schedule is woken earlier than this before its time, somebody has done it by hand. */
+/** In milliseconds. If a schedule is woken earlier than this before its time, `skein durable retry` of 0.3.0 has done it. */
 const EARLY = 1_000;
+
+export type ScheduleHead = RunHead & { readonly cron: CronRule };
+type Schedule = StoredRecord<ScheduleHead>;
+
+export interface SingleRun extends StoredRecord<RunHead> {
+	/** Milliseconds. */
+	readonly delay?: number;
+}
 
 export const runSchedule = {
 	/** Stores a run that starts after `delay` milliseconds. Returns false if there is one with this id. */
@@ -27,63 +36,74 @@ export const runSchedule = {
 		return queue.add("waits", id, writeRecord({ ...head, due }, body), { due, rank });
 	},
 
-	/** Stores a schedule. It replaces a different one with the same id. */
-	async repeat(queue: RunQueue, id: string, { head, body }: Scheduled): Promise<void> {
-		const there = await queue.find("waits", id);
-		if (there !== undefined && isSame(there, head, body)) return;
-		// The schedule may have been cancelled before.
-		const end = await queue.find("ends", id);
-		if (end !== undefined) await queue.remove("ends", end);
-		await putNext(queue, id, { head, body }, realDate());
+	/**
+	 * Stores a schedule. One that is stored again with the same rule keeps its next time.
+	 * @throws SKEIN_FUNCTION_OPTIONS if an open run has its key
+	 */
+	async repeat(queue: RunQueue, id: string, { head, body }: Schedule): Promise<void> {
+		for (;;) {
+			const found = await locateRun(queue, id);
+			const there = isOpen(found) ? found : undefined;
+			if (there !== undefined && there.head.cron === undefined) throw keyOfRun(head);
+			const { due, last, owed, ...known } = there?.head ?? ({} as Partial<RunHead>);
+			if (there !== undefined && isDeepStrictEqual(known, head) && Buffer.compare(there.body, body) === 0) return;
+			// The schedule may have been cancelled before.
+			if (found?.stream === "ends") await runEnds.remove(queue, id);
+			const time = isDeepStrictEqual(known.cron, head.cron) ? { due, owed } : { due: nextTime(head.cron, realDate()) };
+			const sequence = (there ?? (await queue.find("waits", id)))?.sequence ?? 0;
+			if (await put(queue, id, { head: { ...head, ...definedOf({ last, ...time }) }, body }, sequence)) return;
+		}
 	},
 
-	/** Makes the run of a schedule that is due, and sets the schedule's next time. */
-	async tick(queue: RunQueue, id: string, { sequence, bytes }: Stored): Promise<void> {
-		const { head, body } = readRecord<ScheduleHead>(bytes);
+	/** Makes the run of a schedule that is due, and sets the schedule's next time. If another node was faster, nothing changes. */
+	async tick(queue: RunQueue, id: string, { sequence, since, bytes }: Stored): Promise<void> {
+		const { head: stored, body } = readRecord<ScheduleHead>(bytes);
 		const now = realDate();
-		const { due = now, cron, ...run } = head;
-		const at = due - now > EARLY ? now : due;
-		if (now - at < LATE || cron.missed === "run") {
-			const key = `${head.key} at ${new Date(at).toISOString()}`;
-			// Nodes older than 0.3.0 may wake a schedule that it has stored, and must make the same run.
-			const isEarlier = id === runId(head.key);
-			await runSchedule.once(queue, runId(key, isEarlier ? undefined : head.function), { head: { ...run, key }, body });
+		const { owed, due = now, ...head } = stored;
+		const { cron } = head;
+		const at = owed ?? (due - now > EARLY ? Date.parse(since) : due);
+		const isWanted = owed !== undefined || now - at < LATE || cron.missed === "run";
+		const last = cron.overlap === undefined ? undefined : head.last;
+		const isBlocked = last !== undefined && isOpen(await locateRun(queue, last));
+		if (isWanted && isBlocked && cron.overlap === "queue") {
+			await runEnds.addWaiter(queue, last, id);
+			await put(queue, id, { head: { ...head, owed: at, due: now + LATE }, body }, sequence);
+			if (await runEnds.hasAny(queue, [last])) await wakeRun(queue, id);
+			return;
 		}
-		await putNext(queue, id, { head, body }, Math.max(now, at), sequence);
+		const made = isWanted && !isBlocked ? await makeRun(queue, id, { head, body }, at) : {};
+		const next = nextTime(cron, owed ?? Math.max(now, at));
+		await put(queue, id, { head: { ...head, ...made, ...(next <= now ? { owed: next } : {}), due: next }, body }, sequence);
+	},
+
+	/** Makes a run now, and leaves the schedule's next time as it is. */
+	async trigger(queue: RunQueue, id: string, schedule: Schedule): Promise<void> {
+		const made = await makeRun(queue, id, schedule, realDate());
+		while (made.last !== undefined) {
+			const there = await findIn(queue, "waits", id);
+			if (there === undefined || (await put(queue, id, { ...there, head: { ...there.head, ...made } }, there.sequence))) return;
+		}
 	},
 };
 
-export type ScheduleHead = RunHead & Required<Pick<RunHead, "cron">>;
-
-export interface Scheduled {
-	readonly head: ScheduleHead;
-	readonly body: Uint8Array;
+/** Returns what the schedule must remember. */
+async function makeRun(queue: RunQueue, id: string, { head, body }: Schedule, at: number): Promise<Pick<RunHead, "last">> {
+	const { cron, due, last, owed, ...run } = head;
+	const key = `${head.key} at ${new Date(at).toISOString()}`;
+	// Nodes older than 0.3.0 may wake a schedule that it has stored, and must make the same run.
+	const made = runId(key, id === runId(head.key) ? undefined : head.function);
+	await runSchedule.once(queue, made, { head: { ...run, key }, body });
+	return cron.overlap === undefined ? {} : { last: made };
 }
 
-export interface SingleRun {
-	readonly head: RunHead;
-	readonly body: Uint8Array;
-	/** Milliseconds. */
-	readonly delay?: number;
-}
+/** Returns false if the present record is not the one that `sequence` names. */
+const put = async (queue: RunQueue, id: string, { head, body }: StoredRecord<RunHead>, sequence: number): Promise<boolean> =>
+	(await queue.put("waits", id, writeRecord(head, body), { due: head.due!, sequence })) !== undefined;
 
-/**
- * @param sequence the number of the record that must be replaced: if another node was faster, nothing happens; absent
- * to replace any record
- */
-async function putNext(
-	queue: RunQueue,
-	id: string,
-	{ head, body }: Scheduled,
-	after: number,
-	sequence?: number,
-): Promise<void> {
-	const due = nextTick(head.cron.expression, head.cron.timeZone, after);
-	await queue.put("waits", id, writeRecord({ ...head, due }, body), { due, sequence });
-}
+const nextTime = ({ expression, timeZone }: CronRule, after: number): number => nextTick(expression, timeZone, after);
 
-function isSame({ bytes }: Stored, head: RunHead, body: Uint8Array): boolean {
-	const there = readRecord<RunHead>(bytes);
-	const { due: _, ...known } = there.head;
-	return JSON.stringify(known) === JSON.stringify(head) && Buffer.compare(there.body, body) === 0;
-}
+const keyOfRun = ({ function: name, key }: RunHead): SkeinError =>
+	new SkeinError(
+		"SKEIN_FUNCTION_OPTIONS",
+		`durable(): an open run of ${name} has the key ${JSON.stringify(key)}; give the schedule another key`,
+	);

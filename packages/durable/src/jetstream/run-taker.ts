@@ -3,197 +3,236 @@
  * wait among the sleeping runs. Every node knows all of these that are due, so each can take the right one next, and the
  * server lets only one node succeed.
  *
- * R1  runs with a rank do not wait for those without: there are as many places for them as for those.
+ * R1  the node asks for no more runs than it can start. One that comes although it cannot is put back, which counts as nothing.
  * R2  a run with a negative priority starts only when no run without a rank waits.
- * R3  a run that only waits for a time, a signal or another run needs no place.
  */
 import { setMaxListeners } from "node:events";
-import { type Clock, isSkeinError, realDate, type Timer, wait } from "@skein/kernel";
-import type { Runtime } from "@skein/runtime";
-import { ClaimedRun } from "./claimed-run.js";
-import { isKeptFree } from "./queue-drain.js";
-import type { QueueServer } from "./queue-server.js";
+import type { Msg } from "@nats-io/transport-node";
+import { type Clock, isSkeinError, type Random, realDate, type Timer, wait } from "@skein/kernel";
+import type { LimitRule, RunHead } from "../run-records.js";
+import type { Claims, Lane, RunConsumer } from "../run-store.js";
+import { readRecord } from "../stored-record.js";
+import { QueueSweep } from "./queue-sweep.js";
+import { RankedRun } from "./ranked-run.js";
 import { type ReadyRun, ReadyRuns } from "./ready-runs.js";
+import { DeliveredRun, WorkRequests } from "./run-consumers.js";
 import { runLimits } from "./run-limits.js";
-import type { RunHead } from "./run-records.js";
-import type { Places, RunWorker } from "./run-worker.js";
-import { readRecord } from "./stored-record.js";
+import type { RunQueue } from "./run-queue.js";
+import { RunWaker } from "./run-waker.js";
+import { StreamRun } from "./stream-run.js";
+import { Lease, type TakenRun, type UseQueue } from "./taken-run.js";
 
-/** There are more places than threads, because most tasks wait for something. */
-const RUNS_PER_THREAD = 4;
-/** After an error, a place stays empty for this many milliseconds. */
-const RETRY = 5_000;
-/** While runs may wait, this node looks at least once in this many milliseconds whether it can take one. */
-const LOOK_AGAIN = 1_000;
+/** How many runs of a lane are asked for at a time. The server holds 512 requests of all nodes. */
+const MAX_REQUESTS = 16;
+/** In milliseconds. While runs may wait, the node checks this often whether it can take one. A failed claim takes as long. */
+const CHECK_AGAIN = 1_000;
+/** In milliseconds. So long, a completed run may stay in the queue, so that it is removed together with others. */
+const LINGER = 10;
 
 export interface RunTakerOptions {
-	readonly runtime: Runtime;
-	readonly server: QueueServer;
-	readonly worker: RunWorker;
-	readonly clock: Clock;
-	readonly threads: number;
+	readonly use: UseQueue;
+	readonly node: RunConsumer;
+	readonly random: Random;
 }
 
-export class RunTaker {
+export class RunTaker implements Claims {
 	readonly #options: RunTakerOptions;
+	readonly #clock: Clock;
 	readonly #stopping = new AbortController();
-	readonly #plain: RunPlaces;
-	readonly #ranked: RunPlaces;
 	readonly #ready = new ReadyRuns();
-	#isQueueClosed = false;
+	readonly #waker: RunWaker;
+	readonly #sweep: QueueSweep;
+	#queue: RunQueue;
+	#requests: WorkRequests | undefined;
+	/** How many runs are on their way to the node. */
+	readonly #coming: Record<Lane, number> = { plain: 0, ranked: 0 };
+	/** What `stop` waits for. */
+	readonly #pending = new Set<Promise<void>>();
+	/** How many runs the node has not released. */
+	#held = 0;
+	readonly #lingering: TakenRun[] = [];
+	#lingerTimer: Timer | undefined;
 	/** Until then, runs with a negative priority wait for others. In milliseconds since 1970. */
 	#busyUntil = 0;
-	/** Counts the places that were freed in any group. */
+	/** Counts the slots that were freed in any group. */
 	#freed = 0;
 	#timer: Timer | undefined;
 
-	constructor(options: RunTakerOptions) {
+	constructor(queue: RunQueue, options: RunTakerOptions) {
+		const { node } = options;
 		this.#options = options;
-		this.#plain = new RunPlaces(options.threads * RUNS_PER_THREAD, () => this.start());
-		this.#ranked = new RunPlaces(options.threads * RUNS_PER_THREAD, () => this.#takeRanked());
-		// Node warns of more than ten listeners, but here each place for a run has one.
+		this.#queue = queue;
+		this.#clock = queue.clock;
 		setMaxListeners(0, this.#stopping.signal);
-		options.server.onOpen((queue) =>
-			queue.onTold("freed", (group) => {
-				this.#freed += 1;
-				this.#ready.free(group);
-				this.#takeRanked();
-			}),
-		);
+		const add = (run: ReadyRun): void => {
+			this.#ready.add(run);
+			this.poll();
+		};
+		const ranked = { add, remove: this.#ready.remove.bind(this.#ready) };
+		this.#waker = new RunWaker({ ...options, clock: queue.clock, ranked, hasFunction: (id) => node.hasFunction(id) });
+		this.#sweep = new QueueSweep({ ...options, clock: queue.clock, warn: (problem) => node.warn(problem) });
+		this.#listen(queue);
+		// The waker also makes the node connect again after an outage.
+		void this.#waker.start();
+		queueMicrotask(() => this.poll());
 	}
 
-	/** Lets each free place wait for a run of the queue. */
-	start(): void {
-		while (this.#plain.hasRoom && !this.#isStopping && !this.#isQueueClosed) this.#plain.hold(this.#takePlain());
+	/** Called with each connection. */
+	connect(queue: RunQueue): void {
+		if (queue === this.#queue) return;
+		this.#withdraw();
+		this.#queue = queue;
+		this.#listen(queue);
+		this.poll();
 	}
 
-	/** The waker calls this with a run with a rank that is due. */
-	add(run: ReadyRun): void {
-		this.#ready.add(run);
-		this.#takeRanked();
-	}
-
-	/** The waker calls this when another record has replaced that of the run. */
-	remove(run: Pick<ReadyRun, "id" | "rank">): void {
-		this.#ready.remove(run);
-	}
-
-	/** Takes no more runs, and resolves when the present ones have ended. */
-	async drain(): Promise<void> {
-		this.#stopping.abort();
-		this.#timer?.cancel();
-		await Promise.all([this.#plain.ended(), this.#ranked.ended()]);
-	}
-
-	get #isStopping(): boolean {
-		return this.#stopping.signal.aborted;
-	}
-
-	async #takePlain(): Promise<void> {
-		const { server, worker, clock, runtime } = this.#options;
-		const { signal } = this.#stopping;
-		try {
-			if (isKeptFree(this.#options)) return await wait(clock, LOOK_AGAIN);
-			const taken = await server.use((queue) => queue.take(signal, runtime.nodes()[0]?.name), undefined, signal);
-			if (taken !== undefined) await worker.work(taken, this.#plain);
-		} catch (error) {
-			this.#isQueueClosed ||= isSkeinError(error, "SKEIN_RUNTIME_CLOSED");
-			if (signal.aborted || this.#isQueueClosed) return;
-			worker.warn(error);
-			await wait(clock, RETRY);
-		}
-	}
-
-	#takeRanked(): void {
+	poll(): void {
 		const now = realDate();
-		while (this.#ranked.hasRoom && !this.#isStopping && !isKeptFree(this.#options)) {
+		while (this.#coming.ranked < MAX_REQUESTS && this.#room("ranked") > 0) {
 			const run = this.#ready.take(now, this.#busyUntil > now ? 0 : Number.NEGATIVE_INFINITY);
 			if (run === undefined) break;
-			this.#ranked.hold(
+			this.#expect("ranked", () =>
 				this.#claim(run).catch((error: unknown) => {
 					this.#ready.putBack(run);
-					if (!this.#isStopping) this.#options.worker.warn(error);
+					throw error;
 				}),
 			);
 		}
-		this.#lookLater(now);
+		this.#request(Math.min(MAX_REQUESTS, this.#room("plain")));
+		this.#timer?.cancel();
+		if (this.#ready.isEmpty || this.#stopping.signal.aborted) return;
+		this.#timer = this.#clock.schedule(Math.min(CHECK_AGAIN, this.#ready.nextTime(now) - now), () => this.poll());
 	}
 
-	#lookLater(now: number): void {
+	async stop(): Promise<void> {
+		this.#stopping.abort();
+		this.#waker.close();
+		this.#sweep.close();
 		this.#timer?.cancel();
-		if (this.#ready.isEmpty || this.#isStopping) return;
-		const pause = Math.min(LOOK_AGAIN, this.#ready.nextTime(now) - now);
-		this.#timer = this.#options.clock.schedule(pause, () => this.#takeRanked());
+		this.#withdraw();
+		while (this.#pending.size > 0) await Promise.all(this.#pending);
+	}
+
+	#listen(queue: RunQueue): void {
+		queue.onTold("cancelled", (id) => this.#options.node.cancelled(id));
+		queue.onTold("freed", (group) => {
+			this.#freed += 1;
+			this.#ready.free(group);
+			this.poll();
+		});
+		queue.onDrainChange = () => this.poll();
+		if (!this.#stopping.signal.aborted) this.#sweep.connect(queue);
+	}
+
+	#free(lane: Lane): number {
+		const { node } = this.#options;
+		return this.#stopping.signal.aborted || this.#queue.isDrained ? 0 : Math.min(node.free(lane), node.free());
+	}
+
+	/** How many more runs of a lane may be on their way. */
+	#room(lane: Lane): number {
+		const { plain, ranked } = this.#coming;
+		return Math.min(this.#free(lane) - this.#coming[lane], this.#options.node.free() - plain - ranked);
+	}
+
+	#request(wanted: number): void {
+		if (wanted <= 0 && (this.#requests?.open ?? 0) > 0 && this.#free("plain") <= 0) this.#withdraw();
+		if (wanted <= 0 || this.#queue.connection.isClosed()) return;
+		this.#requests ??= new WorkRequests(this.#queue, { deliver: (message) => this.#deliver(message), expire: () => this.poll() });
+		while (this.#requests.open < wanted) this.#requests.ask();
+	}
+
+	#withdraw(): void {
+		if (this.#requests !== undefined) this.#track(this.#requests.withdraw());
+		this.#requests = undefined;
+	}
+
+	#deliver(message: Msg): void {
+		this.#expect("plain", () => this.#handOver(new DeliveredRun(message, () => this.#queue.connection), "plain"));
+	}
+
+	/** Counts a run as coming until `work` has passed it to the node. After an error, its slot stays empty for a while. */
+	#expect(lane: Lane, work: () => Promise<void>): void {
+		this.#coming[lane] += 1;
+		const over = (): void => {
+			this.#coming[lane] -= 1;
+			this.poll();
+		};
+		const failed = (error: unknown): void => {
+			if (isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return void this.stop();
+			if (this.#stopping.signal.aborted) return;
+			this.#options.node.warn(error);
+			void wait(this.#clock, CHECK_AGAIN).then(over);
+		};
+		this.#track(work().then(over, failed));
+	}
+
+	#track(work: Promise<void>): void {
+		const pending: Promise<void> = work.then(() => void this.#pending.delete(pending));
+		this.#pending.add(pending);
+	}
+
+	/** @param leave is called when the node no longer has the run */
+	async #handOver(taken: TakenRun, lane: Lane, leave?: () => Promise<void>): Promise<void> {
+		const { use, node } = this.#options;
+		const lease = new Lease(taken, this.#queue.lease, this.#clock);
+		const released = async (): Promise<void> => {
+			lease.release();
+			this.#held -= 1;
+			if (this.#held === 0) this.#flush();
+			await taken.written?.();
+			await leave?.();
+		};
+		this.#held += 1;
+		let run: StreamRun | undefined;
+		try {
+			run = await StreamRun.open(taken, { use, node, lease, released, linger: (one) => this.#linger(one) });
+		} finally {
+			if (run === undefined) await released();
+		}
+		if (run === undefined) return;
+		if (this.#free(lane) > 0) return node.take(run);
+		await run.putBack();
+	}
+
+	#linger(taken: TakenRun): void {
+		this.#lingering.push(taken);
+		this.#lingerTimer ??= this.#clock.schedule(LINGER, () => this.#flush());
+	}
+
+	#flush(): void {
+		this.#lingerTimer?.cancel();
+		this.#lingerTimer = undefined;
+		for (const taken of this.#lingering.splice(0)) taken.done();
 	}
 
 	async #claim(run: ReadyRun): Promise<void> {
-		const { server, worker } = this.#options;
+		const { use, node } = this.#options;
+		const { signal } = this.#stopping;
 		const { id, sequence, rank } = run;
-		if (rank.priority < 0 && (await server.use((queue) => queue.waiting())) > 0) {
-			this.#busyUntil = realDate() + LOOK_AGAIN;
-			this.#ready.putBack(run);
-			return;
+		if (rank.priority < 0 && (await use((queue) => queue.deliveries(), signal)).waiting > 0) {
+			this.#busyUntil = realDate() + CHECK_AGAIN;
+			return this.#ready.putBack(run);
 		}
-		const record = await server.use((queue) => queue.find("waits", id));
+		const record = await use((queue) => queue.find("waits", id), signal);
 		// Another node has it, or it was cancelled.
 		if (record?.sequence !== sequence) return;
 		const { limit } = readRecord<RunHead>(record.bytes).head;
 		if (limit !== undefined && !(await this.#enter(run, limit))) return;
-		const taken = await ClaimedRun.take(id, record, { server, fail: (error) => worker.warn(error) });
-		if (taken === undefined) return;
-		try {
-			await worker.work(taken, this.#ranked);
-			await taken.written();
-		} finally {
-			if (limit !== undefined) await server.use((queue) => runLimits.leave(queue, limit, id));
-		}
+		const taken = await RankedRun.take(id, record, { use, fail: (error) => node.warn(error) });
+		if (taken !== undefined) await this.#handOver(taken, "ranked", limit && (() => use((queue) => runLimits.leave(queue, limit, id))));
 	}
 
 	/** Returns false if the limit is reached. One run of a group asks at a time, because the others would ask in vain. */
-	async #enter(run: ReadyRun, limit: NonNullable<RunHead["limit"]>): Promise<boolean> {
+	async #enter(run: ReadyRun, limit: LimitRule): Promise<boolean> {
 		const { group } = run.rank;
 		const freed = this.#freed;
-		this.#ready.hold(group, realDate() + LOOK_AGAIN);
-		const again = await this.#options.server.use((queue) => runLimits.enter(queue, limit, run.id, run.sequence));
+		this.#ready.hold(group, realDate() + CHECK_AGAIN);
+		const again = await this.#options.use((queue) => runLimits.enter(queue, limit, run.id, run.sequence));
 		if (again === undefined || this.#freed > freed) this.#ready.free(group);
 		else this.#ready.hold(group, again);
-		if (again === undefined) this.#takeRanked();
+		if (again === undefined) this.poll();
 		else this.#ready.putBack(run);
 		return again === undefined;
-	}
-}
-
-/** So many runs of one kind are at work on a node. When a resting run goes on, there are more until one ends. */
-class RunPlaces implements Places {
-	readonly #most: number;
-	readonly #onRoom: () => void;
-	readonly #open = new Set<Promise<void>>();
-	#resting = 0;
-
-	constructor(most: number, onRoom: () => void) {
-		this.#most = most;
-		this.#onRoom = onRoom;
-	}
-
-	get hasRoom(): boolean {
-		return this.#open.size - this.#resting < this.#most;
-	}
-
-	/** Keeps a place until the work has ended. */
-	hold(work: Promise<void>): void {
-		const held = work.then(() => {
-			this.#open.delete(held);
-			this.#onRoom();
-		});
-		this.#open.add(held);
-	}
-
-	changeResting(by: 1 | -1): void {
-		this.#resting += by;
-		if (by === 1) this.#onRoom();
-	}
-
-	async ended(): Promise<void> {
-		await Promise.all(this.#open);
 	}
 }

@@ -3,12 +3,14 @@
  * server lets only one of them succeed.
  */
 import { type Clock, isSkeinError, type Random, realDate, type Timer, wait } from "@skein/kernel";
-import type { QueueServer } from "./queue-server.js";
-import type { RunQueue, SleepingRun } from "./run-queue.js";
-import type { RunHead } from "./run-records.js";
+import type { ReadyRun } from "./ready-runs.js";
+import { watchSleeping } from "./run-consumers.js";
+import type { RunQueue } from "./run-queue.js";
+import type { SleepingRun } from "./streams.js";
+import type { UseQueue } from "./taken-run.js";
+import type { RunHead } from "../run-records.js";
 import { runSchedule } from "./run-schedule.js";
-import type { RunTaker } from "./run-taker.js";
-import { readRecord, writeRecord } from "./stored-record.js";
+import { readRecord, writeRecord } from "../stored-record.js";
 
 /** After this many milliseconds the list is read again, whatever changes were reported. */
 const LOOK_AGAIN = 600_000;
@@ -22,11 +24,11 @@ const MISSING = 2_000;
 const RETRY = 1_000;
 
 export interface RunWakerOptions {
-	readonly server: QueueServer;
+	readonly use: UseQueue;
 	readonly clock: Clock;
 	readonly random: Random;
 	/** Gets the runs with a rank when they are due. Those are not woken. */
-	readonly ranked: Pick<RunTaker, "add" | "remove">;
+	readonly ranked: { add(run: ReadyRun): void; remove(run: Pick<ReadyRun, "id" | "rank">): void };
 	/** Whether a connected node has the function. */
 	readonly hasFunction: (id: string) => boolean;
 }
@@ -44,9 +46,9 @@ export class RunWaker {
 		const { signal } = this.#closing;
 		while (!signal.aborted) {
 			try {
-				await this.#options.server.use((queue) => this.#watch(queue, signal));
+				await this.#options.use((queue) => this.#watch(queue, signal), signal);
 			} catch (error) {
-				if (isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
+				if (signal.aborted || isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
 				process.emitWarning(`workflows: could not check the sleeping runs: ${String(error)}`, { type: "SkeinWarning" });
 				await wait(this.#options.clock, RETRY);
 			}
@@ -61,7 +63,8 @@ export class RunWaker {
 
 	/** Resolves when the list must be read again. */
 	async #watch(queue: RunQueue, signal: AbortSignal): Promise<void> {
-		const stop = await queue.watchSleeping((run) => this.#sleeps(run));
+		const stop = await watchSleeping(queue, (run) => this.#sleeps(run));
+		if (signal.aborted) return stop();
 		await new Promise<void>((over) => {
 			const end = (): void => {
 				timer.cancel();
@@ -102,10 +105,10 @@ export class RunWaker {
 	async #wake(run: SleepingRun): Promise<void> {
 		const { id, sequence, due } = run;
 		try {
-			const isAwake = await this.#options.server.use((queue) => wake(queue, id, sequence));
+			const isAwake = await this.#options.use((queue) => wake(queue, id, sequence));
 			if (!isAwake) this.#tryAgain(run, Math.max(due, realDate() + RETRY));
 		} catch (error) {
-			if (isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
+			if (this.#closing.signal.aborted || isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
 			process.emitWarning(`workflows: could not wake the run ${id}: ${String(error)}`, { type: "SkeinWarning" });
 			this.#tryAgain(run, realDate() + RETRY);
 		}

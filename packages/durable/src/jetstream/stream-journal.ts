@@ -1,60 +1,15 @@
 /**
- * The journal of a run as it is stored: what the run has waited for and how that ended, in this order.
+ * The journal of a run in the stream `steps`.
  *
  * P1  only the latest attempt adds to it. An attempt names the last record that it knows, and a later attempt has begun by
  *     adding one.
  */
-import type { RunQueue } from "../run-queue.js";
-import { readRecord, valueBytes, writeRecord } from "../stored-record.js";
-
-/**
- * What an entry is about. `time` is when a sleep or a wait ends, `attempt` says that another attempt has begun, `again` has the
- * numbers of the errors with which the function has failed and which the next attempt does not get, and `final` says that the
- * function has ended with an error that it would end with again. `changed` says that an attempt has stopped because the function
- * did not ask for the entry with that number, and `redo` that somebody has removed the error with that number.
- */
-export type EntryGroup = "step" | "sleep" | "signal" | "run" | "call" | (typeof NOTES)[number];
-
-const NOTES = ["time", "attempt", "again", "final", "changed", "redo"] as const;
-
-/** True for an entry that says something about the run, and that nobody waits for. */
-export const isNote = ({ group }: Pick<NewEntry, "group">): boolean => (NOTES as readonly string[]).includes(group);
-
-export interface NewEntry {
-	readonly group: EntryGroup;
-	/** Unique in its group. Only a step that has failed can be followed by another one of its name. */
-	readonly name: string | number;
-	/** Whether `bytes` is an error. */
-	readonly failed?: boolean;
-	readonly bytes: Uint8Array;
-	/** The number of the signal that the run has got. */
-	readonly signal?: number;
-	/** For how many other outcomes the function waited when this one was stored. */
-	readonly beside?: number;
-	/** Set if a step has asked for it. A later attempt asks for it only if that step runs again. */
-	readonly isInner?: true;
-}
-
-export interface JournalEntry extends NewEntry {
-	/** Greater than that of every earlier entry of the run. */
-	readonly number: number;
-	/** The fencing token of the attempt. Absent in entries of releases that stored no errors and no order. */
-	readonly token?: number;
-	/** When it was stored, in ISO 8601. Absent for what this attempt has stored itself. */
-	readonly since?: string;
-}
-
-/** Why a call has ended although its run has not. The node that has the run reads it. */
-export interface Parked {
-	/** `replaced` if a later attempt has begun, so that nothing is to be done. */
-	readonly why: "waits" | "replaced";
-	/** When the run goes on by itself, in milliseconds since 1970. Undefined if it only waits for others. */
-	readonly until: number | undefined;
-	/** The number of the last signal that the run knows. Undefined if it waits for none. */
-	readonly signal: number | undefined;
-	/** The runs whose end it waits for. */
-	readonly runs: readonly string[];
-}
+import { type EntryGroup, type JournalEntry, type NewEntry, splitEntries, staleTimers } from "../journal/stored-journal.js";
+import { readRecord, writeRecord } from "../stored-record.js";
+import { largeValues } from "./large-values.js";
+import { runNotes } from "./run-notes.js";
+import type { RunQueue } from "./run-queue.js";
+import { NOTHING } from "./streams.js";
 
 export interface JournalOpening {
 	/** The fencing token of the attempt. */
@@ -66,36 +21,15 @@ export interface JournalOpening {
 
 interface EntryHead extends Omit<JournalEntry, "number" | "bytes" | "group" | "since"> {
 	readonly group?: EntryGroup;
+	/** The name of its bytes in the object store, if they do not follow. */
+	readonly entryValue?: string;
 }
 
-/** The name of the step that makes the link of a signal. */
-export const linkStep = (signal: string): string => `link of the signal ${signal}`;
-
-const NOTHING = new Uint8Array();
-
-/** What the next attempt gets, and what it does not get, because it tries that again. */
-export function splitEntries(entries: readonly JournalEntry[]): Readonly<Record<"kept" | "again", JournalEntry[]>> {
-	const numbers = new Set(
-		entries.flatMap(({ group, bytes }) => (group === "again" ? (valueBytes.toValue(bytes) as number[]) : [])),
-	);
-	const isKept = ({ group, number }: JournalEntry): boolean => group !== "again" && !numbers.has(number);
-	return { kept: entries.filter(isKept), again: entries.filter((entry) => !isKept(entry)) };
-}
-
-/**
- * Returns a function that says whether the function must ask for an outcome at its place in the journal. It need not if a release
- * without an order has stored it, if a step has asked for it, or if it may have followed from an error that somebody has removed.
- */
-export function findOrder(entries: readonly JournalEntry[]): (entry: JournalEntry) => boolean {
-	const removed = entries.filter(({ group }) => group === "redo");
-	return ({ token, number, isInner }) =>
-		token !== undefined &&
-		isInner !== true &&
-		!removed.some((redo) => Number(redo.name) < number && number < redo.number);
-}
+/** An entry without the bytes that are in the object store. */
+export type BareEntry = JournalEntry & Pick<EntryHead, "entryValue">;
 
 export const storedJournal = {
-	async list(queue: RunQueue, run: string, after = 0): Promise<readonly JournalEntry[]> {
+	async listBare(queue: RunQueue, run: string, after = 0): Promise<readonly BareEntry[]> {
 		const records = await queue.list("steps", Number.POSITIVE_INFINITY, { id: run, after });
 		return records.map(({ sequence, since, bytes }) => {
 			const { head, body } = readRecord<EntryHead>(bytes);
@@ -103,6 +37,20 @@ export const storedJournal = {
 			const group = head.group ?? (typeof head.name === "string" ? "step" : "time");
 			return { ...head, group, number: sequence, since, bytes: body };
 		});
+	},
+
+	/** @throws SKEIN_DURABLE_UNKNOWN if the bytes of an entry are no longer there */
+	async fill(queue: RunQueue, entries: readonly BareEntry[]): Promise<JournalEntry[]> {
+		const whole: JournalEntry[] = [];
+		for (const { entryValue: value, ...entry } of entries) {
+			const head = value === undefined ? {} : { value };
+			whole.push({ ...entry, bytes: await largeValues.get(queue, "arguments", { head, body: entry.bytes }) });
+		}
+		return whole;
+	},
+
+	async list(queue: RunQueue, run: string): Promise<readonly JournalEntry[]> {
+		return storedJournal.fill(queue, await storedJournal.listBare(queue, run));
 	},
 
 	/**
@@ -114,7 +62,7 @@ export const storedJournal = {
 		run: string,
 		{ token, isFirst, retryChild }: JournalOpening,
 	): Promise<readonly JournalEntry[]> {
-		const entries = [...(await storedJournal.list(queue, run))];
+		const entries = [...(await storedJournal.listBare(queue, run))];
 		while (!isFirst || entries.length > 0) {
 			const last = entries.at(-1)?.number ?? 0;
 			const begun = { group: "attempt", name: token, bytes: NOTHING } as const;
@@ -123,9 +71,9 @@ export const storedJournal = {
 				const { kept, again } = splitEntries(entries);
 				for (const { group, name } of again) if (group === "run") await retryChild?.(String(name));
 				await storedJournal.remove(queue, again);
-				return [...kept, { ...begun, token, number }];
+				return [...(await storedJournal.fill(queue, kept)), { ...begun, token, number }];
 			}
-			entries.push(...(await storedJournal.list(queue, run, last)));
+			entries.push(...(await storedJournal.listBare(queue, run, last)));
 		}
 		return entries;
 	},
@@ -143,7 +91,14 @@ export const storedJournal = {
 	): Promise<number | undefined> {
 		// Releases before 0.3.0 read what they can: results of steps, and the ends of sleeps.
 		const isOld = entry.failed !== true && (group === "step" || (group === "time" && typeof entry.name === "number"));
-		const record = writeRecord(isOld ? entry : { ...entry, group }, bytes);
+		let record = writeRecord(isOld ? entry : { ...entry, group }, bytes);
+		if (record.length > queue.largestRecord) {
+			// A repeated request uses the same name, and makes the same record.
+			const entryValue = `${run}-${entry.token}-${last}`;
+			await runNotes.put(queue, "large", run, { run });
+			await queue.putValue("arguments", entryValue, bytes);
+			record = writeRecord({ ...entry, group, entryValue }, NOTHING);
+		}
 		const number = await queue.put("steps", run, record, { sequence: last });
 		if (number !== undefined) return number;
 		// After an outage, the record may be there already.
@@ -151,18 +106,17 @@ export const storedJournal = {
 		return next !== undefined && Buffer.compare(next.bytes, record) === 0 ? next.sequence : undefined;
 	},
 
-	async remove(queue: RunQueue, entries: readonly Pick<JournalEntry, "number">[]): Promise<void> {
-		await Promise.all(entries.map(({ number }) => queue.remove("steps", { sequence: number })));
+	/** The oldest goes first, because NATS 2.9 can lose sight of a subject's records if they are deleted in another order. */
+	async remove(queue: RunQueue, entries: readonly Pick<BareEntry, "number" | "entryValue">[]): Promise<void> {
+		for (const { number, entryValue } of entries) {
+			await queue.remove("steps", { sequence: number });
+			if (entryValue !== undefined) await queue.removeValue("arguments", entryValue);
+		}
 	},
 
 	/** Restarts the timeouts of the waits that timed out, if the function retries them. */
 	async renewWaits(queue: RunQueue, run: string): Promise<void> {
-		const { kept, again } = splitEntries(await storedJournal.list(queue, run));
-		const late = new Set(again.flatMap(({ group, name }) => (group === "signal" ? [name] : [])));
-		await storedJournal.remove(
-			queue,
-			kept.filter(({ group, name }) => group === "time" && late.has(name)),
-		);
+		await storedJournal.remove(queue, staleTimers(await storedJournal.listBare(queue, run)));
 	},
 
 	/**
@@ -170,7 +124,7 @@ export const storedJournal = {
 	 * error is stored.
 	 */
 	async tryStepAgain(queue: RunQueue, run: string, step: string): Promise<boolean> {
-		const entries = await storedJournal.list(queue, run);
+		const entries = await storedJournal.listBare(queue, run);
 		const errors = entries.filter(({ group, name, failed }) => group === "step" && name === step && failed === true);
 		const [first] = errors;
 		if (first === undefined) return false;
@@ -181,34 +135,10 @@ export const storedJournal = {
 		return true;
 	},
 
-	/** Whether the function would end with the same error again. */
-	async isFinal(queue: RunQueue, run: string): Promise<boolean> {
+	/** Whether the attempt with this token has stored that the function would end with the same error again. */
+	async isFinal(queue: RunQueue, run: string, token: number): Promise<boolean> {
 		const last = await queue.find("steps", run);
-		return last !== undefined && readRecord<EntryHead>(last.bytes).head.group === "final";
+		const head = last && readRecord<EntryHead>(last.bytes).head;
+		return head?.group === "final" && head.token === token;
 	},
 };
-
-/** One event in the history of a run, as `DurableRun.journal()` returns it. */
-export interface JournalLine {
-	/** When it was stored, in ISO 8601. */
-	readonly at: string;
-	/** The kind of event. `call` is a child run that was started, and `run` is a run whose result was received. */
-	readonly what: "step" | "sleep" | "signal" | "run" | "call";
-	/** The name of a step or signal, the id of a run, or the sequence number of a sleep or call. */
-	readonly name: string;
-	/** The result of the step or run, or the value of the signal. */
-	readonly value?: unknown;
-	/** The error, in place of `value`, if it failed. */
-	readonly error?: unknown;
-}
-
-const SHOWN: ReadonlySet<string> = new Set<JournalLine["what"]>(["step", "sleep", "signal", "run", "call"]);
-
-/** The journal of a run, for people and programs that look at it. */
-export const journalLines = (entries: readonly JournalEntry[]): readonly JournalLine[] =>
-	entries.flatMap(({ group, name, since = "", failed, bytes }) => {
-		if (!SHOWN.has(group)) return [];
-		const value = valueBytes.toValue(bytes);
-		const line = { at: since, what: group as JournalLine["what"], name: String(name) };
-		return [{ ...line, ...(failed === true ? { error: value } : value === undefined ? {} : { value }) }];
-	});

@@ -1,5 +1,9 @@
 /** A run that this node has taken from the queue, and its lease. */
 import type { Clock, Timer } from "@skein/kernel";
+import type { RunQueue } from "./run-queue.js";
+
+/** Makes a request over the present connection, and again after an outage. */
+export type UseQueue = <T>(ask: (queue: RunQueue) => Promise<T>, signal?: AbortSignal) => Promise<T>;
 
 /** A run that this node has. Nobody else has it until its lease ends. */
 export interface TakenRun {
@@ -7,16 +11,18 @@ export interface TakenRun {
 	/** How often the run was given to a node, including this time. */
 	readonly deliveries: number;
 	readonly bytes: Uint8Array;
-	/** The number of the record among the sleeping runs, if this node has claimed it there. */
-	readonly claim?: number;
-	/** The fencing token of the first attempt, if the store has recorded with the taking that it begins. */
-	readonly token?: number | undefined;
+	/** The number of its record in `runs`, or in `waits` at the time of the claim. */
+	readonly sequence: number;
+	/** When its record in `runs` was stored, in milliseconds since 1970. Absent if the run was claimed in `waits`. */
+	readonly queuedAt?: number;
 	/** Tells the server that somebody still works on the run. */
 	extend(): void;
 	/** Removes the run from the queue. */
 	done(): void;
 	/** Lets other nodes take the run. */
 	giveBack(): void;
+	/** Resolves when the server knows what this node has said of a run that it has claimed in `waits`. */
+	written?(): Promise<void>;
 }
 
 /** Renews the lease of a run as long as this node works on it, even while the thread with the run is busy. */

@@ -4,51 +4,51 @@
  */
 import { randomUUID } from "node:crypto";
 import { realDate } from "@skein/kernel";
-import type { QueueServer } from "./queue-server.js";
-import type { RunQueue, Stored } from "./run-queue.js";
-import type { RunHead } from "./run-records.js";
-import { rankOf } from "./run-records.js";
-import { readRecord, writeRecord } from "./stored-record.js";
-import type { TakenRun } from "./taken-run.js";
+import type { RunQueue } from "./run-queue.js";
+import type { Stored } from "./streams.js";
+import type { RunHead } from "../run-records.js";
+import { rankOf } from "../run-records.js";
+import { readRecord, writeRecord } from "../stored-record.js";
+import type { TakenRun, UseQueue } from "./taken-run.js";
 
 export interface ClaimOptions {
-	readonly server: QueueServer;
+	readonly use: UseQueue;
 	readonly fail: (error: unknown) => void;
 }
 
-export class ClaimedRun implements TakenRun {
+export class RankedRun implements TakenRun {
 	readonly id: string;
 	readonly deliveries: number;
 	readonly bytes: Uint8Array;
-	readonly claim: number;
+	readonly sequence: number;
 	readonly head: RunHead;
 	readonly #options: ClaimOptions;
 	readonly #body: Uint8Array;
-	/** The number of the record. */
-	#sequence: Promise<number | undefined>;
+	/** The number of the latest record. */
+	#latest: Promise<number | undefined>;
 
 	constructor(id: string, { sequence, bytes }: Pick<Stored, "sequence" | "bytes">, options: ClaimOptions) {
 		const { head, body } = readRecord<RunHead>(bytes);
 		this.id = id;
 		this.bytes = bytes;
-		this.claim = sequence;
+		this.sequence = sequence;
 		this.head = head;
 		this.deliveries = head.claim?.times ?? 1;
 		this.#options = options;
 		this.#body = body;
-		this.#sequence = Promise.resolve(sequence);
+		this.#latest = Promise.resolve(sequence);
 	}
 
 	/** Returns undefined if another node was faster. */
-	static async take(id: string, { sequence, bytes }: Stored, options: ClaimOptions): Promise<ClaimedRun | undefined> {
+	static async take(id: string, { sequence, bytes }: Stored, options: ClaimOptions): Promise<RankedRun | undefined> {
 		const { head, body } = readRecord<RunHead>(bytes);
 		const claim = { by: randomUUID(), times: (head.claim?.times ?? 0) + 1 };
 		const claimed = { ...head, claim };
-		const number = await options.server.use((queue) =>
+		const number = await options.use((queue) =>
 			store(queue, { id, head: claimed, body }, sequence, queue.lease),
 		);
 		if (number === undefined) return undefined;
-		return new ClaimedRun(id, { sequence: number, bytes: writeRecord(claimed, body) }, options);
+		return new RankedRun(id, { sequence: number, bytes: writeRecord(claimed, body) }, options);
 	}
 
 	extend(): void {
@@ -61,23 +61,22 @@ export class ClaimedRun implements TakenRun {
 
 	/** Does nothing if the record was replaced, for example because the run sleeps now. */
 	done(): void {
-		const before = this.#sequence;
-		this.#sequence = this.#do(async (queue) => {
+		const before = this.#latest;
+		this.#latest = this.#do(async (queue) => {
 			const number = await before;
 			if (number !== undefined) await queue.remove("waits", { sequence: number });
 			return undefined;
 		});
 	}
 
-	/** Resolves when the server knows what this node has said of the run. */
 	async written(): Promise<void> {
-		await this.#sequence;
+		await this.#latest;
 	}
 
 	#replace(wait: (queue: RunQueue) => number): void {
-		const before = this.#sequence;
+		const before = this.#latest;
 		const { id, head } = this;
-		this.#sequence = this.#do(async (queue) => {
+		this.#latest = this.#do(async (queue) => {
 			const number = await before;
 			return number === undefined ? undefined : store(queue, { id, head, body: this.#body }, number, wait(queue));
 		});
@@ -85,7 +84,7 @@ export class ClaimedRun implements TakenRun {
 
 	async #do<T>(ask: (queue: RunQueue) => Promise<T>): Promise<T | undefined> {
 		try {
-			return await this.#options.server.use(ask);
+			return await this.#options.use(ask);
 		} catch (error) {
 			this.#options.fail(error);
 			return undefined;

@@ -1,0 +1,133 @@
+/** Stores new runs, and decides what a call gets whose key has been used. */
+import { realDate } from "@skein/kernel";
+import { type RunHead, rankOf, runId } from "../run-records.js";
+import type { NewRun } from "../run-store.js";
+import { writeRecord } from "../stored-record.js";
+import { largeValues } from "./large-values.js";
+import { findIn, isOpen, type Located, locatedIn, locateRun } from "./locate-run.js";
+import { runControl } from "./run-control.js";
+import { noteId, runNotes } from "./run-notes.js";
+import type { RunQueue } from "./run-queue.js";
+import { runRemains } from "./run-remains.js";
+import { runSchedule } from "./run-schedule.js";
+import type { StreamHead } from "./streams.js";
+
+/** Returns the id of the run that now has the key. */
+export async function addRun(queue: RunQueue, run: NewRun): Promise<string> {
+	const { id, head, args } = run;
+	if (head.hasOwnKey === true) return head.parent === undefined ? store(queue, run) : addChild(queue, run, head.parent);
+	if (run.isDebounced === true) return debounce(queue, run);
+	const earlier = await findEarlier(queue, run);
+	if (head.cron === undefined) return earlier.find((one) => holdsKey(one, run))?.id ?? addKeyed(queue, run);
+	const schedule = earlier.find(isOpen)?.id ?? id;
+	await runSchedule.repeat(queue, schedule, { head: { ...head, cron: head.cron }, body: args });
+	return schedule;
+}
+
+/** Changes nothing if the queue has a run with this id. */
+async function store(queue: RunQueue, { id, head, args, delay }: NewRun): Promise<string> {
+	const record = await largeValues.put(queue, "arguments", { head, body: args });
+	if (!(await runSchedule.once(queue, id, { ...record, delay }))) await largeValues.remove(queue, record.head);
+	return id;
+}
+
+/** A new run under a used key makes the same calls as the old one, and must not get that one's children. */
+async function addChild(queue: RunQueue, run: NewRun, parentId: string): Promise<string> {
+	const parent = (await locateRun(queue, parentId))?.head;
+	const key = `${run.head.key} (${parent?.generation})`;
+	const child = parent?.generation === undefined ? run : { ...run, id: runId(key, run.head.function), head: { ...run.head, key } };
+	if ((await locateRun(queue, child.id, 1)) !== undefined) return child.id;
+	// The parent has made this call before it heard that it was cancelled.
+	if (run.delay === 0 && parent?.status === "cancelled") await runControl.end(queue, child.id, child.head);
+	else await store(queue, child);
+	return child.id;
+}
+
+/** The runs with the key that were stored before the function got a new id, or by 0.2.0, whose ids were made of the key alone. */
+async function findEarlier(queue: RunQueue, { head, aliases }: NewRun): Promise<readonly Located[]> {
+	const ids = [runId(head.key), ...aliases.map((name) => runId(head.key, name))];
+	const found = await Promise.all(ids.map((id) => locateRun(queue, id, 1)));
+	return found.flatMap((one) => (one !== undefined && [head.function, ...aliases].includes(one.head.function) ? [one] : []));
+}
+
+function holdsKey(there: Located, { reuse, head }: NewRun): boolean {
+	if (isOpen(there) || isSameCall(there, head)) return true;
+	if (there.stream === "failed" || reuse === "after-end") return false;
+	return reuse === undefined || there.head.status === "completed";
+}
+
+const isSameCall = (there: Located, { call }: RunHead): boolean => call !== undefined && there.head.call === call;
+
+async function addKeyed(queue: RunQueue, run: NewRun): Promise<string> {
+	const { id } = run;
+	const first = await locateRun(queue, id, 1);
+	if (first !== undefined && holdsKey(first, run)) return id;
+	// Another call may store its run at any time. What is read before the key is seen to be free belongs to the old run.
+	const streams = ["runs", "waits", "failed", "progress", "notes", "ends"] as const;
+	const [remains, ...records] = await Promise.all([
+		runRemains.read(queue, id),
+		...streams.map((stream) => queue.find(stream, stream === "notes" ? noteId("end", id) : id)),
+	]);
+	const isReused = remains.journal.length > 0 || records.some((record) => record !== undefined);
+	if (isReused || remains.lastSignal !== undefined) {
+		const there = await locateRun(queue, id, 3);
+		if (there !== undefined && holdsKey(there, run)) return id;
+		// The run has ended since its records were read, so there may be more of them.
+		if (there !== undefined && !records.some((record) => record?.sequence === there.sequence && record.since === there.since))
+			return addKeyed(queue, run);
+		await runRemains.remove(queue, remains);
+		// The end goes last, because it keeps the other records from being run.
+		for (const [index, stream] of streams.entries()) {
+			const record = records[index];
+			if (record === undefined) continue;
+			await queue.remove(stream, record);
+			if (stream === "failed" || stream === "notes") await largeValues.remove(queue, locatedIn("failed", id, record).head);
+		}
+	}
+	const generation = Math.max(realDate(), (first?.head.generation ?? 0) + 1);
+	const head: StreamHead = { ...run.head, generation, ...(isReused ? { isReused } : {}) };
+	return store(queue, { ...run, head });
+}
+
+async function debounce(queue: RunQueue, run: NewRun): Promise<string> {
+	const pointer = runId(run.head.key, run.head.function);
+	const named = (generation: number): NewRun => {
+		const key = `${run.head.key} (${generation})`;
+		return { ...run, id: runId(key, run.head.function), head: { ...run.head, key, hasOwnKey: true } };
+	};
+	for (;;) {
+		const note = await runNotes.find(queue, "latest", pointer);
+		const latest = note && (await locateRun(queue, note.run));
+		if (latest !== undefined && isSameCall(latest, run.head)) return latest.id;
+		if (note !== undefined && latest !== undefined && isDelayed(latest)) {
+			if (await replace(queue, named(note.generation), latest)) return note.run;
+			continue;
+		}
+		// Another call has named the next run, and has not stored it yet. Whoever stores it first, the other one replaces it.
+		const isNamed = note !== undefined && latest === undefined && realDate() - note.generation < Math.min(queue.lease, queue.keep);
+		const generation = isNamed ? note.generation : Math.max(realDate(), (note?.generation ?? 0) + 1);
+		const next = named(generation);
+		if (!isNamed && !(await runNotes.put(queue, "latest", pointer, { run: next.id, generation }, note?.sequence ?? 0))) continue;
+		const record = await largeValues.put(queue, "arguments", { head: next.head, body: next.args });
+		if (await runSchedule.once(queue, next.id, { ...record, delay: run.delay })) return next.id;
+		await largeValues.remove(queue, record.head);
+	}
+}
+
+const isDelayed = ({ stream, head }: Located): boolean =>
+	stream === "waits" && head.attempts === undefined && head.claim === undefined && head.due! > realDate();
+
+/** Gives a delayed run other arguments and another delay. Returns false if it has changed meanwhile, or starts. */
+async function replace(queue: RunQueue, { id, head, args, delay }: NewRun, delayed: Located): Promise<boolean> {
+	const record = await largeValues.put(queue, "arguments", { head, body: args });
+	const due = realDate() + delay;
+	const options = { due, rank: rankOf(head), sequence: delayed.sequence };
+	const sequence = await queue.put("waits", id, writeRecord({ ...record.head, due }, record.body), options);
+	// A node whose clock is ahead may have woken it. Unless that attempt has begun, the new record makes it void.
+	const isWoken = sequence !== undefined && (await findIn(queue, "runs", id)) !== undefined;
+	const isLate = sequence !== undefined && (await queue.find("begun", id)) !== undefined;
+	if (isLate) await queue.remove("waits", { sequence });
+	if (sequence === undefined || isLate) await largeValues.remove(queue, record.head);
+	else if (!isWoken) await largeValues.remove(queue, delayed.head);
+	return sequence !== undefined && !isLate;
+}

@@ -1,0 +1,91 @@
+/** Stores the end of a run, retains it for the parent, and wakes the runs that wait for it. */
+import { realDate } from "@skein/kernel";
+import { type EndHead, type RunHead, rankOf } from "../run-records.js";
+import type { RunEnd } from "../run-store.js";
+import { readRecord, writeRecord } from "../stored-record.js";
+import { largeValues } from "./large-values.js";
+import { canGoOn, findEnd, findIn, type Located } from "./locate-run.js";
+import { noteId, runNotes } from "./run-notes.js";
+import type { RunQueue } from "./run-queue.js";
+import { definedOf, inBatches, type StreamEnd } from "./streams.js";
+
+export const runEnds = {
+	/** Returns false if the run had an end. Call `announce` next. */
+	async add(queue: RunQueue, id: string, head: RunHead, { status, bytes }: Pick<RunEnd, "status" | "bytes">): Promise<boolean> {
+		const { function: name, key, parent, call, generation } = head;
+		const end: StreamEnd = { status, function: name, key, ...definedOf({ parent, call, generation }) };
+		const record = await largeValues.put(queue, "results", { head: end, body: bytes });
+		return queue.add("ends", id, writeRecord(record.head, record.body));
+	},
+
+	/** Does what follows from the end of a run. It may be called again. */
+	async announce(queue: RunQueue, id: string, { parent }: Pick<RunHead, "parent">): Promise<void> {
+		await runEnds.wakeWaiters(queue, id);
+		if (parent === undefined) return;
+		// A parent that a node of 0.3.0 has parked is not among the waiters.
+		await wakeRun(queue, parent, ({ awaits }) => awaits === undefined);
+		if (await canGoOn(queue, parent)) await copyEnd(queue, id, parent);
+	},
+
+	/** @throws SKEIN_DURABLE_UNKNOWN if the result is no longer there */
+	async read(queue: RunQueue, bytes: Uint8Array): Promise<RunEnd> {
+		const record = readRecord<StreamEnd>(bytes);
+		const { status, function: name, isCopy } = record.head;
+		return { status, function: name, bytes: await largeValues.get(queue, isCopy ? "arguments" : "results", record) };
+	},
+
+	async hasAny(queue: RunQueue, ids: readonly string[]): Promise<boolean> {
+		return (await inBatches(ids, async (id) => (await findEnd(queue, id)) !== undefined)).includes(true);
+	},
+
+	async addWaiter(queue: RunQueue, id: string, waiter: string): Promise<void> {
+		await runNotes.change(queue, "waiters", id, ({ runs } = { runs: [] }) =>
+			runs.includes(waiter) ? undefined : { runs: [...runs, waiter] },
+		);
+	},
+
+	async wakeWaiters(queue: RunQueue, id: string): Promise<void> {
+		const note = await runNotes.find(queue, "waiters", id);
+		if (note === undefined) return;
+		await inBatches(note.runs, (waiter) => wakeRun(queue, waiter));
+		await queue.remove("notes", note);
+	},
+
+	async remove(queue: RunQueue, id: string): Promise<void> {
+		const end = await queue.find("ends", id);
+		if (end !== undefined) await queue.remove("ends", end);
+		await runEnds.removeCopy(queue, id);
+	},
+
+	/** @param parent if set, a copy for another parent stays */
+	async removeCopy(queue: RunQueue, id: string, parent?: string): Promise<void> {
+		const copy = await runNotes.find(queue, "end", id);
+		if (copy === undefined || (parent !== undefined && copy.parent !== parent)) return;
+		await queue.remove("notes", copy);
+		await largeValues.remove(queue, copy);
+	},
+};
+
+/** Lets a parked run go on, or a schedule that waits for its last run. Others stay as they are. */
+export async function wakeRun(queue: RunQueue, id: string, isWanted: (run: Located) => boolean = () => true): Promise<void> {
+	for (;;) {
+		const run = await findIn(queue, "waits", id);
+		if (run === undefined || !isWanted(run)) return;
+		const { head, body, sequence } = run;
+		const due = realDate();
+		if ((head.isParked !== true && head.owed === undefined) || head.claim !== undefined || head.due! <= due) return;
+		if ((await queue.put("waits", id, writeRecord({ ...head, due }, body), { sequence, rank: rankOf(head) })) !== undefined) return;
+	}
+}
+
+async function copyEnd(queue: RunQueue, id: string, parent: string): Promise<void> {
+	const end = await queue.find("ends", id);
+	if (end === undefined) return;
+	const record = readRecord<EndHead>(end.bytes);
+	const { value } = record.head;
+	if (value !== undefined) await queue.putValue("arguments", value, await largeValues.get(queue, "results", record));
+	await queue.put("notes", noteId("end", id), writeRecord({ ...record.head, parent, isCopy: true }, record.body));
+	// The run may have been retried meanwhile, or its key reused.
+	if (Date.parse(end.since) + queue.keep > realDate() && (await queue.find("ends", id))?.sequence !== end.sequence)
+		await runEnds.removeCopy(queue, id);
+}

@@ -1,0 +1,255 @@
+/**
+ * A run that this node has taken, from its beginning to its outcome.
+ *
+ * T1  a run stays in the queue until its end was stored, or until it was stored as sleeping.
+ * T2  a run is not started if it has ended or sleeps.
+ * T3  its lease is renewed until it is released.
+ * T4  an error counts only while the lease is valid. Otherwise the run belongs to another node.
+ * T5  only attempts that have begun count as lost. A node may have refused the run, or never have received it.
+ */
+import { errorMessage, realDate } from "@skein/kernel";
+import type { Parked } from "../journal/stored-journal.js";
+import { type RunHead, rankOf } from "../run-records.js";
+import type { ClaimedRun, Lane, RunConsumer } from "../run-store.js";
+import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
+import { type Attempt, type BegunHead, keptRun } from "./kept-run.js";
+import { largeValues } from "./large-values.js";
+import { findEnd, findIn } from "./locate-run.js";
+import { runEnds, wakeRun } from "./run-ends.js";
+import { runSignals } from "./run-messages.js";
+import { runNotes } from "./run-notes.js";
+import type { RunQueue } from "./run-queue.js";
+import { runRemains } from "./run-remains.js";
+import { storedJournal } from "./stream-journal.js";
+import { definedOf, inBatches, type PutOptions, type StreamEnd, type StreamHead } from "./streams.js";
+import type { Lease, TakenRun, UseQueue } from "./taken-run.js";
+
+/** In milliseconds: ten years. */
+const FOREVER = 3_650 * 24 * 3_600_000;
+
+export interface StreamRunOptions {
+	readonly use: UseQueue;
+	readonly node: Pick<RunConsumer, "name" | "warn">;
+	readonly lease: Lease;
+	/** Removes a completed run from the queue soon, together with other requests. */
+	readonly linger: (taken: TakenRun) => void;
+	/** Called last by `release`. */
+	readonly released: () => Promise<void>;
+}
+
+export class StreamRun implements ClaimedRun {
+	readonly id: string;
+	readonly lane: Lane;
+	readonly head: RunHead;
+	readonly isNew: boolean;
+	readonly #taken: TakenRun;
+	readonly #record: StoredRecord<StreamHead>;
+	readonly #options: StreamRunOptions;
+	/** How many attempts were lost since the record was stored. */
+	readonly #losses: number;
+	#begun: (Attempt & { readonly token: number }) | undefined;
+	/** True when the queue needs to hear nothing more of this attempt. */
+	#isSettled = false;
+
+	constructor(taken: TakenRun, record: StoredRecord<StreamHead>, losses: number, options: StreamRunOptions) {
+		const { woke, claim, due, isParked, value, isReused, hasLargeEntries, ...head } = record.head;
+		const lostToo = { attempts: (head.attempts ?? head.failures ?? 0) + losses, lost: (head.lost ?? 0) + losses };
+		this.id = taken.id;
+		this.lane = claim === undefined ? "plain" : "ranked";
+		this.head = losses === 0 ? head : { ...head, ...lostToo };
+		this.isNew = this.head.attempts === undefined && (head.hasOwnKey === true || head.generation !== undefined);
+		this.#taken = taken;
+		this.#record = record;
+		this.#losses = losses;
+		this.#options = options;
+	}
+
+	/** Returns undefined, and removes the record, if the run has ended or sleeps. */
+	static async open(taken: TakenRun, options: StreamRunOptions): Promise<StreamRun | undefined> {
+		const record = readRecord<StreamHead>(taken.bytes);
+		const losses = taken.deliveries === 1 ? 0 : await options.use((queue) => countLosses(queue, taken));
+		const run = new StreamRun(taken, record, losses, options);
+		return run.#isFirst || !(await run.#isOver()) ? run : undefined;
+	}
+
+	async begin(): Promise<{ readonly token: number; readonly args: Uint8Array } | undefined> {
+		const { use, node } = this.#options;
+		if (!this.#isFirst && (await this.#isOver())) return undefined;
+		const { head, body } = this.#record;
+		const args = head.value === undefined ? body : await use((queue) => largeValues.get(queue, "arguments", this.#record));
+		const attempt = { node: node.name, attempt: this.head.attempts ?? this.head.failures ?? 0, args };
+		const record = this.#begunRecord(attempt);
+		let token = this.#isFirst ? await use((queue) => queue.put("begun", this.id, record, { sequence: 0 })) : undefined;
+		if (this.#isFirst && token === undefined && (await this.#isOver())) return undefined;
+		token ??= (await use((queue) => queue.put("begun", this.id, record)))!;
+		this.#begun = { ...attempt, token };
+		return { token, args };
+	}
+
+	async report(bytes: Uint8Array): Promise<void> {
+		await this.#options.use(async (queue) => {
+			if (await keptRun.isReplaced(queue, this.id, this.#begun?.token ?? 0)) return;
+			await queue.put("progress", this.id, writeRecord({}, bytes));
+		});
+	}
+
+	isFinal(): Promise<boolean> {
+		return this.#options.use((queue) => storedJournal.isFinal(queue, this.id, this.#begun?.token ?? 0));
+	}
+
+	async complete(bytes: Uint8Array, hasJournal: boolean): Promise<void> {
+		const { use, node, linger } = this.#options;
+		const { id, head } = this;
+		const begun = this.#begun!;
+		if (!(await this.#isLatest())) return;
+		const remains = hasJournal ? await use((queue) => runRemains.read(queue, id)) : undefined;
+		if (remains?.journal.length || keptRun.isLong(begun.args))
+			await use(async (queue) => keptRun.keep(queue, id, begun, await storedJournal.fill(queue, remains?.journal ?? []))).catch(
+				(error: unknown) => node.warn(`could not retain the journal of a finished run: ${errorMessage(error)}`),
+			);
+		await use((queue) => runEnds.add(queue, id, head, { status: "completed", bytes }));
+		await use((queue) => runEnds.announce(queue, id, head));
+		this.#isSettled = true;
+		// Others wait for the slot of a run with a limit.
+		if (this.lane === "plain") linger(this.#taken);
+		else this.#taken.done();
+		if (remains !== undefined) await use((queue) => runRemains.remove(queue, remains));
+		if (this.#record.head.value !== undefined) await use((queue) => largeValues.remove(queue, this.#record.head));
+	}
+
+	/** Stores the run twice: in the list of failed runs for people, and as ended for those who wait for it. */
+	async fail(head: RunHead, bytes: Uint8Array): Promise<void> {
+		const { use } = this.#options;
+		if (!(await this.#put("failed", head))) return;
+		await use((queue) => runEnds.add(queue, this.id, head, { status: "failed", bytes }));
+		await use((queue) => runEnds.announce(queue, this.id, head));
+		this.#done();
+	}
+
+	async sleep(head: RunHead, delay: number): Promise<void> {
+		const due = realDate() + delay;
+		if (await this.#put("waits", { ...head, due }, { due, rank: rankOf(head) })) this.#done();
+	}
+
+	async park(head: RunHead, { until, signal, runs }: Parked): Promise<void> {
+		const { use } = this.#options;
+		const { id } = this;
+		await use((queue) => inBatches(runs, (run) => runEnds.addWaiter(queue, run, id)));
+		const due = Math.min(until ?? Number.POSITIVE_INFINITY, realDate() + FOREVER);
+		const options = { due, rank: rankOf(head), awaits: signal ?? ("others" as const) };
+		if (!(await this.#put("waits", { ...head, due, isParked: true, hasJournal: true }, options))) return;
+		this.#done();
+		// What came before the record was there has not woken it.
+		await use(async (queue) => {
+			const hasSignal = signal !== undefined && (await runSignals.list(queue, id, signal)).length > 0;
+			if (hasSignal || (await runEnds.hasAny(queue, runs))) await wakeRun(queue, id);
+		});
+	}
+
+	/** Leaves the run to other nodes, which counts as nothing. */
+	async putBack(): Promise<void> {
+		try {
+			await this.sleep(this.head, 0);
+		} finally {
+			this.#isSettled = true;
+			await this.release();
+		}
+	}
+
+	async release(): Promise<void> {
+		const { use, node, lease, released } = this.#options;
+		try {
+			if (this.#isSettled || !lease.stands || !(await this.#isLatest())) return;
+			if (this.#begun === undefined) {
+				const record = this.#begunRecord({ node: node.name, attempt: this.head.attempts ?? 0, args: this.#record.body });
+				await use((queue) => queue.put("begun", this.id, record));
+			}
+			this.#taken.giveBack();
+		} finally {
+			lease.release();
+			await released();
+		}
+	}
+
+	/** True if nothing else can have happened to the run, unless the server says so when the run begins. */
+	get #isFirst(): boolean {
+		const { hasOwnKey, attempts, woke, value, claim } = this.#record.head;
+		return hasOwnKey === true && this.#taken.deliveries === 1 && (attempts ?? woke ?? value ?? claim) === undefined;
+	}
+
+	#begunRecord(attempt: Attempt): Uint8Array {
+		return keptRun.begun(attempt, { record: this.#taken.sequence, times: this.#losses + 1 });
+	}
+
+	#done(): void {
+		this.#isSettled = true;
+		this.#taken.done();
+	}
+
+	/** Returns false if this attempt may store no such outcome. */
+	async #put(stream: "waits" | "failed", head: RunHead, options: PutOptions = {}): Promise<boolean> {
+		const { use, lease } = this.#options;
+		const { id } = this;
+		const { value, isReused } = this.#record.head;
+		const [isLatest, steps, large] = await Promise.all([
+			this.#isLatest(),
+			use((queue) => queue.find("steps", id)),
+			use((queue) => runNotes.find(queue, "large", id)),
+		]);
+		if (!isLatest || !lease.stands) return false;
+		const marks = definedOf({ value, isReused, hasJournal: steps && true, hasLargeEntries: large && true });
+		const record = writeRecord({ attempts: head.failures ?? 0, ...head, ...marks }, this.#record.body);
+		await use((queue) => queue.put(stream, id, record, options));
+		return true;
+	}
+
+	/** Whether the record is still the one that this node has taken, and no other attempt has begun. */
+	async #isLatest(): Promise<boolean> {
+		const token = this.#begun?.token;
+		const [isCurrent, isReplaced] = await this.#options.use((queue) =>
+			Promise.all([
+				// Only a cancel removes the record of a first attempt, and that replaces the attempt.
+				(token !== undefined && this.#isFirst && this.#options.lease.stands) || this.#isCurrent(queue),
+				token !== undefined && keptRun.isReplaced(queue, this.id, token),
+			]),
+		);
+		return isCurrent && !isReplaced;
+	}
+
+	async #isCurrent(queue: RunQueue): Promise<boolean> {
+		const { claim } = this.#record.head;
+		if (claim === undefined) return (await queue.find("runs", this.id))?.sequence === this.#taken.sequence;
+		return (await findIn(queue, "waits", this.id))?.head.claim?.by === claim.by;
+	}
+
+	/** Whether the run has ended or sleeps, or its record was replaced. The record is then removed. */
+	async #isOver(): Promise<boolean> {
+		const { id } = this;
+		const { head } = this.#record;
+		const isOver = await this.#options.use(async (queue) => {
+			const sleeps = this.lane === "plain" ? queue.find("waits", id) : undefined;
+			const [end, sleeping, isCurrent] = await Promise.all([findEnd(queue, id), sleeps, this.#isCurrent(queue)]);
+			if (end === undefined) return !isCurrent || (sleeping !== undefined && sleeping.sequence !== head.woke);
+			// The node that has stored the end may have been lost before it did this.
+			if (isCurrent) await runEnds.announce(queue, id, head);
+			// The list of failed runs still needs the arguments.
+			if (readRecord<StreamEnd>(end.bytes).head.status !== "failed") await largeValues.remove(queue, head);
+			return true;
+		});
+		if (isOver) this.#done();
+		return isOver;
+	}
+}
+
+/** How many of the earlier deliveries of a record were attempts (T5). */
+async function countLosses(queue: RunQueue, { id, deliveries, sequence, queuedAt }: TakenRun): Promise<number> {
+	// A node claims a run in `waits` only to begin it.
+	if (queuedAt === undefined) return deliveries - 1;
+	const begun = await queue.find("begun", id);
+	// With such a short retention, the record of a lost attempt expires before the next delivery.
+	if (begun === undefined) return queue.keep < 2 * queue.lease && realDate() - queuedAt > queue.keep ? deliveries - 1 : 0;
+	const { record, times = 0 } = readRecord<BegunHead>(begun.bytes).head;
+	if (record !== undefined) return record === sequence ? times : 0;
+	// A node of 0.3.0 has begun it.
+	return Date.parse(begun.since) >= queuedAt ? deliveries - 1 : 0;
+}

@@ -1,0 +1,168 @@
+/** The store of the runs on a JetStream server, used over one connection. Nodes of 0.3.0 work on the same streams. */
+import { realRandom } from "@skein/kernel";
+import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
+import { isRunId, unknownRun } from "../run-records.js";
+import type { Claims, FoundRun, NewRun, NewSignal, QueueCounts, Report, RunConsumer, RunEnd, RunHistory, RunPage, RunQuery, RunStore, Signal } from "../run-store.js";
+import type { StoreConnection } from "../store-connection.js";
+import { addRun } from "./add-run.js";
+import { EndedRuns } from "./ended-runs.js";
+import { keptRun } from "./kept-run.js";
+import { findEnd, locateRun } from "./locate-run.js";
+import { queueDrain } from "./queue-drain.js";
+import { runControl } from "./run-control.js";
+import { runEnds } from "./run-ends.js";
+import { nextReport, runSignals } from "./run-messages.js";
+import { runNotes } from "./run-notes.js";
+import type { RunQueue } from "./run-queue.js";
+import { RunTaker } from "./run-taker.js";
+import { runViews } from "./run-views.js";
+import { storedJournal } from "./stream-journal.js";
+import type { UseQueue } from "./taken-run.js";
+
+/** After this many milliseconds, whoever waits for a result checks that the run is still stored. */
+const CHECK_AGAIN = 120_000;
+
+export class StreamStore implements RunStore {
+	readonly queue: RunQueue;
+	readonly closed: Promise<unknown>;
+	readonly #ends: EndedRuns;
+	/** The functions that the server has in its list, or is about to have. */
+	readonly #functions = new Map<string, Promise<unknown>>();
+	/** The runs that were passed to `add`. One that comes again after an outage may have ended. */
+	static readonly #added = new WeakSet<object>();
+
+	constructor(queue: RunQueue) {
+		this.queue = queue;
+		this.closed = queue.closed;
+		this.#ends = new EndedRuns({
+			closed: queue.closed,
+			find: (id) => findEnd(queue, id),
+			hear: (id, timeout) => queue.hear("ends", id, timeout),
+			hearEnds: (tell) => queue.hearEnds(tell),
+		});
+	}
+
+	async add(run: NewRun): Promise<string> {
+		const { id, head } = run;
+		await this.#noteFunction(head.function);
+		if (head.hasOwnKey === true && head.parent === undefined) {
+			if (!StreamStore.#added.has(head)) this.#ends.expect(id);
+			else if ((await locateRun(this.queue, id)) !== undefined) return id;
+			StreamStore.#added.add(head);
+		}
+		return addRun(this.queue, run);
+	}
+
+	cancel(id: string): Promise<boolean> {
+		return runControl.cancel(this.queue, id);
+	}
+
+	signal(id: string, signal: NewSignal): Promise<boolean> {
+		return runControl.signal(this.queue, id, signal);
+	}
+
+	retry(id: string): Promise<void> {
+		return runControl.retry(this.queue, id);
+	}
+
+	async retryStep(id: string, step: string): Promise<boolean> {
+		return isRunId(id) && storedJournal.tryStepAgain(this.queue, id, step);
+	}
+
+	setDrained(isDrained: boolean): Promise<void> {
+		return queueDrain.set(this.queue, isDrained);
+	}
+
+	find(id: string): Promise<FoundRun | undefined> {
+		return runViews.find(this.queue, id);
+	}
+
+	findByKey(key: string, functions?: readonly string[]): Promise<readonly string[]> {
+		return runViews.findByKey(this.queue, key, functions);
+	}
+
+	list(query: RunQuery): Promise<RunPage> {
+		return runViews.list(this.queue, query);
+	}
+
+	count(): Promise<QueueCounts> {
+		return runViews.count(this.queue);
+	}
+
+	isDrained(): Promise<boolean> {
+		return queueDrain.read(this.queue);
+	}
+
+	history(id: string): Promise<RunHistory | undefined> {
+		return runViews.history(this.queue, id);
+	}
+
+	async ended(id: string, signal: AbortSignal, isKnown = false): Promise<RunEnd> {
+		const { queue } = this;
+		const end = await this.#waitFor(id, signal, isKnown, () => this.#ends.next(id, CHECK_AGAIN, queue.clock, signal));
+		return runEnds.read(queue, end);
+	}
+
+	hasAnyEnded(ids: readonly string[]): Promise<boolean> {
+		return runEnds.hasAny(this.queue, ids.filter(isRunId));
+	}
+
+	signals(id: string, after: number, signal: AbortSignal): Promise<readonly Signal[]> {
+		return runSignals.next(this.queue, id, after, signal);
+	}
+
+	async progress(id: string, after: number, signal: AbortSignal): Promise<Report | undefined> {
+		const next = await this.#waitFor(id, signal, false, () => nextReport(this.queue, id, after, signal));
+		return next === "ended" ? undefined : next;
+	}
+
+	async openJournal(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]> {
+		const { queue } = this;
+		if (await keptRun.isReplaced(queue, id, token)) return storedJournal.list(queue, id);
+		return storedJournal.open(queue, id, { token, isFirst, retryChild: (run) => runControl.retryChild(queue, run, id) });
+	}
+
+	async addEntry(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined> {
+		const { queue } = this;
+		if (await keptRun.isReplaced(queue, id, entry.token)) return undefined;
+		const number = await storedJournal.add(queue, id, entry, last);
+		if (number !== undefined && entry.signal !== undefined) await runSignals.take(queue, id, entry.signal);
+		return number;
+	}
+
+	claim(connection: StoreConnection, node: RunConsumer): Claims {
+		const queueOf = (store: RunStore): RunQueue => (store as StreamStore).queue;
+		const use: UseQueue = (ask, signal) => connection.use((store) => ask(queueOf(store)), undefined, signal);
+		const taker = new RunTaker(this.queue, { use, node, random: realRandom });
+		connection.onOpen((store) => taker.connect(queueOf(store)));
+		return taker;
+	}
+
+	close(): Promise<void> {
+		return this.queue.close();
+	}
+
+	#noteFunction(name: string): Promise<unknown> {
+		let noted = this.#functions.get(name);
+		if (noted === undefined) {
+			noted = runNotes.change(this.queue, "functions", "all", ({ ids } = { ids: [] }) => (ids.includes(name) ? undefined : { ids: [...ids, name] }));
+			this.#functions.set(name, noted);
+			// The caller gets the error, and the next call tries again.
+			noted.catch(() => this.#functions.delete(name));
+		}
+		return noted;
+	}
+
+	/** Calls `next`, which waits for a while, until it finds something. */
+	async #waitFor<T>(id: string, signal: AbortSignal, isKnown: boolean, next: () => Promise<T | undefined>): Promise<T> {
+		for (let isThere = isKnown; !signal.aborted; isThere = false) {
+			if (!isThere) {
+				const run = isRunId(id) ? await locateRun(this.queue, id, 3) : undefined;
+				if (run === undefined || run.stream === "failed") throw unknownRun(id);
+			}
+			const found = signal.aborted ? undefined : await next();
+			if (found !== undefined) return found;
+		}
+		throw signal.reason;
+	}
+}

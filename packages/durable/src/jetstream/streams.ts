@@ -1,0 +1,102 @@
+/** The streams on a JetStream server, and the records in them. */
+import type { EndHead, Rank, RunHead } from "../run-records.js";
+
+/**
+ * `runs` wait for a node or are running, `waits` sleep, `ends` have ended, and `failed` ones are retained for people to inspect.
+ * `begun` has the last attempt of each run, `steps` its journal, `signals` its signals, and `progress` its last report. `limits` has
+ * what runs with a limit have started, and `notes` is described in `run-notes.ts`.
+ */
+export const STREAMS = {
+	runs: "skein-runs",
+	waits: "skein-waits",
+	ends: "skein-ends",
+	failed: "skein-failed",
+	begun: "skein-begun",
+	steps: "skein-steps",
+	progress: "skein-progress",
+	limits: "skein-limits",
+	signals: "skein-signals",
+	notes: "skein-notes",
+} as const;
+export type StreamName = keyof typeof STREAMS;
+
+/** The name under which the server knows all nodes together. */
+export const CONSUMER = "nodes";
+
+/** After this many milliseconds, a node asks again for work, and whoever waits for a signal or a report checks again. */
+export const MAX_POLL_MS = 10_000;
+
+/** The headers of a sleeping run. The first is in milliseconds since 1970. */
+export const DUE = "Skein-Due";
+export const RANK = "Skein-Rank";
+export const AWAITS = "Skein-Awaits";
+
+export const NOTHING: Uint8Array = new Uint8Array();
+
+/** What nodes tell each other: a run was cancelled, a group of runs may start another one, or the queue was drained or resumed. */
+export type News = "cancelled" | "freed" | "drained";
+
+/** The object stores. `results` expire with the ends of runs. `arguments` has everything that stays until it is removed. */
+export type ValueKind = "arguments" | "results";
+
+export interface Stored {
+	readonly sequence: number;
+	/** ISO 8601. */
+	readonly since: string;
+	readonly bytes: Uint8Array;
+	readonly awaits?: PutOptions["awaits"];
+}
+
+export interface Listed extends Stored {
+	readonly id: string;
+}
+
+export interface SleepingRun {
+	readonly id: string;
+	/** The number of its record. */
+	readonly sequence: number;
+	/** In milliseconds since 1970. */
+	readonly due: number;
+	readonly rank: Rank | undefined;
+}
+
+export interface PutOptions {
+	/** When a sleeping run must be woken, in milliseconds since 1970. */
+	readonly due?: number;
+	readonly rank?: Rank | undefined;
+	/**
+	 * For a parked run: the number of the last signal that it knows, or `others` if it waits for none. Nodes of 0.3.0 do not set it.
+	 * It is a header, because they would copy a field of the head into their next record.
+	 */
+	readonly awaits?: number | "others" | undefined;
+	/** The number of the record that must be the last one. 0 if there must be none, and absent if it does not matter. */
+	readonly sequence?: number | undefined;
+}
+
+/** The head of a run in `runs`, `waits` or `failed`. Each of these fields makes it a record of version 4. */
+export interface StreamHead extends RunHead {
+	/** Set if the run has replaced another one with its key. A node of 0.3.0 would give it the children of that one. */
+	readonly isReused?: true;
+	/** Set if its journal has an entry in the object store. */
+	readonly hasLargeEntries?: true;
+}
+
+export interface StreamEnd extends EndHead, Pick<RunHead, "parent" | "call" | "generation"> {
+	/** Set in the copy for the parent, whose value does not expire. */
+	readonly isCopy?: true;
+}
+
+/** Returns the object without the fields that are undefined. */
+export const definedOf = <T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } =>
+	Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never;
+
+/** How many requests of one operation are in flight. */
+const BATCH = 16;
+
+/** Calls `work` for each item, a few at a time. */
+export async function inBatches<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+	const results: R[] = [];
+	for (let from = 0; from < items.length; from += BATCH)
+		results.push(...(await Promise.all(items.slice(from, from + BATCH).map(work))));
+	return results;
+}
