@@ -33,7 +33,8 @@ export function writeRecord(head: object, body: Uint8Array): Uint8Array {
 
 /** The lowest version whose readers handle the record correctly. */
 function versionOf(head: { readonly cron?: { readonly overlap?: string } }): number {
-	if ("isReused" in head || "hasLargeEntries" in head || "entryValue" in head || head.cron?.overlap !== undefined) return 4;
+	if ("isReused" in head || "hasLargeEntries" in head || "entryValue" in head || head.cron?.overlap !== undefined)
+		return 4;
 	return "group" in head || "hasJournal" in head ? 3 : "value" in head ? 2 : 1;
 }
 

@@ -35,7 +35,8 @@ async function store(queue: RunQueue, { id, head, args, delay }: NewRun): Promis
 async function addChild(queue: RunQueue, run: NewRun, parentId: string): Promise<string> {
 	const parent = (await locateRun(queue, parentId))?.head;
 	const key = `${run.head.key} (${parent?.generation})`;
-	const child = parent?.generation === undefined ? run : { ...run, id: runId(key, run.head.function), head: { ...run.head, key } };
+	const child =
+		parent?.generation === undefined ? run : { ...run, id: runId(key, run.head.function), head: { ...run.head, key } };
 	if ((await locateRun(queue, child.id, 1)) !== undefined) return child.id;
 	// The parent has made this call before it heard that it was cancelled.
 	if (run.delay === 0 && parent?.status === "cancelled") await runControl.end(queue, child.id, child.head);
@@ -47,7 +48,9 @@ async function addChild(queue: RunQueue, run: NewRun, parentId: string): Promise
 async function findEarlier(queue: RunQueue, { head, aliases }: NewRun): Promise<readonly Located[]> {
 	const ids = [runId(head.key), ...aliases.map((name) => runId(head.key, name))];
 	const found = await Promise.all(ids.map((id) => locateRun(queue, id, 1)));
-	return found.flatMap((one) => (one !== undefined && [head.function, ...aliases].includes(one.head.function) ? [one] : []));
+	return found.flatMap((one) =>
+		one !== undefined && [head.function, ...aliases].includes(one.head.function) ? [one] : [],
+	);
 }
 
 function holdsKey(there: Located, { reuse, head }: NewRun): boolean {
@@ -73,7 +76,10 @@ async function addKeyed(queue: RunQueue, run: NewRun): Promise<string> {
 		const there = await locateRun(queue, id, 3);
 		if (there !== undefined && holdsKey(there, run)) return id;
 		// The run has ended since its records were read, so there may be more of them.
-		if (there !== undefined && !records.some((record) => record?.sequence === there.sequence && record.since === there.since))
+		if (
+			there !== undefined &&
+			!records.some((record) => record?.sequence === there.sequence && record.since === there.since)
+		)
 			return addKeyed(queue, run);
 		await runRemains.remove(queue, remains);
 		// The end goes last, because it keeps the other records from being run.
@@ -81,7 +87,8 @@ async function addKeyed(queue: RunQueue, run: NewRun): Promise<string> {
 			const record = records[index];
 			if (record === undefined) continue;
 			await queue.remove(stream, record);
-			if (stream === "failed" || stream === "notes") await largeValues.remove(queue, locatedIn("failed", id, record).head);
+			if (stream === "failed" || stream === "notes")
+				await largeValues.remove(queue, locatedIn("failed", id, record).head);
 		}
 	}
 	const generation = Math.max(realDate(), (first?.head.generation ?? 0) + 1);
@@ -104,10 +111,12 @@ async function debounce(queue: RunQueue, run: NewRun): Promise<string> {
 			continue;
 		}
 		// Another call has named the next run, and has not stored it yet. Whoever stores it first, the other one replaces it.
-		const isNamed = note !== undefined && latest === undefined && realDate() - note.generation < Math.min(queue.lease, queue.keep);
+		const isNamed =
+			note !== undefined && latest === undefined && realDate() - note.generation < Math.min(queue.lease, queue.keep);
 		const generation = isNamed ? note.generation : Math.max(realDate(), (note?.generation ?? 0) + 1);
 		const next = named(generation);
-		if (!isNamed && !(await runNotes.put(queue, "latest", pointer, { run: next.id, generation }, note?.sequence ?? 0))) continue;
+		if (!isNamed && !(await runNotes.put(queue, "latest", pointer, { run: next.id, generation }, note?.sequence ?? 0)))
+			continue;
 		const record = await largeValues.put(queue, "arguments", { head: next.head, body: next.args });
 		if (await runSchedule.once(queue, next.id, { ...record, delay: run.delay })) return next.id;
 		await largeValues.remove(queue, record.head);

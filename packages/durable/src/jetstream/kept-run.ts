@@ -5,10 +5,10 @@
  * K1  short arguments are stored when an attempt begins, so a run without a journal needs no further request.
  */
 import type { JournalEntry } from "../journal/stored-journal.js";
-import { NOTHING } from "./streams.js";
+import { readRecord, valueBytes, writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import type { RunQueue } from "./run-queue.js";
-import { readRecord, valueBytes, writeRecord } from "../stored-record.js";
+import { NOTHING } from "./streams.js";
 
 /** In bytes. */
 const SHORT = 1_024;
@@ -57,7 +57,12 @@ export const keptRun = {
 	 * Stores what the record of the attempt does not have yet.
 	 * @throws SKEIN_DURABLE_FULL, SKEIN_DURABLE_TOO_LARGE
 	 */
-	async keep(queue: RunQueue, id: string, { node, attempt, args }: Attempt, journal: readonly JournalEntry[]): Promise<void> {
+	async keep(
+		queue: RunQueue,
+		id: string,
+		{ node, attempt, args }: Attempt,
+		journal: readonly JournalEntry[],
+	): Promise<void> {
 		const head: BegunHead = { node, attempt, holds: "journal" };
 		const body = valueBytes.ofResult([args, journal]);
 		const record = await largeValues.put(queue, "results", { head, body });

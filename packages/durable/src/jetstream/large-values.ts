@@ -4,9 +4,9 @@
  */
 import { randomUUID } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
+import type { StoredRecord } from "../stored-record.js";
 import type { RunQueue } from "./run-queue.js";
 import type { ValueKind } from "./streams.js";
-import { type StoredRecord } from "../stored-record.js";
 
 interface Named {
 	/** Set if the value is stored beside the record. */

@@ -41,7 +41,9 @@ export async function findEnd(queue: RunQueue, id: string): Promise<Stored | und
 export async function locateRun(queue: RunQueue, id: string, reads = 2): Promise<Located | undefined> {
 	const streams = ["ends", "waits", "runs", "failed"] as const;
 	for (let read = 1; ; read += 1) {
-		const records = await Promise.all(streams.map((one) => (one === "ends" ? findEnd(queue, id) : queue.find(one, id))));
+		const records = await Promise.all(
+			streams.map((one) => (one === "ends" ? findEnd(queue, id) : queue.find(one, id))),
+		);
 		const index = records.findIndex((record) => record !== undefined);
 		const found = index < 0 ? undefined : locatedIn(streams[index]!, id, records[index]!);
 		if (read >= reads || (found !== undefined && found.stream !== "failed")) return found;

@@ -2,8 +2,9 @@
  * Whether all nodes leave the runs alone, because people have drained the queue. A record on the server says so, and
  * each connection of a node knows what it says.
  */
-import type { RunQueue } from "./run-queue.js";
+
 import { readRecord, writeRecord } from "../stored-record.js";
+import type { RunQueue } from "./run-queue.js";
 
 /** The groups of runs with a limit have hashes as names. */
 const ALL_RUNS = "all";

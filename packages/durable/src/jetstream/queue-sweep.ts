@@ -86,7 +86,8 @@ export async function repairWakes(queue: RunQueue, signal: AbortSignal): Promise
 	}
 	for (const id of await idsIn(queue, "signals", signal)) {
 		const run = await findIn(queue, "waits", id);
-		if (typeof run?.awaits === "number" && (await runSignals.list(queue, id, run.awaits)).length > 0) await wakeRun(queue, id);
+		if (typeof run?.awaits === "number" && (await runSignals.list(queue, id, run.awaits)).length > 0)
+			await wakeRun(queue, id);
 	}
 }
 
@@ -112,7 +113,11 @@ export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promi
 }
 
 /** The ids that have records in a stream. The list ends early when `signal` fires. */
-async function idsIn(queue: RunQueue, stream: "notes" | "signals" | "steps", signal: AbortSignal): Promise<Iterable<string>> {
+async function idsIn(
+	queue: RunQueue,
+	stream: "notes" | "signals" | "steps",
+	signal: AbortSignal,
+): Promise<Iterable<string>> {
 	const { state } = await queue.manager.streams.info(STREAMS[stream], { subjects_filter: `skein.${stream}.*` });
 	return (function* (): Generator<string> {
 		for (const subject of Object.keys(state.subjects ?? {})) if (!signal.aborted) yield subject.split(".").at(-1)!;

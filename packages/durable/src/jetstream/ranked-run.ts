@@ -4,11 +4,11 @@
  */
 import { randomUUID } from "node:crypto";
 import { realDate } from "@skein/kernel";
-import type { RunQueue } from "./run-queue.js";
-import type { Stored } from "./streams.js";
 import type { RunHead } from "../run-records.js";
 import { rankOf } from "../run-records.js";
 import { readRecord, writeRecord } from "../stored-record.js";
+import type { RunQueue } from "./run-queue.js";
+import type { Stored } from "./streams.js";
 import type { TakenRun, UseQueue } from "./taken-run.js";
 
 export interface ClaimOptions {
@@ -44,9 +44,7 @@ export class RankedRun implements TakenRun {
 		const { head, body } = readRecord<RunHead>(bytes);
 		const claim = { by: randomUUID(), times: (head.claim?.times ?? 0) + 1 };
 		const claimed = { ...head, claim };
-		const number = await options.use((queue) =>
-			store(queue, { id, head: claimed, body }, sequence, queue.lease),
-		);
+		const number = await options.use((queue) => store(queue, { id, head: claimed, body }, sequence, queue.lease));
 		if (number === undefined) return undefined;
 		return new RankedRun(id, { sequence: number, bytes: writeRecord(claimed, body) }, options);
 	}

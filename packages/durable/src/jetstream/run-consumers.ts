@@ -51,7 +51,9 @@ export class WorkRequests {
 	}
 
 	ask(): void {
-		this.#server.connection.publish(`$JS.API.CONSUMER.MSG.NEXT.${STREAMS.runs}.${CONSUMER}`, REQUEST, { reply: this.#inbox });
+		this.#server.connection.publish(`$JS.API.CONSUMER.MSG.NEXT.${STREAMS.runs}.${CONSUMER}`, REQUEST, {
+			reply: this.#inbox,
+		});
 		this.open += 1;
 		this.#silence ??= this.#watch();
 	}
@@ -155,7 +157,12 @@ function deliveryOf({ subject, reply }: Msg): Delivery {
 	// $JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.delivery.time.pending[.random]
 	const words = reply!.split(".");
 	const [deliveries, sequence, , time] = words.slice(words.length > 9 ? 6 : 4).map(Number);
-	return { id: subject.split(".").at(-1)!, sequence: sequence!, deliveries: deliveries!, queuedAt: Math.floor(time! / NANOSECONDS) };
+	return {
+		id: subject.split(".").at(-1)!,
+		sequence: sequence!,
+		deliveries: deliveries!,
+		queuedAt: Math.floor(time! / NANOSECONDS),
+	};
 }
 
 /** A run that waited in the stream `runs` of a JetStream server, which has given it to this node. */
@@ -173,7 +180,12 @@ export class DeliveredRun implements TakenRun {
 		this.#message = message;
 		this.#connection = connection;
 		this.bytes = message.data;
-		({ id: this.id, deliveries: this.deliveries, sequence: this.sequence, queuedAt: this.queuedAt } = deliveryOf(message));
+		({
+			id: this.id,
+			deliveries: this.deliveries,
+			sequence: this.sequence,
+			queuedAt: this.queuedAt,
+		} = deliveryOf(message));
 	}
 
 	extend(): void {

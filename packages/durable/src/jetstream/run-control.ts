@@ -36,7 +36,9 @@ export const runControl = {
 		if (failed !== undefined) return resume(queue, failed);
 		const sleeping = isRunId(id) ? await findIn(queue, "waits", id) : undefined;
 		if (sleeping === undefined || sleeping.head.claim !== undefined)
-			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `there is no failed or sleeping workflow run ${id}`, { details: { run: id } });
+			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `there is no failed or sleeping workflow run ${id}`, {
+				details: { run: id },
+			});
 		const { head, body, sequence } = sleeping;
 		if (head.cron !== undefined) return runSchedule.trigger(queue, id, { head: { ...head, cron: head.cron }, body });
 		await queue.put("waits", id, writeRecord({ ...head, due: realDate() }, body), { sequence, rank: rankOf(head) });
@@ -94,7 +96,8 @@ async function resume(queue: RunQueue, failed: Located): Promise<void> {
 	if ((await queue.find("ends", id)) !== undefined)
 		for (const record of last) if (record !== undefined) await queue.remove(record.stream, record);
 	await runEnds.remove(queue, id);
-	const { failures, attempts, errors, lost, problem, needsNode, hasOwnKey, claim, woke, due, isParked, ...head } = failed.head;
+	const { failures, attempts, errors, lost, problem, needsNode, hasOwnKey, claim, woke, due, isParked, ...head } =
+		failed.head;
 	await runSchedule.once(queue, id, { head: { ...head, attempts: 0 }, body });
 	await queue.remove("failed", failed);
 }

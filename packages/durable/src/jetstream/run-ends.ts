@@ -11,7 +11,12 @@ import { definedOf, inBatches, type StreamEnd } from "./streams.js";
 
 export const runEnds = {
 	/** Returns false if the run had an end. Call `announce` next. */
-	async add(queue: RunQueue, id: string, head: RunHead, { status, bytes }: Pick<RunEnd, "status" | "bytes">): Promise<boolean> {
+	async add(
+		queue: RunQueue,
+		id: string,
+		head: RunHead,
+		{ status, bytes }: Pick<RunEnd, "status" | "bytes">,
+	): Promise<boolean> {
 		const { function: name, key, parent, call, generation } = head;
 		const end: StreamEnd = { status, function: name, key, ...definedOf({ parent, call, generation }) };
 		const record = await largeValues.put(queue, "results", { head: end, body: bytes });
@@ -39,8 +44,8 @@ export const runEnds = {
 	},
 
 	async addWaiter(queue: RunQueue, id: string, waiter: string): Promise<void> {
-		await runNotes.change(queue, "waiters", id, ({ runs } = { runs: [] }) =>
-			runs.includes(waiter) ? undefined : { runs: [...runs, waiter] },
+		await runNotes.change(queue, "waiters", id, (note) =>
+			note?.runs.includes(waiter) ? undefined : { runs: [...(note?.runs ?? []), waiter] },
 		);
 	},
 
@@ -67,14 +72,22 @@ export const runEnds = {
 };
 
 /** Lets a parked run go on, or a schedule that waits for its last run. Others stay as they are. */
-export async function wakeRun(queue: RunQueue, id: string, isWanted: (run: Located) => boolean = () => true): Promise<void> {
+export async function wakeRun(
+	queue: RunQueue,
+	id: string,
+	isWanted: (run: Located) => boolean = () => true,
+): Promise<void> {
 	for (;;) {
 		const run = await findIn(queue, "waits", id);
 		if (run === undefined || !isWanted(run)) return;
 		const { head, body, sequence } = run;
 		const due = realDate();
 		if ((head.isParked !== true && head.owed === undefined) || head.claim !== undefined || head.due! <= due) return;
-		if ((await queue.put("waits", id, writeRecord({ ...head, due }, body), { sequence, rank: rankOf(head) })) !== undefined) return;
+		if (
+			(await queue.put("waits", id, writeRecord({ ...head, due }, body), { sequence, rank: rankOf(head) })) !==
+			undefined
+		)
+			return;
 	}
 }
 

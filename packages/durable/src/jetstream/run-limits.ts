@@ -6,10 +6,10 @@
  * L3  a run whose node was lost stays admitted until its next attempt has ended.
  */
 import { realDate } from "@skein/kernel";
-import type { RunQueue } from "./run-queue.js";
 import type { LimitRule, RunHead } from "../run-records.js";
 import { groupOf } from "../run-records.js";
 import { readRecord, writeRecord } from "../stored-record.js";
+import type { RunQueue } from "./run-queue.js";
 
 /** What is stored for a key. */
 interface LimitHead {

@@ -76,14 +76,20 @@ async function takesKey(queue: RunQueue, run: string, keyNote: string, signal: n
 }
 
 /** The latest report if it is later than `after`, or `"ended"`. Undefined if neither is known after a while. */
-export async function nextReport(queue: RunQueue, id: string, after: number, signal: AbortSignal): Promise<Report | "ended" | undefined> {
+export async function nextReport(
+	queue: RunQueue,
+	id: string,
+	after: number,
+	signal: AbortSignal,
+): Promise<Report | "ended" | undefined> {
 	// Hearing begins first, because something may happen while the streams are read.
 	const heard = (["progress", "ends"] as const).map((stream) => queue.hear(stream, id, MAX_POLL_MS));
 	try {
 		// The last report is stored before the end.
 		const end = await findEnd(queue, id);
 		const report = await queue.find("progress", id);
-		if (report !== undefined && report.sequence > after) return { number: report.sequence, bytes: readRecord(report.bytes).body };
+		if (report !== undefined && report.sequence > after)
+			return { number: report.sequence, bytes: readRecord(report.bytes).body };
 		if (end !== undefined) return "ended";
 		await firstOf(heard, signal);
 		return undefined;

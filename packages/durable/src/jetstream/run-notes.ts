@@ -33,7 +33,13 @@ export const runNotes = {
 	},
 
 	/** Returns false if the present note is not the one that `sequence` names. 0 means that there must be none. */
-	async put<Kind extends keyof Notes>(queue: RunQueue, kind: Kind, id: string, note: Notes[Kind], sequence?: number): Promise<boolean> {
+	async put<Kind extends keyof Notes>(
+		queue: RunQueue,
+		kind: Kind,
+		id: string,
+		note: Notes[Kind],
+		sequence?: number,
+	): Promise<boolean> {
 		return (await queue.put("notes", noteId(kind, id), writeRecord(note, NOTHING), { sequence })) !== undefined;
 	},
 

@@ -17,7 +17,19 @@ import { headers, type NatsConnection } from "@nats-io/transport-node";
 import { type Clock, SkeinError } from "@skein/kernel";
 import { replicated, unlessOtherWrote } from "@skein/runtime/seam";
 import { rankHeader } from "../run-records.js";
-import { AWAITS, CONSUMER, DUE, type Listed, type News, type PutOptions, RANK, STREAMS, type Stored, type StreamName, type ValueKind } from "./streams.js";
+import {
+	AWAITS,
+	CONSUMER,
+	DUE,
+	type Listed,
+	type News,
+	type PutOptions,
+	RANK,
+	STREAMS,
+	type Stored,
+	type StreamName,
+	type ValueKind,
+} from "./streams.js";
 
 /** What the server says of a message that is not there. One of its codes for this also means other failures. */
 const NOT_FOUND = /^(no message found|sequence \d+ not found)$/;

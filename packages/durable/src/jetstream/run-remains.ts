@@ -39,4 +39,6 @@ export const runRemains = {
 };
 
 export const callsOf = ({ journal }: Remains): readonly MadeCall[] =>
-	journal.flatMap(({ group, failed, bytes }) => (group === "call" && failed !== true ? [valueBytes.toValue(bytes) as MadeCall] : []));
+	journal.flatMap(({ group, failed, bytes }) =>
+		group === "call" && failed !== true ? [valueBytes.toValue(bytes) as MadeCall] : [],
+	);

@@ -73,7 +73,12 @@ export const runSchedule = {
 		}
 		const made = isWanted && !isBlocked ? await makeRun(queue, id, { head, body }, at) : {};
 		const next = nextTime(cron, owed ?? Math.max(now, at));
-		await put(queue, id, { head: { ...head, ...made, ...(next <= now ? { owed: next } : {}), due: next }, body }, sequence);
+		await put(
+			queue,
+			id,
+			{ head: { ...head, ...made, ...(next <= now ? { owed: next } : {}), due: next }, body },
+			sequence,
+		);
 	},
 
 	/** Makes a run now, and leaves the schedule's next time as it is. */
@@ -81,13 +86,19 @@ export const runSchedule = {
 		const made = await makeRun(queue, id, schedule, realDate());
 		while (made.last !== undefined) {
 			const there = await findIn(queue, "waits", id);
-			if (there === undefined || (await put(queue, id, { ...there, head: { ...there.head, ...made } }, there.sequence))) return;
+			if (there === undefined || (await put(queue, id, { ...there, head: { ...there.head, ...made } }, there.sequence)))
+				return;
 		}
 	},
 };
 
 /** Returns what the schedule must remember. */
-async function makeRun(queue: RunQueue, id: string, { head, body }: Schedule, at: number): Promise<Pick<RunHead, "last">> {
+async function makeRun(
+	queue: RunQueue,
+	id: string,
+	{ head, body }: Schedule,
+	at: number,
+): Promise<Pick<RunHead, "last">> {
 	const { cron, due, last, owed, ...run } = head;
 	const key = `${head.key} at ${new Date(at).toISOString()}`;
 	// Nodes older than 0.3.0 may wake a schedule that it has stored, and must make the same run.
@@ -97,7 +108,12 @@ async function makeRun(queue: RunQueue, id: string, { head, body }: Schedule, at
 }
 
 /** Returns false if the present record is not the one that `sequence` names. */
-const put = async (queue: RunQueue, id: string, { head, body }: StoredRecord<RunHead>, sequence: number): Promise<boolean> =>
+const put = async (
+	queue: RunQueue,
+	id: string,
+	{ head, body }: StoredRecord<RunHead>,
+	sequence: number,
+): Promise<boolean> =>
 	(await queue.put("waits", id, writeRecord(head, body), { due: head.due!, sequence })) !== undefined;
 
 const nextTime = ({ expression, timeZone }: CronRule, after: number): number => nextTick(expression, timeZone, after);

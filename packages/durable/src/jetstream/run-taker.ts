@@ -138,7 +138,10 @@ export class RunTaker implements Claims {
 	#request(wanted: number): void {
 		if (wanted <= 0 && (this.#requests?.open ?? 0) > 0 && this.#free("plain") <= 0) this.#withdraw();
 		if (wanted <= 0 || this.#queue.connection.isClosed()) return;
-		this.#requests ??= new WorkRequests(this.#queue, { deliver: (message) => this.#deliver(message), expire: () => this.poll() });
+		this.#requests ??= new WorkRequests(this.#queue, {
+			deliver: (message) => this.#deliver(message),
+			expire: () => this.poll(),
+		});
 		while (this.#requests.open < wanted) this.#requests.ask();
 	}
 
@@ -220,7 +223,8 @@ export class RunTaker implements Claims {
 		const { limit } = readRecord<RunHead>(record.bytes).head;
 		if (limit !== undefined && !(await this.#enter(run, limit))) return;
 		const taken = await RankedRun.take(id, record, { use, fail: (error) => node.warn(error) });
-		if (taken !== undefined) await this.#handOver(taken, "ranked", limit && (() => use((queue) => runLimits.leave(queue, limit, id))));
+		if (taken !== undefined)
+			await this.#handOver(taken, "ranked", limit && (() => use((queue) => runLimits.leave(queue, limit, id))));
 	}
 
 	/** Returns false if the limit is reached. One run of a group asks at a time, because the others would ask in vain. */

@@ -51,8 +51,13 @@ export const runViews = {
 	/** `next` has the index of the stream, the last record that was read, and the last record of each stream at the first page. */
 	async list(queue: RunQueue, { status, limit, after }: RunQuery): Promise<RunPage> {
 		const streams = PLACES[status];
-		const lastOf = async (stream: RunStream): Promise<number> => (await queue.manager.streams.info(STREAMS[stream])).state.last_seq;
-		let [place = 0, sequence = 0, ...ends] = after?.split(" ").map(Number) ?? [0, 0, ...(await Promise.all(streams.map(lastOf)))];
+		const lastOf = async (stream: RunStream): Promise<number> =>
+			(await queue.manager.streams.info(STREAMS[stream])).state.last_seq;
+		let [place = 0, sequence = 0, ...ends] = after?.split(" ").map(Number) ?? [
+			0,
+			0,
+			...(await Promise.all(streams.map(lastOf))),
+		];
 		const taken = streams.includes("runs") ? (await queue.deliveries()).last : 0;
 		const runs: FoundRun[] = [];
 		for (let read = 0; place < streams.length && runs.length < limit && read < Math.max(limit, MAX_READ); read += 1) {
@@ -68,7 +73,8 @@ export const runViews = {
 			}
 			sequence = run.sequence;
 			const view = viewOf(run, taken);
-			const isListed = view.status === (status === "dismissed" ? "failed" : status) && !runs.some(({ id }) => id === run.id);
+			const isListed =
+				view.status === (status === "dismissed" ? "failed" : status) && !runs.some(({ id }) => id === run.id);
 			if (isListed && !(await isElsewhere(queue, run, status))) runs.push(view);
 		}
 		return { runs, next: place < streams.length ? [place, sequence, ...ends].join(" ") : undefined };
@@ -77,7 +83,8 @@ export const runViews = {
 	/** Runs with a priority or a limit count as sleeping until they have ended. */
 	async count(queue: RunQueue): Promise<QueueCounts> {
 		const { waiting, running, last } = await queue.deliveries();
-		const messages = async (stream: RunStream): Promise<number> => (await queue.manager.streams.info(STREAMS[stream])).state.messages;
+		const messages = async (stream: RunStream): Promise<number> =>
+			(await queue.manager.streams.info(STREAMS[stream])).state.messages;
 		const [oldest] = waiting === 0 ? [] : await queue.list("runs", 1, { after: last });
 		const oldestSeconds = oldest === undefined ? 0 : Math.max(0, (realDate() - Date.parse(oldest.since)) / 1_000);
 		return { waiting, running, sleeping: await messages("waits"), failed: await messages("failed"), oldestSeconds };
@@ -85,10 +92,14 @@ export const runViews = {
 
 	async history(queue: RunQueue, id: string): Promise<RunHistory | undefined> {
 		const run = await locateDetails(queue, id);
-		if (run === undefined || run.stream === "ends") return run?.head.status === "completed" ? keptRun.find(queue, id) : undefined;
+		if (run === undefined || run.stream === "ends")
+			return run?.head.status === "completed" ? keptRun.find(queue, id) : undefined;
 		const { attempts, failures = 0 } = run.head;
 		const attempt = Math.max(0, (attempts ?? failures) - (run.stream === "failed" ? 1 : 0));
-		const [args, journal] = await Promise.all([largeValues.get(queue, "arguments", run), storedJournal.list(queue, id)]);
+		const [args, journal] = await Promise.all([
+			largeValues.get(queue, "arguments", run),
+			storedJournal.list(queue, id),
+		]);
 		// It may have completed meanwhile.
 		const hasCompleted = (await findIn(queue, "ends", id))?.head.status === "completed";
 		return hasCompleted ? keptRun.find(queue, id) : { args, attempt, journal };
@@ -113,7 +124,11 @@ async function isElsewhere(queue: RunQueue, { id, stream }: Located, status: Run
 async function searchKey(queue: RunQueue, key: string): Promise<readonly string[]> {
 	const ids = new Set<string>();
 	for (const stream of ["runs", "waits", "failed", "ends"] as const)
-		for (let [one] = await queue.list(stream, 1); one !== undefined; [one] = await queue.list(stream, 1, { after: one.sequence }))
+		for (
+			let [one] = await queue.list(stream, 1);
+			one !== undefined;
+			[one] = await queue.list(stream, 1, { after: one.sequence })
+		)
 			if (locatedIn(stream, one.id, one).head.key === key) ids.add(one.id);
 	return [...ids];
 }
@@ -122,7 +137,8 @@ async function searchKey(queue: RunQueue, key: string): Promise<readonly string[
 function viewOf(run: Located, taken: number): FoundRun {
 	const known = { id: run.id, since: run.since, status: statusOf(run, taken) };
 	if (run.stream === "ends") return { function: run.head.function, key: run.head.key, ...known };
-	const { claim, woke, value, hasOwnKey, hasJournal, hasLargeEntries, isReused, needsNode, lost, due, ...head } = run.head;
+	const { claim, woke, value, hasOwnKey, hasJournal, hasLargeEntries, isReused, needsNode, lost, due, ...head } =
+		run.head;
 	const isShown = known.status === "sleeping" && due !== undefined && due <= realDate() + MAX_SHOWN_MS;
 	return { ...head, ...(isShown ? { due } : {}), ...known };
 }

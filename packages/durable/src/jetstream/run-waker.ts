@@ -3,14 +3,14 @@
  * server lets only one of them succeed.
  */
 import { type Clock, isSkeinError, type Random, realDate, type Timer, wait } from "@skein/kernel";
+import type { RunHead } from "../run-records.js";
+import { readRecord, writeRecord } from "../stored-record.js";
 import type { ReadyRun } from "./ready-runs.js";
 import { watchSleeping } from "./run-consumers.js";
 import type { RunQueue } from "./run-queue.js";
+import { runSchedule } from "./run-schedule.js";
 import type { SleepingRun } from "./streams.js";
 import type { UseQueue } from "./taken-run.js";
-import type { RunHead } from "../run-records.js";
-import { runSchedule } from "./run-schedule.js";
-import { readRecord, writeRecord } from "../stored-record.js";
 
 /** After this many milliseconds the list is read again, whatever changes were reported. */
 const LOOK_AGAIN = 600_000;

@@ -4,7 +4,13 @@
  * P1  only the latest attempt adds to it. An attempt names the last record that it knows, and a later attempt has begun by
  *     adding one.
  */
-import { type EntryGroup, type JournalEntry, type NewEntry, splitEntries, staleTimers } from "../journal/stored-journal.js";
+import {
+	type EntryGroup,
+	type JournalEntry,
+	type NewEntry,
+	splitEntries,
+	staleTimers,
+} from "../journal/stored-journal.js";
 import { readRecord, writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import { runNotes } from "./run-notes.js";

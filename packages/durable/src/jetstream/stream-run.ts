@@ -76,7 +76,8 @@ export class StreamRun implements ClaimedRun {
 		const { use, node } = this.#options;
 		if (!this.#isFirst && (await this.#isOver())) return undefined;
 		const { head, body } = this.#record;
-		const args = head.value === undefined ? body : await use((queue) => largeValues.get(queue, "arguments", this.#record));
+		const args =
+			head.value === undefined ? body : await use((queue) => largeValues.get(queue, "arguments", this.#record));
 		const attempt = { node: node.name, attempt: this.head.attempts ?? this.head.failures ?? 0, args };
 		const record = this.#begunRecord(attempt);
 		let token = this.#isFirst ? await use((queue) => queue.put("begun", this.id, record, { sequence: 0 })) : undefined;
@@ -104,9 +105,9 @@ export class StreamRun implements ClaimedRun {
 		if (!(await this.#isLatest())) return;
 		const remains = hasJournal ? await use((queue) => runRemains.read(queue, id)) : undefined;
 		if (remains?.journal.length || keptRun.isLong(begun.args))
-			await use(async (queue) => keptRun.keep(queue, id, begun, await storedJournal.fill(queue, remains?.journal ?? []))).catch(
-				(error: unknown) => node.warn(`could not retain the journal of a finished run: ${errorMessage(error)}`),
-			);
+			await use(async (queue) =>
+				keptRun.keep(queue, id, begun, await storedJournal.fill(queue, remains?.journal ?? [])),
+			).catch((error: unknown) => node.warn(`could not retain the journal of a finished run: ${errorMessage(error)}`));
 		await use((queue) => runEnds.add(queue, id, head, { status: "completed", bytes }));
 		await use((queue) => runEnds.announce(queue, id, head));
 		this.#isSettled = true;
@@ -161,7 +162,11 @@ export class StreamRun implements ClaimedRun {
 		try {
 			if (this.#isSettled || !lease.stands || !(await this.#isLatest())) return;
 			if (this.#begun === undefined) {
-				const record = this.#begunRecord({ node: node.name, attempt: this.head.attempts ?? 0, args: this.#record.body });
+				const record = this.#begunRecord({
+					node: node.name,
+					attempt: this.head.attempts ?? 0,
+					args: this.#record.body,
+				});
 				await use((queue) => queue.put("begun", this.id, record));
 			}
 			this.#taken.giveBack();
@@ -247,7 +252,8 @@ async function countLosses(queue: RunQueue, { id, deliveries, sequence, queuedAt
 	if (queuedAt === undefined) return deliveries - 1;
 	const begun = await queue.find("begun", id);
 	// With such a short retention, the record of a lost attempt expires before the next delivery.
-	if (begun === undefined) return queue.keep < 2 * queue.lease && realDate() - queuedAt > queue.keep ? deliveries - 1 : 0;
+	if (begun === undefined)
+		return queue.keep < 2 * queue.lease && realDate() - queuedAt > queue.keep ? deliveries - 1 : 0;
 	const { record, times = 0 } = readRecord<BegunHead>(begun.bytes).head;
 	if (record !== undefined) return record === sequence ? times : 0;
 	// A node of 0.3.0 has begun it.

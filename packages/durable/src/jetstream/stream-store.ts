@@ -2,7 +2,21 @@
 import { realRandom } from "@skein/kernel";
 import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
 import { isRunId, unknownRun } from "../run-records.js";
-import type { Claims, FoundRun, NewRun, NewSignal, QueueCounts, Report, RunConsumer, RunEnd, RunHistory, RunPage, RunQuery, RunStore, Signal } from "../run-store.js";
+import type {
+	Claims,
+	FoundRun,
+	NewRun,
+	NewSignal,
+	QueueCounts,
+	Report,
+	RunConsumer,
+	RunEnd,
+	RunHistory,
+	RunPage,
+	RunQuery,
+	RunStore,
+	Signal,
+} from "../run-store.js";
 import type { StoreConnection } from "../store-connection.js";
 import { addRun } from "./add-run.js";
 import { EndedRuns } from "./ended-runs.js";
@@ -119,7 +133,11 @@ export class StreamStore implements RunStore {
 	async openJournal(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]> {
 		const { queue } = this;
 		if (await keptRun.isReplaced(queue, id, token)) return storedJournal.list(queue, id);
-		return storedJournal.open(queue, id, { token, isFirst, retryChild: (run) => runControl.retryChild(queue, run, id) });
+		return storedJournal.open(queue, id, {
+			token,
+			isFirst,
+			retryChild: (run) => runControl.retryChild(queue, run, id),
+		});
 	}
 
 	async addEntry(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined> {
@@ -145,7 +163,9 @@ export class StreamStore implements RunStore {
 	#noteFunction(name: string): Promise<unknown> {
 		let noted = this.#functions.get(name);
 		if (noted === undefined) {
-			noted = runNotes.change(this.queue, "functions", "all", ({ ids } = { ids: [] }) => (ids.includes(name) ? undefined : { ids: [...ids, name] }));
+			noted = runNotes.change(this.queue, "functions", "all", (note) =>
+				note?.ids.includes(name) ? undefined : { ids: [...(note?.ids ?? []), name] },
+			);
 			this.#functions.set(name, noted);
 			// The caller gets the error, and the next call tries again.
 			noted.catch(() => this.#functions.delete(name));
