@@ -53,6 +53,22 @@ it("an error, a signal or a parked run is stored in version 3, which releases th
 	}
 });
 
+it("only what 0.3.0 would handle wrongly is stored in version 4", () => {
+	const run = { function: "shop/sell", key: "7", retries: 0, generation: 5, call: "0 of 9" };
+	const cron = { expression: "* * * * *", timeZone: "UTC", missed: "run" };
+	const versionOf = (head: object): unknown =>
+		JSON.parse(Buffer.from(writeRecord(head, new Uint8Array())).toString()).version;
+	const newer = [
+		{ isReused: true },
+		{ hasLargeEntries: true },
+		{ entryValue: "5f0c" },
+		{ cron: { ...cron, overlap: "skip" } },
+	];
+	expect(newer.map((more) => versionOf({ ...run, ...more }))).toEqual([4, 4, 4, 4]);
+	expect([run, { ...run, cron }].map(versionOf)).toEqual([1, 1]);
+	for (const head of newer) expect(readRecord(writeRecord(head, new Uint8Array())).head).toEqual(head);
+});
+
 it("what is written is read again, with line ends in the text and in the value", () => {
 	const head = { function: "shop/sendInvoice", key: "a\nb", retries: 0 };
 	const body = valueBytes.ofResult("c\nd");
@@ -61,7 +77,7 @@ it("what is written is read again, with line ends in the text and in the value",
 });
 
 it.each([
-	["a later version", '{"version":4}\n', "a record of version 4"],
+	["a later version", '{"version":5}\n', "a record of version 5"],
 	["text of others", "hello", "data that is not a record"],
 	["nothing", "", "data that is not a record"],
 ])("%s is refused", (_, text, named) => {

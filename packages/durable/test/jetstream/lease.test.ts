@@ -1,8 +1,8 @@
 // Tests how long a node keeps a run.
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
-import type { TakenRun } from "../src/taken-run.js";
-import { Lease } from "../src/taken-run.js";
+import type { TakenRun } from "../../src/jetstream/taken-run.js";
+import { Lease } from "../../src/jetstream/taken-run.js";
 
 function hold() {
 	const clock = createVirtualClock();

@@ -1,11 +1,11 @@
 // Tests the names under which durable calls are stored (docs/COMPATIBILITY.md). A release with others would not find them.
 import { expect, it } from "vitest";
-import { CONSUMER, STREAMS } from "../src/run-queue.js";
-import { runId } from "../src/run-records.js";
-import { readRecord, writeRecord } from "../src/stored-record.js";
+import { CONSUMER, STREAMS } from "../../src/jetstream/streams.js";
+import { runId } from "../../src/run-records.js";
+import { readRecord, writeRecord } from "../../src/stored-record.js";
 
 it("streams, their consumer and the ids of runs are called as in every release", () => {
-	const names = ["runs", "waits", "ends", "failed", "begun", "steps", "progress", "limits", "signals"];
+	const names = ["runs", "waits", "ends", "failed", "begun", "steps", "progress", "limits", "signals", "notes"];
 	expect(STREAMS).toEqual(Object.fromEntries(names.map((name) => [name, `skein-${name}`])));
 	expect(CONSUMER).toBe("nodes");
 	expect(runId("1001")).toBe("fe675fe7aaee830b6fed09b64e034f84dcbdaeb429d9cccd4ebb90e15af8dd71");

@@ -1,6 +1,6 @@
 // Tests which of the runs with a rank is the next one.
 import { expect, it } from "vitest";
-import { ReadyRuns } from "../src/ready-runs.js";
+import { ReadyRuns } from "../../src/jetstream/ready-runs.js";
 
 const run = (id: string, sequence: number, priority: number, group = "") => ({
 	id,

@@ -1,0 +1,77 @@
+// Tests what people do with a failed run: its journal decides what is tried again.
+import { expect, it, type TestContext, vi } from "vitest";
+import { runControl } from "../../src/jetstream/run-control.js";
+import { storedJournal } from "../../src/jetstream/stream-journal.js";
+import type { NewEntry } from "../../src/journal/stored-journal.js";
+import { type RunHead, runId } from "../../src/run-records.js";
+import { valueBytes, writeRecord } from "../../src/stored-record.js";
+import { NEVER, openNats } from "./open-nats.js";
+
+const RUN = runId("order", "my-app/sell");
+const nothing = valueBytes.ofResult(undefined);
+const error = valueBytes.ofError(new Error("late"));
+
+/** A store with a run that has failed with this journal. */
+async function openFailed(context: TestContext, ...entries: readonly NewEntry[]) {
+	const { queue, store } = await openNats(context);
+	const head: RunHead = { function: "my-app/sell", key: "order", retries: 0, failures: 1 };
+	await queue.put("failed", RUN, writeRecord(head, valueBytes.ofArguments([])));
+	let last = 0;
+	for (const entry of entries) last = (await storedJournal.add(queue, RUN, { ...entry, token: 1 }, last))!;
+	const names = async () => (await storedJournal.list(queue, RUN)).map(({ group, name }) => `${group} ${name}`);
+	return { queue, store, names };
+}
+
+it("a retry restarts the timeout with which the run has failed, and leaves other timers", async (context) => {
+	const first = { group: "time", name: "paid 0", bytes: valueBytes.ofResult(5) } as const;
+	const { queue, names } = await openFailed(
+		context,
+		first,
+		{ group: "signal", name: "paid 0", failed: true, bytes: error },
+		{ ...first, name: "sent 0" },
+		{ group: "signal", name: "sent 0", failed: true, bytes: error },
+	);
+	const late = (await storedJournal.list(queue, RUN)).at(-1)!;
+	const again: NewEntry = { group: "again", name: late.number, bytes: valueBytes.ofResult([late.number]) };
+	await storedJournal.add(queue, RUN, { ...again, token: 1 }, late.number);
+	await runControl.retry(queue, RUN);
+	const opened = await storedJournal.open(queue, RUN, { token: 2, isFirst: true });
+	expect(opened.map(({ group, name }) => `${group} ${name}`)).toEqual(["time paid 0", "signal paid 0", "attempt 2"]);
+	expect(await names()).toEqual(["time paid 0", "signal paid 0", "attempt 2"]);
+});
+
+it("one step is tried again although the function has dealt with its error", async (context) => {
+	const { queue, names } = await openFailed(
+		context,
+		{ group: "step", name: "charge", bytes: nothing },
+		{ group: "step", name: "send", failed: true, bytes: error },
+		{ group: "step", name: "tell", failed: true, bytes: error },
+	);
+	expect(await storedJournal.tryStepAgain(queue, RUN, "charge")).toBe(false);
+	expect(await storedJournal.tryStepAgain(queue, RUN, "send")).toBe(true);
+	expect(await names()).toEqual(["step charge", "step tell", expect.stringMatching(/^redo /)]);
+});
+
+it("a failed run is retried although the record of its last attempt is still in the queue", async (context) => {
+	const { queue, store } = await openFailed(context);
+	await queue.add("runs", RUN, writeRecord({}, nothing));
+	await queue.add("ends", RUN, writeRecord({ status: "failed" }, nothing));
+	await store.retry(RUN);
+	expect(await store.find(RUN)).toMatchObject({ status: "waiting", key: "order" });
+});
+
+it("whoever waits for many ends gets that of a new run without asking, also one that came before the wait (E2)", async (context) => {
+	const { queue, store, add } = await openNats(context);
+	for (let count = 0; count <= 100; count += 1)
+		store.ended(runId(`other ${count}`), new AbortController().signal, true).catch(() => undefined);
+	const [early, late] = [await add("early", { hasOwnKey: true }), await add("late", { hasOwnKey: true })];
+	const end = (id: string, result: number) =>
+		queue.add("ends", id, writeRecord({ status: "completed" }, Uint8Array.of(result)));
+	await end(early, 1);
+	await store.count();
+	const find = vi.spyOn(queue, "find");
+	const ends = Promise.all([early, late].map((id) => store.ended(id, NEVER, true)));
+	await end(late, 2);
+	expect((await ends).map(({ bytes }) => bytes[0])).toEqual([1, 2]);
+	expect(find.mock.calls.filter(([, id]) => id === late)).toEqual([]);
+});

@@ -1,0 +1,58 @@
+// Tests what a schedule does when it is woken.
+import { expect, it, type TestContext } from "vitest";
+import { findIn } from "../../src/jetstream/locate-run.js";
+import { runSchedule } from "../../src/jetstream/run-schedule.js";
+import { type CronRule, runId } from "../../src/run-records.js";
+import { writeRecord } from "../../src/stored-record.js";
+import { HOUR, openNats } from "./open-nats.js";
+
+const YEAR = new Date().getUTCFullYear();
+const newYear = (yearsAgo: number): number => Date.UTC(YEAR - yearsAgo);
+const keyAt = (time: number): string => `k at ${new Date(time).toISOString()}`;
+
+/** Stores a schedule for each New Year. */
+async function open(context: TestContext, rule: Partial<CronRule>) {
+	const { queue, store, add } = await openNats(context);
+	const id = await add("k", { cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run", ...rule } });
+	const read = async () => (await findIn(queue, "waits", id))!;
+	/** Wakes it, as if `due` were its time. Returns the keys of the waiting runs. */
+	const wake = async (due?: number): Promise<readonly string[]> => {
+		const { head, body } = await read();
+		if (due !== undefined) await queue.put("waits", id, writeRecord({ ...head, due }, body), { due });
+		await runSchedule.tick(queue, id, await read());
+		return (await store.list({ status: "waiting", limit: 9 })).runs.map(({ key }) => key);
+	};
+	return { wake, head: async () => (await read()).head, end: (time: number) => store.cancel(runId(keyAt(time), "f")) };
+}
+
+it.for(["run", "skip"] as const)(
+	"a time that is due is run, and a missed one as asked (%s)",
+	async (missed, context) => {
+		const { wake, head } = await open(context, { missed });
+		const [due, long] = [Date.now() - 50, Date.now() - HOUR];
+		expect(await wake(due)).toEqual([keyAt(due)]);
+		expect(await wake(long)).toEqual([keyAt(due), ...(missed === "run" ? [keyAt(long)] : [])]);
+		expect((await head()).due).toBe(newYear(-1));
+	},
+);
+
+it('with overlap "skip", no run is made while the last one is open', async (context) => {
+	const { wake, end } = await open(context, { overlap: "skip" });
+	await wake(newYear(3));
+	expect(await wake(newYear(2))).toEqual([keyAt(newYear(3))]);
+	await end(newYear(3));
+	expect(await wake(newYear(1))).toEqual([keyAt(newYear(1))]);
+});
+
+it('with overlap "queue", the end of a run wakes the schedule, and the owed times are run one after another', async (context) => {
+	const { wake, end, head } = await open(context, { overlap: "queue" });
+	await wake(newYear(2));
+	expect(await wake(newYear(1))).toEqual([keyAt(newYear(2))]);
+	expect((await head()).due).toBeGreaterThan(Date.now());
+	await end(newYear(2));
+	expect((await head()).due).toBeLessThanOrEqual(Date.now());
+	expect([await wake(), await wake()]).toEqual([[keyAt(newYear(1))], [keyAt(newYear(1))]]);
+	await end(newYear(1));
+	expect(await wake()).toEqual([keyAt(newYear(0))]);
+	expect([(await head()).due, (await head()).owed]).toEqual([newYear(-1), undefined]);
+});
