@@ -20,6 +20,8 @@ it("signals that are taken in another order than they came stay visible until th
 	const id = await add("order");
 	const { token } = await (await startNode()).begin();
 	for (const name of ["in stock", "address", "paid"]) await store.signal(id, { name, bytes: NOTHING });
+	// NATS 2.9 uses its index of subjects only if there are several.
+	await store.signal(await add("other"), { name: "paid", bytes: NOTHING });
 	const [inStock, , paid] = await store.signals(id, 0, NEVER);
 	let last = 0;
 	for (const { name, number } of [paid!, inStock!])
