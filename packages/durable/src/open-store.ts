@@ -34,7 +34,7 @@ export function openStore(settings: Settings, memory?: () => Promise<RunStore>):
 		const link = store.startsWith("file:")
 			? await (await import("./sqlite/folder-link.js")).openFolderLink({ folder: folderOf(store), lease, keep, sync })
 			: await (await import("./postgres/postgres-link.js")).openPostgresLink(store, { lease, keep });
-		return new SqlStore({ link, clock: realClock, lease });
+		return new SqlStore({ link, clock: realClock, lease, keep });
 	};
 	return new StoreConnection({ clock: realClock, random: realRandom, connect: memory ?? connect });
 }

@@ -188,13 +188,13 @@ export interface RunConsumer {
 	hasFunction(id: string): boolean;
 	/** Takes a claimed run. If its slot was filled meanwhile, it waits for the next one. */
 	take(run: ClaimedRun): void;
-	/** Called when a run that the node may have was cancelled. */
-	cancelled(id: string): void;
+	/** Called when a run that the node may have was cancelled. With `run`, only that attempt is aborted. */
+	cancelled(id: string, run?: ClaimedRun): void;
 	warn(problem: unknown): void;
 }
 
 export interface Claims {
-	/** Called when `free` may have grown. It is also called about once a second while the node must take no runs. */
+	/** Called when `free` may have grown. It may be called often. */
 	poll(): void;
 	/** Claims nothing more. Resolves when no run can reach `take` any more. Leases are renewed until their runs are released. */
 	stop(): Promise<void>;

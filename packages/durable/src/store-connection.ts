@@ -93,7 +93,12 @@ export class StoreConnection {
 		this.#isClosed = true;
 		this.stopWaiting();
 		const closed = this.#store?.then((store) => store.close());
-		await this.#untilEnd(closed ?? Promise.resolve()).catch(() => undefined);
+		await this.untilEnd(closed ?? Promise.resolve());
+	}
+
+	/** Resolves when the work has settled, or soon after `stopWaiting`. What is not stored by then is left to the lease. */
+	async untilEnd(work: Promise<unknown>): Promise<void> {
+		await this.#untilEnd(work).catch(() => undefined);
 	}
 
 	/** Reports each outage once, however many requests wait for its end. */

@@ -47,6 +47,18 @@ export function openSqlite(file: string, options: SqliteOptions): Database {
 	return number >= REPAIRED_VERSION ? database : withLockedCheckpoints(database, options);
 }
 
+/** Opens a database in the memory of this thread. @throws what `missing` returns */
+export function openSqliteInMemory(missing: SqliteOptions["missing"]): Database {
+	const { emitWarning } = process;
+	// Node 22 warns that its SQLite is experimental, although the program has not chosen it.
+	process.emitWarning = () => undefined;
+	try {
+		return open(":memory:", missing);
+	} finally {
+		process.emitWarning = emitWarning;
+	}
+}
+
 /**
  * In older versions of SQLite, such as that of `libsql`, a checkpoint can lose commits if another process resets the write-ahead log at the same
  * moment (sqlite.org/wal.html, "The WAL-Reset Bug"). Only a writer resets the log, so checkpoints run here while the write lock is held. A

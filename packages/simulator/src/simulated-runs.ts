@@ -26,7 +26,7 @@ export class SimulatedRuns {
 	serviceOf(node: Machine, { durable }: Pick<ServiceSettings, "durable">): LazyService {
 		const { lease, keep } = durable!;
 		const open = () => {
-			this.#memory ??= new RunMemory({ clock: this.#machine, now: () => this.#machine.date(), lease, keep });
+			this.#memory ??= new RunMemory({ now: () => this.#machine.date(), lease, keep });
 			return this.#memory.open(realClock, this.#roadOf(node));
 		};
 		const service = new DurableService({ durable: durable!, leavesMachine: false }, open);

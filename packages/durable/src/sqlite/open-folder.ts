@@ -1,32 +1,18 @@
 /** Opens the two files of a folder with runs: the database, and the bell by which its processes wake each other. */
 import { closeSync, constants, type FSWatcher, mkdirSync, openSync, watch, writeSync } from "node:fs";
 import { join } from "node:path";
-import { type Database, networkOf, nextTurn, openSqlite, SkeinError } from "@skein/kernel";
+import { type Database, networkOf, nextTurn, openSqlite, realDate, SkeinError } from "@skein/kernel";
+import { migrateFolder } from "./migrate-folder.js";
+import { CREATE_TABLES } from "./sqlite-host.js";
 
 export type { Database };
 
 /** `PRAGMA user_version` of the file. */
-const FORMAT = 1;
+const FORMAT = 2;
 const FILE = "runs.sqlite";
-/**
- * `due` is set for sleeping runs, in milliseconds since 1970. `free` is 0 for a run that waits, and for one that a node
- * has the time at which its lease ends. `given` counts how often a node has taken the run.
- */
-const TABLES = `
-CREATE TABLE records (
-	sequence INTEGER PRIMARY KEY AUTOINCREMENT,
-	stream TEXT NOT NULL,
-	id TEXT NOT NULL,
-	since INTEGER NOT NULL,
-	bytes BLOB NOT NULL,
-	due INTEGER NOT NULL DEFAULT 0,
-	rank TEXT NOT NULL DEFAULT '',
-	free INTEGER NOT NULL DEFAULT 0,
-	given INTEGER NOT NULL DEFAULT 0
-);
-CREATE INDEX records_of_id ON records (stream, id, sequence);
-CREATE INDEX records_of_stream ON records (stream, sequence);
-CREATE INDEX runs_to_take ON records (free, sequence) WHERE stream = 'runs';
+/** `news` has the latest hints of each process for the others, in JSON. */
+const TABLES = `${CREATE_TABLES};
+CREATE TABLE news (number INTEGER PRIMARY KEY, origin TEXT NOT NULL, body TEXT NOT NULL);
 PRAGMA user_version = ${FORMAT};`;
 
 export interface DatabaseOptions {
@@ -45,7 +31,8 @@ export function openDatabase({ folder, sync }: DatabaseOptions): Database {
 	const [{ user_version: version } = { user_version: 0 }] = database.prepare("PRAGMA user_version").all() as {
 		readonly user_version: number;
 	}[];
-	if (version === 0) database.exec(TABLES);
+	if (version < FORMAT) database.exec(TABLES);
+	if (version === 1) migrateFolder(database, realDate());
 	database.exec("COMMIT");
 	if (version <= FORMAT) return database;
 	database.close();

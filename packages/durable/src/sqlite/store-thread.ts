@@ -1,56 +1,105 @@
-/** The thread that has the file with the runs. */
+/** The thread that has the file with the runs, because the disk and other processes can make it wait. */
+import { randomUUID } from "node:crypto";
 import { parentPort, workerData } from "node:worker_threads";
 import { realClock, realDate, receiveRequests } from "@skein/kernel";
+import type { Answer, Exchange, News, Outcome, Request, StoreTimes } from "../sql/exchange.js";
 import { type DatabaseOptions, openBell, openDatabase } from "./open-folder.js";
-import { RunTable } from "./run-table.js";
-import { type Asked, TableHost, type Told, told } from "./table-host.js";
+import { SqliteHost, storeError } from "./sqlite-host.js";
 
-export interface ThreadData extends DatabaseOptions {
-	/** Milliseconds. */
-	readonly lease: number;
-	/** Milliseconds. */
-	readonly keep: number;
-}
+export type ThreadData = DatabaseOptions & StoreTimes;
 
-/** In milliseconds. Other processes can be overheard, and leases end without anybody saying so. */
+export type Asked = { readonly number: number } & (
+	| { readonly exchange: Exchange }
+	| { readonly reads: readonly Request[] }
+);
+
+/** The answer with the number 0 says whether the file could be opened. */
+export type Told = Answer | { readonly news: News };
+
+/** In milliseconds. The bell may not be heard. */
 const LOOK = 1_000;
-const PRUNE = 60_000;
+/** How many rows the table `news` keeps at least. A process that falls further behind looks at all its runs. */
+const KEPT_NEWS = 256;
+
+interface NewsRow {
+	readonly number: number;
+	readonly origin: string;
+	readonly body: string;
+}
 
 const port = parentPort!;
 const options = workerData as ThreadData;
+const tell = (told: Told): void => port.postMessage(told);
+
+function tellError(number: number, error: unknown): void {
+	const { code, message } = storeError(error);
+	tell({ number, error: { code, message } });
+}
+
+const hasNews = ({ news }: Outcome): boolean => news.hasWork || news.changed.length > 0;
 
 function serve(): void {
 	const database = openDatabase(options);
-	const table = new RunTable(database, realDate);
-	const bell = openBell(options.folder, () => host.look());
-	const tell = (message: Told): void => port.postMessage(message);
-	const host = new TableHost({ database, table, lease: options.lease, tell, wakeOthers: bell.ring });
-	let pruned = Number.NEGATIVE_INFINITY;
-	const lookAgain = (): void => {
+	const origin = randomUUID();
+	const host = new SqliteHost({ ...options, database, now: realDate, beforeCommit: storeNews });
+	const lastNews = (): number => host.all<NewsRow>("SELECT coalesce(max(number), 0) AS number FROM news")[0]!.number;
+	let heard = lastNews();
+	let stored = 0;
+
+	function storeNews(outcome: Outcome): void {
+		if (!hasNews(outcome)) return;
+		host.all("INSERT INTO news (origin, body) VALUES (?, ?)", origin, JSON.stringify(outcome.news));
+		if (stored++ % 64 === 0) host.all("DELETE FROM news WHERE number < ?", lastNews() - KEPT_NEWS);
+	}
+
+	function readNews(): void {
+		let rows: NewsRow[];
 		try {
-			host.look();
-			if (realClock.now() - pruned < PRUNE) return;
-			pruned = realClock.now();
-			host.prune(options.keep);
+			rows = host.all<NewsRow>(
+				"SELECT number, iif(origin = ?, '', body) AS body FROM news WHERE number > ? ORDER BY number",
+				origin,
+				heard,
+			);
 		} catch {
-			// Another process has the file for long. The next look comes soon.
-		} finally {
-			realClock.schedule(LOOK, lookAgain);
+			// The next look reads them, and a request that fails for the same reason reports it.
+			return;
 		}
+		if (rows.length === 0) return;
+		const hasGap = rows[0]!.number > heard + 1;
+		heard = rows.at(-1)!.number;
+		const all = rows.filter(({ body }) => body !== "").map(({ body }) => JSON.parse(body) as Outcome["news"]);
+		if (hasGap) tell({ news: { hasWork: true, changed: "all" } });
+		else if (all.length > 0)
+			tell({ news: { hasWork: all.some(({ hasWork }) => hasWork), changed: all.flatMap(({ changed }) => changed) } });
+	}
+
+	const bell = openBell(options.folder, readNews);
+	const lookAgain = (): void => {
+		readNews();
+		realClock.schedule(LOOK, lookAgain);
 	};
+
+	async function answer(asked: Asked): Promise<void> {
+		const { number } = asked;
+		if ("reads" in asked) return tell({ number, value: await host.read(asked.reads) });
+		const outcome = await host.exchange(asked.exchange);
+		tell({ number, value: outcome });
+		if (hasNews(outcome)) bell.ring();
+	}
+
 	receiveRequests((asked: Asked | "close") => {
-		if (asked !== "close") return host.accept(asked);
+		if (asked !== "close") return void answer(asked).catch((error: unknown) => tellError(asked.number, error));
 		bell.close();
 		database.close();
 		port.close();
 	});
-	port.postMessage("open");
+	tell({ number: 0 });
 	lookAgain();
 }
 
 try {
 	serve();
 } catch (error) {
-	port.postMessage(told(error));
+	tellError(0, error);
 	port.close();
 }

@@ -1,0 +1,46 @@
+/** Keeps the size of the queue for the metrics of this node, which are read without waiting for the store. */
+import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
+import type { QueueCounts } from "./run-store.js";
+import type { StoreConnection } from "./store-connection.js";
+
+/** Milliseconds. */
+const PERIOD = 5_000;
+const MAX_PERIOD = 60_000;
+/** Counting reads an index, so a large queue is counted less often: a million runs every 40 s. */
+const RUNS_PER_MS = 25;
+
+export class QueueCounter {
+	readonly #connection: StoreConnection;
+	readonly #clock: Clock;
+	#counts: QueueCounts | undefined;
+	#timer: Timer | undefined;
+	#isClosed = false;
+
+	constructor(connection: StoreConnection, clock: Clock) {
+		this.#connection = connection;
+		this.#clock = clock;
+	}
+
+	/** Undefined until the store has answered for the first time. */
+	get counts(): QueueCounts | undefined {
+		return this.#counts;
+	}
+
+	async start(): Promise<void> {
+		try {
+			this.#counts = await this.#connection.use((store) => store.count());
+		} catch (error) {
+			if (this.#isClosed || isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
+			this.#counts = undefined;
+			process.emitWarning(`workflows: could not count the queued runs: ${String(error)}`, { type: "SkeinWarning" });
+		}
+		const { waiting = 0, sleeping = 0, failed = 0 } = this.#counts ?? {};
+		const period = Math.min(MAX_PERIOD, Math.max(PERIOD, (waiting + sleeping + failed) / RUNS_PER_MS));
+		if (!this.#isClosed) this.#timer = this.#clock.schedule(period, () => void this.start());
+	}
+
+	close(): void {
+		this.#isClosed = true;
+		this.#timer?.cancel();
+	}
+}

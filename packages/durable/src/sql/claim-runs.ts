@@ -1,0 +1,157 @@
+/** The part of an exchange that a node with threads does: it wakes what is due, frees the runs of lost nodes, and claims runs. */
+import type { Claim, Demand, Outcome } from "./exchange.js";
+import { claimRanked, openQueues } from "./ranked-queues.js";
+import { headOf, ROW_COLUMNS, type RunRow, type RunRows } from "./run-rows.js";
+import { tick } from "./schedules.js";
+import { STATE } from "./tables.js";
+
+/** How many runs one exchange wakes or frees. */
+const BATCH = 500;
+/** In milliseconds. After this time, a node looks again at what it could not take because another transaction had locked it. */
+const LOCKED = 50;
+/** The same for what it may not take, such as runs whose function it lacks. */
+const BLOCKED = 1_000;
+
+/** The earliest time of each kind, or null. */
+interface Outlook {
+	readonly waiting: number | null;
+	readonly wake: number | null;
+	readonly queue: number | null;
+	readonly lease: number | null;
+	readonly needs: string | null;
+	readonly drained: string | null;
+}
+
+const OUTLOOK = `SELECT
+	(SELECT min(due) FROM skein.runs WHERE state = ${STATE.waiting}) AS waiting,
+	(SELECT min(due) FROM skein.runs WHERE state = ${STATE.sleeping}) AS wake,
+	(SELECT min(due) FROM skein.queues) AS queue,
+	(SELECT min(until) FROM skein.owners WHERE until > 0 AND id <> ?) AS lease,
+	(SELECT max(needs) FROM skein.queues) AS needs,
+	(SELECT value FROM skein.settings WHERE name = 'drained') AS drained`;
+
+export async function claimRuns(
+	rows: RunRows,
+	owner: string,
+	demand: Demand,
+): Promise<Pick<Outcome, "claims" | "next" | "needed">> {
+	const { tx, now } = rows;
+	const look = async (): Promise<Outlook> => (await tx.all<Outlook>(OUTLOOK, owner))[0]!;
+	const isDue = (time: number | null): boolean => time !== null && time <= now;
+	let outlook = await look();
+	const woken = isDue(outlook.wake) ? await wakeDue(rows) : 0;
+	const freed = isDue(outlook.lease) && demand.recovers ? await freeLost(rows, owner) : 0;
+	if ((await openQueues(rows)) || woken + freed > 0) outlook = await look();
+
+	const claims = new ClaimList(rows, owner);
+	const total = outlook.drained === "1" ? 0 : demand.total;
+	const most = Math.min(total, demand.ranked);
+	const lowest = outlook.waiting === null ? Number.MIN_SAFE_INTEGER : 0;
+	const ranked = { most, lowest, functions: demand.functions, start: (row: RunRow) => claims.startRanked(row) };
+	const hasChangedQueues = most > 0 && isDue(outlook.queue) && (await claimRanked(rows, ranked));
+	const hasRankedRoom = claims.all.length < most;
+	const plain = outlook.waiting === null ? 0 : Math.min(demand.plain, total - claims.all.length);
+	const isLocked = plain > 0 && (await claims.startPlain(plain)) === 0;
+
+	const after = (time: number | null, ifDue: number): number =>
+		time === null ? Number.POSITIVE_INFINITY : time > now ? time - now : ifDue;
+	const next = Math.min(
+		after(outlook.wake, woken > 0 ? 0 : LOCKED),
+		after(outlook.lease, freed > 0 ? 0 : BLOCKED),
+		hasRankedRoom
+			? after(outlook.queue, hasChangedQueues ? 0 : await untilNextQueue(rows, outlook))
+			: Number.POSITIVE_INFINITY,
+		isLocked ? LOCKED : Number.POSITIVE_INFINITY,
+	);
+	const needed = outlook.needs
+		? await tx.all<{ needs: string }>("SELECT DISTINCT needs FROM skein.queues WHERE needs > ''")
+		: [];
+	return {
+		claims: claims.all,
+		next: Number.isFinite(next) ? next : undefined,
+		needed: needed.map(({ needs }) => needs),
+	};
+}
+
+/** Some queues may be due although this node cannot take from them. They must not hide those that are due later. */
+async function untilNextQueue({ tx, now }: RunRows, { queue }: Outlook): Promise<number> {
+	if (queue === null || queue > now) return BLOCKED;
+	const [{ due } = { due: null }] = await tx.all<{ due: number | null }>(
+		"SELECT min(due) AS due FROM skein.queues WHERE due > ?",
+		now,
+	);
+	return Math.min(BLOCKED, (due ?? Number.POSITIVE_INFINITY) - now);
+}
+
+async function wakeDue(rows: RunRows): Promise<number> {
+	const due = await rows.select(
+		`state = ${STATE.sleeping} AND due <= ? ORDER BY due, seq LIMIT ${BATCH} FOR UPDATE SKIP LOCKED`,
+		rows.now,
+	);
+	for (const row of due) {
+		const head = headOf(row);
+		if (head.cron === undefined) rows.enqueue(row, head, row.due);
+		else await tick(rows, row);
+	}
+	await rows.flush();
+	return due.length;
+}
+
+/** The runs keep their places in the queue, so they are claimed first. */
+async function freeLost(rows: RunRows, owner: string): Promise<number> {
+	const expired = "until > 0 AND until <= ? AND id <> ?";
+	const lost = await rows.select(
+		`state = ${STATE.running} AND owner IN (SELECT id FROM skein.owners WHERE ${expired}) LIMIT ${BATCH} FOR UPDATE SKIP LOCKED`,
+		...[rows.now, owner],
+	);
+	for (const row of lost) {
+		const head = headOf(row);
+		const attempts = (head.attempts ?? head.failures ?? 0) + 1;
+		rows.enqueue(row, { ...head, attempts, lost: (head.lost ?? 0) + 1 }, row.due);
+	}
+	await rows.flush();
+	await rows.write(
+		`UPDATE skein.owners SET until = 0 WHERE id IN (SELECT id FROM skein.owners WHERE ${expired}
+		AND id NOT IN (SELECT owner FROM skein.runs WHERE state = ${STATE.running}) FOR UPDATE SKIP LOCKED)`,
+		...[rows.now, owner],
+	);
+	return lost.length;
+}
+
+class ClaimList {
+	readonly all: Claim[] = [];
+	readonly #rows: RunRows;
+	readonly #owner: string;
+	#token: number | undefined;
+
+	constructor(rows: RunRows, owner: string) {
+		this.#rows = rows;
+		this.#owner = owner;
+	}
+
+	async startRanked(row: RunRow): Promise<void> {
+		const { tx } = this.#rows;
+		const [stored] = await tx.all<{ args: Uint8Array }>("SELECT args FROM skein.runs WHERE seq = ?", row.seq);
+		this.#token ??= await tx.nextToken();
+		this.#start(row, stored!.args);
+	}
+
+	/** Returns how many it has claimed. */
+	async startPlain(most: number): Promise<number> {
+		const rows = this.#rows;
+		const found = await rows.tx.all<RunRow & { readonly stored: Uint8Array }>(
+			`SELECT ${ROW_COLUMNS}, args AS stored FROM skein.runs WHERE state = ${STATE.waiting} ORDER BY due, seq LIMIT ? FOR UPDATE SKIP LOCKED`,
+			most,
+		);
+		if (found.length > 0) this.#token ??= await rows.tx.nextToken();
+		for (const row of found) this.#start(rows.adopt(row), row.stored);
+		await rows.flush();
+		return found.length;
+	}
+
+	#start(row: RunRow, args: Uint8Array): void {
+		const [isRanked, isNew] = [row.state === STATE.ranked, row.token === 0];
+		this.#rows.start(row, this.#owner, this.#token!);
+		this.all.push({ id: row.id, token: row.token, isRanked, isNew, head: row.head, args });
+	}
+}

@@ -1,0 +1,118 @@
+/** What programs and people do with a run: cancel it, signal it and retry it. A write that throws has changed nothing. */
+import { createHash } from "node:crypto";
+import { SkeinError } from "@skein/kernel";
+import { staleTimers } from "../journal/stored-journal.js";
+import { type MadeCall, unknownRun } from "../run-records.js";
+import type { NewSignal } from "../run-store.js";
+import { valueBytes } from "../stored-record.js";
+import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
+import { trigger } from "./schedules.js";
+import { ITEM, STATE } from "./tables.js";
+
+const NOTHING = new Uint8Array();
+
+export interface Target {
+	readonly id: string;
+}
+
+function required(rows: RunRows, id: string): RunRow {
+	const row = rows.get(id);
+	if (row === undefined) throw unknownRun(id);
+	return row;
+}
+
+export const CONTROL_WRITES = {
+	async cancel(rows: RunRows, { id }: Target): Promise<boolean> {
+		const row = required(rows, id);
+		const wasOpen = isOpen(row);
+		// The list grows while it is read.
+		const tree = [row];
+		for (const one of tree) {
+			if (isOpen(one)) rows.end(one, STATE.cancelled, null);
+			else if (one.state === STATE.failed) rows.save(Object.assign(one, { state: STATE.dismissed }));
+			else continue;
+			for (const child of await ownChildren(rows, one)) tree.push(child);
+		}
+		return wasOpen;
+	},
+
+	async signal(rows: RunRows, { id }: Target, { name, bytes, key }: NewSignal): Promise<boolean> {
+		const row = required(rows, id);
+		if (!isOpen(row)) return false;
+		if (key !== undefined && !(await takeSignalKey(rows, row, JSON.stringify([name, key])))) return true;
+		row.signals += 1;
+		rows.save(row);
+		rows.items.add(row.seq, ITEM.signal, { number: row.signals, head: JSON.stringify({ name }), bytes });
+		rows.changed.add(id);
+		rows.wake(row);
+		return true;
+	},
+
+	async retry(rows: RunRows, { id }: Target): Promise<void> {
+		const row = rows.get(id);
+		if (row?.state === STATE.failed) return resume(rows, row);
+		if (row?.state !== STATE.sleeping)
+			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `there is no failed or sleeping workflow run ${id}`);
+		const head = headOf(row);
+		if (head.cron === undefined) rows.enqueue(row, head);
+		else await trigger(rows, row);
+	},
+
+	async retryStep(rows: RunRows, { id }: Target, step: string): Promise<boolean> {
+		const row = rows.get(id);
+		if (row === undefined || row.state === STATE.completed || row.state === STATE.cancelled) return false;
+		if (row.state === STATE.running)
+			throw new SkeinError(
+				"SKEIN_DURABLE_STEP",
+				`${id} is running; a step can be retried only while the run is failed or sleeping`,
+			);
+		const entries = await rows.items.journal(row.seq);
+		const errors = entries.filter(({ group, name, failed }) => group === "step" && name === step && failed === true);
+		const [first] = errors;
+		if (first === undefined) return false;
+		const redo = { group: "redo", name: first.number, bytes: NOTHING, token: first.token ?? 0 } as const;
+		rows.items.addEntry(row.seq, entries.at(-1)!.number + 1, redo);
+		await rows.items.remove(row.seq, ITEM.entry, errors);
+		return true;
+	},
+
+	async setDrained(rows: RunRows, _: object, isDrained: boolean): Promise<void> {
+		const sql =
+			"INSERT INTO skein.settings (name, value) VALUES ('drained', ?) ON CONFLICT (name) DO UPDATE SET value = excluded.value";
+		await rows.write(sql, isDrained ? "1" : "0");
+		rows.hasWork = true;
+	},
+
+	/** An exchange empties the inbox first, so that a read after it finds what users' transactions have committed. */
+	takeInbox(): void {},
+};
+
+/** Lets a failed run go on with all its retries. */
+export async function resume(rows: RunRows, row: RunRow): Promise<void> {
+	await rows.items.remove(row.seq, ITEM.entry, staleTimers(await rows.items.journal(row.seq)));
+	const { failures, attempts, errors, lost, problem, needsNode, ...head } = headOf(row);
+	row.result = null;
+	rows.enqueue(row, head);
+}
+
+async function ownChildren(rows: RunRows, { seq }: RunRow): Promise<readonly RunRow[]> {
+	const calls = (await rows.items.journal(seq)).filter(({ group, failed }) => group === "call" && failed !== true);
+	const ids = calls
+		.map(({ bytes }) => valueBytes.toValue(bytes) as MadeCall)
+		.flatMap(({ run, isOwn }) => (isOwn ? [run] : []));
+	await rows.load(ids);
+	return ids.flatMap((id) => rows.get(id) ?? []);
+}
+
+/** Returns false if the run has had a signal with this key. The key is stored at its hash, or at the next free number. */
+async function takeSignalKey(rows: RunRows, { seq }: RunRow, key: string): Promise<boolean> {
+	for (let number = createHash("sha256").update(key).digest().readUIntBE(0, 6); ; number += 1) {
+		const there = await rows.items.first(seq, ITEM.signalKey, number);
+		if (there?.number === number) {
+			if (there.head === key) return false;
+			continue;
+		}
+		rows.items.add(seq, ITEM.signalKey, { number, head: key, bytes: NOTHING });
+		return true;
+	}
+}

@@ -1,0 +1,78 @@
+/** Waits for the ends of runs. News only says which runs to look up, and thousands of them are looked up together. */
+import { nextTurn } from "@skein/kernel";
+import { unknownRun } from "../run-records.js";
+import type { RunEnd } from "../run-store.js";
+import type { News } from "./exchange.js";
+import type { RunState } from "./reads.js";
+
+const MAX_LOOKUPS = 500;
+
+interface Wait {
+	readonly resolve: (end: RunEnd) => void;
+	readonly reject: (error: unknown) => void;
+}
+
+export class EndWaits {
+	readonly #lookUp: (ids: readonly string[]) => Promise<readonly RunState[]>;
+	readonly #waits = new Map<string, Wait[]>();
+	/** The runs that may have ended since they were last looked up. */
+	readonly #stale = new Set<string>();
+	#isLooking = false;
+
+	constructor(lookUp: (ids: readonly string[]) => Promise<readonly RunState[]>) {
+		this.#lookUp = lookUp;
+	}
+
+	wait(id: string, signal: AbortSignal): Promise<RunEnd> {
+		return new Promise((resolve, reject) => {
+			signal.throwIfAborted();
+			const wait: Wait = { resolve, reject };
+			this.#waits.set(id, [...(this.#waits.get(id) ?? []), wait]);
+			// The signal belongs to the call that waits, so its listener goes with that call.
+			signal.addEventListener("abort", () => {
+				this.#remove(id, [wait]);
+				reject(signal.reason);
+			});
+			this.hear([id]);
+		});
+	}
+
+	hear(changed: News["changed"]): void {
+		for (const id of changed === "all" ? this.#waits.keys() : changed) if (this.#waits.has(id)) this.#stale.add(id);
+		if (this.#isLooking || this.#stale.size === 0) return;
+		this.#isLooking = true;
+		nextTurn(() => void this.#lookUpAll());
+	}
+
+	rejectAll(error: unknown): void {
+		for (const [id, waits] of this.#waits) for (const { reject } of this.#remove(id, waits)) reject(error);
+	}
+
+	async #lookUpAll(): Promise<void> {
+		while (this.#stale.size > 0) {
+			const ids: string[] = [];
+			for (const id of this.#stale) if (this.#stale.delete(id) && ids.push(id) === MAX_LOOKUPS) break;
+			// Whoever begins to wait after this may have retried the run meanwhile, and needs a lookup of its own.
+			const asked = new Map(ids.map((id) => [id, this.#waits.get(id) ?? []]));
+			try {
+				for (const { id, end } of await this.#lookUp(ids)) {
+					if (end !== undefined) for (const { resolve } of this.#remove(id, asked.get(id)!)) resolve(end);
+					asked.delete(id);
+				}
+				for (const [id, waits] of asked) for (const { reject } of this.#remove(id, waits)) reject(unknownRun(id));
+			} catch (error) {
+				for (const [id, waits] of asked) for (const { reject } of this.#remove(id, waits)) reject(error);
+			}
+		}
+		this.#isLooking = false;
+	}
+
+	/** Returns `waits`. */
+	#remove(id: string, waits: readonly Wait[]): readonly Wait[] {
+		const all = this.#waits.get(id);
+		const others = all === waits ? undefined : all?.filter((wait) => !waits.includes(wait));
+		if (others !== undefined && others.length > 0) this.#waits.set(id, others);
+		else this.#waits.delete(id);
+		return waits;
+	}
+}

@@ -1,0 +1,52 @@
+/** Removes runs whose retention is over, with all that belongs to them, in batches that hold up no exchange for long. */
+import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
+import { STATE } from "./tables.js";
+
+const BATCH = 500;
+/** Milliseconds. */
+const DAY = 24 * 3_600_000;
+const FAILED_KEPT = 30 * DAY;
+
+/** Returns whether more may have expired. @param keep in milliseconds */
+export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
+	const { now } = rows;
+	const expired: RunRow[] = [];
+	for (const state of [STATE.completed, STATE.cancelled, STATE.dismissed, STATE.failed, STATE.pointer]) {
+		const before = Math.floor(now - (state === STATE.failed ? Math.max(keep, FAILED_KEPT) : keep));
+		const condition = `state = ${state} AND due < ? ORDER BY due, seq LIMIT ? FOR UPDATE SKIP LOCKED`;
+		if (expired.length < BATCH) expired.push(...(await rows.select(condition, before, BATCH - expired.length)));
+	}
+	const holders = await rows.tx.all<Pick<RunRow, "id" | "state">>("SELECT id, state FROM skein.runs WHERE id IN (?)", [
+		...new Set(expired.flatMap(holdersOf)),
+	]);
+	const states = new Map(holders.map((holder) => [holder.id, holder]));
+	const removed: number[] = [];
+	for (const row of expired) {
+		const isHeld = holdersOf(row).some((id) => {
+			const holder = states.get(id);
+			return holder !== undefined && (row.state === STATE.pointer || isOpen(holder) || holder.state === STATE.failed);
+		});
+		if (isHeld) rows.save(Object.assign(row, { due: now }));
+		else removed.push(row.seq);
+	}
+	await rows.flush();
+	await rows.items.clear(removed);
+	if (removed.length > 0) await rows.write("DELETE FROM skein.runs WHERE seq IN (?)", removed);
+	if (expired.length === BATCH) return true;
+	const unlocked = "FOR UPDATE SKIP LOCKED";
+	await rows.write(
+		`DELETE FROM skein.limits WHERE limit_key IN (SELECT limit_key FROM skein.limits WHERE expires < ? ${unlocked})`,
+		now,
+	);
+	await rows.write(
+		`DELETE FROM skein.owners WHERE id IN (SELECT id FROM skein.owners WHERE until = 0 AND seen < ? ${unlocked})`,
+		now - DAY,
+	);
+	return false;
+}
+
+/** The runs that may still ask for the result of this one. For a pointer, it is the run that it names. */
+function holdersOf(row: RunRow): readonly string[] {
+	const { parent } = headOf(row);
+	return parent === undefined ? waitersOf(row) : [parent, ...waitersOf(row)];
+}

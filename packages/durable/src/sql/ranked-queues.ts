@@ -1,0 +1,116 @@
+/**
+ * Runs with a priority, a limit or a missing function wait in queues, one for each limit and function. A claim looks only at the
+ * queues that may start a run, so a full limit costs nothing, however many runs wait behind it.
+ */
+import type { LimitRule } from "../run-records.js";
+import { headOf, limitKeyOf, type RunRow, type RunRows } from "./run-rows.js";
+import { STATE } from "./tables.js";
+
+/** In milliseconds. The end of a run reopens its queue at once. This covers a limit that later runs have raised. */
+const LOOK_AGAIN = 5_000;
+
+interface Queue {
+	readonly name: string;
+	readonly limit_key: string;
+	priority: number;
+}
+
+export interface RankedDemand {
+	readonly most: number;
+	/** Runs with a lower priority stay. */
+	readonly lowest: number;
+	readonly functions: readonly string[];
+	readonly start: (row: RunRow) => Promise<void>;
+}
+
+/** Opens the queues that have got runs or free places in this transaction. Returns false if there are none. */
+export async function openQueues(rows: RunRows): Promise<boolean> {
+	const { filledQueues, freedLimits, now } = rows;
+	if (filledQueues.size + freedLimits.size === 0) return false;
+	await rows.tx.lockQueues();
+	for (const [name, priority] of filledQueues) {
+		const limit = limitKeyOf(name);
+		await rows.write(
+			`INSERT INTO skein.queues AS q (name, limit_key, needs, priority, due) VALUES (?, ?, ?, ?, ?) ON CONFLICT (name) DO UPDATE
+			SET priority = CASE WHEN q.priority > excluded.priority THEN q.priority ELSE excluded.priority END,
+			due = CASE WHEN q.due < excluded.due THEN q.due ELSE excluded.due END`,
+			...[name, limit, name.slice(limit.length + 1), priority, now],
+		);
+	}
+	if (freedLimits.size > 0)
+		await rows.write("UPDATE skein.queues SET due = ? WHERE limit_key IN (?)", now, [...freedLimits]);
+	filledQueues.clear();
+	freedLimits.clear();
+	rows.hasWork = true;
+	return true;
+}
+
+/** Starts runs, those with the highest priority first. Returns whether it has changed a queue. */
+export async function claimRanked(rows: RunRows, { most, lowest, functions, start }: RankedDemand): Promise<boolean> {
+	const { tx, now } = rows;
+	await tx.lockQueues();
+	const queues = await tx.all<Queue>(
+		"SELECT name, limit_key, priority FROM skein.queues WHERE due <= ? AND needs IN (?) AND priority >= ? ORDER BY priority DESC, due LIMIT ?",
+		...[now, ["", ...functions], lowest, most + 1],
+	);
+	let hasChanged = false;
+	for (let left = most; left > 0 && queues.length > 0; ) {
+		const queue = queues.shift()!;
+		const waiting = await rows.select(
+			`state = ${STATE.ranked} AND queue = ? AND priority >= ? ORDER BY priority DESC, due, seq LIMIT ? FOR UPDATE SKIP LOCKED`,
+			...[queue.name, queues[0]?.priority ?? lowest, left],
+		);
+		const limit = waiting[0] && headOf(waiting[0]).limit;
+		const { count, due } =
+			limit === undefined ? { count: waiting.length, due: now } : await admit(rows, queue, limit, waiting.length);
+		for (const row of waiting.slice(0, count)) await start(row);
+		left -= count;
+		await rows.flush();
+		const priority = await saveQueue(rows, queue, due);
+		const isChanged = count > 0 || due > now || priority !== queue.priority;
+		hasChanged ||= isChanged;
+		if (!isChanged || priority === undefined || priority < lowest || due > now) continue;
+		queues.push({ ...queue, priority });
+		queues.sort((one, other) => other.priority - one.priority);
+	}
+	return hasChanged;
+}
+
+/** Returns the highest priority in the queue, or undefined if it is empty and was removed. */
+async function saveQueue(rows: RunRows, { name }: Queue, due: number): Promise<number | undefined> {
+	const sql = `SELECT priority FROM skein.runs WHERE state = ${STATE.ranked} AND queue = ? ORDER BY priority DESC LIMIT 1`;
+	const [best] = await rows.tx.all<Pick<Queue, "priority">>(sql, name);
+	if (best === undefined) await rows.write("DELETE FROM skein.queues WHERE name = ?", name);
+	else await rows.write("UPDATE skein.queues SET priority = ?, due = ? WHERE name = ?", best.priority, due, name);
+	return best?.priority;
+}
+
+/** Says how many of `wanted` runs the limit lets start, and when it may let the next one. It records these starts. */
+async function admit(
+	rows: RunRows,
+	{ limit_key: key }: Queue,
+	{ concurrency, rate, per }: LimitRule,
+	wanted: number,
+): Promise<{ readonly count: number; readonly due: number }> {
+	const { tx, now } = rows;
+	let room = Number.POSITIVE_INFINITY;
+	if (concurrency !== undefined) {
+		const sql = `SELECT count(*) AS running FROM skein.runs WHERE state = ${STATE.running} AND queue LIKE ?`;
+		room = Math.max(0, concurrency - (await tx.all<{ running: number }>(sql, `${key} %`))[0]!.running);
+	}
+	let count = Math.min(wanted, room);
+	if (rate !== undefined) {
+		const [stored] = await tx.all<{ starts: string }>("SELECT starts FROM skein.limits WHERE limit_key = ?", key);
+		const starts = (JSON.parse(stored?.starts ?? "[]") as number[]).filter((at) => at >= now - per);
+		count = Math.max(0, Math.min(count, rate - starts.length));
+		starts.push(...Array.from({ length: count }, () => now));
+		if (count > 0)
+			await rows.write(
+				`INSERT INTO skein.limits (limit_key, expires, starts) VALUES (?, ?, ?)
+				ON CONFLICT (limit_key) DO UPDATE SET expires = excluded.expires, starts = excluded.starts`,
+				...[key, Math.ceil(now + per), JSON.stringify(starts)],
+			);
+		if (starts.length >= rate) return { count, due: Math.floor(starts.at(-rate)! + per) + 1 };
+	}
+	return { count, due: count < room ? now : now + LOOK_AGAIN };
+}

@@ -1,0 +1,166 @@
+/** The questions that change nothing. They take no locks. */
+import { type RunStatus, runId } from "../run-records.js";
+import type { FoundRun, QueueCounts, Report, RunEnd, RunHistory, RunPage, RunQuery, Signal } from "../run-store.js";
+import { earlierIds, pointerId } from "./add-runs.js";
+import type { Queries } from "./database.js";
+import type { Answer, Request } from "./exchange.js";
+import { readItems, readJournal } from "./run-items.js";
+import { headOf, isOpen, type RunRow } from "./run-rows.js";
+import { ITEM, STATE } from "./tables.js";
+
+interface Reader extends Queries {
+	readonly now: number;
+}
+
+type Shown = Pick<RunRow, "seq" | "id" | "state" | "due" | "since" | "head">;
+
+/** What is known of a run that somebody waits for. */
+export interface RunState {
+	readonly id: string;
+	/** The fencing token of its attempt. 0 unless it is running. */
+	readonly token: number;
+	readonly end?: RunEnd | undefined;
+}
+
+const SHOWN = "SELECT seq, id, state, due, since, head FROM skein.runs";
+/** By the values of `STATE`. */
+const STATUSES: readonly RunStatus[] = [
+	"waiting",
+	"waiting",
+	"running",
+	"sleeping",
+	"completed",
+	"failed",
+	"cancelled",
+	"failed",
+];
+/** In milliseconds. Runs that wait only for others have a later time. */
+const MAX_SHOWN_MS = 367 * 24 * 3_600_000;
+const NOTHING = new Uint8Array();
+
+const rowOf = async (db: Reader, id: string): Promise<Shown | undefined> =>
+	(await db.all<Shown>(`${SHOWN} WHERE id = ?`, id))[0];
+
+export const READS = {
+	async find(db: Reader, id: string): Promise<FoundRun | undefined> {
+		const row = await rowOf(db, id);
+		return row && viewOf(row, db.now);
+	},
+
+	async findByKey(db: Reader, key: string, functions: readonly string[] | undefined): Promise<readonly string[]> {
+		const names = functions ?? (await db.all<{ id: string }>("SELECT id FROM skein.functions")).map(({ id }) => id);
+		const ids = [...names.map((name) => pointerId(key, name)), ...earlierIds(key, names)];
+		const rows = await db.all<Pick<RunRow, "id" | "state" | "since" | "waiters" | "head">>(
+			"SELECT id, state, since, waiters, head FROM skein.runs WHERE id IN (?) ORDER BY since DESC",
+			ids,
+		);
+		const found = new Map<string, string>();
+		for (const name of names) {
+			const own = (id: string): boolean => id === pointerId(key, name) || id === runId(key, name);
+			const row = rows.find((one) => own(one.id) || (one.state !== STATE.pointer && headOf(one).function === name));
+			if (row !== undefined) found.set(name, row.state === STATE.pointer ? row.waiters : row.id);
+		}
+		return [...found.values()].slice(0, functions === undefined ? undefined : 1);
+	},
+
+	async list(db: Reader, { status, limit, after }: RunQuery): Promise<RunPage> {
+		const [state = STATE[status], due = -1, seq = 0, until = db.now] = after?.split(" ").map(Number) ?? [];
+		const rows = await db.all<Shown>(
+			`${SHOWN} WHERE state = ? AND (due, seq) > (?, ?) ORDER BY due, seq LIMIT ?`,
+			...[state, due, seq, Math.min(limit, Number.MAX_SAFE_INTEGER)],
+		);
+		const runs = rows.filter(({ since }) => since <= until).map((row) => viewOf(row, db.now));
+		const last = rows.at(-1);
+		// Only sleeping runs have a `due` in the future.
+		const hasMore =
+			last !== undefined && rows.length >= limit && (state === STATE.sleeping || last.due <= until || runs.length > 0);
+		if (hasMore) return { runs, next: `${state} ${last.due} ${last.seq} ${until}` };
+		return { runs, next: state === STATE.waiting ? `${STATE.ranked} -1 0 ${until}` : undefined };
+	},
+
+	async count(db: Reader): Promise<QueueCounts> {
+		const [waiting, queued] = [`${STATE.waiting}, ${STATE.ranked}`, "FROM skein.runs WHERE state"];
+		const [counts] = await db.all<Omit<QueueCounts, "oldestSeconds"> & { readonly oldest: number | null }>(`SELECT
+			(SELECT count(*) ${queued} IN (${waiting})) AS waiting, (SELECT count(*) ${queued} = ${STATE.running}) AS running,
+			(SELECT count(*) ${queued} = ${STATE.sleeping}) AS sleeping, (SELECT count(*) ${queued} = ${STATE.failed}) AS failed,
+			(SELECT min(due) ${queued} IN (${waiting})) AS oldest`);
+		const { oldest, ...others } = counts!;
+		return { ...others, oldestSeconds: Math.max(0, (db.now - (oldest ?? db.now)) / 1_000) } as QueueCounts;
+	},
+
+	async isDrained(db: Reader): Promise<boolean> {
+		return (await db.all("SELECT value FROM skein.settings WHERE name = 'drained' AND value = '1'")).length > 0;
+	},
+
+	async history(db: Reader, id: string): Promise<RunHistory | undefined> {
+		const sql = "SELECT seq, state, head, args FROM skein.runs WHERE id = ?";
+		const [row] = await db.all<Shown & { readonly args: Uint8Array | null }>(sql, id);
+		if (row === undefined || row.args === null || row.state === STATE.cancelled) return undefined;
+		const { attempts, failures = 0 } = headOf(row);
+		const attempt = Math.max(0, (attempts ?? failures) - (STATUSES[row.state] === "failed" ? 1 : 0));
+		return { args: row.args, attempt, journal: await readJournal(db, row.seq) };
+	},
+
+	/** Unknown runs are left out. */
+	async states(db: Reader, ids: readonly string[], withResults: boolean): Promise<readonly RunState[]> {
+		const rows = await db.all<Pick<RunRow, "id" | "state" | "token" | "head" | "result">>(
+			`SELECT id, state, token, head${withResults ? ", result" : ""} FROM skein.runs WHERE id IN (?)`,
+			ids,
+		);
+		return rows.map((row) => {
+			const { id, state, result } = row;
+			if (isOpen(row)) return { id, token: state === STATE.running ? row.token : 0 };
+			const status = STATUSES[state] as RunEnd["status"];
+			return { id, token: 0, end: { status, function: headOf(row).function, bytes: result ?? NOTHING } };
+		});
+	},
+
+	async signals(db: Reader, id: string, after: number): Promise<readonly Signal[]> {
+		const row = await rowOf(db, id);
+		const items = row === undefined ? [] : await readItems(db, row.seq, ITEM.signal, after);
+		return items.map(({ number, head, bytes }) => ({ number, name: (JSON.parse(head) as Signal).name, bytes }));
+	},
+
+	/** The run is read first, because its last report is stored before its end. */
+	async progress(db: Reader, id: string, after: number): Promise<Report | "open" | "ended" | undefined> {
+		const row = await rowOf(db, id);
+		if (row === undefined) return undefined;
+		const [report] = await readItems(db, row.seq, ITEM.report, after);
+		if (report !== undefined) return { number: report.number, bytes: report.bytes };
+		return isOpen(row) ? "open" : "ended";
+	},
+
+	async isFinal(db: Reader, id: string, token: number): Promise<boolean> {
+		const [last] = await db.all<{ head: string }>(
+			`SELECT head FROM skein.items WHERE run = (SELECT seq FROM skein.runs WHERE id = ?) AND kind = ${ITEM.entry} ORDER BY number DESC LIMIT 1`,
+			id,
+		);
+		const entry = JSON.parse(last?.head ?? "{}") as { readonly group?: string; readonly token?: number };
+		return entry.group === "final" && entry.token === token;
+	},
+};
+
+/** @param now the time of the store */
+export async function runReads(
+	queries: Queries,
+	now: number,
+	requests: readonly Request[],
+): Promise<readonly Answer[]> {
+	const db: Reader = { now, all: (sql, ...values) => queries.all(sql, ...values) };
+	const answers: Answer[] = [];
+	for (const { number, operation, values } of requests)
+		answers.push({
+			number,
+			value: await Reflect.apply(READS[operation as keyof typeof READS], undefined, [db, ...values]),
+		});
+	return answers;
+}
+
+function viewOf(row: Shown, now: number): FoundRun {
+	const { id, state, due } = row;
+	const { hasOwnKey, hasJournal, needsNode, lost, ...head } = headOf(row);
+	const known = { id, status: STATUSES[state]!, since: new Date(row.since).toISOString() };
+	if (state === STATE.completed || state === STATE.cancelled)
+		return { function: head.function, key: head.key, ...known };
+	return { ...head, ...(state === STATE.sleeping && due <= now + MAX_SHOWN_MS ? { due } : {}), ...known };
+}

@@ -1,0 +1,85 @@
+/** Sends requests in batches, one batch at a time. What is asked in one turn of the loop, or while a batch is in flight, is sent together. */
+import { isSkeinError, nextTurn, SkeinError } from "@skein/kernel";
+import type { Answer, Request } from "./exchange.js";
+
+/** They bound the time for which a transaction holds its locks. */
+const MAX_REQUESTS = 1_000;
+const MAX_BYTES = 8 * 1024 * 1024;
+
+interface Pending {
+	readonly request: Request;
+	readonly bytes: number;
+	readonly resolve: (value: never) => void;
+	readonly reject: (error: unknown) => void;
+}
+
+export class RequestBatches {
+	readonly #send: (requests: readonly Request[]) => Promise<readonly Answer[]>;
+	#pending: Pending[] = [];
+	#count = 0;
+	/** Whether a batch is wanted even if it has no requests. */
+	#isWanted = false;
+	#sending: Promise<void> | undefined;
+
+	constructor(send: (requests: readonly Request[]) => Promise<readonly Answer[]>) {
+		this.#send = send;
+	}
+
+	/** @param bytes the size of the values, roughly */
+	ask<T>(operation: string, values: readonly unknown[], bytes = 0): Promise<T> {
+		return new Promise((resolve, reject) => {
+			this.#count += 1;
+			this.#pending.push({ request: { number: this.#count, operation, values }, bytes, resolve, reject });
+			this.sendSoon();
+		});
+	}
+
+	sendSoon(): void {
+		this.#isWanted = true;
+		this.#sending ??= this.#sendAll();
+	}
+
+	/** Resolves when all that was asked is answered. */
+	async settled(): Promise<void> {
+		await this.#sending;
+	}
+
+	async #sendAll(): Promise<void> {
+		do {
+			// Those who have just got their answers ask again in this turn.
+			await new Promise<void>((resolve) => nextTurn(resolve));
+			this.#isWanted = false;
+			await this.#sendBatch(this.#take());
+		} while (this.#isWanted || this.#pending.length > 0);
+		this.#sending = undefined;
+	}
+
+	#take(): readonly Pending[] {
+		let count = 0;
+		for (let bytes = 0; count < Math.min(MAX_REQUESTS, this.#pending.length) && bytes < MAX_BYTES; count += 1)
+			bytes += this.#pending[count]!.bytes;
+		return this.#pending.splice(0, count);
+	}
+
+	async #sendBatch(batch: readonly Pending[]): Promise<void> {
+		let answers: readonly Answer[];
+		try {
+			answers = await this.#send(batch.map(({ request }) => request));
+		} catch (error) {
+			if (batch.length <= 1 || isSkeinError(error, "SKEIN_TRANSPORT_UNREACHABLE")) {
+				for (const { reject } of batch) reject(error);
+				return;
+			}
+			// One request may be the cause, and the others must not fail with it.
+			const half = batch.length >> 1;
+			await this.#sendBatch(batch.slice(0, half));
+			return this.#sendBatch(batch.slice(half));
+		}
+		// A batch has consecutive numbers.
+		for (const { number, value, error } of answers) {
+			const { resolve, reject } = batch[number - batch[0]!.request.number]!;
+			if (error === undefined) resolve(value as never);
+			else reject(new SkeinError(error.code, error.message));
+		}
+	}
+}

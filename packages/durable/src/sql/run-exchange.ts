@@ -1,0 +1,73 @@
+/** One exchange, inside a transaction of SQLite or PostgreSQL: new runs, other writes in their order, pruning, claims and the lease. */
+import { isSkeinError } from "@skein/kernel";
+import type { NewRun } from "../run-store.js";
+import { addRuns, idsOf } from "./add-runs.js";
+import { ATTEMPT_WRITES, type Attempt } from "./attempt-writes.js";
+import { claimRuns } from "./claim-runs.js";
+import { CONTROL_WRITES } from "./control-writes.js";
+import type { Transaction } from "./database.js";
+import type { Answer, Exchange, Outcome, Request, StoreTimes } from "./exchange.js";
+import { pruneRuns } from "./prune-runs.js";
+import { openQueues } from "./ranked-queues.js";
+import { RunRows } from "./run-rows.js";
+
+/** The first value of each names the runs that are locked for it. */
+export const WRITES = { ...ATTEMPT_WRITES, ...CONTROL_WRITES };
+
+/** The errors with which a write refuses its request before it has changed anything. All others end the transaction. */
+const REFUSALS: ReadonlySet<string> = new Set([
+	"SKEIN_DURABLE_UNKNOWN",
+	"SKEIN_DURABLE_STEP",
+	"SKEIN_FUNCTION_OPTIONS",
+]);
+
+export async function runExchange(tx: Transaction, exchange: Exchange, { lease, keep }: StoreTimes): Promise<Outcome> {
+	const { owner, number, requests, demand } = exchange;
+	const rows = new RunRows(tx);
+	const inbox = (await tx.takeInbox?.()) ?? [];
+	const adds = requests.filter(({ operation }) => operation === "add");
+	const writes = requests.filter(({ operation }) => operation !== "add");
+	const runs = [...inbox, ...adds.map(({ values }) => values[0] as NewRun)];
+	await rows.load([...runs.flatMap(idsOf), ...writes.flatMap(targetsOf)]);
+
+	const ids = await addRuns(rows, runs, keep);
+	await noteFunctions(rows, runs);
+	const answers = adds.map(({ number }, index) => answerOf(number, ids[inbox.length + index]));
+	for (const { number, operation, values } of writes) {
+		try {
+			const value: unknown = Reflect.apply(WRITES[operation as keyof typeof WRITES], undefined, [rows, ...values]);
+			answers.push({ number, value: value instanceof Promise ? await value : value });
+		} catch (error) {
+			if (!isSkeinError(error) || !REFUSALS.has(error.code)) throw error;
+			answers.push(answerOf(number, error));
+		}
+	}
+	await rows.flush();
+	const hasExpired = exchange.prunes === true && (await pruneRuns(rows, keep));
+	const claimed = demand === undefined ? { claims: [], needed: [] } : await claimRuns(rows, owner, demand);
+	await openQueues(rows);
+
+	const hasRuns = demand?.hasRuns === true || claimed.claims.length > 0;
+	const hasWritten = rows.hasWritten || hasRuns || inbox.length > 0;
+	if (hasWritten)
+		await rows.write(
+			`INSERT INTO skein.owners (id, until, seen, exchange) VALUES (?, ?, ?, ?)
+			ON CONFLICT (id) DO UPDATE SET until = excluded.until, seen = excluded.seen, exchange = excluded.exchange`,
+			...[owner, hasRuns ? Math.ceil(tx.now + lease) : 0, tx.now, number],
+		);
+	return { answers, ...claimed, hasExpired, hasWritten, news: { hasWork: rows.hasWork, changed: [...rows.changed] } };
+}
+
+function targetsOf({ values }: Request): readonly string[] {
+	const { id, others = [] } = (values[0] ?? {}) as Partial<Attempt>;
+	return id === undefined ? [] : [id, ...others];
+}
+
+const answerOf = (number: number, value: unknown): Answer =>
+	isSkeinError(value) ? { number, error: { code: value.code, message: value.message } } : { number, value };
+
+/** With the ids of all functions, the runs of a key are found without an index of keys. */
+async function noteFunctions(rows: RunRows, runs: readonly NewRun[]): Promise<void> {
+	for (const name of [...new Set(runs.map(({ head }) => head.function))].sort())
+		await rows.write("INSERT INTO skein.functions (id) VALUES (?) ON CONFLICT DO NOTHING", name);
+}

@@ -1,0 +1,85 @@
+/** The journals, signals and reports of runs, in the table `items`. A run is named by its `seq` here. */
+import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
+import type { Queries, Transaction, Value } from "./database.js";
+import { ITEM } from "./tables.js";
+
+export interface Item {
+	readonly number: number;
+	readonly since: number;
+	readonly head: string;
+	readonly bytes: Uint8Array;
+}
+
+const COLUMNS = ["run", "kind", "number", "since", "head", "bytes"];
+
+/** The items of one kind whose number is greater than `after`, oldest first. */
+export const readItems = (queries: Queries, run: number, kind: number, after = -1): Promise<Item[]> =>
+	queries.all<Item>(
+		"SELECT number, since, head, bytes FROM skein.items WHERE run = ? AND kind = ? AND number > ? ORDER BY number",
+		...[run, kind, after],
+	);
+
+export const readJournal = async (queries: Queries, run: number): Promise<JournalEntry[]> =>
+	(await readItems(queries, run, ITEM.entry)).map(({ number, since, head, bytes }) => ({
+		...(JSON.parse(head) as Omit<NewEntry, "bytes">),
+		number,
+		since: new Date(since).toISOString(),
+		bytes,
+	}));
+
+/** Collects the new items of a transaction for one statement. Each other method writes them first. */
+export class RunItems {
+	hasWritten = false;
+	readonly #tx: Transaction;
+	#added: Value[][] = [];
+
+	constructor(tx: Transaction) {
+		this.#tx = tx;
+	}
+
+	add(run: number, kind: number, { number, head, bytes }: Omit<Item, "since">): void {
+		this.#added.push([run, kind, number, this.#tx.now, head, bytes]);
+	}
+
+	addEntry(run: number, number: number, { bytes, ...head }: NewEntry & { readonly token: number }): void {
+		this.add(run, ITEM.entry, { number, head: JSON.stringify(head), bytes });
+	}
+
+	async journal(run: number): Promise<JournalEntry[]> {
+		await this.flush();
+		return readJournal(this.#tx, run);
+	}
+
+	/** The first item whose number is at least `from`, without its bytes. */
+	async first(run: number, kind: number, from: number): Promise<Pick<Item, "number" | "head"> | undefined> {
+		await this.flush();
+		const sql =
+			"SELECT number, head FROM skein.items WHERE run = ? AND kind = ? AND number >= ? ORDER BY number LIMIT 1";
+		return (await this.#tx.all<Item>(sql, run, kind, from))[0];
+	}
+
+	async remove(run: number, kind: number, items: readonly Pick<Item, "number">[]): Promise<void> {
+		if (items.length === 0) return;
+		const numbers = items.map(({ number }) => number);
+		await this.#delete("run = ? AND kind = ? AND number IN (?)", run, kind, numbers);
+	}
+
+	/** Removes all that belongs to these runs. */
+	async clear(runs: readonly number[]): Promise<void> {
+		if (runs.length > 0) await this.#delete("run IN (?)", runs);
+	}
+
+	async flush(): Promise<void> {
+		if (this.#added.length === 0) return;
+		const added = this.#added;
+		this.#added = [];
+		this.hasWritten = true;
+		await this.#tx.insert("items", COLUMNS, added);
+	}
+
+	async #delete(condition: string, ...values: readonly (number | readonly number[])[]): Promise<void> {
+		await this.flush();
+		this.hasWritten = true;
+		await this.#tx.all(`DELETE FROM skein.items WHERE ${condition}`, ...values);
+	}
+}

@@ -1,0 +1,69 @@
+/** A schedule is a sleeping row that makes a run at each of its times. The key of such a run names its time, so it is made once. */
+import { isDeepStrictEqual } from "node:util";
+import { errorMessage, SkeinError } from "@skein/kernel";
+import { nextTick } from "@skein/kernel/next-tick";
+import { type CronRule, type RunHead, runId } from "../run-records.js";
+import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
+
+/** In milliseconds. A time that is further in the past counts as missed. */
+const LATE = 60_000;
+
+type ScheduleHead = RunHead & { readonly cron: CronRule };
+
+/** Returns the id of the schedule. One that is stored again with the same rule keeps its next time. */
+export function saveSchedule(rows: RunRows, row: RunRow, head: ScheduleHead, args: Uint8Array): string | Error {
+	const { cron, last, owed } = isOpen(row) ? headOf(row) : ({} as Partial<RunHead>);
+	if (isOpen(row) && cron === undefined) {
+		const message = `durable(): an open run of ${head.function} has the key ${JSON.stringify(head.key)}; give the schedule another key`;
+		return new SkeinError("SKEIN_FUNCTION_OPTIONS", message);
+	}
+	const isSame = isDeepStrictEqual(cron, head.cron);
+	const kept = { ...(last === undefined ? {} : { last }), ...(isSame && owed !== undefined ? { owed } : {}) };
+	row.args = args;
+	rows.sleep(row, { ...head, ...kept }, isSame ? row.due : nextTime(head.cron, rows.now));
+	return row.id;
+}
+
+/** Makes the run of a schedule that is due, and sets the schedule's next time. */
+export async function tick(rows: RunRows, row: RunRow): Promise<void> {
+	const { now } = rows;
+	const { owed, problem, ...head } = headOf(row) as ScheduleHead;
+	const { cron } = head;
+	const at = owed ?? row.due;
+	let next: number;
+	try {
+		next = nextTime(cron, owed ?? Math.max(now, at));
+	} catch (error) {
+		// This node may lack the time zone. Other runs must go on.
+		return rows.sleep(row, { ...headOf(row), problem: errorMessage(error) }, now + LATE);
+	}
+	const isWanted = owed !== undefined || now - at < LATE || cron.missed === "run";
+	const before = cron.overlap === undefined || head.last === undefined ? undefined : await rows.find(head.last);
+	const isBlocked = before !== undefined && isOpen(before);
+	if (isWanted && isBlocked && cron.overlap === "queue") {
+		rows.addWaiter(before, row.id);
+		return rows.sleep(row, { ...head, owed: at }, now + LATE);
+	}
+	const made = isWanted && !isBlocked ? await makeRun(rows, row, at) : {};
+	rows.sleep(row, { ...head, ...made, ...(next <= now ? { owed: next } : {}) }, next);
+}
+
+/** Makes a run now, and leaves the schedule's next time as it is. */
+export async function trigger(rows: RunRows, row: RunRow): Promise<void> {
+	rows.sleep(row, { ...headOf(row), ...(await makeRun(rows, row, rows.now)) }, row.due);
+}
+
+/** Returns what the schedule must remember. */
+async function makeRun(rows: RunRows, row: RunRow, at: number): Promise<Pick<RunHead, "last">> {
+	const { cron, last, owed, problem, ...head } = headOf(row);
+	const key = `${head.key} at ${new Date(at).toISOString()}`;
+	// A schedule of 0.2.0 goes on with the ids of that release.
+	const id = runId(key, row.id === runId(head.key) ? undefined : head.function);
+	if ((await rows.find(id)) === undefined) {
+		const [stored] = await rows.tx.all<{ args: Uint8Array }>("SELECT args FROM skein.runs WHERE seq = ?", row.seq);
+		rows.enqueue(rows.create(id, stored!.args), { ...head, key });
+	}
+	return cron?.overlap === undefined ? {} : { last: id };
+}
+
+const nextTime = ({ expression, timeZone }: CronRule, after: number): number => nextTick(expression, timeZone, after);

@@ -1,0 +1,164 @@
+/**
+ * Claims runs for a node. Each exchange asks for as many runs as the node has free slots, and renews one lease for all that it has.
+ * A run is never claimed ahead, so a claim is an attempt, and no run waits at a busy node while another is idle.
+ */
+import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
+import type { Claims, Lane, RunConsumer } from "../run-store.js";
+import type { StoreConnection } from "../store-connection.js";
+import type { Exchange, News, Outcome } from "./exchange.js";
+import { SqlRun } from "./sql-run.js";
+import type { Claimer, SqlSession } from "./sql-session.js";
+
+/** Milliseconds. */
+const PRUNE_PERIOD = 60_000;
+const RETRY = 500;
+/** How many runs of a lane one exchange claims. */
+const MAX_CLAIMS = 500;
+
+export interface SqlClaimsOptions {
+	readonly session: SqlSession;
+	readonly connection: StoreConnection;
+	readonly node: RunConsumer;
+	readonly clock: Clock;
+	/** Milliseconds. */
+	readonly lease: number;
+	/** Milliseconds. */
+	readonly keep?: number;
+}
+
+export class SqlClaims implements Claims, Claimer {
+	readonly #options: SqlClaimsOptions;
+	readonly #runs = new Set<SqlRun>();
+	/** False for a lane in which the last exchange found fewer runs than it wanted. */
+	readonly #mayHaveWork: Record<Lane, boolean> = { plain: true, ranked: true };
+	#needed: readonly string[] = [];
+	/** The news that came while an exchange was in flight, which may be about the runs that it claims. */
+	#newsInFlight: News[] | undefined;
+	#timer: Timer | undefined;
+	#timerDue = Number.POSITIVE_INFINITY;
+	#pruneDue = Number.NEGATIVE_INFINITY;
+	#failedAt = Number.NEGATIVE_INFINITY;
+	#isStopped = false;
+	#onIdle = (): void => undefined;
+
+	constructor(options: SqlClaimsOptions) {
+		this.#options = options;
+		options.session.claimer = this;
+		options.session.onNews((news) => this.#hear(news));
+		options.session.exchangeSoon();
+	}
+
+	poll(): void {
+		const { node, session } = this.#options;
+		const { plain, ranked } = this.#mayHaveWork;
+		if (!this.#isStopped && ((plain && node.free("plain") > 0) || (ranked && node.free("ranked") > 0)))
+			session.exchangeSoon();
+	}
+
+	async stop(): Promise<void> {
+		this.#isStopped = true;
+		if (this.#newsInFlight === undefined) return;
+		const earlier = this.#onIdle;
+		await new Promise<void>((resolve) => {
+			this.#onIdle = () => {
+				earlier();
+				resolve();
+			};
+		});
+	}
+
+	plan(): Pick<Exchange, "demand" | "prunes"> {
+		const { node, clock, lease } = this.#options;
+		const free = (lane?: Lane): number => (this.#isStopped ? 0 : node.free(lane));
+		const now = clock.now();
+		this.#newsInFlight = [];
+		const demand = {
+			plain: Math.min(MAX_CLAIMS, free("plain")),
+			ranked: Math.min(MAX_CLAIMS, free("ranked")),
+			total: free(),
+			functions: this.#needed.filter((id) => node.hasFunction(id)),
+			hasRuns: this.#runs.size > 0,
+			recovers: now - this.#failedAt > lease,
+		};
+		return { demand, prunes: !this.#isStopped && now >= this.#pruneDue };
+	}
+
+	accept({ claims, needed, next, hasExpired }: Outcome, { demand, prunes }: Exchange): void {
+		const { node, clock, lease, keep = PRUNE_PERIOD } = this.#options;
+		const news = this.#endFlight();
+		const ranked = claims.filter(({ isRanked }) => isRanked).length;
+		const isFull = claims.length >= demand!.total;
+		const hasNews = news.some(({ hasWork }) => hasWork) || needed.some((id) => !this.#needed.includes(id));
+		this.#mayHaveWork.plain = hasNews || isFull || claims.length - ranked >= demand!.plain;
+		this.#mayHaveWork.ranked = hasNews || isFull || ranked >= demand!.ranked;
+		this.#needed = needed;
+		if (prunes) this.#pruneDue = clock.now() + (hasExpired ? 0 : Math.min(PRUNE_PERIOD, keep / 2));
+		const runs = claims.map((claim) => new SqlRun(claim, this.#options, this.#runs));
+		for (const run of runs) node.take(run);
+		for (const { changed } of news) this.#check(runs, changed);
+		const renewal = this.#runs.size > 0 ? lease / 3 : Number.POSITIVE_INFINITY;
+		this.#exchangeAfter(this.#isStopped ? renewal : Math.min(renewal, next ?? renewal, this.#pruneDue - clock.now()));
+		this.poll();
+	}
+
+	failed(error: unknown): void {
+		const { node, clock } = this.#options;
+		this.#endFlight();
+		this.#failedAt = clock.now();
+		// The connection reports an outage.
+		if (!isSkeinError(error, "SKEIN_TRANSPORT_UNREACHABLE") && !this.#isStopped) node.warn(error);
+		this.#pruneDue = clock.now() + RETRY * 2;
+		if (!this.#isStopped || this.#runs.size > 0) this.#exchangeAfter(RETRY);
+	}
+
+	#endFlight(): readonly News[] {
+		const news = this.#newsInFlight ?? [];
+		this.#newsInFlight = undefined;
+		this.#onIdle();
+		return news;
+	}
+
+	/** A timer that is due earlier stays, so that a busy node rarely sets one. */
+	#exchangeAfter(delay: number): void {
+		const { clock, session } = this.#options;
+		const due = clock.now() + delay;
+		if (due >= this.#timerDue) return;
+		this.#timer?.cancel();
+		this.#timerDue = due;
+		this.#timer = clock.schedule(Math.max(0, delay), () => {
+			this.#timerDue = Number.POSITIVE_INFINITY;
+			if (!this.#isStopped || this.#runs.size > 0) session.exchangeSoon();
+		});
+	}
+
+	#hear(news: News): void {
+		this.#newsInFlight?.push(news);
+		this.#check(this.#runs, news.changed);
+		if (!news.hasWork) return;
+		Object.assign(this.#mayHaveWork, { plain: true, ranked: true });
+		this.poll();
+	}
+
+	/** Aborts those of the changed runs that were cancelled, or that another node has by now. */
+	#check(runs: Iterable<SqlRun>, changed: News["changed"]): void {
+		const { session, node } = this.#options;
+		if (changed.length === 0) return;
+		const ids = new Set(changed === "all" ? [] : changed);
+		const open = [...runs].filter((run) => !run.hasOutcome && (changed === "all" || ids.has(run.id)));
+		if (open.length === 0) return;
+		session
+			.read(
+				"states",
+				open.map(({ id }) => id),
+				false,
+			)
+			.then(
+				(states) => {
+					const tokens = new Map(states.map(({ id, token }) => [id, token]));
+					for (const run of open) if (!run.hasOutcome && tokens.get(run.id) !== run.token) node.cancelled(run.id, run);
+				},
+				// After an outage, the link reports all runs as changed. Until then the fence refuses their writes.
+				() => undefined,
+			);
+	}
+}

@@ -1,0 +1,101 @@
+/** A run that this node has claimed in an SQL store. */
+import { realDate } from "@skein/kernel";
+import type { Parked } from "../journal/stored-journal.js";
+import type { RunHead } from "../run-records.js";
+import type { ClaimedRun, Lane } from "../run-store.js";
+import type { StoreConnection } from "../store-connection.js";
+import type { Attempt } from "./attempt-writes.js";
+import type { Claim } from "./exchange.js";
+import type { SqlSession } from "./sql-session.js";
+
+interface SqlRunOptions {
+	readonly session: SqlSession;
+	readonly connection: StoreConnection;
+}
+
+export class SqlRun implements ClaimedRun {
+	readonly id: string;
+	readonly token: number;
+	readonly lane: Lane;
+	readonly head: RunHead;
+	readonly isNew: boolean;
+	/** True from the moment at which an outcome is sent. */
+	hasOutcome = false;
+	readonly #args: Uint8Array;
+	readonly #options: SqlRunOptions;
+	readonly #held: Set<SqlRun>;
+
+	constructor({ id, token, isRanked, isNew, head, args }: Claim, options: SqlRunOptions, held: Set<SqlRun>) {
+		this.id = id;
+		this.token = token;
+		this.lane = isRanked ? "ranked" : "plain";
+		this.head = JSON.parse(head) as RunHead;
+		this.isNew = isNew;
+		this.#args = args;
+		this.#options = options;
+		this.#held = held.add(this);
+	}
+
+	async begin(): Promise<{ readonly token: number; readonly args: Uint8Array }> {
+		return { token: this.token, args: this.#args };
+	}
+
+	report(bytes: Uint8Array): Promise<void> {
+		return this.#use((session) => session.write("report", [this.#attempt(), bytes], bytes.length));
+	}
+
+	isFinal(): Promise<boolean> {
+		return this.#use((session) => session.read("isFinal", this.id, this.token));
+	}
+
+	complete(result: Uint8Array): Promise<void> {
+		return this.#end((session) => session.keep("complete", [this.#attempt(), result], result.length));
+	}
+
+	fail(head: RunHead, error: Uint8Array): Promise<void> {
+		return this.#end((session) => session.keep("fail", [this.#attempt(), head, error], error.length));
+	}
+
+	sleep(head: RunHead, delay: number): Promise<void> {
+		return this.#end((session) => session.keep("sleep", [this.#attempt(), head, delay]));
+	}
+
+	park(head: RunHead, { until, signal, runs }: Parked): Promise<void> {
+		return this.#end((session) => {
+			const delay = until === undefined ? undefined : until - realDate();
+			return session.keep("park", [this.#attempt(runs), head, { delay, signal }]);
+		});
+	}
+
+	async release(): Promise<void> {
+		const { head } = this;
+		try {
+			if (!this.hasOutcome)
+				await this.sleep(
+					{ ...head, attempts: (head.attempts ?? head.failures ?? 0) + 1, lost: (head.lost ?? 0) + 1 },
+					0,
+				);
+		} finally {
+			this.#held.delete(this);
+		}
+	}
+
+	#attempt(others = this.head.parent === undefined ? undefined : ([this.head.parent] as readonly string[])): Attempt {
+		return { id: this.id, token: this.token, others };
+	}
+
+	async #end(write: (session: SqlSession) => Promise<void>): Promise<void> {
+		this.hasOutcome = true;
+		try {
+			await this.#use(write);
+		} catch (error) {
+			this.hasOutcome = false;
+			throw error;
+		}
+	}
+
+	#use<T>(ask: (session: SqlSession) => Promise<T>): Promise<T> {
+		const { connection, session } = this.#options;
+		return connection.use(() => ask(session));
+	}
+}

@@ -1,0 +1,128 @@
+/** The connection of one process to an SQL store: its writes, its reads, and the news that it hears. */
+import { randomUUID } from "node:crypto";
+import { type Clock, errorMessage, isSkeinError, SkeinError, wait } from "@skein/kernel";
+import type { Answer, Exchange, News, Outcome, Request, SqlLink } from "./exchange.js";
+import type { READS } from "./reads.js";
+import { RequestBatches } from "./request-batches.js";
+import type { WRITES } from "./run-exchange.js";
+
+/** In bytes. SQLite and PostgreSQL end at 1 GB for a row. */
+const LARGEST = 250_000_000;
+/** Milliseconds between tries while the disk is full. */
+const FULL_RETRY = 1_000;
+
+type Values<F> = F extends (first: never, ...values: infer V) => unknown ? V : never;
+type Result<F> = F extends (...values: never) => infer R ? Awaited<R> : never;
+type Writes = typeof WRITES & { add(rows: never, run: unknown): string };
+
+/** The part of a process that claims runs. It takes part in each exchange. */
+export interface Claimer {
+	plan(): Pick<Exchange, "demand" | "prunes">;
+	accept(outcome: Outcome, exchange: Exchange): void;
+	failed(error: unknown): void;
+}
+
+export const isInDoubt = (error: unknown): boolean => isSkeinError(error) && error.details?.isInDoubt === true;
+
+export class SqlSession {
+	claimer: Claimer | undefined;
+	readonly #link: SqlLink;
+	readonly #clock: Clock;
+	readonly #writes = new RequestBatches((requests) => this.#exchange(requests));
+	readonly #reads: RequestBatches;
+	/** Lists and counts can take long, and must not hold up results. */
+	readonly #scans: RequestBatches;
+	readonly #listeners: ((news: News) => void)[] = [];
+	#owner = randomUUID();
+	#exchanges = 0;
+	#isFull = false;
+	#isClosed = false;
+
+	constructor(link: SqlLink, clock: Clock) {
+		this.#link = link;
+		this.#clock = clock;
+		this.#reads = new RequestBatches((requests) => link.read(requests));
+		this.#scans = new RequestBatches((requests) => link.read(requests));
+		link.onNews((news) => this.#tell(news));
+	}
+
+	/** @param bytes the size of the values, roughly */
+	write<K extends keyof Writes>(operation: K, values: Values<Writes[K]>, bytes = 0): Promise<Result<Writes[K]>> {
+		if (this.#isClosed) return Promise.reject(closed());
+		return bytes > LARGEST ? Promise.reject(tooLarge(bytes)) : this.#writes.ask(operation, values, bytes);
+	}
+
+	/** The same for what an attempt has done, which is too costly to drop. It waits while the disk is full. */
+	async keep<K extends keyof Writes>(operation: K, values: Values<Writes[K]>, bytes = 0): Promise<Result<Writes[K]>> {
+		for (;;) {
+			try {
+				const result = await this.write(operation, values, bytes);
+				this.#isFull = false;
+				return result;
+			} catch (error) {
+				if (!isSkeinError(error, "SKEIN_DURABLE_FULL")) throw error;
+				if (!this.#isFull)
+					process.emitWarning(`workflows are waiting for space: ${errorMessage(error)}`, {
+						type: "SkeinWarning",
+						code: error.code,
+					});
+				this.#isFull = true;
+			}
+			await wait(this.#clock, FULL_RETRY);
+		}
+	}
+
+	read<K extends keyof typeof READS>(
+		operation: K,
+		...values: Values<(typeof READS)[K]>
+	): Promise<Result<(typeof READS)[K]>> {
+		if (this.#isClosed) return Promise.reject(closed());
+		return (operation === "list" || operation === "count" ? this.#scans : this.#reads).ask(operation, values);
+	}
+
+	/** Makes an exchange, even if nothing is to be written. */
+	exchangeSoon(): void {
+		if (!this.#isClosed) this.#writes.sendSoon();
+	}
+
+	/** `hear` gets the news of all processes. `hasWork` is set only for those of others. */
+	onNews(hear: (news: News) => void): void {
+		this.#listeners.push(hear);
+	}
+
+	async close(): Promise<void> {
+		this.#isClosed = true;
+		await this.#writes.settled();
+		await this.#link.close();
+	}
+
+	async #exchange(requests: readonly Request[]): Promise<readonly Answer[]> {
+		this.#exchanges += 1;
+		const exchange = { owner: this.#owner, number: this.#exchanges, requests, ...this.claimer?.plan() };
+		let outcome: Outcome;
+		try {
+			outcome = await this.#link.exchange(exchange);
+		} catch (error) {
+			// The exchange may have claimed runs that this process knows nothing of. Their lease must end.
+			if (isInDoubt(error)) this.#owner = randomUUID();
+			this.claimer?.failed(error);
+			throw error;
+		}
+		this.claimer?.accept(outcome, exchange);
+		if (outcome.news.changed.length > 0) this.#tell({ hasWork: false, changed: outcome.news.changed });
+		return outcome.answers;
+	}
+
+	#tell(news: News): void {
+		for (const hear of this.#listeners) hear(news);
+	}
+}
+
+export const closed = (): SkeinError => new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down");
+
+const tooLarge = (bytes: number): SkeinError =>
+	new SkeinError(
+		"SKEIN_DURABLE_TOO_LARGE",
+		`a value of ${bytes} bytes exceeds the workflow store's limit of ${LARGEST}; store large data elsewhere and pass its address`,
+		{ details: { bytes, most: LARGEST } },
+	);

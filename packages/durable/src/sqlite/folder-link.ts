@@ -1,0 +1,95 @@
+/** The way to the store in a folder of this machine, through the thread that has its file. */
+import type { Worker } from "node:worker_threads";
+import { SkeinError, startSqliteThread } from "@skein/kernel";
+import type { Answer, Exchange, News, Outcome, Request, SqlLink } from "../sql/exchange.js";
+import type { Asked, ThreadData, Told } from "./store-thread.js";
+
+/** @throws SKEIN_DURABLE_FORMAT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_TRANSPORT_UNREACHABLE */
+export async function openFolderLink(options: ThreadData): Promise<SqlLink> {
+	const link = new FolderLink(options);
+	await link.open();
+	return link;
+}
+
+interface Pending {
+	readonly resolve: (value: never) => void;
+	readonly reject: (error: SkeinError) => void;
+}
+
+class FolderLink implements SqlLink {
+	readonly #options: ThreadData;
+	readonly #pending = new Map<number, Pending>();
+	/** Set while the thread has the file open. */
+	#worker: Worker | undefined;
+	#opening: Promise<Worker> | undefined;
+	#count = 0;
+	#hear = (_news: News): void => undefined;
+
+	constructor(options: ThreadData) {
+		this.#options = options;
+	}
+
+	exchange(exchange: Exchange): Promise<Outcome> {
+		return this.#ask({ number: ++this.#count, exchange });
+	}
+
+	read(reads: readonly Request[]): Promise<readonly Answer[]> {
+		return this.#ask({ number: ++this.#count, reads });
+	}
+
+	onNews(hear: (news: News) => void): void {
+		this.#hear = hear;
+	}
+
+	async close(): Promise<void> {
+		const worker = this.#worker;
+		if (worker === undefined) return;
+		worker.postMessage("close");
+		await new Promise((resolve) => worker.once("exit", resolve));
+	}
+
+	/** Starts the thread, also after an earlier one has ended. */
+	open(): Promise<Worker> {
+		this.#opening ??= this.#start();
+		return this.#opening;
+	}
+
+	#ask<T>(asked: Asked): Promise<T> {
+		const worker = this.#worker;
+		if (worker === undefined) return this.open().then(() => this.#ask(asked));
+		return new Promise((resolve, reject) => {
+			this.#pending.set(asked.number, { resolve, reject });
+			worker.postMessage(asked);
+		});
+	}
+
+	async #start(): Promise<Worker> {
+		const worker = startSqliteThread(new URL("./store-thread.js", import.meta.url), "skein-durable", this.#options);
+		let fault: unknown = "it was closed";
+		worker.on("error", (error) => {
+			fault = error;
+		});
+		worker.on("message", (told: Told) => ("news" in told ? this.#hear(told.news) : this.#settle(told)));
+		worker.once("exit", () => {
+			this.#worker = undefined;
+			this.#opening = undefined;
+			const message = `the thread of the workflow store has stopped: ${String(fault)}`;
+			const error = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { details: { isInDoubt: true } });
+			for (const { reject } of this.#pending.values()) reject(error);
+			this.#pending.clear();
+		});
+		await new Promise((resolve, reject) => this.#pending.set(0, { resolve, reject }));
+		// From now on it does not keep the process alive.
+		worker.unref();
+		this.#worker = worker;
+		this.#hear({ hasWork: true, changed: "all" });
+		return worker;
+	}
+
+	#settle({ number, value, error }: Answer): void {
+		const { resolve, reject } = this.#pending.get(number)!;
+		this.#pending.delete(number);
+		if (error === undefined) resolve(value as never);
+		else reject(new SkeinError(error.code, error.message));
+	}
+}

@@ -1,0 +1,85 @@
+/** The store `memory:`, which the simulator uses too. It is an SQLite database in this thread, which the nodes of the process share. */
+import { type Clock, type Database, openSqliteInMemory, SkeinError } from "@skein/kernel";
+import type { RunStore } from "../run-store.js";
+import type { News, SqlLink, StoreTimes } from "../sql/exchange.js";
+import { SqlStore } from "../sql/sql-store.js";
+import { CREATE_TABLES, SqliteHost } from "./sqlite-host.js";
+
+/** How messages get from a node to the store and back. A simulated node has a way that takes time, and that ends with it. */
+export interface StoreRoad {
+	readonly isOpen: boolean;
+	toStore(deliver: () => void): void;
+	toNode(deliver: () => void): void;
+}
+
+const DIRECT: StoreRoad = { isOpen: true, toStore: (deliver) => deliver(), toNode: (deliver) => deliver() };
+
+export interface RunMemoryOptions extends StoreTimes {
+	/** The date in milliseconds since 1970, which may differ from that of the nodes. */
+	readonly now: () => number;
+}
+
+interface Guest {
+	readonly road: StoreRoad;
+	hear: (news: News) => void;
+}
+
+export class RunMemory {
+	readonly #options: RunMemoryOptions;
+	readonly #database: Database;
+	readonly #host: SqliteHost;
+	readonly #guests = new Set<Guest>();
+
+	/** @throws SKEIN_DURABLE_UNCONFIGURED */
+	constructor(options: RunMemoryOptions) {
+		this.#options = options;
+		this.#database = openSqliteInMemory(missing);
+		this.#database.exec(CREATE_TABLES);
+		this.#host = new SqliteHost({ ...options, database: this.#database });
+	}
+
+	/** @param clock that of the node */
+	async open(clock: Clock, road: StoreRoad = DIRECT): Promise<RunStore> {
+		return new SqlStore({ ...this.#options, link: this.#connect(road), clock });
+	}
+
+	#connect(road: StoreRoad): SqlLink {
+		const guest: Guest = { road, hear: () => undefined };
+		this.#guests.add(guest);
+		const ask = <T>(question: () => Promise<T>): Promise<T> =>
+			new Promise((resolve, reject) =>
+				road.toStore(() => {
+					question().then(
+						(answer) => road.toNode(() => resolve(answer)),
+						(error: unknown) => road.toNode(() => reject(error)),
+					);
+				}),
+			);
+		return {
+			exchange: (exchange) =>
+				ask(async () => {
+					const outcome = await this.#host.exchange(exchange);
+					this.#tellOthers(guest, outcome.news);
+					return outcome;
+				}),
+			read: (requests) => ask(() => this.#host.read(requests)),
+			onNews(hear) {
+				guest.hear = hear;
+			},
+			close: async () => void this.#guests.delete(guest),
+		};
+	}
+
+	#tellOthers(from: Guest, news: News): void {
+		if (!news.hasWork && news.changed.length === 0) return;
+		for (const guest of this.#guests) {
+			if (!guest.road.isOpen) this.#guests.delete(guest);
+			else if (guest !== from) guest.road.toNode(() => guest.hear(news));
+		}
+	}
+}
+
+function missing(cause: unknown): SkeinError {
+	const message = `workflows in memory need SQLite, which Node ${process.versions.node} does not have: use Node 22.13 or later, or \`npm install libsql\``;
+	return new SkeinError("SKEIN_DURABLE_UNCONFIGURED", message, { cause });
+}
