@@ -21,6 +21,7 @@ const PROGRAMS = {
 	"/usr/bin/systemd-notify": "systemd",
 	"/usr/lib/postgresql": "postgresql",
 	"/usr/sbin/ip": "iproute2",
+	"/usr/sbin/pgbouncer": "pgbouncer",
 };
 
 export async function setup(project: TestProject): Promise<void> {

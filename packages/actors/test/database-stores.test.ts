@@ -108,8 +108,12 @@ it("a client that is not installed and a server that is away are named, without 
 
 it("redis 4 is refused before it saves a state that it could not load", async () => {
 	// Its client has `disconnect` in place of `destroy`.
-	vi.doMock("redis", () => ({ createClient: () => ({ disconnect: () => undefined }) }));
-	onTestFinished(() => void vi.doUnmock("redis"));
+	const loadClient = async () => ({ createClient: () => ({ disconnect: () => undefined }) });
+	vi.doMock("@skein/kernel/database-client", async (original) => ({ ...(await original<object>()), loadClient }));
+	onTestFinished(() => void vi.doUnmock("@skein/kernel/database-client"));
+	const { openRedisStore } = await vi
+		.resetModules()
+		.importActual<typeof import("../src/state/redis-store.js")>("../src/state/redis-store.js");
 	await expect(openRedisStore("redis://127.0.0.1:1")).rejects.toThrow("needs version 5 or 6 of the package redis");
 });
 

@@ -11,6 +11,7 @@ export {
 } from "./journal/stored-journal.js";
 export { changeRun, functionOf, hasLink, listRuns } from "./look-at-runs.js";
 export { hasRuns, openStore } from "./open-store.js";
+export { schemaOf, schemaSql } from "./postgres/schema.js";
 export { lastError, requireRun, runsWith } from "./run-lists.js";
 export { isRunId, runId } from "./run-records.js";
 export type { FoundRun, RunQuery, RunStore } from "./run-store.js";

@@ -1,7 +1,7 @@
-/** Real database servers for tests: PostgreSQL and Redis. Each has a free port of this machine, and a directory that is removed with it. */
+/** Real database servers for tests: PostgreSQL, PgBouncer and Redis. Each has a free port of this machine, and a directory that is removed with it. */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { freePort } from "./free-port.js";
@@ -11,8 +11,12 @@ export interface DatabaseServer {
 	readonly uri: string;
 	/** Why there is no server, as the reason for skipping a test. Undefined if it runs. */
 	readonly missing: string | undefined;
-	/** Ends the server as a crash would, and starts it again. */
+	/** Ends the server as a crash would. */
+	kill(): Promise<void>;
+	/** The same, if it runs, and starts it again. */
 	restart(): Promise<void>;
+	/** Suspends all its processes until `meanwhile` has settled. Its connections stay open. It needs Linux. */
+	freeze(meanwhile: () => Promise<unknown>): Promise<void>;
 	/** Idempotent. */
 	stop(): Promise<void>;
 }
@@ -38,10 +42,7 @@ export function findPostgres(): string | undefined {
 export async function startPostgres(): Promise<DatabaseServer> {
 	const program = findPostgres();
 	if (program === undefined) return absent("missing postgres: not installed");
-	const folder = mkdtempSync(join(tmpdir(), "skein-postgres-"));
-	// The server refuses to run as root.
-	const user = process.getuid?.() === 0 ? userOf("postgres") : undefined;
-	if (user !== undefined) chownSync(folder, user.uid, user.gid);
+	const { folder, user } = folderOfPostgres();
 	const data = join(folder, "data");
 	const words = ["-D", data, "-U", "skein", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"];
 	const made = spawnSync(program.replace(/postgres$/, "initdb"), words, { ...user, cwd: folder, encoding: "utf8" });
@@ -50,6 +51,24 @@ export async function startPostgres(): Promise<DatabaseServer> {
 	const args = ["-D", data, "-p", `${port}`, "-h", "127.0.0.1", "-k", folder, "-c", "fsync=off"];
 	const ready = "ready to accept connections";
 	return serve(`postgres://skein@127.0.0.1:${port}/postgres`, { program, folder, args, ready, user });
+}
+
+/** Starts PgBouncer in transaction mode, in front of a server of `startPostgres`. */
+export async function startPgBouncer(postgres: DatabaseServer): Promise<DatabaseServer> {
+	const program = find("pgbouncer") ?? find("pgbouncer", ["/usr/sbin"]);
+	if (postgres.missing !== undefined) return absent(postgres.missing);
+	if (program === undefined) return absent("missing pgbouncer: not installed");
+	const { folder, user } = folderOfPostgres();
+	const address = new URL(postgres.uri);
+	const database = `* = host=127.0.0.1 port=${address.port} user=${address.username}`;
+	address.port = `${await freePort()}`;
+	const settings = [
+		...["listen_addr = 127.0.0.1", `listen_port = ${address.port}`, "unix_socket_dir =", "auth_type = any"],
+		// With few connections that take turns, a client soon misses what it has left in one.
+		...["pool_mode = transaction", "default_pool_size = 3", "server_round_robin = 1", "server_login_retry = 1"],
+	];
+	writeFileSync(join(folder, "pgbouncer.ini"), ["[databases]", database, "[pgbouncer]", ...settings, ""].join("\n"));
+	return serve(address.href, { program, folder, args: ["pgbouncer.ini"], ready: "process up", user });
 }
 
 export async function startRedis(): Promise<DatabaseServer> {
@@ -65,6 +84,14 @@ export async function startRedis(): Promise<DatabaseServer> {
 		args: all,
 		ready: "Ready to accept connections",
 	});
+}
+
+/** PostgreSQL and PgBouncer refuse to run as root. */
+function folderOfPostgres(): Pick<Start, "folder" | "user"> {
+	const folder = mkdtempSync(join(tmpdir(), "skein-postgres-"));
+	const user = process.getuid?.() === 0 ? userOf("postgres") : undefined;
+	if (user !== undefined) chownSync(folder, user.uid, user.gid);
+	return { folder, user };
 }
 
 async function serve(uri: string, start: Start): Promise<DatabaseServer> {
@@ -96,6 +123,20 @@ async function serve(uri: string, start: Start): Promise<DatabaseServer> {
 	return {
 		uri,
 		missing: undefined,
+		kill: end,
+		async freeze(meanwhile) {
+			const pid = child!.pid!;
+			// A suspended parent neither starts children nor collects them, so their ids stay theirs.
+			process.kill(pid, "SIGSTOP");
+			while (!/\) T /.test(readFileSync(`/proc/${pid}/stat`, "utf8"))) await new Promise(setImmediate);
+			const children = (readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? []).map(Number);
+			for (const one of children) process.kill(one, "SIGSTOP");
+			try {
+				await meanwhile();
+			} finally {
+				for (const one of [...children, pid]) process.kill(one, "SIGCONT");
+			}
+		},
 		async restart() {
 			await end();
 			await begin();
@@ -121,5 +162,5 @@ function userOf(name: string): { readonly uid: number; readonly gid: number } {
 
 function absent(missing: string): DatabaseServer {
 	const nothing = async () => {};
-	return { uri: "", missing, restart: nothing, stop: nothing };
+	return { uri: "", missing, kill: nothing, freeze: nothing, restart: nothing, stop: nothing };
 }

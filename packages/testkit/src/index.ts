@@ -1,4 +1,4 @@
-export { type DatabaseServer, findPostgres, startPostgres, startRedis } from "./database-server.js";
+export { type DatabaseServer, findPostgres, startPgBouncer, startPostgres, startRedis } from "./database-server.js";
 export {
 	noTimeout,
 	type SourceSuiteOptions,

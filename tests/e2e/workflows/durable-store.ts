@@ -3,9 +3,9 @@ import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startNatsServer } from "@skein/testkit";
+import { type DatabaseServer, startNatsServer, startPostgres } from "@skein/testkit";
 
-export const STORES = ["an SQLite file", "a JetStream server", "memory"] as const;
+export const STORES = ["an SQLite file", "a JetStream server", "PostgreSQL", "memory"] as const;
 
 export interface TestStore extends AsyncDisposable {
 	readonly config: { readonly store?: string; readonly server?: string };
@@ -19,6 +19,9 @@ export interface TestStore extends AsyncDisposable {
 	readonly isPrivate: string | undefined;
 }
 
+/** The stores that are open at the same time share a server, and each has its own schema. */
+let postgres: { readonly server: Promise<DatabaseServer>; stores: number } | undefined;
+
 export async function openStore(kind: (typeof STORES)[number]): Promise<TestStore> {
 	const nothing = { missing: undefined, isPrivate: undefined };
 	if (kind === "a JetStream server") {
@@ -30,6 +33,26 @@ export async function openStore(kind: (typeof STORES)[number]): Promise<TestStor
 			flags: ["--server", nats.uri],
 			missing: nats.missing,
 			[Symbol.asyncDispose]: () => nats.stop(),
+		};
+	}
+	if (kind === "PostgreSQL") {
+		postgres ??= { server: startPostgres(), stores: 0 };
+		const shared = postgres;
+		shared.stores += 1;
+		const { uri, missing, stop } = await shared.server;
+		const store = missing === undefined ? `${uri}?schema=runs_${randomUUID().slice(0, 8)}` : "memory:";
+		return {
+			...nothing,
+			config: { store },
+			env: { SKEIN_DURABLE_STORE: store },
+			flags: ["--store", store],
+			missing,
+			async [Symbol.asyncDispose]() {
+				shared.stores -= 1;
+				if (shared.stores > 0) return;
+				postgres = undefined;
+				await stop();
+			},
 		};
 	}
 	const folder = mkdtempSync(join(tmpdir(), "skein-runs-"));

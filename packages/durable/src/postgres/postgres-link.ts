@@ -1,6 +1,6 @@
 /** The way of the SQL store to PostgreSQL: each exchange is one transaction, which is applied once even if the connection breaks. */
-import { createHash, randomUUID } from "node:crypto";
-import { type Clock, isSkeinError, realClock, realRandom, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
+import { createHash } from "node:crypto";
+import { type Clock, realClock, realRandom, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
 import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 import type { AddStatement, NewRun } from "../run-store.js";
@@ -53,9 +53,6 @@ class PostgresLink implements SqlLink {
 	readonly #beginWrite: readonly Statement[];
 	readonly #beginRead: readonly Statement[];
 	readonly #start: Statement;
-	/** The owner of the exchanges that only empty the inbox, and their count. */
-	readonly #drainer = randomUUID();
-	#drains = 0;
 	#closed: Promise<void> | undefined;
 
 	constructor(pool: PostgresPool, address: string, identity: StoreIdentity, times: StoreTimes, clock: Clock) {
@@ -76,10 +73,12 @@ class PostgresLink implements SqlLink {
 
 	async exchange(exchange: Exchange): Promise<Outcome> {
 		const commit: Commit = {};
-		for (let failures = 0; ; failures += 1) {
+		let conflicts = 0;
+		for (let failures = 0; ; ) {
 			try {
-				return await this.#retryConflicts(() => this.#tryExchange(exchange, commit));
+				return await this.#tryExchange(exchange, commit);
 			} catch (thrown) {
+				if (isConflict(thrown) && conflicts++ < MAX_CONFLICTS) continue;
 				const error = storeError(this.#address, thrown);
 				if (commit.inDoubt === undefined) throw error;
 				if (this.#closed !== undefined || this.#clock.now() - commit.inDoubt.since > MAX_DOUBT_MS) {
@@ -87,16 +86,18 @@ class PostgresLink implements SqlLink {
 					throw new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { cause: error, details: { isInDoubt: true } });
 				}
 			}
-			await wait(this.#clock, reconnectBackoff(failures, 1_000, realRandom));
+			await wait(this.#clock, reconnectBackoff(failures++, 1_000, realRandom));
 		}
 	}
 
 	async read(requests: readonly Request[]): Promise<readonly Answer[]> {
 		try {
-			const first = await this.#tryRead(requests, false);
-			if (typeof first !== "number") return first;
-			await this.#drain(first);
-			return (await this.#tryRead(requests, true)) as readonly Answer[];
+			return await Session.run(this.#pool, this.#beginRead, async (session) => {
+				const { now } = await this.#begin(session);
+				const answers = await runReads(new PostgresTransaction(session, this.#schema, now), now, requests);
+				await session.commit();
+				return answers;
+			});
 		} catch (error) {
 			throw storeError(this.#address, error);
 		}
@@ -133,8 +134,8 @@ class PostgresLink implements SqlLink {
 				}
 				last ??= start.inbox;
 				const taken = last === 0 ? undefined : await takeInbox(session, this.#schema, last, start.now);
-				if (taken?.isFull) return this.#storeInbox(session, start.now, taken.runs);
 				const transaction = new PostgresTransaction(session, this.#schema, start.now, taken?.runs);
+				if (taken?.isFull) return this.#storeInbox(session, transaction, exchange);
 				const outcome = await runExchange(transaction, exchange, this.#times);
 				session.defer(...this.#listener.notices(outcome.news));
 				try {
@@ -149,38 +150,15 @@ class PostgresLink implements SqlLink {
 		}
 	}
 
-	/** Returns the latest row of the inbox instead, if its runs must be stored first. */
-	#tryRead(requests: readonly Request[], isDrained: boolean): Promise<readonly Answer[] | number> {
-		return Session.run(this.#pool, this.#beginRead, async (session) => {
-			const { now, inbox } = await this.#begin(session);
-			const queries = new PostgresTransaction(session, this.#schema, now);
-			const answers = inbox > 0 && !isDrained ? inbox : await runReads(queries, now, requests);
-			await session.commit();
-			return answers;
-		});
-	}
-
-	/** Stores the runs of the inbox up to the row `last`. */
-	async #drain(last: number): Promise<void> {
-		const takeBatch = async (session: Session): Promise<boolean> => {
-			const { now } = await this.#begin(session);
-			const { runs, isFull } = await takeInbox(session, this.#schema, last, now);
-			await this.#storeInbox(session, now, runs);
-			return isFull;
-		};
-		for (let isFull = true; isFull; )
-			isFull = await this.#retryConflicts(() => Session.run(this.#pool, this.#beginWrite, takeBatch));
-	}
-
-	/** Commits an exchange without requests. If its response is lost, the inbox says what is left to do. */
-	async #storeInbox(session: Session, now: number, runs: readonly NewRun[]): Promise<undefined> {
-		this.#drains += 1;
-		const exchange = { owner: this.#drainer, number: this.#drains, requests: [] };
-		const { news } = await runExchange(
-			new PostgresTransaction(session, this.#schema, now, runs),
-			exchange,
-			this.#times,
-		);
+	/** Commits a part of a long inbox, and renews the lease. If the response is lost, the inbox says what is left to do. */
+	async #storeInbox(
+		session: Session,
+		transaction: PostgresTransaction,
+		{ owner, number, demand }: Exchange,
+	): Promise<undefined> {
+		const renewal = demand && { ...demand, total: 0, recovers: false };
+		const exchange = { owner, number: number - 1, requests: [], demand: renewal };
+		const { news } = await runExchange(transaction, exchange, this.#times);
 		session.defer(...this.#listener.notices(news));
 		await session.commit();
 		this.#listener.emit(news);
@@ -191,16 +169,6 @@ class PostgresLink implements SqlLink {
 		// After a failover the old server may be a standby. A new connection looks the host up again.
 		if (start!.standby === 1) throw new Error("the server is read-only");
 		return start!;
-	}
-
-	async #retryConflicts<T>(attempt: () => Promise<T>): Promise<T> {
-		for (let conflicts = 0; ; conflicts += 1) {
-			try {
-				return await attempt();
-			} catch (error) {
-				if (isSkeinError(error) || !isConflict(error) || conflicts >= MAX_CONFLICTS) throw error;
-			}
-		}
 	}
 }
 

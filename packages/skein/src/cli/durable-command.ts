@@ -1,5 +1,14 @@
 /** `skein durable` shows the runs in a store, retries or cancels them, and drains the queue. */
-import { hasRuns, journalLines, type RunStore, requireRun, runsWith, valueBytes } from "@skein/durable/service";
+import {
+	hasRuns,
+	journalLines,
+	type RunStore,
+	requireRun,
+	runsWith,
+	schemaOf,
+	schemaSql,
+	valueBytes,
+} from "@skein/durable/service";
 import { nearestName, realClock, wait } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { signalValue, unheardSignal } from "../internal/dashboard-jobs.js";
@@ -37,6 +46,7 @@ const USAGE = `usage: skein durable <command> [options]
   replay <run>                 replay the journal locally, for debugging; nothing is sent or stored
   drain                        stop nodes from taking runs, and wait until none is running
   resume                       let nodes take runs again
+  schema                       print the SQL that creates the tables in PostgreSQL; nothing is connected to
 
 <run> is an id or a key. With --status, --function or --search instead, retry and cancel apply to all matching runs.`;
 
@@ -113,7 +123,7 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 	},
 };
 const STATUSES: readonly string[] = ["waiting", "running", "sleeping", "failed", "completed", "cancelled"];
-const WITHOUT_RUN: readonly string[] = ["list", "drain", "resume"];
+const WITHOUT_RUN: readonly string[] = ["list", "drain", "resume", "schema"];
 /** These commands can apply to all runs that match a filter. */
 const MANY: readonly string[] = ["retry", "cancel"];
 
@@ -125,8 +135,9 @@ export async function durableCommand(args: string[]): Promise<number> {
 	}
 	const [verb = "", name, ...rest] = positionals;
 	const run = Object.hasOwn(VERBS, verb) ? VERBS[verb] : undefined;
-	const nearest = nearestName(verb, Object.keys(VERBS));
-	if (run === undefined) throw new UsageError(`${nearest === undefined ? "" : `did you mean "${nearest}"? `}${USAGE}`);
+	const nearest = nearestName(verb, [...Object.keys(VERBS), "schema"]);
+	if (run === undefined && verb !== "schema")
+		throw new UsageError(`${nearest === undefined ? "" : `did you mean "${nearest}"? `}${USAGE}`);
 	const [least, most] = verb === "signal" ? [1, 2] : [0, 0];
 	const isRight = (name === undefined) === WITHOUT_RUN.includes(verb) && rest.length >= least && rest.length <= most;
 	const { status, function: ofFunction, search } = flags as Filters;
@@ -143,6 +154,10 @@ export async function durableCommand(args: string[]): Promise<number> {
 		},
 	});
 	const { durable } = config;
+	if (run === undefined) {
+		print(schemaSql(schemaOf(durable?.store ?? "")).trimEnd());
+		return 0;
+	}
 	if (durable === undefined || !hasRuns(durable))
 		throw new UsageError(
 			`there are no durable runs in ${durable?.store}; go to the directory in which the program was started, or use --store or --server`,
