@@ -44,6 +44,7 @@ export const navigation = [
 					["docs/CONTROL.md", "Commands and dashboard", "inspecting and controlling a running cluster"],
 					["docs/ALERTS.md", "Alerts", "rules for Prometheus"],
 					["docs/NATS.md", "NATS", "connecting nodes through a NATS server"],
+					["docs/POSTGRES.md", "PostgreSQL", "storing workflows in your database and your transactions"],
 					["docs/UPGRADING.md", "Upgrading", "the steps from one release to the next"],
 				],
 			},

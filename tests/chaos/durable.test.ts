@@ -1,6 +1,6 @@
 /**
  * Kills callers, nodes and the server of durable calls at random, from a seed; in a folder, each process writes itself.
- * Each stored call must have exactly one
+ * With PostgreSQL, nodes and the server are also frozen, and nodes restarted. Each stored call must have exactly one
  * result. A fifth of them have a race, a call of their own and a signal. `npm run chaos -- --seed 7 --seconds 120` runs it for longer.
  */
 import { type ChildProcess, fork } from "node:child_process";
@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { createSeededRandom, startNatsServer } from "@skein/testkit";
+import { createSeededRandom, startNatsServer, startPostgres } from "@skein/testkit";
 import { createRuntime } from "skein";
 import { durableRun } from "skein/durable";
 import { expect, it, vi } from "vitest";
@@ -84,37 +84,57 @@ function breachesOf(marks: readonly (ChaosEvent & { event: "marked" })[]): strin
 	return new Set(tokens).size === tokens.length ? [] : ["two attempts had one token"];
 }
 
-it.for(["on a server", "in a folder"] as const)(
+it.for(["on a server", "in a folder", "in PostgreSQL"] as const)(
 	`seed ${SEED}, ${SECONDS} s: every durable call %s has its result when processes are killed`,
 	{ timeout: 1_000 * SECONDS + 600_000 },
 	async (place, context) => {
-		const server = place === "on a server" ? await startNatsServer() : undefined;
+		const nats = place === "on a server" ? await startNatsServer() : undefined;
+		const postgres = place === "in PostgreSQL" ? await startPostgres() : undefined;
+		const server = nats ?? postgres;
 		if (server?.missing !== undefined) context.skip(server.missing);
 		const directory = mkdtempSync(join(tmpdir(), "skein-chaos-"));
-		const store = `file:${join(directory, "runs")}`;
-		vi.stubEnv(server === undefined ? "SKEIN_DURABLE_STORE" : "SKEIN_DURABLE_SERVER", server?.uri ?? store);
+		const store = postgres?.uri ?? `file:${join(directory, "runs")}`;
+		vi.stubEnv(nats === undefined ? "SKEIN_DURABLE_STORE" : "SKEIN_DURABLE_SERVER", server?.uri ?? store);
 		vi.stubEnv("SKEIN_DURABLE_LEASE", "2s");
 		const random = createSeededRandom(SEED);
 		const nodes = ["a", "b"].map((name) => new NodeVictim(name, directory));
 		const callers = ["x", "y"].map((name) => new Caller(name, directory, () => random.integer(2 ** 31)));
 		const runtime = await createRuntime({
 			pool: { threads: 0 },
-			durable: server === undefined ? { store } : { server: server.uri },
+			durable: nats === undefined ? { store } : { server: nats.uri },
 		});
 		try {
 			await Promise.all([...nodes, ...callers].map((one) => one.start()));
 			const start = performance.now();
 			let accidents = 0;
-			for (; performance.now() - start < 1_000 * SECONDS || storedIn(directory).size < CALLS; accidents += 1) {
+			const anyNode = (): NodeVictim => nodes[random.integer(nodes.length)]!;
+			const killNode = () => anyNode().kill(random.integer(500));
+			const killCaller = () => callers[random.integer(callers.length)]!.kill();
+			const killServer = async (): Promise<void> => {
+				await server?.kill();
+				await wait(random.integer(1_000));
+				await server?.restart();
+			};
+			// Freezes last for up to one and a half leases.
+			const turns = postgres && [
+				killServer,
+				() => anyNode().freeze(random.integer(3_000)),
+				killNode,
+				() => postgres.freeze(() => wait(random.integer(3_000))),
+				killCaller,
+				() => anyNode().restart(),
+			];
+			const isOver = (): boolean =>
+				performance.now() - start >= 1_000 * SECONDS &&
+				storedIn(directory).size >= CALLS &&
+				accidents >= (turns?.length ?? 0);
+			for (; !isOver(); accidents += 1) {
 				await wait(random.integer(1_000));
 				const draw = random.next();
-				if (draw < 0.5) await nodes[random.integer(nodes.length)]!.kill(random.integer(500));
-				else if (draw < 0.8 || server === undefined) await callers[random.integer(callers.length)]!.kill();
-				else {
-					await server.kill();
-					await wait(random.integer(1_000));
-					await server.restart();
-				}
+				// Each kind happens once, and then they are drawn.
+				if (turns !== undefined) await (turns[accidents] ?? turns[Math.floor(draw * turns.length)]!)();
+				else if (draw < 0.5) await killNode();
+				else await (draw < 0.8 || server === undefined ? killCaller() : killServer());
 			}
 			await Promise.all(callers.map((caller) => caller.finish()));
 			const stored = storedIn(directory);
@@ -124,6 +144,9 @@ it.for(["on a server", "in a folder"] as const)(
 				const result = runtime.run(() => durableRun(run).result()).catch(String);
 				const said = await Promise.race([result, wait(LAST_RUN_TIMEOUT, "no result", { ref: false })]);
 				if (said !== id) wrong.push(`${id}: ${String(said)}`);
+				if (said !== id || !/[05]$/.test(id)) return;
+				const steps = (await runtime.run(() => durableRun(run).journal())).filter(({ name }) => name === "token");
+				if (steps.length !== 1) wrong.push(`${id}: a step is stored ${steps.length} times`);
 			};
 			await Promise.all([...stored].map(check));
 			const events = readEvents(directory);

@@ -67,6 +67,9 @@ export const marksWorkflow = distributed(
 		const work = step("work", () => wait(milliseconds).then(() => "work"));
 		const winner = await Promise.race([work, sleep("15ms").then(() => "sleep")]);
 		write(directory, { event: "won", id, winner });
+		// Each attempt would give this step another result.
+		const stored = await step("token", () => `the attempt with the token ${fencingToken}`);
+		write(directory, { event: "won", id: `the step of ${id}`, winner: stored });
 		const [, , run = ""] = (await signalLink("told")).split("/");
 		const child = await durable().spawnFn(tellsRun, run, id);
 		const [told, result] = await Promise.all([waitFor<string>("told"), child.result()]);

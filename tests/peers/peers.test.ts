@@ -46,7 +46,12 @@ const USES: Readonly<Record<string, (project: PeerProject, context: TestContext)
 		expect(await skein(["run", "shared-ring.ts"])).toBe("sender: memory\nreceiver: memory 0,1,2,3\n");
 	},
 
-	pg: async (project, context) => keepsStates(project, await started(startPostgres, context)),
+	async pg(project, context) {
+		const server = await started(startPostgres, context);
+		await keepsStates(project, server);
+		const env = { SKEIN_DURABLE_STORE: server.uri };
+		expect(await project.skein(["run", "order.ts"], { env })).toBe("SKEIN_DURABLE_UNKNOWN\nff00c3\n");
+	},
 
 	redis: async (project, context) => keepsStates(project, await started(startRedis, context)),
 

@@ -49,7 +49,12 @@ const KNOWN: readonly Known[] = [
 		"SKEIN_CONFIG_INVALID",
 		"create the tables with `skein durable schema`, and grant the rights that docs/POSTGRES.md lists",
 	],
-	[/^(?:42P01|3F000)/, undefined, "SKEIN_CONFIG_INVALID", "restart this process to create its tables"],
+	[
+		/^(?:42P01|3F000)/,
+		undefined,
+		"SKEIN_CONFIG_INVALID",
+		"restore its tables, or drop its schema and restart this process",
+	],
 	[
 		/CERT|^UNABLE_TO_VERIFY|^ENOENT/,
 		/does not support SSL/,

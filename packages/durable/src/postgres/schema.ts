@@ -121,19 +121,30 @@ interface Found {
 /** Reads the catalog's tables, because `to_regclass` may answer from a cache that is older than the lock. */
 async function inspect(session: Session, schema: string): Promise<Found> {
 	const names = [...Object.keys(TABLES), "inbox"];
-	const [row] = await session.send<{ database: string; encoding: string; schemas: number; tables: number }>({
+	const tables = `SELECT c.oid FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace WHERE n.nspname = '${schema}'`;
+	const [row] = await session.send<
+		Record<"database" | "encoding", string> & Record<"schemas" | "tables" | "columns", number>
+	>({
 		text: `SELECT current_database() AS database, current_setting('server_encoding') AS encoding,
 			(SELECT count(*) FROM pg_namespace WHERE nspname = '${schema}') AS schemas,
-			(SELECT count(*) FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
-				WHERE n.nspname = '${schema}' AND c.relname IN ('${names.join("', '")}')) AS tables`,
+			(SELECT count(*) FROM (${tables} AND c.relname IN ('${names.join("', '")}')) AS t) AS tables,
+			(SELECT count(*) FROM pg_attribute
+				WHERE attrelid = (${tables} AND c.relname = 'settings') AND attname IN ('name', 'value')) AS columns`,
 	});
-	const { database, encoding, schemas, tables } = row!;
-	const found = { database, encoding, hasSchema: schemas > 0, hasOtherTables: tables > 0 };
-	if (tables < names.length) return { ...found, format: 0, id: undefined };
+	const { database, encoding, ...count } = row!;
 	const text = inSchema("SELECT name, value FROM skein.settings WHERE name IN ('format', 'id')", schema);
-	const settings = new Map((await session.send({ text })).map(({ name, value }) => [name, String(value)]));
+	const rows = count.columns === 2 ? await session.send({ text }) : [];
+	const settings = new Map(rows.map(({ name, value }) => [name, String(value)]));
 	// Tables that were restored from a dump of the schema alone have no rows.
-	return { ...found, format: Number(settings.get("format") ?? FORMAT), id: settings.get("id") };
+	const format = Number(settings.get("format") ?? (count.tables === names.length ? FORMAT : 0));
+	return {
+		database,
+		encoding,
+		hasSchema: count.schemas > 0,
+		hasOtherTables: count.tables > 0,
+		format,
+		id: settings.get("id"),
+	};
 }
 
 function checkSchema(schema: string): string {

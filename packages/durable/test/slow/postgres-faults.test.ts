@@ -1,0 +1,174 @@
+// The link to PostgreSQL when connections break, servers restart or fail over, and nodes freeze or collide.
+import { once } from "node:events";
+import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { createVirtualClock, startPostgres } from "@skein/testkit";
+import { afterAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import type { News } from "../../src/sql/exchange.js";
+import { adding, newSchema, openClient, openLink, proxyOf, runOf, waitsForLock } from "./postgres-fixture.js";
+
+const server = await startPostgres();
+afterAll(() => server.stop());
+
+/** The whole statement, because `BEGIN … READ COMMITTED` has the word, too. */
+const COMMIT = "\0COMMIT\0";
+const UNREACHABLE = { code: "SKEIN_TRANSPORT_UNREACHABLE" };
+let schema: string;
+let address: string;
+beforeEach((context) => {
+	if (server.missing !== undefined) context.skip(server.missing);
+	schema = newSchema();
+	address = `${server.uri}?schema=${schema}`;
+});
+
+it.for(["has committed", "commits late", "never gets the COMMIT"] as const)(
+	"if the connection breaks at COMMIT and the server %s, the exchange is applied once and returns its claim",
+	async (fate) => {
+		const [proxy, sql] = [await proxyOf(address), await openClient(address)];
+		const link = await openLink(proxy.uri);
+		const held = proxy.hold(COMMIT);
+		const outcome = link.exchange(adding([runOf("a")], 1));
+		const { near, far, message } = await held;
+		if (fate === "has committed") await once(far.end(message), "close");
+		near.destroy();
+		if (fate !== "has committed") {
+			await expect.poll(() => waitsForLock(sql)).toBe(true);
+			far.end(fate === "commits late" ? message : "");
+		}
+		const { claims } = await outcome;
+		expect(claims).toMatchObject([{ id: runOf("a").id, isNew: true }]);
+		expect(await sql(`SELECT token::int FROM ${schema}.runs`)).toEqual([{ token: claims[0]!.token }]);
+	},
+);
+
+it("an exchange whose COMMIT cannot be checked for a minute is reported as in doubt", async () => {
+	const [proxy, clock] = [await proxyOf(address), createVirtualClock()];
+	const link = await openLink(proxy.uri, 30_000, clock);
+	const held = proxy.hold(COMMIT);
+	let failure: unknown;
+	link.exchange(adding([runOf("a")])).catch((error) => {
+		failure = error;
+	});
+	const { near } = await held;
+	await server.kill();
+	onTestFinished(() => server.restart());
+	near.destroy();
+	const start = clock.now();
+	await expect
+		.poll(() => clock.advance(5_000) ?? failure, { interval: 10 })
+		.toMatchObject({ ...UNREACHABLE, details: { isInDoubt: true } });
+	expect(clock.now() - start).toBeGreaterThan(60_000);
+});
+
+it("a crash of the server is an outage, after which runs and notifications are back", async () => {
+	const clock = createVirtualClock();
+	const [link, other] = [await openLink(address), await openLink(address, 30_000, clock)];
+	const news: News[] = [];
+	other.onNews((one) => news.push(one));
+	await link.exchange(adding([runOf("a")]));
+	await expect.poll(() => news).toContainEqual({ hasWork: true, changed: "all" });
+	await server.kill();
+	const failure = await link.exchange(adding([runOf("b")])).catch((error) => error);
+	await server.restart();
+	expect(failure).toMatchObject(UNREACHABLE);
+	expect(failure.details?.isInDoubt).toBeUndefined();
+	expect((await link.exchange(adding([], 5))).claims.map(({ id }) => id)).toEqual([runOf("a").id]);
+	news.length = 0;
+	clock.advance(1_000);
+	const afterAdding = async (): Promise<News[]> => link.exchange(adding([runOf(newSchema())])).then(() => news);
+	await expect.poll(afterAdding).toContainEqual({ hasWork: true, changed: [] });
+});
+
+it("a read-only server is an outage, and the next request reaches the new primary", async () => {
+	const sql = await openClient(address);
+	const proxy = await proxyOf(address);
+	const link = await openLink(proxy.uri);
+	await link.exchange(adding([runOf("a")]));
+	const setReadOnly = async (value: string): Promise<void> => {
+		await sql(`ALTER SYSTEM SET default_transaction_read_only = ${value}`);
+		await sql("SELECT pg_reload_conf()");
+		await expect.poll(() => sql("SHOW transaction_read_only")).toEqual([{ transaction_read_only: value }]);
+	};
+	await setReadOnly("on");
+	const read = () => link.read([{ number: 0, operation: "find", values: [runOf("a").id] }]);
+	try {
+		await expect.poll(() => read().catch(String)).toContain("read-only");
+		await expect(link.exchange(adding([runOf("b")]))).rejects.toMatchObject(UNREACHABLE);
+		// A connection that was kept would never reach another server under the same name.
+		const others = "SELECT FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
+		await expect.poll(() => sql(others), { timeout: 8_000 }).toEqual([]);
+	} finally {
+		await setReadOnly("off");
+	}
+	expect(await read()).toMatchObject([{ value: { status: "waiting" } }]);
+});
+
+it("a connection that has gone silent is an outage, and is replaced", async () => {
+	const proxy = await proxyOf(address);
+	const link = await openLink(proxy.uri);
+	// The timer of `pg` is its own.
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+	onTestFinished(() => void vi.useRealTimers());
+	const held = proxy.hold("BEGIN");
+	const failure = link.exchange(adding([runOf("a")])).catch((error) => error);
+	await held;
+	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
+	expect(await failure).toMatchObject(UNREACHABLE);
+	expect((await link.exchange(adding([runOf("a")], 1))).claims).toHaveLength(1);
+});
+
+it.for(["before its COMMIT", "in the middle of a large value"] as const)(
+	"a node that freezes %s loses its locks within its lease",
+	async (moment) => {
+		const proxy = await proxyOf(address);
+		const [frozen, other] = [await openLink(proxy.uri, 1_000), await openLink(address)];
+		await other.exchange(adding([runOf("a")]));
+		const args = Buffer.concat([Buffer.alloc(300_000), Buffer.from("middle".repeat(10)), Buffer.alloc(300_000)]);
+		const held = proxy.hold(moment === "before its COMMIT" ? COMMIT : "middle");
+		const outcome = frozen.exchange(adding([runOf("a"), runOf("b", { args })])).catch(() => undefined);
+		const { near } = await held;
+		expect((await other.exchange(adding([runOf("a")], 5))).claims.map(({ id }) => id)).toEqual([runOf("a").id]);
+		near.destroy();
+		await outcome;
+	},
+);
+
+it("two nodes that store the same new run at once get one run", async () => {
+	const [proxy, sql] = [await proxyOf(address), await openClient(address)];
+	const [first, second] = [await openLink(proxy.uri), await openLink(address)];
+	const held = proxy.hold(COMMIT);
+	const earlier = first.exchange(adding([runOf("a")]));
+	const { near, far, message } = await held;
+	const later = second.exchange(adding([runOf("a", { args: Buffer.from("later") }), runOf("b")], 5));
+	await expect.poll(() => waitsForLock(sql)).toBe(true);
+	far.pipe(near);
+	far.write(message);
+	await earlier;
+	expect((await later).claims.map(({ args }) => String(args)).sort()).toEqual(["a", "b"]);
+});
+
+it("an exchange that loses a deadlock is run again", async () => {
+	const [sql, rival] = [await openClient(address), await openClient(address)];
+	const link = await openLink(address);
+	const runs = [runOf("a"), runOf("b")].sort((one, other) => (one.id < other.id ? -1 : 1));
+	await link.exchange(adding(runs));
+	const lock = (at: number) => rival(`SELECT FROM ${schema}.runs WHERE id = $1 FOR UPDATE`, [runs[at]!.id]);
+	await rival("BEGIN; SET LOCAL deadlock_timeout = '1min'");
+	await lock(1);
+	const outcome = link.exchange(adding(runs, 5));
+	await expect.poll(() => waitsForLock(sql), { interval: 5 }).toBe(true);
+	await lock(0);
+	await rival("COMMIT");
+	expect((await outcome).claims).toHaveLength(2);
+});
+
+it.for([
+	["53100", "SKEIN_DURABLE_FULL"],
+	["54000", "SKEIN_DURABLE_TOO_LARGE"],
+	["53300", "SKEIN_TRANSPORT_UNREACHABLE"],
+])("the server's error %s is %s, and nothing is stored", async ([state, code]) => {
+	const [link, sql] = [await openLink(address), await openClient(address)];
+	await sql(`CREATE FUNCTION ${schema}.fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE SQLSTATE '${state}'; END $$;
+		CREATE TRIGGER fails BEFORE INSERT ON ${schema}.owners EXECUTE FUNCTION ${schema}.fail()`);
+	await expect(link.exchange(adding([runOf("a")]))).rejects.toMatchObject({ code });
+	expect(await sql(`SELECT FROM ${schema}.runs`)).toEqual([]);
+});

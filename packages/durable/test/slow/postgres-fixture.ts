@@ -1,0 +1,118 @@
+/** What the tests of the PostgreSQL store share: links, a client for looking at the database, and a proxy that breaks connections. */
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import type { Clock } from "@skein/kernel";
+import { onTestFinished } from "vitest";
+import { openPostgresLink } from "../../src/postgres/postgres-link.js";
+import { runId } from "../../src/run-records.js";
+import type { NewRun } from "../../src/run-store.js";
+import type { Demand, Exchange, SqlLink } from "../../src/sql/exchange.js";
+
+export const newSchema = (): string => `runs_${randomUUID().slice(0, 8)}`;
+
+export async function openLink(address: string, lease = 30_000, clock?: Clock): Promise<SqlLink> {
+	const link = await openPostgresLink(address, { lease, keep: 3_600_000 }, clock);
+	onTestFinished(() => link.close());
+	return link;
+}
+
+export const runOf = (key: string, more: Partial<NewRun> = {}): NewRun => ({
+	id: runId(key, "shop/sell"),
+	head: { function: "shop/sell", key, retries: 0 },
+	args: Buffer.from(key),
+	delay: 0,
+	aliases: [],
+	...more,
+});
+
+export const demandOf = (count: number): Demand => ({
+	...{ plain: count, ranked: count, total: count },
+	...{ functions: [], hasRuns: false, recovers: true },
+});
+
+/** An exchange of a new owner, which stores these runs and claims up to `claims`. */
+export const adding = (runs: readonly NewRun[], claims?: number): Exchange => ({
+	owner: randomUUID(),
+	number: 1,
+	requests: runs.map((run, number) => ({ number, operation: "add", values: [run] })),
+	demand: claims === undefined ? undefined : demandOf(claims),
+});
+
+export type Sql = (text: string, values?: readonly unknown[]) => Promise<Record<string, unknown>[]>;
+
+export async function openClient(address: string): Promise<Sql> {
+	const { default: pg } = await import("pg" as string);
+	const client = new pg.Client(address).on("error", () => undefined);
+	await client.connect();
+	onTestFinished(() => client.end());
+	return async (text, values) => (await client.query(text, values)).rows;
+}
+
+export const waitsForLock = async (sql: Sql): Promise<boolean> =>
+	(await sql("SELECT FROM pg_locks WHERE NOT granted")).length > 0;
+
+export interface Held {
+	/** The sockets to the client and to the server. */
+	readonly near: Socket;
+	readonly far: Socket;
+	readonly message: Buffer;
+}
+
+export interface ServerProxy {
+	readonly uri: string;
+	/** How many times a client has sent something. */
+	readonly writes: number;
+	/** Holds back the next message with this text. Nothing more passes on its connection, not even a close. */
+	hold(text: string): Promise<Held>;
+	/** Sends new connections to another server. */
+	redirect(uri: string): void;
+}
+
+export async function proxyOf(uri: string): Promise<ServerProxy> {
+	const url = new URL(uri);
+	let port = Number(url.port);
+	let writes = 0;
+	let trap: { readonly text: string; readonly spring: (held: Held) => void } | undefined;
+	const sockets: Socket[] = [];
+	const server = createServer({ noDelay: true }, (near) => {
+		const far = connect({ port, host: "127.0.0.1", noDelay: true });
+		let isHeld = false;
+		for (const [one, other] of [
+			[near, far],
+			[far, near],
+		] as const) {
+			sockets.push(one);
+			one.on("error", () => undefined).on("close", () => isHeld || other.end());
+		}
+		far.on("data", (message) => isHeld || near.write(message));
+		near.on("data", (message) => {
+			writes += 1;
+			if (trap !== undefined && message.includes(trap.text)) {
+				isHeld = true;
+				trap.spring({ near, far, message });
+				trap = undefined;
+			}
+			if (!isHeld) far.write(message);
+		});
+	});
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	onTestFinished(() => {
+		for (const socket of sockets) socket.destroy();
+		server.close();
+	});
+	url.port = String((server.address() as AddressInfo).port);
+	return {
+		uri: url.href,
+		get writes() {
+			return writes;
+		},
+		hold: (text) =>
+			new Promise((spring) => {
+				trap = { text, spring };
+			}),
+		redirect(other) {
+			port = Number(new URL(other).port);
+		},
+	};
+}

@@ -1,0 +1,217 @@
+// How the store starts on PostgreSQL: its tables, rights, logins, TLS and PgBouncer, and what it does not depend on.
+import { execFileSync } from "node:child_process";
+import { chownSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { inspect } from "node:util";
+import { createVirtualClock, startPgBouncer, startPostgres } from "@skein/testkit";
+import { afterAll, beforeEach, expect, it, onTestFinished } from "vitest";
+import { schemaSql } from "../../src/postgres/schema.js";
+import type { News, SqlLink } from "../../src/sql/exchange.js";
+import { adding, newSchema, openClient, openLink, proxyOf, runOf, type Sql } from "./postgres-fixture.js";
+
+const server = await startPostgres();
+afterAll(() => server.stop());
+
+const POLL: News = { hasWork: true, changed: "all" };
+let schema: string;
+let address: string;
+let sql: Sql;
+beforeEach(async (context) => {
+	if (server.missing !== undefined) context.skip(server.missing);
+	schema = newSchema();
+	address = `${server.uri}?schema=${schema}`;
+	sql = await openClient(server.uri);
+});
+
+/** Stores a run with all values of a byte, and claims it. */
+async function expectToWork(link: SqlLink): Promise<void> {
+	const args = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+	const run = runOf(`"{\\, ü 🧶 \0 ${newSchema()}`, { args });
+	const { claims } = await link.exchange(adding([run], 1));
+	expect(claims).toMatchObject([{ id: run.id, args, token: expect.any(Number) }]);
+	const found = await link.read([{ number: 0, operation: "find", values: [run.id] }]);
+	expect(found).toMatchObject([{ value: { key: run.head.key, status: "running" } }]);
+}
+
+const dataFolder = async (): Promise<string> => String((await sql("SHOW data_directory"))[0]!.data_directory);
+
+it("nodes that start together create the tables once, in the schema skein", async () => {
+	const links = await Promise.all(Array.from({ length: 5 }, () => openLink(server.uri)));
+	for (const link of links) await expectToWork(link);
+	expect(await sql("SELECT value FROM skein.settings WHERE name = 'format'")).toEqual([{ value: "1" }]);
+	expect(await sql("SELECT FROM pg_tables WHERE schemaname = 'public'")).toEqual([]);
+});
+
+it("a later format is refused, and so is a schema with other tables of the same names", async () => {
+	await openLink(address);
+	await sql(`UPDATE ${schema}.settings SET value = '2' WHERE name = 'format'`);
+	await expect(openLink(address)).rejects.toMatchObject({ code: "SKEIN_DURABLE_FORMAT" });
+	await sql(`DROP TABLE ${schema}.queues`);
+	await expect(openLink(address)).rejects.toMatchObject({ code: "SKEIN_DURABLE_FORMAT" });
+	await sql("CREATE SCHEMA shop; CREATE TABLE shop.items (name text); CREATE TABLE shop.settings (color text)");
+	await expect(openLink(`${server.uri}?schema=shop`)).rejects.toThrow("has other tables in its schema shop");
+	await expect(openLink(`${server.uri}?schema=a-b`)).rejects.toThrow("lower-case letters, digits and underscores");
+});
+
+it("a role that can create nothing uses the printed tables, with the rights that the page lists", async () => {
+	await sql("CREATE ROLE app LOGIN");
+	const limited = address.replace("skein@", "app@");
+	await expect(openLink(limited)).rejects.toThrow(/permission denied.*skein durable schema/);
+	await sql(schemaSql(schema));
+	await expect(openLink(limited)).rejects.toMatchObject({ code: "SKEIN_CONFIG_INVALID" });
+	const page = readFileSync(new URL("../../../../docs/POSTGRES.md", import.meta.url), "utf8");
+	await sql(
+		page
+			.match(/^GRANT .*$/gm)!
+			.join("\n")
+			.replaceAll("skein", schema),
+	);
+	const link = await openLink(limited);
+	await expectToWork(link);
+	const { text, values } = link.addStatement!(runOf("a", { head: { ...runOf("a").head, priority: 1 } }));
+	await (await openClient(limited))(text, values);
+	expect((await link.exchange({ ...adding([], 1), prunes: true })).claims).toHaveLength(1);
+});
+
+it("a wrong password, database or address fails at once, and no error has the password", async () => {
+	const rules = join(await dataFolder(), "pg_hba.conf");
+	writeFileSync(rules, `host all ann 127.0.0.1/32 scram-sha-256\n${readFileSync(rules, "utf8")}`);
+	await sql("CREATE ROLE ann SUPERUSER LOGIN PASSWORD 'right'; SELECT pg_reload_conf()");
+	const as = (login: string): string => address.replace("skein@", `${login}@`);
+	await expect.poll(() => openLink(as("ann:wrong")).catch(String)).toContain("password authentication failed");
+	for (const [wrong, words] of [
+		[as("ann:s3cret"), "password authentication failed"],
+		[`${as("ann")}&password=s3cret`, "password authentication failed"],
+		[as("ann"), "check the user, password"],
+		[as("skein:s3cret").replace("/postgres?", "/shop?"), 'database "shop" does not exist'],
+		[as("ann:s3cret/#"), "percent-encode"],
+	] as const) {
+		const error = await openLink(wrong).catch((thrown) => thrown);
+		expect(error).toMatchObject({ code: "SKEIN_CONFIG_INVALID", message: expect.stringContaining(words) });
+		expect(inspect(error, { depth: 5 })).not.toContain("s3cret");
+	}
+	await expectToWork(await openLink(as("ann:right")));
+});
+
+it("sslmode encrypts, and a certificate that is not trusted is refused", async () => {
+	const secure = `${address.replace("127.0.0.1", "localhost")}&sslmode=verify-full`;
+	await expect(openLink(secure)).rejects.toThrow(/does not support SSL.*sslmode/);
+	const folder = await dataFolder();
+	const names = ["-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost"];
+	const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "server.key"];
+	execFileSync("openssl", ["req", "-x509", ...key, ...names, "-out", "server.crt"], { cwd: folder, stdio: "ignore" });
+	chownSync(join(folder, "server.key"), statSync(folder).uid, statSync(folder).gid);
+	await sql("ALTER SYSTEM SET ssl = on");
+	await sql("SELECT pg_reload_conf()");
+	await expect.poll(() => openLink(secure).catch(String)).toMatch(/self.signed certificate.*sslrootcert/);
+	await expectToWork(await openLink(`${secure}&sslrootcert=${join(folder, "server.crt")}`));
+	expect(await sql("SELECT FROM pg_stat_ssl WHERE ssl")).not.toEqual([]);
+});
+
+it("the defaults of the server and the global settings of pg change nothing", async () => {
+	const { default: pg } = await import("pg" as string);
+	await sql(`CREATE ROLE odd SUPERUSER LOGIN; ALTER ROLE odd SET default_transaction_isolation = serializable;
+		ALTER ROLE odd SET bytea_output = escape; ALTER ROLE odd SET search_path = ''`);
+	for (const type of [pg.types.builtins.BYTEA, pg.types.builtins.INT8, pg.types.builtins.TEXT]) {
+		const usual = pg.types.getTypeParser(type);
+		pg.types.setTypeParser(type, () => "parsed by the application");
+		onTestFinished(() => pg.types.setTypeParser(type, usual));
+	}
+	pg.defaults.binary = true;
+	onTestFinished(() => void Object.assign(pg.defaults, { binary: false }));
+	const links = await Promise.all([1, 2, 3].map(() => openLink(address.replace("skein@", "odd@"))));
+	await expectToWork(links[0]!);
+});
+
+it("with LISTEN, other processes hear of work without polling", async () => {
+	const clock = createVirtualClock();
+	const [link, other] = [await openLink(address), await openLink(address, 30_000, clock)];
+	const news: News[] = [];
+	other.onNews((one) => news.push(one));
+	await expect.poll(() => news).toEqual([POLL]);
+	clock.advance(4_900);
+	await link.exchange(adding([runOf("a")]));
+	await expect.poll(() => news).toEqual([POLL, { hasWork: true, changed: [] }]);
+	clock.advance(100);
+	expect(news.slice(2)).toEqual([POLL]);
+});
+
+it("behind PgBouncer in transaction mode it polls, and leaves nothing in the server's connections", async (context) => {
+	const bouncer = await startPgBouncer(server);
+	if (bouncer.missing !== undefined) context.skip(bouncer.missing);
+	onTestFinished(() => bouncer.stop());
+	const clock = createVirtualClock();
+	const links = await Promise.all([1, 2, 3, 4].map(() => openLink(`${bouncer.uri}?schema=${schema}`, 30_000, clock)));
+	const news: News[] = [];
+	links[0]!.onNews((one) => news.push(one));
+	for (const link of links) await expectToWork(link);
+	const large = Buffer.alloc(1_000_000, 7);
+	const outcomes = await Promise.all(
+		links.map((link, at) => link.exchange(adding([runOf(`${at}`, { args: large })], 1))),
+	);
+	expect(outcomes.map(({ claims }) => large.equals(claims[0]!.args))).toEqual([true, true, true, true]);
+	clock.advance(1_000);
+	expect(news).toEqual([POLL, POLL, POLL, POLL, POLL]);
+	const pooled = await openClient(bouncer.uri);
+	const left = `SELECT pg_listening_channels() UNION SELECT name FROM pg_prepared_statements
+		UNION SELECT name FROM pg_settings WHERE source = 'session' AND name NOT IN ('client_encoding', 'application_name')
+		UNION SELECT locktype FROM pg_locks WHERE locktype = 'advisory'`;
+	for (let turn = 0; turn < 3; turn += 1) expect(await pooled(left)).toEqual([]);
+});
+
+it("an exchange needs as few round trips for 100 runs as for one", async () => {
+	const proxy = await proxyOf(address);
+	const link = await openLink(proxy.uri);
+	const before = proxy.writes;
+	const { claims } = await link.exchange(
+		adding(
+			Array.from({ length: 100 }, (_, at) => runOf(`${at}`)),
+			100,
+		),
+	);
+	expect(claims).toHaveLength(100);
+	// One more if the proxy reads a long write in two parts.
+	expect(proxy.writes - before).toBeLessThanOrEqual(8);
+});
+
+it("an exchange reads no more rows than it needs, although the statistics are those of empty tables", async () => {
+	const link = await openLink(address);
+	await link.exchange(adding([runOf("first")]));
+	await sql(`ALTER TABLE ${schema}.runs SET (autovacuum_enabled = off)`);
+	await sql(`VACUUM ANALYZE ${schema}.runs`);
+	await sql(`INSERT INTO ${schema}.runs (id, state, due, since, queue, priority, owner, token, signals, waiters, head)
+		SELECT n, (ARRAY[0, 3, 4])[n % 3 + 1], 9e15, 0, '', 0, '', 0, 0, '', '{}' FROM generate_series(1, 30000) AS n`);
+	for (const count of [1, 50]) {
+		const runs = Array.from({ length: count }, (_, at) => runOf(`${at} of ${count}`));
+		await link.exchange({ ...adding(runs, count), prunes: true });
+		await link.read([{ number: 0, operation: "states", values: [runs.map(({ id }) => id), true] }]);
+	}
+	// A server's process reports its counts when it ends.
+	await link.close();
+	const counts = `SELECT n_tup_upd::int AS updated, (seq_tup_read + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes AS i
+		WHERE i.relid = t.relid))::int AS read FROM pg_stat_user_tables AS t WHERE relid = '${schema}.runs'::regclass`;
+	await expect.poll(() => sql(counts)).toMatchObject([{ updated: 51 }]);
+	expect((await sql(counts))[0]!.read).toBeLessThan(1_000);
+});
+
+it("a request sees every committed run of a long inbox, and runs keep their order", async () => {
+	const link = await openLink(address);
+	const runs = Array.from({ length: 1_100 }, (_, at) => runOf(`${at}`));
+	await sql("BEGIN");
+	for (const { text, values } of runs.map(link.addStatement!)) await sql(text, values);
+	await sql("COMMIT");
+	const cancel = { number: 0, operation: "cancel", values: [{ id: runs.at(-1)!.id }] };
+	const { answers, claims } = await link.exchange({ ...adding([], 2_000), requests: [cancel] });
+	expect(answers).toEqual([{ number: 0, value: true }]);
+	expect(claims.map(({ id }) => id)).toEqual(runs.slice(0, -1).map(({ id }) => id));
+});
+
+it("the delay of a run in the inbox counts from its call", async () => {
+	const link = await openLink(address);
+	const { text, values } = link.addStatement!(runOf("a", { delay: 3_600_000 }));
+	await sql(text, values);
+	await sql(`UPDATE ${schema}.inbox SET since = since - 3000000`);
+	const { next } = await link.exchange(adding([], 1));
+	expect(next).toBeGreaterThan(500_000);
+	expect(next).toBeLessThanOrEqual(600_000);
+});
