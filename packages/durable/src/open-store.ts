@@ -17,8 +17,11 @@ type Settings = NonNullable<ServiceSettings["durable"]>;
 /** By their addresses. They end with the process. */
 const memories = new Map<string, RunMemory>();
 
-/** @param memory is used instead of what the settings name */
-export function openStore(settings: Settings, memory?: () => Promise<RunStore>): StoreConnection {
+/**
+ * @param memory is used instead of what the settings name
+ * @param clock for the store's timers, such as those that renew leases
+ */
+export function openStore(settings: Settings, memory?: () => Promise<RunStore>, clock = realClock): StoreConnection {
 	/** The other servers of the cluster, in case the one that was named is gone. */
 	let cluster: readonly string[] = [];
 	// Each kind of store loads only what it needs.
@@ -28,13 +31,13 @@ export function openStore(settings: Settings, memory?: () => Promise<RunStore>):
 			const connection = await connectNats({ address: server, login, also: cluster, timeout: CONNECT_TIMEOUT });
 			cluster = connection.info?.connect_urls ?? [];
 			const { openJetStream } = await import("./jetstream/open-jetstream.js");
-			return openJetStream(connection, { lease, keep, clock: realClock });
+			return openJetStream(connection, { lease, keep, clock });
 		}
-		if (store.startsWith("memory:")) return memoryOf(settings).open(realClock);
+		if (store.startsWith("memory:")) return memoryOf(settings).open(clock);
 		const link = store.startsWith("file:")
 			? await (await import("./sqlite/folder-link.js")).openFolderLink({ folder: folderOf(store), lease, keep, sync })
 			: await (await import("./postgres/postgres-link.js")).openPostgresLink(store, { lease, keep });
-		return new SqlStore({ link, clock: realClock, lease, keep });
+		return new SqlStore({ link, clock, lease, keep });
 	};
 	return new StoreConnection({ clock: realClock, random: realRandom, connect: memory ?? connect });
 }
