@@ -77,10 +77,10 @@ it("arguments and results can be larger than a message of the server", () =>
 		await connection.close();
 	}));
 
-it("a parent fails with the reason if the result of its child does not fit in its journal", () =>
+it("a parent gets the result of its child although it is larger than a message of the server", () =>
 	runtime.run(async () => {
 		const parent = await durable().spawnFn(measureChild, join(folder, "large.log"), 750_000);
-		await expect(parent.result()).rejects.toMatchObject({ code: "SKEIN_DURABLE_TOO_LARGE" });
+		expect(await parent.result()).toBe(1_500_000);
 	}));
 
 it("a parent gets the result of its child although reading it takes longer than a run waits before it is parked", async () => {

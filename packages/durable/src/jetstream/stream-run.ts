@@ -48,7 +48,7 @@ export class StreamRun implements ClaimedRun {
 	/** How many attempts were lost since the record was stored. */
 	readonly #losses: number;
 	#begun: (Attempt & { readonly token: number }) | undefined;
-	/** True when the queue needs to hear nothing more of this attempt. */
+	/** True once the attempt has an outcome. If the server refuses that, the run comes again when its lease ends, and not at once. */
 	#isSettled = false;
 
 	constructor(taken: TakenRun, record: StoredRecord<StreamHead>, losses: number, options: StreamRunOptions) {
@@ -102,6 +102,7 @@ export class StreamRun implements ClaimedRun {
 		const { use, node, linger } = this.#options;
 		const { id, head } = this;
 		const begun = this.#begun!;
+		this.#isSettled = true;
 		if (!(await this.#isLatest())) return;
 		const remains = hasJournal ? await use((queue) => runRemains.read(queue, id)) : undefined;
 		if (remains?.journal.length || keptRun.isLong(begun.args))
@@ -110,7 +111,6 @@ export class StreamRun implements ClaimedRun {
 			).catch((error: unknown) => node.warn(`could not retain the journal of a finished run: ${errorMessage(error)}`));
 		await use((queue) => runEnds.add(queue, id, head, { status: "completed", bytes }));
 		await use((queue) => runEnds.announce(queue, id, head));
-		this.#isSettled = true;
 		// Others wait for the slot of a run with a limit.
 		if (this.lane === "plain") linger(this.#taken);
 		else this.#taken.done();
@@ -152,7 +152,6 @@ export class StreamRun implements ClaimedRun {
 		try {
 			await this.sleep(this.head, 0);
 		} finally {
-			this.#isSettled = true;
 			await this.release();
 		}
 	}
@@ -196,6 +195,7 @@ export class StreamRun implements ClaimedRun {
 		const { use, lease } = this.#options;
 		const { id } = this;
 		const { value, isReused } = this.#record.head;
+		this.#isSettled = true;
 		const [isLatest, steps, large] = await Promise.all([
 			this.#isLatest(),
 			use((queue) => queue.find("steps", id)),
