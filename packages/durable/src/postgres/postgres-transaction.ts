@@ -62,9 +62,9 @@ export class PostgresTransaction implements Transaction {
 		}
 	}
 
-	async nextToken(): Promise<number> {
-		const [row] = await this.all<{ token: number }>("SELECT nextval('skein.tokens') AS token");
-		return row!.token;
+	async nextTokens(count: number): Promise<readonly number[]> {
+		const sql = "SELECT nextval('skein.tokens') AS token FROM generate_series(1, ?)";
+		return (await this.all<{ token: number }>(sql, count)).map(({ token }) => token);
 	}
 
 	async lockQueues(): Promise<void> {

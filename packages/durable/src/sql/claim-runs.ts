@@ -122,7 +122,6 @@ class ClaimList {
 	readonly all: Claim[] = [];
 	readonly #rows: RunRows;
 	readonly #owner: string;
-	#token: number | undefined;
 
 	constructor(rows: RunRows, owner: string) {
 		this.#rows = rows;
@@ -132,8 +131,8 @@ class ClaimList {
 	async startRanked(row: RunRow): Promise<void> {
 		const { tx } = this.#rows;
 		const [stored] = await tx.all<{ args: Uint8Array }>("SELECT args FROM skein.runs WHERE seq = ?", row.seq);
-		this.#token ??= await tx.nextToken();
-		this.#start(row, stored!.args);
+		const [token] = await tx.nextTokens(1);
+		this.#start(row, stored!.args, token!);
 	}
 
 	/** Returns how many it has claimed. */
@@ -143,15 +142,15 @@ class ClaimList {
 			`SELECT ${ROW_COLUMNS}, args AS stored FROM skein.runs WHERE state = ${STATE.waiting} ORDER BY due, seq LIMIT ? FOR UPDATE SKIP LOCKED`,
 			most,
 		);
-		if (found.length > 0) this.#token ??= await rows.tx.nextToken();
-		for (const row of found) this.#start(rows.adopt(row), row.stored);
+		const tokens = found.length > 0 ? await rows.tx.nextTokens(found.length) : [];
+		for (const [index, row] of found.entries()) this.#start(rows.adopt(row), row.stored, tokens[index]!);
 		await rows.flush();
 		return found.length;
 	}
 
-	#start(row: RunRow, args: Uint8Array): void {
+	#start(row: RunRow, args: Uint8Array, token: number): void {
 		const [isRanked, isNew] = [row.state === STATE.ranked, row.token === 0];
-		this.#rows.start(row, this.#owner, this.#token!);
+		this.#rows.start(row, this.#owner, token);
 		this.all.push({ id: row.id, token: row.token, isRanked, isNew, head: row.head, args });
 	}
 }

@@ -24,8 +24,8 @@ export interface Transaction extends Queries {
 	insertRuns(columns: readonly string[], rows: readonly (readonly Value[])[]): Promise<readonly number[]>;
 	/** Updates rows of `runs` that this transaction has locked. Each has the values of `columns`, followed by its `seq`. */
 	updateRuns(columns: readonly string[], rows: readonly (readonly Value[])[]): Promise<void>;
-	/** A number that is greater than any that an earlier committed transaction got. */
-	nextToken(): Promise<number>;
+	/** Different numbers, each greater than any that an earlier committed transaction got. */
+	nextTokens(count: number): Promise<readonly number[]>;
 	/** Waits until no other transaction has called this. It guards the tables `queues` and `limits`. */
 	lockQueues(): Promise<void>;
 	/** Removes and returns the runs that committed transactions of users have stored, oldest first. Absent for SQLite. */

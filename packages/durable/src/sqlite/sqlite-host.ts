@@ -104,9 +104,10 @@ export class SqliteHost {
 				const { statement } = this.#prepared(`UPDATE runs SET ${columns.map((name) => `${name} = ?`)} WHERE seq = ?`);
 				for (const row of rows) statement.run(...row);
 			},
-			nextToken: async () => {
-				this.all("UPDATE settings SET value = value + 1 WHERE name = 'token'");
-				return Number(this.all<{ value: string }>("SELECT value FROM settings WHERE name = 'token'")[0]!.value);
+			nextTokens: async (count) => {
+				this.all("UPDATE settings SET value = value + CAST(? AS INTEGER) WHERE name = 'token'", count);
+				const last = Number(this.all<{ value: string }>("SELECT value FROM settings WHERE name = 'token'")[0]!.value);
+				return Array.from({ length: count }, (_, index) => last - count + 1 + index);
 			},
 			// SQLite has one writer at a time.
 			lockQueues: async () => undefined,

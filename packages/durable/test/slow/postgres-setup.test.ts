@@ -169,7 +169,7 @@ it("an exchange needs as few round trips for 100 runs as for one", async () => {
 			100,
 		),
 	);
-	expect(claims).toHaveLength(100);
+	expect(new Set(claims.map(({ token }) => token)).size).toBe(100);
 	// One more if the proxy reads a long write in two parts.
 	expect(proxy.writes - before).toBeLessThanOrEqual(8);
 });
