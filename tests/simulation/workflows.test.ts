@@ -227,3 +227,26 @@ it("`finally` around a wait runs once, when the run goes on behind it", () =>
 		await run.result();
 		expect(cleaned).toEqual(["cleaned"]);
 	}));
+
+/** Takes two and a half minutes, and returns the minute of its start. */
+const slowReport = distributed({ idempotent: true }, async (): Promise<number> => {
+	const start = await step("start", () => Date.now());
+	await sleep("150s");
+	return start / 60_000;
+});
+
+it.each([
+	[{}, 1],
+	[{ overlap: "skip" }, 3],
+	[{ overlap: "queue" }, 2.5],
+] as const)("a schedule for each minute with %o starts a slow run every %d minutes", (options, minutes) =>
+	once(async () => {
+		const schedule = await durable({ cron: "* * * * *", ...options }).spawnFn(slowReport);
+		await pause(10 * 60_000);
+		await schedule.cancel();
+		const starts: number[] = [];
+		for await (const run of durable.list({ fn: slowReport, status: "completed" })) starts.push(await run.result());
+		const [first = 0, second, third] = starts.sort((a, b) => a - b);
+		expect([second, third]).toEqual([expect.closeTo(first + minutes, 1), expect.closeTo(first + 2 * minutes, 1)]);
+	}),
+);

@@ -4,7 +4,7 @@ import { parseAddress } from "@skein/transport";
 import type { NatsOptions } from "@skein/transport-nats";
 import { bytes, choice, duration, refined, text, whole } from "./kinds.js";
 import { anchorFile, checkOwnFolder, checkPath, path } from "./paths.js";
-import { invalid, type Setting, type Values } from "./setting.js";
+import { HIDDEN, invalid, type Setting, type Values } from "./setting.js";
 
 export interface ActorSettings {
 	readonly store: string | StateStore;
@@ -82,7 +82,8 @@ export const durableTable = {
 	 */
 	store: refined(text({ removes: true, anchor: anchorFile }), (store, source, key) => {
 		const wanted = '"file:" and a directory, "postgres://…", or "memory:"; for a NATS server, set durable.server';
-		if (!/^(?:memory:|file:.|postgres(?:ql)?:\/\/)/.test(store)) throw invalid(source, key, wanted, store);
+		if (!/^(?:memory:|file:.|postgres(?:ql)?:\/\/)/.test(store))
+			throw invalid(source, key, wanted, /@|password/i.test(store) ? HIDDEN : store);
 		return store.startsWith("file:") ? checkOwnFolder(store, source, key) : store;
 	}),
 	/** A NATS server with JetStream that stores the runs instead, for nodes on several machines: `nats://host:port`. */

@@ -132,6 +132,10 @@ describe.each(operations)("to %s", (_, attempt, allowed) => {
 it.each<[string, ...unknown[]]>([
 	["skein/mesh/vote", { work: ADD, merge: ECHO }, 1],
 	["skein/durable/store", "run", { function: ADD }, new Uint8Array(), 0],
+	["skein/durable/add-statement", "run", { function: ADD }, new Uint8Array(), {}],
+	["skein/durable/store", "0".repeat(64), { function: ECHO }, new Uint8Array(), { isDebounced: true, aliases: [ADD] }],
+	["skein/durable/find-by-key", "key", [ADD]],
+	["skein/durable/list", "failed", [ADD]],
 	["skein/actors/make", { id: "x", entry: ADD, words: {} }],
 	["skein/actors/supervise", "x", {}, { children: [{ children: [{ entry: ADD }] }] }],
 	["skein/actors/own", { id: `${ADD}\nann` }],
@@ -178,6 +182,10 @@ it("a peer that may only look at tasks sees durable runs, and cancels none", asy
 		);
 	}
 	expect((await seen()).runs).toHaveLength(1);
+	// This peer may use the service, but may not call the function.
+	expect(await ask(shop, "skein/durable/list", "sleeping")).toMatchObject({ runs: [] });
+	for (const id of ["skein/durable/retry", "skein/durable/change"])
+		await expect(ask(shop, id, run.id, "retry")).rejects.toThrow('"shop" may not call skein-e2e/careful');
 	await ask(shop, "skein/durable/change", run.id, "cancel");
 	expect((await seen()).runs).toEqual([]);
 });

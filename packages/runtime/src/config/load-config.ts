@@ -191,5 +191,6 @@ const shown = (value: unknown): string =>
 
 function hideLogin(text: string): string {
 	const bare = withoutLogin(text);
-	return bare === text ? text : bare.replace("://", "://…@");
+	// PostgreSQL also takes passwords as parameters.
+	return (bare === text ? text : bare.replace("://", "://…@")).replace(/([?&]\w*password=)[^&]*/gi, "$1…");
 }

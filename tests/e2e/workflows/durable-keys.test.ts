@@ -1,0 +1,334 @@
+// Tests how programs find runs, what keys mean, how many runs work at once, and runs that are stored in a transaction.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type DatabaseServer, startPostgres } from "@skein/testkit";
+import pg from "pg";
+import { createRuntime, type Runtime } from "skein";
+import { type DurableOptions, type DurableRun, durable, durableRun } from "skein/durable";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI } from "../../support/start-node.js";
+import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
+import {
+	askChild,
+	attemptOf,
+	awaitByKey,
+	collect,
+	countWorking,
+	echo,
+	echoEach,
+	reportAndWait,
+	ship,
+	shipAsChild,
+	storeInStep,
+	useClientOutsideStep,
+} from "../fixtures/keyed-runs.js";
+import { openStore, STORES, type TestStore } from "./durable-store.js";
+
+const UNKNOWN = { code: "SKEIN_DURABLE_UNKNOWN" };
+
+let folder: string;
+let log: string;
+let gate: string;
+beforeEach(() => {
+	folder = mkdtempSync(join(tmpdir(), "skein-keys-"));
+	[log, gate] = [join(folder, "log"), join(folder, "gate")];
+});
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+const resultsOf = <T>(runs: readonly DurableRun<T>[]): Promise<T[]> => Promise.all(runs.map((run) => run.result()));
+
+async function arrayOf<T>(items: AsyncIterable<T>): Promise<T[]> {
+	const all: T[] = [];
+	for await (const item of items) all.push(item);
+	return all;
+}
+
+describe.each(STORES)("with the runs in %s", (kind) => {
+	let store: TestStore;
+	beforeAll(async () => {
+		store = await openStore(kind);
+	});
+	beforeEach((context) => {
+		if (store.missing !== undefined) context.skip(store.missing);
+	});
+	afterAll(() => store[Symbol.asyncDispose]());
+
+	describe("on one node", () => {
+		let runtime: Runtime;
+		beforeAll(async () => {
+			runtime = await createRuntime({ pool: { threads: 1 }, durable: store.config });
+		});
+		afterAll(() => runtime.shutdown());
+
+		it("a run is found by its function and key, also if another function has that key", () =>
+			runtime.run(async () => {
+				const found = durableRun(reportAndWait, 7);
+				await expect(found.status()).rejects.toThrow('no workflow run of skein-e2e/reportAndWait with the key "7"');
+				await expect(found.result()).rejects.toMatchObject(UNKNOWN);
+				const run = await durable({ key: 7 }).spawnFn(reportAndWait);
+				await durable({ key: 7 }).spawnFn(echo, "other");
+				expect(found).toMatchObject({ id: run.id, key: "7", function: "skein-e2e/reportAndWait" });
+				expect((await found.progress.next()).value).toBe("ready");
+				expect(await found.signal("go", "mine")).toBe(true);
+				expect([await found.result(), await durableRun(echo, "7").result()]).toEqual(["mine", "other"]);
+				expect(await found.journal()).toMatchObject([{ what: "signal", value: "mine" }]);
+				expect([await found.status(), await found.cancel()]).toEqual(["completed", false]);
+				await expect(found.retry()).rejects.toMatchObject(UNKNOWN);
+				await expect(durableRun("*").retry!()).rejects.toMatchObject(UNKNOWN);
+			}));
+
+		it("failed runs are listed with their errors, and a retry resumes them after their finished steps", () =>
+			runtime.run(async () => {
+				const runs = await Promise.all(["a", "b", "c"].map((key) => durable({ key }).spawnFn(ship, log, gate)));
+				for (const run of runs) await expect(run.result()).rejects.toThrow("the door is closed");
+				await durableRun(ship, "c").cancel();
+				const failed = await arrayOf(durable.list({ fn: ship, status: "failed" }));
+				const shown = { function: "skein-e2e/ship", listedStatus: "failed", error: "the door is closed" };
+				expect(failed.toSorted((one, other) => one.key.localeCompare(other.key))).toMatchObject([
+					{ ...shown, id: runs[0]!.id, key: "a", since: expect.stringMatching(/^\d{4}-.*Z$/) },
+					{ ...shown, key: "b" },
+				]);
+				expect(await arrayOf(durable.list({ fn: echo, status: "failed" }))).toEqual([]);
+				writeFileSync(gate, "");
+				for (const run of failed) await run.retry();
+				expect(await resultsOf(failed)).toEqual(["sent", "sent"]);
+				expect(readFileSync(log, "utf8")).toBe("pack\npack\npack\n");
+				const ended = await arrayOf(durable.list({ fn: ship }));
+				expect(ended.map(({ listedStatus, error }) => [listedStatus, error])).toEqual([
+					["completed", undefined],
+					["completed", undefined],
+				]);
+			}));
+
+		it("a list has each run once, over several pages and while their status changes", () =>
+			runtime.run(async () => {
+				const calls = Array.from({ length: 520 }, () => [attemptOf] as const);
+				const runs = await durable.many(calls, { delay: "1h" });
+				const listed: string[] = [];
+				for await (const run of durable.list({ fn: attemptOf, status: ["cancelled", "sleeping"] })) {
+					listed.push(run.id);
+					if (listed.length % 100 === 0) await run.cancel();
+				}
+				expect(listed.toSorted()).toEqual(runs.map(({ id }) => id).sort());
+			}));
+
+		it("a second signal with the same key is ignored, also after the run has taken the first", () =>
+			runtime.run(async () => {
+				const run = await durable().spawnFn(collect);
+				await run.signal("paid", "first", { key: 1 });
+				await expect.poll(() => run.journal()).toHaveLength(1);
+				expect(await run.signal("paid", "again", { key: "1" })).toBe(true);
+				await run.signal("other", "unheard", { key: 2 });
+				await run.signal("paid", "second", { key: 2 });
+				for (const value of ["plain", "plain", "last"]) await run.signal("paid", value);
+				expect(await run.result()).toEqual(["first", "second", "plain", "plain", "last"]);
+				await expect(run.signal("paid", 1, { key: "" })).rejects.toThrow("signal(): key must be a non-empty string");
+			}));
+
+		it("reuse frees a key after any end or only after a failure, and never while its run is open", () =>
+			runtime.run(async () => {
+				const call = (reuse: DurableOptions["reuse"], text: string, delay = 0) =>
+					durable({ key: "reused", delay, ...(reuse && { reuse }) }).spawnFn(echo, text);
+				const open = await call("after-end", "open", 3_600_000);
+				expect(await (await call("after-end", "ignored")).status()).toBe("sleeping");
+				await open.cancel();
+				expect(await (await call(undefined, "ignored")).status()).toBe("cancelled");
+				expect(await (await call("after-failure", "one")).result()).toBe("one");
+				expect(await (await call("after-failure", "ignored")).result()).toBe("one");
+				const last = await call("after-end", "two");
+				expect([last.id, await last.result()]).toEqual([open.id, "two"]);
+			}));
+
+		it("a run under a reused key gets neither the steps nor the children of the earlier one", () =>
+			runtime.run(async () => {
+				const again = durable({ key: "fresh", reuse: "after-end" });
+				await expect((await again.spawnFn(ship, log, gate)).result()).rejects.toThrow("the door is closed");
+				expect(await (await again.spawnFn(ship, log, log)).result()).toBe("sent");
+				expect(readFileSync(log, "utf8")).toBe("pack\npack\n");
+				for (const text of ["one", "two"]) expect(await (await again.spawnFn(askChild, text)).result()).toBe(text);
+			}));
+
+		it("debounced calls become one run with the last arguments, and a later call leaves its result alone", () =>
+			runtime.run(async () => {
+				const call = (text: string, debounce: "1h" | "1ms") => durable({ key: "typed", debounce }).spawnFn(echo, text);
+				const burst = [await call("a", "1h"), await call("ab", "1h"), await call("abc", "1ms")];
+				expect(await resultsOf(burst)).toEqual(["abc", "abc", "abc"]);
+				const later = await call("abcd", "1ms");
+				expect(await resultsOf([later, durableRun(echo, "typed"), burst[0]!])).toEqual(["abcd", "abcd", "abc"]);
+			}));
+
+		it("a workflow that calls one key several times gets each result, also in a replay", () =>
+			runtime.run(async () => {
+				const texts = ["one", "two", "three"];
+				const rules: DurableOptions[] = [
+					{ key: "loop", reuse: "after-end" },
+					{ key: "burst", debounce: "1ms" },
+				];
+				const runs = await durable.many(
+					rules.map((options) => [echoEach, options, texts] as const),
+					{ retries: 1 },
+				);
+				expect(await resultsOf(runs)).toEqual([texts, texts]);
+			}));
+
+		it("the retry of a workflow resumes its failed child with a reused key", () =>
+			runtime.run(async () => {
+				await durable({ key: "parent" }).spawnFn(shipAsChild, log, gate);
+				const parent = durableRun(shipAsChild, "parent");
+				await expect(parent.result()).rejects.toThrow("the door is closed");
+				writeFileSync(gate, "");
+				await parent.retry();
+				expect([await parent.result(), readFileSync(log, "utf8")]).toEqual(["sent", "pack\n"]);
+			}));
+
+		it("a workflow that awaits a key is suspended, and keeps the run that it has found", () =>
+			runtime.run(async () => {
+				const call = (text: string, debounce: "1h" | "1ms") => durable({ key: "found", debounce }).spawnFn(echo, text);
+				await call("early", "1h");
+				const run = await durable().spawnFn(awaitByKey, "found");
+				await expect.poll(() => run.journal()).toHaveLength(1);
+				await expect.poll(() => run.status()).toBe("sleeping");
+				await call("first", "1ms");
+				await expect.poll(() => run.journal()).toHaveLength(2);
+				await expect.poll(() => run.status()).toBe("sleeping");
+				await (await call("second", "1ms")).result();
+				await run.signal("go");
+				expect(await run.result()).toBe("first");
+			}));
+	});
+
+	it.for([1, 50])("with a concurrency of %i, that many runs work at once on one thread", async (concurrency) => {
+		await using runtime = await createRuntime({ pool: { threads: 1 }, durable: { ...store.config, concurrency } });
+		await runtime.run(async () => {
+			const calls = Array.from({ length: concurrency + 10 }, () => [countWorking, concurrency] as const);
+			const runs = await Promise.all([durable.many(calls), durable.many(calls, { priority: 1 })]);
+			expect(Math.max(...(await resultsOf(runs.flat())))).toBe(concurrency);
+		});
+	});
+
+	it("the first attempt of each run is 0, with many runs in flight", async () => {
+		await using runtime = await createRuntime({ pool: { threads: 1 }, durable: store.config });
+		await runtime.run(async () => {
+			const attempts: number[] = [];
+			const callTen = async (): Promise<void> => {
+				for (let count = 0; count < 10; count += 1) attempts.push(await (await durable().spawnFn(attemptOf)).result());
+			};
+			await Promise.all(Array.from({ length: 200 }, callTen));
+			expect([attempts.length, attempts.filter((attempt) => attempt !== 0)]).toEqual([2_000, []]);
+		});
+	});
+});
+
+it.each<[DurableOptions, string]>([
+	[{ reuse: "after-end" }, "reuse must be omitted unless key is set"],
+	[{ key: 1, reuse: "always" as never }, 'reuse must be "after-end" or "after-failure", not always'],
+	[{ key: 1, reuse: "after-end", cron: "* * * * *" }, "reuse must be omitted when cron is set"],
+	[{ debounce: "1s" }, "debounce must be omitted unless key is set"],
+	[{ key: 1, debounce: "soon" as never }, "durable(): debounce"],
+	[{ key: 1, debounce: "1s", cron: "* * * * *" }, "debounce must be omitted when cron is set"],
+	[{ key: 1, debounce: "1s", delay: "1s" }, "debounce must be omitted when delay is set"],
+	[{ key: 1, debounce: "1s", reuse: "after-end" }, "debounce must be omitted when reuse is set"],
+	[{ key: 1, debounce: "1s", transaction: new pg.Client() }, "debounce must be omitted when transaction is set"],
+	[{ overlap: "skip" }, "overlap must be omitted unless cron is set"],
+	[{ cron: "* * * * *", overlap: "never" as never }, 'overlap must be "skip" or "queue", not never'],
+	[{ transaction: new pg.Pool() }, "is a pool"],
+])("wrong options are refused at once: %$", (options, message) => {
+	expect(() => durable(options)).toThrow(message);
+});
+
+it("a wrong function, key or filter is refused at once", () => {
+	expect(() => durableRun(echo, undefined as never)).toThrow("durableRun(): key must be a non-empty string");
+	expect(() => durableRun(() => 1, "key")).toThrow(expect.objectContaining({ code: "SKEIN_FUNCTION_UNREGISTERED" }));
+	expect(() => durable.list({ status: "done" as never })).toThrow("status must be one of");
+	expect(() => durable.list(echo as never)).toThrow("filter must be an object");
+});
+
+it("a key finds a run under an earlier id of its function, and a check accepts a workflow that has awaited a key", async () => {
+	const program = (options: string, body: string): string => `import { distributed } from "skein";
+import { durable, durableRun, waitFor } from "skein/durable";
+export const sell = distributed({ idempotent: true, ${options} }, async (): Promise<string> => "sold");
+export const watch = distributed({ idempotent: true }, async (): Promise<unknown> => [await durableRun(sell, 17).result(), await waitFor("go")]);
+${body}
+process.exit(0);`;
+	using project = userProject({
+		"tsconfig.json": JSON.stringify({ compilerOptions: { ...COMPILER_OPTIONS, noEmit: true } }),
+		"src/main.ts": program(
+			'id: "shop/sell"',
+			`const run = await durable({ key: 17 }).spawnFn(sell);
+const watcher = await durable().spawnFn(watch);
+while ((await watcher.journal()).length < 2);
+console.log(run.id);`,
+		),
+	});
+	const id = (await project.skein("run", "src/main.ts")).stdout.trim();
+	const renamed = `for await (const run of durable.list({ fn: sell })) console.log(run.id, await durableRun(sell, run.key).result());`;
+	writeFileSync(join(project.folder, "src/main.ts"), program('id: "shop/offer", aliases: ["shop/sell"]', renamed));
+	const [found, checked] = [await project.skein("run", "src/main.ts"), await project.skein("check", "--durable")];
+	expect([found.stdout, checked.stderr]).toEqual([`${id} sold\n`, ""]);
+});
+
+describe("with a transaction", () => {
+	let server: DatabaseServer;
+	let runtime: Runtime;
+	let client: pg.Client;
+	beforeAll(async () => {
+		server = await startPostgres();
+		if (server.missing !== undefined) return;
+		runtime = await createRuntime({ pool: { threads: 1 }, durable: { store: server.uri } });
+		client = new pg.Client(server.uri);
+		await client.connect();
+	});
+	beforeEach((context) => {
+		if (server.missing !== undefined) context.skip(server.missing);
+	});
+	afterAll(async () => {
+		await client?.end();
+		await runtime?.shutdown();
+		await server.stop();
+	});
+
+	it.each(["COMMIT", "ROLLBACK"])("runs are stored only by a commit: %s", (end) =>
+		runtime.run(async () => {
+			await client.query("BEGIN");
+			const one = await durable({ key: end, transaction: client }).spawnFn(echo, "a");
+			const calls = ["b", "c"].map((text) => [echo, text] as const);
+			const runs = [one, ...(await durable.many(calls, { transaction: client }))];
+			for (const run of runs) await expect(run.result()).rejects.toMatchObject(UNKNOWN);
+			await client.query(end);
+			if (end === "COMMIT") expect(await resultsOf(runs)).toEqual(["a", "b", "c"]);
+			else for (const run of runs) await expect(run.result()).rejects.toMatchObject(UNKNOWN);
+		}),
+	);
+
+	it("a workflow uses one only in a step, which stores the run again after a rollback", () =>
+		runtime.run(async () => {
+			await expect((await durable().spawnFn(useClientOutsideStep)).result()).rejects.toThrow("only in a step");
+			expect(await (await durable({ retries: 1 }).spawnFn(storeInStep, server.uri)).result()).toBe("from a step");
+		}));
+
+	it("a store that is not PostgreSQL refuses it", async () => {
+		await using other = await createRuntime({ pool: { threads: 0 }, durable: { store: "memory:" } });
+		await expect(other.run(() => durable({ transaction: client }).spawnFn(echo, "a"))).rejects.toThrow(
+			"`transaction` needs the runs to be in PostgreSQL",
+		);
+	});
+
+	it("`skein durable` reads the database, and no message has the password", async () => {
+		await runtime.run(async () => (await durable({ key: "shown" }).spawnFn(echo, "text")).result());
+		const address = Object.assign(new URL(server.uri), { password: "hunter2" });
+		const skein = (store: string, ...args: string[]) =>
+			runCommand(process.execPath, [CLI, ...args], { cwd: folder, env: { SKEIN_DURABLE_STORE: store } });
+		const [shown, ...others] = await Promise.all([
+			skein("memory:", "durable", "show", "shown", "--json", "--store", address.href),
+			skein(`${address.href}-none`, "durable", "list"),
+			skein(address.href.replace("postgres", "pg"), "durable", "list"),
+			skein(`${address.href}?password=hunter2&sslmode=disable`, "config"),
+		]);
+		expect(Object.keys(JSON.parse(shown.stdout))).toEqual(["status", "function", "key", "id", "since", "result"]);
+		const texts = others.map(({ stdout, stderr }) => stdout + stderr);
+		expect(texts).toEqual(["-none", "durable.store must be", "sslmode"].map((part) => expect.stringContaining(part)));
+		expect(texts.join()).not.toContain("hunter2");
+	});
+});
