@@ -27,8 +27,10 @@ export const durableCalls = {
 	/** Resolves with the id of the run when it was stored. */
 	store: distributed(
 		{ id: "skein/durable/store", ...origin },
-		(id: string, head: RunHead, args: Uint8Array, more: StoreOptions): Promise<string> =>
-			service().store(checkedRun(currentCaller(), { ...more, id, head, args })),
+		(id: string, head: RunHead, args: Uint8Array, more: StoreOptions): Promise<string> => {
+			const run = checkedRun(currentCaller(), { ...more, id, head, args });
+			return head.call === undefined ? service().store(run) : storeOnce(run);
+		},
 	),
 	/** The statement that stores the run in a transaction of the caller. */
 	addStatement: distributed(
@@ -131,6 +133,13 @@ export const durableCalls = {
 		(id: string): Promise<boolean> => use((store) => store.cancel(checkedId(id))),
 	),
 };
+
+/** A new parent under a used key makes its calls at the same positions, and they must not count as replays of the old ones. */
+async function storeOnce(run: NewRun): Promise<string> {
+	const { call, parent = "" } = run.head;
+	const generation = (await use((store) => store.find(checkedId(parent))))?.generation;
+	return service().store({ ...run, head: { ...run.head, call: `${call} (${generation ?? 0})` } });
+}
 
 function entryOf(run: FoundRun): ListPage["runs"][number] {
 	const { id, key, function: name, since } = run;

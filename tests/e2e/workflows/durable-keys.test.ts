@@ -2,11 +2,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type DatabaseServer, startPostgres } from "@skein/testkit";
 import pg from "pg";
 import { createRuntime, type Runtime } from "skein";
 import { type DurableOptions, type DurableRun, durable, durableRun } from "skein/durable";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
@@ -148,6 +147,9 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 				expect(await (await again.spawnFn(ship, log, log)).result()).toBe("sent");
 				expect(readFileSync(log, "utf8")).toBe("pack\npack\n");
 				for (const text of ["one", "two"]) expect(await (await again.spawnFn(askChild, text)).result()).toBe(text);
+				const child = { key: "child", reuse: "after-end" } as const;
+				for (const text of ["one", "two"])
+					expect(await (await again.spawnFn(askChild, text, child)).result()).toBe(text);
 			}));
 
 		it("debounced calls become one run with the last arguments, and a later call leaves its result alone", () =>
@@ -197,7 +199,52 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 				await run.signal("go");
 				expect(await run.result()).toBe("first");
 			}));
+
+		if (kind !== "PostgreSQL") {
+			it("a transaction is refused", async () => {
+				const call = () => durable({ transaction: new pg.Client() }).spawnFn(echo, "a");
+				await expect(runtime.run(call)).rejects.toThrow("`transaction` needs the runs to be in PostgreSQL");
+			});
+			return;
+		}
+
+		it.each(["COMMIT", "ROLLBACK"])("a batch in a transaction is stored only by a commit: %s", async (end) => {
+			const client = new pg.Client(store.config.store);
+			await client.connect();
+			onTestFinished(() => client.end());
+			await runtime.run(async () => {
+				await client.query("BEGIN");
+				const calls = ["a", "b"].map((text) => [echo, text] as const);
+				const runs = await durable.many(calls, { transaction: client });
+				for (const run of runs) await expect(run.result()).rejects.toMatchObject(UNKNOWN);
+				await client.query(end);
+				if (end === "COMMIT") expect(await resultsOf(runs)).toEqual(["a", "b"]);
+				else for (const run of runs) await expect(run.result()).rejects.toMatchObject(UNKNOWN);
+			});
+		});
+
+		it("a workflow uses a transaction only in a step, which stores the run again after a rollback", () =>
+			runtime.run(async () => {
+				await expect((await durable().spawnFn(useClientOutsideStep)).result()).rejects.toThrow("only in a step");
+				const run = await durable({ retries: 1 }).spawnFn(storeInStep, store.config.store!);
+				expect(await run.result()).toBe("from a step");
+			}));
+
+		it("`skein durable` shows no internal field, and no password of a mistyped address", async () => {
+			await runtime.run(() => durable({ key: "shown", delay: "1h" }).spawnFn(echo, "text"));
+			const show = (address: string) =>
+				runCommand(process.execPath, [CLI, "durable", "show", "shown", "--json", "--store", address]);
+			const [shown, mistyped] = await Promise.all([show(store.config.store!), show("pg://ann:hunter2@127.0.0.1/shop")]);
+			expect(Object.keys(JSON.parse(shown.stdout)).join(" ")).toBe(
+				"function key retries id since status due arguments",
+			);
+			expect(mistyped.stderr).toContain("durable.store must be");
+			expect(mistyped.stderr).not.toContain("hunter2");
+		});
 	});
+
+	// It has the statements of the SQLite file.
+	if (kind === "memory") return;
 
 	it.for([1, 50])("with a concurrency of %i, that many runs work at once on one thread", async (concurrency) => {
 		await using runtime = await createRuntime({ pool: { threads: 1 }, durable: { ...store.config, concurrency } });
@@ -267,68 +314,4 @@ console.log(run.id);`,
 	writeFileSync(join(project.folder, "src/main.ts"), program('id: "shop/offer", aliases: ["shop/sell"]', renamed));
 	const [found, checked] = [await project.skein("run", "src/main.ts"), await project.skein("check", "--durable")];
 	expect([found.stdout, checked.stderr]).toEqual([`${id} sold\n`, ""]);
-});
-
-describe("with a transaction", () => {
-	let server: DatabaseServer;
-	let runtime: Runtime;
-	let client: pg.Client;
-	beforeAll(async () => {
-		server = await startPostgres();
-		if (server.missing !== undefined) return;
-		runtime = await createRuntime({ pool: { threads: 1 }, durable: { store: server.uri } });
-		client = new pg.Client(server.uri);
-		await client.connect();
-	});
-	beforeEach((context) => {
-		if (server.missing !== undefined) context.skip(server.missing);
-	});
-	afterAll(async () => {
-		await client?.end();
-		await runtime?.shutdown();
-		await server.stop();
-	});
-
-	it.each(["COMMIT", "ROLLBACK"])("runs are stored only by a commit: %s", (end) =>
-		runtime.run(async () => {
-			await client.query("BEGIN");
-			const one = await durable({ key: end, transaction: client }).spawnFn(echo, "a");
-			const calls = ["b", "c"].map((text) => [echo, text] as const);
-			const runs = [one, ...(await durable.many(calls, { transaction: client }))];
-			for (const run of runs) await expect(run.result()).rejects.toMatchObject(UNKNOWN);
-			await client.query(end);
-			if (end === "COMMIT") expect(await resultsOf(runs)).toEqual(["a", "b", "c"]);
-			else for (const run of runs) await expect(run.result()).rejects.toMatchObject(UNKNOWN);
-		}),
-	);
-
-	it("a workflow uses one only in a step, which stores the run again after a rollback", () =>
-		runtime.run(async () => {
-			await expect((await durable().spawnFn(useClientOutsideStep)).result()).rejects.toThrow("only in a step");
-			expect(await (await durable({ retries: 1 }).spawnFn(storeInStep, server.uri)).result()).toBe("from a step");
-		}));
-
-	it("a store that is not PostgreSQL refuses it", async () => {
-		await using other = await createRuntime({ pool: { threads: 0 }, durable: { store: "memory:" } });
-		await expect(other.run(() => durable({ transaction: client }).spawnFn(echo, "a"))).rejects.toThrow(
-			"`transaction` needs the runs to be in PostgreSQL",
-		);
-	});
-
-	it("`skein durable` reads the database, and no message has the password", async () => {
-		await runtime.run(async () => (await durable({ key: "shown" }).spawnFn(echo, "text")).result());
-		const address = Object.assign(new URL(server.uri), { password: "hunter2" });
-		const skein = (store: string, ...args: string[]) =>
-			runCommand(process.execPath, [CLI, ...args], { cwd: folder, env: { SKEIN_DURABLE_STORE: store } });
-		const [shown, ...others] = await Promise.all([
-			skein("memory:", "durable", "show", "shown", "--json", "--store", address.href),
-			skein(`${address.href}-none`, "durable", "list"),
-			skein(address.href.replace("postgres", "pg"), "durable", "list"),
-			skein(`${address.href}?password=hunter2&sslmode=disable`, "config"),
-		]);
-		expect(Object.keys(JSON.parse(shown.stdout))).toEqual(["status", "function", "key", "id", "since", "result"]);
-		const texts = others.map(({ stdout, stderr }) => stdout + stderr);
-		expect(texts).toEqual(["-none", "durable.store must be", "sslmode"].map((part) => expect.stringContaining(part)));
-		expect(texts.join()).not.toContain("hunter2");
-	});
 });

@@ -5,6 +5,7 @@
  *     adding one.
  */
 import {
+	awaitedRun,
 	type EntryGroup,
 	type JournalEntry,
 	type NewEntry,
@@ -75,7 +76,7 @@ export const storedJournal = {
 			const number = await storedJournal.add(queue, run, { ...begun, token }, last);
 			if (number !== undefined) {
 				const { kept, again } = splitEntries(entries);
-				for (const { group, name } of again) if (group === "run") await retryChild?.(String(name));
+				for (const { group, name } of again) if (group === "run") await retryChild?.(awaitedRun({ name }));
 				await storedJournal.remove(queue, again);
 				return [...(await storedJournal.fill(queue, kept)), { ...begun, token, number }];
 			}

@@ -1,5 +1,5 @@
 /** What an attempt stores. Each write names the attempt's fencing token, and is ignored unless the run is running with that token. */
-import { type JournalEntry, type NewEntry, type Parked, splitEntries } from "../journal/stored-journal.js";
+import { awaitedRun, type JournalEntry, type NewEntry, type Parked, splitEntries } from "../journal/stored-journal.js";
 import type { RunHead } from "../run-records.js";
 import { resume } from "./control-writes.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
@@ -72,7 +72,7 @@ export const ATTEMPT_WRITES = {
 		const { kept, again } = splitEntries(await rows.items.journal(row.seq));
 		if (fenced(rows, attempt) === undefined) return kept;
 		for (const { group, name } of again) {
-			const child = group === "run" ? await rows.find(String(name)) : undefined;
+			const child = group === "run" ? await rows.find(awaitedRun({ name })) : undefined;
 			if (child?.state === STATE.failed && headOf(child).parent === row.id) await resume(rows, child);
 		}
 		await rows.items.remove(row.seq, ITEM.entry, again);
