@@ -41,9 +41,9 @@ async function begin(address = server.uri, isolation = "READ COMMITTED"): Promis
 }
 
 it("a snapshot that is older than the store's tables can store a run", async () => {
+	const transaction = await begin(server.uri, "SERIALIZABLE");
 	const own = await createRuntime({ pool: { threads: 0 }, durable: { store: `${server.uri}?schema=late` } });
 	onTestFinished(() => own.shutdown());
-	const transaction = await begin(server.uri, "SERIALIZABLE");
 	const run = await own.run(() => durable({ transaction }).spawnFn(doubleText, "early"));
 	await transaction.query("COMMIT");
 	expect(await own.run(() => run.status())).toBe("waiting");

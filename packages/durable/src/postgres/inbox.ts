@@ -1,5 +1,6 @@
 /** The table through which transactions of applications store runs. Nodes move its rows to `runs`, oldest first. */
 import type { AddStatement, NewRun } from "../run-store.js";
+import { LARGEST, tooLarge } from "../sql/sql-session.js";
 import { channelOf, WORK_NOTICE } from "./listener.js";
 import { inSchema, type StoreIdentity } from "./schema.js";
 import type { Session } from "./session.js";
@@ -23,10 +24,14 @@ export function inboxStatements(schema: string, { id, database }: StoreIdentity)
 		RETURNING 1
 	) SELECT pg_notify('${channelOf(schema)}', '${WORK_NOTICE}')::text FROM added`;
 	const text = inSchema(sql, schema);
-	return ({ args, ...run }) => ({
-		text,
-		values: [JSON.stringify(run), Buffer.from(args.buffer, args.byteOffset, args.length), database, id],
-	});
+	return ({ args, ...run }) => {
+		// No node could read a larger row, and it would block the inbox.
+		if (args.length > LARGEST) throw tooLarge(args.length);
+		return {
+			text,
+			values: [JSON.stringify(run), Buffer.from(args.buffer, args.byteOffset, args.length), database, id],
+		};
+	};
 }
 
 export interface Taken {

@@ -101,7 +101,8 @@ export class Listener {
 			// stays only if the server has the process id that the connection was told at its start.
 			const [rows] = await sendAll(client, [{ text: "SELECT pg_backend_pid() AS pid" }]);
 			if (rows![0]!.pid !== client.processID) return this.#drop(client, RETRY);
-			await sendAll(client, [{ text: `LISTEN "${this.#channel}"` }]);
+			// Without the timeout, a frozen process would fill the server's queue of notifications.
+			await sendAll(client, [{ text: `SET tcp_user_timeout = ${RETRY}` }, { text: `LISTEN "${this.#channel}"` }]);
 			await this.#pool.query(`NOTIFY "${this.#channel}", '${this.#sender} probe'`);
 		} catch {
 			return this.#drop(client, RECONNECT);

@@ -72,7 +72,7 @@ class PostgresLink implements SqlLink {
 	}
 
 	async exchange(exchange: Exchange): Promise<Outcome> {
-		const commit: Commit = {};
+		const commit: Commit = { losses: 0 };
 		let conflicts = 0;
 		for (let failures = 0; ; ) {
 			try {
@@ -130,7 +130,10 @@ class PostgresLink implements SqlLink {
 						await session.commit();
 						return commit.inDoubt.outcome;
 					}
+					const { error } = commit.inDoubt;
 					commit.inDoubt = undefined;
+					// An exchange may be what breaks the connection, so it is not repeated for ever.
+					if (++commit.losses > 1) throw error;
 				}
 				last ??= start.inbox;
 				const taken = last === 0 ? undefined : await takeInbox(session, this.#schema, last, start.now);
@@ -141,7 +144,7 @@ class PostgresLink implements SqlLink {
 				try {
 					await session.commit();
 				} catch (error) {
-					if (outcome.hasWritten && !isRejected(error)) commit.inDoubt = { outcome, since: this.#clock.now() };
+					if (outcome.hasWritten && !isRejected(error)) commit.inDoubt = { outcome, error, since: this.#clock.now() };
 					throw error;
 				}
 				return outcome;
@@ -175,5 +178,7 @@ class PostgresLink implements SqlLink {
 /** What the attempts at one exchange share. */
 interface Commit {
 	/** Set while it is unknown whether an attempt with this outcome has committed. */
-	inDoubt?: { readonly outcome: Outcome; readonly since: number } | undefined;
+	inDoubt?: { readonly outcome: Outcome; readonly error: unknown; readonly since: number } | undefined;
+	/** How many commits have turned out to be lost. */
+	losses: number;
 }

@@ -2,6 +2,7 @@
 import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import type { PostgresClient, PostgresPool } from "@skein/kernel/postgres-pool";
 import { type Row, type Statement, sendAll } from "./pipeline.js";
+import { isConflict } from "./postgres-errors.js";
 
 export class Session {
 	readonly #client: PostgresClient;
@@ -21,7 +22,7 @@ export class Session {
 		client.on("error", this.#noteFault);
 	}
 
-	/** Calls `work` in a transaction, which `work` must commit. If it fails, the connection is closed, which rolls back. */
+	/** Calls `work` in a transaction, which `work` must commit. Any failure but a conflict closes the connection. */
 	static async run<T>(
 		pool: PostgresPool,
 		begin: readonly Statement[],
@@ -29,17 +30,24 @@ export class Session {
 	): Promise<T> {
 		const client = await pool.connect();
 		const session = new Session(client);
+		let isReusable = false;
 		try {
 			session.defer(...begin);
 			const result = await work(session);
-			client.off("error", session.#noteFault);
-			client.release();
+			isReusable = true;
 			return result;
 		} catch (error) {
-			client.release(true);
-			// A silent server would never confirm an orderly close.
-			client.connection.stream.destroy();
+			if (isConflict(error))
+				isReusable = await sendAll(client, [{ text: "ROLLBACK" }]).then(
+					() => true,
+					() => false,
+				);
 			throw error;
+		} finally {
+			client.off("error", session.#noteFault);
+			client.release(!isReusable);
+			// A silent server would never confirm an orderly close.
+			if (!isReusable) client.connection.stream.destroy();
 		}
 	}
 

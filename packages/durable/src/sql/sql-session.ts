@@ -7,7 +7,7 @@ import { RequestBatches } from "./request-batches.js";
 import type { WRITES } from "./run-exchange.js";
 
 /** In bytes. SQLite and PostgreSQL end at 1 GB for a row. */
-const LARGEST = 250_000_000;
+export const LARGEST = 250_000_000;
 /** Milliseconds between tries while the disk is full. */
 const FULL_RETRY = 1_000;
 
@@ -120,7 +120,7 @@ export class SqlSession {
 
 export const closed = (): SkeinError => new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down");
 
-const tooLarge = (bytes: number): SkeinError =>
+export const tooLarge = (bytes: number): SkeinError =>
 	new SkeinError(
 		"SKEIN_DURABLE_TOO_LARGE",
 		`a value of ${bytes} bytes exceeds the workflow store's limit of ${LARGEST}; store large data elsewhere and pass its address`,

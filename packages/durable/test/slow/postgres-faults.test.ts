@@ -40,6 +40,13 @@ it.for(["has committed", "commits late", "never gets the COMMIT"] as const)(
 	},
 );
 
+it("an exchange that breaks its connection at each COMMIT is an outage, and not in doubt", async () => {
+	const [link, sql] = [await openLink(address), await openClient(address)];
+	await sql(`ALTER TABLE ${schema}.owners ADD CHECK (pg_terminate_backend(pg_backend_pid()))`);
+	const failure = await link.exchange(adding([runOf("a")])).catch((error) => error);
+	expect([failure.code, failure.details?.isInDoubt]).toEqual([UNREACHABLE.code, undefined]);
+});
+
 it("an exchange whose COMMIT cannot be checked for a minute is reported as in doubt", async () => {
 	const [proxy, clock] = [await proxyOf(address), createVirtualClock()];
 	const link = await openLink(proxy.uri, 30_000, clock);
@@ -78,10 +85,9 @@ it("a crash of the server is an outage, after which runs and notifications are b
 	await expect.poll(afterAdding).toContainEqual({ hasWork: true, changed: [] });
 });
 
-it("a read-only server is an outage, and the next request reaches the new primary", async () => {
+it("a read-only server is an outage, and its connections are closed", async () => {
 	const sql = await openClient(address);
-	const proxy = await proxyOf(address);
-	const link = await openLink(proxy.uri);
+	const link = await openLink(address);
 	await link.exchange(adding([runOf("a")]));
 	const setReadOnly = async (value: string): Promise<void> => {
 		await sql(`ALTER SYSTEM SET default_transaction_read_only = ${value}`);

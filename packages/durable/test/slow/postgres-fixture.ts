@@ -65,13 +65,11 @@ export interface ServerProxy {
 	readonly writes: number;
 	/** Holds back the next message with this text. Nothing more passes on its connection, not even a close. */
 	hold(text: string): Promise<Held>;
-	/** Sends new connections to another server. */
-	redirect(uri: string): void;
 }
 
 export async function proxyOf(uri: string): Promise<ServerProxy> {
 	const url = new URL(uri);
-	let port = Number(url.port);
+	const port = Number(url.port);
 	let writes = 0;
 	let trap: { readonly text: string; readonly spring: (held: Held) => void } | undefined;
 	const sockets: Socket[] = [];
@@ -111,8 +109,5 @@ export async function proxyOf(uri: string): Promise<ServerProxy> {
 			new Promise((spring) => {
 				trap = { text, spring };
 			}),
-		redirect(other) {
-			port = Number(new URL(other).port);
-		},
 	};
 }

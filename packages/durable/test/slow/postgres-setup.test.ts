@@ -119,8 +119,9 @@ it("the defaults of the server and the global settings of pg change nothing", as
 	}
 	pg.defaults.binary = true;
 	onTestFinished(() => void Object.assign(pg.defaults, { binary: false }));
-	const links = await Promise.all([1, 2, 3].map(() => openLink(address.replace("skein@", "odd@"))));
-	await expectToWork(links[0]!);
+	const link = await openLink(address.replace("skein@", "odd@"));
+	await sql(`ALTER TABLE ${schema}.owners ADD CHECK (current_setting('transaction_isolation') = 'read committed')`);
+	await expectToWork(link);
 });
 
 it("with LISTEN, other processes hear of work without polling", async () => {
@@ -204,6 +205,11 @@ it("a request sees every committed run of a long inbox, and runs keep their orde
 	const { answers, claims } = await link.exchange({ ...adding([], 2_000), requests: [cancel] });
 	expect(answers).toEqual([{ number: 0, value: true }]);
 	expect(claims.map(({ id }) => id)).toEqual(runs.slice(0, -1).map(({ id }) => id));
+});
+
+it("arguments that no node could read do not reach the inbox", async () => {
+	const link = await openLink(address);
+	expect(() => link.addStatement!(runOf("a", { args: new Uint8Array(250_000_001) }))).toThrow("exceeds");
 });
 
 it("the delay of a run in the inbox counts from its call", async () => {
