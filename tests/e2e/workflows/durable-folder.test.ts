@@ -121,6 +121,6 @@ it("a folder of a later release is refused with the versions", async () => {
 	const { code, stderr } = await project.skein("run", "main.ts");
 	expect([code, stderr]).toEqual([
 		1,
-		expect.stringContaining("workflow runs of version 99; this release reads versions up to 1"),
+		expect.stringContaining("workflow runs of version 99; this release reads versions up to 2"),
 	]);
 });
