@@ -9,6 +9,7 @@ import {
 	descendWithMuch,
 	fewAtOnce,
 	holdMuch,
+	idleTime,
 	keepBusy,
 	manyAtOnce,
 	meet,
@@ -23,6 +24,13 @@ afterEach(() => runtime.shutdown());
 
 const many = async (call: () => PromiseLike<number>): Promise<number> =>
 	Math.max(...(await Promise.all(Array.from({ length: 40 }, call))));
+
+/** For how many milliseconds the only thread was idle meanwhile. A pause adds to that, and slow computing does not. */
+async function idleDuring(work: () => Promise<void>): Promise<number> {
+	const before = await runtime.spawnFn(idleTime);
+	await work();
+	return (await runtime.spawnFn(idleTime)) - before;
+}
 
 describe("the tasks of a function with `tasks: 2`", () => {
 	it("are two in each thread, and let other functions pass", async () => {
@@ -81,15 +89,19 @@ describe("tasks for which nobody has set a number", () => {
 	it("are not held back by what their module keeps", async () => {
 		runtime = await createRuntime({ pool: { threads: 1 } });
 		await runtime.spawnFn(addQuickly, 1, 2);
-		// A pause would take longer than this.
-		const calls = Array.from({ length: 4 }, () => runtime.place().withTimeout("4900ms").spawnFn(useTable, 4));
-		expect(await Promise.all(calls)).toEqual(calls.map(() => 80 * MIB));
+		const idle = await idleDuring(async () => {
+			const calls = Array.from({ length: 4 }, () => runtime.spawnFn(useTable, 4));
+			expect(await Promise.all(calls)).toEqual(calls.map(() => 80 * MIB));
+		});
+		// A pause takes five seconds.
+		expect(idle).toBeLessThan(4_500);
 	});
 
 	it("do not count while they wait for Skein, whatever they hold", async () => {
 		runtime = await createRuntime({ pool: { threads: 1 } });
 		// If they counted, only the pauses of five seconds would let further ones begin, and this needs four of them.
-		expect(await runtime.place().withTimeout("19s").spawnFn(descendWithMuch, 50)).toBe(50);
+		const idle = await idleDuring(async () => expect(await runtime.spawnFn(descendWithMuch, 50)).toBe(50));
+		expect(idle).toBeLessThan(15_000);
 	});
 });
 
@@ -126,13 +138,11 @@ describe("a thread starts only as many tasks as keep it busy", () => {
 
 it("a number that is set counts instead of the memory", async () => {
 	runtime = await createRuntime({ pool: { threads: 1, tasks: 40 } });
-	const calls = Array.from({ length: 40 }, () =>
-		runtime
-			.place()
-			.withTimeout("10s")
-			.spawnFn(awaitAll, 40, 16 * 1024 * 1024),
-	);
-	expect(await Promise.all(calls)).toHaveLength(40);
+	const idle = await idleDuring(async () => {
+		const calls = Array.from({ length: 40 }, () => runtime.spawnFn(awaitAll, 40, 16 * 1024 * 1024));
+		expect(await Promise.all(calls)).toHaveLength(40);
+	});
+	expect(idle).toBeLessThan(10_000);
 });
 
 describe("tasks that wait for Skein", () => {
