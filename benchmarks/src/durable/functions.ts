@@ -1,5 +1,11 @@
-/** The function that the runs of Skein call in `measure.ts`. */
+/** The workflows that Skein runs in the benchmark. */
 import { distributed } from "skein";
+import { step } from "skein/durable";
 
-/** Returns how many milliseconds ago `stored` was. */
-export const startedAfter = distributed({ idempotent: true }, (stored: number): number => Date.now() - stored);
+export const trivial = distributed({ idempotent: true }, (value: number): number => value + 1);
+
+export const threeSteps = distributed({ idempotent: true }, async (value: number): Promise<number> => {
+	const first = await step("a", () => value + 1);
+	const second = await step("b", () => first + 1);
+	return step("c", () => second + 1);
+});

@@ -1,165 +1,164 @@
 /**
- * Durable calls beside jobs of BullMQ, and workflows of Temporal if `npm run bench:peers` has installed it.
- * Run it by itself:
- * `npx skein run benchmarks/src/durable/measure.ts`. It needs `nats-server` and `redis-server`.
+ * Measures workflows side by side with BullMQ, DBOS, Graphile Worker, Temporal and 0.3.0, and prints a table: `npm run bench:durable`.
+ * It needs Linux, PostgreSQL, `nats-server` and `redis-server`. The progress goes to stderr.
  *
- * Each has a program that stores and a process that works, and a server, but for the folder that both share. They take turns.
- * Throughput: all calls are stored and all results are read. Processor time: that of these processes meanwhile, which other
- * work on the machine changes little. Delay: from storing to starting, one call at a time.
+ * A program stores calls and checks their results, and a second process runs them. The contestants of a part take turns, and a ratio
+ * is the median of the ratios of the rounds. A peer is measured with several settings, and its best one counts.
  */
-import { type ChildProcess, fork, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { Queue, QueueEvents } from "bullmq";
-import { createRuntime } from "skein";
-import { durable } from "skein/durable";
-import { missingPeers } from "../peers/installed.js";
-import { startTemporal } from "../peers/temporal.js";
-import { startedAfter } from "./functions.js";
+import { buildFolder, EARLIER_COMMIT } from "../harness/earlier-commit.js";
+import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
+import { describeMachine } from "../harness/machine.js";
+import { median } from "../harness/median.js";
+import { pasteBlock } from "../harness/paste-block.js";
+import { versionOf } from "../harness/peer-versions.js";
+import { readPartFlags } from "../harness/read-part-flags.js";
+import { missingQueuePeers, queuePeerVersion } from "../peers/installed.js";
+import {
+	bullmq,
+	type Contestant,
+	dbos,
+	graphile,
+	type Started,
+	type Store,
+	skein,
+	type Turn,
+	temporal,
+} from "./contestants.js";
+import type { Load } from "./serve-turns.js";
 
-const ROUNDS = 3;
-/** For so many milliseconds, new calls are made. A round lasts until these have ended. */
-const ROUND = 3_000;
-const DELAYS = 100;
-/** The number of calls of the program that have no result yet. */
-const IN_FLIGHT = 200;
-/** The number of runs that the working process has at the same time. */
-const CONCURRENCY = 4;
-
-interface Contestant {
-	/** Stores a call, and resolves with the milliseconds until it started. */
-	readonly call: () => Promise<number>;
-	/** The server and the working process. */
-	readonly others: readonly ChildProcess[];
+interface Row {
+	readonly load: Load;
+	readonly ours: Contestant;
+	/** One peer with different settings. */
+	readonly theirs: readonly Contestant[];
 }
 
-async function freePort(): Promise<number> {
-	const server = createServer().listen(0, "127.0.0.1");
-	await once(server, "listening");
-	const { port } = server.address() as { port: number };
-	server.close();
-	return port;
-}
+const TRIVIAL: Load = { steps: 0, inFlight: 200 };
+const STEPS: Load = { steps: 3, inFlight: 200 };
+const LONE: Load = { steps: 0, inFlight: 1 };
+const HIGH_CONCURRENCY = 256;
 
-const folder = mkdtempSync(join(tmpdir(), "skein-bench-"));
-/** Starts a server, and waits until it says that it is ready. */
-async function startServer(program: string, args: readonly string[]): Promise<ChildProcess> {
-	const server = spawn(program, args);
-	for (const output of [server.stdout, server.stderr]) output.setEncoding("utf8");
-	await new Promise<void>((ready) => {
-		const look = (text: string): void => {
-			if (/ready/i.test(text)) ready();
-		};
-		server.stdout.on("data", look);
-		server.stderr.on("data", look);
-	});
-	return server;
-}
-const file = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
-
-async function startBull(): Promise<Contestant> {
-	const port = await freePort();
-	const settings = ["--appendonly", "yes", "--appendfsync", "everysec", "--save", "", "--dir", folder];
-	const redis = await startServer("redis-server", ["--port", String(port), "--bind", "127.0.0.1", ...settings]);
-	const worker = fork(file("./bull-worker.ts"), [String(port), String(CONCURRENCY)]);
-	await once(worker, "message");
-	const connection = { host: "127.0.0.1", port, maxRetriesPerRequest: null };
-	const queue = new Queue("bench", { connection });
-	// By default it hears only what happens after its first request, and the first calls could wait for ever.
-	const events = new QueueEvents("bench", { connection, lastEventId: "0" });
-	events.setMaxListeners(0);
-	queue.setMaxListeners(0);
-	await events.waitUntilReady();
-	const call = async (): Promise<number> => (await queue.add("call", Date.now())).waitUntilFinished(events);
-	return { call, others: [redis, worker] };
-}
-
-async function startOnNats(): Promise<Contestant> {
-	const port = String(await freePort());
-	const nats = await startServer("nats-server", ["-js", "-sd", folder, "-a", "127.0.0.1", "-p", port]);
-	return startSkein({ SKEIN_DURABLE_SERVER: `nats://127.0.0.1:${port}` }, [nats]);
-}
-
-const startInFolder = (): Promise<Contestant> =>
-	startSkein({ SKEIN_DURABLE_STORE: `file:${join(folder, "runs")}` }, []);
-
-async function startSkein(variables: Readonly<Record<string, string>>, servers: readonly ChildProcess[]) {
-	const env = { ...process.env, ...variables };
-	const skein = file("../../../node_modules/skein/bin/skein.js");
-	const node = spawn(process.execPath, [skein, "node", "--threads", "1", "--entry", file("./functions.ts")], { env });
-	node.stderr.pipe(process.stderr);
-	const { SKEIN_DURABLE_SERVER: server = "", SKEIN_DURABLE_STORE: store = "" } = variables;
-	const runtime = await createRuntime({ pool: { threads: 0 }, durable: { server, store } });
-	const call = () => runtime.run(async () => (await durable().spawnFn(startedAfter, Date.now())).result());
-	return { call, others: [...servers, node] };
-}
-
-/** Returns the processor time of this process and the others, in milliseconds. */
-function processorTime(others: readonly ChildProcess[]): number {
-	const { user, system } = process.cpuUsage();
-	const ticks = others.map(({ pid }) => {
-		const words = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1)!.split(" ");
-		return Number(words[11]) + Number(words[12]);
-	});
-	return (user + system) / 1_000 + 10 * ticks.reduce((sum, more) => sum + more, 0);
-}
-
-/** Returns the calls per second, and the milliseconds of processor time for each of them. */
-async function throughput({ call, others }: Contestant): Promise<readonly [rate: number, cost: number]> {
-	const [start, spent] = [performance.now(), processorTime(others)];
-	let calls = 0;
-	const loop = async (): Promise<void> => {
-		for (; performance.now() - start < ROUND; calls += 1) await call();
-	};
-	await Promise.all(Array.from({ length: IN_FLIGHT }, loop));
-	return [(calls / (performance.now() - start)) * 1_000, (processorTime(others) - spent) / calls];
-}
-
-async function delays({ call }: Contestant): Promise<readonly number[]> {
-	const seen: number[] = [];
-	while (seen.length < DELAYS) seen.push(await call());
-	return seen;
-}
-
-const at = (values: readonly number[], share: number): number =>
-	[...values].sort((a, b) => a - b)[Math.floor((values.length - 1) * share)]!;
-
-const contestants: Record<string, Contestant> = {
-	"Skein in a folder": await startInFolder(),
-	"Skein on NATS": await startOnNats(),
-	BullMQ: await startBull(),
-	...(missingPeers === undefined && { Temporal: await startTemporal(folder, await freePort(), CONCURRENCY) }),
+const PARTS: Readonly<Record<string, () => readonly Row[]>> = {
+	folder: () => against("folder", [TRIVIAL, STEPS], [bullmq(25), bullmq(100)]),
+	nats: () => against("NATS", [TRIVIAL, STEPS], [bullmq(100)]),
+	dbos: () => against("PostgreSQL", [TRIVIAL, STEPS], [dbos(10), dbos(40)]),
+	graphile: () => against("PostgreSQL", [TRIVIAL, { steps: 0, inFlight: 2_000 }], [graphile(24), graphile(100)]),
+	temporal: () => [{ load: TRIVIAL, ours: skein("folder"), theirs: [temporal(100)] }],
+	lone: () => [lone("folder", "folder"), lone("NATS", "NATS"), lone("PostgreSQL", "folder")],
+	"full-folder": () => full("folder"),
+	"full-postgres": () => full("PostgreSQL"),
 };
-const figures = Object.keys(contestants).map((name) => ({
-	name,
-	rates: [] as number[],
-	costs: [] as number[],
-	waits: [] as number[],
-}));
-for (let round = 0; round <= ROUNDS; round += 1) {
-	for (const { name, rates, costs, waits } of figures) {
-		const [rate, cost] = await throughput(contestants[name]!);
-		const seen = await delays(contestants[name]!);
-		console.error(`round ${round}: ${name}: ${Math.round(rate)} calls/s`);
-		// The first round only warms up.
-		if (round === 0) continue;
-		rates.push(rate);
-		costs.push(cost);
-		waits.push(...seen);
+const USAGE = `usage: npm run bench:durable -- [options]
+  --only part   ${Object.keys(PARTS).join(", ")}; several allowed
+  --quick       one short round, and a hundredth of the runs in a full store
+  --earlier dir a project in which 0.3.0 is installed; default: it is built once from the git history
+  --docs file   put the table between the durable markers of a Markdown file`;
+
+const { only, quick, earlier, docs } = readPartFlags(Object.keys(PARTS), USAGE);
+const [ROUNDS, ROUND_MS, WARM_UP_MS] = quick ? [1, 200, 200] : [3, 1_200, 2_000];
+
+function against(store: Store, loads: readonly Load[], theirs: readonly Contestant[]): Row[] {
+	const settings = [skein(store), skein(store, { concurrency: HIGH_CONCURRENCY })];
+	return loads.flatMap((load) => settings.map((ours) => ({ load, ours, theirs })));
+}
+
+function lone(store: Store, earlierStore: Store): Row {
+	const theirs = [skein(earlierStore, { earlier: () => earlier ?? buildFolder(EARLIER_COMMIT) })];
+	return { load: LONE, ours: skein(store), theirs };
+}
+
+function full(store: Store): Row[] {
+	const ours = skein(store, { concurrency: HIGH_CONCURRENCY, filled: quick ? 10_000 : 1_000_000 });
+	return [TRIVIAL, STEPS].map((load) => ({ load, ours, theirs: [skein(store, { concurrency: HIGH_CONCURRENCY })] }));
+}
+
+const titleOf = ({ steps, inFlight }: Load): string =>
+	`${steps === 0 ? "trivial runs" : "three steps"}, ${inFlight.toLocaleString("en")} in flight${inFlight === 1 ? ", p50" : ""}`;
+
+const keyOf = (load: Load, { name }: Contestant): string => `${titleOf(load)}: ${name}`;
+
+const rateOf = ({ calls, ms }: Turn): number => (calls / ms) * 1_000;
+
+/** Returns the turns that count, by `keyOf`. Contestants with the same name are started once. */
+async function takeTurns(rows: readonly Row[]): Promise<Map<string, Turn[]>> {
+	const sides = new Map(
+		rows.flatMap(({ load, ours, theirs }) => [ours, ...theirs].map((who) => [keyOf(load, who), { load, who }])),
+	);
+	const turns = new Map([...sides.keys()].map((key): [string, Turn[]] => [key, []]));
+	const started = new Map<string, Started>();
+	const folder = mkdtempSync(join(tmpdir(), "skein-bench-"));
+	const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+	process.once("exit", remove);
+	try {
+		for (const { who } of sides.values())
+			if (!started.has(who.name)) started.set(who.name, await who.start(mkdtempSync(join(folder, "data-"))));
+		for (let round = 0; round <= ROUNDS; round += 1) {
+			for (const [key, { load, who }] of sides) {
+				const turn = await started.get(who.name)!.turn({ ...load, ms: round === 0 ? WARM_UP_MS : ROUND_MS });
+				console.error(`${round === 0 ? "warm-up" : `round ${round}`}: ${key}: ${formatFigure(rateOf(turn), "/s")}`);
+				if (round > 0) turns.get(key)!.push(turn);
+			}
+		}
+		return turns;
+	} finally {
+		for (const one of started.values()) await one.stop();
+		process.off("exit", remove);
+		remove();
 	}
 }
-console.log(
-	"written to the disk: by the folder and by NATS when the system does it, or every two minutes; by Redis every second (appendfsync everysec)",
-);
-for (const { name, rates, costs, waits } of figures) {
-	const range = `${Math.round(Math.min(...rates))}–${Math.round(Math.max(...rates))}`;
-	const rate = `${Math.round(at(rates, 0.5))} calls/s (${range}), ${at(costs, 0.5).toFixed(2)} ms of processor time each`;
-	console.log(`${name}: ${rate}; started after p50 ${at(waits, 0.5)} ms, p99 ${at(waits, 0.99)} ms`);
+
+function lineOf({ load, ours, theirs }: Row, turns: ReadonlyMap<string, readonly Turn[]>): string {
+	const of = (who: Contestant): readonly Turn[] => turns.get(keyOf(load, who))!;
+	const middle = (who: Contestant, pick: (turn: Turn) => number): number => median(of(who).map(pick)).median;
+	const best = theirs.toSorted((a, b) => middle(b, rateOf) - middle(a, rateOf))[0]!;
+	const [figure, unit] = load === LONE ? [({ p50Micros }: Turn) => p50Micros, "µs" as const] : [rateOf, "/s" as const];
+	const cells = [ours, best].flatMap((who) => {
+		const cpu = middle(who, ({ cpuMicros, calls }) => cpuMicros / calls);
+		return [who.name, `${formatFigure(middle(who, figure), unit)} (${formatFigure(cpu, "µs")})`];
+	});
+	const ratio = median(of(ours).map((turn, round) => figure(turn) / figure(of(best)[round]!)));
+	const spread = ROUNDS > 1 ? ` ${formatSpread(ratio)}` : "";
+	return `| ${titleOf(load)} | ${cells.join(" | ")} | **${formatRatio(ratio.median)}**${spread} |`;
 }
-for (const { others } of Object.values(contestants)) for (const child of others) child.kill("SIGKILL");
-rmSync(folder, { recursive: true, force: true });
+
+// Each contestant of Skein removes its project at the exit.
+process.setMaxListeners(0);
+const lines: string[] = [];
+for (const part of only) {
+	const rows = PARTS[part]!();
+	const missing = rows.flatMap(({ theirs }) => theirs).find((who) => who.missing !== undefined)?.missing;
+	try {
+		const turns = missing === undefined ? await takeTurns(rows) : undefined;
+		if (turns === undefined) lines.push(`| ${part} | skipped: ${missing} | | | | |`);
+		else lines.push(...rows.map((row) => lineOf(row, turns)));
+	} catch (error) {
+		console.error(error);
+		lines.push(`| ${part} | failed: ${String(error).split("\n")[0]} | | | | |`);
+		process.exitCode = 1;
+	}
+}
+
+const { cores, cpu, node } = describeMachine();
+const versions = [`Node ${node}`, `BullMQ ${versionOf("bullmq")}`];
+if (missingQueuePeers === undefined)
+	versions.push(
+		`DBOS ${queuePeerVersion("@dbos-inc/dbos-sdk")}`,
+		`Graphile Worker ${queuePeerVersion("graphile-worker")}`,
+	);
+const block = [
+	`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, ${versions.join(", ")}. ` +
+		(quick ? "**A quick run: its figures mean little.**" : `Medians of ${ROUNDS} rounds of ${ROUND_MS} ms.`),
+	"",
+	"| what | who | figure (CPU time per run) | against | figure (CPU time per run) | ratio (least–most) |",
+	"|---|---|---|---|---|---|",
+	...lines,
+	"",
+].join("\n");
+console.log(block);
+if (docs !== undefined && process.exitCode !== 1)
+	writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), block, "durable"));
+// A server whose contestant has failed to start is still running.
 process.exit();

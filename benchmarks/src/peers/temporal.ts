@@ -2,7 +2,7 @@
  * Temporal for the measurement of durable calls: its development server with a file, and a worker in a process of its own, which
  * runs this file. A call is a workflow with one activity, because only an activity may do what a durable function does.
  */
-import { type ChildProcess, fork, spawn } from "node:child_process";
+import { fork, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -15,17 +15,15 @@ import { PEERS } from "./installed.js";
 const fromPeers = createRequire(join(PEERS, "package.json"));
 const taskQueue = "bench";
 const WORKFLOW = `const { proxyActivities } = require("@temporalio/workflow");
-exports.call = (stored) => proxyActivities({ startToCloseTimeout: "1m" }).startedAfter(stored);
+exports.call = (value) => proxyActivities({ startToCloseTimeout: "1m" }).addOne(value);
 `;
 
-export interface Temporal {
-	/** Resolves with the milliseconds until the activity started. */
-	readonly call: () => Promise<number>;
-	/** The server and the worker. */
-	readonly others: readonly ChildProcess[];
-}
-
-export async function startTemporal(folder: string, port: number, concurrency: number): Promise<Temporal> {
+/** Returns a function that runs a workflow, which adds 1 to its argument. */
+export async function startTemporal(
+	folder: string,
+	port: number,
+	concurrency: number,
+): Promise<(value: number) => Promise<number>> {
 	const address = `127.0.0.1:${port}`;
 	const place = ["--ip", "127.0.0.1", "--port", String(port), "--db-filename", join(folder, "temporal.db")];
 	const server = spawn(join(PEERS, "bin/temporal"), ["server", "start-dev", "--headless", ...place], {
@@ -38,9 +36,7 @@ export async function startTemporal(folder: string, port: number, concurrency: n
 	await once(worker, "message");
 	const { Client, Connection } = fromPeers("@temporalio/client");
 	const client = new Client({ connection: await Connection.connect({ address }) });
-	const call = (): Promise<number> =>
-		client.workflow.execute("call", { taskQueue, workflowId: randomUUID(), args: [Date.now()] });
-	return { call, others: [server, worker] };
+	return (value) => client.workflow.execute("call", { taskQueue, workflowId: randomUUID(), args: [value] });
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
@@ -52,7 +48,7 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
 		connection: await NativeConnection.connect({ address: process.argv[2] }),
 		taskQueue,
 		workflowsPath,
-		activities: { startedAfter: async (stored: number) => Date.now() - stored },
+		activities: { addOne: async (value: number) => value + 1 },
 		maxConcurrentActivityTaskExecutions: Number(process.argv[3]),
 	});
 	process.send?.("ready");
