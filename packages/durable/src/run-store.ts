@@ -9,10 +9,12 @@
 import type { JournalEntry, NewEntry, Parked } from "./journal/stored-journal.js";
 import type { RunHead, RunStatus } from "./run-records.js";
 import type { StoreConnection } from "./store-connection.js";
+import type { RunTransfer } from "./whole-run.js";
 
 export interface RunStore {
 	/** Resolves when the store can no longer be asked through this object. */
 	readonly closed: Promise<unknown>;
+	readonly transfer: RunTransfer;
 
 	/**
 	 * Stores a run or a schedule, unless its key is taken. Returns the id of the run that now has the key.

@@ -10,6 +10,7 @@ export {
 	splitEntries,
 } from "./journal/stored-journal.js";
 export { changeRun, functionOf, hasLink, listRuns } from "./look-at-runs.js";
+export { type MoveReport, moveRuns, type UseStore } from "./move-runs.js";
 export { hasRuns, openStore } from "./open-store.js";
 export { schemaOf, schemaSql } from "./postgres/schema.js";
 export { lastError, requireRun, runsWith } from "./run-lists.js";

@@ -18,6 +18,7 @@ import type {
 	Signal,
 } from "../run-store.js";
 import type { StoreConnection } from "../store-connection.js";
+import type { RunTransfer } from "../whole-run.js";
 import { addRun } from "./add-run.js";
 import { EndedRuns } from "./ended-runs.js";
 import { keptRun } from "./kept-run.js";
@@ -32,6 +33,7 @@ import { RunTaker } from "./run-taker.js";
 import { runViews } from "./run-views.js";
 import { storedJournal } from "./stream-journal.js";
 import type { UseQueue } from "./taken-run.js";
+import { transferOf } from "./whole-runs.js";
 
 /** After this many milliseconds, whoever waits for a result checks that the run is still stored. */
 const CHECK_AGAIN = 120_000;
@@ -39,6 +41,7 @@ const CHECK_AGAIN = 120_000;
 export class StreamStore implements RunStore {
 	readonly queue: RunQueue;
 	readonly closed: Promise<unknown>;
+	readonly transfer: RunTransfer;
 	readonly #ends: EndedRuns;
 	/** The functions that the server has in its list, or is about to have. */
 	readonly #functions = new Map<string, Promise<unknown>>();
@@ -48,6 +51,7 @@ export class StreamStore implements RunStore {
 	constructor(queue: RunQueue) {
 		this.queue = queue;
 		this.closed = queue.closed;
+		this.transfer = transferOf(queue);
 		this.#ends = new EndedRuns({
 			closed: queue.closed,
 			find: (id) => findEnd(queue, id),

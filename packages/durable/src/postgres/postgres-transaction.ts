@@ -67,6 +67,10 @@ export class PostgresTransaction implements Transaction {
 		return (await this.all<{ token: number }>(sql, count)).map(({ token }) => token);
 	}
 
+	async raiseToken(least: number): Promise<void> {
+		await this.all("SELECT setval('skein.tokens', ?) FROM skein.tokens WHERE last_value <= ?", least, least);
+	}
+
 	async lockQueues(): Promise<void> {
 		const sql = `SELECT pg_advisory_xact_lock(${QUEUES_LOCK}, 'skein.queues'::regclass::oid::int)`;
 		this.#session.defer(this.#statement(sql, []));

@@ -7,6 +7,7 @@ import type { Answer, Request } from "./exchange.js";
 import { readItems, readJournal } from "./run-items.js";
 import { headOf, isOpen, type RunRow } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
+import { TRANSFER_READS } from "./whole-runs.js";
 
 interface Reader extends Queries {
 	readonly now: number;
@@ -42,6 +43,8 @@ const rowOf = async (db: Reader, id: string): Promise<Shown | undefined> =>
 	(await db.all<Shown>(`${SHOWN} WHERE id = ?`, id))[0];
 
 export const READS = {
+	...TRANSFER_READS,
+
 	async find(db: Reader, id: string): Promise<FoundRun | undefined> {
 		const row = await rowOf(db, id);
 		return row && viewOf(row, db.now);

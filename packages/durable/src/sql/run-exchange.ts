@@ -10,9 +10,10 @@ import type { Answer, Exchange, Outcome, Request, StoreTimes } from "./exchange.
 import { pruneRuns } from "./prune-runs.js";
 import { openQueues } from "./ranked-queues.js";
 import { RunRows } from "./run-rows.js";
+import { TRANSFER_WRITES } from "./whole-runs.js";
 
 /** The first value of each names the runs that are locked for it. */
-export const WRITES = { ...ATTEMPT_WRITES, ...CONTROL_WRITES };
+export const WRITES = { ...ATTEMPT_WRITES, ...CONTROL_WRITES, ...TRANSFER_WRITES };
 
 /** The errors with which a write refuses its request before it has changed anything. All others end the transaction. */
 const REFUSALS: ReadonlySet<string> = new Set([

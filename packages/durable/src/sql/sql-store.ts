@@ -4,6 +4,7 @@ import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
 import { unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
 import type { StoreConnection } from "../store-connection.js";
+import type { RunTransfer } from "../whole-run.js";
 import { EndWaits } from "./end-waits.js";
 import type { News, SqlLink } from "./exchange.js";
 import { SqlClaims } from "./sql-claims.js";
@@ -21,6 +22,12 @@ export interface SqlStoreOptions {
 export class SqlStore implements Contract.RunStore {
 	readonly closed: Promise<void>;
 	readonly addStatement?: (run: Contract.NewRun) => Contract.AddStatement;
+	readonly transfer: RunTransfer = {
+		isBusy: () => this.#session.read("isBusy"),
+		lastToken: () => this.#session.write("lastToken", []),
+		exportRuns: (after) => this.#session.read("exportRuns", Number(after ?? 0)),
+		importRuns: (runs, token) => this.#session.write("importRuns", [{}, runs, token]),
+	};
 	readonly #options: SqlStoreOptions;
 	readonly #session: SqlSession;
 	readonly #ends: EndWaits;

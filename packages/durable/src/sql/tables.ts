@@ -16,8 +16,8 @@ export const STATE = {
 	pointer: 8,
 } as const;
 
-/** The values of `items.kind`. */
-export const ITEM = { entry: 0, signal: 1, signalKey: 2, report: 3 } as const;
+/** The values of `items.kind`. `moved` marks a run that was copied from another store. */
+export const ITEM = { entry: 0, signal: 1, signalKey: 2, report: 3, moved: 4 } as const;
 
 export type ColumnType = "serial" | "integer" | "text" | "bytes";
 

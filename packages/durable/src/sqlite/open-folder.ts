@@ -31,9 +31,20 @@ export function openDatabase({ folder, sync }: DatabaseOptions): Database {
 	const [{ user_version: version } = { user_version: 0 }] = database.prepare("PRAGMA user_version").all() as {
 		readonly user_version: number;
 	}[];
-	if (version < FORMAT) database.exec(TABLES);
-	if (version === 1) migrateFolder(database, realDate());
-	database.exec("COMMIT");
+	try {
+		if (version < FORMAT) database.exec(TABLES);
+		if (version === 1) migrateFolder(database, realDate());
+		database.exec("COMMIT");
+	} catch (error) {
+		// libsql keeps the transaction and its lock after `close`, as long as a statement is not collected.
+		try {
+			database.exec("ROLLBACK");
+		} catch {
+			// A full disk has ended it.
+		}
+		database.close();
+		throw error;
+	}
 	if (version <= FORMAT) return database;
 	database.close();
 	throw new SkeinError(

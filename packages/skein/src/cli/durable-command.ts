@@ -13,6 +13,7 @@ import { nearestName, realClock, wait } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { signalValue, unheardSignal } from "../internal/dashboard-jobs.js";
 import { chosenRuns, type Filters, idOf } from "./chosen-runs.js";
+import { type MoveFlags, moveCommand } from "./move-runs.js";
 import { configFlags, listOf, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
 import { askStore, rowOf, shownRun, storedValue, writeJournalLine } from "./stored-runs.js";
@@ -33,6 +34,8 @@ const FLAGS = {
 		help: "replay: the module that declares the function; default: `entry` of the configuration, or else the files in this directory",
 	},
 	limit: { type: "string", help: "list: the maximum number of runs of each kind, oldest first; default 100" },
+	to: { type: "string", help: "move: the target, file:<directory> or postgres://…" },
+	timeout: { type: "string", help: "move: how long to wait for running runs; default 10m" },
 	json: { type: "boolean", help: "print JSON" },
 } as const;
 
@@ -46,6 +49,7 @@ const USAGE = `usage: skein durable <command> [options]
   replay <run>                 replay the journal locally, for debugging; nothing is sent or stored
   drain                        stop nodes from taking runs, and wait until none is running
   resume                       let nodes take runs again
+  move --to <store>            drain the queue, and copy all runs to another store
   schema                       print the SQL that creates the tables in PostgreSQL; nothing is connected to
 
 <run> is an id or a key. With --status, --function or --search instead, retry and cancel apply to all matching runs.`;
@@ -123,7 +127,7 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 	},
 };
 const STATUSES: readonly string[] = ["waiting", "running", "sleeping", "failed", "completed", "cancelled"];
-const WITHOUT_RUN: readonly string[] = ["list", "drain", "resume", "schema"];
+const WITHOUT_RUN: readonly string[] = ["list", "drain", "resume", "move", "schema"];
 /** These commands can apply to all runs that match a filter. */
 const MANY: readonly string[] = ["retry", "cancel"];
 
@@ -135,8 +139,8 @@ export async function durableCommand(args: string[]): Promise<number> {
 	}
 	const [verb = "", name, ...rest] = positionals;
 	const run = Object.hasOwn(VERBS, verb) ? VERBS[verb] : undefined;
-	const nearest = nearestName(verb, [...Object.keys(VERBS), "schema"]);
-	if (run === undefined && verb !== "schema")
+	const nearest = nearestName(verb, [...Object.keys(VERBS), "move", "schema"]);
+	if (run === undefined && verb !== "schema" && verb !== "move")
 		throw new UsageError(`${nearest === undefined ? "" : `did you mean "${nearest}"? `}${USAGE}`);
 	const [least, most] = verb === "signal" ? [1, 2] : [0, 0];
 	const isRight = (name === undefined) === WITHOUT_RUN.includes(verb) && rest.length >= least && rest.length <= most;
@@ -154,7 +158,7 @@ export async function durableCommand(args: string[]): Promise<number> {
 		},
 	});
 	const { durable } = config;
-	if (run === undefined) {
+	if (verb === "schema") {
 		print(schemaSql(schemaOf(durable?.store ?? "")).trimEnd());
 		return 0;
 	}
@@ -162,6 +166,7 @@ export async function durableCommand(args: string[]): Promise<number> {
 		throw new UsageError(
 			`there are no durable runs in ${durable?.store}; go to the directory in which the program was started, or use --store or --server`,
 		);
+	if (run === undefined) return moveCommand(durable, flags as MoveFlags);
 	const limit = wholeNumber(flags.limit, "limit") ?? 100;
 	const step = flags.step as string | undefined;
 	const signal = { name: rest[0] ?? "", payload: signalValue(rest[1] ?? "") };
