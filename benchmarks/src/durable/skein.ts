@@ -9,7 +9,8 @@ import { threeSteps, trivial } from "./functions.js";
 import { serveTurns } from "./serve-turns.js";
 
 const [address = "", concurrency = "0"] = process.argv.slice(2);
-process.env[address.startsWith("nats:") ? "SKEIN_DURABLE_SERVER" : "SKEIN_DURABLE_STORE"] = address;
+const isServer = address.startsWith("nats:");
+process.env[isServer ? "SKEIN_DURABLE_SERVER" : "SKEIN_DURABLE_STORE"] = address;
 if (concurrency !== "0") process.env.SKEIN_DURABLE_CONCURRENCY = concurrency;
 
 const flags = ["node", "--threads", "1", "--entry", "functions.js"];
@@ -17,7 +18,7 @@ const node = spawn(process.execPath, ["node_modules/skein/bin/skein.js", ...flag
 node.once("exit", () => process.exit(1));
 process.once("exit", () => node.kill("SIGKILL"));
 
-const runtime = await createRuntime({ pool: { threads: 0 } });
+const runtime = await createRuntime({ pool: { threads: 0 }, durable: isServer ? { server: address } : { store: address } });
 // Each store gets a sleeping and a finished run, which `fill-store.ts` copies.
 await runtime.run(async () => {
 	await durable({ delay: "30d" }).spawnFn(trivial, 0);

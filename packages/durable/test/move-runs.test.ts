@@ -11,8 +11,10 @@ const LEASE = 30_000;
 const bytes = Uint8Array.of(1);
 const idOf = (key: string): string => runId(key, "sell");
 
-async function open(now = realDate): Promise<RunStore> {
-	const store = await new RunMemory({ now, lease: LEASE, keep: 3_600_000 }).open(realClock);
+const newMemory = (now = realDate): RunMemory => new RunMemory({ now, lease: LEASE, keep: 3_600_000 });
+
+async function open(memory = newMemory()): Promise<RunStore> {
+	const store = await memory.open(realClock);
 	onTestFinished(() => store.close());
 	return store;
 }
@@ -37,7 +39,7 @@ const use =
 const move = (source: RunStore, target: RunStore, more: Partial<MoveOptions> = {}): ReturnType<typeof moveRuns> =>
 	moveRuns({ source: use(source), target: use(target), clock: realClock, timeout: 60_000, onWait() {}, ...more });
 
-/** Claims one run, and then claims and renews nothing more until it is released. */
+/** Claims one run, and no more. */
 async function claimOne(store: RunStore): Promise<ClaimedRun> {
 	const connection = new StoreConnection({ clock: realClock, random: realRandom, connect: async () => store });
 	let free = 1;
@@ -110,9 +112,10 @@ it("a move waits for a running run, and reports it after the timeout", async () 
 
 it("the run of a lost node is copied as waiting, and its next attempt has a greater token", async () => {
 	let later = 0;
-	const [source, target] = [await open(() => realDate() + later), await open()];
+	const memory = newMemory(() => realDate() + later);
+	const [source, target] = [await open(memory), await open()];
 	await add(source, "lost");
-	const first = await (await claimOne(source)).begin();
+	const first = await (await claimOne(await open(memory))).begin();
 	later = LEASE + 1;
 	expect(await move(source, target, { timeout: 0 })).toMatchObject({ runs: { waiting: 1 }, missing: 0 });
 	const next = await claimOne(target);
