@@ -26,7 +26,7 @@ export interface Transaction extends Queries {
 	updateRuns(columns: readonly string[], rows: readonly (readonly Value[])[]): Promise<void>;
 	/** Different numbers, each greater than any that an earlier committed transaction got. */
 	nextTokens(count: number): Promise<readonly number[]>;
-	/** From now on, `nextToken` returns numbers above this one. */
+	/** From now on, `nextTokens` returns numbers above this one. */
 	raiseToken(least: number): Promise<void>;
 	/** Waits until no other transaction has called this. It guards the tables `queues` and `limits`. */
 	lockQueues(): Promise<void>;

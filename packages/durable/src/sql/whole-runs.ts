@@ -47,7 +47,7 @@ export const TRANSFER_READS = {
 };
 
 export const TRANSFER_WRITES = {
-	lastToken: (rows: RunRows): Promise<number> => rows.tx.nextToken(),
+	lastToken: async (rows: RunRows): Promise<number> => (await rows.tx.nextTokens(1))[0]!,
 
 	async importRuns(rows: RunRows, _: object, runs: readonly WholeRun[], token: number): Promise<readonly Imported[]> {
 		await rows.tx.raiseToken(token);
