@@ -18,12 +18,17 @@ const node = spawn(process.execPath, ["node_modules/skein/bin/skein.js", ...flag
 node.once("exit", () => process.exit(1));
 process.once("exit", () => node.kill("SIGKILL"));
 
-const runtime = await createRuntime({ pool: { threads: 0 }, durable: isServer ? { server: address } : { store: address } });
+const runtime = await createRuntime({
+	pool: { threads: 0 },
+	durable: isServer ? { server: address } : { store: address },
+});
 // Each store gets a sleeping and a finished run, which `fill-store.ts` copies.
 await runtime.run(async () => {
 	await durable({ delay: "30d" }).spawnFn(trivial, 0);
 	await (await durable().spawnFn(trivial, 0)).result();
 });
 serveTurns((steps, value) =>
-	runtime.run(async () => (await (steps === 0 ? durable().spawnFn(trivial, value) : durable().spawnFn(threeSteps, value))).result()),
+	runtime.run(async () =>
+		(await (steps === 0 ? durable().spawnFn(trivial, value) : durable().spawnFn(threeSteps, value))).result(),
+	),
 );
