@@ -2,7 +2,7 @@
  * `durable` makes calls that are stored before they run, so that they continue even if their caller or the node that
  * runs them ends.
  */
-import { createHash, randomUUID } from "node:crypto";
+import { createHash } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
 import {
@@ -19,7 +19,7 @@ import { checkOptions, type DurableOptions, refusal } from "./durable-options.js
 import { type DurableRun, keyedRun, runOf } from "./durable-run.js";
 import { OwnWork } from "./journal/own-work.js";
 import { TaskJournal } from "./journal/task-journal.js";
-import { type MadeCall, type RunHead, runId } from "./run-records.js";
+import { type MadeCall, makeKey, type RunHead, runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";
 import { type DurableTransaction, storeInTransaction } from "./user-transaction.js";
 
@@ -108,7 +108,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		bytes: Uint8Array,
 		parent?: Parent,
 	): Parameters<typeof durableCalls.store> {
-		const key = String(options.key ?? (cron === undefined ? (parent?.key ?? randomUUID()) : nameOf(entry, bytes)));
+		const key = String(options.key ?? (cron === undefined ? (parent?.key ?? makeKey()) : nameOf(entry, bytes)));
 		const head: RunHead = {
 			function: entry.id,
 			...(entry.contract === "" ? {} : { contract: entry.contract }),

@@ -1,6 +1,6 @@
 /** What is stored about a run while it is kept, and what follows from that: its id, its rank, and its pause after an error. */
-import { createHash } from "node:crypto";
-import { backoff, type Random, SkeinError, withJitter } from "@skein/kernel";
+import { hash, randomUUID } from "node:crypto";
+import { backoff, type Random, realDate, SkeinError, withJitter } from "@skein/kernel";
 
 /**
  * The status of a run: `waiting` for a node, `running`, `sleeping` (suspended until a timer, a signal or its next
@@ -119,10 +119,21 @@ export interface EndHead {
  * Makes the id of a run from its function and its key.
  * @param of the id of the function. Without it, the id is the one that 0.2.0 gave to the key.
  */
-export const runId = (key: string, of?: string): string =>
-	createHash("sha256")
-		.update(of === undefined ? key : `${of}\n${key}`)
-		.digest("hex");
+export function runId(key: string, of?: string): string {
+	const digest = hash("sha256", of === undefined ? key : `${of}\n${key}`);
+	return IS_MADE.test(key) ? key.slice(0, 12) + digest.slice(12) : digest;
+}
+
+/** The form of the keys of `makeKey`. */
+const IS_MADE = /^[0-9a-f]{12}-skein-[0-9a-f-]{36}$/;
+
+/**
+ * The key of a call that names none. It begins with the time, and so does the id of its run. So new ids are neighbours in the
+ * index of a store, which then writes one page for a batch instead of one for each run.
+ */
+export function makeKey(): string {
+	return `${Math.floor(realDate()).toString(16).padStart(12, "0")}-skein-${randomUUID()}`;
+}
 
 /** Other text could not be a part of a subject, or would mean several runs there. */
 export const isRunId = (text: unknown): boolean => typeof text === "string" && /^[0-9a-f]{64}$/.test(text);
