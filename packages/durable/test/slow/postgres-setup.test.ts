@@ -175,8 +175,8 @@ it("an exchange needs as few round trips for 100 runs as for one", async () => {
 	expect(proxy.writes - before).toBeLessThanOrEqual(8);
 });
 
-it("an exchange reads no more rows than it needs, although the statistics are those of empty tables", async () => {
-	const link = await openLink(address);
+it("an exchange reads no more rows than it needs, whatever the statistics and costs say", async () => {
+	const link = await openLink(`${address}&options=-crandom_page_cost%3D10000`);
 	await link.exchange(adding([runOf("first")]));
 	await sql(`ALTER TABLE ${schema}.runs SET (autovacuum_enabled = off)`);
 	await sql(`VACUUM ANALYZE ${schema}.runs`);
