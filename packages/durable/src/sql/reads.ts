@@ -1,5 +1,5 @@
 /** The questions that change nothing. They take no locks. */
-import { type RunStatus, runId } from "../run-records.js";
+import { isRunId, type RunStatus, runId } from "../run-records.js";
 import type { FoundRun, QueueCounts, Report, RunEnd, RunHistory, RunPage, RunQuery, Signal } from "../run-store.js";
 import { earlierIds, pointerId } from "./add-runs.js";
 import type { Queries } from "./database.js";
@@ -39,8 +39,9 @@ const STATUSES: readonly RunStatus[] = [
 const MAX_SHOWN_MS = 367 * 24 * 3_600_000;
 const NOTHING = new Uint8Array();
 
+/** Other text than an id may have a NUL, which PostgreSQL refuses. */
 const rowOf = async (db: Reader, id: string): Promise<Shown | undefined> =>
-	(await db.all<Shown>(`${SHOWN} WHERE id = ?`, id))[0];
+	isRunId(id) ? (await db.all<Shown>(`${SHOWN} WHERE id = ?`, id))[0] : undefined;
 
 export const READS = {
 	...TRANSFER_READS,
@@ -61,7 +62,9 @@ export const READS = {
 		for (const name of names) {
 			const own = (id: string): boolean => id === pointerId(key, name) || id === runId(key, name);
 			const row = rows.find((one) => own(one.id) || (one.state !== STATE.pointer && headOf(one).function === name));
-			if (row !== undefined) found.set(name, row.state === STATE.pointer ? row.waiters : row.id);
+			// A pointer is pruned later than the run that it names.
+			const run = row?.state === STATE.pointer ? await rowOf(db, row.waiters) : row;
+			if (run !== undefined) found.set(name, run.id);
 		}
 		return [...found.values()].slice(0, functions === undefined ? undefined : 1);
 	},
@@ -69,15 +72,12 @@ export const READS = {
 	async list(db: Reader, { status, limit, after }: RunQuery): Promise<RunPage> {
 		const [state = STATE[status], due = -1, seq = 0, until = db.now] = after?.split(" ").map(Number) ?? [];
 		const rows = await db.all<Shown>(
-			`${SHOWN} WHERE state = ? AND (due, seq) > (?, ?) ORDER BY due, seq LIMIT ?`,
-			...[state, due, seq, Math.min(limit, Number.MAX_SAFE_INTEGER)],
+			`${SHOWN} WHERE state = ? AND (due, seq) > (?, ?) AND since <= ? ORDER BY due, seq LIMIT ?`,
+			...[state, due, seq, until, Math.min(limit, Number.MAX_SAFE_INTEGER)],
 		);
-		const runs = rows.filter(({ since }) => since <= until).map((row) => viewOf(row, db.now));
+		const runs = rows.map((row) => viewOf(row, db.now));
 		const last = rows.at(-1);
-		// Only sleeping runs have a `due` in the future.
-		const hasMore =
-			last !== undefined && rows.length >= limit && (state === STATE.sleeping || last.due <= until || runs.length > 0);
-		if (hasMore) return { runs, next: `${state} ${last.due} ${last.seq} ${until}` };
+		if (last !== undefined && rows.length >= limit) return { runs, next: `${state} ${last.due} ${last.seq} ${until}` };
 		return { runs, next: state === STATE.waiting ? `${STATE.ranked} -1 0 ${until}` : undefined };
 	},
 
@@ -96,6 +96,7 @@ export const READS = {
 	},
 
 	async history(db: Reader, id: string): Promise<RunHistory | undefined> {
+		if (!isRunId(id)) return undefined;
 		const sql = "SELECT seq, state, head, args FROM skein.runs WHERE id = ?";
 		const [row] = await db.all<Shown & { readonly args: Uint8Array | null }>(sql, id);
 		if (row === undefined || row.args === null || row.state === STATE.cancelled) return undefined;
@@ -108,7 +109,7 @@ export const READS = {
 	async states(db: Reader, ids: readonly string[], withResults: boolean): Promise<readonly RunState[]> {
 		const rows = await db.all<Pick<RunRow, "id" | "state" | "token" | "head" | "result">>(
 			`SELECT id, state, token, head${withResults ? ", result" : ""} FROM skein.runs WHERE id IN (?)`,
-			ids,
+			ids.filter(isRunId),
 		);
 		return rows.map((row) => {
 			const { id, state, result } = row;

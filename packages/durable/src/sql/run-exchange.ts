@@ -1,5 +1,6 @@
 /** One exchange, inside a transaction of SQLite or PostgreSQL: new runs, other writes in their order, pruning, claims and the lease. */
 import { isSkeinError } from "@skein/kernel";
+import { isRunId } from "../run-records.js";
 import type { NewRun } from "../run-store.js";
 import { addRuns, idsOf } from "./add-runs.js";
 import { ATTEMPT_WRITES, type Attempt } from "./attempt-writes.js";
@@ -61,7 +62,7 @@ export async function runExchange(tx: Transaction, exchange: Exchange, { lease, 
 
 function targetsOf({ values }: Request): readonly string[] {
 	const { id, others = [] } = (values[0] ?? {}) as Partial<Attempt>;
-	return id === undefined ? [] : [id, ...others];
+	return id === undefined || !isRunId(id) ? [] : [id, ...others];
 }
 
 const answerOf = (number: number, value: unknown): Answer =>

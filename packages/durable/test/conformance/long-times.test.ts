@@ -1,0 +1,227 @@
+// What takes days or years: retention, pruning and the times of schedules. It runs the statements of the SQL store in simulated time.
+import { nextTurn } from "@skein/kernel";
+import { createSeededRandom, createVirtualClock } from "@skein/testkit";
+import { expect, it } from "vitest";
+import type { CronRule } from "../../src/run-records.js";
+import { RunMemory } from "../../src/sqlite/run-memory.js";
+import { StoreConnection } from "../../src/store-connection.js";
+import { type Attempt, bytesOf, type FakeNode, textOf, until } from "./fake-node.js";
+import { DAY, FUNCTION, forever, HOUR, MINUTE, StoreUnderTest } from "./store-under-test.js";
+
+const START = Date.parse("2030-01-01T00:30:00Z");
+
+/** Moves the time, and resolves when the node has done what was due. */
+type Pass = (milliseconds: number, node?: FakeNode) => Promise<void>;
+
+function simulate(test: (world: StoreUnderTest, pass: Pass) => Promise<void>, keep = 7 * DAY): Promise<void> {
+	const time = createVirtualClock();
+	// Time moves in jumps, in which no lease can be renewed.
+	const memory = new RunMemory({ now: () => START + time.now(), lease: 10_000 * DAY, keep });
+	const world = new StoreUnderTest(
+		(clock) => new StoreConnection({ clock, random: createSeededRandom(1), connect: () => memory.open(clock) }),
+		time,
+	);
+	const pass: Pass = async (milliseconds, node) => {
+		// An exchange that is in flight sets the node's next timer.
+		await node?.store.setDrained(false);
+		time.stall(milliseconds);
+		do {
+			time.stall(0);
+			await node?.store.setDrained(false);
+			await new Promise<void>((resolve) => nextTurn(resolve));
+		} while (time.next <= time.now());
+	};
+	return world.run(() => test(world, pass));
+}
+
+it("an open run keeps its journal, signals, signal keys and report for years", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		const first = await world.start(node, "k", { args: "order" });
+		const { id } = first;
+		const early = { name: "early", bytes: bytesOf(""), key: "e" };
+		await first.step("charge");
+		await first.run.report(bytesOf("charged"));
+		await world.store.signal(id, early);
+		await first.park({ signal: (await world.store.signals(id, 0, forever()))[0]!.number });
+		for (let years = 0; years < 5; years += 1) await pass(365 * DAY, node);
+		expect(await world.status(await world.add("k"))).toBe("sleeping");
+		await world.store.signal(id, early);
+		await world.store.signal(id, { name: "late", bytes: bytesOf("") });
+		const second = await world.expectNext(node, id);
+		expect([textOf(second.args), await second.open()]).toMatchObject(["order", [{ name: "charge" }]]);
+		expect(await world.store.signals(id, 0, forever())).toMatchObject([{ name: "early" }, { name: "late" }]);
+		expect(textOf((await world.store.progress(id, 0, forever()))!.bytes)).toBe("charged");
+	}));
+
+it("retention starts at the end: keep for most runs, and 30 days for failed ones", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		const attempts: Attempt[] = [];
+		for (const key of ["completed", "cancelled", "dismissed", "failed"]) attempts.push(await world.start(node, key));
+		const [completed, cancelled, dismissed, failed] = attempts;
+		await pass(100 * DAY, node);
+		await Promise.all([completed!.complete(), dismissed!.fail(), failed!.fail()]);
+		await Promise.all([world.store.cancel(cancelled!.id), world.store.cancel(dismissed!.id)]);
+		const retainedAfter = async (days: number): Promise<unknown[]> => {
+			await pass(days * DAY, node);
+			const found = await Promise.all(attempts.map(({ id }) => world.store.find(id)));
+			return found.flatMap((run) => run?.key ?? []);
+		};
+		expect(await retainedAfter(6.9)).toEqual(["completed", "cancelled", "dismissed", "failed"]);
+		expect(await retainedAfter(0.2)).toEqual(["failed"]);
+		expect(await retainedAfter(22.8)).toEqual(["failed"]);
+		expect(await retainedAfter(0.2)).toEqual([]);
+	}));
+
+it("a failed run holds its key for a keep of more than 30 days", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		await (await world.start(node, "k")).fail();
+		await pass(89 * DAY, node);
+		expect(await world.status(await world.add("k"))).toBe("failed");
+	}, 90 * DAY));
+
+it("a key is free after keep although no node has pruned its run", () =>
+	simulate(async (world, pass) => {
+		await world.store.cancel(await world.add("k"));
+		await pass(7 * DAY - 1);
+		expect(await world.status(await world.add("k"))).toBe("cancelled");
+		await pass(2);
+		expect(await world.status(await world.add("k"))).toBe("waiting");
+	}));
+
+it("pruning goes on until nothing is left, and a later run inherits nothing", () =>
+	simulate(async (world, pass) => {
+		const ids = await Promise.all(Array.from({ length: 1_200 }, () => world.add()));
+		await Promise.all(ids.map((id) => world.store.cancel(id)));
+		const node = await world.node();
+		const last = await world.start(node, "k");
+		await last.step("charge");
+		await last.complete();
+		await pass(8 * DAY, node);
+		expect([await world.ids("cancelled"), await world.ids("completed")]).toEqual([[], []]);
+		const ones = await Promise.all(Array.from({ length: 1_201 }, () => world.add(undefined, { delay: HOUR })));
+		expect((await world.store.history(ones.at(-1)!))!.journal).toEqual([]);
+		const again = await world.start(node, "k");
+		expect(again.token).toBeGreaterThan(last.token);
+		expect(again.head.generation).toBeGreaterThan(last.head.generation!);
+	}));
+
+it.each(["sleeps", "has failed"])("the ends of children are retained while their parent %s, and then go", (state) =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		const parent = await world.start(node);
+		const own = await world.expectNext(node, await world.call(parent, 0));
+		const keyed = await world.expectNext(node, await world.call(parent, 1, "keyed"));
+		await Promise.all([own.complete("own"), state === "sleeps" ? keyed.fail() : keyed.complete()]);
+		await (state === "sleeps" ? parent.park({ signal: 0 }) : parent.fail());
+		for (let passes = 0; passes < 3; passes += 1) await pass((state === "sleeps" ? 365 : 9) * DAY, node);
+		expect([await world.end(own.id), await world.store.hasAnyEnded([keyed.id])]).toEqual(["completed own", true]);
+		await world.store.cancel(parent.id);
+		await pass(31 * DAY, node);
+		await pass(31 * DAY, node);
+		expect(await Promise.all([parent, own, keyed].map(({ id }) => world.status(id)))).toEqual(Array(3).fill(undefined));
+	}),
+);
+
+it("the end of a foreign run is retained until the run that waits for it has gone on", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		const [waiter, foreign] = [await world.start(node), await world.start(node)];
+		await waiter.park({ runs: [foreign.id] });
+		await foreign.complete("result");
+		await pass(30 * DAY, node);
+		expect(await world.end(foreign.id)).toBe("completed result");
+	}));
+
+it("a debounced run is found by its key for as long as it is retained", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		const id = await world.add("k", { isDebounced: true, delay: 20 * DAY });
+		await pass(19 * DAY, node);
+		expect(await world.add("k", { isDebounced: true, delay: 2 * DAY })).toBe(id);
+		await pass(2 * DAY - 1, node);
+		expect(await world.status(id)).toBe("sleeping");
+		await pass(1, node);
+		await pass(3 * DAY, node);
+		await (await world.expectNext(node, id)).complete();
+		await pass(6 * DAY, node);
+		expect(await world.store.findByKey("k", [FUNCTION])).toEqual([id]);
+		await pass(2 * DAY, node);
+		expect([await world.status(id), await world.store.findByKey("k", [FUNCTION])]).toEqual([undefined, []]);
+	}));
+
+const hourly = (rule: Partial<CronRule> = {}) =>
+	({ head: { cron: { expression: "0 * * * *", timeZone: "UTC", missed: "run", ...rule } } }) as const;
+
+/** The times of the runs that the node has claimed and the test has not begun. */
+const timesOf = ({ claimed }: FakeNode): string[] => claimed.map(({ head }) => head.key.slice(-13, -8));
+
+it("a schedule makes one run at each time, however many nodes there are", () =>
+	simulate(async (world, pass) => {
+		const [one, other] = [await world.node(), await world.node()];
+		await world.add("report", hourly());
+		await pass(30 * MINUTE - 1, one);
+		expect([...timesOf(one), ...timesOf(other)]).toEqual([]);
+		for (const milliseconds of [1, HOUR, HOUR]) {
+			await pass(milliseconds, one);
+			await world.add("report", hourly());
+		}
+		expect([...timesOf(one), ...timesOf(other)].sort()).toEqual(["01:00", "02:00", "03:00"]);
+	}));
+
+it.each([
+	["run", 5 * HOUR, ["01:00", "06:00"]],
+	["skip", 5 * HOUR, ["06:00"]],
+	["skip", 30 * MINUTE + 59_000, ["01:00", "02:00"]],
+] as const)("with missed: %s, a node that starts after %i ms makes the runs of %j", (missed, away, times) =>
+	simulate(async (world, pass) => {
+		await world.add("report", hourly({ missed }));
+		await pass(away);
+		await world.add("report", hourly({ missed }));
+		const node = await world.node();
+		await pass(HOUR - ((START + away) % HOUR), node);
+		expect(timesOf(node)).toEqual(times);
+	}),
+);
+
+it("with overlap: skip, the times are dropped at which the last run is open", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		await world.add("report", hourly({ overlap: "skip" }));
+		await pass(30 * MINUTE, node);
+		const first = await node.next();
+		await world.add("report", hourly({ overlap: "skip" }));
+		await pass(HOUR, node);
+		await first.fail();
+		await pass(HOUR, node);
+		expect(timesOf(node)).toEqual(["03:00"]);
+	}));
+
+it("with overlap: queue, each time gets its run when the one before has ended", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		await world.add("report", hourly({ overlap: "queue" }));
+		for (const minutes of [30, 60, 60, 10]) await pass(minutes * MINUTE, node);
+		for (const time of ["01:00", "02:00", "03:00"]) {
+			await until(() => node.claimed.length > 0);
+			await pass(0, node);
+			expect(timesOf(node)).toEqual([time]);
+			await (await node.next()).complete();
+		}
+		await pass(50 * MINUTE, node);
+		expect(timesOf(node)).toEqual(["04:00"]);
+	}));
+
+it("a cancelled schedule makes no more runs, and its last run goes on", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		const id = await world.add("report", hourly({ overlap: "queue" }));
+		for (const minutes of [30, 60]) await pass(minutes * MINUTE, node);
+		await world.store.cancel(id);
+		const last = await node.next();
+		await last.complete("done");
+		await pass(HOUR, node);
+		expect([await world.end(last.id), timesOf(node)]).toEqual(["completed done", []]);
+	}));

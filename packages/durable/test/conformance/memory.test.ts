@@ -1,0 +1,4 @@
+import { randomUUID } from "node:crypto";
+import { storeConformance } from "./store-conformance.js";
+
+storeConformance({ create: () => ({ store: `memory:${randomUUID()}` }) });
