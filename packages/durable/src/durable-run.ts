@@ -97,6 +97,9 @@ export function durableRun<A extends unknown[], R>(
  * fails only then, with SKEIN_DURABLE_UNKNOWN.
  */
 export function durableRun<T = unknown>(id: string): DurableRun<T>;
+/** The same as a callback, as in `ids.map(durableRun)`, where TypeScript infers nothing for a function with overloads. */
+// biome-ignore lint/suspicious/noExplicitAny: the result fits whatever type the program has declared
+export function durableRun(id: string): DurableRun<any>;
 export function durableRun(of: string | Spawnable<never[], unknown>, key?: string | number): DurableRun {
 	if (typeof of !== "function") return runOf(of);
 	return keyedRun(requireFunction(of, "durableRun"), checkKey(key, "key", "durableRun()"));

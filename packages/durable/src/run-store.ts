@@ -8,7 +8,6 @@
  */
 import type { JournalEntry, NewEntry, Parked } from "./journal/stored-journal.js";
 import type { RunHead, RunStatus } from "./run-records.js";
-import type { StoreConnection } from "./store-connection.js";
 import type { RunTransfer } from "./whole-run.js";
 
 export interface RunStore {
@@ -84,9 +83,17 @@ export interface RunStore {
 	addEntry(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined>;
 
 	/** Starts to claim runs for a node. It is called once, and goes on with later connections. */
-	claim(connection: StoreConnection, node: RunConsumer): Claims;
+	claim(connection: StoreAccess, node: RunConsumer): Claims;
 	/** What was already asked is still stored. */
 	close(): Promise<void>;
+}
+
+/** What claims need of a `StoreConnection`. */
+export interface StoreAccess {
+	/** Asks again until the store can be reached. */
+	use<T>(ask: (store: RunStore) => Promise<T>, timeout?: number, signal?: AbortSignal): Promise<T>;
+	/** From now on `tell` is called with each new connection. */
+	onOpen(tell: (store: RunStore) => void): void;
 }
 
 export interface NewRun {

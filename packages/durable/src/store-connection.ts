@@ -3,7 +3,7 @@
  * are sent again, so it must be safe to send each request twice.
  */
 import { type Clock, errorMessage, isSkeinError, type Random, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
-import type { RunStore } from "./run-store.js";
+import type { RunStore, StoreAccess } from "./run-store.js";
 
 /** Milliseconds. */
 const MAX_DELAY_MS = 1_000;
@@ -20,7 +20,7 @@ export interface StoreConnectionOptions {
 	readonly connect: () => Promise<RunStore>;
 }
 
-export class StoreConnection {
+export class StoreConnection implements StoreAccess {
 	readonly #options: StoreConnectionOptions;
 	/** Functions that are called with each new connection. */
 	readonly #openers: ((store: RunStore) => void)[] = [];
@@ -72,7 +72,6 @@ export class StoreConnection {
 		return this.#outage;
 	}
 
-	/** From now on `tell` is called with each new connection. */
 	onOpen(tell: (store: RunStore) => void): void {
 		this.#openers.push(tell);
 	}

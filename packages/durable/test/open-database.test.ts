@@ -5,15 +5,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { networkOf } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
-import type { RunHead } from "../src/run-records.js";
+import { STATE } from "../src/sql/tables.js";
 import { type Database, openDatabase } from "../src/sqlite/open-folder.js";
-import { RunTable } from "../src/sqlite/run-table.js";
-import { readRecord, valueBytes } from "../src/stored-record.js";
+import { SqliteHost } from "../src/sqlite/sqlite-host.js";
+import { valueBytes } from "../src/stored-record.js";
+import { textOf } from "./conformance/fake-node.js";
+import { newRun } from "./conformance/store-under-test.js";
 
 vi.mock("@skein/kernel", async (original) => {
 	const kernel = await original<typeof import("@skein/kernel")>();
 	return { ...kernel, networkOf: vi.fn(kernel.networkOf) };
 });
+
+interface Row {
+	readonly head: string;
+	readonly args: ArrayBuffer;
+	readonly result: ArrayBuffer;
+}
 
 it("runs in a file of version 1 are read: one that waits, one that has ended with its result, and its steps", ({
 	onTestFinished,
@@ -22,13 +30,12 @@ it("runs in a file of version 1 are read: one that waits, one that has ended wit
 	onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
 	copyFileSync(join(import.meta.dirname, "fixtures/runs-1.sqlite"), join(folder, "runs.sqlite"));
 	const database = openDatabase({ folder, sync: "normal" });
-	const table = new RunTable(database, () => Date.UTC(2027, 0, 1));
-	const [waiting] = table.list("runs", 10);
-	const run = readRecord<RunHead>(waiting!.bytes);
-	expect([run.head.key, run.head.function, valueBytes.toArguments(run.body)]).toEqual(["18", "orders/sell", [18]]);
-	const [ended] = table.list("ends", 10);
-	expect(valueBytes.toValue(readRecord(ended!.bytes).body)).toBe("sold 17");
-	expect(table.take(5, 1_000).map(({ id, given }) => [id, given])).toEqual([[waiting!.id, 1]]);
+	const rowIn = (state: number) =>
+		database.prepare("SELECT head, args, result FROM runs WHERE state = ?").all(state)[0] as Row;
+	const waiting = rowIn(STATE.waiting);
+	expect(JSON.parse(waiting.head)).toMatchObject({ key: "18", function: "orders/sell" });
+	expect(valueBytes.toArguments(new Uint8Array(waiting.args))).toEqual([18]);
+	expect(valueBytes.toValue(new Uint8Array(rowIn(STATE.completed).result))).toBe("sold 17");
 	database.close();
 });
 
@@ -50,23 +57,32 @@ it("a folder on a network file system is refused, and a server is named", ({ onT
 	expect(() => openDatabase({ folder, sync: "normal" })).toThrow(/network file system \(NFS\).*durable: { server/);
 });
 
-it("both kinds of SQLite read and write one file", (context) => {
+it("both kinds of SQLite read and write one file", async (context) => {
 	if (process.getBuiltinModule?.("node:sqlite") === undefined) context.skip("this Node has no SQLite of its own");
 	const folder = mkdtempSync(join(tmpdir(), "skein-two-kinds-"));
 	context.onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
 	const own = openDatabase({ folder, sync: "normal" });
-	const table = new RunTable(own, () => 1);
 	const Libsql = createRequire(import.meta.url)("libsql") as new (file: string) => Database;
 	const other = new Libsql(join(folder, "runs.sqlite"));
-	const second = new RunTable(other, () => 1);
-	table.put("runs", "a", Buffer.from("by node"));
-	second.put("runs", "b", Buffer.from("by libsql"));
-	const read = (of: RunTable): string[] => of.list("runs", 9).map(({ bytes }) => Buffer.from(bytes).toString());
-	expect([read(table), read(second)]).toEqual([
-		["by node", "by libsql"],
-		["by node", "by libsql"],
+	const [first, second] = [own, other].map(
+		(database) => new SqliteHost({ database, now: () => 1, lease: 9, keep: 9 }),
+	) as [SqliteHost, SqliteHost];
+	const add = (host: SqliteHost, args: string) =>
+		host.exchange({
+			owner: args,
+			number: 1,
+			requests: [{ number: 1, operation: "add", values: [newRun(args, { args })] }],
+		});
+	const demand = { plain: 1, ranked: 0, total: 1, functions: [], hasRuns: false, recovers: false };
+	const claim = async (host: SqliteHost, owner: string): Promise<string[]> =>
+		(await host.exchange({ owner, number: 2, requests: [], demand })).claims.map(({ args }) => textOf(args));
+	await add(first, "by node");
+	await add(second, "by libsql");
+	expect([await claim(second, "a"), await claim(first, "b"), await claim(first, "c")]).toEqual([
+		["by node"],
+		["by libsql"],
+		[],
 	]);
-	expect([table.take(1, 9)[0]?.id, second.take(1, 9)[0]?.id, table.take(1, 9)]).toEqual(["a", "b", []]);
 	own.close();
 	other.close();
 });

@@ -16,8 +16,8 @@ import type {
 	RunQuery,
 	RunStore,
 	Signal,
+	StoreAccess,
 } from "../run-store.js";
-import type { StoreConnection } from "../store-connection.js";
 import type { RunTransfer } from "../whole-run.js";
 import { addRun } from "./add-run.js";
 import { EndedRuns } from "./ended-runs.js";
@@ -152,7 +152,7 @@ export class StreamStore implements RunStore {
 		return number;
 	}
 
-	claim(connection: StoreConnection, node: RunConsumer): Claims {
+	claim(connection: StoreAccess, node: RunConsumer): Claims {
 		const queueOf = (store: RunStore): RunQueue => (store as StreamStore).queue;
 		const use: UseQueue = (ask, signal) => connection.use((store) => ask(queueOf(store)), undefined, signal);
 		const taker = new RunTaker(this.queue, { use, node, random: realRandom });

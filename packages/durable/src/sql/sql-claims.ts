@@ -3,8 +3,7 @@
  * A run is never claimed ahead, so a claim is an attempt, and no run waits at a busy node while another is idle.
  */
 import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
-import type { Claims, Lane, RunConsumer } from "../run-store.js";
-import type { StoreConnection } from "../store-connection.js";
+import type { Claims, Lane, RunConsumer, StoreAccess } from "../run-store.js";
 import type { Exchange, News, Outcome } from "./exchange.js";
 import { SqlRun } from "./sql-run.js";
 import type { Claimer, SqlSession } from "./sql-session.js";
@@ -17,7 +16,7 @@ const MAX_CLAIMS = 500;
 
 export interface SqlClaimsOptions {
 	readonly session: SqlSession;
-	readonly connection: StoreConnection;
+	readonly connection: StoreAccess;
 	readonly node: RunConsumer;
 	readonly clock: Clock;
 	/** Milliseconds. */

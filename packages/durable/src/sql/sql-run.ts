@@ -2,15 +2,14 @@
 import { realDate } from "@skein/kernel";
 import type { Parked } from "../journal/stored-journal.js";
 import type { RunHead } from "../run-records.js";
-import type { ClaimedRun, Lane } from "../run-store.js";
-import type { StoreConnection } from "../store-connection.js";
+import type { ClaimedRun, Lane, StoreAccess } from "../run-store.js";
 import type { Attempt } from "./attempt-writes.js";
 import type { Claim } from "./exchange.js";
 import type { SqlSession } from "./sql-session.js";
 
 interface SqlRunOptions {
 	readonly session: SqlSession;
-	readonly connection: StoreConnection;
+	readonly connection: StoreAccess;
 }
 
 export class SqlRun implements ClaimedRun {

@@ -3,7 +3,6 @@ import type { Clock } from "@skein/kernel";
 import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
 import { unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
-import type { StoreConnection } from "../store-connection.js";
 import type { RunTransfer } from "../whole-run.js";
 import { EndWaits } from "./end-waits.js";
 import type { News, SqlLink } from "./exchange.js";
@@ -147,7 +146,7 @@ export class SqlStore implements Contract.RunStore {
 		}
 	}
 
-	claim(connection: StoreConnection, node: Contract.RunConsumer): Contract.Claims {
+	claim(connection: Contract.StoreAccess, node: Contract.RunConsumer): Contract.Claims {
 		return new SqlClaims({ ...this.#options, session: this.#session, connection, node });
 	}
 

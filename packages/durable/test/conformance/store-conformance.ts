@@ -41,7 +41,7 @@ export function storeConformance({ create, missing, open = openStore }: StoreKin
 	const declare: Declare = (name, test, times) =>
 		it(name, (context) => {
 			if (missing !== undefined) return context.skip(missing);
-			const defaults = { server: undefined, store: "", isChosen: true, login: {}, concurrency: undefined };
+			const defaults = { server: undefined, store: "", isChosen: true, login: {} };
 			const settings = { ...defaults, sync: "normal", lease: MINUTE, keep: HOUR, ...times, ...create() } as const;
 			return new StoreUnderTest((clock) => open(settings, undefined, clock)).run(test);
 		});

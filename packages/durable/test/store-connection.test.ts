@@ -4,8 +4,8 @@ import { type AddressInfo, createServer } from "node:net";
 import { SkeinError } from "@skein/kernel";
 import { createSeededRandom, createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
-import { QueueServer } from "../src/queue-server.js";
-import type { RunQueue } from "../src/run-queue.js";
+import type { RunStore } from "../src/run-store.js";
+import { StoreConnection } from "../src/store-connection.js";
 
 // Nobody listens at this port any more.
 const listener = createServer().listen(0, "127.0.0.1");
@@ -17,15 +17,15 @@ const away = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `cannot reach nats://
 function start() {
 	const clock = createVirtualClock();
 	const queue = { closed: new Promise(() => undefined) };
-	const connect = vi.fn((): Promise<RunQueue> => Promise.reject(away));
-	const server = new QueueServer({ clock, random: createSeededRandom(1), connect });
+	const connect = vi.fn((): Promise<RunStore> => Promise.reject(away));
+	const server = new StoreConnection({ clock, random: createSeededRandom(1), connect });
 	const pass = async (milliseconds: number): Promise<void> => {
 		for (let past = 0; past < milliseconds; past += 100) {
 			clock.advance(100);
 			await new Promise((turn) => setImmediate(turn));
 		}
 	};
-	return { server, pass, comeBack: () => connect.mockResolvedValue(queue as unknown as RunQueue) };
+	return { server, pass, comeBack: () => connect.mockResolvedValue(queue as unknown as RunStore) };
 }
 
 it("it is asked when the server is back, and the outage is told once", async () => {
