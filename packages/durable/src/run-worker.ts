@@ -1,5 +1,5 @@
 /** The part of a node with threads that claims runs from the store, and gives each a slot and an attempt. */
-import { type Clock, errorMessage, isSkeinError, type Random, type Timer, wait } from "@skein/kernel";
+import { type Clock, errorMessage, isSkeinError, type Random, type Timer, wait, withJitter } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type AttemptHost, RunAttempt } from "./run-attempt.js";
 import { RunFunctions } from "./run-functions.js";
@@ -11,6 +11,11 @@ import type { StoreConnection } from "./store-connection.js";
 const LOOK_AGAIN = 1_000;
 /** In milliseconds. After this time, a store that could not be opened is tried again. */
 const RETRY = 5_000;
+/**
+ * A crash counts against all runs of a node. Of those that were lost this often, a node runs one at a time, so that only the one
+ * that causes the crashes reaches the limit.
+ */
+const SUSPECT_LOSSES = 5;
 
 export interface RunWorkerOptions {
 	readonly runtime: Runtime;
@@ -37,6 +42,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	readonly #waiting: RunAttempt[] = [];
 	readonly #draining = new AbortController();
 	readonly #onIdle: (() => void)[] = [];
+	#suspect: RunAttempt | undefined;
 	#claims: Claims | undefined;
 	#timer: Timer | undefined;
 	#warned = "";
@@ -121,7 +127,16 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	}
 
 	#begin(attempt: RunAttempt): void {
-		void this.#finish(attempt, attempt.work(this.#slots.take(attempt.run.lane)));
+		const { head, lane } = attempt.run;
+		if ((head.lost ?? 0) >= SUSPECT_LOSSES) {
+			this.#suspect ??= attempt;
+			if (this.#suspect !== attempt) {
+				void this.#finish(attempt, attempt.putBack({}, withJitter(LOOK_AGAIN, this.random)));
+				this.#fillSlots();
+				return;
+			}
+		}
+		void this.#finish(attempt, attempt.work(this.#slots.take(lane)));
 	}
 
 	#fillSlots(): void {
@@ -142,6 +157,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 			if (!this.isStopping) this.warn(error);
 		}
 		this.#attempts.delete(attempt);
+		if (this.#suspect === attempt) this.#suspect = undefined;
 		if (this.#byId.get(run.id) === attempt) this.#byId.delete(run.id);
 		if (this.#attempts.size === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
 	}

@@ -15,6 +15,7 @@ import {
 	endThread,
 	failTwice,
 	grind,
+	outlastCrashes,
 	printSlowly,
 	refuse,
 	refuseWithout,
@@ -214,11 +215,15 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		});
 	});
 
-	it("a run that ends its thread each time fails after ten times", () =>
+	it("a run that ends its thread each time fails after ten times, and the run beside it does not", () =>
 		runtime.run(async () => {
-			const run = await durable().spawnFn(endThread, log);
+			const [beside, run] = await durable.many([
+				[outlastCrashes, log],
+				[endThread, log],
+			]);
 			await expect(run.result()).rejects.toMatchObject({ code: "SKEIN_TASK_LOST" });
 			expect(lines()).toHaveLength(10);
+			expect(await beside.result()).toBe("survived");
 		}));
 
 	it("a step that is done is not run again after its thread has ended, nor after a later error", () =>
