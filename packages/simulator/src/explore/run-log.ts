@@ -113,7 +113,13 @@ export class RunLog {
 		const all = this.#events.filter((event) => cut.size === 0 || !isAction(event) || cut.has(event.id));
 		// These had no further effects.
 		while (all.at(-1) !== undefined && "isEnd" in all.at(-1)! && (all.at(-1) as Fault).isEnd) all.pop();
-		const told = all.slice(-MAX_LINES).map(textOf);
+		const isRepeated = (step: Action): boolean => all.findLast((one) => isAction(one) && one.id === step.id) !== step;
+		// The node that has claimed a run may be lost while another one runs its step.
+		const isWasted = (step: Action): boolean =>
+			cut.size === 0 && step.name.startsWith("step ") && !step.isStored && isRepeated(step);
+		const told = all
+			.slice(-MAX_LINES)
+			.map((event) => textOf(event) + (isAction(event) && isWasted(event) ? "; its result is not stored" : ""));
 		return all.length > MAX_LINES ? [`(${all.length - MAX_LINES} earlier events)`, ...told] : told;
 	}
 
