@@ -2,6 +2,7 @@
 import type { ChildProcess } from "node:child_process";
 import { rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
+import { startNatsServer } from "@skein/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import { builtRelease } from "../support/releases.js";
 import { runCommand } from "../support/run-command.js";
@@ -49,10 +50,14 @@ else {
 
 it("0.3.0 replays the error of a step with the hidden fields that its first attempt saw", {
 	timeout: TIMEOUT_MS,
-}, async () => {
+}, async (context) => {
+	// 0.3.0 cannot open a later folder, but shares a server.
+	const { uri, missing, stop } = await startNatsServer();
+	onTestFinished(stop);
+	if (missing !== undefined) context.skip(missing);
 	using current = userProject({ "app.js": PAYMENT });
 	using earlier = await earlierProject({ "app.js": PAYMENT });
-	const store = { SKEIN_DURABLE_STORE: `file:${current.folder}/runs` };
+	const store = { SKEIN_DURABLE_SERVER: uri };
 	expect(await runApp(current, store)).toMatchObject({ code: 0, stderr: "" });
 	const { stdout } = await runApp(earlier, { ...store, RESUME: "1" });
 	expect(stdout).toBe('[[402,"expired",[]],[402,"expired"]]\n');
