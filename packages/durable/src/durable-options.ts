@@ -8,6 +8,9 @@ import { checkTransaction, type DurableTransaction } from "./user-transaction.js
 /** The greatest limit. The server has a record of that many starts, which each start replaces. */
 const MAX_LIMITED_STARTS = 1_000;
 
+/** About 30,000 years in milliseconds. A longer time means the same, and would not fit the integers of a database. */
+const NEVER = 1e15;
+
 /** The options of `durable`: idempotency key, retries, delay, priority, limits, schedule and transaction. */
 export interface DurableOptions {
 	/**
@@ -17,7 +20,7 @@ export interface DurableOptions {
 	readonly key?: string | number;
 	/**
 	 * Frees `key` for a new run once its run has ended (`"after-end"`), or has failed or was cancelled
-	 * (`"after-failure"`). The new run has the same id, and replaces the earlier one with its result and journal.
+	 * (`"after-failure"`). The new run has another id, and the earlier one keeps its result but can no longer be retried.
 	 * Default: the key is taken until `durable.keep` after the end.
 	 */
 	readonly reuse?: "after-end" | "after-failure";
@@ -96,7 +99,7 @@ export function checkOptions(options: DurableOptions): CheckedOptions {
 	if (transaction !== undefined) checkTransaction(transaction);
 	const known = {
 		retries,
-		delay: parseDuration(delay, "durable(): delay"),
+		delay: timeOf(delay, "delay"),
 		priority,
 		limit: limit && checkedLimit(limit),
 		...checkedKeyRule(options),
@@ -128,7 +131,7 @@ function checkedKeyRule(options: DurableOptions): Partial<Pick<NewRun, "reuse" |
 	}
 	for (const other of ["reuse", "delay", "transaction"] as const)
 		if (options[other] !== undefined) throw refusal("debounce", `omitted when ${other} is set`, debounce);
-	return { isDebounced: true, delay: parseDuration(debounce, "durable(): debounce") };
+	return { isDebounced: true, delay: timeOf(debounce, "debounce") };
 }
 
 function checkedLimit({ key, concurrency, rate, per = "1s" }: DurableLimit): LimitRule {
@@ -142,14 +145,21 @@ function checkedLimit({ key, concurrency, rate, per = "1s" }: DurableLimit): Lim
 		throw refusal("limit", "an object with concurrency or rate", "one without either");
 	return {
 		key: String(key),
-		per: parseDuration(per, "durable(): limit.per"),
+		per: timeOf(per, "limit.per"),
 		...(concurrency === undefined ? {} : { concurrency }),
 		...(rate === undefined ? {} : { rate }),
 	};
 }
 
+const timeOf = (value: Duration, option: string): number =>
+	Math.min(parseDuration(value, `durable(): ${option}`), NEVER);
+
 /** @param asked the function that has got the value */
 export const refusal = (option: string, wanted: string, value: unknown, asked = "durable()"): SkeinError =>
-	new SkeinError("SKEIN_FUNCTION_OPTIONS", `${asked}: ${option} must be ${wanted}, not ${String(value)}`, {
-		details: { option },
-	});
+	new SkeinError(
+		"SKEIN_FUNCTION_OPTIONS",
+		`${asked}: ${option} must be ${wanted}, not ${value === "" ? '""' : String(value)}`,
+		{
+			details: { option },
+		},
+	);

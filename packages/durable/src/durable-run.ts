@@ -11,7 +11,7 @@ import { valueBytes } from "./stored-record.js";
 
 /** A handle to a run: one stored execution of a workflow. Any program can get one with `durableRun(id)`. */
 export interface DurableRun<T = unknown> {
-	/** The id of the run. Calls of one function with the same key have the same id, unless they use `debounce`. */
+	/** The id of the run. Calls of one function with the same key have the same id, unless they use `reuse` or `debounce`. */
 	readonly id: string;
 	/**
 	 * Resolves with the result when the run has ended, however long that takes. Rejects with the function's own error.
@@ -75,14 +75,15 @@ export interface KeyedRun<T = unknown> extends DurableRun<T> {
 	 * Resumes a failed run with all its retries, wakes a sleeping one, or triggers a schedule once. Finished steps are not
 	 * repeated. Resolves when that is stored.
 	 *
-	 * @throws SKEIN_DURABLE_UNKNOWN if the run is neither failed nor sleeping
+	 * @throws SKEIN_DURABLE_UNKNOWN if the run is neither failed nor sleeping, SKEIN_FUNCTION_OPTIONS if the `overlap` of a
+	 * schedule forbids another run now
 	 */
 	retry(): Promise<void>;
 }
 
 /**
  * Returns the handle of the run of `fn` with this key. Each method looks the key up, so it also finds a run under an
- * alias of the function, and the latest run of a debounced key. Those have another id than the handle. If there is no
+ * alias of the function, and the latest run of a key with `reuse` or `debounce`. Those have another id than the handle. If there is no
  * run, the methods fail with SKEIN_DURABLE_UNKNOWN.
  *
  * @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_FUNCTION_OPTIONS

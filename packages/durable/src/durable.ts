@@ -99,7 +99,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		const run = describe(entry, bytes);
 		await storeInTransaction(open, await spawnBlocking(durableCalls.addStatement, ...run));
 		const [id, { key, hasOwnKey }] = run;
-		// Only the commit decides whether a run under an earlier id of the function has the key.
+		// Only the commit decides which run has the key.
 		return hasOwnKey ? runOf(id) : keyedRun(entry, key);
 	}
 

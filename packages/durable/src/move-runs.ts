@@ -96,7 +96,7 @@ async function copyAll({ source, target }: MoveOptions): Promise<Omit<MoveReport
 		const resting = page.runs.filter((run) => !isRunning(run));
 		const outcomes = await target(({ transfer }) => transfer.importRuns!(resting, token));
 		for (const [index, { id, state }] of resting.entries()) {
-			// The row that names the latest run of a debounced key is not a run.
+			// The row that names the latest run of a key is not a run.
 			const status = STATUSES[state];
 			if (status === undefined) continue;
 			if (outcomes[index] === "conflict") miss(id, CONFLICT);

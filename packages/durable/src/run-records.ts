@@ -135,11 +135,26 @@ export function makeKey(): string {
 	return `${Math.floor(realDate()).toString(16).padStart(12, "0")}-skein-${randomUUID()}`;
 }
 
+/** A key can have several runs that are stored at once. Each after the first gets its id from this. */
+export const numberedKey = (key: string, number: number): string => `${key} (${number})`;
+
 /** Other text could not be a part of a subject, or would mean several runs there. */
 export const isRunId = (text: unknown): boolean => typeof text === "string" && /^[0-9a-f]{64}$/.test(text);
 
 export const unknownRun = (id: string): SkeinError =>
 	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${id} is stored`, { details: { run: id } });
+
+export const keyOfOpenRun = ({ function: name, key }: RunHead): SkeinError =>
+	new SkeinError(
+		"SKEIN_FUNCTION_OPTIONS",
+		`durable(): an open run of ${name} has the key ${JSON.stringify(key)}; give the schedule another key`,
+	);
+
+export const stillOpen = (run: string): SkeinError =>
+	new SkeinError(
+		"SKEIN_FUNCTION_OPTIONS",
+		`the schedule allows no overlap, and its previous run ${run} has not ended; wait for that run or cancel it`,
+	);
 
 /** What all nodes know of a waiting run without reading it. Runs without a rank start in their order. */
 export interface Rank {

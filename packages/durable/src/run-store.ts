@@ -34,7 +34,7 @@ export interface RunStore {
 	signal(id: string, signal: NewSignal): Promise<boolean>;
 	/**
 	 * Resumes a failed run with all its retries, wakes a sleeping one, or triggers a schedule once.
-	 * @throws SKEIN_DURABLE_UNKNOWN for other runs
+	 * @throws SKEIN_DURABLE_UNKNOWN for other runs, SKEIN_FUNCTION_OPTIONS if a schedule's `overlap` forbids another run
 	 */
 	retry(id: string): Promise<void>;
 	/** Removes the errors of a step, so that it runs again. Returns false if it has none. */
@@ -44,7 +44,7 @@ export interface RunStore {
 
 	find(id: string): Promise<FoundRun | undefined>;
 	/**
-	 * The ids of the runs with this key, one for each function. For a debounced key, it is the latest run.
+	 * The ids of the runs with this key, one for each function. If a key has had several, it is the latest.
 	 * @param functions a function's id and its earlier ones; default: all functions
 	 */
 	findByKey(key: string, functions?: readonly string[]): Promise<readonly string[]>;
@@ -104,13 +104,18 @@ export interface NewRun {
 	readonly delay: number;
 	/** Earlier ids of the function. A run with the same key under one of them counts, and so does one under the id of 0.2.0. */
 	readonly aliases: readonly string[];
-	/** When the key is free before `durable.keep` is over: after any end, or after a failure or a cancel. */
+	/**
+	 * When the key is free before `durable.keep` is over: after any end, or after a failure or a cancel. The next run gets another id,
+	 * so that earlier ones keep their results. One that has failed is dismissed.
+	 */
 	readonly reuse?: "after-end" | "after-failure";
 	/**
 	 * If set, the latest run of the key gets these arguments and this delay as long as its delay lasts. Otherwise a new run with
 	 * another id is stored, so that earlier ones keep their results.
 	 */
 	readonly isDebounced?: true;
+	/** Set if a user's transaction has committed the run, so that it can no longer be refused. */
+	readonly isCommitted?: true;
 }
 
 export interface AddStatement {

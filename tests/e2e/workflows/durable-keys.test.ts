@@ -10,12 +10,12 @@ import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 import {
-	askChild,
 	attemptOf,
 	awaitByKey,
 	collect,
 	countWorking,
 	echo,
+	echoAsChild,
 	echoEach,
 	reportAndWait,
 	ship,
@@ -137,7 +137,8 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 				expect(await (await call("after-failure", "one")).result()).toBe("one");
 				expect(await (await call("after-failure", "ignored")).result()).toBe("one");
 				const last = await call("after-end", "two");
-				expect([last.id, await last.result()]).toEqual([open.id, "two"]);
+				expect([await last.result(), await durableRun(echo, "reused").result()]).toEqual(["two", "two"]);
+				await expect(open.result()).rejects.toMatchObject({ code: "SKEIN_DURABLE_CANCELLED" });
 			}));
 
 		it("a run under a reused key gets neither the steps nor the children of the earlier one", () =>
@@ -146,10 +147,10 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 				await expect((await again.spawnFn(ship, log, gate)).result()).rejects.toThrow("the door is closed");
 				expect(await (await again.spawnFn(ship, log, log)).result()).toBe("sent");
 				expect(readFileSync(log, "utf8")).toBe("pack\npack\n");
-				for (const text of ["one", "two"]) expect(await (await again.spawnFn(askChild, text)).result()).toBe(text);
+				for (const text of ["one", "two"]) expect(await (await again.spawnFn(echoAsChild, text)).result()).toBe(text);
 				const child = { key: "child", reuse: "after-end" } as const;
 				for (const text of ["one", "two"])
-					expect(await (await again.spawnFn(askChild, text, child)).result()).toBe(text);
+					expect(await (await again.spawnFn(echoAsChild, text, child)).result()).toBe(text);
 			}));
 
 		it("debounced calls become one run with the last arguments, and a later call leaves its result alone", () =>

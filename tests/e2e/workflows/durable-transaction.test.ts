@@ -5,7 +5,7 @@ import { drizzle } from "drizzle-orm/node-postgres";
 import { Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
 import { createRuntime } from "skein";
-import { type DurableTransaction, durable, durableRun } from "skein/durable";
+import { type DurableOptions, type DurableTransaction, durable, durableRun } from "skein/durable";
 import { afterAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, REGISTER } from "../../support/start-node.js";
@@ -114,6 +114,17 @@ it("an open transaction holds up nobody who uses its key, and the key still has 
 	expect(await runtime.run(() => direct.result())).toBe("directdirect");
 	for (const client of [first, second]) await client.query("COMMIT");
 	for (const run of runs) expect(await runtime.run(() => run.result())).toBe("directdirect");
+});
+
+it("what has committed is stored, even a schedule whose key an open run has, or a delay without an end", async () => {
+	const transaction = await begin();
+	const call = (options: DurableOptions) => runtime.run(() => durable(options).spawnFn(doubleText, "text"));
+	const never = await call({ key: "taken", delay: 1e19, transaction });
+	await call({ key: "taken", cron: "0 0 1 1 *", transaction });
+	await transaction.query("COMMIT");
+	const schedule = await call({ key: "taken", cron: "0 0 1 1 *" });
+	expect(schedule.id).not.toBe(never.id);
+	for (const { id } of [never, schedule]) expect(await runtime.run(() => durableRun(id).cancel())).toBe(true);
 });
 
 it("a caller that is killed before its commit stores nothing, and one that commits exits by itself", async () => {

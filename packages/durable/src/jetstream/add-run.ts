@@ -1,12 +1,12 @@
 /** Stores new runs, and decides what a call gets whose key has been used. */
 import { realDate } from "@skein/kernel";
-import { type RunHead, rankOf, runId } from "../run-records.js";
+import { numberedKey, type RunHead, rankOf, runId } from "../run-records.js";
 import type { NewRun } from "../run-store.js";
 import { writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locatedIn, locateRun } from "./locate-run.js";
 import { runControl } from "./run-control.js";
-import { noteId, runNotes } from "./run-notes.js";
+import { type Notes, noteId, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import { runRemains } from "./run-remains.js";
 import { runSchedule } from "./run-schedule.js";
@@ -17,8 +17,13 @@ export async function addRun(queue: RunQueue, run: NewRun): Promise<string> {
 	const { id, head, args } = run;
 	if (head.hasOwnKey === true) return head.parent === undefined ? store(queue, run) : addChild(queue, run, head.parent);
 	if (run.isDebounced === true) return debounce(queue, run);
-	const earlier = await findEarlier(queue, run);
-	if (head.cron === undefined) return earlier.find((one) => holdsKey(one, run))?.id ?? addKeyed(queue, run);
+	const { earlier, note } = await findEarlier(queue, run);
+	if (head.cron === undefined) {
+		const [last] = earlier.toSorted((one, other) => Date.parse(other.since) - Date.parse(one.since));
+		const holder = earlier.find((one) => isOpen(one) || isSameCall(one, head)) ?? last;
+		if (holder !== undefined && holdsKey(holder, run)) return holder.id;
+		return run.reuse === undefined ? addKeyed(queue, run) : addNext(queue, run, { earlier, note });
+	}
 	const schedule = earlier.find(isOpen)?.id ?? id;
 	await runSchedule.repeat(queue, schedule, { head: { ...head, cron: head.cron }, body: args });
 	return schedule;
@@ -34,7 +39,7 @@ async function store(queue: RunQueue, { id, head, args, delay }: NewRun): Promis
 /** A new run under a used key makes the same calls as the old one, and must not get that one's children. */
 async function addChild(queue: RunQueue, run: NewRun, parentId: string): Promise<string> {
 	const parent = (await locateRun(queue, parentId))?.head;
-	const key = `${run.head.key} (${parent?.generation})`;
+	const key = numberedKey(run.head.key, parent?.generation ?? 0);
 	const child =
 		parent?.generation === undefined ? run : { ...run, id: runId(key, run.head.function), head: { ...run.head, key } };
 	if ((await locateRun(queue, child.id, 1)) !== undefined) return child.id;
@@ -44,14 +49,58 @@ async function addChild(queue: RunQueue, run: NewRun, parentId: string): Promise
 	return child.id;
 }
 
-/** The runs with the key that were stored before the function got a new id, or by 0.2.0, whose ids were made of the key alone. */
-async function findEarlier(queue: RunQueue, { head, aliases }: NewRun): Promise<readonly Located[]> {
-	const ids = [runId(head.key), ...aliases.map((name) => runId(head.key, name))];
-	const found = await Promise.all(ids.map((id) => locateRun(queue, id, 1)));
-	return found.flatMap((one) =>
-		one !== undefined && [head.function, ...aliases].includes(one.head.function) ? [one] : [],
-	);
+interface Earlier {
+	/** The runs with the key, also under earlier ids of the function, and under the id of 0.2.0, which was made of the key alone. */
+	readonly earlier: readonly Located[];
+	readonly note: Latest | undefined;
 }
+type Latest = Notes["latest"] & { readonly sequence: number };
+
+async function findEarlier(queue: RunQueue, { id, head, aliases, reuse }: NewRun): Promise<Earlier> {
+	const named = [id, ...aliases.map((name) => runId(head.key, name))];
+	const locate = (ids: readonly string[], reads: number) => Promise.all(ids.map((one) => locateRun(queue, one, reads)));
+	const [notes, first] = await Promise.all([
+		Promise.all(named.map((one) => runNotes.find(queue, "latest", one))),
+		// Without `reuse`, `addKeyed` reads the run with the id itself.
+		locate([...named.slice(reuse === undefined ? 1 : 0), runId(head.key)], reuse === undefined ? 1 : 2),
+	]);
+	const latest = await locate(
+		notes.flatMap((note) => note?.run ?? []),
+		3,
+	);
+	const names = [head.function, ...aliases];
+	const earlier = [...latest, ...first].filter((one): one is Located => names.includes(one?.head.function ?? ""));
+	return { earlier, note: notes[0] };
+}
+
+/**
+ * Stores the next run of a key that no run holds. It gets an id of its own if there are earlier ones, so that whoever waits for
+ * one of those gets its result. The note decides between calls that come at once.
+ */
+async function addNext(queue: RunQueue, run: NewRun, { earlier, note }: Earlier): Promise<string> {
+	const { key, function: name } = run.head;
+	let id = note?.run ?? run.id;
+	if (
+		!isPending(
+			queue,
+			note,
+			earlier.some((one) => one.id === id),
+		)
+	) {
+		const generation = Math.max(realDate(), (note?.generation ?? 0) + 1);
+		id = earlier.length === 0 ? run.id : runId(numberedKey(key, generation), name);
+		if (!(await runNotes.put(queue, "latest", run.id, { run: id, generation }, note?.sequence ?? 0)))
+			return addRun(queue, run);
+	}
+	// A retry of a failed one would make two open runs.
+	for (const one of earlier)
+		if (one.stream === "failed" || one.head.status === "failed") await runControl.dismiss(queue, one);
+	return addKeyed(queue, { ...run, id });
+}
+
+/** Whether another call has named the next run, and has not stored it yet. */
+const isPending = (queue: RunQueue, note: Latest | undefined, isStored: boolean): boolean =>
+	note !== undefined && !isStored && realDate() - note.generation < Math.min(queue.lease, queue.keep);
 
 function holdsKey(there: Located, { reuse, head }: NewRun): boolean {
 	if (isOpen(there) || isSameCall(there, head)) return true;
@@ -99,7 +148,7 @@ async function addKeyed(queue: RunQueue, run: NewRun): Promise<string> {
 async function debounce(queue: RunQueue, run: NewRun): Promise<string> {
 	const pointer = runId(run.head.key, run.head.function);
 	const named = (generation: number): NewRun => {
-		const key = `${run.head.key} (${generation})`;
+		const key = numberedKey(run.head.key, generation);
 		return { ...run, id: runId(key, run.head.function), head: { ...run.head, key, hasOwnKey: true } };
 	};
 	for (;;) {
@@ -110,10 +159,9 @@ async function debounce(queue: RunQueue, run: NewRun): Promise<string> {
 			if (await replace(queue, named(note.generation), latest)) return note.run;
 			continue;
 		}
-		// Another call has named the next run, and has not stored it yet. Whoever stores it first, the other one replaces it.
-		const isNamed =
-			note !== undefined && latest === undefined && realDate() - note.generation < Math.min(queue.lease, queue.keep);
-		const generation = isNamed ? note.generation : Math.max(realDate(), (note?.generation ?? 0) + 1);
+		// Whoever stores a pending run first, the other call replaces it.
+		const isNamed = isPending(queue, note, latest !== undefined);
+		const generation = isNamed ? note!.generation : Math.max(realDate(), (note?.generation ?? 0) + 1);
 		const next = named(generation);
 		if (!isNamed && !(await runNotes.put(queue, "latest", pointer, { run: next.id, generation }, note?.sequence ?? 0)))
 			continue;
@@ -124,7 +172,11 @@ async function debounce(queue: RunQueue, run: NewRun): Promise<string> {
 }
 
 const isDelayed = ({ stream, head }: Located): boolean =>
-	stream === "waits" && head.attempts === undefined && head.claim === undefined && head.due! > realDate();
+	stream === "waits" &&
+	head.hasOwnKey === true &&
+	head.attempts === undefined &&
+	head.claim === undefined &&
+	head.due! > realDate();
 
 /** Gives a delayed run other arguments and another delay. Returns false if it has changed meanwhile, or starts. */
 async function replace(queue: RunQueue, { id, head, args, delay }: NewRun, delayed: Located): Promise<boolean> {

@@ -104,7 +104,7 @@ export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promi
 		const { run, parent, value } = readRecord<Partial<Notes["large"] & Notes["end"]>>(stored.bytes).head;
 		const owner = parent ?? run;
 		if (owner === undefined || (await canGoOn(queue, owner))) continue;
-		// A debounced key names its run before that is stored, and after it has ended.
+		// A key names its run before that is stored, and after it has ended.
 		const isNew = realDate() - Date.parse(stored.since) < PERIODS.wakes;
 		if (id.startsWith("latest-") && (isNew || (await locateRun(queue, owner)) !== undefined)) continue;
 		await queue.remove("notes", stored);

@@ -19,6 +19,9 @@ export const runControl = {
 		return cancel(queue, await requireRun(queue, id));
 	},
 
+	/** Takes a run that has failed off the list of failed ones, and cancels its own children. */
+	dismiss: cancel,
+
 	/** Stores that a run is cancelled. Returns false if it had ended. */
 	end: (queue: RunQueue, id: string, head: RunHead): Promise<boolean> =>
 		runEnds.add(queue, id, head, { status: "cancelled", bytes: NOTHING }),

@@ -12,7 +12,7 @@ export interface Notes {
 	readonly key: { readonly run: string; readonly signal: number };
 	/** By the id of a run: its journal has an entry in the object store. */
 	readonly large: { readonly run: string };
-	/** By the id that a debounced key would give a run: the latest run of the key. */
+	/** By the id of the first run of a key with `reuse` or `debounce`: its latest run. */
 	readonly latest: { readonly run: string; readonly generation: number };
 	/** The ids of all functions, from which the ids of the runs with a key follow. */
 	readonly functions: { readonly ids: readonly string[] };

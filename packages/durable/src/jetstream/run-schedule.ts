@@ -3,9 +3,9 @@
  * The key of a scheduled run is its time, so that it runs once, however many nodes wake the schedule.
  */
 import { isDeepStrictEqual } from "node:util";
-import { realDate, SkeinError } from "@skein/kernel";
+import { realDate } from "@skein/kernel";
 import { nextTick } from "@skein/kernel/next-tick";
-import { type CronRule, type RunHead, rankOf, runId } from "../run-records.js";
+import { type CronRule, keyOfOpenRun, type RunHead, rankOf, runId, stillOpen } from "../run-records.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
 import { findIn, isOpen, locateRun } from "./locate-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
@@ -44,7 +44,7 @@ export const runSchedule = {
 		for (;;) {
 			const found = await locateRun(queue, id);
 			const there = isOpen(found) ? found : undefined;
-			if (there !== undefined && there.head.cron === undefined) throw keyOfRun(head);
+			if (there !== undefined && there.head.cron === undefined) throw keyOfOpenRun(head);
 			const { due, last, owed, ...known } = there?.head ?? ({} as Partial<RunHead>);
 			if (there !== undefined && isDeepStrictEqual(known, head) && Buffer.compare(there.body, body) === 0) return;
 			// The schedule may have been cancelled before.
@@ -63,8 +63,8 @@ export const runSchedule = {
 		const { cron } = head;
 		const at = owed ?? (due - now > EARLY ? Date.parse(since) : due);
 		const isWanted = owed !== undefined || now - at < LATE || cron.missed === "run";
-		const last = cron.overlap === undefined ? undefined : head.last;
-		const isBlocked = last !== undefined && isOpen(await locateRun(queue, last));
+		const last = await blockingRun(queue, head);
+		const isBlocked = last !== undefined;
 		if (isWanted && isBlocked && cron.overlap === "queue") {
 			await runEnds.addWaiter(queue, last, id);
 			await put(queue, id, { head: { ...head, owed: at, due: now + LATE }, body }, sequence);
@@ -83,6 +83,8 @@ export const runSchedule = {
 
 	/** Makes a run now, and leaves the schedule's next time as it is. */
 	async trigger(queue: RunQueue, id: string, schedule: Schedule): Promise<void> {
+		const last = await blockingRun(queue, schedule.head);
+		if (last !== undefined) throw stillOpen(last);
 		const made = await makeRun(queue, id, schedule, realDate());
 		while (made.last !== undefined) {
 			const there = await findIn(queue, "waits", id);
@@ -91,6 +93,11 @@ export const runSchedule = {
 		}
 	},
 };
+
+/** The id of the previous run, if it is open and the schedule allows no overlap. */
+async function blockingRun(queue: RunQueue, { cron, last }: ScheduleHead): Promise<string | undefined> {
+	return cron.overlap !== undefined && last !== undefined && isOpen(await locateRun(queue, last)) ? last : undefined;
+}
 
 /** Returns what the schedule must remember. */
 async function makeRun(
@@ -117,9 +124,3 @@ const put = async (
 	(await queue.put("waits", id, writeRecord(head, body), { due: head.due!, sequence })) !== undefined;
 
 const nextTime = ({ expression, timeZone }: CronRule, after: number): number => nextTick(expression, timeZone, after);
-
-const keyOfRun = ({ function: name, key }: RunHead): SkeinError =>
-	new SkeinError(
-		"SKEIN_FUNCTION_OPTIONS",
-		`durable(): an open run of ${name} has the key ${JSON.stringify(key)}; give the schedule another key`,
-	);

@@ -4,7 +4,7 @@ import { isRunId, type RunStatus, runId } from "../run-records.js";
 import type { FoundRun, QueueCounts, RunHistory, RunPage, RunQuery } from "../run-store.js";
 import { keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
-import { findIn, type Located, locatedIn, locateRun, type RunStream } from "./locate-run.js";
+import { findIn, isOpen, type Located, locatedIn, locateRun, type RunStream } from "./locate-run.js";
 import { runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import { storedJournal } from "./stream-journal.js";
@@ -35,10 +35,10 @@ export const runViews = {
 	async findByKey(queue: RunQueue, key: string, functions?: readonly string[]): Promise<readonly string[]> {
 		const names = functions ?? (await runNotes.find(queue, "functions", "all"))?.ids ?? [];
 		const found = await inBatches(names, async (name) => {
-			const debounced = await runNotes.find(queue, "latest", runId(key, name));
-			const ids = [runId(key, name), ...(debounced === undefined ? [] : [debounced.run])];
+			const latest = await runNotes.find(queue, "latest", runId(key, name));
+			const ids = [...(latest === undefined ? [] : [latest.run]), runId(key, name)];
 			const runs = (await Promise.all(ids.map((id) => locateRun(queue, id)))).flatMap((run) => run ?? []);
-			return runs.sort((a, b) => b.since.localeCompare(a.since)).slice(0, 1);
+			return runs.sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.since.localeCompare(a.since)).slice(0, 1);
 		});
 		const old = await locateRun(queue, runId(key));
 		const hasOld = old !== undefined && (functions?.includes(old.head.function) ?? true);

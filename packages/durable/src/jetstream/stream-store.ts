@@ -45,6 +45,8 @@ export class StreamStore implements RunStore {
 	readonly #ends: EndedRuns;
 	/** The functions that the server has in its list, or is about to have. */
 	readonly #functions = new Map<string, Promise<unknown>>();
+	/** An add takes several requests, and `close` waits for all of them. */
+	readonly #adding = new Set<Promise<string>>();
 	/** The runs that were passed to `add`. One that comes again after an outage may have ended. */
 	static readonly #added = new WeakSet<object>();
 
@@ -60,7 +62,15 @@ export class StreamStore implements RunStore {
 		});
 	}
 
-	async add(run: NewRun): Promise<string> {
+	add(run: NewRun): Promise<string> {
+		const added = this.#add(run);
+		const forget = (): boolean => this.#adding.delete(added);
+		this.#adding.add(added);
+		added.then(forget, forget);
+		return added;
+	}
+
+	async #add(run: NewRun): Promise<string> {
 		const { id, head } = run;
 		await this.#noteFunction(head.function);
 		if (head.hasOwnKey === true && head.parent === undefined) {
@@ -160,8 +170,9 @@ export class StreamStore implements RunStore {
 		return taker;
 	}
 
-	close(): Promise<void> {
-		return this.queue.close();
+	async close(): Promise<void> {
+		await Promise.allSettled(this.#adding);
+		await this.queue.close();
 	}
 
 	#noteFunction(name: string): Promise<unknown> {

@@ -1,6 +1,7 @@
 /** Reads whole runs from the streams, for `skein durable move`. */
 import { isSkeinError, realDate } from "@skein/kernel";
 import { decidingStream, joinRecords, type RunRecords, type StreamRecord } from "../join-records.js";
+import { numberedKey } from "../run-records.js";
 import { pointerId } from "../sql/add-runs.js";
 import { STATE } from "../sql/tables.js";
 import { readRecord } from "../stored-record.js";
@@ -129,12 +130,14 @@ interface Latest {
 	readonly generation: number;
 }
 
-/** The row that names the latest run of a debounced key. */
+/** The row that names the latest run of a key. */
 async function readPointer(queue: RunQueue, { run, generation }: Latest): Promise<WholeRun | undefined> {
 	const head = (await locateRun(queue, run))?.head;
 	if (head === undefined) return undefined;
+	const number = numberedKey("", generation);
+	const isDebounced = head.key.endsWith(number);
 	return {
-		id: pointerId(head.key.slice(0, -` (${generation})`.length), head.function),
+		id: pointerId(isDebounced ? head.key.slice(0, -number.length) : head.key, head.function),
 		...{ state: STATE.pointer, due: generation, since: generation, queue: "", priority: 0, token: generation },
 		...{ signals: 0, waiters: run, head: "{}", args: new Uint8Array(), result: null, items: [] },
 	};

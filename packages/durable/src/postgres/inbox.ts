@@ -56,9 +56,8 @@ export async function takeInbox(session: Session, schema: string, last: number, 
 		.sort((a, b) => a.seq - b.seq)
 		.map(({ since, run, args }): NewRun => {
 			const stored = JSON.parse(run) as Omit<NewRun, "args">;
-			// The delay counts from the call. A run that had one still sleeps, so that a debounced key merges.
-			const delay = Math.max(Math.min(stored.delay, 1), stored.delay - Math.max(now - since, 0));
-			return { ...stored, args, delay };
+			// The delay counts from the call.
+			return { ...stored, args, delay: Math.max(0, stored.delay - Math.max(now - since, 0)), isCommitted: true };
 		});
 	const bytes = rows.reduce((sum, { args }) => sum + args.length, 0);
 	return { runs, isFull: rows.length === MAX_ROWS || bytes >= MAX_BYTES };

@@ -1,14 +1,15 @@
 /** Stores new runs, and decides what a call gets whose key has been used. */
-import { type RunHead, runId } from "../run-records.js";
+import { keyOfOpenRun, numberedKey, type RunHead, runId } from "../run-records.js";
 import type { NewRun } from "../run-store.js";
-import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
+import { cancelRow } from "./control-writes.js";
+import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { saveSchedule } from "./schedules.js";
 import { STATE } from "./tables.js";
 
 const NOTHING = new Uint8Array();
 
-/** The id of the row that names the latest run of a debounced key. No key and no function can have it. */
-export const pointerId = (key: string, name: string): string => runId(key, `\ndebounce ${name}`);
+/** The id of the row that names the latest run of a key that has had several. No key and no function can have it. */
+export const pointerId = (key: string, name: string): string => runId(key, `\nlatest ${name}`);
 
 /** The ids under which 0.2.0, or the function with an earlier id, may have stored the key. */
 export const earlierIds = (key: string, aliases: readonly string[]): string[] => [
@@ -19,20 +20,27 @@ export const earlierIds = (key: string, aliases: readonly string[]): string[] =>
 /** The runs that `addRuns` looks at first. */
 export function idsOf({ id, head, aliases, isDebounced }: NewRun): readonly string[] {
 	if (head.hasOwnKey === true) return head.parent === undefined ? [id] : [id, head.parent];
-	return isDebounced ? [pointerId(head.key, head.function)] : [id, ...earlierIds(head.key, aliases)];
+	const pointers = [head.function, ...aliases].map((name) => pointerId(head.key, name));
+	return isDebounced ? pointers.slice(0, 1) : [id, ...earlierIds(head.key, aliases), ...pointers];
 }
 
 /** Returns for each run the id of the one that now has its key. The rows of `idsOf` must be loaded. */
 export async function addRuns(rows: RunRows, asked: readonly NewRun[], keep: number): Promise<(string | Error)[]> {
 	const runs = asked.map((run) => inGeneration(rows, run));
-	await rows.load(runs.flatMap(({ id, head }) => (head.hasOwnKey === true ? [id] : [])));
+	await rows.load(runs.flatMap((run) => (run.head.hasOwnKey === true ? [run.id] : latestIds(rows, run))));
 	const ids: (string | Error)[] = [];
 	for (const run of runs) {
 		if (run.head.hasOwnKey === true) ids.push(addOwn(rows, run));
-		else ids.push(await (run.isDebounced ? debounce(rows, run) : addKeyed(rows, run, keep)));
+		else ids.push(run.isDebounced ? debounce(rows, run) : await addKeyed(rows, run, keep));
 	}
 	await rows.flush();
 	return ids;
+}
+
+/** The runs that the pointers of the key name. */
+function latestIds(rows: RunRows, { head, aliases }: NewRun): readonly string[] {
+	const pointers = [head.function, ...aliases].flatMap((name) => rows.get(pointerId(head.key, name)) ?? []);
+	return pointers.flatMap(waitersOf);
 }
 
 /** A new run under a used key makes the same calls as the old one, and must not get that one's children. */
@@ -41,7 +49,7 @@ function inGeneration(rows: RunRows, run: NewRun): NewRun {
 	const parent = head.hasOwnKey === true && head.parent !== undefined ? rows.get(head.parent) : undefined;
 	const generation = parent && headOf(parent).generation;
 	if (generation === undefined) return run;
-	const key = `${head.key} (${generation})`;
+	const key = numberedKey(head.key, generation);
 	return { ...run, id: runId(key, head.function), head: { ...head, key } };
 }
 
@@ -56,29 +64,38 @@ function addOwn(rows: RunRows, { id, head, args, delay }: NewRun): string {
 }
 
 async function addKeyed(rows: RunRows, run: NewRun, keep: number): Promise<string | Error> {
-	const { head, args, delay, aliases } = run;
+	const { head, delay, aliases } = run;
 	const names = [head.function, ...aliases];
-	const found = [run.id, ...earlierIds(head.key, aliases)]
+	const found = [...latestIds(rows, run), run.id, ...earlierIds(head.key, aliases)]
 		.map((id) => rows.get(id))
 		.filter((row): row is RunRow => row !== undefined && names.includes(headOf(row).function));
-	if (head.cron !== undefined) {
-		const row = found.find(isOpen) ?? (await emptyRow(rows, run));
-		return saveSchedule(rows, row, { ...head, cron: head.cron }, args);
-	}
-	const holder = found.find((row) => holdsKey(row, run, rows.now - keep));
+	if (head.cron !== undefined) return addSchedule(rows, run, found.filter(isOpen));
+	const [last] = found.toSorted((one, other) => other.since - one.since);
+	const holder = found.find((row) => isOpen(row) || isSameCall(row, head));
 	if (holder !== undefined) return holder.id;
-	const row = await emptyRow(rows, run);
-	const generation = Math.max(rows.now, (headOf(row).generation ?? 0) + 1);
+	if (last !== undefined && last.since >= rows.now - keep && holdsKey(last, run)) return last.id;
+	const isNext = run.reuse !== undefined && found.length > 0;
+	const row = isNext ? nextRow(rows, run) : await emptyRow(rows, run);
+	// A retry of a failed one would make two open runs.
+	for (const earlier of found) if (isNext && earlier.state === STATE.failed) await cancelRow(rows, earlier);
+	const generation = Math.max(rows.now - 1, ...found.map((one) => headOf(one).generation ?? 0)) + 1;
 	rows.sleep(row, { ...head, generation }, rows.now + delay);
-	return run.id;
+	return row.id;
 }
 
-/** @param expired the key of a run that has ended before this time is free */
-function holdsKey(row: RunRow, { reuse, head }: NewRun, expired: number): boolean {
-	if (isOpen(row) || isSameCall(row, head)) return true;
-	if (row.since < expired || reuse === "after-end") return false;
-	return reuse === undefined || row.state === STATE.completed;
+async function addSchedule(rows: RunRows, run: NewRun, open: readonly RunRow[]): Promise<string | Error> {
+	const { head, args, isCommitted } = run;
+	let row = open.find((one) => headOf(one).cron !== undefined);
+	if (row === undefined && open.length > 0) {
+		if (isCommitted !== true) return keyOfOpenRun(head);
+		row = nextRow(rows, run);
+	}
+	return saveSchedule(rows, row ?? (await emptyRow(rows, run)), { ...head, cron: head.cron! }, args);
 }
+
+/** Whether a run that has ended keeps its key from this call. */
+const holdsKey = ({ state }: RunRow, { reuse }: NewRun): boolean =>
+	reuse === undefined || (reuse === "after-failure" && state === STATE.completed);
 
 const isSameCall = (row: RunRow, { call }: RunHead): boolean => call !== undefined && headOf(row).call === call;
 
@@ -90,18 +107,24 @@ async function emptyRow(rows: RunRows, { id, args }: NewRun): Promise<RunRow> {
 	return Object.assign(row, { args, result: null, waiters: "", token: row.token + 1 });
 }
 
-async function debounce(rows: RunRows, { head, args, delay }: NewRun): Promise<string> {
+/** A row with an id of its own, so that whoever waits for an earlier run of the key gets that one's result. */
+function nextRow(rows: RunRows, { head, args }: NewRun): RunRow {
 	const id = pointerId(head.key, head.function);
 	const pointer = rows.get(id) ?? rows.create(id, NOTHING);
-	const latest = pointer.waiters === "" ? undefined : await rows.find(pointer.waiters);
+	const number = Math.max(rows.now, pointer.token + 1);
+	const row = rows.create(runId(numberedKey(head.key, number), head.function), args);
+	rows.save(Object.assign(pointer, { token: number, waiters: row.id, since: rows.now }));
+	return row;
+}
+
+function debounce(rows: RunRows, run: NewRun): string {
+	const { head, args, delay } = run;
+	const [latest] = latestIds(rows, { ...run, aliases: [] }).map((id) => rows.get(id));
 	if (latest !== undefined && isSameCall(latest, head)) return latest.id;
-	const isDelayed = latest?.state === STATE.sleeping && latest.token === 0;
-	if (!isDelayed) pointer.token = Math.max(rows.now, pointer.token + 1);
-	const key = `${head.key} (${pointer.token})`;
-	const row = isDelayed ? latest : rows.create(runId(key, head.function), args);
+	const isDelayed = latest?.state === STATE.sleeping && latest.token === 0 && headOf(latest).hasOwnKey === true;
+	const row = isDelayed ? latest : nextRow(rows, run);
+	const key = numberedKey(head.key, rows.get(pointerId(head.key, head.function))!.token);
 	row.args = args;
 	rows.sleep(row, { ...head, key, hasOwnKey: true }, rows.now + delay);
-	pointer.waiters = row.id;
-	rows.save(pointer);
 	return row.id;
 }

@@ -25,14 +25,7 @@ export const CONTROL_WRITES = {
 	async cancel(rows: RunRows, { id }: Target): Promise<boolean> {
 		const row = required(rows, id);
 		const wasOpen = isOpen(row);
-		// The list grows while it is read.
-		const tree = [row];
-		for (const one of tree) {
-			if (isOpen(one)) rows.end(one, STATE.cancelled, null);
-			else if (one.state === STATE.failed) rows.save(Object.assign(one, { state: STATE.dismissed }));
-			else continue;
-			for (const child of await ownChildren(rows, one)) tree.push(child);
-		}
+		await cancelRow(rows, row);
 		return wasOpen;
 	},
 
@@ -86,6 +79,18 @@ export const CONTROL_WRITES = {
 	/** An exchange empties the inbox first, so that a read after it finds what users' transactions have committed. */
 	takeInbox(): void {},
 };
+
+/** Cancels an open run or dismisses a failed one, and does the same with its own children. */
+export async function cancelRow(rows: RunRows, row: RunRow): Promise<void> {
+	// The list grows while it is read.
+	const tree = [row];
+	for (const one of tree) {
+		if (isOpen(one)) rows.end(one, STATE.cancelled, null);
+		else if (one.state === STATE.failed) rows.save(Object.assign(one, { state: STATE.dismissed }));
+		else continue;
+		for (const child of await ownChildren(rows, one)) tree.push(child);
+	}
+}
 
 /** Lets a failed run go on with all its retries. */
 export async function resume(rows: RunRows, row: RunRow): Promise<void> {

@@ -12,7 +12,7 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 	const { now } = rows;
 	const expired: RunRow[] = [];
 	for (const state of [STATE.completed, STATE.cancelled, STATE.dismissed, STATE.failed, STATE.pointer]) {
-		const before = Math.floor(now - (state === STATE.failed ? Math.max(keep, FAILED_KEPT) : keep));
+		const before = Math.max(0, Math.floor(now - (state === STATE.failed ? Math.max(keep, FAILED_KEPT) : keep)));
 		const condition = `state = ${state} AND due < ? ORDER BY due, seq LIMIT ? FOR UPDATE SKIP LOCKED`;
 		if (expired.length < BATCH) expired.push(...(await rows.select(condition, before, BATCH - expired.length)));
 	}

@@ -55,7 +55,7 @@ export const READS = {
 		const names = functions ?? (await db.all<{ id: string }>("SELECT id FROM skein.functions")).map(({ id }) => id);
 		const ids = [...names.map((name) => pointerId(key, name)), ...earlierIds(key, names)];
 		const rows = await db.all<Pick<RunRow, "id" | "state" | "since" | "waiters" | "head">>(
-			"SELECT id, state, since, waiters, head FROM skein.runs WHERE id IN (?) ORDER BY since DESC",
+			"SELECT id, state, since, waiters, head FROM skein.runs WHERE id IN (?) ORDER BY since DESC, state DESC",
 			ids,
 		);
 		const found = new Map<string, string>();

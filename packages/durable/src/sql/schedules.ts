@@ -1,8 +1,8 @@
 /** A schedule is a sleeping row that makes a run at each of its times. The key of such a run names its time, so it is made once. */
 import { isDeepStrictEqual } from "node:util";
-import { errorMessage, SkeinError } from "@skein/kernel";
+import { errorMessage } from "@skein/kernel";
 import { nextTick } from "@skein/kernel/next-tick";
-import { type CronRule, type RunHead, runId } from "../run-records.js";
+import { type CronRule, type RunHead, runId, stillOpen } from "../run-records.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
 
 /** In milliseconds. A time that is further in the past counts as missed. */
@@ -11,12 +11,8 @@ const LATE = 60_000;
 type ScheduleHead = RunHead & { readonly cron: CronRule };
 
 /** Returns the id of the schedule. One that is stored again with the same rule keeps its next time. */
-export function saveSchedule(rows: RunRows, row: RunRow, head: ScheduleHead, args: Uint8Array): string | Error {
+export function saveSchedule(rows: RunRows, row: RunRow, head: ScheduleHead, args: Uint8Array): string {
 	const { cron, last, owed } = isOpen(row) ? headOf(row) : ({} as Partial<RunHead>);
-	if (isOpen(row) && cron === undefined) {
-		const message = `durable(): an open run of ${head.function} has the key ${JSON.stringify(head.key)}; give the schedule another key`;
-		return new SkeinError("SKEIN_FUNCTION_OPTIONS", message);
-	}
 	const isSame = isDeepStrictEqual(cron, head.cron);
 	const kept = { ...(last === undefined ? {} : { last }), ...(isSame && owed !== undefined ? { owed } : {}) };
 	row.args = args;
@@ -38,8 +34,8 @@ export async function tick(rows: RunRows, row: RunRow): Promise<void> {
 		return rows.sleep(row, { ...headOf(row), problem: errorMessage(error) }, now + LATE);
 	}
 	const isWanted = owed !== undefined || now - at < LATE || cron.missed === "run";
-	const before = cron.overlap === undefined || head.last === undefined ? undefined : await rows.find(head.last);
-	const isBlocked = before !== undefined && isOpen(before);
+	const before = await blockingRun(rows, head);
+	const isBlocked = before !== undefined;
 	if (isWanted && isBlocked && cron.overlap === "queue") {
 		rows.addWaiter(before, row.id);
 		return rows.sleep(row, { ...head, owed: at }, now + LATE);
@@ -50,7 +46,15 @@ export async function tick(rows: RunRows, row: RunRow): Promise<void> {
 
 /** Makes a run now, and leaves the schedule's next time as it is. */
 export async function trigger(rows: RunRows, row: RunRow): Promise<void> {
+	const before = await blockingRun(rows, headOf(row));
+	if (before !== undefined) throw stillOpen(before.id);
 	rows.sleep(row, { ...headOf(row), ...(await makeRun(rows, row, rows.now)) }, row.due);
+}
+
+/** The previous run, if it is open and the schedule allows no overlap. */
+async function blockingRun(rows: RunRows, { cron, last }: RunHead): Promise<RunRow | undefined> {
+	const before = cron?.overlap === undefined || last === undefined ? undefined : await rows.find(last);
+	return before !== undefined && isOpen(before) ? before : undefined;
 }
 
 /** Returns what the schedule must remember. */

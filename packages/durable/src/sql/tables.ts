@@ -12,7 +12,7 @@ export const STATE = {
 	cancelled: 6,
 	/** Has failed, and was then cancelled. */
 	dismissed: 7,
-	/** Is no run, but names the latest one of a debounced key in `waiters`. */
+	/** Is no run, but names the latest one of a key in `waiters`. */
 	pointer: 8,
 } as const;
 

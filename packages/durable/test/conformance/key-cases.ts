@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { runId } from "../../src/run-records.js";
 import { bytesOf, textOf, until } from "./fake-node.js";
-import { type Declare, FUNCTION, forever, HOUR, newRun } from "./store-under-test.js";
+import { type Declare, FUNCTION, forever, HOUR, newRun, UNKNOWN } from "./store-under-test.js";
 
 export function keyCases(it: Declare): void {
 	it("a key gives the first run while it waits, runs and sleeps, and after its end", async (world) => {
@@ -88,8 +88,30 @@ export function keyCases(it: Declare): void {
 		}
 		expect(await world.end(await world.add("after-failure", { reuse: "after-failure" }))).toBe("completed third");
 		await (await world.start(node, "after-end", { reuse: "after-end" })).complete("fourth");
-		expect(await world.end(runId("after-end", FUNCTION))).toBe("completed fourth");
+		expect(await world.end(await world.add("after-end"))).toBe("completed fourth");
 		expect(await world.ids("failed")).toEqual([]);
+	});
+
+	it("each run of a reused key keeps its id and its end, and only the latest can be retried", async (world) => {
+		const node = await world.node();
+		const next = () => world.start(node, "k", { reuse: "after-end" });
+		const completed = await next();
+		await completed.complete("ann");
+		const cancelled = await next();
+		const waiting = world.end(cancelled.id);
+		await world.store.cancel(cancelled.id);
+		await cancelled.lose();
+		const failed = await next();
+		await failed.fail("broken");
+		// The latest run decides, although an earlier one has completed.
+		const latest = await world.start(node, "k", { reuse: "after-failure" });
+		const ends = [await world.end(completed.id), await waiting, await world.end(failed.id)];
+		expect(ends).toEqual(["completed ann", "cancelled", "failed broken"]);
+		expect(await world.store.findByKey("k", [FUNCTION])).toEqual([latest.id]);
+		expect([await world.add("k"), latest.head.key]).toEqual([latest.id, "k"]);
+		expect(await world.add("k", { head: { function: "shop/new" }, aliases: [FUNCTION] })).toBe(latest.id);
+		await expect(world.store.retry(failed.id)).rejects.toMatchObject(UNKNOWN);
+		await world.expectIdle(node);
 	});
 
 	it("processes that reuse a key at once store one run", async (world) => {
@@ -97,8 +119,11 @@ export function keyCases(it: Declare): void {
 		let attempt = await world.start(node, "k");
 		for (let round = 0; round < 5; round += 1) {
 			await attempt.complete();
-			await Promise.all([world.store, other].map((store) => store.add(newRun("k", { reuse: "after-end" }))));
-			attempt = await world.expectNext(node, attempt.id);
+			const ids = await Promise.all(
+				[world.store, other].map((store) => store.add(newRun("k", { reuse: "after-end" }))),
+			);
+			attempt = await world.expectNext(node, ids[0]!);
+			expect(ids[1]).toBe(ids[0]);
 			expect(await attempt.step("charge")).toBeDefined();
 			await world.expectIdle(node);
 		}
@@ -116,23 +141,23 @@ export function keyCases(it: Declare): void {
 		expect(await second.open()).toEqual([]);
 		expect(second.token).toBeGreaterThan(first.token);
 		expect(second.head.errors).toBeUndefined();
-		await world.store.signal(id, { name: "paid", bytes: bytesOf("new"), key: "p" });
-		expect((await world.store.signals(id, 0, forever())).map(({ bytes }) => textOf(bytes))).toEqual(["new"]);
+		await world.store.signal(second.id, { name: "paid", bytes: bytesOf("new"), key: "p" });
+		expect((await world.store.signals(second.id, 0, forever())).map(({ bytes }) => textOf(bytes))).toEqual(["new"]);
 		await second.complete();
-		expect(await world.store.progress(id, 0, forever())).toBeUndefined();
+		expect(await world.store.progress(second.id, 0, forever())).toBeUndefined();
 	});
 
-	it("an attempt of the earlier run stores nothing in the run that has reused its key", async (world) => {
+	it("an attempt of the earlier run stores nothing once its key is reused", async (world) => {
 		const node = await world.node();
 		const old = await world.start(node, "k");
 		await old.open();
 		await world.store.cancel(old.id);
-		await world.add("k", { reuse: "after-end", delay: HOUR });
+		const next = await world.add("k", { reuse: "after-end", delay: HOUR });
 		expect(await old.step("charge")).toBeUndefined();
 		await old.complete("old");
-		expect(await world.status(old.id)).toBe("sleeping");
-		await world.store.retry(old.id);
-		expect(await (await world.expectNext(node, old.id)).open()).toEqual([]);
+		expect([await world.status(old.id), await world.status(next)]).toEqual(["cancelled", "sleeping"]);
+		await world.store.retry(next);
+		expect(await (await world.expectNext(node, next)).open()).toEqual([]);
 	});
 
 	it("a replay finds the same child, also after a retry, and a reused key makes new children", async (world) => {

@@ -209,6 +209,15 @@ export function scheduleCases(it: Declare): void {
 		expect(await world.store.find(id)).toMatchObject({ status: "sleeping", due });
 	});
 
+	it("retry does not trigger a schedule that allows no overlap while its previous run is open", async (world) => {
+		const node = await world.node();
+		const id = await world.add("report", { head: { cron: { ...yearly(2), overlap: "skip" } } });
+		await world.store.retry(id);
+		const run = await node.next();
+		await expect(world.store.retry(id)).rejects.toThrow(`its previous run ${run.id} has not ended`);
+		await world.expectIdle(node);
+	});
+
 	it("a cancelled schedule ends, and the next call with its key starts it again", async (world) => {
 		const id = await world.add("report", { head: { cron: yearly(2) } });
 		expect(await world.store.cancel(id)).toBe(true);

@@ -22,7 +22,7 @@ export function parseDuration(value: Duration, where: string): number {
 	if (typeof milliseconds === "number" && Number.isFinite(milliseconds) && milliseconds >= 0) return milliseconds;
 	throw new SkeinError(
 		"SKEIN_CONFIG_INVALID",
-		`${where}: ${JSON.stringify(value) ?? String(value)} is not a duration; ${advice(value)}`,
+		`${where}: ${typeof value === "number" ? value : (JSON.stringify(value) ?? String(value))} is not a duration; ${advice(value)}`,
 		{ details: { where, value } },
 	);
 }
