@@ -4,11 +4,13 @@
  *
  * K1  short arguments are stored when an attempt begins, so a run without a journal needs no further request.
  */
+import { realDate } from "@skein/kernel";
 import type { JournalEntry } from "../journal/stored-journal.js";
 import { readRecord, valueBytes, writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import type { RunQueue } from "./run-queue.js";
 import { NOTHING } from "./streams.js";
+import type { TakenRun } from "./taken-run.js";
 
 /** In bytes. */
 const SHORT = 1_024;
@@ -18,15 +20,18 @@ export interface Attempt {
 	/** 0 for the first one. */
 	readonly attempt: number;
 	readonly args: Uint8Array;
+	readonly turn?: Turn;
 }
 
-export interface KeptRun extends Omit<Attempt, "node"> {
+export interface KeptRun extends Omit<Attempt, "node" | "turn"> {
 	readonly journal: readonly JournalEntry[];
 }
 
 /** The record in `runs` for which an attempt has begun. Nodes of 0.3.0 do not store this. */
 export interface Turn {
 	readonly record: number;
+	/** How often that record had been given to a node. */
+	readonly delivery: number;
 	/** How many attempts have begun for that record, including this one. */
 	readonly times: number;
 }
@@ -43,10 +48,18 @@ export interface BegunHead extends Partial<Turn> {
 
 export const keptRun = {
 	/** The record that says that an attempt begins. */
-	begun: ({ node, attempt, args }: Attempt, turn?: Turn): Uint8Array =>
+	begun: ({ node, attempt, args, turn }: Attempt): Uint8Array =>
 		args.length > SHORT
 			? writeRecord({ node, attempt, ...turn }, NOTHING)
 			: writeRecord({ node, attempt, ...turn, holds: "arguments" }, args),
+
+	/** The fencing token of the latest attempt, or 0. Undefined if that attempt belongs to a later delivery of the same record. */
+	async lastToken(queue: RunQueue, { id, sequence, deliveries }: TakenRun): Promise<number | undefined> {
+		const begun = await queue.find("begun", id);
+		if (begun === undefined) return 0;
+		const { record, delivery = 0 } = readRecord<BegunHead>(begun.bytes).head;
+		return record === sequence && delivery > deliveries ? undefined : begun.sequence;
+	},
 
 	/** Whether another attempt has begun after the one with this fencing token, or the run was cancelled. */
 	async isReplaced(queue: RunQueue, id: string, token: number): Promise<boolean> {
@@ -60,10 +73,10 @@ export const keptRun = {
 	async keep(
 		queue: RunQueue,
 		id: string,
-		{ node, attempt, args }: Attempt,
+		{ node, attempt, args, turn }: Attempt,
 		journal: readonly JournalEntry[],
 	): Promise<void> {
-		const head: BegunHead = { node, attempt, holds: "journal" };
+		const head: BegunHead = { node, attempt, ...turn, holds: "journal" };
 		const body = valueBytes.ofResult([args, journal]);
 		const record = await largeValues.put(queue, "results", { head, body });
 		await queue.put("begun", id, writeRecord(record.head, record.body));
@@ -84,3 +97,20 @@ export const keptRun = {
 		return { attempt, args, journal };
 	},
 };
+
+/** How many of the earlier deliveries of a record were attempts. */
+export async function countLosses(
+	queue: RunQueue,
+	{ id, deliveries, sequence, queuedAt }: Pick<TakenRun, "id" | "deliveries" | "sequence" | "queuedAt">,
+): Promise<number> {
+	// A node claims a run in `waits` only to begin it.
+	if (queuedAt === undefined) return deliveries - 1;
+	const begun = await queue.find("begun", id);
+	// With such a short retention, the record of a lost attempt expires before the next delivery.
+	if (begun === undefined)
+		return queue.keep < 2 * queue.lease && realDate() - queuedAt > queue.keep ? deliveries - 1 : 0;
+	const { record, times = 0 } = readRecord<BegunHead>(begun.bytes).head;
+	if (record !== undefined) return record === sequence ? times : 0;
+	// A node of 0.3.0 has begun it.
+	return Date.parse(begun.since) >= queuedAt ? deliveries - 1 : 0;
+}

@@ -6,13 +6,14 @@
  * T3  its lease is renewed until it is released.
  * T4  an error counts only while the lease is valid. Otherwise the run belongs to another node.
  * T5  only attempts that have begun count as lost. A node may have refused the run, or never have received it.
+ * T6  a node that has lost the run takes no fencing token, however long it was paused.
  */
 import { errorMessage, realDate } from "@skein/kernel";
 import type { Parked } from "../journal/stored-journal.js";
 import { type RunHead, rankOf } from "../run-records.js";
 import type { ClaimedRun, Lane, RunConsumer } from "../run-store.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
-import { type Attempt, type BegunHead, keptRun } from "./kept-run.js";
+import { type Attempt, countLosses, keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
 import { findEnd, findIn } from "./locate-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
@@ -73,18 +74,22 @@ export class StreamRun implements ClaimedRun {
 	}
 
 	async begin(): Promise<{ readonly token: number; readonly args: Uint8Array } | undefined> {
-		const { use, node } = this.#options;
-		if (!this.#isFirst && (await this.#isOver())) return undefined;
+		const { use, lease } = this.#options;
 		const { head, body } = this.#record;
+		let last = this.#isFirst ? 0 : await this.#lastToken();
+		if (last === undefined) return undefined;
 		const args =
 			head.value === undefined ? body : await use((queue) => largeValues.get(queue, "arguments", this.#record));
-		const attempt = { node: node.name, attempt: this.head.attempts ?? this.head.failures ?? 0, args };
-		const record = this.#begunRecord(attempt);
-		let token = this.#isFirst ? await use((queue) => queue.put("begun", this.id, record, { sequence: 0 })) : undefined;
-		if (this.#isFirst && token === undefined && (await this.#isOver())) return undefined;
-		token ??= (await use((queue) => queue.put("begun", this.id, record)))!;
-		this.#begun = { ...attempt, token };
-		return { token, args };
+		const attempt = this.#attempt(args);
+		for (; last !== undefined && lease.stands; last = await this.#lastToken()) {
+			const token = await use((queue) => queue.put("begun", this.id, keptRun.begun(attempt), { sequence: last }));
+			if (token === undefined) continue;
+			// After a pause of more than `durable.keep`, the record of a later attempt has expired.
+			if (!lease.stands && (await this.#isOver())) return undefined;
+			this.#begun = { ...attempt, token };
+			return { token, args };
+		}
+		return undefined;
 	}
 
 	async report(bytes: Uint8Array): Promise<void> {
@@ -157,17 +162,11 @@ export class StreamRun implements ClaimedRun {
 	}
 
 	async release(): Promise<void> {
-		const { use, node, lease, released } = this.#options;
+		const { use, lease, released } = this.#options;
 		try {
 			if (this.#isSettled || !lease.stands || !(await this.#isLatest())) return;
-			if (this.#begun === undefined) {
-				const record = this.#begunRecord({
-					node: node.name,
-					attempt: this.head.attempts ?? 0,
-					args: this.#record.body,
-				});
-				await use((queue) => queue.put("begun", this.id, record));
-			}
+			if (this.#begun === undefined)
+				await use((queue) => queue.put("begun", this.id, keptRun.begun(this.#attempt(this.#record.body))));
 			this.#taken.giveBack();
 		} finally {
 			lease.release();
@@ -181,8 +180,20 @@ export class StreamRun implements ClaimedRun {
 		return hasOwnKey === true && this.#taken.deliveries === 1 && (attempts ?? woke ?? value ?? claim) === undefined;
 	}
 
-	#begunRecord(attempt: Attempt): Uint8Array {
-		return keptRun.begun(attempt, { record: this.#taken.sequence, times: this.#losses + 1 });
+	#attempt(args: Uint8Array): Attempt {
+		const { sequence: record, deliveries: delivery } = this.#taken;
+		const turn = { record, delivery, times: this.#losses + 1 };
+		return { node: this.#options.node.name, attempt: this.head.attempts ?? this.head.failures ?? 0, args, turn };
+	}
+
+	/** The token of the attempt before, or 0. Undefined if the run is over, or has begun on a node that got it later. */
+	async #lastToken(): Promise<number | undefined> {
+		const [last, isOver] = await Promise.all([
+			this.#options.use((queue) => keptRun.lastToken(queue, this.#taken)),
+			this.#isOver(),
+		]);
+		this.#isSettled ||= last === undefined;
+		return isOver ? undefined : last;
 	}
 
 	#done(): void {
@@ -244,18 +255,4 @@ export class StreamRun implements ClaimedRun {
 		if (isOver) this.#done();
 		return isOver;
 	}
-}
-
-/** How many of the earlier deliveries of a record were attempts (T5). */
-async function countLosses(queue: RunQueue, { id, deliveries, sequence, queuedAt }: TakenRun): Promise<number> {
-	// A node claims a run in `waits` only to begin it.
-	if (queuedAt === undefined) return deliveries - 1;
-	const begun = await queue.find("begun", id);
-	// With such a short retention, the record of a lost attempt expires before the next delivery.
-	if (begun === undefined)
-		return queue.keep < 2 * queue.lease && realDate() - queuedAt > queue.keep ? deliveries - 1 : 0;
-	const { record, times = 0 } = readRecord<BegunHead>(begun.bytes).head;
-	if (record !== undefined) return record === sequence ? times : 0;
-	// A node of 0.3.0 has begun it.
-	return Date.parse(begun.since) >= queuedAt ? deliveries - 1 : 0;
 }

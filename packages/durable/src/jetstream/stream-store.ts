@@ -156,10 +156,13 @@ export class StreamStore implements RunStore {
 
 	async addEntry(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined> {
 		const { queue } = this;
+		const asked = queue.clock.now();
 		if (await keptRun.isReplaced(queue, id, entry.token)) return undefined;
 		const number = await storedJournal.add(queue, id, entry, last);
 		if (number !== undefined && entry.signal !== undefined) await runSignals.take(queue, id, entry.signal);
-		return number;
+		// During a pause, another attempt may have completed the run. Its journal is then empty again, and takes a first entry.
+		const wasPaused = last === 0 && queue.clock.now() - asked > queue.lease / 3;
+		return wasPaused && (await keptRun.isReplaced(queue, id, entry.token)) ? undefined : number;
 	}
 
 	claim(connection: StoreAccess, node: RunConsumer): Claims {

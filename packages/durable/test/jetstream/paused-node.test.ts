@@ -1,0 +1,79 @@
+// Tests that a node that was paused does no harm to a run that another node has taken over (T6).
+import { createVirtualClock } from "@skein/testkit";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { RunQueue } from "../../src/jetstream/run-queue.js";
+import type { StreamName } from "../../src/jetstream/streams.js";
+import type { ClaimedRun } from "../../src/run-store.js";
+import { type Begun, HOUR, NOTHING, type OpenNats, openNats, type TestNode } from "./open-nats.js";
+
+const STEP = { group: "step", name: "charge", bytes: NOTHING } as const;
+
+/** Holds back the next write to a stream until `meanwhile` has resolved. */
+function pauseBefore(stream: StreamName, meanwhile: () => Promise<unknown>): void {
+	const { put } = RunQueue.prototype;
+	const spy = vi.spyOn(RunQueue.prototype, "put").mockImplementation(async function (this: RunQueue, ...args) {
+		if (args[0] === stream) {
+			spy.mockRestore();
+			await meanwhile();
+		}
+		return put.apply(this, args);
+	});
+	onTestFinished(() => spy.mockRestore());
+}
+
+function receive(node: TestNode): Promise<ClaimedRun> {
+	node.allow(1);
+	return vi.waitUntil(() => node.runs.shift(), { timeout: 20_000, interval: 5 });
+}
+
+/** Ends the lease of the first run in the queue, and begins that run on a new node. */
+async function takeOver({ queue, startNode }: OpenNats): Promise<Begun> {
+	queue.connection.publish("$JS.ACK.skein-runs.nodes.1.1.1.0.0", "-NAK");
+	return (await startNode()).begin();
+}
+
+async function completeElsewhere(nats: OpenNats): Promise<void> {
+	const { run, token } = await takeOver(nats);
+	await nats.store.addEntry(run.id, { ...STEP, token }, 0);
+	await run.complete(NOTHING, true);
+	await run.release();
+}
+
+it("a run that completes while a node is about to begin it does not begin again", async (context) => {
+	const nats = await openNats(context);
+	const id = await nats.add("order");
+	const run = await receive(await nats.startNode());
+	pauseBefore("begun", () => completeElsewhere(nats));
+	expect(await run.begin()).toBeUndefined();
+	await run.release();
+	expect((await nats.store.history(id))?.journal).toMatchObject([{ name: "charge" }]);
+});
+
+it("a delivery that a node reads late does not replace the attempt of a later one", async (context) => {
+	const nats = await openNats(context);
+	const id = await nats.add("order", { hasOwnKey: true });
+	const late = await receive(await nats.startNode());
+	const { run } = await takeOver(nats);
+	expect(await late.begin()).toBeUndefined();
+	await late.release();
+	await run.complete(NOTHING, false);
+	expect((await nats.store.find(id))?.status).toBe("completed");
+});
+
+it("a run does not begin after its lease has lapsed, because a node of 0.3.0 may have it", async (context) => {
+	const { add, startNode } = await openNats(context);
+	const clock = createVirtualClock();
+	await add("order");
+	const run = await receive(await startNode({ clock }));
+	clock.stall(HOUR + 1);
+	expect(await run.begin()).toBeUndefined();
+});
+
+it("a first entry is refused if the run has completed while it was on its way", async (context) => {
+	const clock = createVirtualClock();
+	const nats = await openNats(context, { clock });
+	const id = await nats.add("order");
+	const { token } = await (await nats.startNode()).begin();
+	pauseBefore("steps", () => completeElsewhere(nats).then(() => clock.stall(HOUR)));
+	expect(await nats.store.addEntry(id, { ...STEP, token }, 0)).toBeUndefined();
+});
