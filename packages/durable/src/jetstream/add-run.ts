@@ -6,6 +6,7 @@ import { writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locatedIn, locateRun } from "./locate-run.js";
 import { runControl } from "./run-control.js";
+import { runLinks } from "./run-links.js";
 import { type Notes, noteId, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import { runRemains } from "./run-remains.js";
@@ -42,10 +43,20 @@ async function addChild(queue: RunQueue, run: NewRun, parentId: string): Promise
 	const key = numberedKey(run.head.key, parent?.generation ?? 0);
 	const child =
 		parent?.generation === undefined ? run : { ...run, id: runId(key, run.head.function), head: { ...run.head, key } };
-	if ((await locateRun(queue, child.id, 1)) !== undefined) return child.id;
+	const isOwn = run.delay === 0;
+	const [there] = await Promise.all([
+		locateRun(queue, child.id, 1),
+		isOwn && runLinks.add(queue, parentId, { child: child.id }),
+	]);
 	// The parent has made this call before it heard that it was cancelled.
-	if (run.delay === 0 && parent?.status === "cancelled") await runControl.end(queue, child.id, child.head);
-	else await store(queue, child);
+	if (there === undefined && isOwn && parent?.status === "cancelled") {
+		await runControl.end(queue, child.id, child.head);
+		return child.id;
+	}
+	if (there === undefined) await store(queue, child);
+	// A cancel stores the end first. So it finds the link and the child, or the end is found here.
+	if (isOwn && (await findIn(queue, "ends", parentId))?.head.status === "cancelled")
+		await runControl.cancel(queue, child.id);
 	return child.id;
 }
 
@@ -121,7 +132,7 @@ async function addKeyed(queue: RunQueue, run: NewRun): Promise<string> {
 		...streams.map((stream) => queue.find(stream, stream === "notes" ? noteId("end", id) : id)),
 	]);
 	const isReused = remains.journal.length > 0 || records.some((record) => record !== undefined);
-	if (isReused || remains.lastSignal !== undefined) {
+	if (isReused || (remains.lastSignal ?? remains.lastLink) !== undefined) {
 		const there = await locateRun(queue, id, 3);
 		if (there !== undefined && holdsKey(there, run)) return id;
 		// The run has ended since its records were read, so there may be more of them.

@@ -12,7 +12,7 @@ import { runSignals } from "./run-messages.js";
 import { type Notes, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import { runRemains } from "./run-remains.js";
-import { type Listed, STREAMS } from "./streams.js";
+import { type Listed, STREAMS, type StreamName } from "./streams.js";
 import type { UseQueue } from "./taken-run.js";
 
 /** In milliseconds: how often missed wakes are repaired, and how often remains are removed. */
@@ -92,7 +92,7 @@ export async function repairWakes(queue: RunQueue, signal: AbortSignal): Promise
 }
 
 export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promise<void> {
-	for (const stream of ["steps", "signals"] as const)
+	for (const stream of ["steps", "signals", "links"] as const)
 		for (const id of await idsIn(queue, stream, signal)) {
 			if (await canGoOn(queue, id)) continue;
 			const remains = await runRemains.read(queue, id);
@@ -113,11 +113,7 @@ export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promi
 }
 
 /** The ids that have records in a stream. The list ends early when `signal` fires. */
-async function idsIn(
-	queue: RunQueue,
-	stream: "notes" | "signals" | "steps",
-	signal: AbortSignal,
-): Promise<Iterable<string>> {
+async function idsIn(queue: RunQueue, stream: StreamName, signal: AbortSignal): Promise<Iterable<string>> {
 	const { state } = await queue.manager.streams.info(STREAMS[stream], { subjects_filter: `skein.${stream}.*` });
 	return (function* (): Generator<string> {
 		for (const subject of Object.keys(state.subjects ?? {})) if (!signal.aborted) yield subject.split(".").at(-1)!;

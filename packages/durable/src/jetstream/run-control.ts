@@ -8,7 +8,7 @@ import { findIn, isOpen, type Located, locateRun } from "./locate-run.js";
 import { runEnds } from "./run-ends.js";
 import { runSignals } from "./run-messages.js";
 import type { RunQueue } from "./run-queue.js";
-import { callsOf, runRemains } from "./run-remains.js";
+import { ownChildren, runRemains } from "./run-remains.js";
 import { runSchedule } from "./run-schedule.js";
 import { storedJournal } from "./stream-journal.js";
 import { NOTHING } from "./streams.js";
@@ -81,8 +81,8 @@ async function cancel(queue: RunQueue, run: Located): Promise<boolean> {
 		await queue.remove(record.stream, record);
 		await largeValues.remove(queue, record.head);
 	}
-	for (const { run: child, isOwn } of callsOf(remains)) {
-		const found = isOwn ? await locateRun(queue, child) : undefined;
+	for (const child of await ownChildren(queue, remains)) {
+		const found = await locateRun(queue, child);
 		if (found !== undefined && found.head.status !== "completed") await cancel(queue, found);
 	}
 	await runRemains.remove(queue, remains);

@@ -92,7 +92,7 @@ export class RunQueue {
 
 	/**
 	 * Replaces the record with this id and returns the new number, or undefined if the present record is not the one that
-	 * `sequence` names. In `steps` and `signals`, the earlier records stay.
+	 * `sequence` names. In `steps`, `signals` and `links`, the earlier records stay.
 	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
 	 */
 	put(stream: StreamName, id: string, bytes: Uint8Array, options: PutOptions = {}): Promise<number | undefined> {

@@ -5,6 +5,7 @@
 import type { MadeCall } from "../run-records.js";
 import { valueBytes } from "../stored-record.js";
 import { runEnds } from "./run-ends.js";
+import { runLinks } from "./run-links.js";
 import { noteId } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import { type BareEntry, storedJournal } from "./stream-journal.js";
@@ -14,22 +15,28 @@ export interface Remains {
 	readonly id: string;
 	readonly journal: readonly BareEntry[];
 	readonly lastSignal: Stored | undefined;
+	readonly lastLink: Stored | undefined;
 }
 
 export const runRemains = {
 	async read(queue: RunQueue, id: string): Promise<Remains> {
-		const [journal, lastSignal] = await Promise.all([storedJournal.listBare(queue, id), queue.find("signals", id)]);
-		return { id, journal, lastSignal };
+		const [journal, lastSignal, lastLink] = await Promise.all([
+			storedJournal.listBare(queue, id),
+			queue.find("signals", id),
+			queue.find("links", id),
+		]);
+		return { id, journal, lastSignal, lastLink };
 	},
 
 	async remove(queue: RunQueue, remains: Remains): Promise<void> {
-		const { id, journal, lastSignal } = remains;
+		const { id, journal, lastSignal, lastLink } = remains;
 		await inBatches(callsOf(remains), ({ run }) => runEnds.removeCopy(queue, run, id));
 		const values = journal.flatMap(({ entryValue }) => entryValue ?? []);
 		const last = journal.at(-1);
 		await Promise.all([
 			last && queue.clear("steps", id, { sequence: last.number }),
 			lastSignal && queue.clear("signals", id, lastSignal),
+			lastLink && queue.clear("links", id, lastLink),
 		]);
 		if (values.length === 0) return;
 		for (const value of values) await queue.removeValue("arguments", value);
@@ -38,7 +45,14 @@ export const runRemains = {
 	},
 };
 
-export const callsOf = ({ journal }: Remains): readonly MadeCall[] =>
+/** The journal has the children that a node of 0.3.0 has started, and the links have those that the journal lacks so far. */
+export async function ownChildren(queue: RunQueue, remains: Remains): Promise<ReadonlySet<string>> {
+	const links = remains.lastLink === undefined ? [] : await runLinks.list(queue, remains.id);
+	const called = callsOf(remains).flatMap(({ run, isOwn }) => (isOwn ? [run] : []));
+	return new Set([...called, ...links.flatMap(({ child }) => child ?? [])]);
+}
+
+const callsOf = ({ journal }: Remains): readonly MadeCall[] =>
 	journal.flatMap(({ group, failed, bytes }) =>
 		group === "call" && failed !== true ? [valueBytes.toValue(bytes) as MadeCall] : [],
 	);

@@ -4,7 +4,7 @@ import type { EndHead, Rank, RunHead } from "../run-records.js";
 /**
  * `runs` wait for a node or are running, `waits` sleep, `ends` have ended, and `failed` ones are retained for people to inspect.
  * `begun` has the last attempt of each run, `steps` its journal, `signals` its signals, and `progress` its last report. `limits` has
- * what runs with a limit have started, and `notes` is described in `run-notes.ts`.
+ * what runs with a limit have started, and `notes` and `links` are described in `run-notes.ts` and `run-links.ts`.
  */
 export const STREAMS = {
 	runs: "skein-runs",
@@ -17,6 +17,7 @@ export const STREAMS = {
 	limits: "skein-limits",
 	signals: "skein-signals",
 	notes: "skein-notes",
+	links: "skein-links",
 } as const;
 export type StreamName = keyof typeof STREAMS;
 

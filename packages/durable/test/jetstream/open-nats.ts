@@ -2,10 +2,11 @@
 import { connect } from "@nats-io/transport-node";
 import { type Clock, realClock, realRandom } from "@skein/kernel";
 import { startNatsServer } from "@skein/testkit";
-import { expect, type TestContext, vi } from "vitest";
+import { expect, onTestFinished, type TestContext, vi } from "vitest";
 import { openJetStream } from "../../src/jetstream/open-jetstream.js";
-import type { RunQueue } from "../../src/jetstream/run-queue.js";
+import { RunQueue } from "../../src/jetstream/run-queue.js";
 import type { StreamStore } from "../../src/jetstream/stream-store.js";
+import type { StreamName } from "../../src/jetstream/streams.js";
 import { type RunHead, runId } from "../../src/run-records.js";
 import type { ClaimedRun, NewRun, RunConsumer, RunStore } from "../../src/run-store.js";
 import { StoreConnection } from "../../src/store-connection.js";
@@ -35,6 +36,19 @@ export interface OpenNats {
 	/** Stores a run of the function `f`. */
 	add(key: string, head?: Partial<RunHead>, more?: Partial<NewRun>): Promise<string>;
 	startNode(options?: Partial<RunConsumer> & { readonly clock?: Clock }): Promise<TestNode>;
+}
+
+/** Holds back the next write to a stream until `meanwhile` has resolved. */
+export function pauseBefore(stream: StreamName, meanwhile: () => Promise<unknown>): void {
+	const { put } = RunQueue.prototype;
+	const spy = vi.spyOn(RunQueue.prototype, "put").mockImplementation(async function (this: RunQueue, ...args) {
+		if (args[0] === stream) {
+			spy.mockRestore();
+			await meanwhile();
+		}
+		return put.apply(this, args);
+	});
+	onTestFinished(() => spy.mockRestore());
 }
 
 export async function startNats(context: TestContext): Promise<string> {

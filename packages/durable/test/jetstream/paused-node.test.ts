@@ -1,25 +1,10 @@
 // Tests that a node that was paused does no harm to a run that another node has taken over (T6).
 import { createVirtualClock } from "@skein/testkit";
-import { expect, it, onTestFinished, vi } from "vitest";
-import { RunQueue } from "../../src/jetstream/run-queue.js";
-import type { StreamName } from "../../src/jetstream/streams.js";
+import { expect, it, vi } from "vitest";
 import type { ClaimedRun } from "../../src/run-store.js";
-import { type Begun, HOUR, NOTHING, type OpenNats, openNats, type TestNode } from "./open-nats.js";
+import { type Begun, HOUR, NOTHING, type OpenNats, openNats, pauseBefore, type TestNode } from "./open-nats.js";
 
 const STEP = { group: "step", name: "charge", bytes: NOTHING } as const;
-
-/** Holds back the next write to a stream until `meanwhile` has resolved. */
-function pauseBefore(stream: StreamName, meanwhile: () => Promise<unknown>): void {
-	const { put } = RunQueue.prototype;
-	const spy = vi.spyOn(RunQueue.prototype, "put").mockImplementation(async function (this: RunQueue, ...args) {
-		if (args[0] === stream) {
-			spy.mockRestore();
-			await meanwhile();
-		}
-		return put.apply(this, args);
-	});
-	onTestFinished(() => spy.mockRestore());
-}
 
 function receive(node: TestNode): Promise<ClaimedRun> {
 	node.allow(1);

@@ -5,7 +5,19 @@ import { runId } from "../../src/run-records.js";
 import { readRecord, writeRecord } from "../../src/stored-record.js";
 
 it("streams, their consumer and the ids of runs are called as in every release", () => {
-	const names = ["runs", "waits", "ends", "failed", "begun", "steps", "progress", "limits", "signals", "notes"];
+	const names = [
+		"runs",
+		"waits",
+		"ends",
+		"failed",
+		"begun",
+		"steps",
+		"progress",
+		"limits",
+		"signals",
+		"notes",
+		"links",
+	];
 	expect(STREAMS).toEqual(Object.fromEntries(names.map((name) => [name, `skein-${name}`])));
 	expect(CONSUMER).toBe("nodes");
 	expect(runId("1001")).toBe("fe675fe7aaee830b6fed09b64e034f84dcbdaeb429d9cccd4ebb90e15af8dd71");
