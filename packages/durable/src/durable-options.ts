@@ -59,7 +59,7 @@ export interface DurableOptions {
 	/**
 	 * Stores the run if and only if this transaction commits. It must be in the PostgreSQL database of `durable.store`.
 	 * Await `spawnFn` before the commit, and use the handle only after it. In a workflow, it is allowed only in a step.
-	 * It cannot be combined with `debounce`. Default: none.
+	 * It cannot be combined with `debounce`, and a schedule needs a `key`. Default: none.
 	 */
 	readonly transaction?: DurableTransaction;
 }
@@ -97,6 +97,8 @@ export function checkOptions(options: DurableOptions): CheckedOptions {
 		throw refusal("overlap", '"skip" or "queue"', overlap);
 	if (overlap !== undefined && cron === undefined) throw refusal("overlap", "omitted unless cron is set", overlap);
 	if (transaction !== undefined) checkTransaction(transaction);
+	if (transaction !== undefined && cron !== undefined && key === undefined)
+		throw refusal("key", "set for a schedule that is stored in a transaction", key);
 	const known = {
 		retries,
 		delay: timeOf(delay, "delay"),

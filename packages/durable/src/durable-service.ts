@@ -8,6 +8,7 @@ import { openStore } from "./open-store.js";
 import { QueueCounter } from "./queue-counter.js";
 import type { NewRun, Report, RunEnd, RunStore, Signal } from "./run-store.js";
 import { RunWorker } from "./run-worker.js";
+import { addSchedule } from "./schedule-keys.js";
 import type { StoreConnection } from "./store-connection.js";
 
 /** How many milliseconds a caller waits for the store. */
@@ -61,7 +62,7 @@ export class DurableService implements NodeService {
 
 	/** Returns the id of the run, which is that of an earlier one with its key. */
 	store(run: NewRun): Promise<string> {
-		return this.use((store) => store.add(run));
+		return this.use((store) => (run.head.cron === undefined ? store.add(run) : addSchedule(store, run)));
 	}
 
 	/** @param isKnown whether the run was stored here, so that nobody needs to look whether there is one */

@@ -2,7 +2,6 @@
  * `durable` makes calls that are stored before they run, so that they continue even if their caller or the node that
  * runs them ends.
  */
-import { createHash } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
 import {
@@ -20,6 +19,7 @@ import { type DurableRun, keyedRun, runOf } from "./durable-run.js";
 import { OwnWork } from "./journal/own-work.js";
 import { TaskJournal } from "./journal/task-journal.js";
 import { type MadeCall, makeKey, type RunHead, runId } from "./run-records.js";
+import { scheduleKey } from "./schedule-keys.js";
 import { valueBytes } from "./stored-record.js";
 import { type DurableTransaction, storeInTransaction } from "./user-transaction.js";
 
@@ -108,7 +108,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		bytes: Uint8Array,
 		parent?: Parent,
 	): Parameters<typeof durableCalls.store> {
-		const key = String(options.key ?? (cron === undefined ? (parent?.key ?? makeKey()) : nameOf(entry, bytes)));
+		const key = String(options.key ?? (cron === undefined ? (parent?.key ?? makeKey()) : scheduleKey(entry.id, bytes)));
 		const head: RunHead = {
 			function: entry.id,
 			...(entry.contract === "" ? {} : { contract: entry.contract }),
@@ -164,10 +164,6 @@ async function many<const L extends readonly AnyCall[]>(
 }
 durable.many = many;
 durable.list = list;
-
-/** When a program starts again, it creates its schedules again. With this name they are the same ones. */
-const nameOf = ({ id }: RegisteredFunction, args: Uint8Array): string =>
-	`${id} ${createHash("sha256").update(args).digest("hex").slice(0, 8)}`;
 
 function requireIdempotent(entry: RegisteredFunction): RegisteredFunction {
 	if (entry.options.idempotent === true) return entry;

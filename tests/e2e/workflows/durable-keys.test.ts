@@ -153,6 +153,17 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 					expect(await (await again.spawnFn(echoAsChild, text, child)).result()).toBe(text);
 			}));
 
+		it("two schedules without a key stay apart although the hashes of their arguments begin alike", () =>
+			runtime.run(async () => {
+				const create = (user: string) => durable({ cron: "0 0 1 1 *" }).spawnFn(echo, user);
+				const [one, other] = await Promise.all([create("user-59713"), create("user-79840")]);
+				const keys = (await arrayOf(durable.list({ fn: echo, status: "sleeping" }))).map(({ key }) => key).sort();
+				expect(keys).toEqual([expect.any(String), expect.stringMatching(`^${keys[0]}.{56}$`)]);
+				expect(await one.cancel()).toBe(true);
+				expect((await create("user-79840")).id).toBe(other.id);
+				expect(await other.cancel()).toBe(true);
+			}));
+
 		it("debounced calls become one run with the last arguments, and a later call leaves its result alone", () =>
 			runtime.run(async () => {
 				const call = (text: string, debounce: "1h" | "1ms") => durable({ key: "typed", debounce }).spawnFn(echo, text);
