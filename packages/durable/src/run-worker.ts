@@ -121,8 +121,10 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	/** Warns once, although several runs may be affected and each is tried again. */
 	warn(error: unknown): void {
 		const message = `workflows: ${errorMessage(error)}`;
-		if (message === this.#warned) return;
-		this.#warned = message;
+		// A full disk names another file each time.
+		const kind = isSkeinError(error, "SKEIN_DURABLE_FULL") ? error.code : message;
+		if (kind === this.#warned) return;
+		this.#warned = kind;
 		process.emitWarning(message, { type: "SkeinWarning" });
 	}
 

@@ -4,11 +4,13 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startNatsServer } from "@skein/testkit";
+import { startNatsServer, startPostgres } from "@skein/testkit";
+import pg from "pg";
 import { createRuntime } from "skein";
 import { durable } from "skein/durable";
 import { expect, it } from "vitest";
 import { doubleText } from "../fixtures/invoices.js";
+import { echoAsChild } from "../fixtures/keyed-runs.js";
 
 const MEGABYTE = 1_000_000;
 
@@ -59,4 +61,24 @@ it("no stored call is lost when the server's disk is full, and calls go on when 
 	});
 	await runtime.shutdown();
 	await server.stop();
+});
+
+it("a workflow waits for the space that its child needs", async (context) => {
+	const server = await startPostgres();
+	if (server.missing !== undefined) return context.skip(server.missing);
+	context.onTestFinished(() => server.stop());
+	await using runtime = await createRuntime({ pool: { threads: 1 }, durable: { store: server.uri } });
+	const parent = await runtime.run(() => durable({ delay: "1h" }).spawnFn(echoAsChild, "text"));
+	const client = new pg.Client(server.uri);
+	await client.connect();
+	// A sequence also counts in transactions that fail.
+	await client.query(`CREATE SEQUENCE public.tries;
+		CREATE FUNCTION no_space() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+			IF nextval('public.tries') <= 2 THEN RAISE disk_full; END IF;
+			RETURN NEW;
+		END $$;
+		CREATE TRIGGER no_space BEFORE INSERT ON skein.runs FOR EACH ROW EXECUTE FUNCTION no_space()`);
+	await client.end();
+	await runtime.run(() => parent.retry!());
+	expect(await runtime.run(() => parent.result())).toBe("text");
 });

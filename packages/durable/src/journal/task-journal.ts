@@ -11,6 +11,7 @@ import { OwnWork } from "./own-work.js";
 import { RunJournal } from "./run-journal.js";
 import { stepWatch } from "./step-watch.js";
 import { linkStep, type NewEntry, type Parked } from "./stored-journal.js";
+import { whenAvailable } from "./when-available.js";
 
 /** Timers cannot wait for more than 24 days. */
 const MAX_TIMER_MS = 24 * 3_600_000;
@@ -158,7 +159,7 @@ export class TaskJournal {
 	 */
 	async call(store: (position: number | string) => Promise<MadeCall>, prefix?: string): Promise<MadeCall> {
 		const position = prefix === undefined ? this.#next("call") : prefix + this.#next(prefix);
-		const body = (): Promise<MadeCall> => store(position);
+		const body = (): Promise<MadeCall> => whenAvailable(this.#task, () => store(position));
 		return (await this.#journal.ask(
 			"call",
 			position,
@@ -170,7 +171,7 @@ export class TaskJournal {
 		const { around } = stepWatch;
 		const inStep = (): unknown => stepCode.run({ journal: this, name }, body);
 		await this.#journal.work("step", name, around === undefined ? inStep : () => around(name, inStep, retries));
-		stepWatch.stored?.(name);
+		if (!this.#task.isOver) stepWatch.stored?.(name);
 	}
 
 	async #awaitRun(run: string, name: string): Promise<void> {
