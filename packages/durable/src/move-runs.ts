@@ -40,7 +40,7 @@ export interface MoveReport {
 /** By the values of `STATE`. */
 const STATUSES = ["waiting", "waiting", "running", "sleeping", "completed", "failed", "cancelled", "failed"];
 const RUNNING = "it is still running";
-const CONFLICT = "the target has another run with its key, or it has changed in both stores";
+const CONFLICT = "the target has another run with its key, or another state of it; move into an empty store";
 
 /** @throws SKEIN_CONFIG_INVALID if the stores are the same, and the errors of the stores */
 export async function moveRuns(options: MoveOptions): Promise<MoveReport> {

@@ -4,7 +4,7 @@ import type { NewRun } from "../run-store.js";
 import { cancelRow } from "./control-writes.js";
 import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { saveSchedule } from "./schedules.js";
-import { STATE } from "./tables.js";
+import { ITEM, STATE } from "./tables.js";
 
 const NOTHING = new Uint8Array();
 
@@ -34,7 +34,24 @@ export async function addRuns(rows: RunRows, asked: readonly NewRun[], keep: num
 		else ids.push(run.isDebounced ? debounce(rows, run) : await addKeyed(rows, run, keep));
 	}
 	await rows.flush();
+	await linkToParents(rows, runs, ids);
 	return ids;
+}
+
+/** A parent's own children end with it, and the runs that it has got by their keys are retained for it. */
+async function linkToParents(rows: RunRows, runs: readonly NewRun[], ids: readonly (string | Error)[]): Promise<void> {
+	const links = runs.flatMap(({ head: { parent = "", hasOwnKey }, delay }, index) => {
+		const id = ids[index]!;
+		if (parent === "" || typeof id !== "string" || (hasOwnKey === true && delay > 0)) return [];
+		const [owner, kind, head] =
+			hasOwnKey === true ? [rows.get(parent), ITEM.child, id] : [rows.get(id), ITEM.caller, parent];
+		return owner === undefined ? [] : [{ seq: owner.seq, kind, head }];
+	});
+	if (links.length === 0) return;
+	// Tokens are unique, also after a move to another store.
+	const numbers = await rows.tx.nextTokens(links.length);
+	for (const [index, { seq, kind, head }] of links.entries())
+		rows.items.add(seq, kind, { number: numbers[index]!, head, bytes: NOTHING });
 }
 
 /** The runs that the pointers of the key name. */

@@ -1,7 +1,8 @@
 /** The part of an exchange that a node with threads does: it wakes what is due, frees the runs of lost nodes, and claims runs. */
-import type { Claim, Demand, Outcome } from "./exchange.js";
+import { ClaimList } from "./claim-list.js";
+import type { Demand, Outcome } from "./exchange.js";
 import { claimRanked, openQueues } from "./ranked-queues.js";
-import { headOf, ROW_COLUMNS, type RunRow, type RunRows } from "./run-rows.js";
+import { headOf, type RunRows } from "./run-rows.js";
 import { tick } from "./schedules.js";
 import { STATE } from "./tables.js";
 
@@ -11,6 +12,8 @@ const BATCH = 500;
 const LOCKED = 50;
 /** The same for what it may not take, such as runs whose function it lacks. */
 const BLOCKED = 1_000;
+
+const PLAIN = `state = ${STATE.waiting} ORDER BY due, seq LIMIT ?`;
 
 /** The earliest time of each kind, or null. */
 interface Outlook {
@@ -34,7 +37,7 @@ export async function claimRuns(
 	rows: RunRows,
 	owner: string,
 	demand: Demand,
-): Promise<Pick<Outcome, "claims" | "next" | "needed">> {
+): Promise<Pick<Outcome, "claims" | "next" | "needed" | "hasLapsedLease">> {
 	const { tx, now } = rows;
 	const look = async (): Promise<Outlook> => (await tx.all<Outlook>(OUTLOOK, owner))[0]!;
 	const isDue = (time: number | null): boolean => time !== null && time <= now;
@@ -47,11 +50,16 @@ export async function claimRuns(
 	const total = outlook.drained === "1" ? 0 : demand.total;
 	const most = Math.min(total, demand.ranked);
 	const lowest = outlook.waiting === null ? Number.MIN_SAFE_INTEGER : 0;
-	const ranked = { most, lowest, functions: demand.functions, start: (row: RunRow) => claims.startRanked(row) };
+	// If the lanes share their slots, neither may overtake the other.
+	const before = total < demand.plain + demand.ranked ? outlook.waiting : null;
+	const ranked = { most, lowest, before, functions: demand.functions, claims };
 	const hasChangedQueues = most > 0 && isDue(outlook.queue) && (await claimRanked(rows, ranked));
 	const hasRankedRoom = claims.all.length < most;
 	const plain = outlook.waiting === null ? 0 : Math.min(demand.plain, total - claims.all.length);
-	const isLocked = plain > 0 && (await claims.startPlain(plain)) === 0;
+	const waiting = plain > 0 ? await claims.read(PLAIN, plain) : [];
+	await claims.start(waiting);
+	const isLocked = plain > 0 && waiting.length === 0;
+	const hasLeftRanked = before !== null && waiting.length > 0 && claims.all.length < total;
 
 	const after = (time: number | null, ifDue: number): number =>
 		time === null ? Number.POSITIVE_INFINITY : time > now ? time - now : ifDue;
@@ -59,9 +67,9 @@ export async function claimRuns(
 		after(outlook.wake, woken > 0 ? 0 : LOCKED),
 		after(outlook.lease, freed > 0 ? 0 : BLOCKED),
 		hasRankedRoom
-			? after(outlook.queue, hasChangedQueues ? 0 : await untilNextQueue(rows, outlook))
+			? after(outlook.queue, hasChangedQueues || hasLeftRanked ? 0 : await untilNextQueue(rows, outlook))
 			: Number.POSITIVE_INFINITY,
-		isLocked ? LOCKED : Number.POSITIVE_INFINITY,
+		claims.isFull ? 0 : isLocked ? LOCKED : Number.POSITIVE_INFINITY,
 	);
 	const needed = outlook.needs
 		? await tx.all<{ needs: string }>("SELECT DISTINCT needs FROM skein.queues WHERE needs > ''")
@@ -69,6 +77,7 @@ export async function claimRuns(
 	return {
 		claims: claims.all,
 		next: Number.isFinite(next) ? next : undefined,
+		hasLapsedLease: isDue(outlook.lease),
 		needed: needed.map(({ needs }) => needs),
 	};
 }
@@ -116,41 +125,4 @@ async function freeLost(rows: RunRows, owner: string): Promise<number> {
 		...[rows.now, owner],
 	);
 	return lost.length;
-}
-
-class ClaimList {
-	readonly all: Claim[] = [];
-	readonly #rows: RunRows;
-	readonly #owner: string;
-
-	constructor(rows: RunRows, owner: string) {
-		this.#rows = rows;
-		this.#owner = owner;
-	}
-
-	async startRanked(row: RunRow): Promise<void> {
-		const { tx } = this.#rows;
-		const [stored] = await tx.all<{ args: Uint8Array }>("SELECT args FROM skein.runs WHERE seq = ?", row.seq);
-		const [token] = await tx.nextTokens(1);
-		this.#start(row, stored!.args, token!);
-	}
-
-	/** Returns how many it has claimed. */
-	async startPlain(most: number): Promise<number> {
-		const rows = this.#rows;
-		const found = await rows.tx.all<RunRow & { readonly stored: Uint8Array }>(
-			`SELECT ${ROW_COLUMNS}, args AS stored FROM skein.runs WHERE state = ${STATE.waiting} ORDER BY due, seq LIMIT ? FOR UPDATE SKIP LOCKED`,
-			most,
-		);
-		const tokens = found.length > 0 ? await rows.tx.nextTokens(found.length) : [];
-		for (const [index, row] of found.entries()) this.#start(rows.adopt(row), row.stored, tokens[index]!);
-		await rows.flush();
-		return found.length;
-	}
-
-	#start(row: RunRow, args: Uint8Array, token: number): void {
-		const [isRanked, isNew] = [row.state === STATE.ranked, row.token === 0];
-		this.#rows.start(row, this.#owner, token);
-		this.all.push({ id: row.id, token: row.token, isRanked, isNew, head: row.head, args });
-	}
 }

@@ -102,9 +102,11 @@ export async function resume(rows: RunRows, row: RunRow): Promise<void> {
 
 async function ownChildren(rows: RunRows, { seq }: RunRow): Promise<readonly RunRow[]> {
 	const calls = (await rows.items.journal(seq)).filter(({ group, failed }) => group === "call" && failed !== true);
-	const ids = calls
+	// Runs that came from streams have their children only in the journal.
+	const recorded = calls
 		.map(({ bytes }) => valueBytes.toValue(bytes) as MadeCall)
 		.flatMap(({ run, isOwn }) => (isOwn ? [run] : []));
+	const ids = [...new Set([...recorded, ...(await rows.items.links([seq], ITEM.child)).get(seq)!])];
 	await rows.load(ids);
 	return ids.flatMap((id) => rows.get(id) ?? []);
 }

@@ -74,6 +74,8 @@ export interface Outcome {
 	readonly next?: number | undefined;
 	/** The functions for which runs wait because some node lacks them. */
 	readonly needed: readonly string[];
+	/** Whether the lease of another node has ended, and its runs are not freed yet. */
+	readonly hasLapsedLease?: boolean;
 	/** Whether there is more to prune. */
 	readonly hasExpired: boolean;
 }

@@ -1,6 +1,6 @@
 /** Removes runs whose retention is over, with all that belongs to them, in batches that hold up no exchange for long. */
 import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
-import { STATE } from "./tables.js";
+import { ITEM, STATE } from "./tables.js";
 
 const BATCH = 500;
 /** Milliseconds. */
@@ -16,6 +16,11 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 		const condition = `state = ${state} AND due < ? ORDER BY due, seq LIMIT ? FOR UPDATE SKIP LOCKED`;
 		if (expired.length < BATCH) expired.push(...(await rows.select(condition, before, BATCH - expired.length)));
 	}
+	const callers = await rows.items.links(
+		expired.map(({ seq }) => seq),
+		ITEM.caller,
+	);
+	const holdersOf = (row: RunRow): readonly string[] => [...namedBy(row), ...callers.get(row.seq)!];
 	const holders = await rows.tx.all<Pick<RunRow, "id" | "state">>("SELECT id, state FROM skein.runs WHERE id IN (?)", [
 		...new Set(expired.flatMap(holdersOf)),
 	]);
@@ -46,7 +51,7 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 }
 
 /** The runs that may still ask for the result of this one. For a pointer, it is the run that it names. */
-function holdersOf(row: RunRow): readonly string[] {
+function namedBy(row: RunRow): readonly string[] {
 	const { parent } = headOf(row);
 	return parent === undefined ? waitersOf(row) : [parent, ...waitersOf(row)];
 }

@@ -3,7 +3,8 @@
  * queues that may start a run, so a full limit costs nothing, however many runs wait behind it.
  */
 import type { LimitRule } from "../run-records.js";
-import { headOf, limitKeyOf, type RunRow, type RunRows } from "./run-rows.js";
+import type { ClaimList } from "./claim-list.js";
+import { headOf, limitKeyOf, type RunRows } from "./run-rows.js";
 import { STATE } from "./tables.js";
 
 /** In milliseconds. The end of a run reopens its queue at once. This covers a limit that later runs have raised. */
@@ -19,8 +20,10 @@ export interface RankedDemand {
 	readonly most: number;
 	/** Runs with a lower priority stay. */
 	readonly lowest: number;
+	/** Runs without a priority stay if they have waited since a later time than this. */
+	readonly before: number | null;
 	readonly functions: readonly string[];
-	readonly start: (row: RunRow) => Promise<void>;
+	readonly claims: ClaimList;
 }
 
 /** Opens the queues that have got runs or free places in this transaction. Returns false if there are none. */
@@ -46,7 +49,8 @@ export async function openQueues(rows: RunRows): Promise<boolean> {
 }
 
 /** Starts runs, those with the highest priority first. Returns whether it has changed a queue. */
-export async function claimRanked(rows: RunRows, { most, lowest, functions, start }: RankedDemand): Promise<boolean> {
+export async function claimRanked(rows: RunRows, demand: RankedDemand): Promise<boolean> {
+	const { most, lowest, before, functions, claims } = demand;
 	const { tx, now } = rows;
 	await tx.lockQueues();
 	const queues = await tx.all<Queue>(
@@ -54,18 +58,18 @@ export async function claimRanked(rows: RunRows, { most, lowest, functions, star
 		...[now, ["", ...functions], lowest, most + 1],
 	);
 	let hasChanged = false;
-	for (let left = most; left > 0 && queues.length > 0; ) {
+	for (let left = most; left > 0 && queues.length > 0 && !claims.isFull; ) {
 		const queue = queues.shift()!;
-		const waiting = await rows.select(
-			`state = ${STATE.ranked} AND queue = ? AND priority >= ? ORDER BY priority DESC, due, seq LIMIT ? FOR UPDATE SKIP LOCKED`,
+		const first = await claims.read(
+			`state = ${STATE.ranked} AND queue = ? AND priority >= ? ORDER BY priority DESC, due, seq LIMIT ?`,
 			...[queue.name, queues[0]?.priority ?? lowest, left],
 		);
+		const waiting = before === null ? first : first.filter(({ priority, due }) => priority > 0 || due <= before);
 		const limit = waiting[0] && headOf(waiting[0]).limit;
 		const { count, due } =
 			limit === undefined ? { count: waiting.length, due: now } : await admit(rows, queue, limit, waiting.length);
-		for (const row of waiting.slice(0, count)) await start(row);
+		await claims.start(waiting.slice(0, count));
 		left -= count;
-		await rows.flush();
 		const priority = await saveQueue(rows, queue, due);
 		const isChanged = count > 0 || due > now || priority !== queue.priority;
 		hasChanged ||= isChanged;

@@ -6,7 +6,7 @@ import type { Queries } from "./database.js";
 import type { Answer, Request } from "./exchange.js";
 import { readItems, readJournal } from "./run-items.js";
 import { headOf, isOpen, type RunRow } from "./run-rows.js";
-import { ITEM, STATE } from "./tables.js";
+import { ITEM, ifSmall, STATE } from "./tables.js";
 import { TRANSFER_READS } from "./whole-runs.js";
 
 interface Reader extends Queries {
@@ -107,10 +107,15 @@ export const READS = {
 
 	/** Unknown runs are left out. */
 	async states(db: Reader, ids: readonly string[], withResults: boolean): Promise<readonly RunState[]> {
-		const rows = await db.all<Pick<RunRow, "id" | "state" | "token" | "head" | "result">>(
-			`SELECT id, state, token, head${withResults ? ", result" : ""} FROM skein.runs WHERE id IN (?)`,
-			ids.filter(isRunId),
-		);
+		type Row = Pick<RunRow, "id" | "state" | "token" | "head" | "result"> & { readonly size?: number | null };
+		const select = (more: string, some: readonly string[]): Promise<Row[]> =>
+			db.all<Row>(`SELECT id, state, token, head${more} FROM skein.runs WHERE id IN (?)`, some);
+		const small = withResults ? `, length(result) AS size, ${ifSmall("result")} AS result` : "";
+		const rows: Row[] = [];
+		for (const row of await select(small, ids.filter(isRunId))) {
+			if (row.result === null && row.size) rows.push(...(await select(", result", [row.id])));
+			else rows.push(row);
+		}
 		return rows.map((row) => {
 			const { id, state, result } = row;
 			if (isOpen(row)) return { id, token: state === STATE.running ? row.token : 0 };

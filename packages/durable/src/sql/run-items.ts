@@ -58,6 +58,17 @@ export class RunItems {
 		return (await this.#tx.all<Item>(sql, run, kind, from))[0];
 	}
 
+	/** The ids in the items of this kind, by the run that has them. */
+	async links(runs: readonly number[], kind: number): Promise<Map<number, string[]>> {
+		await this.flush();
+		const links = new Map(runs.map((run): [number, string[]] => [run, []]));
+		const sql = "SELECT run, head FROM skein.items WHERE run IN (?) AND kind = ?";
+		if (runs.length > 0)
+			for (const { run, head } of await this.#tx.all<{ run: number; head: string }>(sql, runs, kind))
+				links.get(run)!.push(head);
+		return links;
+	}
+
 	async remove(run: number, kind: number, items: readonly Pick<Item, "number">[]): Promise<void> {
 		if (items.length === 0) return;
 		const numbers = items.map(({ number }) => number);

@@ -11,6 +11,7 @@ import type { Claimer, SqlSession } from "./sql-session.js";
 /** Milliseconds. */
 const PRUNE_PERIOD = 60_000;
 const RETRY = 500;
+const MAX_GRACE = 1_000;
 /** How many runs of a lane one exchange claims. */
 const MAX_CLAIMS = 500;
 
@@ -37,6 +38,10 @@ export class SqlClaims implements Claims, Claimer {
 	#timerDue = Number.POSITIVE_INFINITY;
 	#pruneDue = Number.NEGATIVE_INFINITY;
 	#failedAt = Number.NEGATIVE_INFINITY;
+	/** When the exchange in flight was planned. The lease that it writes may start as early as that. */
+	#plannedAt = 0;
+	/** When this node may free the runs of another whose lease has ended. Infinite if there is none. */
+	#recoveryDue = Number.POSITIVE_INFINITY;
 	#isStopped = false;
 	#onIdle = (): void => undefined;
 
@@ -70,6 +75,7 @@ export class SqlClaims implements Claims, Claimer {
 		const { node, clock, lease } = this.#options;
 		const free = (lane?: Lane): number => (this.#isStopped ? 0 : node.free(lane));
 		const now = clock.now();
+		this.#plannedAt = now;
 		this.#newsInFlight = [];
 		const demand = {
 			plain: Math.min(MAX_CLAIMS, free("plain")),
@@ -77,12 +83,12 @@ export class SqlClaims implements Claims, Claimer {
 			total: free(),
 			functions: this.#needed.filter((id) => node.hasFunction(id)),
 			hasRuns: this.#runs.size > 0,
-			recovers: now - this.#failedAt > lease,
+			recovers: now >= this.#recoveryDue && now - this.#failedAt > lease,
 		};
 		return { demand, prunes: !this.#isStopped && now >= this.#pruneDue };
 	}
 
-	accept({ claims, needed, next, hasExpired }: Outcome, { demand, prunes }: Exchange): void {
+	accept({ claims, needed, next, hasExpired, hasLapsedLease }: Outcome, { demand, prunes }: Exchange): void {
 		const { node, clock, lease, keep = PRUNE_PERIOD } = this.#options;
 		const news = this.#endFlight();
 		const ranked = claims.filter(({ isRanked }) => isRanked).length;
@@ -95,8 +101,13 @@ export class SqlClaims implements Claims, Claimer {
 		const runs = claims.map((claim) => new SqlRun(claim, this.#options, this.#runs));
 		for (const run of runs) node.take(run);
 		for (const { changed } of news) this.#check(runs, changed);
-		const renewal = this.#runs.size > 0 ? lease / 3 : Number.POSITIVE_INFINITY;
-		this.#exchangeAfter(this.#isStopped ? renewal : Math.min(renewal, next ?? renewal, this.#pruneDue - clock.now()));
+		const now = clock.now();
+		// A lock or a paused pooler may have held up the other node, which now gets time to renew its lease.
+		const grace = Math.min(MAX_GRACE, lease / 10);
+		this.#recoveryDue = hasLapsedLease ? Math.min(this.#recoveryDue, now + grace) : Number.POSITIVE_INFINITY;
+		const renewal = this.#runs.size > 0 ? this.#plannedAt + lease / 3 - now : Number.POSITIVE_INFINITY;
+		const recovery = this.#recoveryDue > now ? this.#recoveryDue - now : renewal;
+		this.#exchangeAfter(this.#isStopped ? renewal : Math.min(renewal, recovery, next ?? renewal, this.#pruneDue - now));
 		this.poll();
 	}
 

@@ -16,8 +16,22 @@ export const STATE = {
 	pointer: 8,
 } as const;
 
-/** The values of `items.kind`. `moved` marks a run that was copied from another store. */
-export const ITEM = { entry: 0, signal: 1, signalKey: 2, report: 3, moved: 4 } as const;
+/** The values of `items.kind`. */
+export const ITEM = {
+	entry: 0,
+	signal: 1,
+	signalKey: 2,
+	report: 3,
+	/** Marks a run that was copied from another store. */
+	moved: 4,
+	/** Has the id of a run that is cancelled with this one. The journal names it only later. */
+	child: 5,
+	/** Has the id of a run that got this one by its key, and may still ask for the result. */
+	caller: 6,
+} as const;
+
+/** A column of bytes, or null if it has so many that hundreds of rows would take too long to send. */
+export const ifSmall = (column: string): string => `CASE WHEN length(${column}) <= 16384 THEN ${column} END`;
 
 export type ColumnType = "serial" | "integer" | "text" | "bytes";
 

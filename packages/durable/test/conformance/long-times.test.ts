@@ -1,38 +1,9 @@
-// What takes days or years: retention, pruning and the times of schedules. It runs the statements of the SQL store in simulated time.
-import { nextTurn } from "@skein/kernel";
-import { createSeededRandom, createVirtualClock } from "@skein/testkit";
+// What takes days or years: retention, pruning and the times of schedules.
 import { expect, it } from "vitest";
 import type { CronRule } from "../../src/run-records.js";
-import { RunMemory } from "../../src/sqlite/run-memory.js";
-import { StoreConnection } from "../../src/store-connection.js";
 import { type Attempt, bytesOf, type FakeNode, textOf, until } from "./fake-node.js";
-import { DAY, FUNCTION, forever, HOUR, MINUTE, StoreUnderTest } from "./store-under-test.js";
-
-const START = Date.parse("2030-01-01T00:30:00Z");
-
-/** Moves the time, and resolves when the node has done what was due. */
-type Pass = (milliseconds: number, node?: FakeNode) => Promise<void>;
-
-function simulate(test: (world: StoreUnderTest, pass: Pass) => Promise<void>, keep = 7 * DAY): Promise<void> {
-	const time = createVirtualClock();
-	// Time moves in jumps, in which no lease can be renewed.
-	const memory = new RunMemory({ now: () => START + time.now(), lease: 10_000 * DAY, keep });
-	const world = new StoreUnderTest(
-		(clock) => new StoreConnection({ clock, random: createSeededRandom(1), connect: () => memory.open(clock) }),
-		time,
-	);
-	const pass: Pass = async (milliseconds, node) => {
-		// An exchange that is in flight sets the node's next timer.
-		await node?.store.setDrained(false);
-		time.stall(milliseconds);
-		do {
-			time.stall(0);
-			await node?.store.setDrained(false);
-			await new Promise<void>((resolve) => nextTurn(resolve));
-		} while (time.next <= time.now());
-	};
-	return world.run(() => test(world, pass));
-}
+import { START, simulate } from "./simulate.js";
+import { DAY, FUNCTION, forever, HOUR, MINUTE } from "./store-under-test.js";
 
 it("an open run keeps its journal, signals, signal keys and report for years", () =>
 	simulate(async (world, pass) => {
@@ -106,6 +77,20 @@ it("pruning goes on until nothing is left, and a later run inherits nothing", ()
 		const again = await world.start(node, "k");
 		expect(again.token).toBeGreaterThan(last.token);
 		expect(again.head.generation).toBeGreaterThan(last.head.generation!);
+	}));
+
+it("a run that a parent has got by its key is retained for that parent, whoever has stored it", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		const parent = await world.start(node);
+		const debounced = { isDebounced: true, delay: MINUTE } as const;
+		const ids = [await world.add("keyed", { delay: MINUTE }), await world.call(parent, 0, "merged", debounced)];
+		expect([await world.call(parent, 1, "keyed"), await world.add("merged", debounced)]).toEqual(ids);
+		await parent.park({ signal: 0 });
+		await pass(MINUTE, node);
+		for (const child of await node.nextOnes(2)) await child.complete("kept");
+		for (let passes = 0; passes < 3; passes += 1) await pass(365 * DAY, node);
+		expect(await Promise.all(ids.map((id) => world.end(id)))).toEqual(["completed kept", "completed kept"]);
 	}));
 
 it.each(["sleeps", "has failed"])("the ends of children are retained while their parent %s, and then go", (state) =>

@@ -1,0 +1,60 @@
+// What one exchange of the SQL store claims and cancels.
+import { expect, it } from "vitest";
+import { simulate } from "./simulate.js";
+import { DAY } from "./store-under-test.js";
+
+it("a node whose lease has ended in a stall of the store gets a second to renew it", () =>
+	simulate(
+		async (world, pass) => {
+			const holder = await world.node();
+			const { id } = await world.start(holder, "long");
+			const other = await world.node();
+			holder.freeze();
+			await pass(13_000, other);
+			await holder.store.setDrained(false);
+			await pass(2_000, other);
+			expect(other.claimed).toEqual([]);
+			await pass(13_000, other);
+			await pass(1_000, other);
+			expect((await world.expectNext(other, id)).head.lost).toBe(1);
+		},
+		DAY,
+		10_000,
+	));
+
+it.each([0, 1])("large arguments are claimed a few at a time, with priority %i", (priority) =>
+	simulate(async (world, pass) => {
+		const args = new Uint8Array(1_500_000);
+		for (let runs = 0; runs < 7; runs += 1) await world.add(undefined, { args, head: { priority } });
+		const node = await world.node();
+		await node.store.setDrained(false);
+		expect(node.claimed).toHaveLength(3);
+		await pass(1, node);
+		for (const attempt of await node.nextOnes(7)) expect(attempt.args.length).toBe(args.length);
+	}),
+);
+
+it("runs with and without a limit start in their order if they share the slots", () =>
+	simulate(async (world, pass) => {
+		const limit = { key: "customer", concurrency: 9, per: 1_000 };
+		const keys = ["plain 1", "limited 1", "limited 2", "plain 2", "limited 3"];
+		for (const key of keys) {
+			await world.add(key, { head: key.startsWith("limited") ? { limit } : {} });
+			await pass(1);
+		}
+		const node = await world.node({ slots: 1, total: 1 });
+		for (const key of keys) {
+			const attempt = await node.next();
+			expect(attempt.head.key).toBe(key);
+			await attempt.complete();
+		}
+	}));
+
+it("a cancel reaches the children that the journal of their parent does not have yet", () =>
+	simulate(async (world) => {
+		const parent = await world.start(await world.node({ slots: 1 }));
+		const head = { parent: parent.id };
+		const children = [await world.add(undefined, { head }), await world.add(undefined, { head, delay: DAY })];
+		await world.store.cancel(parent.id);
+		expect(await Promise.all(children.map((id) => world.status(id)))).toEqual(["cancelled", "sleeping"]);
+	}));
