@@ -31,7 +31,7 @@ it("runs of each kind go from NATS to PostgreSQL and on to a folder, and finish 
 	expect(await shop.cli(["durable", "move", "--store", postgres.uri, "--to", "file:./moved"])).toMatchObject({
 		code: 1,
 		stdout: expect.stringContaining("11 of 12 runs"),
-		stderr: expect.stringContaining("it has changed in both stores"),
+		stderr: expect.stringContaining("move into an empty store"),
 	});
 	const refused = await shop.cli(["durable", "move", "--store", "file:./moved", "--to", nats.uri]);
 	expect(refused.stderr).toContain("runs can be moved from NATS, but not to it");
