@@ -121,8 +121,11 @@ export const durableCalls = {
 	/** Returns false if the run had ended before. */
 	signal: distributed(
 		{ id: "skein/durable/signal", ...origin },
-		(id: string, name: string, bytes: Uint8Array, key?: string): Promise<boolean> =>
-			use((store) => store.signal(checkedId(id), { name, bytes, key })),
+		(id: string, name: string, bytes: Uint8Array, key?: string): Promise<boolean> => {
+			// A store knows a repeated request by this object.
+			const signal = { name, bytes, key };
+			return use((store) => store.signal(checkedId(id), signal));
+		},
 	),
 	status: distributed(
 		{ id: "skein/durable/status", ...origin },

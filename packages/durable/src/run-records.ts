@@ -56,7 +56,7 @@ export interface RunHead {
 	readonly hasJournal?: true;
 	/** The run that has made this call. It may wait for the result. */
 	readonly parent?: string;
-	/** The call of the parent that has stored the run with `reuse` or `debounce`, so that a replay does not store another. */
+	/** The call that has stored the run with `reuse` or `debounce`, so that a replay or a repeated request does not store another. */
 	readonly call?: string;
 	/**
 	 * Tells apart the runs that have had the same key, and is part of the keys of their children. The store sets it. Absent if the key

@@ -5,6 +5,7 @@ import type { NewSignal } from "../run-store.js";
 import { writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locateRun } from "./locate-run.js";
+import { withRequestId } from "./request-ids.js";
 import { runEnds } from "./run-ends.js";
 import { runSignals } from "./run-messages.js";
 import type { RunQueue } from "./run-queue.js";
@@ -27,11 +28,14 @@ export const runControl = {
 		runEnds.add(queue, id, head, { status: "cancelled", bytes: NOTHING }),
 
 	/** @throws SKEIN_DURABLE_UNKNOWN */
-	async signal(queue: RunQueue, id: string, signal: NewSignal): Promise<boolean> {
-		const run = await requireRun(queue, id);
-		if (isOpen(run)) await runSignals.add(queue, run, signal);
-		return isOpen(run);
-	},
+	signal: (queue: RunQueue, id: string, signal: NewSignal): Promise<boolean> =>
+		withRequestId(signal, async (request) => {
+			const run = await requireRun(queue, id);
+			// The signal itself may have let the run end.
+			if (!isOpen(run)) return request.isRepeated && runSignals.wasAdded(queue, id, request.id);
+			await runSignals.add(queue, run, signal, request.id);
+			return true;
+		}),
 
 	/** @throws SKEIN_DURABLE_UNKNOWN unless the run has failed or sleeps */
 	async retry(queue: RunQueue, id: string): Promise<void> {

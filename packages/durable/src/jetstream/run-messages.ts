@@ -17,14 +17,19 @@ interface SignalHead {
 }
 
 export const runSignals = {
-	async add(queue: RunQueue, { id, head }: Located, { name, bytes, key }: NewSignal): Promise<void> {
+	async add(queue: RunQueue, { id, head }: Located, { name, bytes, key }: NewSignal, messageId: string): Promise<void> {
 		const keyNote = key === undefined ? undefined : runId(JSON.stringify([id, head.generation, name, key]));
-		if (keyNote === undefined) await queue.put("signals", id, writeRecord({ name }, bytes));
+		if (keyNote === undefined) await queue.put("signals", id, writeRecord({ name }, bytes), { messageId });
 		else if ((await runNotes.find(queue, "key", keyNote)) === undefined) {
-			const number = await queue.put("signals", id, writeRecord({ name, keyNote }, bytes));
+			const number = await queue.put("signals", id, writeRecord({ name, keyNote }, bytes), { messageId });
 			await takesKey(queue, id, keyNote, number!);
 		}
 		await wakeRun(queue, id, ({ awaits }) => awaits !== "others");
+	},
+
+	/** Whether `add` has stored a signal with this id. The server looks for the id before it refuses the impossible number. */
+	async wasAdded(queue: RunQueue, run: string, messageId: string): Promise<boolean> {
+		return (await queue.put("signals", run, NOTHING, { messageId, sequence: Number.MAX_SAFE_INTEGER })) !== undefined;
 	},
 
 	/**

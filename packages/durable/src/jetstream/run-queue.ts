@@ -21,6 +21,7 @@ import {
 	AWAITS,
 	CONSUMER,
 	DUE,
+	definedOf,
 	type Listed,
 	type News,
 	type PutOptions,
@@ -96,14 +97,15 @@ export class RunQueue {
 	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
 	 */
 	put(stream: StreamName, id: string, bytes: Uint8Array, options: PutOptions = {}): Promise<number | undefined> {
-		const { due = 0, rank, awaits, sequence } = options;
-		const expect = sequence === undefined ? {} : { expect: { lastSubjectSequence: sequence } };
-		if (stream !== "waits") return this.#publish(`skein.${stream}.${id}`, bytes, expect);
+		const { due = 0, rank, awaits, sequence, messageId } = options;
+		const expect = sequence === undefined ? undefined : { lastSubjectSequence: sequence };
+		const conditions = definedOf({ expect, msgID: messageId });
+		if (stream !== "waits") return this.#publish(`skein.${stream}.${id}`, bytes, conditions);
 		const about = headers();
 		about.set(DUE, String(due));
 		if (rank !== undefined) about.set(RANK, rankHeader.write(rank));
 		if (awaits !== undefined) about.set(AWAITS, String(awaits));
-		return this.#publish(`skein.${stream}.${id}`, bytes, { headers: about, ...expect });
+		return this.#publish(`skein.${stream}.${id}`, bytes, { headers: about, ...conditions });
 	}
 
 	/** Stores the first record with this id in a stream. Returns false if there is one already. */

@@ -24,6 +24,7 @@ import { EndedRuns } from "./ended-runs.js";
 import { keptRun } from "./kept-run.js";
 import { findEnd, locateRun } from "./locate-run.js";
 import { queueDrain } from "./queue-drain.js";
+import { withRequestId } from "./request-ids.js";
 import { runControl } from "./run-control.js";
 import { runEnds } from "./run-ends.js";
 import { nextReport, runSignals } from "./run-messages.js";
@@ -78,7 +79,10 @@ export class StreamStore implements RunStore {
 			else if ((await locateRun(this.queue, id)) !== undefined) return id;
 			StreamStore.#added.add(head);
 		}
-		return addRun(this.queue, run);
+		if (head.call !== undefined || (run.reuse === undefined && run.isDebounced !== true))
+			return addRun(this.queue, run);
+		// The key alone does not keep a repeated request from storing a second run.
+		return withRequestId(run, ({ id: call }) => addRun(this.queue, { ...run, head: { ...head, call } }));
 	}
 
 	cancel(id: string): Promise<boolean> {

@@ -59,7 +59,7 @@ const DRAIN_POLL_MS = 500;
 interface Asked {
 	readonly store: RunStore;
 	readonly id: string;
-	readonly signal: { readonly name: string; readonly payload: unknown };
+	readonly signal: { readonly name: string; readonly bytes: Uint8Array };
 	readonly json: boolean;
 	readonly all: boolean;
 	readonly limit: number;
@@ -88,9 +88,8 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 			for (const line of journal) print(writeJournalLine(line));
 		}
 	},
-	async signal({ store, id, signal: { name, payload } }) {
-		const bytes = valueBytes.ofResult(payload);
-		if (!(await store.signal(id, { name, bytes }))) throw new UsageError(unheardSignal(id, name));
+	async signal({ store, id, signal }) {
+		if (!(await store.signal(id, signal))) throw new UsageError(unheardSignal(id, signal.name));
 		print(`${id}: signal sent`);
 	},
 	async retry({ store, id, step }) {
@@ -169,7 +168,7 @@ export async function durableCommand(args: string[]): Promise<number> {
 	if (run === undefined) return moveCommand(durable, flags as MoveFlags);
 	const limit = wholeNumber(flags.limit, "limit") ?? 100;
 	const step = flags.step as string | undefined;
-	const signal = { name: rest[0] ?? "", payload: signalValue(rest[1] ?? "") };
+	const signal = { name: rest[0] ?? "", bytes: valueBytes.ofResult(signalValue(rest[1] ?? "")) };
 	const asked = { signal, json: flags.json === true, all: flags.all === true, limit, filters, step };
 	const later = await askStore(durable, async (store) => {
 		const found = isForMany ? (await chosenRuns(store, asked)).map(({ id }) => id) : [];

@@ -1,0 +1,63 @@
+// Tests requests that are repeated because the server's acknowledgement was lost (rule S4).
+import { expect, it, vi } from "vitest";
+import type { RunQueue } from "../../src/jetstream/run-queue.js";
+import type { StreamName } from "../../src/jetstream/streams.js";
+import { runId } from "../../src/run-records.js";
+import type { NewRun } from "../../src/run-store.js";
+import { NEVER, NOTHING, openNats } from "./open-nats.js";
+
+/** Lets the request fail after the server has stored its first write to the stream. */
+async function loseAnswer(queue: RunQueue, stream: StreamName, request: () => Promise<unknown>): Promise<void> {
+	const put = queue.put.bind(queue);
+	using _ = vi.spyOn(queue, "put").mockImplementation(async (...args) => {
+		const number = await put(...args);
+		if (args[0] === stream) throw new Error("the connection was closed");
+		return number;
+	});
+	await expect(request()).rejects.toThrow("closed");
+}
+
+it("a signal without a key is stored once, and the next equal one is stored too", async (context) => {
+	const { uri, queue, store, add } = await openNats(context);
+	const [id, other] = [await add("order"), await add("other")];
+	const signal = { name: "paid", bytes: NOTHING };
+	await loseAnswer(queue, "signals", () => store.signal(id, signal));
+	// The server must still know the id after the signals of another run were purged.
+	await store.signal(other, { ...signal });
+	await store.cancel(other);
+	const next = await openNats(context, { server: uri });
+	expect(await next.store.signal(id, signal)).toBe(true);
+	expect(await store.signals(id, 0, NEVER)).toHaveLength(1);
+	await next.store.signal(id, signal);
+	expect(await store.signals(id, 0, NEVER)).toHaveLength(2);
+});
+
+it("a repeated signal to a run that has ended meanwhile says whether the run has got it", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context);
+	const id = await add("order");
+	const { run } = await (await startNode()).begin();
+	const [stored, dropped] = [
+		{ name: "paid", bytes: NOTHING },
+		{ name: "sent", bytes: NOTHING },
+	];
+	await loseAnswer(queue, "signals", () => store.signal(id, stored));
+	vi.spyOn(queue, "put").mockRejectedValueOnce(new Error("the connection was closed"));
+	await expect(store.signal(id, dropped)).rejects.toThrow("closed");
+	await run.complete(NOTHING, true);
+	expect([await store.signal(id, stored), await store.signal(id, dropped)]).toEqual([true, false]);
+	expect(await queue.list("signals", 9)).toEqual([]);
+});
+
+it.for([
+	["reuse", "runs", { reuse: "after-end", delay: 0 }],
+	["debounce", "waits", { isDebounced: true, delay: 1 }],
+] as const)("a call with %s gets its own run, although that has ended", async ([, stream, options], context) => {
+	const { queue, store, startNode } = await openNats(context);
+	const head = { function: "f", key: "sync", retries: 0 };
+	const call: NewRun = { id: runId("sync", "f"), head, args: NOTHING, aliases: [], ...options };
+	await loseAnswer(queue, stream, () => store.add(call));
+	const { run } = await (await startNode()).begin();
+	await run.complete(NOTHING, false);
+	expect(await store.add(call)).toBe(run.id);
+	expect(await store.add(call)).not.toBe(run.id);
+});
