@@ -2,7 +2,7 @@
 import { SkeinError } from "@skein/kernel";
 import type { JournalEntry } from "./journal/stored-journal.js";
 import { type EndHead, type RunHead, rankOf } from "./run-records.js";
-import { ITEM, STATE } from "./sql/tables.js";
+import { ITEM, STATE, signalKeyItem } from "./sql/tables.js";
 import { valueBytes } from "./stored-record.js";
 import type { WholeItem, WholeRun } from "./whole-run.js";
 
@@ -21,6 +21,13 @@ export interface OpenRecord extends StreamRecord<RunHead> {
 	readonly isRunning?: boolean;
 }
 
+export interface SignalKey {
+	readonly name: string;
+	readonly key: string;
+	/** In milliseconds since 1970. */
+	readonly since: number;
+}
+
 export interface RunRecords {
 	readonly runs?: OpenRecord | undefined;
 	readonly waits?: OpenRecord | undefined;
@@ -30,6 +37,8 @@ export interface RunRecords {
 	readonly progress?: StreamRecord<object> | undefined;
 	readonly steps: readonly StreamRecord<Partial<JournalEntry>>[];
 	readonly signals: readonly StreamRecord<{ readonly name?: string }>[];
+	/** The keys of its signals, including those that it has taken. A key may be listed twice. */
+	readonly signalKeys?: readonly SignalKey[];
 	/** The runs that are known to wait for this one, besides its parent. */
 	readonly waiters?: readonly string[] | undefined;
 }
@@ -76,6 +85,7 @@ export function joinRecords(id: string, records: RunRecords, now: number): Whole
 				since: since === undefined ? row.since : Date.parse(since),
 			})),
 			...signals.map((signal) => itemOf(ITEM.signal, signal, JSON.stringify({ name: signal.head.name }))),
+			...keyItems(canGoOn ? (records.signalKeys ?? []) : []),
 			...(progress === undefined ? [] : [itemOf(ITEM.report, progress, "")]),
 		],
 	};
@@ -139,6 +149,16 @@ function entryOf({ sequence, since, head, body }: RunRecords["steps"][number]): 
 	// Without a group, a name is that of a step, and a number that of a sleep's timer.
 	const group = head.group ?? (typeof head.name === "string" ? "step" : "time");
 	return { ...head, name: head.name!, group, number: sequence, since: new Date(since).toISOString(), bytes: body };
+}
+
+function keyItems(keys: readonly SignalKey[]): WholeItem[] {
+	const items = new Map<number, WholeItem>();
+	for (const { name, key, since } of keys) {
+		let { number, head } = signalKeyItem(name, key);
+		while (items.has(number) && items.get(number)!.head !== head) number += 1;
+		items.set(number, { kind: ITEM.signalKey, number, since, head, bytes: new Uint8Array() });
+	}
+	return [...items.values()].sort((one, other) => one.number - other.number);
 }
 
 const itemOf = (kind: number, { sequence, since, body }: StreamRecord<object>, head: string): WholeItem => ({

@@ -10,6 +10,8 @@ import { NOTHING, type Stored } from "./streams.js";
 export interface Link {
 	/** An own child. It is linked before it is stored, whereas the journal gets the call afterwards. */
 	readonly child?: string;
+	/** The name and the key of a signal. It counts only if the key has a note, whose id is a hash. */
+	readonly signal?: readonly [name: string, key: string];
 }
 
 export const runLinks = {

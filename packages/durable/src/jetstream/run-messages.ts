@@ -1,12 +1,14 @@
 /** What others tell a run, and what it tells them: signals, and reports of its progress. */
+import type { SignalKey } from "../join-records.js";
 import { runId } from "../run-records.js";
 import type { NewSignal, Report, Signal } from "../run-store.js";
 import { readRecord, writeRecord } from "../stored-record.js";
 import { findEnd, type Located } from "./locate-run.js";
 import { wakeRun } from "./run-ends.js";
+import { runLinks } from "./run-links.js";
 import { runNotes } from "./run-notes.js";
 import type { Heard, RunQueue } from "./run-queue.js";
-import { MAX_POLL_MS, NOTHING } from "./streams.js";
+import { inBatches, MAX_POLL_MS, NOTHING } from "./streams.js";
 
 /** A signal, or a mark that an earlier one was taken. To 0.3.0, a mark is a signal that nobody waits for. */
 interface SignalHead {
@@ -17,10 +19,12 @@ interface SignalHead {
 }
 
 export const runSignals = {
-	async add(queue: RunQueue, { id, head }: Located, { name, bytes, key }: NewSignal, messageId: string): Promise<void> {
-		const keyNote = key === undefined ? undefined : runId(JSON.stringify([id, head.generation, name, key]));
-		if (keyNote === undefined) await queue.put("signals", id, writeRecord({ name }, bytes), { messageId });
-		else if ((await runNotes.find(queue, "key", keyNote)) === undefined) {
+	async add(queue: RunQueue, run: Located, { name, bytes, key }: NewSignal, messageId: string): Promise<void> {
+		const { id } = run;
+		if (key === undefined) await queue.put("signals", id, writeRecord({ name }, bytes), { messageId });
+		else if ((await runNotes.find(queue, "key", keyNoteOf(run, name, key))) === undefined) {
+			const keyNote = keyNoteOf(run, name, key);
+			await runLinks.add(queue, id, { signal: [name, key] });
 			const number = await queue.put("signals", id, writeRecord({ name, keyNote }, bytes), { messageId });
 			await takesKey(queue, id, keyNote, number!);
 		}
@@ -68,7 +72,20 @@ export const runSignals = {
 		}
 		return [...signals.values()];
 	},
+
+	/** The keys of all signals that the run has had. Call `list` first, which notes those of senders that were interrupted. */
+	async keys(queue: RunQueue, run: Located): Promise<readonly SignalKey[]> {
+		const keys = await inBatches(await runLinks.list(queue, run.id), async ({ signal, since }) => {
+			if (signal === undefined || (await runNotes.find(queue, "key", keyNoteOf(run, ...signal))) === undefined)
+				return [];
+			return [{ name: signal[0], key: signal[1], since: Date.parse(since) }];
+		});
+		return keys.flat();
+	},
 };
+
+const keyNoteOf = ({ id, head }: Located, name: string, key: string): string =>
+	runId(JSON.stringify([id, head.generation, name, key]));
 
 /** Of several signals with one key, the one counts that its sender or a reader has noted first. */
 async function takesKey(queue: RunQueue, run: string, keyNote: string, signal: number): Promise<boolean> {

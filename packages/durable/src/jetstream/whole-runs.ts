@@ -92,6 +92,7 @@ async function readRun(queue: RunQueue, id: string, stream: string, taken: numbe
 	const canGoOn = ends === undefined || hasFailed;
 	const journal = canGoOn ? await storedJournal.list(queue, id) : [];
 	const signals = canGoOn ? await runSignals.list(queue, id, 0) : [];
+	const signalKeys = canGoOn ? await runSignals.keys(queue, { failed, waits, runs, ends }[stream]!) : [];
 	const now = realDate();
 	// The values of records that were left behind may be gone.
 	const records = {
@@ -113,6 +114,7 @@ async function readRun(queue: RunQueue, id: string, stream: string, taken: numbe
 			body: bytes,
 		})),
 		signals: signals.map(({ number, name, bytes }) => ({ sequence: number, since: now, head: { name }, body: bytes })),
+		signalKeys,
 		waiters: waiters?.runs,
 	};
 	return joinRecords(id, records as RunRecords, now);

@@ -1,5 +1,4 @@
 /** What programs and people do with a run: cancel it, signal it and retry it. A write that throws has changed nothing. */
-import { createHash } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import { staleTimers } from "../journal/stored-journal.js";
 import { type MadeCall, unknownRun } from "../run-records.js";
@@ -7,7 +6,7 @@ import type { NewSignal } from "../run-store.js";
 import { valueBytes } from "../stored-record.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
 import { trigger } from "./schedules.js";
-import { ITEM, STATE } from "./tables.js";
+import { ITEM, STATE, signalKeyItem } from "./tables.js";
 
 const NOTHING = new Uint8Array();
 
@@ -32,7 +31,7 @@ export const CONTROL_WRITES = {
 	async signal(rows: RunRows, { id }: Target, { name, bytes, key }: NewSignal): Promise<boolean> {
 		const row = required(rows, id);
 		if (!isOpen(row)) return false;
-		if (key !== undefined && !(await takeSignalKey(rows, row, JSON.stringify([name, key])))) return true;
+		if (key !== undefined && !(await takeSignalKey(rows, row, name, key))) return true;
 		row.signals += 1;
 		rows.save(row);
 		rows.items.add(row.seq, ITEM.signal, { number: row.signals, head: JSON.stringify({ name }), bytes });
@@ -111,15 +110,16 @@ async function ownChildren(rows: RunRows, { seq }: RunRow): Promise<readonly Run
 	return ids.flatMap((id) => rows.get(id) ?? []);
 }
 
-/** Returns false if the run has had a signal with this key. The key is stored at its hash, or at the next free number. */
-async function takeSignalKey(rows: RunRows, { seq }: RunRow, key: string): Promise<boolean> {
-	for (let number = createHash("sha256").update(key).digest().readUIntBE(0, 6); ; number += 1) {
+/** Returns false if the run has had a signal with this key. */
+async function takeSignalKey(rows: RunRows, { seq }: RunRow, name: string, key: string): Promise<boolean> {
+	const { number: first, head } = signalKeyItem(name, key);
+	for (let number = first; ; number += 1) {
 		const there = await rows.items.first(seq, ITEM.signalKey, number);
 		if (there?.number === number) {
-			if (there.head === key) return false;
+			if (there.head === head) return false;
 			continue;
 		}
-		rows.items.add(seq, ITEM.signalKey, { number, head: key, bytes: NOTHING });
+		rows.items.add(seq, ITEM.signalKey, { number, head, bytes: NOTHING });
 		return true;
 	}
 }

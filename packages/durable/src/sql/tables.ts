@@ -1,4 +1,5 @@
 /** The tables of the SQL store, for SQLite and PostgreSQL. Times are in milliseconds since 1970, by the clock of the store. */
+import { createHash } from "node:crypto";
 
 /** The values of `runs.state`. */
 export const STATE = {
@@ -29,6 +30,12 @@ export const ITEM = {
 	/** Has the id of a run that got this one by its key, and may still ask for the result. */
 	caller: 6,
 } as const;
+
+/** The item for the key of a signal. If another key has its number, it gets the next free one. */
+export function signalKeyItem(name: string, key: string): { readonly number: number; readonly head: string } {
+	const head = JSON.stringify([name, key]);
+	return { number: createHash("sha256").update(head).digest().readUIntBE(0, 6), head };
+}
 
 /** A column of bytes, or null if it has so many that hundreds of rows would take too long to send. */
 export const ifSmall = (column: string): string => `CASE WHEN length(${column}) <= 16384 THEN ${column} END`;
