@@ -23,12 +23,18 @@ export class ReadyRuns {
 	readonly #lines = new Map<string, LinkedQueue>();
 	/** Until when groups must wait, in milliseconds since 1970. */
 	readonly #held = new Map<string, number>();
+	/** The groups of which a run is being admitted. */
+	readonly #locked = new Set<string>();
 
 	get isEmpty(): boolean {
 		return this.#lines.size === 0;
 	}
 
+	/** A record that is already known keeps its place. */
 	add(run: ReadyRun): void {
+		const { again, runs } = this.#lineOf(run);
+		if ((again.get(run.id) ?? runs.get(run.id))?.sequence === run.sequence) return;
+		this.remove(run);
 		this.#lineOf(run).runs.set(run.id, run);
 	}
 
@@ -41,7 +47,7 @@ export class ReadyRuns {
 	take(now: number, lowest: number): ReadyRun | undefined {
 		let best: ReadyRun | undefined;
 		for (const { rank, again, runs } of this.#lines.values()) {
-			if (rank.priority < lowest || (this.#held.get(rank.group) ?? 0) > now) continue;
+			if (rank.priority < lowest || this.#locked.has(rank.group) || (this.#held.get(rank.group) ?? 0) > now) continue;
 			const [first] = again.size > 0 ? again.values() : runs.values();
 			if (first !== undefined && (best === undefined || isBefore(first, best))) best = first;
 		}
@@ -56,6 +62,15 @@ export class ReadyRuns {
 		line.again.delete(id);
 		line.runs.delete(id);
 		if (line.again.size + line.runs.size === 0) this.#lines.delete(key);
+	}
+
+	/** Passes over a group until `unlock`, even if it is freed. Runs without a limit have no group. */
+	lock(group: string): void {
+		if (group !== "") this.#locked.add(group);
+	}
+
+	unlock(group: string): void {
+		this.#locked.delete(group);
 	}
 
 	/** Lets a group wait until the given time. */

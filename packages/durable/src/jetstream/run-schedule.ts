@@ -33,7 +33,8 @@ export const runSchedule = {
 		const others = await Promise.all([queue.find("runs", id), queue.find("ends", id)]);
 		if (others.some((other) => other !== undefined)) return false;
 		const due = realDate() + delay;
-		return queue.add("waits", id, writeRecord({ ...head, due }, body), { due, rank });
+		// Without a delay it is due at once, also for a node whose clock is behind. A later run could overtake it otherwise.
+		return queue.add("waits", id, writeRecord({ ...head, due }, body), { due: delay === 0 ? 0 : due, rank });
 	},
 
 	/**

@@ -5,11 +5,12 @@
  *
  * R1  the node asks for no more runs than it can start. One that comes although it cannot is put back, which counts as nothing.
  * R2  a run with a negative priority starts only when no run without a rank waits.
+ * R3  the runs of a limit are admitted one at a time, so that they start in their order.
  */
 import { setMaxListeners } from "node:events";
 import type { Msg } from "@nats-io/transport-node";
 import { type Clock, isSkeinError, type Random, realDate, type Timer, wait } from "@skein/kernel";
-import type { LimitRule, RunHead } from "../run-records.js";
+import type { RunHead } from "../run-records.js";
 import type { Claims, Lane, RunConsumer } from "../run-store.js";
 import { readRecord } from "../stored-record.js";
 import { QueueSweep } from "./queue-sweep.js";
@@ -20,6 +21,7 @@ import { runLimits } from "./run-limits.js";
 import type { RunQueue } from "./run-queue.js";
 import { RunWaker } from "./run-waker.js";
 import { StreamRun } from "./stream-run.js";
+import type { Stored } from "./streams.js";
 import { Lease, type TakenRun, type UseQueue } from "./taken-run.js";
 
 /** How many runs of a lane are asked for at a time. The server holds 512 requests of all nodes. */
@@ -91,12 +93,7 @@ export class RunTaker implements Claims {
 		while (this.#coming.ranked < MAX_REQUESTS && this.#room("ranked") > 0) {
 			const run = this.#ready.take(now, this.#busyUntil > now ? 0 : Number.NEGATIVE_INFINITY);
 			if (run === undefined) break;
-			this.#expect("ranked", () =>
-				this.#claim(run).catch((error: unknown) => {
-					this.#ready.putBack(run);
-					throw error;
-				}),
-			);
+			this.#expect("ranked", () => this.#claim(run));
 		}
 		this.#request(Math.min(MAX_REQUESTS, this.#room("plain")));
 		this.#timer?.cancel();
@@ -211,32 +208,41 @@ export class RunTaker implements Claims {
 
 	async #claim(run: ReadyRun): Promise<void> {
 		const { use, node } = this.#options;
+		const { id, rank } = run;
+		try {
+			this.#ready.lock(rank.group);
+			const record = await this.#admit(run).finally(() => this.#ready.unlock(rank.group));
+			if (record === undefined) return;
+			const { limit } = readRecord<RunHead>(record.bytes).head;
+			const leave = limit && (() => use((queue) => runLimits.leave(queue, limit, id)));
+			if (limit !== undefined) this.poll();
+			const taken = await RankedRun.take(id, record, { use, fail: (error) => node.warn(error) });
+			if (taken !== undefined) await this.#handOver(taken, "ranked", leave);
+			// It may have ended on another node before it was admitted here.
+			else if (leave !== undefined && (await use((queue) => queue.find("waits", id))) === undefined) await leave();
+		} catch (error) {
+			this.#ready.putBack(run);
+			throw error;
+		}
+	}
+
+	/** Returns the record of the run if it may start. */
+	async #admit(run: ReadyRun): Promise<Stored | undefined> {
+		const { use } = this.#options;
 		const { signal } = this.#stopping;
 		const { id, sequence, rank } = run;
 		if (rank.priority < 0 && (await use((queue) => queue.deliveries(), signal)).waiting > 0) {
 			this.#busyUntil = realDate() + CHECK_AGAIN;
-			return this.#ready.putBack(run);
+			return void this.#ready.putBack(run);
 		}
 		const record = await use((queue) => queue.find("waits", id), signal);
 		// Another node has it, or it was cancelled.
-		if (record?.sequence !== sequence) return;
+		if (record?.sequence !== sequence) return undefined;
 		const { limit } = readRecord<RunHead>(record.bytes).head;
-		if (limit !== undefined && !(await this.#enter(run, limit))) return;
-		const taken = await RankedRun.take(id, record, { use, fail: (error) => node.warn(error) });
-		if (taken !== undefined)
-			await this.#handOver(taken, "ranked", limit && (() => use((queue) => runLimits.leave(queue, limit, id))));
-	}
-
-	/** Returns false if the limit is reached. One run of a group asks at a time, because the others would ask in vain. */
-	async #enter(run: ReadyRun, limit: LimitRule): Promise<boolean> {
-		const { group } = run.rank;
 		const freed = this.#freed;
-		this.#ready.hold(group, realDate() + CHECK_AGAIN);
-		const again = await this.#options.use((queue) => runLimits.enter(queue, limit, run.id, run.sequence));
-		if (again === undefined || this.#freed > freed) this.#ready.free(group);
-		else this.#ready.hold(group, again);
-		if (again === undefined) this.poll();
-		else this.#ready.putBack(run);
-		return again === undefined;
+		const again = limit && (await use((queue) => runLimits.enter(queue, limit, id, sequence)));
+		if (again === undefined) return record;
+		if (this.#freed === freed) this.#ready.hold(rank.group, again);
+		return void this.#ready.putBack(run);
 	}
 }

@@ -83,18 +83,28 @@ export class RunWaker {
 		const { id, sequence, due, rank } = run;
 		if (this.#closing.signal.aborted) return;
 		this.#timers.get(id)?.timer.cancel();
-		if (rank !== undefined) ranked.remove({ id, rank });
+		this.#timers.delete(id);
 		const left = due - realDate();
-		const wait = left > MAX_TIMER_MS ? MAX_TIMER_MS : Math.max(0, left) + random.next() * APART;
-		const timer = clock.schedule(wait, () => {
+		// Runs with a rank line up in the order in which they are added, so they get no jitter.
+		if (rank !== undefined && left <= 0) {
+			this.#lineUp({ ...run, rank });
+			return;
+		}
+		if (rank !== undefined) ranked.remove({ id, rank });
+		const jitter = rank === undefined ? random.next() * APART : 0;
+		const timer = clock.schedule(Math.min(MAX_TIMER_MS, Math.max(0, left) + jitter), () => {
 			this.#timers.delete(id);
 			if (left > MAX_TIMER_MS) this.#sleeps(run);
-			else if (rank?.needs !== undefined && !this.#options.hasFunction(rank.needs))
-				this.#sleeps({ ...run, due: realDate() + MISSING });
-			else if (rank !== undefined) ranked.add({ id, sequence, rank });
+			else if (rank !== undefined) this.#lineUp({ ...run, rank });
 			else void this.#wake(run);
 		});
 		this.#timers.set(id, { timer, sequence });
+	}
+
+	#lineUp(run: SleepingRun & ReadyRun): void {
+		const { ranked, hasFunction } = this.#options;
+		if (run.rank.needs === undefined || hasFunction(run.rank.needs)) ranked.add(run);
+		else this.#sleeps({ ...run, due: realDate() + MISSING });
 	}
 
 	/** Does nothing if a later record of the run has come meanwhile, whose timer must stay. */

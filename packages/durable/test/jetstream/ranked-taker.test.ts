@@ -89,3 +89,24 @@ it("so many runs start in a time, and an attempt counts once", async (context) =
 	await runLimits.leave(queue, limit, "a");
 	expect(await enter("c", 3)).toBe(again);
 });
+
+it.for([1, 2])("R3 runs under one limit start in the order of their calls, on %i nodes", async (nodes, context) => {
+	const { add, startNode } = await openNats(context);
+	const limit: LimitRule = { key: "customer", concurrency: 1, per: 1_000 };
+	const started: string[] = [];
+	const works: Promise<void>[] = [];
+	const work = async (run: ClaimedRun): Promise<void> => {
+		started.push(run.head.key);
+		await run.begin();
+		await run.complete(NOTHING, false);
+		await run.release();
+	};
+	const keys = Array.from({ length: 40 }, (_, index) => `write ${index}`);
+	for (const key of keys.slice(0, 20)) await add(key, { limit });
+	for (let count = 0; count < nodes; count += 1)
+		(await startNode({ take: (run) => void works.push(work(run)) })).allow(16);
+	for (const key of keys.slice(20)) await add(key, { limit });
+	await expect.poll(() => started.length).toBe(keys.length);
+	await Promise.all(works);
+	expect(started).toEqual(keys);
+});

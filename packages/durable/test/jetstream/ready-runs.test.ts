@@ -40,3 +40,19 @@ it("a run that is put back goes before the others of its line, and one that was 
 	ready.remove(run("run 2", 7, 1));
 	expect(takeAll(ready)).toEqual(["run 1", "run 3"]);
 });
+
+it("a record that is told again keeps its place, and a later record of a run goes to the end", () => {
+	const ready = new ReadyRuns();
+	for (const one of [run("a", 1, 0), run("b", 2, 0), run("c", 3, 0), run("a", 1, 0), run("b", 4, 0)]) ready.add(one);
+	expect(takeAll(ready)).toEqual(["a", "c", "b"]);
+});
+
+it("a locked group is passed over, even if it is freed", () => {
+	const ready = new ReadyRuns();
+	for (const one of [run("a", 1, 0, "x"), run("b", 2, 0)]) ready.add(one);
+	for (const group of ["x", ""]) ready.lock(group);
+	ready.free("x");
+	expect(takeAll(ready)).toEqual(["b"]);
+	ready.unlock("x");
+	expect(takeAll(ready)).toEqual(["a"]);
+});
