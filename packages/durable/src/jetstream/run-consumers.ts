@@ -13,6 +13,8 @@ const REQUEST = JSON.stringify({ batch: 1, expires: MAX_POLL_MS * NANOSECONDS })
 const EXPIRED = 408;
 /** In milliseconds. So long, the answers to withdrawn requests are waited for, and no request follows a refused one. */
 const PAUSE = 1_000;
+/** The acknowledgement that renews a lease. */
+export const RENEWAL = "+WPI";
 
 export interface WorkListener {
 	readonly deliver: (message: Msg) => void;
@@ -153,16 +155,16 @@ export interface Delivery {
 	readonly queuedAt: number;
 }
 
-function deliveryOf({ subject, reply }: Msg): Delivery {
+const deliveryOf = ({ subject, reply }: Msg): Delivery => ({
+	id: subject.split(".").at(-1)!,
+	...readAckSubject(reply!),
+});
+
+export function readAckSubject(subject: string): Omit<Delivery, "id"> {
 	// $JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.delivery.time.pending[.random]
-	const words = reply!.split(".");
+	const words = subject.split(".");
 	const [deliveries, sequence, , time] = words.slice(words.length > 9 ? 6 : 4).map(Number);
-	return {
-		id: subject.split(".").at(-1)!,
-		sequence: sequence!,
-		deliveries: deliveries!,
-		queuedAt: Math.floor(time! / NANOSECONDS),
-	};
+	return { sequence: sequence!, deliveries: deliveries!, queuedAt: Math.floor(time! / NANOSECONDS) };
 }
 
 /** A run that waited in the stream `runs` of a JetStream server, which has given it to this node. */
@@ -190,7 +192,7 @@ export class DeliveredRun implements TakenRun {
 
 	extend(): void {
 		const connection = this.#connection();
-		if (!connection.isClosed()) connection.publish(this.#message.reply!, "+WPI");
+		if (!connection.isClosed()) connection.publish(this.#message.reply!, RENEWAL);
 	}
 
 	done(): void {

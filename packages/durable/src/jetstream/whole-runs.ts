@@ -1,17 +1,18 @@
 /** Reads whole runs from the streams, for `skein durable move`. */
 import { isSkeinError, realDate } from "@skein/kernel";
-import { decidingStream, joinRecords, type RunRecords, type StreamRecord } from "../join-records.js";
+import { decidingStream, joinRecords, type OpenRecord, type RunRecords, type StreamRecord } from "../join-records.js";
 import { numberedKey } from "../run-records.js";
 import { pointerId } from "../sql/add-runs.js";
 import { STATE } from "../sql/tables.js";
 import { readRecord } from "../stored-record.js";
 import { PAGE_BYTES, type RunTransfer, sizeOf, type WholeRun, type WholeRunPage } from "../whole-run.js";
+import { countLosses } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
-import { findEnd, findIn, locatedIn, locateRun } from "./locate-run.js";
+import { type Leases, LeaseWatch } from "./lease-watch.js";
+import { findEnd, findIn, isOpen, type Located, locatedIn, locateRun } from "./locate-run.js";
 import { runSignals } from "./run-messages.js";
 import { noteId, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
-import { runViews } from "./run-views.js";
 import { storedJournal } from "./stream-journal.js";
 import { type Listed, STREAMS, type Stored, type ValueKind } from "./streams.js";
 
@@ -20,27 +21,43 @@ const ORDER = ["failed", "waits", "runs", "ends", "notes"] as const;
 const PAGE_RECORDS = 100;
 
 export function transferOf(queue: RunQueue): RunTransfer {
+	const watch = new LeaseWatch(queue);
 	return {
-		async isBusy() {
-			if ((await queue.deliveries()).running > 0) return true;
-			// Runs with a priority or a limit are claimed where they wait.
-			for (let after: string | undefined; ; ) {
-				const { runs, next } = await runViews.list(queue, { status: "running", limit: 1, after });
-				if (runs.length > 0 || next === undefined) return runs.length > 0;
-				after = next;
-			}
-		},
+		isBusy: async () => (await watch.read()).isBusy || hasClaims(queue),
 		lastToken: async () => (await queue.manager.streams.info(STREAMS.begun)).state.last_seq,
-		exportRuns: (after) => exportRuns(queue, after),
+		exportRuns: async (after) => exportRuns(queue, await watch.read(), after),
 	};
 }
 
+/** Runs with a priority or a limit are claimed where they wait. A renewal moves the record to the end of the stream. */
+async function hasClaims(queue: RunQueue): Promise<boolean> {
+	for (let [one] = await queue.list("waits", 1); one !== undefined; ) {
+		if (isClaimed(locatedIn("waits", one.id, one))) return true;
+		[one] = await queue.list("waits", 1, { after: one.sequence });
+	}
+	return false;
+}
+
+/** A claimed run is due when its lease ends. */
+const isClaimed = ({ head }: Located): boolean => head.claim !== undefined && head.due! > realDate();
+
+/** Whether a node has the run now, and how many attempts have begun from its record if none has. */
+async function attemptsOf(
+	queue: RunQueue,
+	run: Located,
+	leases: Leases,
+): Promise<Pick<OpenRecord, "isRunning" | "deliveries">> {
+	const { id, sequence, since } = run;
+	if (run.stream === "waits") return { isRunning: isClaimed(run) };
+	if (sequence > leases.last || leases.has(sequence)) return { isRunning: leases.has(sequence) };
+	// It has been delivered at least once, so the next delivery would be at least the second.
+	const next = { id, sequence, deliveries: 2, queuedAt: Date.parse(since) };
+	return { isRunning: false, deliveries: await countLosses(queue, next) };
+}
+
 /** `after` has the index of the stream and the last record that was read. */
-async function exportRuns(queue: RunQueue, after = "0 0"): Promise<WholeRunPage> {
+async function exportRuns(queue: RunQueue, leases: Leases, after = "0 0"): Promise<WholeRunPage> {
 	let [place = 0, sequence = 0] = after.split(" ").map(Number);
-	const { running, last } = await queue.deliveries();
-	// The number of the last record in `runs` that a node may have.
-	const taken = running > 0 ? last : 0;
 	const runs: WholeRun[] = [];
 	const problems: WholeRunPage["problems"][number][] = [];
 	for (let read = 0, bytes = 0; place < ORDER.length && read < PAGE_RECORDS && bytes < PAGE_BYTES; read += 1) {
@@ -48,7 +65,7 @@ async function exportRuns(queue: RunQueue, after = "0 0"): Promise<WholeRunPage>
 		sequence = record?.sequence ?? 0;
 		if (record === undefined) place += 1;
 		try {
-			const run = record && (await runAt(queue, ORDER[place]!, record, taken));
+			const run = record && (await runAt(queue, ORDER[place]!, record, leases));
 			if (run === undefined) continue;
 			runs.push(run);
 			bytes += sizeOf(run);
@@ -65,16 +82,16 @@ async function runAt(
 	queue: RunQueue,
 	stream: (typeof ORDER)[number],
 	{ id, bytes }: Listed,
-	taken: number,
+	leases: Leases,
 ): Promise<WholeRun | undefined> {
-	if (stream !== "notes") return readRun(queue, id, stream, taken);
+	if (stream !== "notes") return readRun(queue, id, stream, leases);
 	if (id.startsWith(noteId("latest", ""))) return readPointer(queue, readRecord<Latest>(bytes).head);
 	if (!id.startsWith(noteId("end", ""))) return undefined;
 	const child = id.slice(noteId("end", "").length);
-	return (await queue.find("ends", child)) === undefined ? readRun(queue, child, "ends", taken) : undefined;
+	return (await queue.find("ends", child)) === undefined ? readRun(queue, child, "ends", leases) : undefined;
 }
 
-async function readRun(queue: RunQueue, id: string, stream: string, taken: number): Promise<WholeRun | undefined> {
+async function readRun(queue: RunQueue, id: string, stream: string, leases: Leases): Promise<WholeRun | undefined> {
 	const [failed, waits, runs, end] = await Promise.all([
 		findIn(queue, "failed", id),
 		findIn(queue, "waits", id),
@@ -83,6 +100,7 @@ async function readRun(queue: RunQueue, id: string, stream: string, taken: numbe
 	]);
 	const ends = end && locatedIn("ends", id, end);
 	if (decidingStream({ failed, waits, runs, ends }) !== stream) return undefined;
+	const run = { failed, waits, runs, ends }[stream]!;
 	const [begun, progress, waiters] = await Promise.all([
 		queue.find("begun", id),
 		queue.find("progress", id),
@@ -92,19 +110,15 @@ async function readRun(queue: RunQueue, id: string, stream: string, taken: numbe
 	const canGoOn = ends === undefined || hasFailed;
 	const journal = canGoOn ? await storedJournal.list(queue, id) : [];
 	const signals = canGoOn ? await runSignals.list(queue, id, 0) : [];
-	const signalKeys = canGoOn ? await runSignals.keys(queue, { failed, waits, runs, ends }[stream]!) : [];
+	const signalKeys = canGoOn ? await runSignals.keys(queue, run) : [];
 	const now = realDate();
 	// The values of records that were left behind may be gone.
 	const records = {
-		[stream]: await withValue(
-			queue,
-			stream === "ends" && !ends!.head.isCopy ? "results" : "arguments",
-			{ failed, waits, runs, ends }[stream],
-		),
+		[stream]: {
+			...(await withValue(queue, stream === "ends" && !run.head.isCopy ? "results" : "arguments", run)),
+			...(isOpen(run) ? await attemptsOf(queue, run, leases) : {}),
+		},
 		...(hasFailed && stream === "ends" ? { failed: await withValue(queue, "arguments", failed) } : {}),
-		...(stream === "runs"
-			? { runs: { ...(await withValue(queue, "arguments", runs)), isRunning: runs!.sequence <= taken } }
-			: {}),
 		begun: await withValue(queue, "results", begun),
 		progress: await withValue(queue, "results", progress),
 		steps: journal.map(({ number, since, bytes, ...head }) => ({

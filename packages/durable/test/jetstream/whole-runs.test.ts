@@ -1,5 +1,6 @@
 // Tests a move from a real NATS server to a store in memory.
 import { realClock, realDate } from "@skein/kernel";
+import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type MoveReport, moveRuns } from "../../src/move-runs.js";
 import type { RunStore } from "../../src/run-store.js";
@@ -38,4 +39,28 @@ it("the keys of signals are copied, whether the run has taken them or not, unles
 	for (const key of ["taken", "queued", "interrupted"]) await send(target, key);
 	const signals = await target.signals(id, 0, NEVER);
 	expect(signals.map(({ bytes }) => Buffer.from(bytes).toString())).toEqual(["queued", "interrupted"]);
+});
+
+it.for([0, 1])(
+	"the run of a killed node is copied as lost when its lease has ended, with priority %i",
+	async (priority, context) => {
+		const { store, add, startNode } = await openNats(context, { lease: 1_000 });
+		const id = await add("lost", { priority });
+		// Its time stands still, so it does not renew the lease.
+		await (await startNode({ clock: createVirtualClock() })).begin();
+		const { target, report } = await move(store, 10_000);
+		expect(report).toMatchObject({ runs: { waiting: 1 }, missing: 0, isSettled: true });
+		expect(await target.find(id)).toMatchObject({ status: "waiting", attempts: 1 });
+	},
+);
+
+it("a run whose lease is renewed is not copied, and one beside it whose node was killed is", async (context) => {
+	const { store, add, startNode } = await openNats(context, { lease: 1_500 });
+	const id = await add("slow");
+	const { run } = await (await startNode()).begin();
+	await add("lost");
+	await (await startNode({ clock: createVirtualClock() })).begin();
+	const { report } = await move(store, 2_000);
+	expect(report).toMatchObject({ runs: { waiting: 1 }, problems: [{ id, reason: "it is still running" }] });
+	await run.release();
 });
