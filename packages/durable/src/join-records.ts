@@ -39,6 +39,10 @@ export interface RunRecords {
 	readonly signals: readonly StreamRecord<{ readonly name?: string }>[];
 	/** The keys of its signals, including those that it has taken. A key may be listed twice. */
 	readonly signalKeys?: readonly SignalKey[];
+	/** Its own children, including those that the journal does not have yet. */
+	readonly children?: readonly string[];
+	/** The runs that have got it by its key. */
+	readonly callers?: readonly string[];
 	/** The runs that are known to wait for this one, besides its parent. */
 	readonly waiters?: readonly string[] | undefined;
 }
@@ -87,6 +91,8 @@ export function joinRecords(id: string, records: RunRecords, now: number): Whole
 			...signals.map((signal) => itemOf(ITEM.signal, signal, JSON.stringify({ name: signal.head.name }))),
 			...keyItems(canGoOn ? (records.signalKeys ?? []) : []),
 			...(progress === undefined ? [] : [itemOf(ITEM.report, progress, "")]),
+			...linkItems(ITEM.child, canGoOn ? records.children : [], row.since),
+			...linkItems(ITEM.caller, records.callers, row.since),
 		],
 	};
 }
@@ -159,6 +165,17 @@ function keyItems(keys: readonly SignalKey[]): WholeItem[] {
 		items.set(number, { kind: ITEM.signalKey, number, since, head, bytes: new Uint8Array() });
 	}
 	return [...items.values()].sort((one, other) => one.number - other.number);
+}
+
+/** Their numbers are negative, because the target numbers later links with its fencing tokens. */
+function linkItems(kind: number, runs: readonly string[] | undefined, since: number): WholeItem[] {
+	return [...new Set(runs)].map((head, index, { length }) => ({
+		kind,
+		number: index - length,
+		since,
+		head,
+		bytes: new Uint8Array(),
+	}));
 }
 
 const itemOf = (kind: number, { sequence, since, body }: StreamRecord<object>, head: string): WholeItem => ({

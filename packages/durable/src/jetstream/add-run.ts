@@ -6,6 +6,7 @@ import { writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locatedIn, locateRun } from "./locate-run.js";
 import { runControl } from "./run-control.js";
+import { runEnds } from "./run-ends.js";
 import { runLinks } from "./run-links.js";
 import { type Notes, noteId, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
@@ -15,15 +16,21 @@ import type { StreamHead } from "./streams.js";
 
 /** Returns the id of the run that now has the key. */
 export async function addRun(queue: RunQueue, run: NewRun): Promise<string> {
+	const { hasOwnKey, parent, cron } = run.head;
+	if (hasOwnKey === true) return parent === undefined ? store(queue, run) : addChild(queue, run, parent);
+	const id = await (run.isDebounced === true ? debounce(queue, run) : addWithKey(queue, run));
+	if (parent !== undefined && cron === undefined) await runEnds.retainFor(queue, id, parent);
+	return id;
+}
+
+async function addWithKey(queue: RunQueue, run: NewRun): Promise<string> {
 	const { id, head, args } = run;
-	if (head.hasOwnKey === true) return head.parent === undefined ? store(queue, run) : addChild(queue, run, head.parent);
-	if (run.isDebounced === true) return debounce(queue, run);
 	const { earlier, note } = await findEarlier(queue, run);
 	if (head.cron === undefined) {
 		const [last] = earlier.toSorted((one, other) => Date.parse(other.since) - Date.parse(one.since));
 		const holder = earlier.find((one) => isOpen(one) || isSameCall(one, head)) ?? last;
 		if (holder !== undefined && holdsKey(holder, run)) return holder.id;
-		return run.reuse === undefined ? addKeyed(queue, run) : addNext(queue, run, { earlier, note });
+		return (run.reuse === undefined ? addKeyed : addNext)(queue, run, { earlier, note });
 	}
 	const schedule = earlier.find(isOpen)?.id ?? id;
 	await runSchedule.repeat(queue, schedule, { head: { ...head, cron: head.cron }, body: args });
@@ -101,7 +108,7 @@ async function addNext(queue: RunQueue, run: NewRun, { earlier, note }: Earlier)
 		const generation = Math.max(realDate(), (note?.generation ?? 0) + 1);
 		id = earlier.length === 0 ? run.id : runId(numberedKey(key, generation), name);
 		if (!(await runNotes.put(queue, "latest", run.id, { run: id, generation }, note?.sequence ?? 0)))
-			return addRun(queue, run);
+			return addWithKey(queue, run);
 	}
 	// A retry of a failed one would make two open runs.
 	for (const one of earlier)
@@ -115,16 +122,20 @@ const isPending = (queue: RunQueue, note: Latest | undefined, isStored: boolean)
 
 function holdsKey(there: Located, { reuse, head }: NewRun): boolean {
 	if (isOpen(there) || isSameCall(there, head)) return true;
-	if (there.stream === "failed" || reuse === "after-end") return false;
+	if (there.stream === "failed" || there.head.isCopy === true || reuse === "after-end") return false;
 	return reuse === undefined || there.head.status === "completed";
 }
 
 const isSameCall = (there: Located, { call }: RunHead): boolean => call !== undefined && there.head.call === call;
 
-async function addKeyed(queue: RunQueue, run: NewRun): Promise<string> {
+/** @param found absent if the id was just made for this run */
+async function addKeyed(queue: RunQueue, run: NewRun, found?: Earlier): Promise<string> {
 	const { id } = run;
 	const first = await locateRun(queue, id, 1);
 	if (first !== undefined && holdsKey(first, run)) return id;
+	// The key is free after `durable.keep`, but a caller of the old run still needs its end.
+	if (first?.head.isCopy === true && found !== undefined)
+		return addNext(queue, run, { ...found, earlier: [...found.earlier, first] });
 	// Another call may store its run at any time. What is read before the key is seen to be free belongs to the old run.
 	const streams = ["runs", "waits", "failed", "progress", "notes", "ends"] as const;
 	const [remains, ...records] = await Promise.all([
@@ -140,7 +151,7 @@ async function addKeyed(queue: RunQueue, run: NewRun): Promise<string> {
 			there !== undefined &&
 			!records.some((record) => record?.sequence === there.sequence && record.since === there.since)
 		)
-			return addKeyed(queue, run);
+			return addKeyed(queue, run, found);
 		await runRemains.remove(queue, remains);
 		// The end goes last, because it keeps the other records from being run.
 		for (const [index, stream] of streams.entries()) {

@@ -28,7 +28,7 @@ export async function findIn(queue: RunQueue, stream: RunStream, id: string): Pr
 	return stored && locatedIn(stream, id, stored);
 }
 
-/** The end of a run, or the copy that is retained for its parent. */
+/** The end of a run, or the copy that is retained for its callers. */
 export async function findEnd(queue: RunQueue, id: string): Promise<Stored | undefined> {
 	const [end, copy] = await Promise.all([queue.find("ends", id), queue.find("notes", noteId("end", id))]);
 	return end ?? copy;

@@ -5,11 +5,11 @@
 import { JetStreamApiError } from "@nats-io/jetstream";
 import { type Clock, errorMessage, isSkeinError, realDate, type Timer, wait } from "@skein/kernel";
 import { readRecord } from "../stored-record.js";
-import { largeValues } from "./large-values.js";
 import { canGoOn, findIn, isOpen, locateRun } from "./locate-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
+import { CALLERS } from "./run-links.js";
 import { runSignals } from "./run-messages.js";
-import { type Notes, runNotes } from "./run-notes.js";
+import { type Notes, noteId, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import { runRemains } from "./run-remains.js";
 import { type Listed, STREAMS, type StreamName } from "./streams.js";
@@ -20,6 +20,7 @@ const PERIODS = { wakes: 60_000, remains: 24 * 3_600_000 } as const;
 /** In nanoseconds. Releases before 0.4.0 let journals, signals and large arguments expire after this time. */
 const OLD_MAX_AGE = 400 * 24 * 3_600_000 * 1e6;
 const STREAM_NOT_FOUND = 10_059;
+const COPY = noteId("end", "");
 
 export interface QueueSweepOptions {
 	readonly use: UseQueue;
@@ -94,21 +95,21 @@ export async function repairWakes(queue: RunQueue, signal: AbortSignal): Promise
 export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promise<void> {
 	for (const stream of ["steps", "signals", "links"] as const)
 		for (const id of await idsIn(queue, stream, signal)) {
-			if (await canGoOn(queue, id)) continue;
+			if (id.startsWith(CALLERS)) await runEnds.release(queue, id.slice(CALLERS.length));
+			if (id.startsWith(CALLERS) || (await canGoOn(queue, id))) continue;
 			const remains = await runRemains.read(queue, id);
 			if (!(await canGoOn(queue, id))) await runRemains.remove(queue, remains);
 		}
 	for (const id of await idsIn(queue, "notes", signal)) {
+		if (id.startsWith(COPY)) await runEnds.release(queue, id.slice(COPY.length));
 		const stored = await queue.find("notes", id);
 		if (stored === undefined) continue;
-		const { run, parent, value } = readRecord<Partial<Notes["large"] & Notes["end"]>>(stored.bytes).head;
-		const owner = parent ?? run;
+		const owner = readRecord<Partial<Notes["large"]>>(stored.bytes).head.run;
 		if (owner === undefined || (await canGoOn(queue, owner))) continue;
 		// A key names its run before that is stored, and after it has ended.
 		const isNew = realDate() - Date.parse(stored.since) < PERIODS.wakes;
 		if (id.startsWith("latest-") && (isNew || (await locateRun(queue, owner)) !== undefined)) continue;
 		await queue.remove("notes", stored);
-		if (value !== undefined) await largeValues.remove(queue, { value });
 	}
 }
 

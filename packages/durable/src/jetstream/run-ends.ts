@@ -1,10 +1,11 @@
-/** Stores the end of a run, retains it for the parent, and wakes the runs that wait for it. */
+/** Stores the end of a run, retains it for its parent and other callers, and wakes the runs that wait for it. */
 import { realDate } from "@skein/kernel";
 import { type EndHead, type RunHead, rankOf } from "../run-records.js";
 import type { RunEnd } from "../run-store.js";
 import { readRecord, writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import { canGoOn, findEnd, findIn, type Located } from "./locate-run.js";
+import { CALLERS, runLinks } from "./run-links.js";
 import { noteId, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import { definedOf, inBatches, type StreamEnd } from "./streams.js";
@@ -24,12 +25,30 @@ export const runEnds = {
 	},
 
 	/** Does what follows from the end of a run. It may be called again. */
-	async announce(queue: RunQueue, id: string, { parent }: Pick<RunHead, "parent">): Promise<void> {
-		await runEnds.wakeWaiters(queue, id);
-		if (parent === undefined) return;
+	async announce(queue: RunQueue, id: string, { parent, hasOwnKey, call }: RunHead): Promise<void> {
+		// A debounced run has a key of its own too, and is known by its call.
+		const isShared = hasOwnKey !== true || call !== undefined;
+		const [hasCaller] = await Promise.all([isShared && runLinks.hasCaller(queue, id), runEnds.wakeWaiters(queue, id)]);
 		// A parent that a node of 0.3.0 has parked is not among the waiters.
-		await wakeRun(queue, parent, ({ awaits }) => awaits === undefined);
-		if (await canGoOn(queue, parent)) await copyEnd(queue, id, parent);
+		if (parent !== undefined) await wakeRun(queue, parent, ({ awaits }) => awaits === undefined);
+		if (hasCaller || (parent !== undefined && (await canGoOn(queue, parent)))) await copyEnd(queue, id, parent);
+	},
+
+	/** Retains the end of a run for a run that has got it by its key. If there is none yet, `announce` finds the link. */
+	async retainFor(queue: RunQueue, id: string, caller: string): Promise<void> {
+		await runLinks.add(queue, CALLERS + id, { caller });
+		await copyEnd(queue, id, undefined);
+	},
+
+	/** Removes the copy of an end, unless the parent or another caller can go on. */
+	async release(queue: RunQueue, id: string): Promise<void> {
+		// It is read first, because a new caller replaces it, and that copy must stay.
+		const copy = await runNotes.find(queue, "end", id);
+		if ((await runLinks.hasCaller(queue, id)) || copy === undefined) return;
+		if (copy.parent !== undefined && (await canGoOn(queue, copy.parent))) return;
+		await queue.remove("notes", copy);
+		if (copy.value !== undefined && (await runNotes.find(queue, "end", id)) === undefined)
+			await largeValues.remove(queue, copy);
 	},
 
 	/** @throws SKEIN_DURABLE_UNKNOWN if the result is no longer there */
@@ -62,10 +81,9 @@ export const runEnds = {
 		await runEnds.removeCopy(queue, id);
 	},
 
-	/** @param parent if set, a copy for another parent stays */
-	async removeCopy(queue: RunQueue, id: string, parent?: string): Promise<void> {
+	async removeCopy(queue: RunQueue, id: string): Promise<void> {
 		const copy = await runNotes.find(queue, "end", id);
-		if (copy === undefined || (parent !== undefined && copy.parent !== parent)) return;
+		if (copy === undefined) return;
 		await queue.remove("notes", copy);
 		await largeValues.remove(queue, copy);
 	},
@@ -91,13 +109,17 @@ export async function wakeRun(
 	}
 }
 
-async function copyEnd(queue: RunQueue, id: string, parent: string): Promise<void> {
+async function copyEnd(queue: RunQueue, id: string, parent: string | undefined): Promise<void> {
 	const end = await queue.find("ends", id);
 	if (end === undefined) return;
 	const record = readRecord<EndHead>(end.bytes);
 	const { value } = record.head;
 	if (value !== undefined) await queue.putValue("arguments", value, await largeValues.get(queue, "results", record));
-	await queue.put("notes", noteId("end", id), writeRecord({ ...record.head, parent, isCopy: true }, record.body));
+	await queue.put(
+		"notes",
+		noteId("end", id),
+		writeRecord({ ...record.head, ...definedOf({ parent }), isCopy: true }, record.body),
+	);
 	// The run may have been retried meanwhile, or its key reused.
 	if (Date.parse(end.since) + queue.keep > realDate() && (await queue.find("ends", id))?.sequence !== end.sequence)
 		await runEnds.removeCopy(queue, id);

@@ -5,7 +5,7 @@ import type { NewSignal, Report, Signal } from "../run-store.js";
 import { readRecord, writeRecord } from "../stored-record.js";
 import { findEnd, type Located } from "./locate-run.js";
 import { wakeRun } from "./run-ends.js";
-import { runLinks } from "./run-links.js";
+import { runLinks, type StoredLink } from "./run-links.js";
 import { runNotes } from "./run-notes.js";
 import type { Heard, RunQueue } from "./run-queue.js";
 import { inBatches, MAX_POLL_MS, NOTHING } from "./streams.js";
@@ -74,8 +74,8 @@ export const runSignals = {
 	},
 
 	/** The keys of all signals that the run has had. Call `list` first, which notes those of senders that were interrupted. */
-	async keys(queue: RunQueue, run: Located): Promise<readonly SignalKey[]> {
-		const keys = await inBatches(await runLinks.list(queue, run.id), async ({ signal, since }) => {
+	async keys(queue: RunQueue, run: Located, links: readonly StoredLink[]): Promise<readonly SignalKey[]> {
+		const keys = await inBatches(links, async ({ signal, since }) => {
 			if (signal === undefined || (await runNotes.find(queue, "key", keyNoteOf(run, ...signal))) === undefined)
 				return [];
 			return [{ name: signal[0], key: signal[1], since: Date.parse(since) }];

@@ -30,7 +30,9 @@ export const runRemains = {
 
 	async remove(queue: RunQueue, remains: Remains): Promise<void> {
 		const { id, journal, lastSignal, lastLink } = remains;
-		await inBatches(callsOf(remains), ({ run }) => runEnds.removeCopy(queue, run, id));
+		await inBatches(callsOf(remains), ({ run, isOwn }) =>
+			isOwn ? runEnds.removeCopy(queue, run) : runEnds.release(queue, run),
+		);
 		const values = journal.flatMap(({ entryValue }) => entryValue ?? []);
 		const last = journal.at(-1);
 		await Promise.all([

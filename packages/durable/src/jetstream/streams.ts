@@ -85,7 +85,7 @@ export interface StreamHead extends RunHead {
 }
 
 export interface StreamEnd extends EndHead, Pick<RunHead, "parent" | "call" | "generation"> {
-	/** Set in the copy for the parent, whose value does not expire. */
+	/** Set in the copy for the parent and other callers, whose value does not expire. */
 	readonly isCopy?: true;
 }
 

@@ -10,6 +10,7 @@ import { countLosses } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
 import { type Leases, LeaseWatch } from "./lease-watch.js";
 import { findEnd, findIn, isOpen, type Located, locatedIn, locateRun } from "./locate-run.js";
+import { CALLERS, runLinks } from "./run-links.js";
 import { runSignals } from "./run-messages.js";
 import { noteId, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
@@ -101,16 +102,18 @@ async function readRun(queue: RunQueue, id: string, stream: string, leases: Leas
 	const ends = end && locatedIn("ends", id, end);
 	if (decidingStream({ failed, waits, runs, ends }) !== stream) return undefined;
 	const run = { failed, waits, runs, ends }[stream]!;
-	const [begun, progress, waiters] = await Promise.all([
+	const [begun, progress, waiters, links, callers] = await Promise.all([
 		queue.find("begun", id),
 		queue.find("progress", id),
 		runNotes.find(queue, "waiters", id),
+		runLinks.list(queue, id),
+		runLinks.list(queue, CALLERS + id),
 	]);
 	const hasFailed = stream === "failed" || ends?.head.status === "failed";
 	const canGoOn = ends === undefined || hasFailed;
 	const journal = canGoOn ? await storedJournal.list(queue, id) : [];
 	const signals = canGoOn ? await runSignals.list(queue, id, 0) : [];
-	const signalKeys = canGoOn ? await runSignals.keys(queue, run) : [];
+	const signalKeys = canGoOn ? await runSignals.keys(queue, run, links) : [];
 	const now = realDate();
 	// The values of records that were left behind may be gone.
 	const records = {
@@ -129,6 +132,8 @@ async function readRun(queue: RunQueue, id: string, stream: string, leases: Leas
 		})),
 		signals: signals.map(({ number, name, bytes }) => ({ sequence: number, since: now, head: { name }, body: bytes })),
 		signalKeys,
+		children: links.flatMap(({ child }) => child ?? []),
+		callers: callers.flatMap(({ caller }) => caller ?? []),
 		waiters: waiters?.runs,
 	};
 	return joinRecords(id, records as RunRecords, now);

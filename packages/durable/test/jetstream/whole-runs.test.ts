@@ -4,6 +4,7 @@ import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type MoveReport, moveRuns } from "../../src/move-runs.js";
 import type { RunStore } from "../../src/run-store.js";
+import { ITEM } from "../../src/sql/tables.js";
 import { RunMemory } from "../../src/sqlite/run-memory.js";
 import { HOUR, NEVER, NOTHING, openNats } from "./open-nats.js";
 
@@ -63,4 +64,16 @@ it("a run whose lease is renewed is not copied, and one beside it whose node was
 	const { report } = await move(store, 2_000);
 	expect(report).toMatchObject({ runs: { waiting: 1 }, problems: [{ id, reason: "it is still running" }] });
 	await run.release();
+});
+
+it("the own children and the callers of a run are copied, although no journal has them", async (context) => {
+	const { store, add } = await openNats(context);
+	const [parent, shared] = [await add("parent"), await add("shared")];
+	const child = await add("child", { hasOwnKey: true, parent });
+	await add("shared", { parent });
+	const { target } = await move(store);
+	const { runs } = await target.transfer.exportRuns();
+	expect(runs.find(({ id }) => id === shared)?.items).toMatchObject([{ kind: ITEM.caller, head: parent }]);
+	await target.cancel(parent);
+	expect((await target.find(child))?.status).toBe("cancelled");
 });
