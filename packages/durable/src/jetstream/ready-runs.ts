@@ -21,8 +21,8 @@ interface LinkedQueue {
 
 export class ReadyRuns {
 	readonly #lines = new Map<string, LinkedQueue>();
-	/** Until when groups must wait, in milliseconds since 1970. */
-	readonly #held = new Map<string, number>();
+	/** Until when groups must wait, in milliseconds since 1970, and which of their runs need not. */
+	readonly #held = new Map<string, { readonly until: number; readonly except: readonly string[] }>();
 	/** The groups of which a run is being admitted. */
 	readonly #locked = new Set<string>();
 
@@ -47,8 +47,12 @@ export class ReadyRuns {
 	take(now: number, lowest: number): ReadyRun | undefined {
 		let best: ReadyRun | undefined;
 		for (const { rank, again, runs } of this.#lines.values()) {
-			if (rank.priority < lowest || this.#locked.has(rank.group) || (this.#held.get(rank.group) ?? 0) > now) continue;
-			const [first] = again.size > 0 ? again.values() : runs.values();
+			if (rank.priority < lowest || this.#locked.has(rank.group)) continue;
+			const held = this.#held.get(rank.group);
+			const isHeld = held !== undefined && held.until > now;
+			const [first] = isHeld
+				? held.except.flatMap((id) => again.get(id) ?? runs.get(id) ?? [])
+				: (again.size > 0 ? again : runs).values();
 			if (first !== undefined && (best === undefined || isBefore(first, best))) best = first;
 		}
 		if (best !== undefined) this.remove(best);
@@ -73,9 +77,9 @@ export class ReadyRuns {
 		this.#locked.delete(group);
 	}
 
-	/** Lets a group wait until the given time. */
-	hold(group: string, until: number): void {
-		this.#held.set(group, until);
+	/** Lets a group wait until the given time, except the runs with the given ids. */
+	hold(group: string, until: number, except: readonly string[] = []): void {
+		this.#held.set(group, { until, except });
 	}
 
 	free(group: string): void {
@@ -85,7 +89,7 @@ export class ReadyRuns {
 	/** When the next group that waits now may start a run. Infinity if none waits. */
 	nextTime(now: number): number {
 		let next = Number.POSITIVE_INFINITY;
-		for (const [group, until] of this.#held) {
+		for (const [group, { until }] of this.#held) {
 			if (until <= now) this.#held.delete(group);
 			else next = Math.min(next, until);
 		}

@@ -19,16 +19,23 @@ interface LimitHead {
 	readonly started: readonly (readonly [at: number, attempt: number])[];
 }
 
+export interface Refusal {
+	/** When to try again, in milliseconds since 1970. */
+	readonly until: number;
+	/** The runs that have had their slots for longer than a lease. If their node was lost, they need no free one (L3). */
+	readonly holders?: readonly string[];
+}
+
 const NOTHING = new Uint8Array();
 /** A full group is looked at again after this many milliseconds, in case nobody told that a run has ended. */
 const LOOK_AGAIN = 5_000;
 
 export const runLimits = {
 	/**
-	 * Admits a run. Otherwise returns when to try again, in milliseconds since 1970.
+	 * Admits a run, or returns how long it must wait.
 	 * @param attempt the number of the run's record
 	 */
-	async enter(queue: RunQueue, limit: LimitRule, id: string, attempt: number): Promise<number | undefined> {
+	async enter(queue: RunQueue, limit: LimitRule, id: string, attempt: number): Promise<Refusal | undefined> {
 		const { concurrency = Number.POSITIVE_INFINITY, rate = Number.POSITIVE_INFINITY, per } = limit;
 		for (;;) {
 			const { sequence, running, started } = await read(queue, limit);
@@ -37,8 +44,12 @@ export const runLimits = {
 			if (Object.hasOwn(running, id) && recent.some(([, number]) => number === attempt)) return undefined;
 			const others = Object.entries(running).filter(([other]) => other !== id);
 			const present = others.length < concurrency ? others : await stillRunning(queue, others, now);
-			if (present.length >= concurrency) return now + LOOK_AGAIN;
-			if (recent.length >= rate) return recent.at(-rate)![0] + per;
+			if (present.length >= concurrency) {
+				const holders = present.flatMap(([other, since]) => (now - since < queue.lease ? [] : [other]));
+				// Holders that exceed a lowered limit would otherwise name each other without a pause.
+				return { until: now + LOOK_AGAIN, holders: Object.hasOwn(running, id) ? [] : holders };
+			}
+			if (recent.length >= rate) return { until: recent.at(-rate)![0] + per };
 			const next: LimitHead = {
 				running: { ...Object.fromEntries(present), [id]: now },
 				started: [...recent, [now, attempt]],

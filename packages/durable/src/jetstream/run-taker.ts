@@ -240,9 +240,9 @@ export class RunTaker implements Claims {
 		if (record?.sequence !== sequence) return undefined;
 		const { limit } = readRecord<RunHead>(record.bytes).head;
 		const freed = this.#freed;
-		const again = limit && (await use((queue) => runLimits.enter(queue, limit, id, sequence)));
-		if (again === undefined) return record;
-		if (this.#freed === freed) this.#ready.hold(rank.group, again);
+		const refusal = limit && (await use((queue) => runLimits.enter(queue, limit, id, sequence)));
+		if (refusal === undefined) return record;
+		if (this.#freed === freed) this.#ready.hold(rank.group, refusal.until, refusal.holders);
 		return void this.#ready.putBack(run);
 	}
 }

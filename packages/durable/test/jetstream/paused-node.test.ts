@@ -24,7 +24,7 @@ async function completeElsewhere(nats: OpenNats): Promise<void> {
 	await run.release();
 }
 
-it("a run that completes while a node is about to begin it does not begin again", async (context) => {
+it("a run that completes while a node is about to begin it is not restarted", async (context) => {
 	const nats = await openNats(context);
 	const id = await nats.add("order");
 	const run = await receive(await nats.startNode());

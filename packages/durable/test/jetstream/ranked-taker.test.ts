@@ -59,7 +59,7 @@ it("a run whose node is lost goes to another one, and keeps its slot", async (co
 		await store.isDrained();
 	}
 	expect((await store.find(id))?.status).toBe("running");
-	expect(await runLimits.enter(queue, limit, "other", 99)).toBeGreaterThan(Date.now());
+	expect((await runLimits.enter(queue, limit, "other", 99))?.until).toBeGreaterThan(Date.now());
 	const { run } = await (await startNode()).begin();
 	expect(run.head).toMatchObject({ attempts: 1, lost: 1 });
 	await run.complete(NOTHING, false);
@@ -80,7 +80,8 @@ it("a run that a node without its function has had goes only to nodes with it", 
 it("so many runs start in a time, and an attempt counts once", async (context) => {
 	const { queue } = await openNats(context);
 	const limit: LimitRule = { key: "rate", rate: 2, per: HOUR };
-	const enter = (id: string, attempt: number) => runLimits.enter(queue, limit, id, attempt);
+	const enter = (id: string, attempt: number) =>
+		runLimits.enter(queue, limit, id, attempt).then((refusal) => refusal?.until);
 	const before = Date.now();
 	expect([await enter("a", 1), await enter("a", 1), await enter("b", 2)]).toEqual([undefined, undefined, undefined]);
 	const again = await enter("c", 3);

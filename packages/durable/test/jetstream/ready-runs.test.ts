@@ -56,3 +56,10 @@ it("a locked group is passed over, even if it is freed", () => {
 	ready.unlock("x");
 	expect(takeAll(ready)).toEqual(["a"]);
 });
+
+it("a run that has a slot of its limit passes those that wait for one, whatever their priority", () => {
+	const ready = new ReadyRuns();
+	for (const one of [run("urgent", 1, 9, "x"), run("next", 2, 0, "x"), run("lost", 3, 0, "x")]) ready.add(one);
+	ready.hold("x", 100, ["running", "lost"]);
+	expect(takeAll(ready)).toEqual(["lost"]);
+});
