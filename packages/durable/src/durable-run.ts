@@ -1,11 +1,13 @@
 /** A stored run. Every program that knows its id or its key can ask for it as long as it is retained. */
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
 import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
+import { DirectCalls } from "./direct-calls.js";
 import { durableCalls } from "./durable-calls.js";
 import { checkKey, refusal } from "./durable-options.js";
 import { OwnWork } from "./journal/own-work.js";
 import { type JournalLine, journalLines, LOOKUP } from "./journal/stored-journal.js";
 import { cancelledRun, TaskJournal } from "./journal/task-journal.js";
+import { checkedId } from "./run-lists.js";
 import { type MadeCall, type RunStatus, runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";
 
@@ -151,7 +153,8 @@ async function resultOf(id: string, { isKnown = false, find, position }: Target)
 		return journal.resultOf(found.run, found.position);
 	}
 	const run = find === undefined ? id : await find();
-	const end = await spawnBlocking(durableCalls.end, run, isKnown);
+	const direct = DirectCalls.find()?.ask((service) => service.end(checkedId(run), isKnown));
+	const end = await (direct ?? spawnBlocking(durableCalls.end, run, isKnown));
 	if (end.status === "completed") return valueBytes.toValue(end.bytes);
 	if (end.status === "failed") throw valueBytes.toValue(end.bytes);
 	throw cancelledRun(run, end.function);

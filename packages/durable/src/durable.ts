@@ -12,6 +12,7 @@ import {
 	type Spawnable,
 	spawnBlocking,
 } from "@skein/runtime/seam";
+import { DirectCalls } from "./direct-calls.js";
 import { durableCalls } from "./durable-calls.js";
 import { list } from "./durable-list.js";
 import { checkOptions, type DurableOptions, refusal } from "./durable-options.js";
@@ -88,7 +89,9 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 	};
 
 	async function store(entry: RegisteredFunction, bytes: Uint8Array, parent?: Parent): Promise<string> {
-		return spawnBlocking(durableCalls.store, ...describe(entry, bytes, parent));
+		const [id, head, args, more] = describe(entry, bytes, parent);
+		const direct = DirectCalls.find()?.ask((service) => service.store({ ...more, id, head, args }));
+		return direct ?? spawnBlocking(durableCalls.store, id, head, args, more);
 	}
 
 	async function storeIn<T>(

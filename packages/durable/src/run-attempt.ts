@@ -41,6 +41,8 @@ export interface AttemptHost {
 
 export class RunAttempt {
 	readonly run: ClaimedRun;
+	/** Its number among the attempts of the node. */
+	key = 0;
 	/** Undefined until the attempt begins. */
 	token: number | undefined;
 	/** Whether the function has read or stored its journal through this node. */

@@ -60,7 +60,7 @@ export interface RunStore {
 	 * @param isKnown whether this process has just stored the run
 	 * @throws SKEIN_DURABLE_UNKNOWN, the reason of `signal`
 	 */
-	ended(id: string, signal: AbortSignal, isKnown?: boolean): Promise<RunEnd>;
+	ended(id: string, signal: AbortSignal | undefined, isKnown?: boolean): Promise<RunEnd>;
 	hasAnyEnded(ids: readonly string[]): Promise<boolean>;
 	/** Waits for signals that are later than `after` and that the run has not taken. May resolve with none after a while. */
 	signals(id: string, after: number, signal: AbortSignal): Promise<readonly Signal[]>;

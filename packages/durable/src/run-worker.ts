@@ -1,6 +1,8 @@
 /** The part of a node with threads that claims runs from the store, and gives each a slot and an attempt. */
+
 import { type Clock, errorMessage, isSkeinError, type Random, type Timer, wait, withJitter } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
+import { InFlight } from "./in-flight.js";
 import { type AttemptHost, RunAttempt } from "./run-attempt.js";
 import { RunFunctions } from "./run-functions.js";
 import { RunSlots } from "./run-slots.js";
@@ -35,9 +37,9 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	readonly #options: RunWorkerOptions;
 	readonly #slots: RunSlots;
 	/** Each attempt until its run is released. */
-	readonly #attempts = new Set<RunAttempt>();
+	readonly #attempts = new InFlight<RunAttempt>();
 	/** The latest attempt of each run. */
-	readonly #byId = new Map<string, RunAttempt>();
+	readonly #byId = new InFlight<RunAttempt, string>();
 	/** Those whose slot was filled while they were claimed. */
 	readonly #waiting: RunAttempt[] = [];
 	readonly #draining = new AbortController();
@@ -85,7 +87,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	/** Ends the present calls, and puts their runs back. If the store is away, other nodes get them when the lease ends. */
 	close(): Promise<void> {
 		this.isStopping = true;
-		for (const attempt of this.#attempts) attempt.abort();
+		for (const attempt of this.#attempts.values()) attempt.abort();
 		return this.drain();
 	}
 
@@ -105,7 +107,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 
 	take(run: ClaimedRun): void {
 		const attempt = new RunAttempt(run, this);
-		this.#attempts.add(attempt);
+		attempt.key = this.#attempts.add(attempt);
 		this.#byId.set(run.id, attempt);
 		// The node may have begun to drain while the run was claimed.
 		if (this.#isKeptFree()) void this.#finish(attempt, attempt.putBack());
@@ -115,7 +117,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 
 	cancelled(id: string, run?: ClaimedRun): void {
 		if (run === undefined) this.#byId.get(id)?.abort();
-		else for (const attempt of this.#attempts) if (attempt.run === run) attempt.abort();
+		else for (const attempt of this.#attempts.values()) if (attempt.run === run) attempt.abort();
 	}
 
 	/** Warns once, although several runs may be affected and each is tried again. */
@@ -158,7 +160,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		} catch (error) {
 			if (!this.isStopping) this.warn(error);
 		}
-		this.#attempts.delete(attempt);
+		this.#attempts.delete(attempt.key);
 		if (this.#suspect === attempt) this.#suspect = undefined;
 		if (this.#byId.get(run.id) === attempt) this.#byId.delete(run.id);
 		if (this.#attempts.size === 0) for (const resolve of this.#onIdle.splice(0)) resolve();

@@ -2,7 +2,9 @@
  * The connection to the store of the runs, which reconnects after an outage. Requests during an outage wait and
  * are sent again, so it must be safe to send each request twice.
  */
+
 import { type Clock, errorMessage, isSkeinError, type Random, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
+import { InFlight } from "./in-flight.js";
 import type { RunStore, StoreAccess } from "./run-store.js";
 
 /** Milliseconds. */
@@ -28,7 +30,7 @@ export class StoreConnection implements StoreAccess {
 	#isClosed = false;
 	#waitsForServer = true;
 	/** Those who wait for an answer. */
-	readonly #asking = new Set<(error: Error) => void>();
+	readonly #asking = new InFlight<(error: Error) => void>();
 	/** True when no answer is waited for any more. */
 	#isEnded = false;
 	/** True after the outage was reported. */
@@ -82,8 +84,7 @@ export class StoreConnection implements StoreAccess {
 		this.#waitsForServer = false;
 		this.#options.clock.schedule(LAST_ANSWERS, () => {
 			this.#isEnded = true;
-			for (const give of this.#asking) give(silent());
-			this.#asking.clear();
+			for (const give of this.#asking.takeAll()) give(silent());
 		});
 	}
 
@@ -113,14 +114,14 @@ export class StoreConnection implements StoreAccess {
 	#untilEnd<T>(answer: Promise<T>): Promise<T> {
 		return new Promise((resolve, reject) => {
 			if (this.#isEnded) reject(silent());
-			else this.#asking.add(reject);
+			const key = this.#asking.add(reject);
 			answer.then(
 				(value) => {
-					this.#asking.delete(reject);
+					this.#asking.delete(key);
 					resolve(value);
 				},
 				(error: Error) => {
-					this.#asking.delete(reject);
+					this.#asking.delete(key);
 					reject(error);
 				},
 			);

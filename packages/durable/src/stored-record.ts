@@ -63,11 +63,21 @@ function parse(line: string): Record<string, unknown> {
 	}
 }
 
-const write = (encode: (writer: ByteWriter) => void): Uint8Array => {
-	const writer = new ByteWriter(512);
+/** In bytes. A writer that has grown beyond it is not used again. */
+const SMALL = 4_096;
+/** Undefined while it is in use, because a getter of the value may encode another one. */
+let idleWriter: ByteWriter | undefined;
+
+function write(encode: (writer: ByteWriter) => void): Uint8Array {
+	const writer = idleWriter ?? new ByteWriter(SMALL);
+	idleWriter = undefined;
+	writer.position = 0;
 	encode(writer);
-	return writer.bytes.slice(0, writer.position);
-};
+	const written = writer.bytes.subarray(0, writer.position);
+	if (writer.bytes.length > SMALL) return written;
+	idleWriter = writer;
+	return new Uint8Array(written);
+}
 
 /** A NATS server takes 1 MiB by default. It is better to store an error without its cycles than to fail its run. */
 const LARGE_ERROR_BYTES = 1_000_000;

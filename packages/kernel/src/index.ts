@@ -196,7 +196,7 @@ export { hashText, mixHash } from "./hash-text.js";
 export { lazyImport, lazyImports } from "./lazy-import.js";
 export { LinkedQueue, type QueueNode } from "./linked-queue.js";
 export { isBelow, LOG_CHANNEL, LOG_LEVELS, type LogLevel, type LogLine } from "./log-line.js";
-export { type Database, inOneCommit, networkOf, openSqlite, openSqliteInMemory } from "./open-sqlite.js";
+export { beginSoon, type Database, inOneCommit, networkOf, openSqlite, openSqliteInMemory } from "./open-sqlite.js";
 export { checkOptions, checkOptionValues } from "./option/check-options.js";
 export type { DistributedOptions, Duration } from "./option/distributed-options.js";
 export { nearestFileHint, nearestName } from "./option/nearest-name.js";

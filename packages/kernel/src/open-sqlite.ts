@@ -10,6 +10,9 @@ export interface Database {
 		all(...values: readonly unknown[]): unknown[];
 		get(...values: readonly unknown[]): unknown;
 		run(...values: readonly unknown[]): { readonly lastInsertRowid: number | bigint };
+		/** Both are absent before Node 22.16, and in `libsql`. */
+		setReturnArrays?(isOn: boolean): void;
+		columns?(): readonly { readonly name: string }[];
 	};
 	/** Copies a large write-ahead log into the database. Absent if SQLite does that by itself. */
 	checkpoint?(): void;
@@ -98,6 +101,29 @@ function connect(file: string, { sync, missing }: SqliteOptions): Database {
 	database.exec("PRAGMA journal_mode = WAL");
 	database.exec(`PRAGMA synchronous = ${sync === "full" ? "FULL" : "NORMAL"}`);
 	return database;
+}
+
+/** How often `beginSoon` asks for the lock, and the milliseconds between two tries. */
+const [QUICK_TRIES, QUICK_PAUSE_MS] = [40, 0.05];
+const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4));
+
+/** Begins a write transaction. SQLite would sleep for 1, 2 and then 5 ms if another process has the lock, which is longer than most hold it. */
+export function beginSoon(database: Pick<Database, "exec">): void {
+	database.exec("PRAGMA busy_timeout = 0");
+	try {
+		for (let tries = 0; tries < QUICK_TRIES; tries += 1) {
+			try {
+				database.exec("BEGIN IMMEDIATE");
+				return;
+			} catch {
+				// The last try reports the error.
+				Atomics.wait(NEVER_NOTIFIED, 0, 0, QUICK_PAUSE_MS);
+			}
+		}
+	} finally {
+		database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
+	}
+	database.exec("BEGIN IMMEDIATE");
 }
 
 /** Runs `change` in a transaction. */

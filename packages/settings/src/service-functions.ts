@@ -35,7 +35,7 @@ export const serviceFunctions = {
 	durable: [
 		...under(
 			"skein/durable",
-			"store end has-any-ended progress status cancel change signal signals",
+			"store end hold has-any-ended progress status cancel change signal signals",
 			"journal function-of has-link open-journal add-entry rest",
 			"add-statement find-by-key list retry",
 		),

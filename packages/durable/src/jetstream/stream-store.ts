@@ -129,7 +129,7 @@ export class StreamStore implements RunStore {
 		return runViews.history(this.queue, id);
 	}
 
-	async ended(id: string, signal: AbortSignal, isKnown = false): Promise<RunEnd> {
+	async ended(id: string, signal: AbortSignal = new AbortController().signal, isKnown = false): Promise<RunEnd> {
 		const { queue } = this;
 		const end = await this.#waitFor(id, signal, isKnown, () => this.#ends.next(id, CHECK_AGAIN, queue.clock, signal));
 		return runEnds.read(queue, end);

@@ -8,6 +8,9 @@ import { ITEM, STATE } from "./tables.js";
 /** In milliseconds: ten years. */
 const FOREVER = 3_650 * 24 * 3_600_000;
 
+/** The most bytes of a result that is sent with the news. */
+const SHORT = 128;
+
 export interface Attempt {
 	readonly id: string;
 	readonly token: number;
@@ -24,13 +27,15 @@ export const ATTEMPT_WRITES = {
 	/** The result of an attempt whose lease has ended counts, as long as no other attempt has begun. */
 	complete(rows: RunRows, { id, token }: Attempt, result: Uint8Array): void {
 		const row = rows.get(id);
-		if (row?.token === token && row.state <= STATE.running) rows.end(row, STATE.completed, result);
+		if (row?.token !== token || row.state > STATE.running) return;
+		rows.end(row, STATE.completed, result);
+		if (result.length <= SHORT) rows.results.push([id, headOf(row).function, Buffer.from(result).toString("base64")]);
 	},
 
 	fail(rows: RunRows, attempt: Attempt, head: RunHead, error: Uint8Array): void {
 		const row = fenced(rows, attempt);
 		if (row === undefined) return;
-		row.head = JSON.stringify(head);
+		rows.save(Object.assign(row, { head: JSON.stringify(head) }));
 		rows.end(row, STATE.failed, error);
 	},
 

@@ -1,11 +1,14 @@
 /** Waits for the ends of runs. News only says which runs to look up, and thousands of them are looked up together. */
+
 import { nextTurn } from "@skein/kernel";
+import { InFlight } from "../in-flight.js";
 import { unknownRun } from "../run-records.js";
 import type { RunEnd } from "../run-store.js";
-import type { News } from "./exchange.js";
+import type { News, ShortResult } from "./exchange.js";
 import type { RunState } from "./reads.js";
 
 const MAX_LOOKUPS = 500;
+const MAX_FRESH = 10_000;
 
 interface Wait {
 	readonly resolve: (end: RunEnd) => void;
@@ -14,38 +17,60 @@ interface Wait {
 
 export class EndWaits {
 	readonly #lookUp: (ids: readonly string[]) => Promise<readonly RunState[]>;
-	readonly #waits = new Map<string, Wait[]>();
+	readonly #waits = new InFlight<readonly Wait[], string>();
 	/** The runs that may have ended since they were last looked up. */
 	readonly #stale = new Set<string>();
+	/** The latest new runs of this process of which no news has come. They are open, and need no lookup. */
+	readonly #fresh = new Set<string>();
 	#isLooking = false;
 
 	constructor(lookUp: (ids: readonly string[]) => Promise<readonly RunState[]>) {
 		this.#lookUp = lookUp;
 	}
 
-	wait(id: string, signal: AbortSignal): Promise<RunEnd> {
+	/** Called before a run is stored whose id no other has had. */
+	expect(id: string): void {
+		if (this.#fresh.size >= MAX_FRESH) this.#fresh.clear();
+		this.#fresh.add(id);
+	}
+
+	/** @param isKnown whether this process has stored the run */
+	wait(id: string, signal: AbortSignal | undefined, isKnown: boolean): Promise<RunEnd> {
 		return new Promise((resolve, reject) => {
-			signal.throwIfAborted();
+			signal?.throwIfAborted();
 			const wait: Wait = { resolve, reject };
 			this.#waits.set(id, [...(this.#waits.get(id) ?? []), wait]);
 			// The signal belongs to the call that waits, so its listener goes with that call.
-			signal.addEventListener("abort", () => {
+			signal?.addEventListener("abort", () => {
 				this.#remove(id, [wait]);
 				reject(signal.reason);
 			});
-			this.hear([id]);
+			if (!isKnown || !this.#fresh.has(id)) this.hear([id]);
 		});
 	}
 
+	resolve(results: readonly ShortResult[]): void {
+		for (const [id, name, base64] of results) {
+			const waits = this.#waits.get(id);
+			if (waits === undefined) continue;
+			const end: RunEnd = { status: "completed", function: name, bytes: Buffer.from(base64, "base64") };
+			for (const { resolve } of this.#remove(id, waits)) resolve(end);
+		}
+	}
+
 	hear(changed: News["changed"]): void {
-		for (const id of changed === "all" ? this.#waits.keys() : changed) if (this.#waits.has(id)) this.#stale.add(id);
+		if (changed === "all") this.#fresh.clear();
+		for (const id of changed === "all" ? this.#waits.keys() : changed) {
+			this.#fresh.delete(id);
+			if (this.#waits.get(id) !== undefined) this.#stale.add(id);
+		}
 		if (this.#isLooking || this.#stale.size === 0) return;
 		this.#isLooking = true;
 		nextTurn(() => void this.#lookUpAll());
 	}
 
 	rejectAll(error: unknown): void {
-		for (const [id, waits] of this.#waits) for (const { reject } of this.#remove(id, waits)) reject(error);
+		for (const { reject } of this.#waits.takeAll().flat()) reject(error);
 	}
 
 	async #lookUpAll(): Promise<void> {

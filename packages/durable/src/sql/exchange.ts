@@ -61,7 +61,11 @@ export interface News {
 	readonly hasWork: boolean;
 	/** The runs that have ended, or have got a signal or a report. "all" if hints may have been lost. */
 	readonly changed: readonly string[] | "all";
+	/** The results of some of them, so that nobody needs to read those. PostgreSQL does not pass them on, because any role can listen. */
+	readonly results?: readonly ShortResult[];
 }
+
+export type ShortResult = readonly [id: string, name: string, base64: string];
 
 export interface Outcome {
 	readonly answers: readonly Answer[];

@@ -57,7 +57,13 @@ export async function runExchange(tx: Transaction, exchange: Exchange, { lease, 
 			ON CONFLICT (id) DO UPDATE SET until = excluded.until, seen = excluded.seen, exchange = excluded.exchange`,
 			...[owner, hasRuns ? Math.ceil(tx.now + lease) : 0, tx.now, number],
 		);
-	return { answers, ...claimed, hasExpired, hasWritten, news: { hasWork: rows.hasWork, changed: [...rows.changed] } };
+	return {
+		answers,
+		...claimed,
+		hasExpired,
+		hasWritten,
+		news: { hasWork: rows.hasWork, changed: [...rows.changed], results: rows.results },
+	};
 }
 
 function targetsOf({ values }: Request): readonly string[] {

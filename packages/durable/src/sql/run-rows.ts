@@ -4,6 +4,7 @@
  */
 import { type RunHead, rankOf } from "../run-records.js";
 import type { Transaction, Value } from "./database.js";
+import type { ShortResult } from "./exchange.js";
 import { RunItems } from "./run-items.js";
 import { STATE } from "./tables.js";
 
@@ -29,18 +30,9 @@ export interface RunRow {
 	result?: Uint8Array | null | undefined;
 }
 
-const CHANGING = [
-	"state",
-	"due",
-	"since",
-	"queue",
-	"priority",
-	"owner",
-	"token",
-	"signals",
-	"waiters",
-	"head",
-] as const;
+/** All that `start` and `end` change, besides the result. Most updates need no more. */
+const MOVING = ["state", "due", "since", "owner", "token"] as const;
+const CHANGING = [...MOVING, "queue", "priority", "signals", "waiters", "head"] as const;
 export const ROW_COLUMNS = `seq, id, ${CHANGING.join(", ")}`;
 const INSERTED = ["id", ...CHANGING, "args", "result"] as const;
 
@@ -55,6 +47,7 @@ export class RunRows {
 	readonly items: RunItems;
 	/** Runs that somebody may be waiting for news of. */
 	readonly changed = new Set<string>();
+	readonly results: ShortResult[] = [];
 	/** The queues that have got runs, with the highest priority among those. */
 	readonly filledQueues = new Map<string, number>();
 	/** The keys of the limits under which a run has stopped running. */
@@ -63,7 +56,8 @@ export class RunRows {
 	#hasWritten = false;
 	/** Null if there is no such run. */
 	readonly #rows = new Map<string, RunRow | null>();
-	readonly #dirty = new Set<RunRow>();
+	/** The rows to be written, with true for those that have changed in more than `MOVING`. */
+	readonly #dirty = new Map<RunRow, boolean>();
 	readonly #waiters = new Set<string>();
 
 	constructor(tx: Transaction) {
@@ -128,13 +122,13 @@ export class RunRows {
 			result: null,
 		};
 		this.#rows.set(id, row);
-		this.#dirty.add(row);
+		this.save(row);
 		return row;
 	}
 
 	/** Marks a row whose fields were changed. */
 	save(row: RunRow): void {
-		this.#dirty.add(row);
+		this.#dirty.set(row, true);
 	}
 
 	/** Lets the run wait for a node. @param due its place in the queue */
@@ -142,6 +136,7 @@ export class RunRows {
 		const rank = rankOf(head);
 		this.#move(row, rank === undefined ? STATE.waiting : STATE.ranked, due);
 		row.head = JSON.stringify(head);
+		this.save(row);
 		row.priority = rank?.priority ?? 0;
 		row.queue = rank === undefined ? "" : `${rank.group} ${rank.needs ?? ""}`;
 		this.hasWork = true;
@@ -156,6 +151,7 @@ export class RunRows {
 		}
 		this.#move(row, STATE.sleeping, Math.ceil(until));
 		row.head = JSON.stringify(head);
+		this.save(row);
 		this.hasWork = true;
 	}
 
@@ -201,17 +197,18 @@ export class RunRows {
 		}
 		await this.items.flush();
 		if (this.#dirty.size === 0) return;
-		const dirty = [...this.#dirty];
+		const dirty = [...this.#dirty.keys()];
+		const stored = dirty.filter(({ seq }) => seq !== 0);
+		const moved = stored.filter((row) => this.#dirty.get(row) === false);
+		const changed = stored.filter((row) => this.#dirty.get(row) === true);
 		this.#dirty.clear();
 		this.#hasWritten = true;
-		const stored = dirty.filter(({ seq }) => seq !== 0);
 		await this.#insert(dirty.filter(({ seq }) => seq === 0));
-		const plain = stored.filter(({ result }) => result === undefined);
-		const ended = stored.filter(({ result }) => result !== undefined);
-		const replaced = stored.filter(({ args }) => args !== undefined);
-		await this.#update(CHANGING, plain);
-		await this.#update([...CHANGING, "result"], ended);
-		await this.#update(["args"], replaced);
+		for (const [columns, rows] of [[MOVING, moved] as const, [CHANGING, changed] as const]) {
+			await this.#update(columns, rows, ({ result }) => result === undefined);
+			await this.#update([...columns, "result"], rows, ({ result }) => result !== undefined);
+		}
+		await this.#update(["args"], changed, ({ args }) => args !== undefined);
 		for (const row of dirty) {
 			row.args = undefined;
 			row.result = undefined;
@@ -225,7 +222,12 @@ export class RunRows {
 		for (const [index, row] of rows.entries()) row.seq = numbers[index]!;
 	}
 
-	async #update(columns: readonly (keyof RunRow)[], rows: readonly RunRow[]): Promise<void> {
+	async #update(
+		columns: readonly (keyof RunRow)[],
+		all: readonly RunRow[],
+		needs: (row: RunRow) => boolean,
+	): Promise<void> {
+		const rows = all.filter(needs);
 		if (rows.length === 0) return;
 		const read = [...columns, "seq" as const];
 		const values = rows.map((row) => read.map((column) => row[column] ?? null));
@@ -239,6 +241,6 @@ export class RunRows {
 		row.due = due;
 		row.since = this.now;
 		row.owner = "";
-		this.#dirty.add(row);
+		if (!this.#dirty.has(row)) this.#dirty.set(row, false);
 	}
 }

@@ -2,7 +2,9 @@
  * Claims runs for a node. Each exchange asks for as many runs as the node has free slots, and renews one lease for all that it has.
  * A run is never claimed ahead, so a claim is an attempt, and no run waits at a busy node while another is idle.
  */
+
 import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
+import { InFlight } from "../in-flight.js";
 import type { Claims, Lane, RunConsumer, StoreAccess } from "../run-store.js";
 import type { Exchange, News, Outcome } from "./exchange.js";
 import { SqlRun } from "./sql-run.js";
@@ -28,7 +30,7 @@ export interface SqlClaimsOptions {
 
 export class SqlClaims implements Claims, Claimer {
 	readonly #options: SqlClaimsOptions;
-	readonly #runs = new Set<SqlRun>();
+	readonly #runs = new InFlight<SqlRun>();
 	/** False for a lane in which the last exchange found fewer runs than it wanted. */
 	readonly #mayHaveWork: Record<Lane, boolean> = { plain: true, ranked: true };
 	#needed: readonly string[] = [];
@@ -143,18 +145,18 @@ export class SqlClaims implements Claims, Claimer {
 
 	#hear(news: News): void {
 		this.#newsInFlight?.push(news);
-		this.#check(this.#runs, news.changed);
+		if (news.changed.length > 0) this.#check(this.#runs.values(), news.changed);
 		if (!news.hasWork) return;
 		Object.assign(this.#mayHaveWork, { plain: true, ranked: true });
 		this.poll();
 	}
 
 	/** Aborts those of the changed runs that were cancelled, or that another node has by now. */
-	#check(runs: Iterable<SqlRun>, changed: News["changed"]): void {
+	#check(runs: readonly SqlRun[], changed: News["changed"]): void {
 		const { session, node } = this.#options;
 		if (changed.length === 0) return;
 		const ids = new Set(changed === "all" ? [] : changed);
-		const open = [...runs].filter((run) => !run.hasOutcome && (changed === "all" || ids.has(run.id)));
+		const open = runs.filter((run) => !run.hasOutcome && (changed === "all" || ids.has(run.id)));
 		if (open.length === 0) return;
 		session
 			.read(

@@ -1,5 +1,7 @@
 /** A run that this node has claimed in an SQL store. */
+
 import { realDate } from "@skein/kernel";
+import type { InFlight } from "../in-flight.js";
 import type { Parked } from "../journal/stored-journal.js";
 import type { RunHead } from "../run-records.js";
 import type { ClaimedRun, Lane, StoreAccess } from "../run-store.js";
@@ -22,9 +24,10 @@ export class SqlRun implements ClaimedRun {
 	hasOutcome = false;
 	readonly #args: Uint8Array;
 	readonly #options: SqlRunOptions;
-	readonly #held: Set<SqlRun>;
+	readonly #key: number;
+	readonly #held: InFlight<SqlRun>;
 
-	constructor({ id, token, isRanked, isNew, head, args }: Claim, options: SqlRunOptions, held: Set<SqlRun>) {
+	constructor({ id, token, isRanked, isNew, head, args }: Claim, options: SqlRunOptions, held: InFlight<SqlRun>) {
 		this.id = id;
 		this.token = token;
 		this.lane = isRanked ? "ranked" : "plain";
@@ -32,7 +35,8 @@ export class SqlRun implements ClaimedRun {
 		this.isNew = isNew;
 		this.#args = args;
 		this.#options = options;
-		this.#held = held.add(this);
+		this.#held = held;
+		this.#key = held.add(this);
 	}
 
 	async begin(): Promise<{ readonly token: number; readonly args: Uint8Array }> {
@@ -75,7 +79,7 @@ export class SqlRun implements ClaimedRun {
 					0,
 				);
 		} finally {
-			this.#held.delete(this);
+			this.#held.delete(this.#key);
 		}
 	}
 

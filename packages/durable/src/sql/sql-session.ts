@@ -109,7 +109,7 @@ export class SqlSession {
 			throw error;
 		}
 		this.claimer?.accept(outcome, exchange);
-		if (outcome.news.changed.length > 0) this.#tell({ hasWork: false, changed: outcome.news.changed });
+		if (outcome.news.changed.length > 0) this.#tell({ ...outcome.news, hasWork: false });
 		return outcome.answers;
 	}
 

@@ -32,6 +32,8 @@ export class SqlStore implements Contract.RunStore {
 	readonly #ends: EndWaits;
 	/** Those who wait for a signal or a report, by the id of the run. */
 	readonly #watchers = new Map<string, Set<() => void>>();
+	/** The heads of the runs that `add` has rejected. */
+	readonly #hasFailed = new WeakSet<object>();
 	#markClosed = (): void => undefined;
 
 	constructor(options: SqlStoreOptions) {
@@ -48,11 +50,21 @@ export class SqlStore implements Contract.RunStore {
 				({ length }) => length < ids.length,
 			),
 		);
-		this.#session.onNews(({ changed }) => this.#hear(changed));
+		this.#session.onNews(({ changed, results = [] }) => {
+			this.#ends.resolve(results);
+			this.#hear(changed);
+		});
 	}
 
 	add(run: Contract.NewRun): Promise<string> {
-		return this.#session.write("add", [{ ...run, args: exact(run.args) }], run.args.length);
+		const { id, head, args } = run;
+		// After an outage the same run may come again, and may have ended meanwhile.
+		if (head.hasOwnKey === true && head.parent === undefined && !this.#hasFailed.has(head)) this.#ends.expect(id);
+		return this.#session.write("add", [{ ...run, args: exact(args) }], args.length).catch((error: unknown) => {
+			this.#hasFailed.add(head);
+			this.#ends.hear([id]);
+			throw error;
+		});
 	}
 
 	cancel(id: string): Promise<boolean> {
@@ -101,10 +113,10 @@ export class SqlStore implements Contract.RunStore {
 		return this.#withInbox(() => this.#session.read("history", id));
 	}
 
-	ended(id: string, signal: AbortSignal, isKnown = false): Promise<Contract.RunEnd> {
-		if (isKnown || this.addStatement === undefined) return this.#ends.wait(id, signal);
+	ended(id: string, signal: AbortSignal | undefined, isKnown = false): Promise<Contract.RunEnd> {
+		if (isKnown || this.addStatement === undefined) return this.#ends.wait(id, signal, isKnown);
 		// A transaction may have reused the key of an ended run.
-		return this.#takeInbox().then(() => this.#ends.wait(id, signal));
+		return this.#takeInbox().then(() => this.#ends.wait(id, signal, isKnown));
 	}
 
 	async hasAnyEnded(ids: readonly string[]): Promise<boolean> {

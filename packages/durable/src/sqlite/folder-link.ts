@@ -1,6 +1,8 @@
 /** The way to the store in a folder of this machine, through the thread that has its file. */
+
 import type { Worker } from "node:worker_threads";
 import { SkeinError, startSqliteThread } from "@skein/kernel";
+import { InFlight } from "../in-flight.js";
 import type { Answer, Exchange, News, Outcome, Request, SqlLink } from "../sql/exchange.js";
 import type { Asked, ThreadData, Told } from "./store-thread.js";
 
@@ -18,7 +20,7 @@ interface Pending {
 
 class FolderLink implements SqlLink {
 	readonly #options: ThreadData;
-	readonly #pending = new Map<number, Pending>();
+	readonly #pending = new InFlight<Pending>();
 	/** Set while the thread has the file open. */
 	#worker: Worker | undefined;
 	#opening: Promise<Worker> | undefined;
@@ -29,8 +31,12 @@ class FolderLink implements SqlLink {
 		this.#options = options;
 	}
 
-	exchange(exchange: Exchange): Promise<Outcome> {
-		return this.#ask({ number: ++this.#count, exchange });
+	async exchange(exchange: Exchange): Promise<Outcome> {
+		const told = await this.#ask<Omit<Outcome, "news"> & { readonly news: string }>({
+			number: ++this.#count,
+			exchange,
+		});
+		return { ...told, news: JSON.parse(told.news) as Outcome["news"] };
 	}
 
 	read(reads: readonly Request[]): Promise<readonly Answer[]> {
@@ -69,14 +75,16 @@ class FolderLink implements SqlLink {
 		worker.on("error", (error) => {
 			fault = error;
 		});
-		worker.on("message", (told: Told) => ("news" in told ? this.#hear(told.news) : this.#settle(told)));
+		worker.on("message", (told: Told) => {
+			if ("news" in told) for (const news of told.news) this.#hear(JSON.parse(news) as News);
+			else this.#settle(told);
+		});
 		worker.once("exit", () => {
 			this.#worker = undefined;
 			this.#opening = undefined;
 			const message = `the thread of the workflow store has stopped: ${String(fault)}`;
 			const error = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { details: { isInDoubt: true } });
-			for (const { reject } of this.#pending.values()) reject(error);
-			this.#pending.clear();
+			for (const { reject } of this.#pending.takeAll()) reject(error);
 		});
 		await new Promise((resolve, reject) => this.#pending.set(0, { resolve, reject }));
 		// From now on it does not keep the process alive.

@@ -26,6 +26,8 @@ export function openDatabase({ folder, sync }: DatabaseOptions): Database {
 	mkdirSync(folder, { recursive: true });
 	refuseRemote(folder);
 	const database = openSqlite(join(folder, FILE), { sync, missing });
+	// A checkpoint waits for the disk twice, so there are fewer than by default.
+	if (database.checkpoint === undefined) database.exec("PRAGMA wal_autocheckpoint = 4000");
 	// Of several processes that make the file at the same time, one creates the tables.
 	database.exec("BEGIN IMMEDIATE");
 	const [{ user_version: version } = { user_version: 0 }] = database.prepare("PRAGMA user_version").all() as {

@@ -1,5 +1,5 @@
 /** Runs exchanges and reads on an SQLite database, one at a time. Each of them ends within one turn of the loop. */
-import { type Database, isSkeinError, SkeinError } from "@skein/kernel";
+import { beginSoon, type Database, isSkeinError, SkeinError } from "@skein/kernel";
 import type { Queries, Transaction, Value } from "../sql/database.js";
 import type { Answer, Exchange, Outcome, Request, StoreTimes } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
@@ -27,11 +27,16 @@ export interface SqliteHostOptions extends StoreTimes {
 	readonly beforeCommit?: (outcome: Outcome) => void;
 }
 
-type Statement = ReturnType<Database["prepare"]>;
+interface Prepared {
+	readonly statement: ReturnType<Database["prepare"]>;
+	readonly hasRows: boolean;
+	/** Set if it returns its rows as arrays. The objects that Node would make are slow to create and to read. */
+	readonly names: readonly string[] | undefined;
+}
 
 export class SqliteHost {
 	readonly #options: SqliteHostOptions;
-	readonly #statements = new Map<string, { readonly statement: Statement; readonly hasRows: boolean }>();
+	readonly #statements = new Map<string, Prepared>();
 	readonly #queries: Queries = { all: async (sql, ...values) => this.all(sql, ...values) };
 	#last: Promise<unknown> = Promise.resolve();
 
@@ -40,7 +45,7 @@ export class SqliteHost {
 	}
 
 	exchange(exchange: Exchange): Promise<Outcome> {
-		return this.#inTransaction("BEGIN IMMEDIATE", async (now) => {
+		return this.#inTransaction("write", async (now) => {
 			const outcome = await runExchange(this.#transaction(now), exchange, this.#options);
 			this.#options.beforeCommit?.(outcome);
 			return outcome;
@@ -48,16 +53,17 @@ export class SqliteHost {
 	}
 
 	read(requests: readonly Request[]): Promise<readonly Answer[]> {
-		return this.#inTransaction("BEGIN", (now) => runReads(this.#queries, now, requests));
+		return this.#inTransaction("read", (now) => runReads(this.#queries, now, requests));
 	}
 
 	all<Row>(sql: string, ...values: Parameters<Queries["all"]>[1][]): Row[] {
-		const { statement, hasRows } = this.#prepared(sql);
+		const { statement, hasRows, names } = this.#prepared(sql);
 		const bound = values.map((value) => (Array.isArray(value) ? JSON.stringify(value) : value));
 		if (!hasRows) {
 			statement.run(...bound);
 			return [];
 		}
+		if (names !== undefined) return (statement.all(...bound) as unknown[][]).map((row) => objectOf(names, row) as Row);
 		const rows = statement.all(...bound) as Record<string, unknown>[];
 		// libsql returns bytes as an ArrayBuffer.
 		for (const column of BYTES) {
@@ -67,12 +73,15 @@ export class SqliteHost {
 		return rows as Row[];
 	}
 
-	#inTransaction<T>(begin: string, body: (now: number) => Promise<T>): Promise<T> {
+	#inTransaction<T>(kind: "read" | "write", body: (now: number) => Promise<T>): Promise<T> {
 		const { database, now } = this.#options;
 		const run = async (): Promise<T> => {
 			try {
-				if (begin !== "BEGIN") database.checkpoint?.();
-				database.exec(begin);
+				if (kind === "read") database.exec("BEGIN");
+				else {
+					database.checkpoint?.();
+					beginSoon(database);
+				}
 				const result = await body(Math.floor(now()));
 				database.exec("COMMIT");
 				return result;
@@ -118,7 +127,7 @@ export class SqliteHost {
 	}
 
 	/** With a plain parameter in a limit or in a search of an index, SQLite would plan the statement again for each use. */
-	#prepared(sql: string): { readonly statement: Statement; readonly hasRows: boolean } {
+	#prepared(sql: string): Prepared {
 		let prepared = this.#statements.get(sql);
 		if (prepared === undefined) {
 			const text = sql
@@ -126,11 +135,20 @@ export class SqliteHost {
 				.replaceAll(/ FOR UPDATE(?: SKIP LOCKED)?/g, "")
 				.replaceAll("IN (?)", "IN (SELECT value FROM json_each(?))")
 				.replaceAll("?", "+?");
-			prepared = { statement: this.#options.database.prepare(text), hasRows: text.startsWith("SELECT") };
+			const statement = this.#options.database.prepare(text);
+			statement.setReturnArrays?.(true);
+			const names = statement.setReturnArrays && statement.columns!().map(({ name }) => name);
+			prepared = { statement, hasRows: text.startsWith("SELECT"), names };
 			this.#statements.set(sql, prepared);
 		}
 		return prepared;
 	}
+}
+
+function objectOf(names: readonly string[], values: readonly unknown[]): object {
+	const row: Record<string, unknown> = {};
+	for (let index = 0; index < names.length; index += 1) row[names[index]!] = values[index];
+	return row;
 }
 
 /** Says what an error of SQLite means for the store. Only an outage is retried without a word. */

@@ -13,13 +13,18 @@ export type Asked = { readonly number: number } & (
 	| { readonly reads: readonly Request[] }
 );
 
-/** The answer with the number 0 says whether the file could be opened. */
-export type Told = Answer | { readonly news: News };
+/**
+ * The answer with the number 0 says whether the file could be opened. News are in JSON, as they are stored, and so is the one of an
+ * outcome: text passes between threads much faster than many small objects.
+ */
+export type Told = Answer | { readonly news: readonly string[] };
 
 /** In milliseconds. The bell may not be heard. */
 const LOOK = 1_000;
 /** How many rows the table `news` keeps at least. A process that falls further behind looks at all its runs. */
 const KEPT_NEWS = 256;
+
+const ALL = JSON.stringify({ hasWork: true, changed: "all" } satisfies News);
 
 interface NewsRow {
 	readonly number: number;
@@ -45,10 +50,13 @@ function serve(): void {
 	const lastNews = (): number => host.all<NewsRow>("SELECT coalesce(max(number), 0) AS number FROM news")[0]!.number;
 	let heard = lastNews();
 	let stored = 0;
+	/** The news of the latest exchange. */
+	let lastStored = "";
 
 	function storeNews(outcome: Outcome): void {
+		lastStored = JSON.stringify(outcome.news);
 		if (!hasNews(outcome)) return;
-		host.all("INSERT INTO news (origin, body) VALUES (?, ?)", origin, JSON.stringify(outcome.news));
+		host.all("INSERT INTO news (origin, body) VALUES (?, ?)", origin, lastStored);
 		if (stored++ % 64 === 0) host.all("DELETE FROM news WHERE number < ?", lastNews() - KEPT_NEWS);
 	}
 
@@ -67,10 +75,8 @@ function serve(): void {
 		if (rows.length === 0) return;
 		const hasGap = rows[0]!.number > heard + 1;
 		heard = rows.at(-1)!.number;
-		const all = rows.filter(({ body }) => body !== "").map(({ body }) => JSON.parse(body) as Outcome["news"]);
-		if (hasGap) tell({ news: { hasWork: true, changed: "all" } });
-		else if (all.length > 0)
-			tell({ news: { hasWork: all.some(({ hasWork }) => hasWork), changed: all.flatMap(({ changed }) => changed) } });
+		const news = hasGap ? [ALL] : rows.flatMap(({ body }) => (body === "" ? [] : [body]));
+		if (news.length > 0) tell({ news });
 	}
 
 	const bell = openBell(options.folder, readNews);
@@ -83,8 +89,8 @@ function serve(): void {
 		const { number } = asked;
 		if ("reads" in asked) return tell({ number, value: await host.read(asked.reads) });
 		const outcome = await host.exchange(asked.exchange);
-		tell({ number, value: outcome });
 		if (hasNews(outcome)) bell.ring();
+		tell({ number, value: { ...outcome, news: lastStored } });
 	}
 
 	receiveRequests((asked: Asked | "close") => {

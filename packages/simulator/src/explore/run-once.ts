@@ -133,7 +133,7 @@ function endless(program: Runtime): Error {
 	const names = program
 		.tasks()
 		.tasks.map(({ function: id }) =>
-			id === "skein/durable/end" ? "the result of a durable call" : id.slice(id.lastIndexOf("/") + 1),
+			/^skein\/durable\/(?:end|hold)$/.test(id) ? "the result of a durable call" : id.slice(id.lastIndexOf("/") + 1),
 		);
 	const waits = names.length === 0 ? "" : `, and waits for ${[...new Set(names)].join(", ")}`;
 	return new Error(`the program has not finished after an hour of simulated time${waits}`);

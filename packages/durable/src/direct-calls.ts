@@ -1,0 +1,73 @@
+/**
+ * A program in the main thread asks the service of its own node directly when it stores runs and waits for results. That saves
+ * two calls for each run. One ordinary call stays in flight for all of them, so they still keep the process alive and end with the runtime.
+ */
+
+import { Runtime } from "@skein/runtime";
+import { findCurrentTask, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
+import type { DurableService } from "./durable-service.js";
+import { InFlight } from "./in-flight.js";
+
+const byRuntime = new WeakMap<Runtime, DirectCalls>();
+
+export class DirectCalls {
+	readonly #service: DurableService;
+	readonly #hold: Spawnable<[], Promise<void>>;
+	/** Each rejects a request in flight. */
+	readonly #pending = new InFlight<(error: unknown) => void>();
+	#isHeld = false;
+	#onIdle: (() => void) | undefined;
+
+	/** @param hold a function of the service that returns `idle()` */
+	constructor(runtime: Runtime, service: DurableService, hold: Spawnable<[], Promise<void>>) {
+		this.#service = service;
+		this.#hold = hold;
+		byRuntime.set(runtime, this);
+	}
+
+	/** Undefined in a task, whose calls must end with it, and until the service has started. */
+	static find(): DirectCalls | undefined {
+		return findCurrentTask() === undefined ? byRuntime.get(Runtime.current()) : undefined;
+	}
+
+	ask<T>(request: (service: DurableService) => Promise<T>): Promise<T> {
+		return new Promise((resolve, reject) => {
+			this.#keepHeld();
+			const answer = request(this.#service);
+			const key = this.#pending.add(reject);
+			answer.then(
+				(value) => {
+					resolve(value);
+					this.#forget(key);
+				},
+				(error: unknown) => {
+					reject(error);
+					this.#forget(key);
+				},
+			);
+		});
+	}
+
+	/** Resolves when no request is in flight. */
+	async idle(): Promise<void> {
+		if (this.#pending.size > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve));
+	}
+
+	#forget(key: number): void {
+		if (this.#pending.delete(key) && this.#pending.size === 0) this.#onIdle?.();
+	}
+
+	#keepHeld(): void {
+		if (this.#isHeld) return;
+		const held = spawnBlocking(this.#hold);
+		this.#isHeld = true;
+		held
+			.finally(() => {
+				this.#isHeld = false;
+			})
+			.then(() => this.#pending.size > 0 && this.#keepHeld())
+			.catch((error: unknown) => {
+				for (const reject of this.#pending.takeAll()) reject(error);
+			});
+	}
+}

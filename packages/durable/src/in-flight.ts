@@ -1,0 +1,50 @@
+/**
+ * A map for values that come and go thousands of times a second. V8 links each outgrown table of a `Map` or `Set` to the next one.
+ * Once one table is in the old generation, all later ones survive with their deleted values, which made each minor collection take
+ * milliseconds. Here a table has only boxes, which are emptied.
+ */
+export class InFlight<Value, Key = number> {
+	readonly #boxes = new Map<Key | number, { value: Value | undefined }>();
+	#count = 0;
+
+	get size(): number {
+		return this.#boxes.size;
+	}
+
+	/** Returns a new key for the value. */
+	add(value: Value): number {
+		this.#boxes.set(++this.#count, { value });
+		return this.#count;
+	}
+
+	set(key: Key, value: Value): void {
+		const box = this.#boxes.get(key);
+		if (box === undefined) this.#boxes.set(key, { value });
+		else box.value = value;
+	}
+
+	get(key: Key): Value | undefined {
+		return this.#boxes.get(key)?.value;
+	}
+
+	delete(key: Key): boolean {
+		const box = this.#boxes.get(key);
+		if (box !== undefined) box.value = undefined;
+		return this.#boxes.delete(key);
+	}
+
+	keys(): Key[] {
+		return [...this.#boxes.keys()] as Key[];
+	}
+
+	values(): Value[] {
+		return Array.from(this.#boxes.values(), ({ value }) => value!);
+	}
+
+	/** Removes and returns all values. */
+	takeAll(): Value[] {
+		const values = this.values();
+		this.#boxes.clear();
+		return values;
+	}
+}
