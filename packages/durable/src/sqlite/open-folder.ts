@@ -1,5 +1,6 @@
 /** Opens the two files of a folder with runs: the database, and the bell by which its processes wake each other. */
 import { closeSync, constants, type FSWatcher, mkdirSync, openSync, watch, writeSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { type Database, networkOf, nextTurn, openSqlite, realDate, SkeinError } from "@skein/kernel";
 import { migrateFolder } from "./migrate-folder.js";
@@ -47,6 +48,8 @@ export function openDatabase({ folder, sync }: DatabaseOptions): Database {
 		database.close();
 		throw error;
 	}
+	// Only now, because a migration may sort more than fits in memory.
+	database.exec("PRAGMA temp_store = MEMORY");
 	if (version <= FORMAT) return database;
 	database.close();
 	throw new SkeinError(
@@ -67,6 +70,32 @@ function refuseRemote(folder: string): void {
 		"SKEIN_DURABLE_UNCONFIGURED",
 		`${folder} is on a network file system (${system}), where several machines would corrupt the runs; set a server instead, durable: { server: "nats://host:4222" }, or a local directory as durable.store`,
 	);
+}
+
+/** After so many writes, the log is flushed. */
+const FLUSH_AFTER = 1_000;
+
+/**
+ * Returns a function that counts writes, and flushes the write-ahead log in the background. A checkpoint must flush it while all
+ * requests wait, and then finds little to do. SQLite has no locks on this file, so closing it drops none.
+ */
+export function flushAhead(folder: string): (writes: number) => void {
+	let count = 0;
+	let isFlushing = false;
+	const flush = async (): Promise<void> => {
+		const log = await open(join(folder, `${FILE}-wal`), "r+");
+		await log.datasync().finally(() => log.close());
+	};
+	return (writes) => {
+		count += writes;
+		if (count < FLUSH_AFTER || isFlushing) return;
+		[count, isFlushing] = [0, true];
+		const done = (): void => {
+			isFlushing = false;
+		};
+		// The checkpoint flushes the log itself, and reports a failing disk.
+		flush().then(done, done);
+	};
 }
 
 const BELL = "runs.bell";

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { parentPort, workerData } from "node:worker_threads";
 import { realClock, realDate, receiveRequests } from "@skein/kernel";
 import type { Answer, Exchange, News, Outcome, Request, StoreTimes } from "../sql/exchange.js";
-import { type DatabaseOptions, openBell, openDatabase } from "./open-folder.js";
+import { type DatabaseOptions, flushAhead, openBell, openDatabase } from "./open-folder.js";
 import { SqliteHost, storeError } from "./sqlite-host.js";
 
 export type ThreadData = DatabaseOptions & StoreTimes;
@@ -80,6 +80,7 @@ function serve(): void {
 	}
 
 	const bell = openBell(options.folder, readNews);
+	const countWrites = flushAhead(options.folder);
 	const lookAgain = (): void => {
 		readNews();
 		realClock.schedule(LOOK, lookAgain);
@@ -91,6 +92,7 @@ function serve(): void {
 		const outcome = await host.exchange(asked.exchange);
 		if (hasNews(outcome)) bell.ring();
 		tell({ number, value: { ...outcome, news: lastStored } });
+		countWrites(outcome.answers.length);
 	}
 
 	receiveRequests((asked: Asked | "close") => {
