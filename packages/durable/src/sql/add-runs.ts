@@ -2,6 +2,7 @@
 import { keyOfOpenRun, numberedKey, type RunHead, runId } from "../run-records.js";
 import type { NewRun } from "../run-store.js";
 import { cancelRow } from "./control-writes.js";
+import { heldRuns } from "./prune-runs.js";
 import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { saveSchedule } from "./schedules.js";
 import { ITEM, STATE } from "./tables.js";
@@ -91,7 +92,7 @@ async function addKeyed(rows: RunRows, run: NewRun, keep: number): Promise<strin
 	const holder = found.find((row) => isOpen(row) || isSameCall(row, head));
 	if (holder !== undefined) return holder.id;
 	if (last !== undefined && last.since >= rows.now - keep && holdsKey(last, run)) return last.id;
-	const isNext = run.reuse !== undefined && found.length > 0;
+	const isNext = found.length > 0 && (run.reuse !== undefined || (await heldRuns(rows, found)).size > 0);
 	const row = isNext ? nextRow(rows, run) : await emptyRow(rows, run);
 	// A retry of a failed one would make two open runs.
 	for (const earlier of found) if (isNext && earlier.state === STATE.failed) await cancelRow(rows, earlier);

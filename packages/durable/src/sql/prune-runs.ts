@@ -16,24 +16,9 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 		const condition = `state = ${state} AND due < ? ORDER BY due, seq LIMIT ? FOR UPDATE SKIP LOCKED`;
 		if (expired.length < BATCH) expired.push(...(await rows.select(condition, before, BATCH - expired.length)));
 	}
-	const callers = await rows.items.links(
-		expired.map(({ seq }) => seq),
-		ITEM.caller,
-	);
-	const holdersOf = (row: RunRow): readonly string[] => [...namedBy(row), ...callers.get(row.seq)!];
-	const holders = await rows.tx.all<Pick<RunRow, "id" | "state">>("SELECT id, state FROM skein.runs WHERE id IN (?)", [
-		...new Set(expired.flatMap(holdersOf)),
-	]);
-	const states = new Map(holders.map((holder) => [holder.id, holder]));
-	const removed: number[] = [];
-	for (const row of expired) {
-		const isHeld = holdersOf(row).some((id) => {
-			const holder = states.get(id);
-			return holder !== undefined && (row.state === STATE.pointer || isOpen(holder) || holder.state === STATE.failed);
-		});
-		if (isHeld) rows.save(Object.assign(row, { due: now }));
-		else removed.push(row.seq);
-	}
+	const held = await heldRuns(rows, expired);
+	for (const row of held) rows.save(Object.assign(row, { due: now }));
+	const removed = expired.flatMap((row) => (held.has(row) ? [] : [row.seq]));
 	await rows.flush();
 	await rows.items.clear(removed);
 	if (removed.length > 0) await rows.write("DELETE FROM skein.runs WHERE seq IN (?)", removed);
@@ -48,6 +33,25 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 		now - DAY,
 	);
 	return false;
+}
+
+/** Those of the runs that another one still needs. */
+export async function heldRuns(rows: RunRows, ended: readonly RunRow[]): Promise<ReadonlySet<RunRow>> {
+	const callers = await rows.items.links(
+		ended.map(({ seq }) => seq),
+		ITEM.caller,
+	);
+	const holdersOf = (row: RunRow): readonly string[] => [...namedBy(row), ...callers.get(row.seq)!];
+	const holders = await rows.tx.all<Pick<RunRow, "id" | "state">>("SELECT id, state FROM skein.runs WHERE id IN (?)", [
+		...new Set(ended.flatMap(holdersOf)),
+	]);
+	const states = new Map(holders.map((holder) => [holder.id, holder]));
+	const isHeld = (row: RunRow): boolean =>
+		holdersOf(row).some((id) => {
+			const holder = states.get(id);
+			return holder !== undefined && (row.state === STATE.pointer || isOpen(holder) || holder.state === STATE.failed);
+		});
+	return new Set(ended.filter(isHeld));
 }
 
 /** The runs that may still ask for the result of this one. For a pointer, it is the run that it names. */

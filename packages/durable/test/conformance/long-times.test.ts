@@ -90,6 +90,7 @@ it("a run that a parent has got by its key is retained for that parent, whoever 
 		await pass(MINUTE, node);
 		for (const child of await node.nextOnes(2)) await child.complete("kept");
 		for (let passes = 0; passes < 3; passes += 1) await pass(365 * DAY, node);
+		expect(await world.status(await world.add("keyed", { delay: MINUTE }))).toBe("sleeping");
 		expect(await Promise.all(ids.map((id) => world.end(id)))).toEqual(["completed kept", "completed kept"]);
 	}));
 
