@@ -5,13 +5,19 @@
 
 import { Runtime } from "@skein/runtime";
 import { findCurrentTask, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
-import type { DurableService } from "./durable-service.js";
 import { InFlight } from "./in-flight.js";
+import type { NewRun, RunEnd } from "./run-store.js";
+
+/** What a program asks of its `DurableService`. */
+interface Service {
+	store(run: NewRun): Promise<string>;
+	end(id: string, isKnown: boolean): Promise<RunEnd>;
+}
 
 const byRuntime = new WeakMap<Runtime, DirectCalls>();
 
 export class DirectCalls {
-	readonly #service: DurableService;
+	readonly #service: Service;
 	readonly #hold: Spawnable<[], Promise<void>>;
 	/** Each rejects a request in flight. */
 	readonly #pending = new InFlight<(error: unknown) => void>();
@@ -19,7 +25,7 @@ export class DirectCalls {
 	#onIdle: (() => void) | undefined;
 
 	/** @param hold a function of the service that returns `idle()` */
-	constructor(runtime: Runtime, service: DurableService, hold: Spawnable<[], Promise<void>>) {
+	constructor(runtime: Runtime, service: Service, hold: Spawnable<[], Promise<void>>) {
 		this.#service = service;
 		this.#hold = hold;
 		byRuntime.set(runtime, this);
@@ -30,7 +36,7 @@ export class DirectCalls {
 		return findCurrentTask() === undefined ? byRuntime.get(Runtime.current()) : undefined;
 	}
 
-	ask<T>(request: (service: DurableService) => Promise<T>): Promise<T> {
+	ask<T>(request: (service: Service) => Promise<T>): Promise<T> {
 		return new Promise((resolve, reject) => {
 			this.#keepHeld();
 			const answer = request(this.#service);

@@ -255,6 +255,20 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		});
 	});
 
+	it("each caller gets its own copy of a result, and a shutdown ends the wait for another", async () => {
+		await using runtime = await createRuntime({ pool: { threads: 1 }, durable: store.config });
+		const waiting = await runtime.run(async () => {
+			const run = await durable({ delay: "10ms" }).spawnFn(echo, Uint8Array.of(1, 2) as never);
+			const [one, other] = (await resultsOf([run, run])) as unknown as Uint8Array[];
+			one!.fill(0);
+			expect(other).toEqual(Uint8Array.of(1, 2));
+			return durable({ delay: "1h" }).spawnFn(echo, "late");
+		});
+		const outcome = runtime.run(() => waiting.result()).catch((error) => error.code);
+		await runtime.shutdown({ grace: 0 });
+		expect(await outcome).toBe("SKEIN_RUNTIME_CLOSED");
+	});
+
 	// It has the statements of the SQLite file.
 	if (kind === "memory") return;
 
