@@ -4,7 +4,7 @@
  */
 
 import { Runtime } from "@skein/runtime";
-import { findCurrentTask, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
+import { distributed, findCurrentTask, spawnBlocking } from "@skein/runtime/seam";
 import { InFlight } from "./in-flight.js";
 import type { NewRun, RunEnd } from "./run-store.js";
 
@@ -16,19 +16,26 @@ interface Service {
 
 const byRuntime = new WeakMap<Runtime, DirectCalls>();
 
+/** Is in flight while the program asks the service directly. */
+const hold = distributed(
+	{ id: "skein/durable/hold", module: import.meta.url, service: "durable" },
+	async (): Promise<void> => byRuntime.get(Runtime.current())?.idle(),
+);
+
 export class DirectCalls {
 	readonly #service: Service;
-	readonly #hold: Spawnable<[], Promise<void>>;
 	/** Each rejects a request in flight. */
 	readonly #pending = new InFlight<(error: unknown) => void>();
 	#isHeld = false;
 	#onIdle: (() => void) | undefined;
 
-	/** @param hold a function of the service that returns `idle()` */
-	constructor(runtime: Runtime, service: Service, hold: Spawnable<[], Promise<void>>) {
+	private constructor(service: Service) {
 		this.#service = service;
-		this.#hold = hold;
-		byRuntime.set(runtime, this);
+	}
+
+	/** From now on, the program of this runtime asks `service` directly. */
+	static offer(runtime: Runtime, service: Service): void {
+		byRuntime.set(runtime, new DirectCalls(service));
 	}
 
 	/** Undefined in a task, whose calls must end with it, and until the service has started. */
@@ -65,7 +72,7 @@ export class DirectCalls {
 
 	#keepHeld(): void {
 		if (this.#isHeld) return;
-		const held = spawnBlocking(this.#hold);
+		const held = spawnBlocking(hold);
 		this.#isHeld = true;
 		held
 			.finally(() => {

@@ -77,8 +77,6 @@ export const durableCalls = {
 		{ id: "skein/durable/end", ...origin },
 		(id: string, isKnown: boolean): Promise<RunEnd> => service().end(checkedId(id), isKnown, currentTask().signal),
 	),
-	/** Is in flight while the program asks the service directly. */
-	hold: distributed({ id: "skein/durable/hold", ...origin }, async (): Promise<void> => service().direct?.idle()),
 	hasAnyEnded: distributed(
 		{ id: "skein/durable/has-any-ended", ...origin },
 		(ids: readonly string[]): Promise<boolean> => service().hasAnyEnded(ids.filter(isRunId)),

@@ -3,7 +3,6 @@ import { realClock, realRandom, SkeinError } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { DirectCalls } from "./direct-calls.js";
-import { durableCalls } from "./durable-calls.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import "./look-at-runs.js";
 import { openStore } from "./open-store.js";
@@ -23,8 +22,6 @@ export class DurableService implements NodeService {
 	readonly functions = serviceFunctions.durable;
 	readonly runsOn = "main";
 	readonly module = new URL("./durable-calls.js", import.meta.url).href;
-	/** Undefined until the service has started. */
-	direct: DirectCalls | undefined;
 	readonly #settings: Pick<ServiceSettings, "durable" | "leavesMachine">;
 	readonly #memory: (() => Promise<RunStore>) | undefined;
 	#connection: StoreConnection | undefined;
@@ -45,7 +42,7 @@ export class DurableService implements NodeService {
 		if (durable.server === undefined) void warnOfNewStore(runtime, "durable.store", durable.store);
 		const connection = openStore(durable, this.#memory);
 		this.#connection = connection;
-		this.direct = new DirectCalls(runtime, this, durableCalls.hold);
+		DirectCalls.offer(runtime, this);
 		const threads = runtime.nodes()[0]?.threads ?? 0;
 		if (threads === 0) return;
 		const { concurrency } = durable;

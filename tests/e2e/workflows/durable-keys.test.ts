@@ -266,7 +266,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		});
 		const outcome = runtime.run(() => waiting.result()).catch((error) => error.code);
 		await runtime.shutdown({ grace: 0 });
-		expect(await outcome).toBe("SKEIN_RUNTIME_CLOSED");
+		expect(await outcome).toBe("SKEIN_TASK_CANCELLED");
 	});
 
 	// It has the statements of the SQLite file.
