@@ -2,7 +2,6 @@
  * A program in the main thread asks the service of its own node directly when it stores runs and waits for results. That saves
  * two calls for each run. One ordinary call stays in flight for all of them, so they still keep the process alive and end with the runtime.
  */
-
 import { Runtime } from "@skein/runtime";
 import { distributed, findCurrentTask, spawnBlocking } from "@skein/runtime/seam";
 import { InFlight } from "./in-flight.js";

@@ -41,7 +41,7 @@ export interface AttemptHost {
 
 export class RunAttempt {
 	readonly run: ClaimedRun;
-	/** Its number among the attempts of the node. */
+	/** Its key in the worker's attempts in flight. */
 	key = 0;
 	/** Undefined until the attempt begins. */
 	token: number | undefined;

@@ -1,5 +1,4 @@
 /** The part of a node with threads that claims runs from the store, and gives each a slot and an attempt. */
-
 import { type Clock, errorMessage, isSkeinError, type Random, type Timer, wait, withJitter } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { InFlight } from "./in-flight.js";

@@ -2,7 +2,6 @@
  * The connection to the store of the runs, which reconnects after an outage. Requests during an outage wait and
  * are sent again, so it must be safe to send each request twice.
  */
-
 import { type Clock, errorMessage, isSkeinError, type Random, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
 import { InFlight } from "./in-flight.js";
 import type { RunStore, StoreAccess } from "./run-store.js";

@@ -105,7 +105,7 @@ function connect(file: string, { sync, missing }: SqliteOptions): Database {
 
 /** How often `beginSoon` asks for the lock, and the milliseconds between two tries. */
 const [QUICK_TRIES, QUICK_PAUSE_MS] = [40, 0.05];
-const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4));
+let neverNotified: Int32Array | undefined;
 
 /** Begins a write transaction. SQLite would sleep for 1, 2 and then 5 ms if another process has the lock, which is longer than most hold it. */
 export function beginSoon(database: Pick<Database, "exec">): void {
@@ -117,7 +117,8 @@ export function beginSoon(database: Pick<Database, "exec">): void {
 				return;
 			} catch {
 				// The last try reports the error.
-				Atomics.wait(NEVER_NOTIFIED, 0, 0, QUICK_PAUSE_MS);
+				neverNotified ??= new Int32Array(new SharedArrayBuffer(4));
+				Atomics.wait(neverNotified, 0, 0, QUICK_PAUSE_MS);
 			}
 		}
 	} finally {

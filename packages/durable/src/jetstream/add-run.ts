@@ -98,13 +98,8 @@ async function findEarlier(queue: RunQueue, { id, head, aliases, reuse }: NewRun
 async function addNext(queue: RunQueue, run: NewRun, { earlier, note }: Earlier): Promise<string> {
 	const { key, function: name } = run.head;
 	let id = note?.run ?? run.id;
-	if (
-		!isPending(
-			queue,
-			note,
-			earlier.some((one) => one.id === id),
-		)
-	) {
+	const isStored = earlier.some((one) => one.id === id);
+	if (!isPending(queue, note, isStored)) {
 		const generation = Math.max(realDate(), (note?.generation ?? 0) + 1);
 		id = earlier.length === 0 ? run.id : runId(numberedKey(key, generation), name);
 		if (!(await runNotes.put(queue, "latest", run.id, { run: id, generation }, note?.sequence ?? 0)))

@@ -2,8 +2,7 @@
  * What belongs to a run besides its record, and goes when the run cannot go on. The next run with the key uses the same subjects. So
  * the remains are read first, then the caller makes sure that the run is over, and only what was read is removed.
  */
-import type { MadeCall } from "../run-records.js";
-import { valueBytes } from "../stored-record.js";
+import { callsOf } from "../journal/stored-journal.js";
 import { runEnds } from "./run-ends.js";
 import { runLinks } from "./run-links.js";
 import { noteId } from "./run-notes.js";
@@ -30,7 +29,7 @@ export const runRemains = {
 
 	async remove(queue: RunQueue, remains: Remains): Promise<void> {
 		const { id, journal, lastSignal, lastLink } = remains;
-		await inBatches(callsOf(remains), ({ run, isOwn }) =>
+		await inBatches(callsOf(journal), ({ run, isOwn }) =>
 			isOwn ? runEnds.removeCopy(queue, run) : runEnds.release(queue, run),
 		);
 		const values = journal.flatMap(({ entryValue }) => entryValue ?? []);
@@ -50,11 +49,6 @@ export const runRemains = {
 /** The journal has the children that a node of 0.3.0 has started, and the links have those that the journal lacks so far. */
 export async function ownChildren(queue: RunQueue, remains: Remains): Promise<ReadonlySet<string>> {
 	const links = remains.lastLink === undefined ? [] : await runLinks.list(queue, remains.id);
-	const called = callsOf(remains).flatMap(({ run, isOwn }) => (isOwn ? [run] : []));
+	const called = callsOf(remains.journal).flatMap(({ run, isOwn }) => (isOwn ? [run] : []));
 	return new Set([...called, ...links.flatMap(({ child }) => child ?? [])]);
 }
-
-const callsOf = ({ journal }: Remains): readonly MadeCall[] =>
-	journal.flatMap(({ group, failed, bytes }) =>
-		group === "call" && failed !== true ? [valueBytes.toValue(bytes) as MadeCall] : [],
-	);

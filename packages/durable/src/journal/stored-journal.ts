@@ -1,4 +1,5 @@
 /** The journal of a run as it is stored: what the run has waited for and how that ended, in this order. */
+import type { MadeCall } from "../run-records.js";
 import { valueBytes } from "../stored-record.js";
 
 /**
@@ -115,3 +116,9 @@ export const journalLines = (entries: readonly JournalEntry[]): readonly Journal
 		};
 		return [{ ...line, ...(failed === true ? { error: value } : value === undefined ? {} : { value }) }];
 	});
+
+/** The durable calls that a run has made. */
+export const callsOf = (journal: readonly Pick<JournalEntry, "group" | "failed" | "bytes">[]): readonly MadeCall[] =>
+	journal.flatMap(({ group, failed, bytes }) =>
+		group === "call" && failed !== true ? [valueBytes.toValue(bytes) as MadeCall] : [],
+	);

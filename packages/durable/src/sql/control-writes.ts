@@ -1,9 +1,8 @@
 /** What programs and people do with a run: cancel it, signal it and retry it. A write that throws has changed nothing. */
 import { SkeinError } from "@skein/kernel";
-import { staleTimers } from "../journal/stored-journal.js";
-import { type MadeCall, unknownRun } from "../run-records.js";
+import { callsOf, staleTimers } from "../journal/stored-journal.js";
+import { unknownRun } from "../run-records.js";
 import type { NewSignal } from "../run-store.js";
-import { valueBytes } from "../stored-record.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
 import { trigger } from "./schedules.js";
 import { ITEM, STATE, signalKeyItem } from "./tables.js";
@@ -100,11 +99,8 @@ export async function resume(rows: RunRows, row: RunRow): Promise<void> {
 }
 
 async function ownChildren(rows: RunRows, { seq }: RunRow): Promise<readonly RunRow[]> {
-	const calls = (await rows.items.journal(seq)).filter(({ group, failed }) => group === "call" && failed !== true);
-	// Runs that came from streams have their children only in the journal.
-	const recorded = calls
-		.map(({ bytes }) => valueBytes.toValue(bytes) as MadeCall)
-		.flatMap(({ run, isOwn }) => (isOwn ? [run] : []));
+	// The children that 0.3.0 has started are only in the journal.
+	const recorded = callsOf(await rows.items.journal(seq)).flatMap(({ run, isOwn }) => (isOwn ? [run] : []));
 	const ids = [...new Set([...recorded, ...(await rows.items.links([seq], ITEM.child)).get(seq)!])];
 	await rows.load(ids);
 	return ids.flatMap((id) => rows.get(id) ?? []);

@@ -1,5 +1,4 @@
-/** Waits for the ends of runs. News only says which runs to look up, and thousands of them are looked up together. */
-
+/** Waits for the ends of runs. News has short results, and says which other runs to look up. Those are looked up together. */
 import { nextTurn } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
 import { unknownRun } from "../run-records.js";

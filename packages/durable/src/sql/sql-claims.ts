@@ -2,7 +2,6 @@
  * Claims runs for a node. Each exchange asks for as many runs as the node has free slots, and renews one lease for all that it has.
  * A run is never claimed ahead, so a claim is an attempt, and no run waits at a busy node while another is idle.
  */
-
 import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
 import type { Claims, Lane, RunConsumer, StoreAccess } from "../run-store.js";

@@ -1,5 +1,4 @@
 /** A run that this node has claimed in an SQL store. */
-
 import { realDate } from "@skein/kernel";
 import type { InFlight } from "../in-flight.js";
 import type { Parked } from "../journal/stored-journal.js";

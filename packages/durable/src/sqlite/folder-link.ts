@@ -1,5 +1,4 @@
 /** The way to the store in a folder of this machine, through the thread that has its file. */
-
 import type { Worker } from "node:worker_threads";
 import { SkeinError, startSqliteThread } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";

@@ -1,4 +1,4 @@
-/** Opens the two files of a folder with runs: the database, and the bell by which its processes wake each other. */
+/** The files of a folder with runs: the database with its log, and the bell by which its processes wake each other. */
 import { closeSync, constants, type FSWatcher, mkdirSync, openSync, watch, writeSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
