@@ -45,6 +45,16 @@ it("a program makes durable calls without a server or a setting, and gets the sa
 	expect((await project.skein("durable", "show", "17")).stdout).toContain("sold 17");
 });
 
+it("a program ends when its run is suspended to wait for a signal", async () => {
+	using project = userProject({
+		"app.js": `import { distributed } from "skein"; import { durable, waitFor } from "skein/durable";
+export const approve = distributed({ idempotent: true }, () => waitFor("approval"));
+const run = await durable().spawnFn(approve);
+while ((await run.status()) !== "sleeping");`,
+	});
+	expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: "" });
+});
+
 it("the list of runs shows the fields of a thrown value that is not an Error", async () => {
 	using project = userProject({
 		"app.js": `import { distributed } from "skein"; import { durable } from "skein/durable";

@@ -19,13 +19,18 @@ const MAX_TIMER_MS = 24 * 3_600_000;
 const journals = new WeakMap<RunningTask, TaskJournal>();
 /** The step to which the running code belongs. */
 const stepCode = new AsyncLocalStorage<{ readonly journal: TaskJournal; readonly name: string }>();
+/** The latest read of each task. A call outlives its task, and this one would keep the process alive until a signal comes. */
+const signalReads = new WeakMap<object, { abort(): void }>();
 const ownWorks = new WeakMap<object, OwnWork>();
 
 // The function may begin work of its own before it uses its journal.
 waitWatch.attempt = (task, body) => {
 	const own = new OwnWork();
 	ownWorks.set(task, own);
-	task.ended = () => own.close();
+	task.ended = () => {
+		own.close();
+		signalReads.get(task)?.abort();
+	};
 	return own.enter(body);
 };
 
@@ -239,7 +244,9 @@ export class TaskJournal {
 		try {
 			const taken = new Set((await this.#journal.entries()).map(({ signal }) => signal));
 			while (this.#signals.length > 0 && !this.#task.isOver) {
-				for (const signal of await spawnBlocking(durableCalls.signals, this.run, this.#lastSignal)) {
+				const read = spawnBlocking(durableCalls.signals, this.run, this.#lastSignal);
+				signalReads.set(this.#task, read);
+				for (const signal of await read) {
 					this.#lastSignal = signal.number;
 					if (!taken.has(signal.number)) this.#heard.set(signal.number, signal);
 				}
