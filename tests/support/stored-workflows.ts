@@ -63,15 +63,15 @@ await reach(runs.parent, "sleeping");
 runs.child = durableRun((await runs.parent.journal()).find(({ what }) => what === "call").value.run);
 await until(async () => (await runs.approval.journal()).some(({ what }) => what === "signal"));
 for (const key of ["approval", "child"]) await reach(runs[key], "sleeping");
-// The child does not wait for this one yet, so it stays in the store.
-await runs.child.signal("second", "b");
-await reach(runs.child, "sleeping");
 writeFileSync("ids.json", JSON.stringify(Object.fromEntries(Object.entries(runs).map(([key, { id }]) => [key, id]))));
 process.exit(0);`;
 
 /** Stores runs that wait, if the queue is drained or the program has no threads. */
-const QUEUE = `import { durable } from "skein/durable";
+const QUEUE = `import { readFileSync } from "node:fs";
+import { durable, durableRun } from "skein/durable";
 import { sell } from "./shop.js";
+// The child does not wait for this one yet, so it stays in the store. The signal wakes it, so no node may take it now.
+await durableRun(JSON.parse(readFileSync("ids.json", "utf8")).child).signal("second", "b");
 await durable({ key: "waiting" }).spawnFn(sell, "waiting");
 await durable({ key: "ranked", priority: 5 }).spawnFn(sell, "ranked");
 process.exit(0);`;
