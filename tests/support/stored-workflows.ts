@@ -130,12 +130,13 @@ export function shopProject(files: Readonly<Record<string, string>> = {}): Shop 
 
 /** Leaves twelve runs in a drained store. */
 export async function fillStore(shop: Shop, env: Readonly<Record<string, string>> = {}): Promise<void> {
-	for (const args of [
-		["run", "fill.js"],
-		["durable", "drain"],
-		["run", "queue.js"],
-	]) {
-		const { code, stderr } = await shop.cli(args, env);
+	// A drained node of 0.3.0 takes a woken run before it gives it back, so the last program gets no thread.
+	for (const [threads, ...args] of [
+		["1", "run", "fill.js"],
+		["1", "durable", "drain"],
+		["0", "run", "queue.js"],
+	] as const) {
+		const { code, stderr } = await shop.cli(args, { ...env, SKEIN_POOL_THREADS: threads });
 		expect(code, stderr).toBe(0);
 	}
 }
