@@ -89,7 +89,7 @@ export interface CheckedOptions extends Pick<NewRun, "reuse" | "isDebounced"> {
 export function checkOptions(options: DurableOptions): CheckedOptions {
 	const { key, retries = 0, delay = 0, cron, timeZone = "UTC", missed = "run", priority = 0, limit } = options;
 	const { overlap, transaction } = options;
-	if (key !== undefined) checkKey(key, "key");
+	if (key !== undefined) warnOfHalfCharacter(checkKey(key, "key"));
 	if (!Number.isInteger(retries) || retries < 0) throw refusal("retries", "a whole number of 0 or more", retries);
 	if (!Number.isSafeInteger(priority)) throw refusal("priority", "a whole number", priority);
 	if (missed !== "run" && missed !== "skip") throw refusal("missed", '"run" or "skip"', missed);
@@ -119,6 +119,18 @@ export function checkOptions(options: DurableOptions): CheckedOptions {
 export function checkKey(key: unknown, option: string, asked?: string): string {
 	if (typeof key === "number" ? Number.isFinite(key) : typeof key === "string" && key !== "") return String(key);
 	throw refusal(option, "a non-empty string or a number", key, asked);
+}
+
+let hasWarnedOfHalfCharacter = false;
+
+/** The id of a run is a hash of the key's UTF-8, in which all lone surrogates are the same. Stored runs depend on that. */
+function warnOfHalfCharacter(key: string): void {
+	if (hasWarnedOfHalfCharacter || !/\p{Surrogate}/u.test(key)) return;
+	hasWarnedOfHalfCharacter = true;
+	process.emitWarning(
+		`durable(): the key ${JSON.stringify(key)} contains half of a character, and keys that differ only in such halves get the same run; hash a long text instead of cutting it`,
+		{ type: "SkeinWarning" },
+	);
 }
 
 function checkedKeyRule(options: DurableOptions): Partial<Pick<NewRun, "reuse" | "isDebounced" | "delay">> {
