@@ -46,7 +46,7 @@ export interface DurableRun<T = unknown> {
 	cancel(): Promise<boolean>;
 	/**
 	 * Sends a signal to the run's `waitFor` of that name. The signal is buffered until the run waits for it. Returns
-	 * false if the run had already ended.
+	 * false if the run had already ended, and for a schedule, which does not pass signals to its runs.
 	 *
 	 * @throws SKEIN_DURABLE_UNKNOWN, SKEIN_CODEC_UNSENDABLE, SKEIN_FUNCTION_OPTIONS
 	 */

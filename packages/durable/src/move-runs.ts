@@ -1,4 +1,5 @@
 /** Copies all runs of one store to another. Both are drained meanwhile, and nothing is removed from the source. */
+import { randomUUID } from "node:crypto";
 import { type Clock, SkeinError, wait } from "@skein/kernel";
 import type { RunStore } from "./run-store.js";
 import { STATE } from "./sql/tables.js";
@@ -45,15 +46,15 @@ const CONFLICT = "the target has another run with its key, or another state of i
 /** @throws SKEIN_CONFIG_INVALID if the stores are the same, and the errors of the stores */
 export async function moveRuns(options: MoveOptions): Promise<MoveReport> {
 	const { source, target } = options;
-	const wasDrained = await target((store) => store.isDrained());
-	await source((store) => store.setDrained(true));
-	if (!wasDrained && (await target((store) => store.isDrained()))) {
-		await source((store) => store.setDrained(false));
+	const mark = randomUUID();
+	await target(({ transfer }) => transfer.setMark!(mark));
+	if (await source(async ({ transfer }) => transfer.hasMark?.(mark)))
 		throw new SkeinError(
 			"SKEIN_CONFIG_INVALID",
 			"the source and the target are the same store; give --to another address",
 		);
-	}
+	const wasDrained = await target((store) => store.isDrained());
+	await source((store) => store.setDrained(true));
 	await waitForAttempts(options);
 	// A run must not start there before the runs that it waits for have arrived.
 	await target((store) => store.setDrained(true));

@@ -28,7 +28,7 @@ export interface RunStore {
 	 */
 	cancel(id: string): Promise<boolean>;
 	/**
-	 * Returns false if the run had ended, and true if the signal is stored or one with its key was.
+	 * Returns false if the run had ended or is a schedule, and true if the signal is stored or one with its key was.
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
 	signal(id: string, signal: NewSignal): Promise<boolean>;

@@ -46,6 +46,9 @@ export interface RunTransfer {
 	lastToken(): Promise<number>;
 	/** @param after `next` of the page before */
 	exportRuns(after?: string): Promise<WholeRunPage>;
+	/** Stores a random mark, by which the source of a move can tell that it is the target. Absent unless `importRuns` is there. */
+	readonly setMark?: (mark: string) => Promise<void>;
+	readonly hasMark?: (mark: string) => Promise<boolean>;
 	/** Absent if the store takes no runs of others. Later attempts get fencing tokens above `token`. */
 	readonly importRuns?: (runs: readonly WholeRun[], token: number) => Promise<readonly Imported[]>;
 }

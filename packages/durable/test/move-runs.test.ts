@@ -132,8 +132,9 @@ it("another run with the same key in the target is reported and stays, and the s
 	expect([...(await target.history(idOf("other")))!.args]).toEqual([2]);
 });
 
-it("a move to the same store is refused, and does not leave it drained", async () => {
+it.each([false, true])("a move to the same store is refused, and changes nothing (drained: %s)", async (isDrained) => {
 	const store = await open();
+	await store.setDrained(isDrained);
 	expect(await move(store, store).catch(({ message }: SkeinError) => message)).toContain("the same store");
-	expect(await store.isDrained()).toBe(false);
+	expect(await store.isDrained()).toBe(isDrained);
 });

@@ -67,7 +67,7 @@ it("a run is told something by whoever may call its function, and by its link wi
 	const shown = async () => JSON.parse((await project.skein("durable", "show", run, "--json")).stdout) as object;
 	await expect.poll(shown).toMatchObject({ result: [{ by: "ann" }, { euros: "20" }, { euros: "30" }] });
 	expect(await tell(link, "1")).toBe(404);
-	const unheard = `the run ${run} has finished, so it cannot receive the signal "approval"`;
+	const unheard = `the run ${run} has finished or is a schedule, so it cannot receive the signal "approval"`;
 	const late = await fetch(`${origin}${approval}`, { method: "POST", body: "1", headers: json });
 	expect([late.status, await late.json()]).toMatchObject([404, { detail: expect.stringContaining(unheard) }]);
 	const byCommand = await project.skein("durable", "signal", "17", "approval");

@@ -31,6 +31,7 @@ export const runControl = {
 	signal: (queue: RunQueue, id: string, signal: NewSignal): Promise<boolean> =>
 		withRequestId(signal, async (request) => {
 			const run = await requireRun(queue, id);
+			if (run.head.cron !== undefined) return false;
 			// The signal itself may have let the run end.
 			if (!isOpen(run)) return request.isRepeated && runSignals.wasAdded(queue, id, request.id);
 			await runSignals.add(queue, run, signal, request.id);

@@ -29,7 +29,7 @@ export const CONTROL_WRITES = {
 
 	async signal(rows: RunRows, { id }: Target, { name, bytes, key }: NewSignal): Promise<boolean> {
 		const row = required(rows, id);
-		if (!isOpen(row)) return false;
+		if (!isOpen(row) || headOf(row).cron !== undefined) return false;
 		if (key !== undefined && !(await takeSignalKey(rows, row, name, key))) return true;
 		row.signals += 1;
 		rows.save(row);
@@ -68,15 +68,19 @@ export const CONTROL_WRITES = {
 	},
 
 	async setDrained(rows: RunRows, _: object, isDrained: boolean): Promise<void> {
-		const sql =
-			"INSERT INTO skein.settings (name, value) VALUES ('drained', ?) ON CONFLICT (name) DO UPDATE SET value = excluded.value";
-		await rows.write(sql, isDrained ? "1" : "0");
+		await setSetting(rows, "drained", isDrained ? "1" : "0");
 		rows.hasWork = true;
 	},
 
 	/** An exchange empties the inbox first, so that a read after it finds what users' transactions have committed. */
 	takeInbox(): void {},
 };
+
+export async function setSetting(rows: RunRows, name: string, value: string): Promise<void> {
+	const sql =
+		"INSERT INTO skein.settings (name, value) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET value = excluded.value";
+	await rows.write(sql, name, value);
+}
 
 /** Cancels an open run or dismisses a failed one, and does the same with its own children. */
 export async function cancelRow(rows: RunRows, row: RunRow): Promise<void> {

@@ -25,6 +25,8 @@ export class SqlStore implements Contract.RunStore {
 		isBusy: () => this.#session.read("isBusy"),
 		lastToken: () => this.#session.write("lastToken", []),
 		exportRuns: (after) => this.#session.read("exportRuns", Number(after ?? 0)),
+		setMark: (mark) => this.#session.write("setMark", [{}, mark]),
+		hasMark: (mark) => this.#session.read("hasMark", mark),
 		importRuns: (runs, token) => this.#session.write("importRuns", [{}, runs, token]),
 	};
 	readonly #options: SqlStoreOptions;

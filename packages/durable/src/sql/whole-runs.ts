@@ -11,6 +11,7 @@ import {
 	type WholeRun,
 	type WholeRunPage,
 } from "../whole-run.js";
+import { setSetting } from "./control-writes.js";
 import type { Queries } from "./database.js";
 import { headOf, isOpen, type RunRows } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
@@ -25,6 +26,10 @@ type Reader = Queries & { readonly now: number };
 export const TRANSFER_READS = {
 	async isBusy(db: Reader): Promise<boolean> {
 		return (await db.all(`SELECT seq FROM skein.runs WHERE ${LEASED} LIMIT 1`, db.now)).length > 0;
+	},
+
+	async hasMark(db: Reader, mark: string): Promise<boolean> {
+		return (await db.all("SELECT value FROM skein.settings WHERE name = 'move' AND value = ?", mark)).length > 0;
 	},
 
 	async exportRuns(db: Reader, after: number): Promise<WholeRunPage> {
@@ -48,6 +53,8 @@ export const TRANSFER_READS = {
 
 export const TRANSFER_WRITES = {
 	lastToken: async (rows: RunRows): Promise<number> => (await rows.tx.nextTokens(1))[0]!,
+
+	setMark: (rows: RunRows, _: object, mark: string): Promise<void> => setSetting(rows, "move", mark),
 
 	async importRuns(rows: RunRows, _: object, runs: readonly WholeRun[], token: number): Promise<readonly Imported[]> {
 		await rows.tx.raiseToken(token);

@@ -193,6 +193,11 @@ export function scheduleCases(it: Declare): void {
 		expect(await world.ids("sleeping")).toEqual([id]);
 	});
 
+	it("a schedule does not accept a signal, which none of its runs would get", async (world) => {
+		const id = await world.add("report", { head: { cron: yearly(2) } });
+		expect(await world.store.signal(id, { name: "paid", bytes: new Uint8Array() })).toBe(false);
+	});
+
 	it("retry triggers a schedule once, with its latest arguments and options, and keeps its time", async (world) => {
 		const node = await world.node();
 		const head = { cron: yearly(2), retries: 2, priority: 3 };

@@ -57,7 +57,7 @@ export const storedRuns = (runtime: Runtime): StoredRuns => ({
 export const signalValue = (text: string): unknown => (text === "" ? undefined : parseValue(text));
 
 export const unheardSignal = (run: string, signal: string): string =>
-	`the run ${run} has finished, so it cannot receive the signal ${JSON.stringify(signal)}`;
+	`the run ${run} has finished or is a schedule, so it cannot receive the signal ${JSON.stringify(signal)}`;
 
 /** @throws SKEIN_DURABLE_UNKNOWN */
 export async function changeDurable(runtime: Runtime, asked: URLSearchParams): Promise<void> {
