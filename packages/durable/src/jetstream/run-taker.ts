@@ -6,6 +6,7 @@
  * R1  the node asks for no more runs than it can start. One that comes although it cannot is put back, which counts as nothing.
  * R2  a run with a negative priority starts only when no run without a rank waits.
  * R3  the runs of a limit are admitted one at a time, so that they start in their order.
+ * R4  if the lanes share their slots, runs with a limit do not take the last one twice in a row while a plain run waits.
  */
 import { setMaxListeners } from "node:events";
 import type { Msg } from "@nats-io/transport-node";
@@ -17,7 +18,7 @@ import { QueueSweep } from "./queue-sweep.js";
 import { RankedRun } from "./ranked-run.js";
 import { type ReadyRun, ReadyRuns } from "./ready-runs.js";
 import { DeliveredRun, WorkRequests } from "./run-consumers.js";
-import { runLimits } from "./run-limits.js";
+import { LOOK_AGAIN, runLimits } from "./run-limits.js";
 import type { RunQueue } from "./run-queue.js";
 import { RunWaker } from "./run-waker.js";
 import { StreamRun } from "./stream-run.js";
@@ -56,6 +57,10 @@ export class RunTaker implements Claims {
 	#lingerTimer: Timer | undefined;
 	/** Until then, runs with a negative priority wait for others. In milliseconds since 1970. */
 	#busyUntil = 0;
+	/** Whether the last run that came had a rank. */
+	#isPlainNext = false;
+	/** Until then, or until a plain run comes, the last slot is reserved for one. */
+	#reservedUntil = 0;
 	/** Counts the slots that were freed in any group. */
 	#freed = 0;
 	#timer: Timer | undefined;
@@ -91,7 +96,8 @@ export class RunTaker implements Claims {
 	poll(): void {
 		const now = realDate();
 		while (this.#coming.ranked < MAX_REQUESTS && this.#room("ranked") > 0) {
-			const run = this.#ready.take(now, this.#busyUntil > now ? 0 : Number.NEGATIVE_INFINITY);
+			const isReserved = this.#reservedUntil > now && this.#room("plain") === 1;
+			const run = this.#ready.take(now, isReserved ? 1 : this.#busyUntil > now ? 0 : Number.NEGATIVE_INFINITY);
 			if (run === undefined) break;
 			this.#expect("ranked", () => this.#claim(run));
 		}
@@ -184,6 +190,8 @@ export class RunTaker implements Claims {
 			await leave?.();
 		};
 		this.#held += 1;
+		this.#isPlainNext = lane === "ranked";
+		if (lane === "plain") this.#reservedUntil = 0;
 		let run: StreamRun | undefined;
 		try {
 			run = await StreamRun.open(taken, { use, node, lease, released, linger: (one) => this.#linger(one) });
@@ -231,8 +239,11 @@ export class RunTaker implements Claims {
 		const { use } = this.#options;
 		const { signal } = this.#stopping;
 		const { id, sequence, rank } = run;
-		if (rank.priority < 0 && (await use((queue) => queue.deliveries(), signal)).waiting > 0) {
-			this.#busyUntil = realDate() + CHECK_AGAIN;
+		const hasLastSlot = this.#coming.plain === 0 && this.#free("plain") > 0 && this.#room("plain") <= 0;
+		const yields = rank.priority < 0 || (rank.priority === 0 && this.#isPlainNext && hasLastSlot);
+		if (yields && (await use((queue) => queue.deliveries(), signal)).waiting > 0) {
+			if (rank.priority < 0) this.#busyUntil = realDate() + CHECK_AGAIN;
+			else this.#reservedUntil = realDate() + CHECK_AGAIN;
 			return void this.#ready.putBack(run);
 		}
 		const record = await use((queue) => queue.find("waits", id), signal);
@@ -242,7 +253,9 @@ export class RunTaker implements Claims {
 		const freed = this.#freed;
 		const refusal = limit && (await use((queue) => runLimits.enter(queue, limit, id, sequence)));
 		if (refusal === undefined) return record;
-		if (this.#freed === freed) this.#ready.hold(rank.group, refusal.until, refusal.holders);
+		// A later run of the group may have a higher rate.
+		const until = Math.min(refusal.until, realDate() + LOOK_AGAIN);
+		if (this.#freed === freed) this.#ready.hold(rank.group, until, refusal.holders);
 		return void this.#ready.putBack(run);
 	}
 }

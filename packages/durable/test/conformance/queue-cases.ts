@@ -173,6 +173,24 @@ export function rankCases(it: Declare): void {
 		await world.expectIdle(node, { priority: -1 });
 		expect(await world.status(third)).toBe("waiting");
 	});
+
+	it("a raised rate does not wait for the window of the earlier one", async (world) => {
+		const node = await world.node();
+		await (await world.start(node, "first", limited("a", { rate: 1, per: HOUR }))).complete();
+		const held = await world.add("held", limited("a", { rate: 1, per: HOUR }));
+		await world.expectIdle(node, { priority: -1 });
+		await world.store.cancel(held);
+		await world.expectNext(node, await world.add("raised", limited("a", { rate: 9, per: HOUR })));
+	});
+
+	it("later runs with a limit do not starve a plain run if they share the slots", async (world) => {
+		const node = await world.node({ total: 1 });
+		const first = await world.start(node, "first", limited("a", { concurrency: 9 }));
+		await world.add("plain");
+		for (let runs = 0; runs < 5; runs += 1) await world.add(undefined, limited("a", { concurrency: 9 }));
+		await first.complete();
+		expect(await workOff(node, 5)).toContain("plain");
+	});
 }
 
 export function scheduleCases(it: Declare): void {
