@@ -45,10 +45,14 @@ it("a program makes durable calls without a server or a setting, and gets the sa
 	expect((await project.skein("durable", "show", "17")).stdout).toContain("sold 17");
 });
 
-it("a program ends when its run is suspended to wait for a signal", async () => {
+it.each([
+	["a signal", 'waitFor("approval")'],
+	["a child", '(await durable({ delay: "1d" }).spawnFn(later)).result()'],
+])("a program ends when its run is suspended to wait for %s", async (_, wait) => {
 	using project = userProject({
 		"app.js": `import { distributed } from "skein"; import { durable, waitFor } from "skein/durable";
-export const approve = distributed({ idempotent: true }, () => waitFor("approval"));
+export const later = distributed({ idempotent: true }, () => 1);
+export const approve = distributed({ idempotent: true }, async () => ${wait});
 const run = await durable().spawnFn(approve);
 while ((await run.status()) !== "sleeping");`,
 	});

@@ -7,11 +7,11 @@ import { durableCalls } from "../durable-calls.js";
 import type { MadeCall } from "../run-records.js";
 import type { Signal } from "../run-store.js";
 import { valueBytes } from "../stored-record.js";
+import { abortReads, awaitRead, whenAvailable } from "./attempt-calls.js";
 import { OwnWork } from "./own-work.js";
 import { RunJournal } from "./run-journal.js";
 import { stepWatch } from "./step-watch.js";
 import { linkStep, type NewEntry, type Parked } from "./stored-journal.js";
-import { whenAvailable } from "./when-available.js";
 
 /** Timers cannot wait for more than 24 days. */
 const MAX_TIMER_MS = 24 * 3_600_000;
@@ -19,8 +19,6 @@ const MAX_TIMER_MS = 24 * 3_600_000;
 const journals = new WeakMap<RunningTask, TaskJournal>();
 /** The step to which the running code belongs. */
 const stepCode = new AsyncLocalStorage<{ readonly journal: TaskJournal; readonly name: string }>();
-/** The latest read of each task. A call outlives its task, and this one would keep the process alive until a signal comes. */
-const signalReads = new WeakMap<object, { abort(): void }>();
 const ownWorks = new WeakMap<object, OwnWork>();
 
 // The function may begin work of its own before it uses its journal.
@@ -29,7 +27,7 @@ waitWatch.attempt = (task, body) => {
 	ownWorks.set(task, own);
 	task.ended = () => {
 		own.close();
-		signalReads.get(task)?.abort();
+		abortReads(task);
 	};
 	return own.enter(body);
 };
@@ -183,7 +181,7 @@ export class TaskJournal {
 		this.#openRuns.set(name, run);
 		let entry: NewEntry;
 		try {
-			const end = await spawnBlocking(durableCalls.end, run, false);
+			const end = await awaitRead(this.#task, spawnBlocking(durableCalls.end, run, false));
 			if (end.status === "cancelled") throw cancelledRun(run, end.function);
 			entry = { group: "run", name, bytes: end.bytes, ...(end.status === "failed" ? { failed: true } : {}) };
 		} catch (error) {
@@ -245,8 +243,7 @@ export class TaskJournal {
 			const taken = new Set((await this.#journal.entries()).map(({ signal }) => signal));
 			while (this.#signals.length > 0 && !this.#task.isOver) {
 				const read = spawnBlocking(durableCalls.signals, this.run, this.#lastSignal);
-				signalReads.set(this.#task, read);
-				for (const signal of await read) {
+				for (const signal of await awaitRead(this.#task, read)) {
 					this.#lastSignal = signal.number;
 					if (!taken.has(signal.number)) this.#heard.set(signal.number, signal);
 				}
