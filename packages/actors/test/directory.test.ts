@@ -95,6 +95,7 @@ describe("a directory", () => {
 		for (const one of both) await expect(one).rejects.toThrow("no room");
 		expect(await directory.find("x", async () => ({ host: "a", key: 3 }), false)).toEqual({
 			isOwner: true,
+			isNew: true,
 			spot: { host: "a", key: 3 },
 		});
 	});

@@ -76,6 +76,31 @@ class Flaky {
 }
 actor(Flaky, { id: "early/Flaky", module: import.meta.url });
 
+/** Each start makes other code end it, in the way that its key names. */
+class Unwanted {
+	constructor(how: string) {
+		activations += 1;
+		tell(actorOf(Bouncer, "")).end(how);
+	}
+	hello(): string {
+		return "hello";
+	}
+	leave(): Promise<void> {
+		return stopActor(currentActor().ref);
+	}
+}
+actor(Unwanted, { id: "early/Unwanted", module: import.meta.url });
+
+class Bouncer {
+	async end(how: string): Promise<void> {
+		const unwanted = actorOf(Unwanted, how);
+		if (how === "stops") await stopActor(unwanted);
+		else if (how === "kills") killActor(unwanted);
+		else await unwanted.leave();
+	}
+}
+actor(Bouncer, { id: "early/Bouncer", module: import.meta.url });
+
 const take = distributed({ id: "early/take", module: import.meta.url }, (value: number) =>
 	actorOf(Once, "").take(value),
 );
@@ -117,11 +142,29 @@ it.each([
 	}),
 );
 
+it.each(["stops", "kills", "dismisses"])("a call fails if each activation makes other code run that %s it", (how) =>
+	run(async (cluster) => {
+		const call = actorOf(Unwanted, how).hello();
+		const outcome = call.outcome();
+		await cluster.advance("1m");
+		call.abort();
+		const message = expect.stringContaining(`early/Unwanted "${how}" was activated 30 times for this call`);
+		expect(await outcome).toMatchObject({ error: { code: "SKEIN_ACTOR_GONE", message } });
+		expect(activations).toBe(30);
+	}),
+);
+
 it("all queued callers get their results from an actor that stops itself after each call", () =>
 	run(async () => {
-		const values = Array.from({ length: 15 }, (_, value) => value);
+		const values = Array.from({ length: 50 }, (_, value) => value);
 		expect(await Promise.all(values.map((value) => spawnFn(take, value)))).toEqual(values);
-		expect(activations).toBe(15);
+		expect(activations).toBe(50);
+	}));
+
+it("all calls of one caller get their results from an actor that stops itself after each call", () =>
+	run(async () => {
+		const values = Array.from({ length: 50 }, (_, value) => value);
+		expect(await Promise.all(values.map((value) => actorOf(Once, "").take(value)))).toEqual(values);
 	}));
 
 it("early crashes count only if they come in a row", () =>

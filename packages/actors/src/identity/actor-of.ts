@@ -8,7 +8,8 @@ import type { ActorRef } from "../actor-refs.js";
 import { createRef, RemoteActor, type RemoteOptions, streamsOf } from "../actor-refs.js";
 import type { ActorAddress } from "../home-actor.js";
 import { callLimits } from "../message-limits.js";
-import { activationDelay, crashErrorOf, MAX_EARLY_CRASHES } from "./early-crashes.js";
+import { ActivationBudget } from "./activation-budget.js";
+import { crashErrorOf } from "./early-crashes.js";
 import { identityOf, idOf } from "./identity.js";
 import { type FoundActor, findIdentity, seekIdentity, upgradeIdentity } from "./identity-calls.js";
 
@@ -65,8 +66,7 @@ export class IdentityActor extends RemoteActor {
 	#inFlight = 0;
 	/** True while the messages in flight are sent again to an address that they did not reach. */
 	#assumesRestart = false;
-	/** How many activations in a row have crashed before the messages in flight could start. */
-	#crashes = 0;
+	readonly #budget = new ActivationBudget();
 	/** The node that lacks a method, and from which the actor could not move. */
 	#stuckOn: string | undefined;
 	/** The key under which this is in `busyRefs`. */
@@ -96,8 +96,7 @@ export class IdentityActor extends RemoteActor {
 	countCall(change: 1 | -1): void {
 		this.#inFlight += change;
 		if (this.#inFlight === 0) this.#assumesRestart = false;
-		// A call that times out while the actor is located again is no progress.
-		if (change === -1 && (this.#inFlight === 0 || this.address.address !== undefined)) this.#crashes = 0;
+		if (change === -1) this.#budget.onMessageEnd(this.#inFlight === 0 || this.address.address !== undefined);
 		if (this.#inFlight === 1 && change === 1) {
 			if (!busyRefs.has(this.caller)) busyRefs.set(this.caller, new Map());
 			const refs = this.#busyRefs() ?? new Map<object, IdentityActor>();
@@ -177,8 +176,9 @@ export class IdentityActor extends RemoteActor {
 	}
 
 	async #locate({ node, key }: CallAddress, error: unknown): Promise<FoundActor> {
-		const delay = this.#countCrash(error);
+		const delay = this.#budget.spend(this.id, error);
 		const found = await callHere(this.by).spawnFn(findIdentity, this.#lookup(node !== NOWHERE.node), delay);
+		if (found.isNew === true) this.#budget.countActivation();
 		// After the end of an instance or of its thread, the next one may have the same address.
 		const hasEnded = isSkeinError(error, "SKEIN_ACTOR_GONE") || isSkeinError(error, "SKEIN_TASK_LOST");
 		if (found.node === node && found.key === key && !hasEnded) {
@@ -188,20 +188,6 @@ export class IdentityActor extends RemoteActor {
 			if (!this.#assumesRestart) throw error;
 		}
 		return found;
-	}
-
-	/**
-	 * Returns the delay before the next activation.
-	 * @throws the error of the crash, if there were too many
-	 */
-	#countCrash(refusal: unknown): number {
-		const error = crashErrorOf(refusal);
-		if (error === undefined && isSkeinError(refusal, "SKEIN_ACTOR_GONE")) this.#crashes = 0;
-		if (error === undefined) return 0;
-		this.#crashes += 1;
-		if (this.#crashes < MAX_EARLY_CRASHES) return activationDelay(this.#crashes);
-		this.#crashes = 0;
-		throw error;
 	}
 
 	/** There is always an address, because the next call activates the actor again. */

@@ -25,6 +25,8 @@ export interface OwnerResponse {
 	/** False if another node owns the id by now. That node has to be asked. */
 	readonly isOwner: boolean;
 	readonly spot?: Spot;
+	/** True if this request has activated the actor. Releases before 0.4.0 do not send it. */
+	readonly isNew?: true;
 }
 
 export interface DirectoryOptions {
@@ -83,10 +85,11 @@ export class Directory {
 		if (activate !== undefined) void this.#reportWait(id);
 		if (isMissed) await this.#check(id).then(() => this.sync());
 		if (this.ownerOf(id) !== this.#options.self) return { isOwner: false };
+		const isNew = !this.#known.has(id);
 		const known = this.#known.get(id) ?? (activate && this.#remember(id, activate()));
 		if (known === undefined) return { isOwner: true };
 		delete known.handedOverAt;
-		return { isOwner: true, spot: await known.spot };
+		return { isOwner: true, spot: await known.spot, ...(isNew && { isNew }) };
 	}
 
 	/**

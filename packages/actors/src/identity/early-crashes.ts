@@ -1,20 +1,18 @@
 /**
- * Limits how often calls activate a keyed actor that crashes before any message of a caller has started. If it stops or kills itself that
+ * Detects a keyed actor that crashes before any message of a caller has started. If it stops or kills itself that
  * early, this counts as a crash, too. Moves and stops by others do not.
  *
  * The thread refuses the messages that were on their way, with the error of the crash. Their sender then activates the actor again with
- * backoff, and finally fails them with that error. A crash after a message has started does not count, because the callers make progress.
+ * backoff, and finally fails them with that error (activation-budget.ts). A crash after a message has started does not count, because the callers make progress.
  * That is not true of the messages that the actor has sent to itself.
  */
-import { backoff, type Clock, errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
+import { type Clock, errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd, CallChain } from "../actor-call.js";
 import { describeActor } from "../cell-errors.js";
 import { Turn } from "../turn.js";
 import { identityOf } from "./identity.js";
 
-/** The delays between them are 16 s together. */
-export const MAX_EARLY_CRASHES = 10;
 /** How long a thread remembers a crash for the messages in flight. */
 const REMEMBER_MS = 30_000;
 
@@ -74,9 +72,6 @@ export function isOwnMessage(activation: Activation, { task, chain, isTell }: Me
 	for (const tell of tells ?? []) if (tell.id === task.id) return tells!.delete(tell);
 	return false;
 }
-
-/** The delay before the next activation. The first crash causes none. */
-export const activationDelay = (crashes: number): number => (crashes < 2 ? 0 : backoff(crashes - 2, 100, 5_000));
 
 function earlyCrashOf(activation: Activation): ActorEnd | undefined {
 	const { id, outcome, hasHandledMessage } = activation;

@@ -130,12 +130,13 @@ export class Identities implements IdentityHandlers {
 		for (let attempt = 1; ; attempt += 1) {
 			const owner = this.#directory.ownerOf(lookup.id);
 			try {
-				const { isOwner, spot } = await this.#ask(owner, { ...lookup, isMissed });
+				const { isOwner, spot, isNew } = await this.#ask(owner, { ...lookup, isMissed });
 				if (isOwner && spot === undefined) return undefined;
 				const node = spot && this.#nodes.nameOf(spot.host);
 				if (node !== undefined) {
 					const lacks = missingMethods(this.#runtime.nodes(), identityOf(lookup.id)!.entry, node);
-					return { node, key: spot!.key, home: node, generation: 0, ...(lacks.length > 0 && { lacks }) };
+					const more = { ...(lacks.length > 0 && { lacks }), ...(isNew && { isNew }) };
+					return { node, key: spot!.key, home: node, generation: 0, ...more };
 				}
 				// The node of the actor is gone, and the entry may be older than that.
 				isMissed ||= spot !== undefined;

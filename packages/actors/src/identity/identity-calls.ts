@@ -32,6 +32,8 @@ export interface ActorLookup {
 export interface FoundActor extends ActorAddress {
 	/** The methods that other nodes have and that of the actor does not. Absent if there are none. */
 	readonly lacks?: readonly string[];
+	/** True if this lookup has activated the actor. */
+	readonly isNew?: true;
 }
 
 /** A move of an actor to another node. */
