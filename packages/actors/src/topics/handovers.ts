@@ -95,6 +95,9 @@ export class Handovers implements HandoverHandlers {
 	/** Lets the subscription of a restarted actor receive values, and counts those that it has missed (H5). */
 	async resume(id: SubscriptionId, subscription: ActorSubscription): Promise<void> {
 		const { actor } = id;
+		const members = this.#nodes.members();
+		// Announcements go only to members, so a program asks all of them.
+		if (!members.includes(this.#nodes.self)) for (const node of members) this.expect(node, actor);
 		if (!this.#taking.has(actor))
 			this.#taking.set(
 				actor,
