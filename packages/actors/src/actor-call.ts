@@ -33,6 +33,8 @@ export type ActorHead =
 	| readonly ["undelivered"]
 	/** Waits until those tells of a keyed actor have arrived. The response is false after a timeout. */
 	| readonly ["arrived", query: TellsQuery]
+	/** Lasts while the tells of a keyed actor that has ended are in flight, so that `pool.recycle` leaves the key with this thread. */
+	| readonly ["pin", actor: string]
 	/** For this many milliseconds, and once after that, the actors of the session or one of them check their revisions before a message. */
 	| readonly ["doubt", session: string, duration: number, actor?: string | undefined]
 	/** Asks what would be lost if the node stopped now. The response is an `Unsaved`. */

@@ -117,7 +117,7 @@ export class ActorService implements NodeService {
 			handovers: this.topics.handovers,
 			maxActive: this.#settings.maxActive,
 			doubt: (duration, id) => this.hosted.doubt(duration, id),
-			onTellsLeft: (key) => this.hosted.flushAtStop(key),
+			onTellsLeft: (key, actor) => this.hosted.onTellsLeft(key, actor),
 			onMoved: (node, reason) => this.replaced.add({ node, reason, hasMoved: true }),
 		});
 		return this.#identities;
@@ -183,6 +183,10 @@ export class ActorService implements NodeService {
 
 	countDeadLetter(print?: () => void, count = 1): void {
 		this.#deadLetters!.add(count, print);
+	}
+
+	onThreadLost(node: string, error: unknown): void {
+		this.#deadLetters!.onThreadLost(node, error);
 	}
 
 	async drain(): Promise<void> {

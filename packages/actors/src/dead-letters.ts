@@ -1,12 +1,14 @@
 /** Counts the messages that a node drops, and prints them without flooding its output. */
-import type { Timer } from "@skein/kernel";
+import { errorMessage, isSkeinError, type Timer } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
+import type { Unsaved } from "./actor-call.js";
 
 /** A node prints at most so many lines in an interval, and then the number of further dead letters. */
 const MAX_LINES = 5;
 const INTERVAL_MS = 10_000;
+const UNCOUNTED = "any tells in their mailboxes are lost, and do not count as deadLetters";
 
-type Counter = Pick<Runtime, "clock" | "countDeadLetter">;
+type Counter = Pick<Runtime, "clock" | "countDeadLetter" | "hasLostData">;
 
 export class DeadLetters {
 	readonly #runtime: Counter;
@@ -34,15 +36,26 @@ export class DeadLetters {
 		}
 	}
 
+	/** A mailbox is in the memory of its thread, so nobody can count the tells that are lost with it. */
+	onThreadLost(node: string, error: unknown): void {
+		const why = isSkeinError(error, "SKEIN_TASK_CANCELLED")
+			? "it was blocked, and was terminated"
+			: errorMessage(error);
+		this.add(0, () => warn(`on node ${node}, a thread with actors has ended, so ${UNCOUNTED}: ${why}`));
+	}
+
 	beginStop(): void {
 		this.#atStop ??= 0;
 	}
 
 	/** Counts the tells that are still in mailboxes. Their threads may report them again as they end. */
-	addLast(queued: number): void {
+	addLast({ tells: queued = 0, isPartial }: Unsaved): void {
 		this.beginStop();
 		this.add(queued);
 		this.#isFinal = queued > 0;
+		if (isPartial !== true) return;
+		this.#runtime.hasLostData = true;
+		warn(`this node is shutting down, and a thread with actors did not respond, so ${UNCOUNTED}`);
 	}
 
 	close(): void {

@@ -26,6 +26,7 @@ import type { ReplacedActors } from "./replaced-actors.js";
 interface Host extends NodeService {
 	readonly hosted: HostedSessions;
 	readonly replaced: ReplacedActors;
+	onThreadLost(node: string, error: unknown): void;
 }
 
 export interface SessionRequest {
@@ -77,11 +78,16 @@ async function* exitsOf(
 		ask: (head) => thread.spawnFn(fn as ActorEntry, head),
 		endThread: () => exits.kill(),
 	});
+	let isOpen = false;
 	try {
 		for await (const batch of exits) {
+			isOpen = true;
 			for (const { replaced } of batch) if (replaced !== undefined) host.replaced.add({ node, reason: replaced });
 			yield batch;
 		}
+	} catch (error) {
+		if (isOpen && !signal.aborted) host.onThreadLost(node, error);
+		throw error;
 	} finally {
 		host.hosted.delete(session);
 	}
@@ -146,9 +152,13 @@ export class HostedSessions extends Map<string, HostedSession> {
 		await Promise.allSettled([...this.#sending.values()].map(flush));
 	}
 
-	/** Makes a stopping node wait for the tells of that thread, even if it has no actors by then. */
-	flushAtStop(key: number): void {
-		for (const session of this.values()) if (session.key === key) this.#withTellsLeft.set(key, session);
+	/** Keeps the thread reachable for the tells of an actor that ends, and makes a stopping node wait for them, even if it has no actors by then. */
+	onTellsLeft(key: number, actor: string): void {
+		const session = [...this.values()].findLast((one) => one.key === key);
+		if (session === undefined) return;
+		this.#withTellsLeft.set(key, session);
+		// If this fails, the thread has ended with its tells.
+		session.ask(["pin", actor]).then(undefined, () => undefined);
 	}
 
 	/** Makes the actors, or one of them, check their revisions. It takes effect before each message that arrives from now on. */
@@ -157,8 +167,8 @@ export class HostedSessions extends Map<string, HostedSession> {
 		for (const [name, session] of this) session.ask(["doubt", name, duration, actor]).then(undefined, () => undefined);
 	}
 
-	/** Called when the time is over. Resolves with the number of tells that still wait in mailboxes, or for their receivers. */
-	async abandon(clock: Clock): Promise<number> {
+	/** Called when the time is over. Counts the tells that still wait in mailboxes, or for their receivers. */
+	async abandon(clock: Clock): Promise<Unsaved> {
 		const late = () => wait(clock, COUNT_TIMEOUT_MS).then(() => UNKNOWN_UNSAVED);
 		const ask = ([name, session]: [string, HostedSession]) =>
 			Promise.race([askUnsaved(session, ["unsaved", name]), late()]);
@@ -167,7 +177,9 @@ export class HostedSessions extends Map<string, HostedSession> {
 		const left = sumUnsaved(await Promise.all(Array.from(this, ask)));
 		this.#isAbandoned = true;
 		if (!this.#isMoving) this.discarded = sumUnsaved([this.discarded, left]);
-		return sumUnsaved([left, ...(await undelivered)]).tells ?? 0;
+		// A thread that has died since the node began to stop has no session any longer.
+		const hasDied = [this.discarded, ...this.#lost].some(({ isPartial }) => isPartial);
+		return sumUnsaved([left, ...(await undelivered), hasDied ? UNKNOWN_UNSAVED : undefined]);
 	}
 
 	/** Counts the changed states that `leave("moving")` has not saved. Undefined if a thread does not respond in time. */

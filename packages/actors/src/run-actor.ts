@@ -15,7 +15,7 @@ import { moveOut } from "./identity/move-out.js";
 import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
 import { fenceSender, isFenced, liftFence } from "./identity/sender-fences.js";
-import { waitForTells } from "./identity/sent-tells.js";
+import { pinThread, waitForTells } from "./identity/sent-tells.js";
 import { callLimits, classLimits } from "./message-limits.js";
 import { abandonTells, flushTells } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
@@ -71,6 +71,8 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 			return { states: 0, tells: abandonTells(task) };
 		case "arrived":
 			return waitForTells(task, head[1]);
+		case "pin":
+			return pinThread(task, head[1]);
 		case "doubt":
 			return sessionsOf(task)
 				.get(head[1])

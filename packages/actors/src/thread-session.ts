@@ -19,6 +19,7 @@ import { doubt } from "./identity/doubts.js";
 import { recordEnd } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import { Evacuation, hasUnsavedState, mayHaveStates } from "./identity/move-out.js";
+import { reportSentTells } from "./identity/sent-tells.js";
 
 export class ThreadSession implements CellOwner {
 	readonly home: string;
@@ -56,6 +57,8 @@ export class ThreadSession implements CellOwner {
 		if (next === undefined && (end !== undefined || cell.generation > 1)) logCrash(cell, this.#task);
 		if (end === undefined) return;
 		recordEnd(cell, this.#task.clock);
+		// An actor that stops has reported them itself. This report is not awaited, but it leaves before the exit does.
+		if (end.reason !== "stopped") void reportSentTells(cell, this.#task);
 		if (this.#isLeaving && this.#evacuation === undefined && hasUnsavedState(cell)) this.#discarded += 1;
 		const more = { ...(this.#isLeaving && { leaves: true }), ...(next !== undefined && { replaced: next.why }) };
 		this.#exits.push({ actor: cell.id, end, ...more });

@@ -1,7 +1,7 @@
 // Tests the tells that a keyed actor sends just before it moves, in simulated time.
 import { vacateNode } from "@skein/actors/service";
 import { UNSCHEDULABLE } from "@skein/kernel";
-import { callAt } from "@skein/runtime/seam";
+import { callAt, findCurrentTask } from "@skein/runtime/seam";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { actor, actorOf, actorState, currentTask, stopActor, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
@@ -35,6 +35,12 @@ class Till {
 	sell(): string {
 		tell(actorOf(List, "sales")).add(this.sales.value++);
 		return currentTask().node;
+	}
+	/** Does what a thread does with an uncaught error. In a simulation, a real one would end the process of the test. */
+	async sellAndCrash(): Promise<void> {
+		this.sell();
+		await this.sales.save();
+		findCurrentTask()!.heir!.inherit(new RangeError("out of paper"));
 	}
 	count(): PromiseLike<number> {
 		return actorOf(List, "sales")
@@ -109,6 +115,24 @@ it.each([["stops", "bob", stop] as const, ["drains", "ann", drain] as const])(
 			await cluster.advance(10);
 			const [count] = await Promise.all([till.count(), till.sell(), left, cluster.advance("5s")]);
 			expect(count).toBe(2);
+			expect(await actorOf(List, "sales").read()).toEqual([0, 1, 2]);
+		});
+	},
+);
+
+it.each(["ann", "bob", "eve"])(
+	"after a crash, the next activation of %s does not overtake earlier tells",
+	async (key) => {
+		const printed = vi.spyOn(console, "error").mockImplementation(() => undefined);
+		onTestFinished(() => printed.mockRestore());
+		await using cluster = await startCluster(3);
+		await cluster.program.run(async () => {
+			const till = actorOf(Till, key);
+			const [sender, receiver] = await separate(cluster, () => till.sell());
+			cluster.delay(sender, receiver, 600);
+			await expect(till.sellAndCrash()).rejects.toThrow("out of paper");
+			const [node] = await Promise.all([till.sell(), cluster.advance("5s")]);
+			expect(node).not.toBe(sender);
 			expect(await actorOf(List, "sales").read()).toEqual([0, 1, 2]);
 		});
 	},

@@ -27,7 +27,7 @@ interface Retained {
 export interface EarlierTellsOptions {
 	readonly ownerOf: (id: string) => string;
 	/** Called when an actor ends in that thread of this node with tells in flight. */
-	readonly onTellsLeft: (key: number) => void;
+	readonly onTellsLeft: (key: number, actor: string) => void;
 }
 
 export class EarlierTells implements ReportHandlers {
@@ -49,7 +49,7 @@ export class EarlierTells implements ReportHandlers {
 		const { actor } = ofThread;
 		const reports = [{ ...ofThread, host: this.#nodes.self }];
 		const { ownerOf, onTellsLeft } = this.#options;
-		onTellsLeft(ofThread.key);
+		onTellsLeft(ofThread.key, actor);
 		this.add(reports);
 		const view = { clock, nodes: this.#nodes, ownerOf };
 		const sent = retryWithOwner(actor, view, () => this.#send(ownerOf(actor), reports));

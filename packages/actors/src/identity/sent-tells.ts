@@ -6,8 +6,10 @@
  * T2  a later activation accepts and handles messages at once. Its own messages to a reported receiver wait until those tells have arrived.
  *     So they wait only for that receiver, as they would have without the move.
  * T3  both ends of that wait have their own timer. An abort would not settle while the other thread is blocked, and could get it terminated.
+ * T4  `pool.recycle` gives the key of a thread to another one when no call with that key is in flight. So the node keeps one in flight as long
+ *     as reported tells are, and its requests about them reach the thread that has sent them.
  */
-import type { Clock } from "@skein/kernel";
+import { type Clock, untilAborted } from "@skein/kernel";
 import { callAt, callHere, findCurrentTask, type LateAddress, type RunningTask } from "@skein/runtime/seam";
 import type { TellsQuery } from "../actor-call.js";
 import { describeActor } from "../cell-errors.js";
@@ -71,7 +73,7 @@ export function countSentTell(sent: PromiseLike<unknown>, receiver: string): voi
 	inFlight.set(clock, here);
 }
 
-/** Called just before the actor ends (T1). Returns undefined if it has no tells in flight. Never rejects. */
+/** Called before the home learns that the actor has ended (T1). Returns undefined if it has no tells in flight. Never rejects. */
 export function reportSentTells({ id, stay }: Sender, task: RunningTask): Promise<unknown> | undefined {
 	const here = inFlight.get(task.clock);
 	const tells = here?.bySender.get(id);
@@ -93,10 +95,17 @@ export function waitForTells({ clock }: RunningTask, { actor, receiver, last }: 
 	);
 }
 
+/** Resolves when the tells that the actor has in flight now have arrived, or their report has expired (T4). */
+export function pinThread({ clock, signal }: RunningTask, actor: string): Promise<boolean> {
+	const tells = [...(inFlight.get(clock)?.bySender.get(actor) ?? [])];
+	const isOver = Promise.race([allSettled(tells), untilAborted(signal)]).then(() => true);
+	return inTime(clock, isOver, RETENTION_MS);
+}
+
 /** The timer is cancelled, because it would retain the actor after its end. */
-function inTime(clock: Clock, hasArrived: Promise<boolean>): Promise<boolean> {
+function inTime(clock: Clock, hasArrived: Promise<boolean>, timeout = ARRIVAL_TIMEOUT_MS): Promise<boolean> {
 	return new Promise((resolve, reject) => {
-		const timer = clock.schedule(ARRIVAL_TIMEOUT_MS, () => resolve(false));
+		const timer = clock.schedule(timeout, () => resolve(false));
 		hasArrived.finally(() => timer.cancel()).then(resolve, reject);
 	});
 }

@@ -1,0 +1,98 @@
+// Tests the tells of actors whose thread is replaced, blocked or dead. That needs real threads.
+import type { ChildProcess } from "node:child_process";
+import { join } from "node:path";
+import { actorOf, createRuntime, stopActor } from "skein";
+import { expect, it, onTestFinished } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI } from "../../support/start-node.js";
+import { userProject } from "../../support/user-project.js";
+import { add } from "../fixtures/functions.js";
+import { Ledger, Till } from "../fixtures/tills.js";
+
+it("the next activation does not overtake the tells in flight of a recycled thread", async () => {
+	await using node = await createRuntime({
+		node: { name: "shop" },
+		transport: "tcp://127.0.0.1:0",
+		pool: { threads: 1, recycle: { tasks: 1 } },
+		actors: { store: "memory:" },
+	});
+	await using program = await createRuntime({
+		node: { name: "office" },
+		pool: { threads: 1 },
+		discovery: { static: [node.address] },
+	});
+	await program.run(async () => {
+		const [ledger, till] = [program.place().onNode("office").spawnActor(Ledger), actorOf(Till, "ann")];
+		await till.sellSlowly(ledger, "first");
+		for (const _ of [1, 2]) await program.place().onNode("shop").spawnFn(add, 1, 2);
+		await stopActor(till);
+		await till.sell(ledger, "second");
+		await program.changeNode("shop", { setLabels: { printer: "yes" } });
+		await expect.poll(() => ledger.read(), { timeout: 60_000 }).toHaveLength(2);
+		expect(await ledger.read()).toEqual(["first", "second"]);
+	});
+});
+
+/** `jam` leaves the thread after three tells have arrived in the mailbox. */
+const PRINTER = `
+	import { actor } from "skein";
+	export class Printer {
+		#resume;
+		async jam(how) {
+			await new Promise((resolve) => (this.#resume = resolve));
+			if (how === "exit") process.exit(1);
+			Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+		}
+		print() {}
+		resume() { setTimeout(this.#resume); }
+	}
+	actor(Printer, { reentrant: ["resume"] });`;
+
+const jam = (how: "exit" | "block", rest = ""): string => `
+	import { spawnActor, tell, watchActor } from "skein";
+	import { Printer } from "./printer.js";
+	const printer = spawnActor(Printer);
+	tell(printer).jam("${how}");
+	for (const _ of [1, 2, 3]) tell(printer).print();
+	await printer.resume();
+	${rest}`;
+
+it("a node whose thread with spawned actors is blocked when it stops says that tells may be lost, and exits with 1", async () => {
+	const rest = `console.log("jammed"); await watchActor(printer).next();`;
+	using project = userProject({ "printer.js": PRINTER, "app.js": jam("block", rest) });
+	const address = `unix://${join(project.folder, "a")}`;
+	const start = (args: string[], env = {}) => {
+		const started = { child: undefined as ChildProcess | undefined, output: "" };
+		const ended = runCommand(process.execPath, [CLI, ...args], {
+			cwd: project.folder,
+			env,
+			onStart: (child) => (started.child = child),
+			onOutput: (all) => (started.output = all),
+		});
+		onTestFinished(() => void started.child?.kill("SIGKILL"));
+		return Object.assign(started, { ended });
+	};
+	const flags = ["--name", "a", "--transport", address, "--entry", "printer.js", "--threads", "1", "--grace", "1s"];
+	const node = start(["node", ...flags]);
+	await expect.poll(() => node.output, { timeout: 60_000 }).toContain("node a runs");
+	const app = start(["run", "app.js"], { SKEIN_DISCOVERY_STATIC: address, SKEIN_POOL_THREADS: "0" });
+	await expect.poll(() => app.output, { timeout: 60_000 }).toContain("jammed");
+	node.child!.kill("SIGTERM");
+	expect(await node.ended).toMatchObject({
+		code: 1,
+		stderr: expect.stringContaining("a thread with actors did not respond, so any tells in their mailboxes are lost"),
+	});
+});
+
+it("a node warns that tells may be lost when a thread with actors dies", async () => {
+	using project = userProject({ "printer.js": PRINTER, "app.js": jam("exit", "await watchActor(printer).next();") });
+	const { stderr } = await project.skein("run", "app.js");
+	expect(stderr).toMatch(/SKEIN_ACTOR_GONE.* a thread with actors has ended.* tells in their mailboxes are lost/);
+});
+
+it("a program warns that tells may be lost if a thread with actors is blocked at its shutdown", async () => {
+	const rest = `await (await import("skein")).Runtime.current().shutdown({ grace: "1s" });`;
+	using project = userProject({ "printer.js": PRINTER, "app.js": jam("block", rest) });
+	const { code, stderr } = await project.skein("run", "app.js");
+	expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining("tells in their mailboxes are lost") });
+});
