@@ -82,6 +82,8 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	/** True if the call should continue when its caller is gone. */
 	detached = false;
 	isKept = false;
+	/** True if a task of this node has made the call while the node drains. @internal */
+	isNested = false;
 	/** True if the task has started and awaits something. */
 	isSuspended = false;
 	children: Abortable | undefined = undefined;

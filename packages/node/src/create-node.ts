@@ -5,7 +5,7 @@
  *
  * N1  a call that is not admitted never runs, and its refusal says so.
  * N2  a call's resources are released when the call is answered, and not earlier.
- * N3  while the node drains it admits nothing, and calls that have started finish. Calls from other nodes that have not
+ * N3  while the node drains it admits only the calls of its own tasks, and calls that have started finish. Calls from other nodes that have not
  *     started are returned to those nodes.
  * N4  a call is preempted by one of higher priority only if it has not started, or was declared as preemptible.
  * N5  a reservation for a member of a gang is held for it alone, until the member arrives or its caller releases
@@ -91,7 +91,7 @@ class Inbox implements Node {
 	submit(call: AdmittedCall, frame: Frame): SkeinError | undefined {
 		stationWatch.pass?.("node");
 		// The call's reservation is honoured even if the node has started to drain.
-		const refusal = call.claim?.reservation ? undefined : this.#refusal(0, call.host !== undefined);
+		const refusal = call.claim?.reservation ? undefined : this.#refusal(0, call.host !== undefined || call.isNested);
 		if (refusal !== undefined) return refusal;
 		if (call.claim === undefined) {
 			this.#admit(call, undefined, frame);
@@ -195,12 +195,12 @@ class Inbox implements Node {
 
 	/**
 	 * @param reserved the number of calls that will still arrive
-	 * @param hosted true if the call is for something on this node that others still need while it drains
+	 * @param isNeeded true if a task of this node has made the call, or if it is for something here that others still need while it drains
 	 */
-	#refusal(reserved = 0, hosted = false): SkeinError | undefined {
+	#refusal(reserved = 0, isNeeded = false): SkeinError | undefined {
 		const { name } = this.#description;
 		const { maxCalls } = this.#options;
-		if (this.draining && !hosted) return draining(this.#description);
+		if (this.draining && !isNeeded) return draining(this.#description);
 		if (this.#running + reserved < maxCalls) return undefined;
 		return new SkeinError("SKEIN_NODE_OVERLOADED", `node ${name} is at its limit of ${this.#running} calls`);
 	}

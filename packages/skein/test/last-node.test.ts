@@ -1,6 +1,6 @@
 // Tests clean-up on a node that stops and has no other, in simulated time.
 import { expect, it } from "vitest";
-import { actor, actorOf, distributed, spawnActor, spawnFn } from "../src/index.js";
+import { actor, actorOf, distributed, place, spawnActor, spawnBlocking, spawnFn, spawnMap } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 
 const audit = distributed({ id: "last/audit", module: import.meta.url }, (): void => undefined);
@@ -29,4 +29,34 @@ it.each([0, 60_000])("calls of a disposer fail at once on the last node (grace p
 		`SKEIN_NODE_DRAINING: the actor last/Auditor cannot start: ${why}`,
 	]);
 	await Promise.all([stopped, cluster.advance("2s")]);
+});
+
+const slow = distributed({ id: "last/slow", module: import.meta.url }, async (n: number): Promise<number> => {
+	await new Promise((resolve) => setTimeout(resolve, 1_000));
+	return n;
+});
+
+/** All that a simulated node has, so that such calls wait for each other. */
+const CPUS = 4;
+
+const NESTED = {
+	map: async () => await spawnMap(slow, [1, 2, 3], { concurrency: 1 }),
+	calls: async () => [await spawnFn(slow, 1), await spawnFn(slow, 2), await spawnBlocking(slow, 3)],
+	resources: () => Promise.all([1, 2, 3].map((n) => place().withResources({ cpu: CPUS }).spawnFn(slow, n))),
+};
+const nest = distributed({ id: "last/nest", module: import.meta.url }, (how: keyof typeof NESTED) => NESTED[how]());
+
+it.each(["map", "calls", "resources"] as const)("a task finishes its %s while the last node stops", async (how) => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	let result: unknown;
+	void cluster.program
+		.spawnFn(nest, how)
+		.outcome()
+		.then((outcome) => (result = outcome));
+	await cluster.advance(500);
+	const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "60s" });
+	await cluster.advance("5s");
+	const early = result;
+	await Promise.all([stopped, cluster.advance("70s")]);
+	expect(early).toMatchObject({ status: "ok", value: [1, 2, 3] });
 });

@@ -10,6 +10,7 @@ import type { HereCalls } from "./here-calls.js";
 import type { KeptFrames } from "./kept-frames.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { PendingQueue } from "./pending-queue.js";
+import { placeNested } from "./place-nested.js";
 import { noThreads, type Unplaced } from "./placement-errors.js";
 import { isShared } from "./send-frame.js";
 
@@ -72,7 +73,8 @@ export class CallPlacing {
 	#ask(call: OutgoingCall, request: OutgoingCall["plan"]["request"]): Placement | undefined {
 		stationWatch.pass?.("scheduler");
 		try {
-			return this.#options.scheduler.place(request, this.#options.view(call.plan.looks));
+			const placement = this.#options.scheduler.place(request, this.#options.view(call.plan.looks));
+			return placement.ok ? placement : (placeNested(this.#options, call) ?? placement);
 		} catch (error) {
 			this.#owner.unplaced(call, error as Error);
 			return undefined;

@@ -96,6 +96,11 @@ export abstract class OutgoingCall {
 		return this.entry.service !== undefined && this.plan.amounts === undefined ? 0 : 1;
 	}
 
+	/** Whether a task of this node has made the call. It may then run here even while the node drains. @internal */
+	get isNested(): boolean {
+		return false;
+	}
+
 	/** Whether the call may run on one node or thread only. */
 	get isBound(): boolean {
 		return this.plan.local || this.to !== undefined;

@@ -8,6 +8,7 @@ import type { TenantOptions } from "@skein/scheduler";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { KeptFrames } from "./kept-frames.js";
 import type { OutgoingCall } from "./outgoing-call.js";
+import { placeNested } from "./place-nested.js";
 import { hopeless, tookTooLong, type Unplaced } from "./placement-errors.js";
 import { TenantTurns, WaitingCalls } from "./waiting-calls.js";
 
@@ -37,7 +38,9 @@ export class PendingQueue {
 		this.#options = options;
 		this.#kept = kept;
 		this.#owner = owner;
-		this.#turns = turnsOf(tenants, ({ plan }) => scheduler.place(plan.request, view(plan.looks)).ok);
+		const fits = (call: OutgoingCall): boolean =>
+			scheduler.place(call.plan.request, view(call.plan.looks)).ok || placeNested(options, call) !== undefined;
+		this.#turns = turnsOf(tenants, fits);
 		this.#waiting = new WaitingCalls({
 			limit: maxPending,
 			clock,
@@ -107,7 +110,8 @@ export class PendingQueue {
 
 	/** @param changed the node if the change concerns one node only; otherwise any node may have joined, left or changed */
 	wake(changed?: NodeView): void {
-		this.#waiting.wake(changed);
+		// The scheduler says that nothing fits a draining node, but the calls of its own tasks may.
+		this.#waiting.wake(this.#options.node.draining ? undefined : changed);
 	}
 
 	/** Says where the call runs, or why it waits, or where it would go now and why. */

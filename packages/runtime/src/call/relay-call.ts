@@ -49,6 +49,8 @@ export interface Relay {
 export class RelayCall extends OutgoingCall {
 	/** The task that made the call, or the nearest one above it, that holds resources. */
 	maker: Holder | undefined;
+	/** False if a service has made the call, or if its task had ended before. @internal */
+	isOfTask = false;
 	readonly origin: UpcallOrigin;
 	/** The thread's own id for the call. */
 	readonly originCall: number;
@@ -61,6 +63,11 @@ export class RelayCall extends OutgoingCall {
 		this.origin = origin;
 		this.originCall = originCall;
 		this.#onOver = onOver;
+	}
+
+	/** @internal */
+	override get isNested(): boolean {
+		return this.isOfTask && this.to === undefined && this.entry.service === undefined;
 	}
 
 	override onStream(frame: Frame): void {

@@ -78,7 +78,7 @@ export class CallsView {
 		if (isKnown && this.#isAsSeen(node, seen)) return;
 		const areSame = isKnown && seen.offersVersion === offersVersion;
 		const functions = areSame ? seen.copy.functions : node.functions && new Set(node.functions);
-		const copy = copyOf(node, functions, this.#options.includesCalls ? node.groups() : undefined);
+		const copy = copyNode(node, functions, this.#options.includesCalls ? node.groups() : undefined);
 		this.#seen.set(node.name, { node, version, offersVersion, copy });
 		this.#state.set(copy);
 	}
@@ -102,8 +102,8 @@ function isLike(node: NodeView, copy: NodeView): boolean {
 }
 
 /** Each member is copied by name, because a changing node may be an instance of a class, whose getters a spread would miss. */
-function copyOf(
-	node: ChangingNode,
+export function copyNode(
+	node: NodeView,
 	functions: ReadonlySet<string> | undefined,
 	calls: readonly CallGroup[] | undefined,
 ): NodeView {

@@ -149,6 +149,7 @@ export class Upcalls {
 			call.sequence = frameSequence(view, start);
 			if (parent !== undefined) {
 				this.#adopt(parent, call);
+				call.isOfTask = !(parent as AdmittedCall).isServed;
 				if (to === undefined && call.entry.service === undefined) parent.hasSpawned = true;
 				call.maker = findHolder(parent as AdmittedCall, dispatcher, this.#options.functions);
 				if (call.maker !== undefined) this.#options.starved.watch(call);
