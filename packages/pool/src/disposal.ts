@@ -11,21 +11,23 @@ export interface DisposalEnd {
 	readonly port: MessagePort;
 	/** One 32-bit word. It is 1 while the thread has values. */
 	readonly holds: SharedArrayBuffer;
-	/** A 32-bit word that counts the writes in flight in the thread, and then the text of `describeWrite`. */
+	/** A 32-bit word that counts the writes in flight in the thread, one that is 1 after a lost write, and then the text of `describeWrite`. */
 	readonly writes: SharedArrayBuffer;
 	/** One 32-bit word. It is 1 from the first `exit` listener of the thread until it has called them. */
 	readonly listeners: SharedArrayBuffer;
 }
 
 export const WRITES_BYTES = 1024;
+/** The index of the word that says whether a write has failed without being handled, or was cut off. */
+export const LOST_WRITE = 1;
 
 /** The thread says what it is writing, because its host warns if that takes too long. Undefined stands for files. */
 export function describeWrite(writes: Int32Array, text = ""): void {
-	Atomics.store(writes, 1, text === "" ? 0 : Buffer.from(writes.buffer, 8).write(text));
+	Atomics.store(writes, 2, text === "" ? 0 : Buffer.from(writes.buffer, 12).write(text));
 }
 
 export const findWriteDescription = (writes: Int32Array): string | undefined =>
-	Buffer.from(writes.buffer, 8, Atomics.load(writes, 1)).toString() || undefined;
+	Buffer.from(writes.buffer, 12, Atomics.load(writes, 2)).toString() || undefined;
 
 /** A thread that has values, or a node that runs in this thread. */
 export interface ValueHolder {

@@ -10,6 +10,7 @@ export { resolveConfig } from "./config/resolve-config.js";
 export type { ResolvedConfig } from "./config/resolved-config.js";
 export {
 	findRunFile,
+	hasLostWrite,
 	openRunFile,
 	type ProgramState,
 	readProgramState,

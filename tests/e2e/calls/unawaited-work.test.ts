@@ -46,6 +46,48 @@ it.each(["left behind", "shut down", "recycled"])(
 	},
 );
 
+describe("a write that no task awaits", () => {
+	const writing = (statement: string, end = "") => ({
+		"app.js": `import { spawn } from "node:child_process";
+import { createWriteStream } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { distributed, Runtime, spawnFn } from "skein";
+export const save = distributed(() => { ${statement}; });
+await spawnFn(save);
+${end}`,
+	});
+	const FAILS = 'writeFile("missing/out.txt", "data")';
+
+	it.each([
+		[FAILS, ""],
+		[FAILS, "await Runtime.current().shutdown();"],
+		['createWriteStream("missing/out.txt").end("data")', ""],
+	])("makes the program exit with 1 if it fails: %s; %s", async (statement, end) => {
+		using project = userProject(writing(statement, end));
+		expect(await project.node("app.js")).toMatchObject({ code: 1, stderr: expect.stringContaining("ENOENT") });
+	});
+
+	it("makes skein run exit with 1 if it fails on a node", async () => {
+		using project = userProject(writing(FAILS));
+		const result = await project.skein("run", "app.js", "--nodes", "1");
+		expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("ENOENT") });
+	});
+
+	it("makes the program exit with 1 if it is cut off", async () => {
+		// The child reads nothing, and ends with its parent.
+		const child =
+			'spawn("sh", ["-c", "while kill -0 $PPID; do sleep 1; done"], { stdio: ["pipe", "ignore", "ignore"] })';
+		using project = userProject(writing(`${child}.stdin.end(Buffer.alloc(2e7))`));
+		const stderr = expect.stringContaining("has not finished writing the input of sh");
+		expect(await project.node("app.js")).toMatchObject({ code: 1, stderr });
+	});
+
+	it("leaves the exit code at 0 if its error is handled, even though another error is not", async () => {
+		using project = userProject(writing(`${FAILS}.catch(() => { throw new Error("another"); })`));
+		expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: expect.stringContaining("another") });
+	});
+});
+
 const LAST_WORK = `import { createWriteStream } from "node:fs";
 import { appendFile } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";

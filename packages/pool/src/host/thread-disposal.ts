@@ -1,4 +1,5 @@
 /** Asks a worker thread to dispose of its `threadLocal` values, and waits for that, for its `exit` listeners and for its writes to files. A thread with nothing to do is not asked. */
+import { appendFileSync } from "node:fs";
 import { MessageChannel } from "node:worker_threads";
 import { realClock } from "@skein/kernel";
 import {
@@ -6,6 +7,7 @@ import {
 	DISPOSE_TIMEOUT_MS,
 	type DisposalEnd,
 	findWriteDescription,
+	LOST_WRITE,
 	removeHolder,
 	type ValueHolder,
 	WRITES_BYTES,
@@ -13,6 +15,7 @@ import {
 	warnOfDisposal,
 	within,
 } from "../disposal.js";
+import type { ProgramEnd } from "../lane-messages.js";
 
 /** The thread has its own timeout and reports what is late. This one is for a thread whose event loop is blocked. */
 const TIMEOUT_MS = DISPOSE_TIMEOUT_MS + 1_000;
@@ -37,14 +40,17 @@ export class ThreadDisposal implements ValueHolder {
 	readonly #writes = new Int32Array(new SharedArrayBuffer(WRITES_BYTES));
 	readonly #listeners = new Int32Array(new SharedArrayBuffer(4));
 	readonly #lane: { readonly inFlight: number };
+	readonly #exitCode: ProgramEnd["exitCode"] | undefined;
 	/** False if the program exits by `process.exit()` or an error, which cuts off the writes of the main thread, too. */
 	#isEndingByItself = false;
 	#ended: Promise<void> | undefined;
 	#exitDeadline = 0;
 	#wasAskedAtExit = false;
 
-	constructor(lane: { readonly inFlight: number }) {
+	/** @param exitCode undefined if the thread may run the calls of other programs */
+	constructor(lane: { readonly inFlight: number }, exitCode?: ProgramEnd["exitCode"]) {
 		this.#lane = lane;
+		this.#exitCode = exitCode;
 		const words = { holds: this.#holds.buffer, writes: this.#writes.buffer, listeners: this.#listeners.buffer };
 		this.end = { port: this.#channel.port2, ...words };
 		addHolder(this);
@@ -100,11 +106,13 @@ export class ThreadDisposal implements ValueHolder {
 		const words = this.#wasAskedAtExit ? [this.#holds, this.#listeners] : [];
 		if (this.#isEndingByItself) words.push(this.#writes);
 		if (!words.every(isZeroInTime)) this.#warnOfTimeout();
+		this.#reportLostWrite();
 	}
 
 	/** Called when the thread has ended. */
 	close(): void {
 		removeHolder(this);
+		this.#reportLostWrite();
 		this.#channel.port1.close();
 		for (const word of [this.#holds, this.#listeners, this.#writes]) {
 			Atomics.store(word, 0, 0);
@@ -125,6 +133,15 @@ export class ThreadDisposal implements ValueHolder {
 	#warnOfTimeout(): void {
 		if (this.hasValues) warnOfDisposal(BLOCKED);
 		else warnOfWrites(findWriteDescription(this.#writes));
+		if (Atomics.load(this.#writes, 0) > 0) Atomics.store(this.#writes, LOST_WRITE, 1);
+		this.#reportLostWrite();
+	}
+
+	/** Makes the program exit with 1, unless it has chosen a code. A node of `skein run` leaves that to the command. */
+	#reportLostWrite(): void {
+		if (Atomics.exchange(this.#writes, LOST_WRITE, 0) === 0 || this.#exitCode === undefined) return;
+		if (typeof this.#exitCode === "number") appendFileSync(this.#exitCode, '{"lostWrite":true}\n');
+		else process.exitCode ??= 1;
 	}
 }
 

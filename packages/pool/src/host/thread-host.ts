@@ -156,7 +156,7 @@ function startThreads<L extends HostedLane>(
 
 	const openLane = (): void => {
 		const lane = owner.createLane();
-		const disposal = new ThreadDisposal(lane);
+		const disposal = new ThreadDisposal(lane, options.exitCode);
 		disposals.set(lane, disposal);
 		// This comes second, so that at the exit of the process a thread disposes of its values before it is stopped.
 		lane.guard.open();

@@ -14,6 +14,7 @@ import { parentPort } from "node:worker_threads";
 import { errorMessage, nextTurn, realClock, type Timer } from "@skein/kernel";
 import { LEAVES } from "../lane-messages.js";
 import { failCreation } from "./local-values.js";
+import { noteLostWrite } from "./pending-writes.js";
 import { currentTaskStore } from "./running-task.js";
 import type { Import } from "./task-store.js";
 
@@ -36,6 +37,8 @@ function settle(error: unknown): void {
 		task.heir.inherit(error);
 		return;
 	}
+	// An abort cuts off the writes of its task on purpose.
+	if (task?.aborted !== true) noteLostWrite(error);
 	const whose = task === undefined ? "outside of any task" : `in ${task.function}, whose task ${task.id} had finished`;
 	process.emitWarning(`unhandled error ${whose}: ${errorMessage(error)}`, {
 		type: "SkeinWarning",

@@ -6,23 +6,35 @@
  *     the streams of loggers use.
  * W2  a write stream counts while it, or a stream that is piped into it, has something to do. One that is only open does not count.
  * W3  the input of a child process is such a stream. After its end, so is a stream into which the child's output is piped.
+ * W4  if the error of such a write is not handled, the write is lost, and the thread's host reports that in the exit code.
  */
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
 import type { Duplex, Writable } from "node:stream";
 import { realClock } from "@skein/kernel";
-import { describeWrite } from "../disposal.js";
+import { describeWrite, LOST_WRITE } from "../disposal.js";
 import { findCallingPlace } from "./calling-place.js";
 
 const POLL_MS = 5;
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
-type Count = (change: 1 | -1) => void;
+/** @param error why the write has failed, if it has */
+type Count = (change: 1 | 0 | -1, error?: unknown) => void;
+
+/** The errors of counted writes, each with the words of its thread. */
+const failures = new WeakMap<object, Int32Array>();
+
+/** Called with an uncaught error that fails no task (W4). */
+export function noteLostWrite(error: unknown): void {
+	const pending = failures.get(error as object);
+	if (pending !== undefined) Atomics.store(pending, LOST_WRITE, 1);
+}
 
 /** @param pending its first word is the count that the thread's host waits on */
 export function countWrites(pending: Int32Array): void {
 	const fs = process.getBuiltinModule("node:fs");
-	const count: Count = (change) => {
+	const count: Count = (change, error) => {
+		if (typeof error === "object" && error !== null) failures.set(error, pending);
 		if (Atomics.add(pending, 0, change) + change === 0) Atomics.notify(pending, 0);
 	};
 	for (const name of ["writeFile", "appendFile", "copyFile"]) {
@@ -30,6 +42,7 @@ export function countWrites(pending: Int32Array): void {
 		wrap(fs.promises, name, (call, args) => {
 			const result = call(args) as Promise<unknown>;
 			count(1);
+			result.catch((error) => count(0, error));
 			// The code that awaits this may start the next write.
 			return result.finally(() => setImmediate(count, -1));
 		});
@@ -70,6 +83,7 @@ function countCallback(count: Count, call: Call, args: unknown[]): unknown {
 	const callback = args.at(-1);
 	if (typeof callback !== "function") return call(args);
 	const done = (...results: unknown[]): void => {
+		count(0, results[0]);
 		setImmediate(count, -1);
 		callback(...results);
 	};
@@ -123,6 +137,7 @@ function createStreamCounter(count: Count, onPoll: (input: Writable | undefined)
 		wrap(owner, "emit", (call, args, self) => {
 			const [stream, source] = [self as Writable, args[1] as Duplex];
 			if (args[0] === "unpipe") sources.get(stream)?.delete(source);
+			else if (args[0] === "error") count(0, args[1]);
 			else if (args[0] === "pipe") {
 				sources.set(stream, (sources.get(stream) ?? new Set<Duplex>()).add(source));
 				const input = inputOf.get(source);
@@ -135,6 +150,8 @@ function createStreamCounter(count: Count, onPoll: (input: Writable | undefined)
 }
 
 function hasWork(stream: Writable & { pending?: boolean }, sources: ReadonlySet<Duplex> = new Set()): boolean {
+	// The error is emitted only when the stream has closed.
+	if (stream.destroyed && stream.errored !== null) return !stream.closed;
 	if (stream.destroyed || stream.writableFinished || stream.errored !== null) return false;
 	return stream.pending === true || stream.writableLength > 0 || stream.writableEnded || [...sources].some(hasData);
 }

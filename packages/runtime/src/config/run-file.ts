@@ -5,6 +5,7 @@
  * The processes share an open file that is unlinked, so secrets never stay on disk. Each line is a JSON record, and the last one
  * wins. The program appends one after its first turn, and one when each of its runtimes starts. The threads of the nodes
  * append records of another kind, with the exit code that a task has set, and the program appends one when it has reset that code.
+ * A node appends one when a thread has lost a write.
  */
 import { appendFileSync, fstatSync, openSync, readSync, unlinkSync } from "node:fs";
 import { findGlobalFlag } from "@skein/kernel";
@@ -82,6 +83,8 @@ export function followExitCodes(file: number): () => number | undefined {
 		return (findLast(lines, "exitCode") as { exitCode: number } | undefined)?.exitCode;
 	};
 }
+
+export const hasLostWrite = (file: number): boolean => findLast(readLines(file, 0), "lostWrite") !== undefined;
 
 export const publishExitCodeReset = (file: number): void => appendFileSync(file, '{"exitCodeReset":true}\n');
 

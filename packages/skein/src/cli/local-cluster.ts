@@ -7,7 +7,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { backoff, findMachine, realClock, type Timer } from "@skein/kernel";
-import { openRunFile, runFileOrder } from "@skein/runtime/config";
+import { hasLostWrite, openRunFile, runFileOrder } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
 import { faultFolder, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
@@ -23,6 +23,8 @@ export interface LocalCluster {
 	readonly surroundings?: number | undefined;
 	/** It is empty if the nodes are in the program's own process. */
 	readonly nodes: readonly SupervisedNode[];
+	/** After `stop`, whether a write that no task awaited has failed or was cut off on a node. */
+	readonly hasLostWrite?: boolean;
 	stop(): Promise<void>;
 }
 
@@ -55,8 +57,10 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 	const prefix = options.transport.startsWith("nats://")
 		? { SKEIN_NATS_PREFIX: `${process.env.SKEIN_NATS_PREFIX ?? "skein"}.run-${randomUUID().slice(0, 8)}` }
 		: undefined;
+	let isLost = false;
 	const stop = async (): Promise<void> => {
 		await Promise.all(nodes.map((node) => node.stop()));
+		isLost ||= surroundings !== undefined && hasLostWrite(surroundings);
 		if (surroundings !== undefined) closeSync(surroundings);
 		surroundings = undefined;
 		rmSync(directory, { recursive: true, force: true });
@@ -88,6 +92,9 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 			},
 			surroundings,
 			nodes,
+			get hasLostWrite() {
+				return isLost;
+			},
 			stop,
 		};
 	} catch (error) {

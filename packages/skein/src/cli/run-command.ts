@@ -139,6 +139,7 @@ async function runWithNodes(run: Run, { stop, log, restart, processes }: RunCont
 	const options = { entry, args, nodes, transport, config, nodeFlags: nodeFlags.nodes };
 	const cluster = nodes === 0 ? undefined : await startLocalCluster(options);
 	const surroundings = cluster?.surroundings;
+	let code: number;
 	try {
 		const orders = {
 			...cluster?.environment,
@@ -150,10 +151,11 @@ async function runWithNodes(run: Run, { stop, log, restart, processes }: RunCont
 		};
 		const env = { ...process.env, SKEIN_ORDERS: JSON.stringify(orders) };
 		const onStart = (pid: number): void => void processes?.set(pid, "program");
-		return await runProgram({ entry, args, nodeFlags: nodeFlags.program, env, surroundings, restart, onStart }, stop);
+		code = await runProgram({ entry, args, nodeFlags: nodeFlags.program, env, surroundings, restart, onStart }, stop);
 	} finally {
 		for (const [at, { pid }] of cluster?.nodes.entries() ?? [])
 			if (pid !== undefined) processes?.set(pid, `node-${at + 1}`);
 		await cluster?.stop();
 	}
+	return code === 0 && cluster?.hasLostWrite === true ? 1 : code;
 }
