@@ -153,7 +153,9 @@ export const errorCodes = {
 		"the task was evicted: by preemption, by a taint, or because another task blocked its thread",
 	),
 	SKEIN_TASK_LOGS: final("the task's logs were read, but it was spawned without log capture"),
-	SKEIN_TASK_STARVED: final("a child call is waiting for resources that its parent task holds (a warning)"),
+	SKEIN_TASK_STARVED: final(
+		"a call is waiting for resources that its parent holds, or for a blocked thread (a warning)",
+	),
 	SKEIN_TASK_UNAWAITED: final("work that no task has awaited has failed or was cut off (a warning)"),
 	SKEIN_TASK_LOST: again("the thread or node that was running the task was lost"),
 	SKEIN_TASK_NONE: final("the current task was requested outside a task"),

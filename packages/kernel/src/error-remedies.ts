@@ -132,7 +132,7 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_TASK_EVICTED: "The message says why. The call is retried if its function allows it (`idempotent`).",
 	SKEIN_TASK_LOGS: "Spawn it with `place().withLogs()`.",
 	SKEIN_TASK_STARVED:
-		"Request less of the resource in the parent function, or add capacity. Otherwise the two may deadlock.",
+		"Request less of the resource in the parent function, or add capacity. Otherwise the two may deadlock. For a blocked thread, set `pool.replaceBlocked`.",
 	SKEIN_TASK_UNAWAITED: "Put `await` before the call that the stack shows, or catch its error.",
 	SKEIN_TASK_LOST: "`cause` says what was lost. To retry such calls, declare the function `idempotent` with `retries`.",
 	SKEIN_TASK_NONE: "Call it in a distributed function, before the function returns.",

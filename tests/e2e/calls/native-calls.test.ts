@@ -1,6 +1,6 @@
 // An outcome never waits for a thread that native code holds, and ending a thread never aborts the process.
 import { createRuntime } from "skein";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { makePipe } from "../../support/make-pipe.js";
 import { userProject } from "../../support/user-project.js";
 import { readPipe, readPipeLater, reportAndHang, whichThread } from "../fixtures/pool-tasks.js";
@@ -24,6 +24,7 @@ describe("while a task is in a system call", () => {
 	});
 
 	it("abort() settles its handle, and spares the others, if the thread cannot say which task blocks it", async () => {
+		using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
 		await using pipe = makePipe();
 		await using runtime = await createRuntime(ONE_THREAD);
 		const beside = runtime.spawnFn(reportAndHang);
@@ -32,6 +33,7 @@ describe("while a task is in a system call", () => {
 		await pipe.opened();
 		stuck.abort();
 		expect((await stuck.outcome()).status).toBe("cancelled");
+		await expect.poll(() => warnings.mock.calls.join()).toMatch(/native code has blocked .* 1 other call waits/);
 		expect(beside.status).toBe("running");
 		await pipe.release();
 		expect(await runtime.spawnFn(whichThread)).toBeGreaterThan(0);

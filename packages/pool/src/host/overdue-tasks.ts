@@ -10,6 +10,7 @@
  *     without its thread.
  * O5  with `replaceBlocked`, the thread is ended in the second case, too, once native code has held it for a whole grace
  *     period, so that its other calls settle. That is not the default, because the native call may belong to a healthy task.
+ *     Without it, a warning says why those calls wait.
  */
 
 import {
@@ -45,6 +46,7 @@ interface Stall {
 	readonly heartbeat: number;
 	readonly since: number;
 	unanswered: number;
+	isReported?: boolean;
 }
 
 export interface OverdueLane extends PoolCallLane {
@@ -175,15 +177,19 @@ export class OverdueTasks<L extends OverdueLane> {
 			const stall = this.#stallOf(lane);
 			stall.unanswered = task === undefined && blocks === undefined ? stall.unanswered + 1 : 0;
 			const overdue = begun.filter(isOver);
-			if (isEnough || this.#isHeldByNativeCode(lane, overdue)) this.#owner.end(lane, blocks);
-			else for (const call of overdue) this.#owner.release(call);
+			const isHeld = this.#isHeldByNativeCode(lane, overdue);
+			if (isEnough || (isHeld && this.#owner.replaceBlocked === true)) this.#owner.end(lane, blocks);
+			else {
+				if (isHeld) warnOfStall(stall, begun.length - overdue.length);
+				for (const call of overdue) this.#owner.release(call);
+			}
 		}
 	}
 
 	/** O5. */
 	#isHeldByNativeCode(lane: L, overdue: readonly PoolCall[]): boolean {
 		const { since, unanswered } = this.#stallOf(lane);
-		if (this.#owner.replaceBlocked !== true || unanswered < MIN_UNANSWERED) return false;
+		if (unanswered < MIN_UNANSWERED) return false;
 		const blockedMs = this.#clock.now() - since;
 		return overdue.some((call) => blockedMs >= this.#stopping.get(call)!.grace);
 	}
@@ -196,4 +202,13 @@ export class OverdueTasks<L extends OverdueLane> {
 		this.#stalls.set(lane, stall);
 		return stall;
 	}
+}
+
+function warnOfStall(stall: Stall, waiting: number): void {
+	if (stall.isReported === true) return;
+	stall.isReported = true;
+	process.emitWarning(
+		`native code has blocked a worker thread for the whole grace period of an aborted task, and ${waiting} other ${waiting === 1 ? "call waits" : "calls wait"} there until it returns. The code may belong to any of these tasks. Set pool.replaceBlocked to replace such a thread, so that its calls settle`,
+		{ type: "SkeinWarning", code: "SKEIN_TASK_STARVED" },
+	);
 }
