@@ -139,6 +139,14 @@ await change({ sum: 0 });`);
 	expect(stderr).not.toMatch(/spawnMap\(\S*read/);
 });
 
+it("warns if only the last item changes a small captured variable", async () => {
+	const { stderr } = await run(`import { spawnMap } from "skein";
+const add = (totals: { sum: number }, n: number) => (totals.sum += n);
+async function change(totals: { sum: number }) { return await spawnMap((n) => add(totals, n), [0, 0, 0, 0, 0, 1], { chunk: 1, concurrency: 1 }); }
+await change({ sum: 0 });`);
+	expect(stderr).toContain("has changed a variable that it captured");
+});
+
 it("warns of a changed variable although the program ends before the thread's next tick", async () => {
 	const { stderr } = await run(`import { spawnMap } from "skein";
 function add(totals: { sum: number }, n: number) {

@@ -2,15 +2,19 @@
  * Warns when the items of a map change the variables that its closure has captured. The items of one thread share their copy,
  * so such a change reaches some other items and never the caller.
  *
- * Comparing means encoding again. So it happens after the 1st, 4th, 16th, … chunk, and only up to a number of bytes.
+ * Comparing means encoding again. So only small values are compared after each chunk. For others it happens after the 1st, 4th, 16th, …
+ * chunk, and only up to a number of bytes.
  */
 import { ByteWriter, encodeValue } from "@skein/codec";
 import { warnAtOnce } from "../disposal.js";
 
+const MAX_SMALL_BYTES = 1024;
 const MAX_COMPARED_BYTES = 2 * 1024 * 1024;
 
 /** Functions that this thread has warned about. */
 const warned = new Set<string>();
+/** Spares the comparisons of small values a buffer each. */
+const scratch = new ByteWriter();
 
 export class ChangeCheck {
 	readonly #values: readonly unknown[];
@@ -30,10 +34,12 @@ export class ChangeCheck {
 	afterChunk(id: string): void {
 		const original = this.#original;
 		if (original === undefined || ++this.#chunks < this.#nextCheck || warned.has(id)) return;
-		this.#nextCheck *= 4;
-		this.#comparedBytes += original.length;
-		if (this.#comparedBytes + original.length > MAX_COMPARED_BYTES) this.#original = undefined;
-		if (tryEncode(this.#values)?.equals(original)) return;
+		if (original.length > MAX_SMALL_BYTES) {
+			this.#nextCheck *= 4;
+			this.#comparedBytes += original.length;
+			if (this.#comparedBytes + original.length > MAX_COMPARED_BYTES) this.#original = undefined;
+		}
+		if (tryEncode(this.#values, original.length > MAX_SMALL_BYTES ? undefined : scratch)?.equals(original)) return;
 		warned.add(id);
 		warnAtOnce(
 			"SKEIN_MAP_INVALID",
@@ -43,8 +49,8 @@ export class ChangeCheck {
 }
 
 /** Undefined if the values cannot be encoded, as after an item has stored a function in them. */
-function tryEncode(values: readonly unknown[]): Buffer | undefined {
-	const writer = new ByteWriter();
+function tryEncode(values: readonly unknown[], writer = new ByteWriter()): Buffer | undefined {
+	writer.reset();
 	try {
 		encodeValue(writer, values, "the captured variables");
 	} catch {
