@@ -7,7 +7,7 @@ import { findSkippedSetUp } from "../src/diagnose/find-skipped-set-up.js";
 const IMPORTS = `import dns from "node:dns"; import http from "node:http"; import fs from "node:fs"; import _ from "lodash";
 import dayjs from "dayjs"; import dotenv from "dotenv"; import moment from "moment"; import { Settings } from "luxon";
 import { distributed, spawnFn } from "skein"; import { setGlobalDispatcher } from "undici"; import * as all from "./index.js";
-import { cache, initLazy, loadFiles, redis, setRate, setZone, settings, unused, work } from "./state.js";\n`;
+import { cache, initLazy, loadFiles, prepare, redis, setRate, setZone, settings, unused, work } from "./state.js";\n`;
 
 const FILES = {
 	"package.json": '{ "name": "my-app", "type": "module" }',
@@ -19,6 +19,7 @@ dayjs.extend(relativeTime);
 export const settings = {}, unused = {}, cache = new Map(), redis = createClient();
 let rate = 1, lazy, files;
 export function setRate(value) { rate = value; }
+export function prepare() { settings.rate = 9; }
 export const setZone = (zone) => { Settings.defaultZone = zone; };
 export function initLazy() { lazy ??= 1; }
 export function loadFiles(rate) { rate = settings.rate; files = []; }
@@ -51,6 +52,7 @@ describe("set-up that the functions of another module", () => {
 		"Object.assign(settings, flags)",
 		'cache.set("a", 1)',
 		"setRate(5)",
+		"prepare()",
 		"await all.setRate(5)",
 		'setZone("UTC")',
 	])("miss is reported: %s", (statement) => {

@@ -47,15 +47,16 @@ export class SetUpTargets {
 		const { kind, path } = setUp;
 		if (kind === "global") return [[`global:${path[0]}`, callers]];
 		const name = path.at(-1)!;
-		if (kind === "call" && !CONFIGURES.test(name) && !FILLS.test(name) && !/^load(?![a-z])/.test(name)) return [];
+		// The name of a call decides only if its code cannot be searched.
+		const mayChange = kind !== "call" || CONFIGURES.test(name) || FILLS.test(name) || /^load(?![a-z])/.test(name);
 		const found = this.#find(file, path, new Set());
-		if (typeof found === "string") return changesPackage(found, setUp) ? [[found, callers]] : [];
+		if (typeof found === "string") return mayChange && changesPackage(found, setUp) ? [[found, callers]] : [];
 		if (found === undefined || callers.includes(found.unit.node)) return [];
 		const { node } = found.unit;
 		const value = declaredValue(node);
 		if (kind === "assign" || found.members.length > 0) {
 			const changes = kind === "assign" || CONFIGURES.test(name) || isInert(value);
-			return changes ? [[node, callers]] : [];
+			return mayChange && changes ? [[node, callers]] : [];
 		}
 		// `findSetUps` has searched the functions of its own module.
 		if (found.file === file || !isFunction(value)) return [];
