@@ -187,3 +187,36 @@ console.log(JSON.stringify(await spawnFn(look)));`,
 	});
 	expect(await project.node("app.js")).toMatchObject({ stdout: '["1",null]\n', stderr: "" });
 });
+
+it("a module that a task imports gets a warning if it empties a file of this run, and the task's own write does not", async () => {
+	using project = userProject({
+		"report.js": `import fs from "node:fs";
+fs.writeFileSync("rows.txt", "head;");
+fs.openSync("log.txt", "w");`,
+		"jobs.js": `import fs from "node:fs"; import { distributed } from "skein";
+export const job = distributed(async () => { await import("./report.js"); fs.writeFileSync("state.txt", "done"); });`,
+		"app.js": `import fs from "node:fs"; import { spawnFn } from "skein"; import { job } from "./jobs.js";
+for (const name of ["rows.txt", "log.txt", "state.txt"]) fs.writeFileSync(name, "head;row;");
+// Files that were created just before an import count as its own.
+while (Date.now() - fs.statSync("state.txt").birthtimeMs < 50);
+await spawnFn(job);`,
+	});
+	const { stderr } = await project.node("app.js");
+	expect(stderr.match(/\w+\.js:\d+(?=:\d+ overwrites )/g)).toEqual(["report.js:2", "report.js:3"]);
+});
+
+it("what an async timer sends through a pipe is not skipped without a warning", async () => {
+	using project = userProject({
+		"jobs.js": `import fs from "node:fs"; import { PassThrough } from "node:stream"; import { distributed } from "skein";
+const logger = new PassThrough(); logger.pipe(fs.createWriteStream("log.txt"));
+const queue = []; setInterval(async () => { await null; queue.shift()?.(); }, 1).unref();
+export const log = distributed(() => new Promise((done) => queue.push(() => logger.write("row;", () => done()))));`,
+		"app.js": `import fs from "node:fs"; import { setTimeout } from "node:timers/promises"; import { spawnFn } from "skein"; import { log } from "./jobs.js";
+void log();
+do await setTimeout(5); while (!fs.existsSync("log.txt") || fs.statSync("log.txt").size === 0);
+await spawnFn(log);`,
+	});
+	expect((await project.node("app.js")).stderr).toMatch(
+		/is skipped in a worker thread, because \S*log\.txt already has/,
+	);
+});

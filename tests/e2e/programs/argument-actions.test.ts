@@ -156,3 +156,24 @@ console.log(await spawnFn(count, args));`,
 	});
 	expect(await project.node("app.js", "migrate")).toMatchObject({ stdout: "migrated\n1\n", stderr: "" });
 });
+
+it("an installed package that acts on the arguments when it is imported gets a warning, and the advice works", async () => {
+	const app = (before: string): string => `import { distributed, spawnFn } from "skein";
+import { a } from "migrates"; import { b } from "starts"; import { c } from "parses"; import { d } from "logs";
+export const job = distributed(() => [a, b, c, d]);
+${before}
+await spawnFn(job);`;
+	using project = userProject({
+		"app.js": app(""),
+		"advised.js": app("process.argv.splice(2);"),
+		"node_modules/migrates/index.js": `if (process.argv[2] === "migrate") require("fs").appendFileSync("log.txt", "x"); exports.a = 1;`,
+		"node_modules/starts/package.json": '{ "type": "module", "main": "index.js" }',
+		"node_modules/starts/index.js": `import { execSync } from "node:child_process"; import { argv } from "node:process";
+if (argv[2] === "migrate") execSync("true"); export const b = 1;`,
+		"node_modules/parses/index.js": 'exports.c = process.argv.includes("--dry-run");',
+		"node_modules/logs/index.js": 'require("fs").appendFileSync("loaded.txt", "x"); exports.d = 1;',
+	});
+	const { stderr } = await project.node("app.js", ...ARGS);
+	expect(stderr.match(/\w+(?=\/index\.js .* each time a worker thread imports it)/g)).toEqual(["migrates", "starts"]);
+	expect(await project.node("advised.js", ...ARGS)).toMatchObject({ code: 0, stderr: "" });
+});

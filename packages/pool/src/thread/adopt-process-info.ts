@@ -5,6 +5,7 @@ import type { LaneOpening, TerminalSize } from "../lane-messages.js";
 import { adoptCommands } from "./adopt-commands.js";
 import { protectWrittenFiles } from "./emptied-files.js";
 import { flushedAtExit, watchExitListeners } from "./exit-listeners.js";
+import { watchPackageActions } from "./package-actions.js";
 import { countWrites } from "./pending-writes.js";
 import { connectProgram } from "./program-state.js";
 import { currentTaskStore } from "./running-task.js";
@@ -16,6 +17,8 @@ export function adoptProcessInfo({ surroundings, logs, disposal, program, comman
 	// exists, and whose name no file of a program has. Piscina's is called `worker.js`.
 	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
 	watchCommonJs(commands);
+	// This comes first, so that it sees only the writes that happen.
+	watchPackageActions();
 	protectWrittenFiles();
 	connectProgram(program, () => currentTaskStore.getStore() !== undefined);
 	if (disposal !== undefined) {

@@ -10,6 +10,7 @@
  * F5  work that a module has not awaited goes on after the import, and cannot be told from its timers. For a short time its
  *     writes are left out if the file begins with their data, and otherwise they happen. Both get a warning, unless nothing changes.
  * F6  code belongs to an import by its async context. What an earlier module does meanwhile is not part of it.
+ * F7  a module that a task imports itself only gets the warnings. The program may never have run it.
  */
 import {
 	closeSync,
@@ -25,7 +26,7 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { realClock } from "@skein/kernel";
 import { warnAtOnce } from "../disposal.js";
-import { findCallingPlace } from "./calling-place.js";
+import { findCallingPlace, findTopLevelFiles } from "./calling-place.js";
 import { findOwningValues } from "./local-values.js";
 import { wrap } from "./pending-writes.js";
 import {
@@ -46,7 +47,7 @@ const CLOCK_TICK_MS = 20;
 /** Compilers fill their caches while a module is imported. */
 const CACHE = /[\\/](?:node_modules|\.cache)[\\/]/;
 
-const REASON = "each worker thread runs the top level of a function's module again";
+const REASON = "each worker thread runs the top level of the modules that it loads again";
 const ADVICE = "Do this in a statement of the entry, or only if isMainThread";
 
 /** The files that this thread was the first to write. */
@@ -60,7 +61,7 @@ type Guard = (args: unknown[], during: Import) => boolean;
 
 const GUARDS: Readonly<Record<string, Guard>> = {
 	writeFile: ([file, data, options], during) =>
-		empties((options as { flag?: unknown } | undefined)?.flag ?? "w")
+		empties(flagOf(options))
 			? keeps(file, () => toBytes(data, (options as { encoding?: unknown } | undefined)?.encoding ?? options), during)
 			: isRepeatedAppend(file, during),
 	appendFile: ([file], during) => isRepeatedAppend(file, during),
@@ -79,7 +80,8 @@ export function protectWrittenFiles(): void {
 	const fs = process.getBuiltinModule("node:fs");
 	for (const [name, guard] of Object.entries(GUARDS)) {
 		const isLeftOut = (args: unknown[]): boolean => {
-			const during = findImport();
+			const isAppend = name === "appendFile" || (name === "writeFile" && !empties(flagOf(args[2])));
+			const during = findImport() ?? (isAppend ? undefined : findImportOfTask());
 			return during !== undefined && guard(args, during);
 		};
 		wrap(fs, `${name}Sync`, (call, args) => (isLeftOut(args) ? undefined : call(args)));
@@ -130,6 +132,12 @@ function findImport(): Import | undefined {
 	return found?.end === undefined || realClock.now() - found.end < UNAWAITED_MS ? found : undefined;
 }
 
+/** Such an import has the async context of its task, so only the stack shows it. */
+function findImportOfTask(): Import | undefined {
+	if (currentTaskStore.getStore() === undefined || findTopLevelFiles().length === 0) return undefined;
+	return { isImport: true, isOfTask: true, startedAt: performance.timeOrigin + realClock.now() };
+}
+
 /** @param opener the import that has opened the file */
 function findWriter(opener: Import): Writer {
 	if (currentTaskStore.getStore() !== undefined || findOwningValues() !== undefined) return "task";
@@ -138,11 +146,13 @@ function findWriter(opener: Import): Writer {
 	return found === opener && found.end === undefined ? "import" : "unawaited";
 }
 
+const flagOf = (options: unknown): unknown => (options as { flag?: unknown } | undefined)?.flag ?? "w";
 const empties = (flags: unknown): boolean => flags === "w" || flags === "w+";
 
 function keeps(file: unknown, getData: () => Buffer | undefined, during: Import): boolean {
 	const path = findWritten(file);
 	if (path === undefined) return false;
+	if (during.isOfTask) return warnOfLoss("overwrites", path, during);
 	const data = getData();
 	const content = data && attempt(() => readStart(path, data.length));
 	const isRepeated = content !== undefined && data!.subarray(0, content.length).equals(content);
@@ -171,10 +181,10 @@ function isRepeatedAppend(file: unknown, during: Import): boolean {
 }
 
 function reopen(file: unknown, flags: unknown): ReopenedFile | undefined {
-	const during = empties(flags) ? findImport() : undefined;
+	const during = empties(flags) ? (findImport() ?? findImportOfTask()) : undefined;
 	const path = during === undefined ? undefined : findWritten(file);
 	if (during === undefined || path === undefined) return undefined;
-	if (during.end !== undefined) return void warnOfLoss("overwrites", path, during);
+	if (during.end !== undefined || during.isOfTask) return void warnOfLoss("overwrites", path, during);
 	kept.set(path, during);
 	const place = findCallingPlace();
 	return {

@@ -4,7 +4,7 @@
  * R1  what the import writes is left out, because the program has written it.
  * R2  a write at a position goes to that position, which a descriptor that appends would ignore.
  * R3  the top level may have started a pipe into a stream. Its data is written in place as long as it equals the file's.
- *     Beyond the end of the file that is a guess and gets a warning, unless the source is a file.
+ *     That is a guess and gets a warning, unless the source is a file.
  * R4  a write to a stream by work that an import has not awaited is left out, with a warning, if the file has all of its data.
  * R5  everything else is appended. That includes what a timer's callback writes after the import.
  */
@@ -133,9 +133,13 @@ const isInTimer = (): boolean => "refresh" in executionAsyncResource();
 function writeIfEqual(file: ReopenedFile, bytes: Buffer, position: number, sources: ReadonlySet<unknown>): boolean {
 	const found = readAt(file, position, bytes.length);
 	if (!found.equals(bytes.subarray(0, found.length))) return false;
-	if (found.length === bytes.length) return true;
+	const isCopy = [...sources].every((source) => source instanceof ReadStream);
+	if (found.length === bytes.length) {
+		if (!isCopy) file.onSkip();
+		return true;
+	}
 	// The program's own pipe may not have got this far. It will write the same bytes there if both copy a file.
-	if (![...sources].every((source) => source instanceof ReadStream)) file.onAppend();
+	if (!isCopy) file.onAppend();
 	withFile(file, (fd) => {
 		for (let at = found.length; at < bytes.length; ) at += writeSync(fd, bytes, at, bytes.length - at, position + at);
 	});

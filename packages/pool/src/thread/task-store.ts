@@ -4,6 +4,8 @@ import { AsyncLocalStorage } from "node:async_hooks";
 /** An import of a function's module, with everything that this module imports. */
 export interface Import {
 	readonly isImport: true;
+	/** Set if a task imports the module itself. */
+	readonly isOfTask?: true;
 	/** Milliseconds since 1970, as in the times of files. */
 	readonly startedAt: number;
 	/** By the thread's clock. Absent while the import runs. */
