@@ -1,4 +1,6 @@
 // All stores in databases have to pass the suite of stores, on real servers.
+
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
@@ -32,6 +34,25 @@ async function textIn(store: StateStore, name: string): Promise<unknown> {
 	const { bytes, revision } = (await store.load(name))!;
 	return [Buffer.from(bytes).toString(), revision];
 }
+
+it("a process that has read its own SQLite file opens it again when another one deletes the log", async () => {
+	const file = join(folder, "copied.sqlite");
+	const store = await openDatabaseStore(`sqlite:${file}`);
+	const revision = await store.save("cart", Buffer.from("one"), 0);
+	await readFile(file);
+	const read = (): string => {
+		const code = `const db = new (require("libsql"))(process.argv[1]);
+			process.stdout.write(db.prepare("SELECT CAST(bytes AS TEXT) AS text FROM skein_states").get().text);`;
+		return execFileSync(process.execPath, ["-e", code, file], { encoding: "utf8" });
+	};
+	expect(read()).toBe("one");
+	const warning = once(process, "warning");
+	await expect(store.save("cart", Buffer.from("two"), revision!)).rejects.toThrow("its thread has exited");
+	expect(String(await warning)).toContain("write-ahead log");
+	await store.save("cart", Buffer.from("two"), revision!);
+	expect(read()).toBe("two");
+	await store.close();
+});
 
 /** What 0.3.0 has written, in the words of each database. */
 it("states that 0.3.0 stored are found, also after the server has ended", async (context) => {

@@ -234,6 +234,7 @@ export {
 export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";
 export { splitLines } from "./split-lines.js";
 export { receiveRequests, startSqliteThread } from "./sqlite-exit.js";
+export { guardLog, warnOfLostLog } from "./sqlite-log.js";
 export { syncDirectory } from "./sync-directory.js";
 export { findSystemCalls } from "./system-calls.js";
 export { TimerHeap } from "./timer-heap.js";

@@ -59,6 +59,25 @@ while ((await run.status()) !== "sleeping");`,
 	expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: "" });
 });
 
+it("a program that has copied its own store loses no later run", async () => {
+	using project = userProject({
+		"app.js": `import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, writeSync } from "node:fs";
+import { distributed } from "skein"; import { durable } from "skein/durable";
+export const echo = distributed({ idempotent: true }, (text) => text);
+const warning = once(process, "warning");
+await (await durable({ key: "before" }).spawnFn(echo, "")).result();
+cpSync(".skein", "backup", { recursive: true });
+execFileSync(process.execPath, [${JSON.stringify(CLI)}, "durable", "list"]);
+await (await durable({ key: "after" }).spawnFn(echo, "kept")).result();
+writeSync(1, (await warning)[0].message);
+process.kill(process.pid, "SIGKILL");`,
+	});
+	expect(await project.node("app.js")).toMatchObject({ signal: "SIGKILL", stdout: expect.stringContaining("copied") });
+	expect((await project.skein("durable", "show", "after")).stdout).toContain("kept");
+});
+
 it("the list of runs shows the fields of a thrown value that is not an Error", async () => {
 	using project = userProject({
 		"app.js": `import { distributed } from "skein"; import { durable } from "skein/durable";

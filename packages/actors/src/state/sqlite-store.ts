@@ -1,7 +1,7 @@
 /** Stores states in an SQLite file of this machine. */
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type StateStore, type StoredState, startSqliteThread } from "@skein/kernel";
+import { type StateStore, type StoredState, startSqliteThread, warnOfLostLog } from "@skein/kernel";
 import { missingClient, unreachable } from "@skein/kernel/database-client";
 import type { Opened, Reply, StoreRequest } from "./sqlite-thread.js";
 
@@ -9,7 +9,44 @@ import type { Opened, Reply, StoreRequest } from "./sqlite-thread.js";
 export async function openSqliteStore(address: string): Promise<StateStore> {
 	const path = address.slice("sqlite:".length);
 	const file = path.startsWith("//") ? fileURLToPath(`file:${path}`) : resolve(path);
+	let thread = await startThread(address, file);
+	let restart: Promise<unknown> | undefined;
+	let isClosed = false;
+	const ask = <T>(request: Omit<StoreRequest, "number">): Promise<T> => {
+		if (isClosed || !thread.isOver()) return thread.ask(request);
+		restart ??= startThread(address, file)
+			.then((next) => (thread = next))
+			.finally(() => (restart = undefined));
+		return restart.then(() => thread.ask(request));
+	};
+	return {
+		load: (name) => ask<StoredState | undefined>({ name }),
+		save: (name, bytes, revision) => ask<number | undefined>({ name, bytes, revision }),
+		delete: async (name, revision) => (await ask({ name, revision })) !== undefined,
+		async *names() {
+			for (let last: string | undefined = ""; last !== undefined; ) {
+				const names: string[] = await ask<string[]>({ name: last, listsLater: true });
+				yield* names;
+				last = names.at(-1);
+			}
+		},
+		async close() {
+			isClosed = true;
+			await Promise.allSettled([restart]);
+			await thread.close();
+		},
+	};
+}
+
+interface StoreThread {
+	ask<T>(request: Omit<StoreRequest, "number">): Promise<T>;
+	isOver(): boolean;
+	close(): Promise<void>;
+}
+
+async function startThread(address: string, file: string): Promise<StoreThread> {
 	const worker = startSqliteThread(new URL("./sqlite-thread.js", import.meta.url), "skein-states", file);
+	warnOfLostLog(worker, file);
 	const waiting = new Map<number, { onReply(value: unknown): void; fail(error: unknown): void }>();
 	let lastNumber = 0;
 	let fault: unknown = new Error("its thread has exited");
@@ -45,20 +82,9 @@ export async function openSqliteStore(address: string): Promise<StateStore> {
 			waiting.set(lastNumber, { onReply, fail });
 			worker.postMessage({ number: lastNumber, ...request });
 		}) as Promise<T>;
-	return {
-		load: (name) => ask<StoredState | undefined>({ name }),
-		save: (name, bytes, revision) => ask<number | undefined>({ name, bytes, revision }),
-		delete: async (name, revision) => (await ask({ name, revision })) !== undefined,
-		async *names() {
-			for (let last: string | undefined = ""; last !== undefined; ) {
-				const names: string[] = await ask<string[]>({ name: last, listsLater: true });
-				yield* names;
-				last = names.at(-1);
-			}
-		},
-		async close() {
-			worker.postMessage("close");
-			await closed;
-		},
+	const close = (): Promise<void> => {
+		worker.postMessage("close");
+		return closed;
 	};
+	return { ask, isOver: () => isOver, close };
 }

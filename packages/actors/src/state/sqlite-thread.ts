@@ -5,7 +5,7 @@
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
-import { type Database, inOneCommit, networkOf, openSqlite, receiveRequests } from "@skein/kernel";
+import { type Database, guardLog, inOneCommit, networkOf, openSqlite, receiveRequests } from "@skein/kernel";
 
 export interface StoreRequest {
 	readonly number: number;
@@ -49,7 +49,9 @@ function open(file: string): Database {
 	return database;
 }
 
-function serve(database: Database): void {
+function serve(file: string): void {
+	const database = open(file);
+	const checkLog = guardLog(file);
 	const find = database.prepare("SELECT revision, bytes FROM skein_states WHERE name = ?");
 	const remove = database.prepare("DELETE FROM skein_states WHERE name = ? AND revision = ? RETURNING revision");
 	const add = database.prepare("INSERT INTO skein_states (name, bytes) VALUES (?, ?) RETURNING revision");
@@ -81,14 +83,17 @@ function serve(database: Database): void {
 			setImmediate(() => {
 				const requests = waiting;
 				waiting = [];
-				for (const reply of handleAll(requests)) port.postMessage(reply);
+				checkLog();
+				const replies = handleAll(requests);
+				checkLog();
+				for (const reply of replies) port.postMessage(reply);
 			});
 		}
 	});
 }
 
 try {
-	serve(open(workerData as string));
+	serve(workerData as string);
 	port.postMessage("open");
 } catch (error) {
 	port.postMessage({ missing: error instanceof Missing, why: (error as Error).message });

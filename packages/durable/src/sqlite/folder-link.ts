@@ -1,6 +1,6 @@
 /** The way to the store in a folder of this machine, through the thread that has its file. */
 import type { Worker } from "node:worker_threads";
-import { SkeinError, startSqliteThread } from "@skein/kernel";
+import { SkeinError, startSqliteThread, warnOfLostLog } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
 import type { Answer, Exchange, News, Outcome, Request, SqlLink } from "../sql/exchange.js";
 import type { Asked, ThreadData, Told } from "./store-thread.js";
@@ -70,6 +70,7 @@ class FolderLink implements SqlLink {
 
 	async #start(): Promise<Worker> {
 		const worker = startSqliteThread(new URL("./store-thread.js", import.meta.url), "skein-durable", this.#options);
+		warnOfLostLog(worker, this.#options.folder);
 		let fault: unknown = "it was closed";
 		worker.on("error", (error) => {
 			fault = error;
@@ -78,12 +79,15 @@ class FolderLink implements SqlLink {
 			if ("news" in told) for (const news of told.news) this.#hear(JSON.parse(news) as News);
 			else this.#settle(told);
 		});
-		worker.once("exit", () => {
+		worker.once("exit", (code) => {
+			const hasFailed = code !== 0 && this.#worker !== undefined;
 			this.#worker = undefined;
 			this.#opening = undefined;
 			const message = `the thread of the workflow store has stopped: ${String(fault)}`;
 			const error = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { details: { isInDoubt: true } });
 			for (const { reject } of this.#pending.takeAll()) reject(error);
+			// Those who wait for news ask again, which starts the next thread.
+			if (hasFailed) this.#hear({ hasWork: true, changed: "all" });
 		});
 		await new Promise((resolve, reject) => this.#pending.set(0, { resolve, reject }));
 		// From now on it does not keep the process alive.

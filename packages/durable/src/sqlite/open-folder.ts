@@ -10,7 +10,7 @@ export type { Database };
 
 /** `PRAGMA user_version` of the file. */
 const FORMAT = 2;
-const FILE = "runs.sqlite";
+export const FILE = "runs.sqlite";
 /** `news` has the latest hints of each process for the others, in JSON. */
 const TABLES = `${CREATE_TABLES};
 CREATE TABLE news (number INTEGER PRIMARY KEY, origin TEXT NOT NULL, body TEXT NOT NULL);

@@ -1,9 +1,10 @@
 /** The thread that has the file with the runs, because the disk and other processes can make it wait. */
 import { randomUUID } from "node:crypto";
+import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
-import { realClock, realDate, receiveRequests } from "@skein/kernel";
+import { guardLog, realClock, realDate, receiveRequests } from "@skein/kernel";
 import type { Answer, Exchange, News, Outcome, Request, StoreTimes } from "../sql/exchange.js";
-import { type DatabaseOptions, flushAhead, openBell, openDatabase } from "./open-folder.js";
+import { type DatabaseOptions, FILE, flushAhead, openBell, openDatabase } from "./open-folder.js";
 import { SqliteHost, storeError } from "./sqlite-host.js";
 
 export type ThreadData = DatabaseOptions & StoreTimes;
@@ -45,6 +46,7 @@ const hasNews = ({ news }: Outcome): boolean => news.hasWork || news.changed.len
 
 function serve(): void {
 	const database = openDatabase(options);
+	const checkLog = guardLog(join(options.folder, FILE));
 	const origin = randomUUID();
 	const host = new SqliteHost({ ...options, database, now: realDate, beforeCommit: storeNews });
 	const lastNews = (): number => host.all<NewsRow>("SELECT coalesce(max(number), 0) AS number FROM news")[0]!.number;
@@ -82,14 +84,17 @@ function serve(): void {
 	const bell = openBell(options.folder, readNews);
 	const countWrites = flushAhead(options.folder);
 	const lookAgain = (): void => {
+		checkLog();
 		readNews();
 		realClock.schedule(LOOK, lookAgain);
 	};
 
 	async function answer(asked: Asked): Promise<void> {
 		const { number } = asked;
+		checkLog();
 		if ("reads" in asked) return tell({ number, value: await host.read(asked.reads) });
 		const outcome = await host.exchange(asked.exchange);
+		if (outcome.hasWritten) checkLog();
 		if (hasNews(outcome)) bell.ring();
 		tell({ number, value: { ...outcome, news: lastStored } });
 		countWrites(outcome.answers.length);

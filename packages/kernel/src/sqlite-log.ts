@@ -1,0 +1,32 @@
+/**
+ * Notices that the write-ahead log of an open SQLite file is gone. A process loses its locks on a file when it closes any descriptor
+ * of it, for example after a copy. The next process that closes the database then takes itself for the last one, and deletes the log.
+ */
+import { realpathSync, statSync } from "node:fs";
+import type { Worker } from "node:worker_threads";
+
+const LOG_IS_GONE = 75;
+
+/**
+ * For the thread that has the file open. Call the result before and after each transaction. It ends the thread if the log is gone,
+ * because commits would be lost, and `libsql` closes a file only then.
+ */
+export function guardLog(file: string): () => void {
+	const log = `${realpathSync(file)}-wal`;
+	const identity = (): number | undefined => statSync(log, { throwIfNoEntry: false })?.ino;
+	const known = identity();
+	return () => {
+		if (identity() !== known) process.exit(LOG_IS_GONE);
+	};
+}
+
+/** For the parent of that thread. */
+export function warnOfLostLog(worker: Worker, path: string): Worker {
+	return worker.once("exit", (code) => {
+		if (code !== LOG_IS_GONE) return;
+		process.emitWarning(
+			`the write-ahead log of ${path} was deleted while this process had it open, so it is opened again. This happens after a process has read or copied the files of its own store, which can corrupt them: leave them out, or back them up from another process`,
+			{ type: "SkeinWarning" },
+		);
+	});
+}
