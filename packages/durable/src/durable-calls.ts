@@ -54,6 +54,11 @@ export const durableCalls = {
 			return ids.find((id) => id === runId(key, name)) ?? ids[0]!;
 		},
 	),
+	/** The id of the run that a receipt stands for. */
+	findByReceipt: distributed(
+		{ id: "skein/durable/find-by-receipt", ...origin },
+		(id: string): Promise<string> => use(async (store) => (await requireRun(store, id)).id),
+	),
 	/** One page. It has only runs of functions that the caller may call. */
 	list: distributed(
 		{ id: "skein/durable/list", ...origin },

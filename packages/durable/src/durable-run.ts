@@ -1,14 +1,16 @@
 /** A stored run. Every program that knows its id or its key can ask for it as long as it is retained. */
+
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
-import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
+import { type Arrived, findCurrentTask, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
 import { DirectCalls } from "./direct-calls.js";
 import { durableCalls } from "./durable-calls.js";
 import { checkKey, refusal } from "./durable-options.js";
+import { whenAvailable } from "./journal/attempt-calls.js";
 import { OwnWork } from "./journal/own-work.js";
 import { type JournalLine, journalLines, LOOKUP } from "./journal/stored-journal.js";
 import { cancelledRun, TaskJournal } from "./journal/task-journal.js";
 import { checkedId } from "./run-lists.js";
-import { type MadeCall, type RunStatus, runId } from "./run-records.js";
+import { isReceipt, type MadeCall, makeKey, type RunStatus, runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";
 
 /** A handle to a run: one stored execution of a workflow. Any program can get one with `durableRun(id)`. */
@@ -108,7 +110,7 @@ export function durableRun(of: string | Spawnable<never[], unknown>, key?: strin
 	return keyedRun(requireFunction(of, "durableRun"), checkKey(key, "key", "durableRun()"));
 }
 
-export function keyedRun<T>(entry: RegisteredFunction, key: string): KeyedRun<T> {
+function keyedRun<T>(entry: RegisteredFunction, key: string): KeyedRun<T> {
 	const find = async (): Promise<string> => spawnBlocking(durableCalls.findByKey, key, idsOf(entry));
 	return { ...runOf<T>(runId(key, entry.id), { find }), key, function: entry.id };
 }
@@ -124,7 +126,8 @@ interface Target {
 	readonly position?: MadeCall["position"] | undefined;
 }
 
-export function runOf<T>(id: string, target: Target = {}): Omit<KeyedRun<T>, "key" | "function"> {
+export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key" | "function"> {
+	const target = isReceipt(id) ? { find: async () => spawnBlocking(durableCalls.findByReceipt, id) } : given;
 	const find = target.find ?? (() => id);
 	return {
 		id,
@@ -137,11 +140,19 @@ export function runOf<T>(id: string, target: Target = {}): Omit<KeyedRun<T>, "ke
 				throw refusal("options", "an object such as { key }", options, "signal()");
 			const key = options.key === undefined ? undefined : checkKey(options.key, "key", "signal()");
 			const bytes = valueBytes.ofResult(value);
-			return spawnBlocking(durableCalls.signal, await find(), name, bytes, key);
+			// A workflow repeats a request that may have been stored.
+			const once = key ?? (findCurrentTask()?.fence !== undefined ? makeKey() : undefined);
+			return change(async () => spawnBlocking(durableCalls.signal, await find(), name, bytes, once));
 		},
-		cancel: async () => spawnBlocking(durableCalls.cancel, await find()),
-		retry: async () => spawnBlocking(durableCalls.retry, await find()),
+		cancel: () => change(async () => spawnBlocking(durableCalls.cancel, await find())),
+		retry: () => change(async () => spawnBlocking(durableCalls.retry, await find())),
 	};
+}
+
+/** In a workflow, the error of an unavailable store would become the outcome of its step. */
+function change<T>(ask: () => Promise<T>): Promise<T> {
+	const task = findCurrentTask();
+	return task?.fence === undefined ? ask() : whenAvailable(task, ask);
 }
 
 async function resultOf(id: string, { isKnown = false, find, position }: Target): Promise<unknown> {

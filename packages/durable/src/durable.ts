@@ -16,10 +16,10 @@ import { DirectCalls } from "./direct-calls.js";
 import { durableCalls } from "./durable-calls.js";
 import { list } from "./durable-list.js";
 import { checkOptions, type DurableOptions, refusal } from "./durable-options.js";
-import { type DurableRun, keyedRun, runOf } from "./durable-run.js";
+import { type DurableRun, runOf } from "./durable-run.js";
 import { OwnWork } from "./journal/own-work.js";
 import { TaskJournal } from "./journal/task-journal.js";
-import { type MadeCall, makeKey, type RunHead, runId } from "./run-records.js";
+import { type MadeCall, makeKey, makeReceipt, type RunHead, runId } from "./run-records.js";
 import { scheduleKey } from "./schedule-keys.js";
 import { valueBytes } from "./stored-record.js";
 import { type DurableTransaction, storeInTransaction } from "./user-transaction.js";
@@ -69,15 +69,14 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		spawnFn: (fn, ...args) =>
 			OwnWork.apart(async () => {
 				const entry = requireIdempotent(requireFunction(fn, "durable().spawnFn"));
-				// The run may outlive the memory of shared values, so it gets copies.
-				const fetched = fetchInside(args);
-				const bytes = valueBytes.ofArguments(fetched === undefined ? args : await fetched);
 				const journal = TaskJournal.find();
 				if (transaction !== undefined) {
 					if (journal?.isInStep === false) throw outsideStep();
 					// The journal must not have this call: after a rollback, the step has to make it again.
-					return storeIn(transaction, entry, bytes);
+					return storeIn(transaction, entry, args);
 				}
+				const encoded = encodeArguments(args);
+				const bytes = encoded instanceof Promise ? await encoded : encoded;
 				if (journal === undefined) return runOf(await store(entry, bytes), { isKnown: true });
 				const isOwn = options.key === undefined && cron === undefined && storeOptions.delay === 0;
 				const { run, position } = await journal.call(async (position): Promise<MadeCall> => {
@@ -97,13 +96,17 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 	async function storeIn<T>(
 		open: DurableTransaction,
 		entry: RegisteredFunction,
-		bytes: Uint8Array,
+		args: unknown[],
 	): Promise<DurableRun<T>> {
-		const run = describe(entry, bytes);
-		await storeInTransaction(open, await spawnBlocking(durableCalls.addStatement, ...run));
-		const [id, { key, hasOwnKey }] = run;
-		// Only the commit decides which run has the key.
-		return hasOwnKey ? runOf(id) : keyedRun(entry, key);
+		const receipt = makeReceipt();
+		let id = receipt;
+		await storeInTransaction(open, receipt, async () => {
+			const [ownId, head, bytes, more] = describe(entry, await encodeArguments(args));
+			// Otherwise only the commit decides which run the call gets.
+			if (head.hasOwnKey === true) id = ownId;
+			return spawnBlocking(durableCalls.addStatement, ownId, head, bytes, { ...more, receipt });
+		});
+		return runOf(id);
 	}
 
 	function describe(
@@ -128,6 +131,11 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		const { aliases = [] } = entry.options;
 		return [runId(key, entry.id), head, bytes, { ...storeOptions, aliases }];
 	}
+}
+
+/** The run may outlive the memory of shared values, so it gets copies. */
+function encodeArguments(args: unknown[]): Uint8Array | Promise<Uint8Array> {
+	return fetchInside(args)?.then((copies) => valueBytes.ofArguments(copies)) ?? valueBytes.ofArguments(args);
 }
 
 /** The run that makes a call, and the key that the call has there. */
@@ -157,7 +165,7 @@ async function many<const L extends readonly AnyCall[]>(
 		throw refusal("key or cron", "omitted when several calls are started together", "set");
 	const spawns = durable(options);
 	if (options.transaction !== undefined) {
-		// One by one: a statement that was sent after an error might follow the rollback, and be stored by itself.
+		// One by one, so that no statement is sent after an error, when the client may have another user.
 		const runs: DurableRun[] = [];
 		for (const [fn, ...args] of calls) runs.push(await spawns.spawnFn(fn, ...args));
 		return runs as never;

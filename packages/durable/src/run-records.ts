@@ -141,6 +141,12 @@ export const numberedKey = (key: string, number: number): string => `${key} (${n
 /** Other text could not be a part of a subject, or would mean several runs there. */
 export const isRunId = (text: unknown): boolean => typeof text === "string" && /^[0-9a-f]{64}$/.test(text);
 
+const RECEIPT = "0".repeat(12);
+
+/** The id of a call in a user's transaction. It has the form of a run's id, and after the commit it names the run that the call has got. */
+export const makeReceipt = (): string => RECEIPT + runId(makeKey()).slice(RECEIPT.length);
+export const isReceipt = (id: unknown): boolean => typeof id === "string" && id.startsWith(RECEIPT);
+
 export const unknownRun = (id: string): SkeinError =>
 	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${id} is stored`, { details: { run: id } });
 

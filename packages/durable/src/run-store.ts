@@ -116,6 +116,8 @@ export interface NewRun {
 	readonly isDebounced?: true;
 	/** Set if a user's transaction has committed the run, so that it can no longer be refused. */
 	readonly isCommitted?: true;
+	/** Set for a call in a user's transaction. Unless the run has its own key, `find` then knows the run by this id, too. */
+	readonly receipt?: string;
 }
 
 export interface AddStatement {

@@ -25,14 +25,34 @@ export function checkTransaction(value: unknown): void {
 	senderOf(value);
 }
 
-/** @throws SKEIN_FUNCTION_OPTIONS if the transaction is in another database than the store, and the errors of its client */
-export async function storeInTransaction(transaction: DurableTransaction, statement: AddStatement): Promise<void> {
+/** A setting with the receipts of the calls in flight. It ends with its transaction, and a rollback to a savepoint restores it. */
+const CALLS = "'skein_run.calls'";
+export const OPEN_CALLS = `coalesce(current_setting(${CALLS}, true), '')`;
+export const setOpenCalls = (value: string): string => `set_config(${CALLS}, ${value}, true)`;
+
+/**
+ * The application may roll back before the statement is ready, which would then commit by itself. So the call first marks the
+ * transaction, and the statement inserts nothing without that mark.
+ * @throws SKEIN_FUNCTION_OPTIONS if the transaction is not open or is in another database than the store, and the errors of its client
+ */
+export async function storeInTransaction(
+	transaction: DurableTransaction,
+	receipt: string,
+	prepare: () => Promise<AddStatement>,
+): Promise<void> {
 	const send = senderOf(transaction);
+	const [, statement] = await Promise.all([
+		send(`SELECT ${setOpenCalls(`${OPEN_CALLS} || $1::text`)}`, [receipt]),
+		prepare(),
+	]);
 	const { rows } = await send(statement.text, [...statement.values]).catch((error: unknown) => {
 		// Other errors stay as they are, because applications retry their transactions by the codes.
 		throw MISSING.includes((error as Shape | undefined)?.code) ? otherDatabase(error) : error;
 	});
-	if (rows.length !== 1) throw otherDatabase();
+	if (rows.length === 1) return;
+	const marked = await send(`SELECT 1 WHERE strpos(${OPEN_CALLS}, $1::text) > 0`, [receipt]);
+	if (marked.rows.length > 0) throw otherDatabase();
+	throw refusal("is not open, so the run was not stored: call `spawnFn` after BEGIN, and await it before the end");
 }
 
 type Shape = Readonly<Record<string, unknown>>;

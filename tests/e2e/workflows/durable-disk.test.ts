@@ -10,9 +10,10 @@ import { createRuntime } from "skein";
 import { durable } from "skein/durable";
 import { expect, it } from "vitest";
 import { doubleText } from "../fixtures/invoices.js";
-import { echoAsChild } from "../fixtures/keyed-runs.js";
+import { echoAsChild, signalInStep } from "../fixtures/keyed-runs.js";
 
 const MEGABYTE = 1_000_000;
+const LATER = { delay: "1h" } as const;
 
 /** Returns the path of an empty disk, which is there until `end` is called. Undefined if this process may not make one. */
 async function mountDisk(): Promise<{ readonly path: string; readonly end: () => void } | undefined> {
@@ -63,12 +64,20 @@ it("no stored call is lost when the server's disk is full, and calls go on when 
 	await server.stop();
 });
 
-it("a workflow waits for the space that its child needs", async (context) => {
+it.for([
+	{ what: "child", table: "runs", when: "true", start: () => durable(LATER).spawnFn(echoAsChild, "text") },
+	{
+		what: "signal",
+		table: "items",
+		when: "NEW.kind = 1",
+		start: async () => durable(LATER).spawnFn(signalInStep, (await durable(LATER).spawnFn(doubleText, "")).id, "text"),
+	},
+])("a workflow waits for the space that its $what needs", async ({ table, when, start }, context) => {
 	const server = await startPostgres();
 	if (server.missing !== undefined) return context.skip(server.missing);
 	context.onTestFinished(() => server.stop());
 	await using runtime = await createRuntime({ pool: { threads: 1 }, durable: { store: server.uri } });
-	const parent = await runtime.run(() => durable({ delay: "1h" }).spawnFn(echoAsChild, "text"));
+	const parent = await runtime.run(start);
 	const client = new pg.Client(server.uri);
 	await client.connect();
 	// A sequence also counts in transactions that fail.
@@ -77,7 +86,7 @@ it("a workflow waits for the space that its child needs", async (context) => {
 			IF nextval('public.tries') <= 2 THEN RAISE disk_full; END IF;
 			RETURN NEW;
 		END $$;
-		CREATE TRIGGER no_space BEFORE INSERT ON skein.runs FOR EACH ROW EXECUTE FUNCTION no_space()`);
+		CREATE TRIGGER no_space BEFORE INSERT ON skein.${table} FOR EACH ROW WHEN (${when}) EXECUTE FUNCTION no_space()`);
 	await client.end();
 	await runtime.run(() => parent.retry!());
 	expect(await runtime.run(() => parent.result())).toBe("text");

@@ -96,6 +96,18 @@ describe.for(Object.entries(LIBRARIES))("with %s", ([name, transact]) => {
 		await expect(failing).rejects.toBe("declined");
 		expect([await resultOf(key), await orders(key)]).toEqual([UNKNOWN, 0]);
 	});
+
+	it("a rollback while the call is in flight stores no run", async () => {
+		const key = `${name} is late`;
+		let call: Promise<unknown> | undefined;
+		const failing = transact(key, (transaction) => {
+			call = store(transaction, key);
+			return Promise.all([call, Promise.reject("declined")]);
+		});
+		await expect(failing).rejects.toBe("declined");
+		await Promise.allSettled([call]);
+		expect(await resultOf(key)).toBe(UNKNOWN);
+	});
 });
 
 it("a rollback to a savepoint removes only the runs after it", async () => {
@@ -105,6 +117,41 @@ it("a rollback to a savepoint removes only the runs after it", async () => {
 		await expect(inner).rejects.toThrow("Rollback");
 	});
 	expect([await resultOf("outer"), await resultOf("inner")]).toEqual(["outerouter", UNKNOWN]);
+});
+
+it("a client without BEGIN is refused, and so is a call whose savepoint is rolled back meanwhile", async () => {
+	const client = await begin();
+	await client.query("SAVEPOINT part");
+	const [late] = await Promise.allSettled([store(client, "part"), client.query("ROLLBACK TO part")]);
+	expect(late).toMatchObject({ reason: { message: expect.stringContaining("is not open") } });
+	await Promise.all([store(client, "one"), store(client, "two")]);
+	await client.query("COMMIT");
+	await expect(store(client, "bare")).rejects.toThrow("is not open");
+	expect(await Promise.all(["part", "one", "two", "bare"].map(resultOf))).toEqual([
+		UNKNOWN,
+		"oneone",
+		"twotwo",
+		UNKNOWN,
+	]);
+});
+
+it("a handle and its id stay with the run of their call when the key is used again", async () => {
+	const call = async (text: string, end = "COMMIT") => {
+		const transaction = await begin();
+		const run = await durable({ key: "month", reuse: "after-end", transaction }).spawnFn(doubleText, text);
+		await transaction.query(end);
+		return run;
+	};
+	await runtime.run(async () => {
+		const january = await call("jan");
+		await january.result();
+		const february = await call("feb");
+		const runs = [january, february, durableRun(january.id), durableRun(february.id)];
+		expect(await Promise.all(runs.map((run) => run.result()))).toEqual(["janjan", "febfeb", "janjan", "febfeb"]);
+		await expect((await call("mar", "ROLLBACK")).result()).rejects.toMatchObject({ code: UNKNOWN });
+		const shown = await runCommand(process.execPath, [CLI, "durable", "show", january.id, "--store", server.uri]);
+		expect(shown.stdout).toContain("janjan");
+	});
 });
 
 it("an open transaction holds up nobody who uses its key, and the key still has one run", async () => {
@@ -120,11 +167,13 @@ it("what has committed is stored, even a schedule whose key an open run has, or 
 	const transaction = await begin();
 	const call = (options: DurableOptions) => runtime.run(() => durable(options).spawnFn(doubleText, "text"));
 	const never = await call({ key: "taken", delay: 1e19, transaction });
-	await call({ key: "taken", cron: "0 0 1 1 *", transaction });
+	const schedule = await call({ key: "taken", cron: "0 0 1 1 *", transaction });
 	await transaction.query("COMMIT");
-	const schedule = await call({ key: "taken", cron: "0 0 1 1 *" });
-	expect(schedule.id).not.toBe(never.id);
-	for (const { id } of [never, schedule]) expect(await runtime.run(() => durableRun(id).cancel())).toBe(true);
+	await runtime.run(async () => {
+		expect(await never.cancel()).toBe(true);
+		expect(await durableRun(doubleText, "taken").status()).toBe("sleeping");
+		expect(await schedule.cancel()).toBe(true);
+	});
 });
 
 it("a caller that is killed before its commit stores nothing, and one that commits exits by itself", async () => {
@@ -148,7 +197,7 @@ it("a transaction in another database is refused, also if that has the tables of
 	await expect(store(other, "lost")).rejects.toMatchObject(refusal);
 	await other.query("ROLLBACK");
 	const { stdout } = await runCommand(process.execPath, [CLI, "durable", "schema"]);
-	await other.query(stdout);
+	await other.query(`${stdout} COMMIT; BEGIN`);
 	await expect(store(other, "lost")).rejects.toMatchObject(refusal);
 	expect((await other.query("SELECT FROM skein.inbox")).rowCount).toBe(0);
 });

@@ -1,6 +1,7 @@
 /** The table through which transactions of applications store runs. Nodes move its rows to `runs`, oldest first. */
 import type { AddStatement, NewRun } from "../run-store.js";
 import { LARGEST, tooLarge } from "../sql/sql-session.js";
+import { OPEN_CALLS, setOpenCalls } from "../user-transaction.js";
 import { channelOf, WORK_NOTICE } from "./listener.js";
 import { inSchema, type StoreIdentity } from "./schema.js";
 import type { Session } from "./session.js";
@@ -13,23 +14,29 @@ export const NOW = "floor(date_part('epoch', clock_timestamp()) * 1000)::bigint"
 const MAX_ROWS = 500;
 const MAX_BYTES = 16 * 1024 * 1024;
 
-/** Returns a function that makes the statement for a run. It gives one row in the store's database, and none in another. */
+/** Returns a function that makes the statement for a run. It gives one row, or none if it is in another database or another transaction than its call. */
 export function inboxStatements(schema: string, { id, database }: StoreIdentity): (run: NewRun) => AddStatement {
 	// A snapshot that is older than the tables does not see the id.
 	const sql = `WITH added AS (
 		INSERT INTO skein.inbox (since, run, args) SELECT ${NOW}, $1::text, $2::bytea
-		WHERE current_database() = $3::text AND coalesce(
+		WHERE strpos(${OPEN_CALLS}, $5::text) > 0 AND current_database() = $3::text AND coalesce(
 			(SELECT value = $4::text FROM skein.settings WHERE name = 'id'),
 			current_setting('transaction_isolation') <> 'read committed')
 		RETURNING 1
-	) SELECT pg_notify('${channelOf(schema)}', '${WORK_NOTICE}')::text FROM added`;
+	) SELECT pg_notify('${channelOf(schema)}', '${WORK_NOTICE}')::text, ${setOpenCalls(`replace(${OPEN_CALLS}, $5::text, '')`)} FROM added`;
 	const text = inSchema(sql, schema);
 	return ({ args, ...run }) => {
 		// No node could read a larger row, and it would block the inbox.
 		if (args.length > LARGEST) throw tooLarge(args.length);
 		return {
 			text,
-			values: [JSON.stringify(run), Buffer.from(args.buffer, args.byteOffset, args.length), database, id],
+			values: [
+				JSON.stringify(run),
+				Buffer.from(args.buffer, args.byteOffset, args.length),
+				database,
+				id,
+				run.receipt ?? "",
+			],
 		};
 	};
 }

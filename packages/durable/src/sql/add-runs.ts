@@ -34,6 +34,11 @@ export async function addRuns(rows: RunRows, asked: readonly NewRun[], keep: num
 		if (run.head.hasOwnKey === true) ids.push(addOwn(rows, run));
 		else ids.push(run.isDebounced ? debounce(rows, run) : await addKeyed(rows, run, keep));
 	}
+	for (const [index, { head, receipt }] of runs.entries()) {
+		const id = ids[index];
+		if (receipt !== undefined && head.hasOwnKey !== true && typeof id === "string")
+			rows.create(receipt, NOTHING).waiters = id;
+	}
 	await rows.flush();
 	await linkToParents(rows, runs, ids);
 	return ids;

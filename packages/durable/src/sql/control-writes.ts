@@ -15,7 +15,7 @@ export interface Target {
 
 function required(rows: RunRows, id: string): RunRow {
 	const row = rows.get(id);
-	if (row === undefined) throw unknownRun(id);
+	if (row === undefined || row.state === STATE.pointer) throw unknownRun(id);
 	return row;
 }
 

@@ -1,5 +1,5 @@
 /** The questions that change nothing. They take no locks. */
-import { isRunId, type RunStatus, runId } from "../run-records.js";
+import { isReceipt, isRunId, type RunStatus, runId } from "../run-records.js";
 import type { FoundRun, QueueCounts, Report, RunEnd, RunHistory, RunPage, RunQuery, Signal } from "../run-store.js";
 import { earlierIds, pointerId } from "./add-runs.js";
 import type { Queries } from "./database.js";
@@ -47,7 +47,9 @@ export const READS = {
 	...TRANSFER_READS,
 
 	async find(db: Reader, id: string): Promise<FoundRun | undefined> {
-		const row = await rowOf(db, id);
+		const sql = "SELECT waiters FROM skein.runs WHERE id = ?";
+		const [receipt] = isRunId(id) && isReceipt(id) ? await db.all<Pick<RunRow, "waiters">>(sql, id) : [];
+		const row = await rowOf(db, receipt?.waiters ?? id);
 		return row && viewOf(row, db.now);
 	},
 
@@ -55,9 +57,12 @@ export const READS = {
 		const names = functions ?? (await db.all<{ id: string }>("SELECT id FROM skein.functions")).map(({ id }) => id);
 		const ids = [...names.map((name) => pointerId(key, name)), ...earlierIds(key, names)];
 		const rows = await db.all<Pick<RunRow, "id" | "state" | "since" | "waiters" | "head">>(
-			"SELECT id, state, since, waiters, head FROM skein.runs WHERE id IN (?) ORDER BY since DESC, state DESC",
+			"SELECT id, state, since, waiters, head FROM skein.runs WHERE id IN (?)",
 			ids,
 		);
+		// An earlier run may end after the next one was stored.
+		const storedAt = (row: (typeof rows)[number]): number => headOf(row).generation ?? row.since;
+		rows.sort((one, other) => storedAt(other) - storedAt(one) || other.state - one.state);
 		const found = new Map<string, string>();
 		for (const name of names) {
 			const own = (id: string): boolean => id === pointerId(key, name) || id === runId(key, name);

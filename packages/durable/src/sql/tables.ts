@@ -13,7 +13,7 @@ export const STATE = {
 	cancelled: 6,
 	/** Has failed, and was then cancelled. */
 	dismissed: 7,
-	/** Is no run, but names the latest one of a key in `waiters`. */
+	/** Is no run, but names one in `waiters`: the latest of a key, or the one that a receipt stands for. */
 	pointer: 8,
 } as const;
 

@@ -46,7 +46,8 @@ export async function chosenRuns(store: RunStore, { all, limit, filters }: Choic
  * @throws SKEIN_DURABLE_UNKNOWN
  */
 export async function idOf(store: RunStore, name: string): Promise<string> {
-	if (isRunId(name)) return name;
+	// The id of a call in a transaction stands for that of its run.
+	if (isRunId(name)) return (await store.find(name))?.id ?? name;
 	const [id, ...others] = await store.findByKey(name);
 	if (id === undefined)
 		throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run with the key ${JSON.stringify(name)} is stored`);
