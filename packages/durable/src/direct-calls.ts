@@ -13,6 +13,7 @@ interface Service {
 	end(id: string, isKnown: boolean): Promise<RunEnd>;
 }
 
+const ignore = (): void => undefined;
 const byRuntime = new WeakMap<Runtime, DirectCalls>();
 
 /** Is in flight while the program asks the service directly. */
@@ -23,7 +24,7 @@ const hold = distributed(
 
 export class DirectCalls {
 	readonly #service: Service;
-	/** Each rejects a request in flight. */
+	/** Each aborts a request in flight. */
 	readonly #pending = new InFlight<(error: unknown) => void>();
 	#isHeld = false;
 	#onIdle: (() => void) | undefined;
@@ -42,11 +43,20 @@ export class DirectCalls {
 		return findCurrentTask() === undefined ? byRuntime.get(Runtime.current()) : undefined;
 	}
 
-	ask<T>(request: (service: Service) => Promise<T>): Promise<T> {
+	/** It gets the answer of the store even at a shutdown, which still writes what was asked. */
+	store(run: NewRun): Promise<string> {
+		return this.#ask((service) => service.store(run), false);
+	}
+
+	end(id: string, isKnown: boolean): Promise<RunEnd> {
+		return this.#ask((service) => service.end(id, isKnown), true);
+	}
+
+	#ask<T>(request: (service: Service) => Promise<T>, isAbortable: boolean): Promise<T> {
 		return new Promise((resolve, reject) => {
 			this.#keepHeld();
 			const answer = request(this.#service);
-			const key = this.#pending.add(reject);
+			const key = this.#pending.add(isAbortable ? reject : ignore);
 			answer.then(
 				(value) => {
 					resolve(value);

@@ -164,7 +164,7 @@ async function resultOf(id: string, { isKnown = false, find, position }: Target)
 		return journal.resultOf(found.run, found.position);
 	}
 	const run = find === undefined ? id : await find();
-	const direct = DirectCalls.find()?.ask((service) => service.end(isKnown ? run : checkedId(run), isKnown));
+	const direct = DirectCalls.find()?.end(isKnown ? run : checkedId(run), isKnown);
 	const end = await (direct ?? spawnBlocking(durableCalls.end, run, isKnown));
 	if (end.status === "completed") return valueBytes.toValue(end.bytes);
 	if (end.status === "failed") throw valueBytes.toValue(end.bytes);

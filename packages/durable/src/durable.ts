@@ -89,7 +89,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 
 	async function store(entry: RegisteredFunction, bytes: Uint8Array, parent?: Parent): Promise<string> {
 		const [id, head, args, more] = describe(entry, bytes, parent);
-		const direct = DirectCalls.find()?.ask((service) => service.store({ ...more, id, head, args }));
+		const direct = DirectCalls.find()?.store({ ...more, id, head, args });
 		return direct ?? spawnBlocking(durableCalls.store, id, head, args, more);
 	}
 

@@ -158,7 +158,10 @@ function isOutage(error: unknown): boolean {
 }
 
 const silent = (): SkeinError =>
-	new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the workflow store is not responding, and this node is shutting down");
+	new SkeinError(
+		"SKEIN_TRANSPORT_UNREACHABLE",
+		"the workflow store is not responding, and this node is shutting down; a request in flight may have been stored",
+	);
 
 function unreachable(error: unknown): SkeinError {
 	if (isSkeinError(error)) return error;

@@ -272,6 +272,18 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 	// It has the statements of the SQLite file.
 	if (kind === "memory") return;
 
+	it("a call that is in flight at a shutdown is not reported as cancelled while it is stored", async () => {
+		const runtime = await createRuntime({ pool: { threads: 0 }, durable: store.config });
+		const call = () => runtime.run(() => durable({ delay: "1h" }).spawnFn(echo, "late"));
+		await call();
+		const outcome = call().then(
+			() => "stored",
+			(error: Error) => error.message,
+		);
+		await runtime.shutdown({ grace: 0 });
+		expect(await outcome).toMatch(/^stored$|may have been stored/);
+	});
+
 	it.for([1, 50])("with a concurrency of %i, that many runs work at once on one thread", async (concurrency) => {
 		await using runtime = await createRuntime({ pool: { threads: 1 }, durable: { ...store.config, concurrency } });
 		await runtime.run(async () => {
