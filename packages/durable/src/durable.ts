@@ -154,6 +154,7 @@ type CheckedCalls<L extends readonly AnyCall[]> = {
 
 /**
  * Stores many calls in one batch, and resolves with their runs when all are stored. The options apply to each call.
+ * If it rejects, some of them may be stored, unless a `transaction` is rolled back.
  * @throws the errors of `durable` and its `spawnFn`
  * @example const runs = await durable.many(orders.map((order) => [sendInvoice, order] as const));
  */

@@ -48,6 +48,8 @@ export class StreamStore implements RunStore {
 	readonly #functions = new Map<string, Promise<unknown>>();
 	/** An add takes several requests, and `close` waits for all of them. */
 	readonly #adding = new Set<Promise<string>>();
+	/** The latest debounced call of each key, while it is in flight. The next one waits for it, so that the last one wins. */
+	readonly #debouncing = new Map<string, Promise<string>>();
 	/** The runs that were passed to `add`. One that comes again after an outage may have ended. */
 	static readonly #added = new WeakSet<object>();
 
@@ -64,8 +66,13 @@ export class StreamStore implements RunStore {
 	}
 
 	add(run: NewRun): Promise<string> {
-		const added = this.#add(run);
-		const forget = (): boolean => this.#adding.delete(added);
+		const before = run.isDebounced === true ? this.#debouncing.get(run.id) : undefined;
+		const added = before === undefined ? this.#add(run) : Promise.allSettled([before]).then(() => this.#add(run));
+		const forget = (): void => {
+			this.#adding.delete(added);
+			if (this.#debouncing.get(run.id) === added) this.#debouncing.delete(run.id);
+		};
+		if (run.isDebounced === true) this.#debouncing.set(run.id, added);
 		this.#adding.add(added);
 		added.then(forget, forget);
 		return added;

@@ -217,6 +217,13 @@ export function debounceCases(it: Declare): void {
 		await world.expectIdle(node);
 	});
 
+	it("the last call of a process wins, even if an earlier one takes longer to store", async (world) => {
+		const texts = ["x".repeat(1_200_000), "last"];
+		const [id] = await Promise.all(texts.map((text) => world.add("k", debounced(text, HOUR))));
+		await world.store.retry(id!);
+		expect(textOf((await world.expectNext(await world.node(), id!)).args).slice(0, 9)).toBe("last");
+	});
+
 	it("a call after the delay stores another run, and the earlier one keeps its arguments and result", async (world) => {
 		const node = await world.node();
 		const first = await world.start(node, "k", debounced("first", 1));
