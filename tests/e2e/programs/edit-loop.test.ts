@@ -1,5 +1,5 @@
 import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { mkdirSync, readdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import { join } from "node:path";
@@ -196,6 +196,10 @@ describe("skein run --inspect-brk", () => {
 		const socket = new WebSocket(await run.next(/ws:\/\/\S+(?=\n)/));
 		await once(socket, "open");
 		const send = (message: object): void => socket.send(JSON.stringify(message));
+		// Node accepts a debugger before it waits for one, and ignores a request to run that comes earlier.
+		send({ id: 2, method: "NodeRuntime.enable" });
+		for await (const [data] of on(socket, "message"))
+			if ((JSON.parse(String(data)) as Message).method === "NodeRuntime.waitingForDebugger") break;
 		const stops: unknown[] = [];
 		if (thread === "worker") send({ id: 2, method: "NodeWorker.enable", params: { waitForDebuggerOnStart: true } });
 		const main = debugThread(send, (value) => stops.push(["main", value]));
