@@ -37,7 +37,7 @@ export const serviceFunctions = {
 			"skein/durable",
 			"store end hold has-any-ended progress status cancel change signal signals",
 			"journal function-of has-link open-journal add-entry rest",
-			"add-statement find-by-key list retry",
+			"add-statement find-by-key find-by-receipt list retry",
 		),
 		"$skein/runs",
 	],
