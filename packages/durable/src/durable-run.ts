@@ -1,5 +1,4 @@
 /** A stored run. Every program that knows its id or its key can ask for it as long as it is retained. */
-
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
 import { type Arrived, findCurrentTask, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
 import { DirectCalls } from "./direct-calls.js";

@@ -21,8 +21,8 @@ export function guardLog(file: string): () => void {
 }
 
 /** For the parent of that thread. */
-export function warnOfLostLog(worker: Worker, path: string): Worker {
-	return worker.once("exit", (code) => {
+export function warnOfLostLog(worker: Worker, path: string): void {
+	worker.once("exit", (code) => {
 		if (code !== LOG_IS_GONE) return;
 		process.emitWarning(
 			`the write-ahead log of ${path} was deleted while this process had it open, so it is opened again. This happens after a process has read or copied the files of its own store, which can corrupt them: leave them out, or back them up from another process`,

@@ -96,8 +96,7 @@ export class RunTaker implements Claims {
 	poll(): void {
 		const now = realDate();
 		while (this.#coming.ranked < MAX_REQUESTS && this.#room("ranked") > 0) {
-			const isReserved = this.#reservedUntil > now && this.#room("plain") === 1;
-			const run = this.#ready.take(now, isReserved ? 1 : this.#busyUntil > now ? 0 : Number.NEGATIVE_INFINITY);
+			const run = this.#ready.take(now, this.#lowestPriority(now));
 			if (run === undefined) break;
 			this.#expect("ranked", () => this.#claim(run));
 		}
@@ -136,6 +135,12 @@ export class RunTaker implements Claims {
 	#room(lane: Lane): number {
 		const { plain, ranked } = this.#coming;
 		return Math.min(this.#free(lane) - this.#coming[lane], this.#options.node.free() - plain - ranked);
+	}
+
+	/** Runs below it leave the next slot to a plain run (R2, R4). */
+	#lowestPriority(now: number): number {
+		if (this.#reservedUntil > now && this.#room("plain") === 1) return 1;
+		return this.#busyUntil > now ? 0 : Number.NEGATIVE_INFINITY;
 	}
 
 	#request(wanted: number): void {

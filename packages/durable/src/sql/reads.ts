@@ -61,7 +61,7 @@ export const READS = {
 			ids,
 		);
 		// An earlier run may end after the next one was stored.
-		const storedAt = (row: (typeof rows)[number]): number => headOf(row).generation ?? row.since;
+		const storedAt = (row: Pick<RunRow, "head" | "since">): number => headOf(row).generation ?? row.since;
 		rows.sort((one, other) => storedAt(other) - storedAt(one) || other.state - one.state);
 		const found = new Map<string, string>();
 		for (const name of names) {
