@@ -3,16 +3,27 @@
  *
  * U1 A file is removed only if it is a socket, nobody answers on it, and it is still the same file that was checked. So
  *    if two processes find the same stale file, the second cannot remove the new socket of the first.
+ * U2 A server refuses connections between `bind` and `listen`, so a new file is removed only if it still refuses a second later.
  */
 import { lstatSync, type Stats, unlinkSync } from "node:fs";
 import { connect } from "node:net";
+import { keepAliveUntil, realClock, realDate } from "./real-world.js";
+import { wait } from "./waiting.js";
+
+/** In milliseconds: how long a server may take from `bind` to `listen`, and how often it is asked meanwhile. */
+const [STARTING_MS, ASK_AGAIN_MS] = [1_000, 50];
 
 /** Says whether the path is free now, is used by a live listener, or has a file that is not ours to remove. */
 export async function clearPath(path: string): Promise<"free" | "listened on" | "no socket"> {
 	const before = findFile(path);
 	if (before === undefined) return "free";
 	if (!before.isSocket()) return "no socket";
-	if (await isAnswered(path)) return "listened on";
+	const age = Math.abs(realDate() - before.ctimeMs);
+	for (let left = STARTING_MS - age; ; left -= ASK_AGAIN_MS) {
+		if (await isAnswered(path)) return "listened on";
+		if (left <= 0) break;
+		await keepAliveUntil(wait(realClock, ASK_AGAIN_MS));
+	}
 	const now = findFile(path);
 	if (now === undefined) return "free";
 	if (now.ino !== before.ino || now.ctimeMs !== before.ctimeMs) return "listened on";
