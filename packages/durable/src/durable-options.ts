@@ -1,6 +1,6 @@
 /** The options of `durable`, and their checks. */
 import { type Duration, parseDuration, SkeinError } from "@skein/kernel";
-import { nextTick } from "@skein/kernel/next-tick";
+import { findCronMistake, nextTick } from "@skein/kernel/next-tick";
 import type { CronRule, LimitRule } from "./run-records.js";
 import type { NewRun } from "./run-store.js";
 import { checkTransaction, type DurableTransaction } from "./user-transaction.js";
@@ -109,6 +109,12 @@ export function checkOptions(options: DurableOptions): CheckedOptions {
 	if (cron === undefined) return { ...known, cron };
 	if (known.delay > 0) throw refusal("delay", "omitted when cron is set", delay);
 	nextTick(cron, timeZone, 0);
+	const mistake = findCronMistake(cron);
+	if (mistake !== undefined)
+		process.emitWarning(`cron ${JSON.stringify(cron)}: ${mistake}`, {
+			type: "SkeinWarning",
+			code: "SKEIN_FUNCTION_OPTIONS",
+		});
 	return { ...known, cron: { expression: cron, timeZone, missed, ...(overlap === undefined ? {} : { overlap }) } };
 }
 

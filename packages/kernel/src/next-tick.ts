@@ -29,6 +29,21 @@ export function nextTick(cron: string, zone: string, after: number): number {
 	throw refusal(`cron ${JSON.stringify(cron)} never fires`);
 }
 
+/** Names a part of a valid expression that does not mean what it seems to. */
+export function findCronMistake(cron: string): string | undefined {
+	for (const [index, text] of cron.trim().split(/\s+/).entries()) {
+		const { name, from, to } = FIELDS[index]!;
+		for (const part of text.split(",")) {
+			const [range = "", step = "1"] = part.split("/");
+			const ends = range.split("-");
+			if (ends.length > 2)
+				return `"${part}" counts as "${ends[0]}-${ends[1]}"; separate the values of a list by commas`;
+			if (Number(step) > to - from + 1) return `"${part}" matches only one ${name}, because its step exceeds the field`;
+		}
+	}
+	return undefined;
+}
+
 function hasDay({ days, months, weekdays, isEitherDay }: CronFields, date: Date): boolean {
 	if (!months.has(date.getUTCMonth() + 1)) return false;
 	const [isDay, isWeekday] = [days.has(date.getUTCDate()), weekdays.has(date.getUTCDay())];
@@ -122,7 +137,9 @@ function valuesOf(text: string, field: Field, expression: string): number[] {
 		const [, range = "", step = "1"] = /^([^/]+)(?:\/(\d+))?$/.exec(part) ?? [];
 		const [first = "", last = part.includes("/") ? String(field.to) : first] = range.split("-");
 		const from = range === "*" ? field.from : numberOf(first, field);
-		const to = range === "*" ? field.to : numberOf(last, field);
+		const end = range === "*" ? field.to : numberOf(last, field);
+		// Sunday is both 0 and 7.
+		const to = field.names === WEEKDAYS && end === 0 && from > 0 ? 7 : end;
 		const isRight = from >= field.from && to <= field.to && from <= to && Number(step) > 0;
 		if (!isRight) throw refusedCron(expression, `"${part}" is not a valid ${field.name}`);
 		for (let value = from; value <= to; value += Number(step)) values.add(value);

@@ -1,6 +1,6 @@
 // Tests when cron expressions are due.
 import { expect, it } from "vitest";
-import { nextTick } from "../src/next-tick.js";
+import { findCronMistake, nextTick } from "../src/next-tick.js";
 
 const after = (cron: string, from: string, zone = "UTC", count = 1): string[] => {
 	const ticks: string[] = [];
@@ -19,6 +19,7 @@ it.each([
 	["0 0 1,15 * *", "2026-12-18T09:00Z", "2027-01-01T00:00"],
 	["0 0 13 * 5", "2026-12-18T09:00Z", "2026-12-25T00:00"],
 	["0 0 29 2 *", "2026-12-18T09:00Z", "2028-02-29T00:00"],
+	["0 9 * * sat-sun", "2026-12-19T09:00Z", "2026-12-20T09:00"],
 	["30 8 * JAN 7", "2026-12-18T09:00Z", "2027-01-03T08:30"],
 ])("%s after %s is %s", (cron, from, due) => {
 	expect(after(cron, from)).toEqual([due]);
@@ -53,4 +54,12 @@ it.each([
 ])("%s is refused: %s", (cron, why) => {
 	expect(() => nextTick(cron, "UTC", 0)).toThrow(why);
 	expect(() => nextTick("* * * * *", "Mars/Olympus", 0)).toThrow("unknown time zone");
+});
+
+it.each([
+	["0 9 * * mon-wed-fri", '"mon-wed-fri" counts as "mon-wed"'],
+	["*/90 * * * *", '"*/90" matches only one minute'],
+	["*/60 */24 1-5,9 * mon-sun", undefined],
+])("the likely mistake in %s is: %s", (cron, mistake) => {
+	expect(findCronMistake(cron)).toEqual(mistake && expect.stringContaining(mistake));
 });
