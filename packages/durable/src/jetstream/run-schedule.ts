@@ -4,16 +4,14 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { realDate } from "@skein/kernel";
-import { nextTick } from "@skein/kernel/next-tick";
 import { type CronRule, keyOfOpenRun, type RunHead, rankOf, runId, stillOpen } from "../run-records.js";
+import { hasSameTimes, nextTime, planTick } from "../schedule-times.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
 import { findIn, isOpen, locateRun } from "./locate-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import type { RunQueue } from "./run-queue.js";
 import { definedOf, type Stored } from "./streams.js";
 
-/** In milliseconds. A time that is further in the past counts as missed. */
-const LATE = 60_000;
 /** In milliseconds. If a schedule is woken earlier than this before its time, `skein durable retry` of 0.3.0 has done it. */
 const EARLY = 1_000;
 
@@ -38,7 +36,7 @@ export const runSchedule = {
 	},
 
 	/**
-	 * Stores a schedule. One that is stored again with the same rule keeps its next time.
+	 * Stores a schedule. One that is stored again with the same times keeps its next one.
 	 * @throws SKEIN_FUNCTION_OPTIONS if an open run has its key
 	 */
 	async repeat(queue: RunQueue, id: string, { head, body }: Schedule): Promise<void> {
@@ -50,7 +48,7 @@ export const runSchedule = {
 			if (there !== undefined && isDeepStrictEqual(known, head) && Buffer.compare(there.body, body) === 0) return;
 			// The schedule may have been cancelled before.
 			if (found?.stream === "ends") await runEnds.remove(queue, id);
-			const time = isDeepStrictEqual(known.cron, head.cron) ? { due, owed } : { due: nextTime(head.cron, realDate()) };
+			const time = hasSameTimes(known.cron, head.cron) ? { due, owed } : { due: nextTime(head.cron, realDate()) };
 			const sequence = (there ?? (await queue.find("waits", id)))?.sequence ?? 0;
 			if (await put(queue, id, { head: { ...head, ...definedOf({ last, ...time }) }, body }, sequence)) return;
 		}
@@ -61,25 +59,13 @@ export const runSchedule = {
 		const { head: stored, body } = readRecord<ScheduleHead>(bytes);
 		const now = realDate();
 		const { owed, due = now, ...head } = stored;
-		const { cron } = head;
-		const at = owed ?? (due - now > EARLY ? Date.parse(since) : due);
-		const isWanted = owed !== undefined || now - at < LATE || cron.missed === "run";
+		const times = { owed, due: owed === undefined && due - now > EARLY ? Date.parse(since) : due };
 		const last = await blockingRun(queue, head);
-		const isBlocked = last !== undefined;
-		if (isWanted && isBlocked && cron.overlap === "queue") {
-			await runEnds.addWaiter(queue, last, id);
-			await put(queue, id, { head: { ...head, owed: at, due: now + LATE }, body }, sequence);
-			if (await runEnds.hasAny(queue, [last])) await wakeRun(queue, id);
-			return;
-		}
-		const made = isWanted && !isBlocked ? await makeRun(queue, id, { head, body }, at) : {};
-		const next = nextTime(cron, owed ?? Math.max(now, at));
-		await put(
-			queue,
-			id,
-			{ head: { ...head, ...made, ...(next <= now ? { owed: next } : {}), due: next }, body },
-			sequence,
-		);
+		const { action, ...next } = planTick(head.cron, times, now, last !== undefined);
+		if (action === "wait") await runEnds.addWaiter(queue, last!, id);
+		const made = typeof action === "number" ? await makeRun(queue, id, { head, body }, action) : {};
+		await put(queue, id, { head: { ...head, ...made, ...next }, body }, sequence);
+		if (action === "wait" && (await runEnds.hasAny(queue, [last!]))) await wakeRun(queue, id);
 	},
 
 	/** Makes a run now, and leaves the schedule's next time as it is. */
@@ -123,5 +109,3 @@ const put = async (
 	sequence: number,
 ): Promise<boolean> =>
 	(await queue.put("waits", id, writeRecord(head, body), { due: head.due!, sequence })) !== undefined;
-
-const nextTime = ({ expression, timeZone }: CronRule, after: number): number => nextTick(expression, timeZone, after);

@@ -1,19 +1,15 @@
 /** A schedule is a sleeping row that makes a run at each of its times. The key of such a run names its time, so it is made once. */
-import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "@skein/kernel";
-import { nextTick } from "@skein/kernel/next-tick";
 import { type CronRule, type RunHead, runId, stillOpen } from "../run-records.js";
+import { hasSameTimes, LATE, nextTime, planTick, type Tick } from "../schedule-times.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
-
-/** In milliseconds. A time that is further in the past counts as missed. */
-const LATE = 60_000;
 
 type ScheduleHead = RunHead & { readonly cron: CronRule };
 
-/** Returns the id of the schedule. One that is stored again with the same rule keeps its next time. */
+/** Returns the id of the schedule. One that is stored again with the same times keeps its next one. */
 export function saveSchedule(rows: RunRows, row: RunRow, head: ScheduleHead, args: Uint8Array): string {
 	const { cron, last, owed } = isOpen(row) ? headOf(row) : ({} as Partial<RunHead>);
-	const isSame = isDeepStrictEqual(cron, head.cron);
+	const isSame = hasSameTimes(cron, head.cron);
 	const kept = { ...(last === undefined ? {} : { last }), ...(isSame && owed !== undefined ? { owed } : {}) };
 	row.args = args;
 	rows.sleep(row, { ...head, ...kept }, isSame ? row.due : nextTime(head.cron, rows.now));
@@ -24,24 +20,18 @@ export function saveSchedule(rows: RunRows, row: RunRow, head: ScheduleHead, arg
 export async function tick(rows: RunRows, row: RunRow): Promise<void> {
 	const { now } = rows;
 	const { owed, problem, ...head } = headOf(row) as ScheduleHead;
-	const { cron } = head;
-	const at = owed ?? row.due;
-	let next: number;
+	const before = await blockingRun(rows, head);
+	let plan: Tick;
 	try {
-		next = nextTime(cron, owed ?? Math.max(now, at));
+		plan = planTick(head.cron, { due: row.due, owed }, now, before !== undefined);
 	} catch (error) {
 		// This node may lack the time zone. Other runs must go on.
 		return rows.sleep(row, { ...headOf(row), problem: errorMessage(error) }, now + LATE);
 	}
-	const isWanted = owed !== undefined || now - at < LATE || cron.missed === "run";
-	const before = await blockingRun(rows, head);
-	const isBlocked = before !== undefined;
-	if (isWanted && isBlocked && cron.overlap === "queue") {
-		rows.addWaiter(before, row.id);
-		return rows.sleep(row, { ...head, owed: at }, now + LATE);
-	}
-	const made = isWanted && !isBlocked ? await makeRun(rows, row, at) : {};
-	rows.sleep(row, { ...head, ...made, ...(next <= now ? { owed: next } : {}) }, next);
+	const { action, due, ...debt } = plan;
+	if (action === "wait") rows.addWaiter(before!, row.id);
+	const made = typeof action === "number" ? await makeRun(rows, row, action) : {};
+	rows.sleep(row, { ...head, ...made, ...debt }, due);
 }
 
 /** Makes a run now, and leaves the schedule's next time as it is. */
@@ -69,5 +59,3 @@ async function makeRun(rows: RunRows, row: RunRow, at: number): Promise<Pick<Run
 	}
 	return cron?.overlap === undefined ? {} : { last: id };
 }
-
-const nextTime = ({ expression, timeZone }: CronRule, after: number): number => nextTick(expression, timeZone, after);

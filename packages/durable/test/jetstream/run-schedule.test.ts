@@ -15,10 +15,10 @@ async function open(context: TestContext, rule: Partial<CronRule>) {
 	const { queue, store, add } = await openNats(context);
 	const id = await add("k", { cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run", ...rule } });
 	const read = async () => (await findIn(queue, "waits", id))!;
-	/** Wakes it, as if `due` were its time. Returns the keys of the waiting runs. */
-	const wake = async (due?: number): Promise<readonly string[]> => {
+	/** Wakes it, as if it had these times. Returns the keys of the waiting runs. */
+	const wake = async (due?: number, owed?: number): Promise<readonly string[]> => {
 		const { head, body } = await read();
-		if (due !== undefined) await queue.put("waits", id, writeRecord({ ...head, due }, body), { due });
+		if (due !== undefined) await queue.put("waits", id, writeRecord({ ...head, due, owed }, body), { due });
 		await runSchedule.tick(queue, id, await read());
 		return (await store.list({ status: "waiting", limit: 9 })).runs.map(({ key }) => key);
 	};
@@ -47,7 +47,7 @@ it('with overlap "skip", no run is made while the last one is open', async (cont
 it('with overlap "queue", the end of a run wakes the schedule, and the owed times are run one after another', async (context) => {
 	const { wake, end, head } = await open(context, { overlap: "queue" });
 	await wake(newYear(2));
-	expect(await wake(newYear(1))).toEqual([keyAt(newYear(2))]);
+	expect(await wake(Date.now(), newYear(1))).toEqual([keyAt(newYear(2))]);
 	expect((await head()).due).toBeGreaterThan(Date.now());
 	await end(newYear(2));
 	expect((await head()).due).toBeLessThanOrEqual(Date.now());
@@ -55,4 +55,20 @@ it('with overlap "queue", the end of a run wakes the schedule, and the owed time
 	await end(newYear(1));
 	expect(await wake()).toEqual([keyAt(newYear(0))]);
 	expect([(await head()).due, (await head()).owed]).toEqual([newYear(-1), undefined]);
+});
+
+it('with overlap "queue", one run catches up for the owed times after an outage', async (context) => {
+	const { wake, head } = await open(context, { overlap: "queue" });
+	expect(await wake(Date.now() - HOUR, newYear(3))).toEqual([keyAt(newYear(3))]);
+	expect([(await head()).due, (await head()).owed]).toEqual([newYear(-1), undefined]);
+});
+
+it("a schedule keeps a time that is due when it is stored with another overlap", async (context) => {
+	const { queue, add } = await openNats(context);
+	const cron: CronRule = { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run" };
+	const id = await add("k", { cron });
+	const { head, body } = (await findIn(queue, "waits", id))!;
+	await queue.put("waits", id, writeRecord({ ...head, due: newYear(0) }, body), { due: newYear(0) });
+	await add("k", { cron: { ...cron, overlap: "skip" } });
+	expect((await findIn(queue, "waits", id))!.head).toMatchObject({ due: newYear(0), cron: { overlap: "skip" } });
 });
