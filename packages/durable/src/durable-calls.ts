@@ -78,9 +78,11 @@ export const durableCalls = {
 		const caller = currentCaller();
 		return use((store) => retryFor(caller, store, id));
 	}),
+	/** @param waiter the run in whose step the caller waits */
 	end: distributed(
 		{ id: "skein/durable/end", ...origin },
-		(id: string, isKnown: boolean): Promise<RunEnd> => service().end(checkedId(id), isKnown, currentTask().signal),
+		(id: string, isKnown: boolean, waiter?: string): Promise<RunEnd> =>
+			service().end(checkedId(id), isKnown, currentTask().signal, waiter && checkedId(waiter)),
 	),
 	hasAnyEnded: distributed(
 		{ id: "skein/durable/has-any-ended", ...origin },

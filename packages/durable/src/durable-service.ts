@@ -10,6 +10,7 @@ import { QueueCounter } from "./queue-counter.js";
 import type { NewRun, Report, RunEnd, RunStore, Signal } from "./run-store.js";
 import { RunWorker } from "./run-worker.js";
 import { addSchedule } from "./schedule-keys.js";
+import { checkSharedLimit } from "./shared-limit.js";
 import type { StoreConnection } from "./store-connection.js";
 
 /** How many milliseconds a caller waits for the store. */
@@ -68,8 +69,12 @@ export class DurableService implements NodeService {
 	}
 
 	/** @param isKnown whether the run was stored here, so that nobody needs to look whether there is one */
-	end(id: string, isKnown: boolean, signal?: AbortSignal): Promise<RunEnd> {
-		return this.#required().use((store) => store.ended(id, signal, isKnown), undefined, signal);
+	end(id: string, isKnown: boolean, signal?: AbortSignal, waiter?: string): Promise<RunEnd> {
+		const ask = (store: RunStore): Promise<RunEnd> =>
+			waiter === undefined
+				? store.ended(id, signal, isKnown)
+				: checkSharedLimit(store, waiter, id).then(() => store.ended(id, signal, isKnown));
+		return this.#required().use(ask, undefined, signal);
 	}
 
 	hasAnyEnded(ids: readonly string[]): Promise<boolean> {

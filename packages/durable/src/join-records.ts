@@ -143,7 +143,7 @@ function endedRun({ ends, failed, begun, steps }: RunRecords): Parts {
 }
 
 /** Streams retain a failed run for longer than its error. */
-const expiredError = ({ errors }: RunHead): Uint8Array =>
+export const expiredError = ({ errors }: RunHead): Uint8Array =>
 	valueBytes.ofError(
 		new SkeinError(
 			"SKEIN_DURABLE_UNKNOWN",

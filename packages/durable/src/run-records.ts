@@ -89,6 +89,9 @@ export interface LimitRule {
 	readonly per: number;
 }
 
+/** In milliseconds. A cancelled run counts towards its `concurrency` until its attempt has stopped, but for no longer than this. */
+export const STOPPING_MS = 60_000;
+
 export interface CronRule {
 	readonly expression: string;
 	readonly timeZone: string;

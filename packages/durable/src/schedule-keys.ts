@@ -6,7 +6,8 @@ import { hash } from "node:crypto";
 import { runId } from "./run-records.js";
 import type { NewRun, RunStore } from "./run-store.js";
 
-const SHORT = 8;
+/** Hexadecimal digits. */
+const [SHORT, WHOLE] = [8, 64];
 
 export const scheduleKey = (name: string, args: Uint8Array, digits = SHORT): string =>
 	`${name} ${hash("sha256", args).slice(0, digits)}`;
@@ -24,10 +25,20 @@ export function addSchedule(store: RunStore, run: NewRun): Promise<string> {
 	return added.finally(() => adding.get(id) === added && adding.delete(id));
 }
 
+/** The key of the schedule that has these arguments, also from before a rename of its function, or else one that is free. */
 async function withFreeKey(store: RunStore, run: NewRun): Promise<NewRun> {
-	const key = scheduleKey(run.head.function, run.args, Number.POSITIVE_INFINITY);
-	const id = runId(key, run.head.function);
-	const [long, short] = await Promise.all([store.find(id), store.history(run.id)]);
-	const isTaken = short !== undefined && Buffer.compare(short.args, run.args) !== 0;
-	return isTaken || long?.status === "sleeping" ? { ...run, id, head: { ...run.head, key } } : run;
+	const { head, args, aliases } = run;
+	const withKey = (key: string): NewRun => ({ ...run, id: runId(key, head.function), head: { ...head, key } });
+	/** Undefined if no schedule has the id. */
+	const hasSameArguments = async (id: string): Promise<boolean | undefined> => {
+		const [found, history] = await Promise.all([store.find(id), store.history(id)]);
+		return found?.cron === undefined || history === undefined ? undefined : Buffer.compare(history.args, args) === 0;
+	};
+	for (const name of [head.function, ...aliases])
+		for (const key of [scheduleKey(name, args, WHOLE), scheduleKey(name, args)]) {
+			// The id of 0.2.0 is made of the key alone.
+			const found = await Promise.all([runId(key, name), runId(key)].map(hasSameArguments));
+			if (found.includes(true)) return withKey(key);
+		}
+	return (await hasSameArguments(run.id)) === false ? withKey(scheduleKey(head.function, args, WHOLE)) : run;
 }

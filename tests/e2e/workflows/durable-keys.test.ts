@@ -1,22 +1,24 @@
 // Tests how programs find runs, what keys mean, how many runs work at once, and runs that are stored in a transaction.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import pg from "pg";
 import { createRuntime, type Runtime } from "skein";
 import { type DurableOptions, type DurableRun, durable, durableRun } from "skein/durable";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 import {
 	attemptOf,
 	awaitByKey,
+	awaitLimitedChild,
 	collect,
 	countWorking,
 	echo,
 	echoAsChild,
 	echoEach,
+	holdUntilOpen,
 	reportAndWait,
 	ship,
 	shipAsChild,
@@ -162,6 +164,42 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 				expect(await one.cancel()).toBe(true);
 				expect((await create("user-79840")).id).toBe(other.id);
 				expect(await other.cancel()).toBe(true);
+			}));
+
+		it("a step that waits for a child whose only slot it holds fails, and a wait outside the step works", () =>
+			runtime.run(async () => {
+				const limit = { key: "one at a time", concurrency: 1 };
+				writeFileSync(gate, "");
+				const inside = await durable({ limit }).spawnFn(awaitLimitedChild, limit, true, log, gate);
+				await expect(inside.result()).rejects.toThrow('same limit key "one at a time", and holds the only slot');
+				await (await durable({ limit }).spawnFn(awaitLimitedChild, limit, false, log, gate)).result();
+				expect(readFileSync(log, "utf8")).toBe("child in\nchild out\n".repeat(2));
+			}));
+
+		it("a step that waits for a child under a limit with several slots gets its result, and a warning", () =>
+			runtime.run(async () => {
+				const limit = { key: "two at a time", concurrency: 2 };
+				const warning = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+				onTestFinished(() => warning.mockRestore());
+				const run = await durable({ limit }).spawnFn(awaitLimitedChild, limit, true, log, gate);
+				const expected = [[expect.stringContaining("deadlocks when 2 runs"), expect.anything()]];
+				await expect.poll(() => warning.mock.calls).toEqual(expected);
+				writeFileSync(gate, "");
+				await run.result();
+			}));
+
+		it("the next run under a limit starts when the step of a cancelled one has ended", () =>
+			runtime.run(async () => {
+				const spawns = durable({ limit: { key: "account", concurrency: 1 } });
+				const first = await spawns.spawnFn(holdUntilOpen, "first", log, gate);
+				await expect.poll(() => existsSync(log)).toBe(true);
+				const second = await spawns.spawnFn(holdUntilOpen, "second", log, gate);
+				await first.cancel();
+				await (await durable({ limit: { key: "other", concurrency: 1 } }).spawnFn(echo, "")).result();
+				expect(await second.status()).toBe("waiting");
+				writeFileSync(gate, "");
+				await second.result();
+				expect(readFileSync(log, "utf8")).toBe("first in\nfirst out\nsecond in\nsecond out\n");
 			}));
 
 		it("debounced calls become one run with the last arguments, and a later call leaves its result alone", () =>
@@ -352,4 +390,27 @@ console.log(run.id);`,
 	writeFileSync(join(project.folder, "src/main.ts"), program('id: "shop/offer", aliases: ["shop/sell"]', renamed));
 	const [found, checked] = [await project.skein("run", "src/main.ts"), await project.skein("check", "--durable")];
 	expect([found.stdout, checked.stderr]).toEqual([`${id} sold\n`, ""]);
+});
+
+it("a schedule without a key stays one schedule when its function is renamed twice", async () => {
+	const program = (options: string): string => `import { distributed } from "skein";
+import { durable } from "skein/durable";
+export const report = distributed({ idempotent: true, ${options} }, async (kind: string): Promise<string> => kind);
+await durable({ cron: "0 0 1 1 *" }).spawnFn(report, "yearly");
+for await (const run of durable.list()) console.log(run.id, run.function);
+process.exit(0);`;
+	using project = userProject({
+		"tsconfig.json": JSON.stringify({ compilerOptions: COMPILER_OPTIONS }),
+		"src/main.ts": "",
+	});
+	const outputs: string[] = [];
+	for (const options of [
+		'id: "shop/a"',
+		'id: "shop/b", aliases: ["shop/a"]',
+		'id: "shop/c", aliases: ["shop/a", "shop/b"]',
+	]) {
+		writeFileSync(join(project.folder, "src/main.ts"), program(options));
+		outputs.push((await project.skein("run", "src/main.ts")).stdout);
+	}
+	expect(outputs).toEqual(["a", "b", "c"].map((name) => `${outputs[0]!.slice(0, 64)} shop/${name}\n`));
 });

@@ -1,5 +1,7 @@
 /** Finds the record that says what has become of a run. */
-import { readRecord } from "../stored-record.js";
+import { expiredError } from "../join-records.js";
+import { unknownRun } from "../run-records.js";
+import { readRecord, writeRecord } from "../stored-record.js";
 import { noteId } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import type { Stored, StreamEnd, StreamHead } from "./streams.js";
@@ -48,6 +50,18 @@ export async function locateRun(queue: RunQueue, id: string, reads = 2): Promise
 		const found = index < 0 ? undefined : locatedIn(streams[index]!, id, records[index]!);
 		if (read >= reads || (found !== undefined && found.stream !== "failed")) return found;
 	}
+}
+
+/**
+ * The record of a run's end, or undefined while the run is open.
+ * @throws SKEIN_DURABLE_UNKNOWN
+ */
+export async function requireEnd(queue: RunQueue, id: string): Promise<Pick<Stored, "bytes"> | undefined> {
+	const run = await locateRun(queue, id, 3);
+	if (run === undefined) throw unknownRun(id);
+	if (run.stream !== "failed") return isOpen(run) ? undefined : run;
+	const end: StreamEnd = { status: "failed", function: run.head.function, key: run.head.key };
+	return { bytes: writeRecord(end, expiredError(run.head)) };
 }
 
 export const isOpen = (run: Located | undefined): boolean => run?.stream === "runs" || run?.stream === "waits";

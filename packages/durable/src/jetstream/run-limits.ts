@@ -7,8 +7,9 @@
  */
 import { realDate } from "@skein/kernel";
 import type { LimitRule, RunHead } from "../run-records.js";
-import { groupOf } from "../run-records.js";
+import { groupOf, STOPPING_MS } from "../run-records.js";
 import { readRecord, writeRecord } from "../stored-record.js";
+import { findIn } from "./locate-run.js";
 import type { RunQueue } from "./run-queue.js";
 
 /** What is stored for a key. */
@@ -88,7 +89,9 @@ async function stillRunning(
 		admitted.map(async ([id, since]) => {
 			if (now - since < queue.lease) return true;
 			const record = await queue.find("waits", id);
-			return record !== undefined && readRecord<RunHead>(record.bytes).head.claim !== undefined;
+			if (record !== undefined) return readRecord<RunHead>(record.bytes).head.claim !== undefined;
+			const end = await findIn(queue, "ends", id);
+			return end?.head.status === "cancelled" && now - Date.parse(end.since) < STOPPING_MS;
 		}),
 	);
 	return admitted.filter((_, index) => known[index]);

@@ -22,7 +22,7 @@ import type { RunTransfer } from "../whole-run.js";
 import { addRun } from "./add-run.js";
 import { EndedRuns } from "./ended-runs.js";
 import { keptRun } from "./kept-run.js";
-import { findEnd, locateRun } from "./locate-run.js";
+import { locateRun, requireEnd } from "./locate-run.js";
 import { queueDrain } from "./queue-drain.js";
 import { withRequestId } from "./request-ids.js";
 import { runControl } from "./run-control.js";
@@ -59,7 +59,7 @@ export class StreamStore implements RunStore {
 		this.transfer = transferOf(queue);
 		this.#ends = new EndedRuns({
 			closed: queue.closed,
-			find: (id) => findEnd(queue, id),
+			find: (id) => requireEnd(queue, id),
 			hear: (id, timeout) => queue.hear("ends", id, timeout),
 			hearEnds: (tell) => queue.hearEnds(tell),
 		});
@@ -136,10 +136,14 @@ export class StreamStore implements RunStore {
 		return runViews.history(this.queue, id);
 	}
 
-	async ended(id: string, signal: AbortSignal = new AbortController().signal, isKnown = false): Promise<RunEnd> {
+	async ended(id: string, signal?: AbortSignal): Promise<RunEnd> {
 		const { queue } = this;
-		const end = await this.#waitFor(id, signal, isKnown, () => this.#ends.next(id, CHECK_AGAIN, queue.clock, signal));
-		return runEnds.read(queue, end);
+		if (!isRunId(id)) throw unknownRun(id);
+		for (;;) {
+			signal?.throwIfAborted();
+			const end = await this.#ends.next(id, CHECK_AGAIN, queue.clock, signal);
+			if (end !== undefined) return runEnds.read(queue, end);
+		}
 	}
 
 	hasAnyEnded(ids: readonly string[]): Promise<boolean> {
@@ -151,8 +155,14 @@ export class StreamStore implements RunStore {
 	}
 
 	async progress(id: string, after: number, signal: AbortSignal): Promise<Report | undefined> {
-		const next = await this.#waitFor(id, signal, false, () => nextReport(this.queue, id, after, signal));
-		return next === "ended" ? undefined : next;
+		for (;;) {
+			signal.throwIfAborted();
+			const run = isRunId(id) ? await locateRun(this.queue, id, 3) : undefined;
+			if (run === undefined) throw unknownRun(id);
+			signal.throwIfAborted();
+			const next = run.stream === "failed" ? "ended" : await nextReport(this.queue, id, after, signal);
+			if (next !== undefined) return next === "ended" ? undefined : next;
+		}
 	}
 
 	async openJournal(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]> {
@@ -200,18 +210,5 @@ export class StreamStore implements RunStore {
 			noted.catch(() => this.#functions.delete(name));
 		}
 		return noted;
-	}
-
-	/** Calls `next`, which waits for a while, until it finds something. */
-	async #waitFor<T>(id: string, signal: AbortSignal, isKnown: boolean, next: () => Promise<T | undefined>): Promise<T> {
-		for (let isThere = isKnown; !signal.aborted; isThere = false) {
-			if (!isThere) {
-				const run = isRunId(id) ? await locateRun(this.queue, id, 3) : undefined;
-				if (run === undefined || run.stream === "failed") throw unknownRun(id);
-			}
-			const found = signal.aborted ? undefined : await next();
-			if (found !== undefined) return found;
-		}
-		throw signal.reason;
 	}
 }

@@ -150,7 +150,8 @@ export class TaskJournal {
 		const name = position === undefined ? run : `${run} ${position}`;
 		let result = this.#runs.get(name);
 		if (result === undefined) {
-			result = this.#journal.ask("run", name, () => void this.#awaitRun(run, name));
+			const { isInStep } = this;
+			result = this.#journal.ask("run", name, () => void this.#awaitRun(run, name, isInStep));
 			this.#runs.set(name, result);
 		}
 		return result;
@@ -177,11 +178,12 @@ export class TaskJournal {
 		if (!this.#task.isOver) stepWatch.stored?.(name);
 	}
 
-	async #awaitRun(run: string, name: string): Promise<void> {
+	async #awaitRun(run: string, name: string, isInStep: boolean): Promise<void> {
 		this.#openRuns.set(name, run);
 		let entry: NewEntry;
 		try {
-			const end = await awaitRead(this.#task, spawnBlocking(durableCalls.end, run, false));
+			const read = spawnBlocking(durableCalls.end, run, false, isInStep ? this.run : undefined);
+			const end = await awaitRead(this.#task, read);
 			if (end.status === "cancelled") throw cancelledRun(run, end.function);
 			entry = { group: "run", name, bytes: end.bytes, ...(end.status === "failed" ? { failed: true } : {}) };
 		} catch (error) {

@@ -23,24 +23,31 @@ function fenced(rows: RunRows, { id, token }: Attempt): RunRow | undefined {
 	return row?.state === STATE.running && row.token === token ? row : undefined;
 }
 
+/** The same for the last write of an attempt. */
+function ending(rows: RunRows, attempt: Attempt): RunRow | undefined {
+	rows.stopped(rows.get(attempt.id), attempt.token);
+	return fenced(rows, attempt);
+}
+
 export const ATTEMPT_WRITES = {
 	/** The result of an attempt whose lease has ended counts, as long as no other attempt has begun. */
 	complete(rows: RunRows, { id, token }: Attempt, result: Uint8Array): void {
 		const row = rows.get(id);
+		rows.stopped(row, token);
 		if (row?.token !== token || row.state > STATE.running) return;
 		rows.end(row, STATE.completed, result);
 		if (result.length <= SHORT) rows.results.push([id, headOf(row).function, Buffer.from(result).toString("base64")]);
 	},
 
 	fail(rows: RunRows, attempt: Attempt, head: RunHead, error: Uint8Array): void {
-		const row = fenced(rows, attempt);
+		const row = ending(rows, attempt);
 		if (row === undefined) return;
 		rows.save(Object.assign(row, { head: JSON.stringify(head) }));
 		rows.end(row, STATE.failed, error);
 	},
 
 	sleep(rows: RunRows, attempt: Attempt, head: RunHead, delay: number): void {
-		const row = fenced(rows, attempt);
+		const row = ending(rows, attempt);
 		if (row !== undefined) rows.sleep(row, head, rows.now + delay);
 	},
 
@@ -51,7 +58,7 @@ export const ATTEMPT_WRITES = {
 		head: RunHead,
 		{ delay = FOREVER, signal }: Pick<Parked, "signal"> & { readonly delay: number | undefined },
 	): Promise<void> {
-		const row = fenced(rows, attempt);
+		const row = ending(rows, attempt);
 		if (row === undefined) return;
 		const awaited = (attempt.others ?? []).map((id) => rows.get(id));
 		const hasNews =

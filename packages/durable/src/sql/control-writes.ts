@@ -87,7 +87,7 @@ export async function cancelRow(rows: RunRows, row: RunRow): Promise<void> {
 	// The list grows while it is read.
 	const tree = [row];
 	for (const one of tree) {
-		if (isOpen(one)) rows.end(one, STATE.cancelled, null);
+		if (isOpen(one)) rows.cancel(one);
 		else if (one.state === STATE.failed) rows.save(Object.assign(one, { state: STATE.dismissed }));
 		else continue;
 		for (const child of await ownChildren(rows, one)) tree.push(child);

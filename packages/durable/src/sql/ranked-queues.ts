@@ -2,7 +2,7 @@
  * Runs with a priority, a limit or a missing function wait in queues, one for each limit and function. A claim looks only at the
  * queues that may start a run, so a full limit costs nothing, however many runs wait behind it.
  */
-import type { LimitRule } from "../run-records.js";
+import { type LimitRule, STOPPING_MS } from "../run-records.js";
 import type { ClaimList } from "./claim-list.js";
 import { headOf, limitKeyOf, type RunRows } from "./run-rows.js";
 import { STATE } from "./tables.js";
@@ -99,8 +99,12 @@ async function admit(
 	const { tx, now } = rows;
 	let room = Number.POSITIVE_INFINITY;
 	if (concurrency !== undefined) {
-		const sql = `SELECT count(*) AS running FROM skein.runs WHERE state = ${STATE.running} AND queue LIKE ?`;
-		room = Math.max(0, concurrency - (await tx.all<{ running: number }>(sql, `${key} %`))[0]!.running);
+		const counted = "SELECT count(*) FROM skein.runs WHERE queue LIKE ? AND state";
+		const [slots] = await tx.all<{ taken: number }>(
+			`SELECT (${counted} = ${STATE.running}) + (${counted} = ${STATE.cancelled} AND due > ? AND owner <> '') AS taken`,
+			...[`${key} %`, `${key} %`, Math.floor(now - STOPPING_MS)],
+		);
+		room = Math.max(0, concurrency - slots!.taken);
 	}
 	let count = Math.min(wanted, room);
 	if (rate !== undefined) {

@@ -47,7 +47,7 @@ export const READS = {
 	...TRANSFER_READS,
 
 	async find(db: Reader, id: string): Promise<FoundRun | undefined> {
-		const sql = "SELECT waiters FROM skein.runs WHERE id = ?";
+		const sql = `SELECT waiters FROM skein.runs WHERE id = ? AND state = ${STATE.pointer}`;
 		const [receipt] = isRunId(id) && isReceipt(id) ? await db.all<Pick<RunRow, "waiters">>(sql, id) : [];
 		const row = await rowOf(db, receipt?.waiters ?? id);
 		return row && viewOf(row, db.now);

@@ -18,6 +18,7 @@ export interface RunRow {
 	/** For a ranked run, the key of its limit and the function that it needs, with a space between them. Otherwise empty. */
 	queue: string;
 	priority: number;
+	/** The process that runs it. A cancelled run with a limit keeps its owner until its attempt has stopped. */
 	owner: string;
 	token: number;
 	/** How many signals it was sent. */
@@ -168,6 +169,20 @@ export class RunRows {
 		for (const id of waitersOf(row)) this.#waiters.add(id);
 	}
 
+	cancel(row: RunRow): void {
+		const { owner } = row;
+		this.end(row, STATE.cancelled, null);
+		if (limitKeyOf(row.queue) !== "") row.owner = owner;
+	}
+
+	/** Called when the attempt with this token has stopped. If the run was cancelled, that frees its slot under a limit. */
+	stopped(row: RunRow | undefined, token: number): void {
+		if (row?.state !== STATE.cancelled || row.owner === "" || row.token !== token) return;
+		row.owner = "";
+		this.save(row);
+		this.freedLimits.add(limitKeyOf(row.queue));
+	}
+
 	/** Lets the end of `row` wake the run with this id. */
 	addWaiter(row: RunRow, id: string): void {
 		if (row.waiters.includes(id)) return;
@@ -179,7 +194,8 @@ export class RunRows {
 	wake(row: RunRow | undefined): void {
 		if (row?.state !== STATE.sleeping) return;
 		const head = headOf(row);
-		if (head.isParked === true || head.owed !== undefined) this.sleep(row, head, this.now);
+		// A schedule that is overdue stays so, because that is how it learns of an outage.
+		if (head.isParked === true || head.owed !== undefined) this.sleep(row, head, Math.min(row.due, this.now));
 	}
 
 	/** Runs a statement that changes something other than `runs`. */

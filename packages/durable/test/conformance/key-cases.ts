@@ -187,6 +187,22 @@ export function keyCases(it: Declare): void {
 	});
 
 	it(
+		"after keep, the end of a failed run is still known, and that of a completed one is unknown at once",
+		async (world) => {
+			const node = await world.node();
+			const [failed, completed] = [await world.start(node), await world.start(node)];
+			await failed.fail("the card was declined");
+			await completed.complete();
+			await world.reaches(completed.id, undefined);
+			const { status, bytes } = await world.store.ended(failed.id, forever(), true);
+			expect([status, textOf(bytes)]).toEqual(["failed", expect.stringContaining("the card was declined")]);
+			expect(await world.store.progress(failed.id, 0, forever())).toBeUndefined();
+			await expect(world.store.ended(completed.id, forever(), true)).rejects.toMatchObject(UNKNOWN);
+		},
+		{ keep: 1_000 },
+	);
+
+	it(
 		"after keep, the key of a completed or failed run starts a new one, without the old journal",
 		async (world) => {
 			const node = await world.node();

@@ -189,7 +189,7 @@ it("with overlap: queue, each time gets its run when the one before has ended", 
 	simulate(async (world, pass) => {
 		const node = await world.node();
 		await world.add("report", hourly({ overlap: "queue" }));
-		for (const minutes of [30, 60, 60, 10]) await pass(minutes * MINUTE, node);
+		for (let minutes = 0; minutes < 160; minutes += 1) await pass(MINUTE, node);
 		for (const time of ["01:00", "02:00", "03:00"]) {
 			await until(() => node.claimed.length > 0);
 			await pass(0, node);
@@ -198,6 +198,43 @@ it("with overlap: queue, each time gets its run when the one before has ended", 
 		}
 		await pass(50 * MINUTE, node);
 		expect(timesOf(node)).toEqual(["04:00"]);
+	}));
+
+it("with overlap: queue, one run catches up for an outage during which it owed a run", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		await world.add("report", hourly({ overlap: "queue" }));
+		for (const minutes of [30, 60]) await pass(minutes * MINUTE, node);
+		const first = await node.next();
+		await pass(5 * HOUR, node);
+		await first.complete();
+		await pass(0, node);
+		expect(timesOf(node)).toEqual(["07:00"]);
+		await (await node.next()).complete();
+		await pass(HOUR, node);
+		expect(timesOf(node)).toEqual(["08:00"]);
+	}));
+
+it("a schedule keeps a time that is due when it is stored with another overlap or missed", () =>
+	simulate(async (world, pass) => {
+		await world.add("report", hourly({ missed: "skip" }));
+		await pass(HOUR);
+		await world.add("report", hourly({ overlap: "skip" }));
+		const node = await world.node();
+		await pass(0, node);
+		expect(timesOf(node)).toEqual(["01:00"]);
+	}));
+
+it("a cancelled run whose attempt does not stop frees its slot under a limit after a minute", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		const limited = { head: { limit: { key: "customer", concurrency: 1, per: 1_000 } } };
+		await world.store.cancel((await world.start(node, "stuck", limited)).id);
+		const next = await world.add("next", limited);
+		await pass(MINUTE - 1, node);
+		expect(await world.status(next)).toBe("waiting");
+		await pass(5_000, node);
+		expect(await world.status(next)).toBe("running");
 	}));
 
 it("a cancelled schedule makes no more runs, and its last run goes on", () =>

@@ -158,6 +158,23 @@ export function rankCases(it: Declare): void {
 		expect([(await world.ids("sleeping")).length, await world.ids("waiting")]).toEqual([2, []]);
 	});
 
+	it(
+		"a cancelled run keeps its slot under a limit until its attempt has stopped, also after longer than a lease",
+		async (world) => {
+			const node = await world.node();
+			const cancelled = await world.start(node, "cancelled", limited("customer", { concurrency: 1 }));
+			const lease = await world.add(undefined, { delay: 2_100 });
+			await (await world.expectNext(node, lease)).complete();
+			await world.store.cancel(cancelled.id);
+			const next = await world.add("next", limited("customer", { concurrency: 1 }));
+			for (const key of "ab") await world.expectIdle(node, limited(key, { concurrency: 1 }).head);
+			await cancelled.complete();
+			await world.expectNext(node, next);
+			expect(await world.end(cancelled.id)).toBe("cancelled");
+		},
+		{ lease: 2_000 },
+	);
+
 	it("at most `rate` attempts start within `per`", async (world) => {
 		const node = await world.node();
 		const since = realDate();
