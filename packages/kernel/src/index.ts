@@ -88,6 +88,8 @@ export {
 	type Fence,
 	findAddress,
 	findFence,
+	findPreferredThread,
+	isSuspension,
 } from "./frame/address-sections.js";
 export {
 	CAPTURE_KEY_BYTES,
@@ -144,6 +146,7 @@ export {
 	NO_CALL,
 	nextFrameNumber,
 	payloadStart,
+	SUSPENDED,
 	setCallTyped,
 	setFrameAttempt,
 	setFrameCall,

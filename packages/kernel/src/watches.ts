@@ -11,8 +11,10 @@ export interface WaitWatch {
 	 * number of tasks has no limit.
 	 */
 	begin: (() => (() => void) | undefined) | undefined;
-	/** Called in place of the function of a durable run, which is `body`. The task calls `ended` when it is over. */
-	attempt?: (task: { ended: (() => void) | undefined }, body: () => unknown) => unknown;
+	/** Called in place of the function of a durable run, which is `body`. */
+	attempt?: (task: object, body: () => unknown) => unknown;
+	/** Called when a durable run makes a call. The result, if there is one, is called when that call has ended. */
+	call?: () => (() => void) | undefined;
 }
 
 export const waitWatch: WaitWatch = globalSlot("skein.wait-watch", () => ({ begin: undefined }));

@@ -1,7 +1,7 @@
 /** These sections of a frame say which node and thread a call must reach, and whose calls that node must refuse. */
 import { SkeinError } from "../skein-error.js";
 import type { Frame } from "./frame.js";
-import { frameSections } from "./frame-header.js";
+import { FrameKind, frameKind, frameSections, frameTarget, SUSPENDED } from "./frame-header.js";
 import { encodeSection, findSection, SectionTag } from "./section.js";
 
 /** Pins a call to a node. Calls with the same key also run on one thread of that node, in order. */
@@ -45,16 +45,32 @@ export interface Fence {
 	readonly attempt: number;
 	/** The id of the run. It is empty if a node older than 0.2.0 made the call. */
 	readonly run: string;
+	/** JSON that only the workflow engine reads. */
+	readonly facts?: string | undefined;
+	/** Whether a node that cannot read `facts` must refuse the call. */
+	readonly needsFacts?: boolean;
+	/** The origin of the thread that has the run's function in memory. */
+	readonly thread?: number | undefined;
 }
 
 const BYTES = 12;
 
-/** Which attempt at which durable run the call is: `u64 token, u32 attempt`, and the id of the run in UTF-8. */
-export function encodeFence({ token, attempt, run }: Fence): Uint8Array {
+/** Which attempt at which durable run the call is: `u64 token, u32 attempt`, and the id of the run in UTF-8. The other fields have sections of their own. */
+export function encodeFence({ token, attempt, run, facts, needsFacts, thread }: Fence): Uint8Array {
 	const content = Buffer.alloc(BYTES);
 	content.writeBigUInt64LE(BigInt(token));
 	content.writeUInt32LE(attempt, 8);
-	return encodeSection(SectionTag.fencingToken, Buffer.concat([content, Buffer.from(run)]));
+	const sections = [encodeSection(SectionTag.fencingToken, Buffer.concat([content, Buffer.from(run)]))];
+	if (facts !== undefined) sections.push(encodeSection(SectionTag.runFacts, Buffer.from(facts), needsFacts));
+	if (thread !== undefined)
+		sections.push(encodeSection(SectionTag.preferredThread, new Uint8Array(Uint32Array.of(thread).buffer)));
+	return sections.length === 1 ? sections[0]! : Buffer.concat(sections);
+}
+
+export function findPreferredThread({ bytes, view, start }: Frame): number | undefined {
+	if (frameSections(view, start) === 0) return undefined;
+	const section = findSection(bytes, view, start, SectionTag.preferredThread);
+	return section?.length === 4 ? Buffer.from(section).readUInt32LE() : undefined;
 }
 
 export function findFence({ bytes, view, start }: Frame): Fence | undefined {
@@ -62,9 +78,15 @@ export function findFence({ bytes, view, start }: Frame): Fence | undefined {
 	const section = findSection(bytes, view, start, SectionTag.fencingToken);
 	if (section === undefined || section.length < BYTES) return undefined;
 	const content = Buffer.from(section);
+	const facts = findSection(bytes, view, start, SectionTag.runFacts);
 	return {
+		...(facts === undefined ? {} : { facts: Buffer.from(facts).toString() }),
 		token: Number(content.readBigUInt64LE()),
 		attempt: content.readUInt32LE(8),
 		run: content.toString("utf8", BYTES),
 	};
 }
+
+/** Whether a reply says that a durable run goes on later. */
+export const isSuspension = ({ view, start }: Frame): boolean =>
+	frameKind(view, start) === FrameKind.threw && frameTarget(view, start) === SUSPENDED;

@@ -83,6 +83,9 @@ export type AbortMode = (typeof AbortMode)[keyof typeof AbortMode];
 /** The `target` of an OK without a payload, whose caller has taken over the result where it is. */
 export const KEPT = 1;
 
+/** In the `target` of THREW: the call of a durable run has ended because the run goes on later, which is no failure. */
+export const SUSPENDED = 1;
+
 /** Why a call was cancelled, in the `target` of CANCELLED. */
 export const CancelCause = { abort: 0, deadline: 1, runTimeout: 2, withdrawn: 3 } as const;
 export type CancelCause = (typeof CancelCause)[keyof typeof CancelCause];

@@ -5,7 +5,7 @@
  * A call that an adaptive limit holds back stays first in its queue, so that calls start in order. The wait is short unless the threads
  * are busy, and then the calls after it could not run either.
  */
-import type { Clock, FailingRunners, Frame, PoolCall } from "@skein/kernel";
+import { type Clock, type FailingRunners, type Frame, findPreferredThread, type PoolCall } from "@skein/kernel";
 import type { WorkEstimate } from "../work-estimate.js";
 import { AdaptiveLimits, isExempt } from "./adaptive-limits.js";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
@@ -13,11 +13,14 @@ import { KeyedCalls } from "./keyed-calls.js";
 import type { Lane } from "./lane.js";
 import { LimitedCalls } from "./limited-calls.js";
 import { MemoryLimits, waitLong } from "./memory-limits.js";
-import { LANE_LIMIT, pickLane } from "./pick-lane.js";
+import { hasCapacity, LANE_LIMIT, pickLane } from "./pick-lane.js";
 import { NO_QUOTA } from "./recycler.js";
 
 /** The `tasks` value of a call whose function uses much memory, or has large kept results. `MemoryLimits` decides its limit. */
 const BY_MEMORY = Number.POSITIVE_INFINITY;
+
+/** In milliseconds. A workflow waits so long for the thread that has it in memory, before another one replays it. */
+const STAY_MS = 1_000;
 
 export interface QueuedCallsOptions {
 	readonly threads: number;
@@ -74,7 +77,7 @@ export class QueuedCalls {
 		const limits = this.memory.of[call.target];
 		const waitsLong = limits !== undefined && waitLong(limits);
 		let lane: Lane | undefined;
-		if (isFirst && limits === undefined) lane = pickLane(this.lanes, failing, this.limit);
+		if (isFirst && limits === undefined) lane = pickLane(this.#preferred(call, frame, this.lanes), failing, this.limit);
 		else if (isFirst && !waitsLong) lane = this.#pickWithinLimits(call, frame);
 		if (lane?.fits(frame) === true) lane.call(call, frame);
 		else {
@@ -113,7 +116,9 @@ export class QueuedCalls {
 				continue;
 			}
 			const lane =
-				limits === undefined ? pickLane(this.lanes, failing, this.limit) : this.#pickWithinLimits(call, frame);
+				limits === undefined
+					? pickLane(this.#preferred(call, frame, this.lanes), failing, this.limit)
+					: this.#pickWithinLimits(call, frame);
 			if (lane?.fits(frame) !== true) return;
 			this.#plain.shift();
 			leaveQueue(call, frame, clock);
@@ -145,7 +150,8 @@ export class QueuedCalls {
 	/** Gives half of the calls that one thread has not started to another one, as far as the limits allow. */
 	move(from: Lane, to: Lane): void {
 		const room = Math.min(this.limit - to.active, to.quota === NO_QUOTA ? this.limit : to.quota);
-		from.yieldHalf(to, room, ({ target, tasks = BY_MEMORY }, moved) => {
+		from.yieldHalf(to, room, ({ target, tasks = BY_MEMORY, staysUntil }, moved) => {
+			if (staysUntil !== undefined && staysUntil > this.#options.clock.now()) return false;
 			if (this.memory.of[target]?.isPaced === true && (moved > 0 || to.holds(target))) return false;
 			// Of the functions with their own limits, one call moves at a time.
 			if (tasks !== BY_MEMORY) return moved === 0 && to.activeOf(target) === 0;
@@ -159,17 +165,28 @@ export class QueuedCalls {
 		const { target, tasks } = call;
 		const free = this.lanes.filter((lane) => lane.activeOf(target) < tasks! && !lane.holds(target));
 		if (tasks === BY_MEMORY) return this.#pickWithinLimits(call, frame, free);
-		return pickLane(free, this.#options.failing, this.limit);
+		return pickLane(this.#preferred(call, frame, free), this.#options.failing, this.limit);
 	}
 
-	#pickWithinLimits({ target }: PoolCall, frame: Frame, lanes = this.lanes): Lane | undefined {
+	#pickWithinLimits(call: PoolCall, frame: Frame, lanes = this.lanes): Lane | undefined {
+		const { target } = call;
 		const { memory } = this;
 		const { failing } = this.#options;
-		const best = pickLane(lanes, failing, this.limit);
+		const best = pickLane(this.#preferred(call, frame, lanes), failing, this.limit);
 		if (best === undefined || this.#admits(best, target, frame)) return best;
 		memory.ask(this.lanes, target);
 		const free = lanes.filter((lane) => lane !== best && this.#admits(lane, target, frame));
 		return pickLane(free, failing, this.limit);
+	}
+
+	/** Only the lane that the call prefers, if that has capacity. Otherwise all of them. */
+	#preferred(call: PoolCall, frame: Frame, lanes: readonly Lane[]): readonly Lane[] {
+		const origin = findPreferredThread(frame);
+		if (origin === undefined) return lanes;
+		const own = lanes.filter((lane) => lane.origin === origin && hasCapacity(lane, this.limit));
+		if (own.length === 0) return lanes;
+		call.staysUntil = this.#options.clock.now() + STAY_MS;
+		return own;
 	}
 
 	#admits(lane: Lane, target: number, frame: Frame): boolean {

@@ -80,9 +80,9 @@ export function invokeWithExtras(task: RunningTask, entry: RegisteredFunction, f
 			const { fn, args } = openChunk({ task, entry, send: end.send }, readChunk(chunk), frame);
 			return invoke(task, { fn, owner: undefined }, args);
 		}
-		const args = entry.codec.decodeArguments(findPayload(frame), frameTyped(view, start), fill);
-		if (task.fence === undefined || waitWatch.attempt === undefined) return invoke(task, entry, args);
-		return waitWatch.attempt(task, () => invoke(task, entry, args));
+		const begin = (): unknown =>
+			invoke(task, entry, entry.codec.decodeArguments(findPayload(frame), frameTyped(view, start), fill));
+		return task.fence === undefined || waitWatch.attempt === undefined ? begin() : waitWatch.attempt(task, begin);
 	};
 	if (streams === undefined) return enter(run);
 	task.streams = streams;

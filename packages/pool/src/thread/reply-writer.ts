@@ -72,9 +72,9 @@ export class ReplyWriter {
 		this.#end(FrameKind.ok, call, microseconds, false, KEPT);
 	}
 
-	threw(call: number, error: unknown, microseconds: number): void {
+	threw(call: number, error: unknown, microseconds: number, target = 0): void {
 		encodeError(this.#begin(), error);
-		this.#end(FrameKind.threw, call, microseconds);
+		this.#end(FrameKind.threw, call, microseconds, false, target);
 	}
 
 	refused(call: number, error: unknown): void {

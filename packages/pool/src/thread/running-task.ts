@@ -78,6 +78,8 @@ export interface Heir {
 /** What tasks need from the thread that they run in. */
 export interface TaskHost {
 	readonly node: string;
+	/** Identifies the thread. Undefined for the tasks of services. */
+	readonly origin?: number | undefined;
 	readonly clock: Clock;
 	/** The owner of the tasks, if they do not run in a worker thread of a node. */
 	readonly owner?: unknown;
@@ -89,6 +91,8 @@ export interface TaskHost {
 	send(frame: Frame): void;
 	/** Called when the task has failed although its function continues. */
 	fail(task: RunningTask, error: unknown): void;
+	/** Answers the call of a durable run, and leaves its function as it is. */
+	suspend(task: RunningTask, reason: unknown): void;
 	/** Counts abandoned tasks: their calls have settled, but their functions still run. */
 	countLeft(change: 1 | -1): void;
 }
@@ -126,6 +130,17 @@ export class RunningTask implements CurrentTask {
 	fence: Fence | undefined = undefined;
 	/** Set only for an attempt with a time limit. */
 	declare workTime: WorkTime | undefined;
+	/** The promise of the function. This and the next five are set only for attempts. */
+	declare result: PromiseLike<unknown> | undefined;
+	declare isSuspended: true | undefined;
+	/** The task that has begun the function which this one continues. */
+	declare first: RunningTask | undefined;
+	/** The latest task that has continued the function of this one. The function's code belongs to it. */
+	declare next: RunningTask | undefined;
+	/** Called when the signal fires. */
+	declare interrupted: (() => void) | undefined;
+	/** Returns the signal of the running step, if that has one of its own. */
+	declare stepSignal: (() => AbortSignal | undefined) | undefined;
 	/** Set only if the call has a `runTimeout`. */
 	declare runTimer: RunTimer | undefined;
 	/** True once `currentTask()` has returned this task. The items of a chunk cannot share it then. */
@@ -216,9 +231,22 @@ export class RunningTask implements CurrentTask {
 	}
 
 	get signal(): AbortSignal {
+		return this.stepSignal?.() ?? this.ownSignal;
+	}
+
+	get ownSignal(): AbortSignal {
 		this.#controller ??= new AbortController();
 		if (this.aborted || this.#hurried !== undefined) this.#controller.abort(this.#hurried ?? reason());
 		return this.#controller.signal;
+	}
+
+	/** Whether the signal has fired, or would have. */
+	get isInterrupted(): boolean {
+		return this.aborted || this.#hurried !== undefined;
+	}
+
+	get thread(): number | undefined {
+		return this.#host.origin;
 	}
 
 	/** The clock of its thread. */
@@ -227,7 +255,7 @@ export class RunningTask implements CurrentTask {
 	}
 
 	report(progress: unknown): void {
-		this.#told().report(progress);
+		(this.next ?? this).#told().report(progress);
 	}
 
 	log(...data: unknown[]): void {
@@ -288,6 +316,26 @@ export class RunningTask implements CurrentTask {
 		return true;
 	}
 
+	/** Ends the call of a durable run with `reason`. Its function stays in memory, and its signal does not fire. */
+	suspend(reason: unknown): void {
+		if (this.isOver) return;
+		this.isSuspended = true;
+		this.ending = undefined;
+		this.workTime?.close();
+		this.#host.suspend(this, reason);
+	}
+
+	/** Takes over the function of a suspended task, with its signal and its fencing token. */
+	resume(last: RunningTask): void {
+		const first = last.first ?? last;
+		first.#controller ??= new AbortController();
+		this.#controller = first.#controller;
+		this.fence = first.fence;
+		this.programs = last.programs;
+		this.first = first;
+		first.next = this;
+	}
+
 	/** From now on the caller gets what the task writes. */
 	openLogs(): void {
 		this.#told().openLogs(this.#identity.since);
@@ -325,6 +373,7 @@ export class RunningTask implements CurrentTask {
 	hurry(): void {
 		this.#hurried ??= new SkeinError("SKEIN_TASK_CANCELLED", "the task's node is shutting down");
 		this.#controller?.abort(this.#hurried);
+		this.interrupted?.();
 	}
 
 	/**
@@ -340,6 +389,7 @@ export class RunningTask implements CurrentTask {
 		if (this.aborted) return;
 		this.aborted = true;
 		this.#controller?.abort(reason());
+		this.interrupted?.();
 		this.streams?.abort();
 		this.heir?.stopping?.();
 		this.programs?.stop();

@@ -13,13 +13,13 @@ export interface Import {
 }
 
 /** It also holds imports, because on Node 20 a second `AsyncLocalStorage` would slow down every promise. */
-export class TaskStore<Task extends object> extends AsyncLocalStorage<Task | Import> {
+export class TaskStore<Task extends { readonly next?: Task | undefined }> extends AsyncLocalStorage<Task | Import> {
 	/** The task whose function runs at this moment, if nothing follows it across its awaits. */
 	#now: Task | undefined;
 
 	override getStore(): Task | undefined {
 		const store = this.#now ?? super.getStore();
-		return store === undefined || "isImport" in store ? undefined : store;
+		return store === undefined || "isImport" in store ? undefined : (store.next ?? store);
 	}
 
 	/** The import whose top level is running, or has started the running code. */

@@ -54,6 +54,7 @@ interface Attempt {
 	readonly clock: Clock;
 	readonly ending: ((hasFailed: boolean, error: unknown) => Promise<void>) | undefined;
 	workTime: WorkTime | undefined;
+	result: PromiseLike<unknown> | undefined;
 	readonly runTimer: RunTimer | undefined;
 	fail(error: unknown): void;
 }
@@ -69,6 +70,7 @@ export async function endOf(
 	const late = (): SkeinError =>
 		new SkeinError("SKEIN_TASK_DEADLINE", `${id} did not finish within its timeout of ${timeout}`);
 	if (limit > 0 || task.runTimer !== undefined) task.workTime = new WorkTime(task, limit, () => task.fail(late()));
+	task.result = result;
 	let value: unknown;
 	try {
 		value = await result;

@@ -27,6 +27,7 @@ import {
 	readDevices,
 	SkeinError,
 	type StreamWindow,
+	SUSPENDED,
 	TaskEvent,
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
@@ -41,6 +42,8 @@ import { endOf, TaskWaits } from "./task-waits.js";
 export interface TasksOptions {
 	/** The name of the node. */
 	readonly node: string;
+	/** Identifies the thread. Absent for the tasks of services. */
+	readonly origin?: number;
 	readonly streams: StreamWindow;
 	readonly clock: Clock;
 	readonly sender: ReplySender;
@@ -94,7 +97,9 @@ export class Tasks {
 		const send = (frame: Frame): void => this.#sendNow(frame);
 		const fail = (task: RunningTask, error: unknown): void => this.#fail(task, error);
 		const countLeft = (change: 1 | -1): void => this.#countLeft(change);
-		this.#host = { node, clock, owner, asksAtOnce, localValues: rest.localValues, send, fail, countLeft };
+		const suspend = (task: RunningTask, reason: unknown): void => this.#suspend(task, reason);
+		const { localValues, origin } = rest;
+		this.#host = { node, origin, clock, owner, asksAtOnce, localValues, send, fail, suspend, countLeft };
 		this.#readsInside = owner !== undefined || rest.isOwnThread === true;
 		this.#streamEnd = { window: streams, clock, send };
 		this.#sender = sender;
@@ -274,6 +279,11 @@ export class Tasks {
 		task.abort();
 	}
 
+	#suspend(task: RunningTask, reason: unknown): void {
+		if (this.#finish(task, 0)) this.#replies.threw(task.call, reason, 0, SUSPENDED);
+		this.#flush();
+	}
+
 	/** Ends the task before its function has ended. Returns false if the call needs no other answer. */
 	#leave(task: RunningTask): boolean {
 		const needsAnswer = this.#finish(task, 0);
@@ -293,7 +303,7 @@ export class Tasks {
 	 */
 	#finish(task: RunningTask, microseconds: number): boolean {
 		if (task.isOver) {
-			this.#countLeft(-1);
+			if (task.isSuspended !== true) this.#countLeft(-1);
 			return false;
 		}
 		this.#running.delete(task.call);

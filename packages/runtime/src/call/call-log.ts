@@ -10,6 +10,7 @@ import {
 	FrameKind,
 	frameTarget,
 	isSkeinError,
+	isSuspension,
 	SkeinError,
 } from "@skein/kernel";
 import { CallStatistics } from "./call-statistics.js";
@@ -82,7 +83,8 @@ export class CallLog {
 	/** Must be called before the call is settled, because the memory of the frame is reused after that. */
 	answered(call: OutgoingCall, kind: number, reply: Frame): void {
 		if (kind === FrameKind.ok && !call.abortAsked) this.#ends(call, "ok", reply);
-		else if (kind === FrameKind.threw && !call.abortAsked) this.#ends(call, "threw", reply);
+		else if (kind === FrameKind.threw && !call.abortAsked)
+			this.#ends(call, isSuspension(reply) ? "ok" : "threw", reply);
 		else {
 			const isLate = !call.abortAsked && frameTarget(reply.view, reply.start) !== CancelCause.abort;
 			this.#ends(call, "cancelled", reply, kind === FrameKind.cancelled && isLate);

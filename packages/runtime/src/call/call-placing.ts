@@ -2,7 +2,15 @@
  * Decides where a call goes next: to the node that the scheduler chooses, to this node, to its gang, or into the pending
  * queue. The dispatcher then sends it.
  */
-import { FailingRunners, type Frame, FrameKind, isSkeinError, type Placement, stationWatch } from "@skein/kernel";
+import {
+	FailingRunners,
+	type Frame,
+	FrameKind,
+	isSkeinError,
+	isSuspension,
+	type Placement,
+	stationWatch,
+} from "@skein/kernel";
 import { excluding, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { GangCalls } from "./gang-calls.js";
@@ -98,8 +106,8 @@ const NONE: readonly string[] = [];
 
 /** Remembers for the dispatcher on which nodes calls fail that work on others (`FailingRunners`). */
 class FailingNodes extends FailingRunners<string> {
-	answered({ node, entry }: OutgoingCall, kind: number): void {
-		if (kind === FrameKind.ok) this.worked(node!, entry.index);
+	answered({ node, entry }: OutgoingCall, kind: number, reply: Frame): void {
+		if (kind === FrameKind.ok || isSuspension(reply)) this.worked(node!, entry.index);
 		else if (kind === FrameKind.threw) this.failed(node!, entry.index);
 	}
 

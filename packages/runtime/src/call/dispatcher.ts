@@ -167,7 +167,7 @@ export class Dispatcher implements ReplySink {
 		} else {
 			// The callee has read the whole call, so none of it is still being written.
 			if (link !== undefined) this.#options.recycle(this.#kept.attachments(call.call));
-			this.#placing.failing.answered(call, kind);
+			this.#placing.failing.answered(call, kind, frame);
 			if (link !== undefined) this.links.leave(call);
 			this.#drop(call);
 			this.#options.log.answered(call, kind, frame);

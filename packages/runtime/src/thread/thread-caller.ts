@@ -62,6 +62,8 @@ export class ThreadCaller implements Caller, NestedCalls {
 	readonly #defined = new Set<number>();
 	/** What to call when a call has ended for which its task waits. */
 	readonly #waits = new Map<OutgoingCall, () => void>();
+	/** The same for calls that keep a durable run from being suspended. */
+	readonly #ofRuns = new Map<OutgoingCall, () => void>();
 	#server: LaneServer | undefined;
 	#sequence = 0;
 
@@ -91,8 +93,12 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#pending.add(call);
 		const goesOn = waitWatch.begin?.();
 		if (goesOn !== undefined) this.#waits.set(call, goesOn);
+		const ends = parent?.fence === undefined || call.entry.service !== undefined ? undefined : waitWatch.call?.();
+		if (ends !== undefined) this.#ofRuns.set(call, ends);
 		try {
-			const trace = callTracing.tracer?.current() ?? parent?.trace;
+			const within = callTracing.tracer?.current() ?? parent?.trace;
+			// The requests of a journal would outnumber the user's own spans.
+			const trace = within !== undefined && call.entry.id.startsWith("skein/durable/") ? undefined : within;
 			const before = kindsWritten;
 			let frame = this.#encoder.encode(call, args, sectionsOf(call, trace, undefined));
 			if (kindsWritten !== before) {
@@ -148,6 +154,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 	detach(call: OutgoingCall): void {
 		call.ownExtras().detached = true;
 		this.#sendControl(call, AbortMode.detach);
+		this.#releaseRun(call);
 	}
 
 	keep(call: OutgoingCall): void {
@@ -189,6 +196,12 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#pending.remove(call);
 		this.#waits.get(call)?.();
 		this.#waits.delete(call);
+		if (this.#ofRuns.size > 0) this.#releaseRun(call);
+	}
+
+	#releaseRun(call: OutgoingCall): void {
+		this.#ofRuns.get(call)?.();
+		this.#ofRuns.delete(call);
 	}
 
 	#sendControl(call: OutgoingCall, mode: AbortMode): void {

@@ -1,5 +1,14 @@
 /** Makes a span for each traced call that this node runs. The spans of the task belong to it. */
-import { callTracing, type Frame, FrameKind, findSection, frameKind, frameSections, SectionTag } from "@skein/kernel";
+import {
+	callTracing,
+	type Frame,
+	FrameKind,
+	findSection,
+	frameKind,
+	frameSections,
+	isSuspension,
+	SectionTag,
+} from "@skein/kernel";
 import type { AdmittedCall, Node } from "@skein/node";
 
 /** Does nothing if nobody traces. @param functionOf returns the id of the function that a call names */
@@ -31,7 +40,7 @@ function onEnd(call: AdmittedCall, told: (status: string) => void): void {
 	call.onReply = (reply) => {
 		const kind = frameKind(reply.view, reply.start);
 		told(
-			kind === FrameKind.ok
+			kind === FrameKind.ok || isSuspension(reply)
 				? "ok"
 				: kind === FrameKind.threw
 					? "threw"
