@@ -2,6 +2,7 @@
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import type { ReadableStream } from "node:stream/web";
+import { currentStep } from "skein/durable";
 
 export interface ToolCall {
 	readonly id: string;
@@ -26,7 +27,7 @@ interface Piece {
 	readonly tool_calls?: readonly (Partial<ToolCall> & { readonly index: number })[];
 }
 
-/** @param onText gets all words so far, each time that some more have come */
+/** @param onText gets each new piece of the text */
 export async function ask(
 	messages: readonly Message[],
 	tools: readonly Tool[],
@@ -35,6 +36,7 @@ export async function ask(
 	const { OPENAI_BASE_URL = "http://127.0.0.1:11434/v1", OPENAI_API_KEY = "", OPENAI_MODEL = "qwen3" } = process.env;
 	const response = await fetch(`${OPENAI_BASE_URL}/chat/completions`, {
 		method: "POST",
+		signal: currentStep().signal,
 		headers: { "content-type": "application/json", authorization: `Bearer ${OPENAI_API_KEY}` },
 		body: JSON.stringify({ model: OPENAI_MODEL, messages, tools, stream: true }),
 	});
@@ -47,7 +49,7 @@ export async function ask(
 		const { delta } = choices[0] ?? { delta: {} };
 		if (delta.content) {
 			content += delta.content;
-			onText(content);
+			onText(delta.content);
 		}
 		for (const { index, id, function: part } of delta.tool_calls ?? []) {
 			const known = calls[index];

@@ -1,12 +1,12 @@
 /** The work of the assistant. The result of each step is stored, so whoever runs this again goes on behind the last one. */
-import { currentTask, distributed, spawnFn } from "skein";
-import { step, waitFor } from "skein/durable";
+import { distributed, spawnFn } from "skein";
+import { currentRun, step, waitFor } from "skein/durable";
 import { ask, type Message, type ToolCall } from "./model.js";
 import { offerOf, order, shops, tools } from "./shops.js";
 
 /** What the person sees: the words of the model as they come, or a question. */
 export type News = { readonly text: string } | { readonly id: string; readonly question: string };
-const tell = (news: News): void => currentTask().report(news);
+const tell = (news: News): Promise<void> => currentRun().write(news);
 
 export const solve = distributed({ idempotent: true }, async (goal: string): Promise<string> => {
 	const messages: Message[] = [
@@ -17,7 +17,7 @@ export const solve = distributed({ idempotent: true }, async (goal: string): Pro
 		{ role: "user", content: goal },
 	];
 	for (let turn = 1; turn <= 20; turn += 1) {
-		const think = () => ask(messages, tools, (text) => tell({ text }));
+		const think = () => ask(messages, tools, (text) => void tell({ text }));
 		const answer = await step(`think ${turn}`, think, { retries: 3, timeout: "2m" });
 		messages.push(answer);
 		if (answer.tool_calls === undefined) return answer.content;
@@ -36,8 +36,7 @@ async function use({ id, function: { name, arguments: text } }: ToolCall): Promi
 			JSON.stringify(await Promise.all(shops.map((one) => spawnFn(offerOf, one, item)))),
 		);
 	}
-	// A question is a step, so that nobody is asked again when the work begins again.
-	await step(`ask ${id}`, async () => tell({ id, question: `Buy ${count} × ${item} at ${shop}?` }));
+	await tell({ id, question: `Buy ${count} × ${item} at ${shop}?` });
 	// This may take days. No thread waits meanwhile.
 	if (!(await waitFor<boolean>(`answer ${id}`))) return "They do not want that.";
 	return step(`buy ${id}`, () => order({ id, item, shop, count }));

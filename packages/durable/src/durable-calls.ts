@@ -9,7 +9,19 @@ import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import { callableBy, checkedRun, retryFor } from "./run-access.js";
 import { checkedId, lastError, PAGE_SIZE, requireRun } from "./run-lists.js";
 import { isRunId, type RunHead, type RunStatus, runId } from "./run-records.js";
-import type { AddStatement, FoundRun, NewRun, Report, RunEnd, RunStore, Signal } from "./run-store.js";
+import type {
+	AddStatement,
+	Channel,
+	EndTime,
+	FoundRun,
+	NewRun,
+	OutputItem,
+	OutputPage,
+	Report,
+	RunEnd,
+	RunStore,
+	Signal,
+} from "./run-store.js";
 
 export type StoreOptions = Omit<NewRun, "id" | "head" | "args">;
 
@@ -17,6 +29,11 @@ export interface ListPage {
 	readonly runs: readonly (Pick<FoundRun, "id" | "key" | "function" | "since"> & { readonly error?: string })[];
 	/** Undefined for the last page. */
 	readonly next: string | undefined;
+}
+
+export interface RunNews {
+	readonly signals: readonly Signal[];
+	readonly ends: readonly EndTime[];
 }
 
 const origin = { module: import.meta.url, service: "durable" };
@@ -84,9 +101,36 @@ export const durableCalls = {
 		(id: string, isKnown: boolean, waiter?: string): Promise<RunEnd> =>
 			service().end(checkedId(id), isKnown, currentTask().signal, waiter && checkedId(waiter)),
 	),
-	hasAnyEnded: distributed(
-		{ id: "skein/durable/has-any-ended", ...origin },
-		(ids: readonly string[]): Promise<boolean> => service().hasAnyEnded(ids.filter(isRunId)),
+	/** What has happened so far: the signals that are later than `after`, unless that is undefined, and the ends of other runs. */
+	peek: distributed(
+		{ id: "skein/durable/peek", ...origin },
+		(id: string, after: number | undefined, runs: readonly string[]): Promise<RunNews> =>
+			service().persist(async (store) => {
+				// A child may signal its parent and then end. Whoever sees the end must see the signal.
+				const ends = runs.length === 0 ? [] : await store.endTimes(runs.filter(isRunId));
+				return { ends, signals: after === undefined ? [] : await store.signals(checkedId(id), after) };
+			}),
+	),
+	wake: distributed(
+		{ id: "skein/durable/wake", ...origin },
+		(id: string): Promise<void> => service().wake(checkedId(id), currentTask().signal),
+	),
+	addOutput: distributed(
+		{ id: "skein/durable/add-output", ...origin },
+		(id: string, token: number, channel: Channel, items: readonly OutputItem[]): Promise<boolean> =>
+			service().persist((store) => store.addOutput(checkedId(id), token, channel, items)),
+	),
+	lastOutput: distributed(
+		{ id: "skein/durable/last-output", ...origin },
+		(id: string, channel: Channel): Promise<OutputItem | undefined> =>
+			use((store) => store.lastOutput(checkedId(id), channel)),
+	),
+	output: distributed(
+		{ id: "skein/durable/output", ...origin },
+		(id: string, from: number, cursor: number): Promise<OutputPage | undefined> => {
+			const { signal } = currentTask();
+			return service().persist((store) => store.output(checkedId(id), from, cursor, signal), signal);
+		},
 	),
 	/** The latest report if it is later than `after`. Undefined when the run has ended and there is none. */
 	progress: distributed(
@@ -96,24 +140,24 @@ export const durableCalls = {
 	),
 	journal: distributed(
 		{ id: "skein/durable/journal", ...origin },
-		(id: string): Promise<readonly JournalEntry[]> =>
+		(id: string, evenIfCancelled = false): Promise<readonly JournalEntry[]> =>
 			use(async (store) => {
 				const history = await store.history(checkedId(id));
-				if (history === undefined) await requireRun(store, id);
-				return history?.journal ?? [];
+				const { status } = await requireRun(store, id);
+				return status === "cancelled" && !evenIfCancelled ? [] : (history?.journal ?? []);
 			}),
 	),
 	/** What the run has waited for in earlier attempts, which can store nothing any more. */
 	openJournal: distributed(
 		{ id: "skein/durable/open-journal", ...origin },
-		(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]> =>
-			service().openJournal(checkedId(id), token, isFirst),
+		(id: string, token: number, isFirst: boolean, after: number): Promise<readonly JournalEntry[]> =>
+			service().openJournal(checkedId(id), token, isFirst, after),
 	),
-	/** Returns the number of the entry. Undefined if a later attempt has begun. */
-	addEntry: distributed(
-		{ id: "skein/durable/add-entry", ...origin },
-		(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined> =>
-			service().addEntry(checkedId(id), entry, last),
+	/** Returns the numbers of the entries. Undefined if a later attempt has begun. */
+	addEntries: distributed(
+		{ id: "skein/durable/add-entries", ...origin },
+		(id: string, token: number, entries: readonly NewEntry[], last: number): Promise<readonly number[] | undefined> =>
+			service().addEntries(checkedId(id), token, entries, last),
 	),
 	/** Says whether the run only waits now, so that its node can take another one. */
 	rest: distributed({ id: "skein/durable/rest", ...origin }, (id: string, rests: boolean): void =>

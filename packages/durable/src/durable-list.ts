@@ -2,8 +2,8 @@
 import { requireFunction } from "@skein/registry";
 import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "./durable-calls.js";
-import { refusal } from "./durable-options.js";
 import { idsOf, type KeyedRun, runOf } from "./durable-run.js";
+import { refusal } from "./refusal.js";
 import type { RunStatus } from "./run-records.js";
 
 /** Which runs `durable.list` returns. */

@@ -1,8 +1,10 @@
 /** The options of `durable`, and their checks. */
-import { type Duration, parseDuration, SkeinError } from "@skein/kernel";
+import { type Duration, parseDuration } from "@skein/kernel";
 import { findCronMistake, nextTick } from "@skein/kernel/next-tick";
-import type { CronRule, LimitRule } from "./run-records.js";
+import { refusal } from "./refusal.js";
+import type { CronRule, LimitRule, RunHead } from "./run-records.js";
 import type { NewRun } from "./run-store.js";
+import { checkStepOptions, type StepOptions } from "./step-policy.js";
 import { checkTransaction, type DurableTransaction } from "./user-transaction.js";
 
 /** The greatest limit. The server has a record of that many starts, which each start replaces. */
@@ -33,6 +35,14 @@ export interface DurableOptions {
 	 * How often the run is retried after the function throws, with exponential backoff from 1 s to 5 minutes. Default: 0.
 	 */
 	readonly retries?: number;
+	/** The default options of the run's steps. Its children do not inherit them. Default: those of `step`. */
+	readonly steps?: StepOptions;
+	/**
+	 * With `"throw"`, a cancel does not end a run that has begun. Its function gets SKEIN_DURABLE_CANCELLED from its open waits or
+	 * its next step, and may then undo its work in steps. The run is cancelled if the function rethrows that error. Default: a
+	 * cancel ends the run at once.
+	 */
+	readonly onCancel?: "throw";
 	/** The minimum time before the run starts. Default: none. */
 	readonly delay?: Duration;
 	/** Runs with a higher priority start first. Those with a negative one start only when no others wait. Default: 0. */
@@ -83,6 +93,7 @@ export interface CheckedOptions extends Pick<NewRun, "reuse" | "isDebounced"> {
 	readonly cron: CronRule | undefined;
 	readonly priority: number;
 	readonly limit: LimitRule | undefined;
+	readonly rules: Pick<RunHead, "steps" | "onCancel">;
 }
 
 /** @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID */
@@ -104,6 +115,7 @@ export function checkOptions(options: DurableOptions): CheckedOptions {
 		delay: timeOf(delay, "delay"),
 		priority,
 		limit: limit && checkedLimit(limit),
+		rules: checkedRules(options),
 		...checkedKeyRule(options),
 	};
 	if (cron === undefined) return { ...known, cron };
@@ -154,6 +166,16 @@ function checkedKeyRule(options: DurableOptions): Partial<Pick<NewRun, "reuse" |
 	return { isDebounced: true, delay: timeOf(debounce, "debounce") };
 }
 
+function checkedRules({ steps, onCancel }: DurableOptions): CheckedOptions["rules"] {
+	if (onCancel !== undefined && onCancel !== "throw") throw refusal("onCancel", '"throw" or omitted', onCancel);
+	if (steps !== undefined && (typeof steps !== "object" || steps === null))
+		throw refusal("steps", "an object such as { retries: 3 }", steps);
+	return {
+		...(steps === undefined ? {} : { steps: checkStepOptions(steps, "durable(): steps") }),
+		...(onCancel === undefined ? {} : { onCancel }),
+	};
+}
+
 function checkedLimit({ key, concurrency, rate, per = "1s" }: DurableLimit): LimitRule {
 	const isCount = (count: number | undefined, most: number): boolean =>
 		count === undefined || (Number.isInteger(count) && count >= 1 && count <= most);
@@ -173,13 +195,3 @@ function checkedLimit({ key, concurrency, rate, per = "1s" }: DurableLimit): Lim
 
 const timeOf = (value: Duration, option: string): number =>
 	Math.min(parseDuration(value, `durable(): ${option}`), NEVER);
-
-/** @param asked the function that has got the value */
-export const refusal = (option: string, wanted: string, value: unknown, asked = "durable()"): SkeinError =>
-	new SkeinError(
-		"SKEIN_FUNCTION_OPTIONS",
-		`${asked}: ${option} must be ${wanted}, not ${value === "" ? '""' : String(value)}`,
-		{
-			details: { option },
-		},
-	);

@@ -1,15 +1,18 @@
 /** A stored run. Every program that knows its id or its key can ask for it as long as it is retained. */
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
-import { type Arrived, findCurrentTask, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
+import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
+import { offerBindingOfMethods } from "./bind-to-run.js";
 import { DirectCalls } from "./direct-calls.js";
 import { durableCalls } from "./durable-calls.js";
-import { checkKey, refusal } from "./durable-options.js";
-import { whenAvailable } from "./journal/attempt-calls.js";
+import { checkKey } from "./durable-options.js";
+import { findJournal } from "./journal/find-journal.js";
 import { OwnWork } from "./journal/own-work.js";
+import { cancelledRun } from "./journal/run-facts.js";
 import { type JournalLine, journalLines, LOOKUP } from "./journal/stored-journal.js";
-import { cancelledRun, TaskJournal } from "./journal/task-journal.js";
+import { itemsOf, type StreamItem, stateOf } from "./read-output.js";
+import { refusal } from "./refusal.js";
 import { checkedId } from "./run-lists.js";
-import { isReceipt, type MadeCall, makeKey, type RunStatus, runId } from "./run-records.js";
+import { isReceipt, type MadeCall, type RunStatus, runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";
 
 /** A handle to a run: one stored execution of a workflow. Any program can get one with `durableRun(id)`. */
@@ -40,7 +43,7 @@ export interface DurableRun<T = unknown> {
 	status(): Promise<RunStatus>;
 	/**
 	 * Cancels the run: it does not start, or its `currentTask().signal` fires if it is running. Returns false if it had
-	 * already ended.
+	 * already ended. With `onCancel: "throw"`, the run ends only when its function has rethrown the error.
 	 *
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
@@ -57,15 +60,16 @@ export interface DurableRun<T = unknown> {
 	 * of this interface, such as test doubles, need not have it.
 	 */
 	retry?(): Promise<void>;
+	/** See `KeyedRun.state`. It is optional for the same reason. */
+	state?<S = unknown>(): Promise<S | undefined>;
+	/** See `KeyedRun.stream`. It is optional for the same reason. */
+	stream?<V = unknown>(options?: StreamOptions): AsyncIterableIterator<StreamItem<V>>;
 }
 
-/** The options of `DurableRun.signal`. */
-export interface SignalOptions {
-	/**
-	 * An idempotency key, such as the id of a payment. The run ignores later signals with the same name and key.
-	 * Default: each signal counts.
-	 */
-	readonly key?: string | number;
+/** The options of `KeyedRun.stream`. */
+export interface StreamOptions {
+	/** The offset of the first item. After a disconnect, pass that of the last item plus one. Default: 0. */
+	readonly from?: number;
 }
 
 /** A handle to a run whose function and key are known, from `durableRun(fn, key)` or `durable.list`. */
@@ -82,6 +86,25 @@ export interface KeyedRun<T = unknown> extends DurableRun<T> {
 	 * schedule forbids another run now
 	 */
 	retry(): Promise<void>;
+	/**
+	 * Returns the latest value of `currentRun().setState()`, or undefined if there is none. The run is not woken for that.
+	 * @throws SKEIN_DURABLE_UNKNOWN
+	 */
+	state<S = unknown>(): Promise<S | undefined>;
+	/**
+	 * The items of `currentRun().write()` in their order: those that are stored, and then new ones until the run has ended.
+	 * @throws SKEIN_DURABLE_UNKNOWN, SKEIN_FUNCTION_OPTIONS
+	 */
+	stream<V = unknown>(options?: StreamOptions): AsyncIterableIterator<StreamItem<V>>;
+}
+
+/** The options of `DurableRun.signal`. */
+export interface SignalOptions {
+	/**
+	 * An idempotency key, such as the id of a payment. The run ignores later signals with the same name and key.
+	 * Default: each signal counts.
+	 */
+	readonly key?: string | number;
 }
 
 /**
@@ -109,9 +132,11 @@ export function durableRun(of: string | Spawnable<never[], unknown>, key?: strin
 	return keyedRun(requireFunction(of, "durableRun"), checkKey(key, "key", "durableRun()"));
 }
 
+offerBindingOfMethods(durableRun);
+
 function keyedRun<T>(entry: RegisteredFunction, key: string): KeyedRun<T> {
 	const find = async (): Promise<string> => spawnBlocking(durableCalls.findByKey, key, idsOf(entry));
-	return { ...runOf<T>(runId(key, entry.id), { find }), key, function: entry.id };
+	return { ...runOf<T>(runId(key, entry.id), { find, functions: idsOf(entry), key }), key, function: entry.id };
 }
 
 /** The id of a function, and its earlier ones. */
@@ -122,6 +147,9 @@ interface Target {
 	readonly isKnown?: boolean;
 	/** Finds the id of the run that is meant now. */
 	readonly find?: () => Promise<string>;
+	/** What `find` looks for. */
+	readonly functions?: readonly string[];
+	readonly key?: string;
 	readonly position?: MadeCall["position"] | undefined;
 }
 
@@ -134,32 +162,38 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 		progress: reportsOf(find),
 		journal: async () => journalLines(await spawnBlocking(durableCalls.journal, await find())),
 		status: async () => spawnBlocking(durableCalls.status, await find()),
-		async signal(name, value, options = {}) {
-			if (typeof options !== "object" || options === null)
-				throw refusal("options", "an object such as { key }", options, "signal()");
-			const key = options.key === undefined ? undefined : checkKey(options.key, "key", "signal()");
-			const bytes = valueBytes.ofResult(value);
-			// A workflow repeats a request that may have been stored.
-			const once = key ?? (findCurrentTask()?.fence !== undefined ? makeKey() : undefined);
-			return change(async () => spawnBlocking(durableCalls.signal, await find(), name, bytes, once));
-		},
-		cancel: () => change(async () => spawnBlocking(durableCalls.cancel, await find())),
-		retry: () => change(async () => spawnBlocking(durableCalls.retry, await find())),
+		state: () => stateOf(find),
+		stream: (options) => itemsOf(find, options),
+		signal: (name, value, options = {}) =>
+			OwnWork.apart(async () => {
+				if (typeof options !== "object" || options === null)
+					throw refusal("options", "an object such as { key }", options, "signal()");
+				const key = options.key === undefined ? undefined : checkKey(options.key, "key", "signal()");
+				const bytes = valueBytes.ofResult(value);
+				const what = `signal ${JSON.stringify([id, name, key])}`;
+				return change(what, async (once) => spawnBlocking(durableCalls.signal, await find(), name, bytes, key ?? once));
+			}),
+		cancel: () =>
+			OwnWork.apart(() => change(`cancel ${id}`, async () => spawnBlocking(durableCalls.cancel, await find()))),
+		retry: () =>
+			OwnWork.apart(() => change(`retry ${id}`, async () => spawnBlocking(durableCalls.retry, await find()))),
 	};
 }
 
-/** In a workflow, the error of an unavailable store would become the outcome of its step. */
-function change<T>(ask: () => Promise<T>): Promise<T> {
-	const task = findCurrentTask();
-	return task?.fence === undefined ? ask() : whenAvailable(task, ask);
-}
+/** In a workflow it goes through the journal, and `make` gets a key against repetition. */
+const change = async <T>(what: string, make: (key?: string) => Promise<T>): Promise<T> =>
+	findJournal()?.send(what, make) ?? make();
 
-async function resultOf(id: string, { isKnown = false, find, position }: Target): Promise<unknown> {
-	const journal = TaskJournal.find();
+async function resultOf(
+	id: string,
+	{ isKnown = false, find, position, functions = [""], key = id }: Target,
+): Promise<unknown> {
+	const journal = findJournal();
 	if (journal !== undefined) {
 		if (find === undefined) return journal.resultOf(id, position);
 		// A replay must wait for the same run, even if the key now means another.
-		const found = await journal.call(async (at) => ({ run: await find(), isOwn: false, position: at }), LOOKUP);
+		const call = { functions, hash: runId(key).slice(-22), prefix: LOOKUP };
+		const found = await journal.call(call, async (at) => ({ run: await find(), isOwn: false, position: at }));
 		return journal.resultOf(found.run, found.position);
 	}
 	const run = find === undefined ? id : await find();

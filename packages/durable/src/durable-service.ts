@@ -1,5 +1,5 @@
 /** What a node does for durable calls: it stores and finds them for its program and its tasks, and claims runs from the store. */
-import { realClock, realRandom, SkeinError } from "@skein/kernel";
+import { backoff, realClock, realRandom, SkeinError, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { DirectCalls } from "./direct-calls.js";
@@ -46,8 +46,16 @@ export class DurableService implements NodeService {
 		DirectCalls.offer(runtime, this);
 		const threads = runtime.nodes()[0]?.threads ?? 0;
 		if (threads === 0) return;
-		const { concurrency } = durable;
-		this.#worker = new RunWorker({ runtime, connection, threads, concurrency, clock: realClock, random: realRandom });
+		const { concurrency, idle } = durable;
+		this.#worker = new RunWorker({
+			runtime,
+			connection,
+			threads,
+			concurrency,
+			idle,
+			clock: realClock,
+			random: realRandom,
+		});
 		this.#counter = new QueueCounter(connection, realClock);
 		void this.#worker.start();
 		void this.#counter.start();
@@ -74,37 +82,51 @@ export class DurableService implements NodeService {
 			waiter === undefined
 				? store.ended(id, signal, isKnown)
 				: checkSharedLimit(store, waiter, id).then(() => store.ended(id, signal, isKnown));
-		return this.#required().use(ask, undefined, signal);
+		return this.persist(ask, signal);
 	}
 
-	hasAnyEnded(ids: readonly string[]): Promise<boolean> {
-		return this.use((store) => store.hasAnyEnded(ids));
+	/** The node that has claimed the run may not have stored yet that it sleeps. */
+	async wake(id: string, signal: AbortSignal): Promise<void> {
+		for (let tries = 0; !(await this.persist((store) => store.wake(id), signal)); tries += 1) {
+			await wait(realClock, backoff(tries, 10, 1_000));
+			signal.throwIfAborted();
+		}
 	}
 
 	progress(id: string, after: number, signal: AbortSignal): Promise<Report | undefined> {
-		return this.#required().use((store) => store.progress(id, after, signal), undefined, signal);
+		return this.persist((store) => store.progress(id, after, signal), signal);
 	}
 
 	signals(id: string, after: number, signal: AbortSignal): Promise<readonly Signal[]> {
-		return this.#required().use((store) => store.signals(id, after, signal), undefined, signal);
+		return this.persist((store) => store.signals(id, after, signal), signal);
 	}
 
-	async openJournal(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]> {
+	async openJournal(id: string, token: number, isFirst: boolean, after: number): Promise<readonly JournalEntry[]> {
 		const attempt = this.#worker?.attemptOf(id);
 		if (attempt?.token === token) {
 			const isEmpty = attempt.run.isNew && !attempt.usesJournal;
 			attempt.usesJournal = true;
 			if (isEmpty) return [];
 		}
-		return this.#required().use((store) => store.openJournal(id, token, isFirst));
+		return this.persist((store) => store.openJournal(id, token, isFirst, after));
 	}
 
-	addEntry(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined> {
-		return this.#required().use((store) => store.addEntry(id, entry, last));
+	addEntries(
+		id: string,
+		token: number,
+		entries: readonly NewEntry[],
+		last: number,
+	): Promise<readonly number[] | undefined> {
+		return this.persist((store) => store.addEntries(id, token, entries, last));
 	}
 
 	rest(id: string, rests: boolean): void {
 		this.#worker?.attemptOf(id)?.rest(rests);
+	}
+
+	/** For attempts and for waits, which outlast an outage of any length. */
+	persist<T>(question: (store: RunStore) => Promise<T>, signal?: AbortSignal): Promise<T> {
+		return this.#required().use(question, undefined, signal);
 	}
 
 	/** For programs. */

@@ -2,23 +2,27 @@
  * `durable` makes calls that are stored before they run, so that they continue even if their caller or the node that
  * runs them ends.
  */
-import { SkeinError } from "@skein/kernel";
+import { hash } from "node:crypto";
+import { callTracing, SkeinError } from "@skein/kernel";
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
 import {
 	type ArgumentsOf,
 	type Arrived,
 	fetchInside,
+	findCurrentTask,
 	type GivesValue,
 	type Spawnable,
 	spawnBlocking,
 } from "@skein/runtime/seam";
+import { offerBindingOfMethods } from "./bind-to-run.js";
 import { DirectCalls } from "./direct-calls.js";
 import { durableCalls } from "./durable-calls.js";
 import { list } from "./durable-list.js";
-import { checkOptions, type DurableOptions, refusal } from "./durable-options.js";
-import { type DurableRun, runOf } from "./durable-run.js";
+import { checkOptions, type DurableOptions } from "./durable-options.js";
+import { type DurableRun, idsOf, runOf } from "./durable-run.js";
+import { findJournal } from "./journal/find-journal.js";
 import { OwnWork } from "./journal/own-work.js";
-import { TaskJournal } from "./journal/task-journal.js";
+import { refusal } from "./refusal.js";
 import { type MadeCall, makeKey, makeReceipt, type RunHead, runId } from "./run-records.js";
 import { scheduleKey } from "./schedule-keys.js";
 import { valueBytes } from "./stored-record.js";
@@ -61,7 +65,7 @@ export interface DurableSpawns {
  * ```
  */
 export function durable(options: DurableOptions = {}): DurableSpawns {
-	const { retries, cron, priority, limit, ...storeOptions } = checkOptions(options);
+	const { retries, cron, priority, limit, rules, ...storeOptions } = checkOptions(options);
 	const { transaction } = options;
 	/** Whether the same call would store another run later. */
 	const mayRepeat = storeOptions.reuse !== undefined || storeOptions.isDebounced === true;
@@ -69,7 +73,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		spawnFn: (fn, ...args) =>
 			OwnWork.apart(async () => {
 				const entry = requireIdempotent(requireFunction(fn, "durable().spawnFn"));
-				const journal = TaskJournal.find();
+				const journal = findJournal();
 				if (transaction !== undefined) {
 					if (journal?.isInStep === false) throw outsideStep();
 					// The journal must not have this call: after a rollback, the step has to make it again.
@@ -79,8 +83,12 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 				const bytes = encoded instanceof Promise ? await encoded : encoded;
 				if (journal === undefined) return runOf(await store(entry, bytes), { isKnown: true });
 				const isOwn = options.key === undefined && cron === undefined && storeOptions.delay === 0;
-				const { run, position } = await journal.call(async (position): Promise<MadeCall> => {
-					const parent = { run: journal.run, key: `${entry.id} ${position} of ${journal.run}` };
+				const purpose = Buffer.concat([Buffer.from(`${options.key ?? ""}\n`), bytes]);
+				const call = { functions: idsOf(entry), hash: hash("sha256", purpose, "base64").slice(0, 22), prefix: "" };
+				const { run, position } = await journal.call(call, async (position): Promise<MadeCall> => {
+					const { restarts } = journal.execution.facts;
+					const key = `${entry.id} ${position} of ${journal.run}${restarts === undefined ? "" : ` #${restarts}`}`;
+					const parent = { run: journal.run, key };
 					return { run: await store(entry, bytes, parent), isOwn, ...(mayRepeat ? { position } : {}) };
 				});
 				return runOf(run, { isKnown: true, position });
@@ -115,6 +123,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		parent?: Parent,
 	): Parameters<typeof durableCalls.store> {
 		const key = String(options.key ?? (cron === undefined ? (parent?.key ?? makeKey()) : scheduleKey(entry.id, bytes)));
+		const trace = cron === undefined ? (callTracing.tracer?.current() ?? findCurrentTask()?.trace) : undefined;
 		const head: RunHead = {
 			function: entry.id,
 			...(entry.contract === "" ? {} : { contract: entry.contract }),
@@ -122,6 +131,8 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 			key,
 			...(options.key === undefined && cron === undefined ? { hasOwnKey: true } : {}),
 			retries,
+			...rules,
+			...(trace === undefined ? {} : { trace: Buffer.from(trace).toString("latin1") }),
 			...(priority === 0 ? {} : { priority }),
 			...(limit === undefined ? {} : { limit }),
 			...(cron === undefined ? {} : { cron }),
@@ -134,7 +145,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 }
 
 /** The run may outlive the memory of shared values, so it gets copies. */
-function encodeArguments(args: unknown[]): Uint8Array | Promise<Uint8Array> {
+export function encodeArguments(args: unknown[]): Uint8Array | Promise<Uint8Array> {
 	return fetchInside(args)?.then((copies) => valueBytes.ofArguments(copies)) ?? valueBytes.ofArguments(args);
 }
 
@@ -176,6 +187,7 @@ async function many<const L extends readonly AnyCall[]>(
 }
 durable.many = many;
 durable.list = list;
+offerBindingOfMethods(durable);
 
 function requireIdempotent(entry: RegisteredFunction): RegisteredFunction {
 	if (entry.options.idempotent === true) return entry;

@@ -2,6 +2,7 @@
 import { SkeinError } from "@skein/kernel";
 import type { JournalEntry } from "./journal/stored-journal.js";
 import { type EndHead, type RunHead, rankOf } from "./run-records.js";
+import type { OutputItem } from "./run-store.js";
 import { ITEM, STATE, signalKeyItem } from "./sql/tables.js";
 import { valueBytes } from "./stored-record.js";
 import type { WholeItem, WholeRun } from "./whole-run.js";
@@ -39,6 +40,8 @@ export interface RunRecords {
 	readonly signals: readonly StreamRecord<{ readonly name?: string }>[];
 	/** The keys of its signals, including those that it has taken. A key may be listed twice. */
 	readonly signalKeys?: readonly SignalKey[];
+	readonly stream?: readonly OutputItem[];
+	readonly state?: readonly OutputItem[];
 	/** Its own children, including those that the journal does not have yet. */
 	readonly children?: readonly string[];
 	/** The runs that have got it by its key. */
@@ -93,12 +96,31 @@ export function joinRecords(id: string, records: RunRecords, now: number): Whole
 			...(progress === undefined ? [] : [itemOf(ITEM.report, progress, "")]),
 			...linkItems(ITEM.child, canGoOn ? records.children : [], row.since),
 			...linkItems(ITEM.caller, records.callers, row.since),
+			...(["stream", "state"] as const).flatMap((channel) =>
+				(records[channel] ?? []).map(({ bytes, ...head }) => ({
+					kind: ITEM[channel],
+					number: head.offset,
+					since: row.since,
+					head: JSON.stringify(head),
+					bytes,
+				})),
+			),
 		],
 	};
 }
 
 /** What only streams need in a head. */
-const STREAM_FIELDS = new Set(["due", "claim", "woke", "value", "status", "isReused", "isCopy", "hasLargeEntries"]);
+const STREAM_FIELDS = new Set([
+	"due",
+	"claim",
+	"woke",
+	"value",
+	"status",
+	"isReused",
+	"isCopy",
+	"hasLargeEntries",
+	"staleUntil",
+]);
 
 interface Parts extends Pick<WholeRun, "state" | "due" | "since" | "args" | "result"> {
 	readonly head: RunHead;
@@ -132,14 +154,17 @@ function endedRun({ ends, failed, begun, steps }: RunRecords): Parts {
 	const { head: end, body } = ends!;
 	const head: RunHead = { ...end, retries: 0 };
 	const parts = { head, due: since, since, args: null, result: body, journal: [] };
-	if (end.status === "cancelled") return { ...parts, state: STATE.cancelled, result: null };
 	if (end.status === "failed") return { ...parts, state: STATE.dismissed };
-	if (begun?.head.holds === undefined) return { ...parts, state: STATE.completed };
+	const ended =
+		end.status === "cancelled"
+			? { ...parts, state: STATE.cancelled, result: null }
+			: { ...parts, state: STATE.completed };
+	if (begun?.head.holds === undefined) return ended;
 	const [args, journal] =
 		begun.head.holds === "arguments"
 			? [begun.body, []]
 			: (valueBytes.toValue(begun.body) as [Uint8Array, JournalEntry[]]);
-	return { ...parts, head: { ...head, attempts: begun.head.attempt ?? 0 }, state: STATE.completed, args, journal };
+	return { ...ended, head: { ...head, attempts: begun.head.attempt ?? 0 }, args, journal };
 }
 
 /** Streams retain a failed run for longer than its error. */

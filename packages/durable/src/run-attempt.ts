@@ -8,17 +8,20 @@ import { inspect } from "node:util";
 import { errorMessage, isSkeinError, parseDuration, type Random, realDate, SkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
-import { spawnFenced } from "@skein/runtime/seam";
+import { inTrace, spawnFenced } from "@skein/runtime/seam";
 import { changedIfUnreadable } from "./journal/changed-code.js";
-import type { Parked } from "./journal/stored-journal.js";
+import { type Parked, writeFacts } from "./journal/run-facts.js";
 import type { RunFunctions } from "./run-functions.js";
-import { type RunHead, retryPause } from "./run-records.js";
+import type { RunHead } from "./run-records.js";
 import type { Slot } from "./run-slots.js";
-import type { ClaimedRun } from "./run-store.js";
+import type { ClaimedRun, StoreAccess } from "./run-store.js";
+import { DEFAULT_POLICY, pauseAfter } from "./step-policy.js";
 import { valueBytes } from "./stored-record.js";
 
 /** After this many milliseconds, a run that no node could run is tried again. */
 const LATER = 5_000;
+/** The same if its call was placed on a node that is too old for it. */
+const OTHER_NODE = 500;
 /** After this many milliseconds, a run whose code has changed is tried again. */
 const CHANGED = 60_000;
 /** After this many milliseconds more than its time limit, a function that blocks its thread is aborted. */
@@ -36,6 +39,9 @@ export interface AttemptHost {
 	readonly random: Random;
 	readonly functions: RunFunctions;
 	readonly isStopping: boolean;
+	/** `durable.idle` in milliseconds. */
+	readonly idle: number;
+	readonly connection: StoreAccess;
 	warn(problem: unknown): void;
 }
 
@@ -72,7 +78,8 @@ export class RunAttempt {
 
 	/** Leaves the run to other nodes. */
 	putBack(changes: Partial<RunHead> = {}, delay = 0): Promise<void> {
-		return this.run.sleep({ ...this.run.head, attempts: this.#number, ...changes }, delay);
+		const { home, ...head } = this.run.head;
+		return this.run.sleep({ ...head, attempts: this.#number, ...changes }, delay);
 	}
 
 	/** Resolves when the outcome is stored, or when the attempt is lost. */
@@ -81,7 +88,7 @@ export class RunAttempt {
 		const { head } = this.run;
 		this.#slot = slot;
 		try {
-			if ((head.lost ?? 0) >= MAX_LOSSES) return await this.#failed(lostTooOften(), this.#host.name, true);
+			if ((head.lost ?? 0) >= MAX_LOSSES) return await this.#failed(lostTooOften(), this.#host.name);
 			const entry = functions.find(head);
 			if (typeof entry !== "string") return await this.#start(entry);
 			if (functions.has(head.function)) return await this.putBack({ problem: entry }, LATER);
@@ -98,17 +105,20 @@ export class RunAttempt {
 	}
 
 	async #start({ id, fn, options }: RegisteredFunction): Promise<void> {
-		const { runtime, name } = this.#host;
+		const { runtime, name, idle } = this.#host;
 		const begun = await this.run.begin();
 		if (begun === undefined) return;
 		const { token, args } = begun;
 		this.token = token;
 		const limit = parseDuration(options.timeout ?? 0, `${id}: timeout`);
 		// The thread ends a function in time, unless that blocks it.
-		const fence = { token, attempt: this.#number, run: this.run.id, timeout: limit === 0 ? 0 : limit + BLOCKED };
+		const timeout = limit === 0 ? 0 : limit + BLOCKED;
+		const fence = { token, attempt: this.#number, run: this.run.id, timeout, ...writeFacts(this.run.head, idle) };
+		const { trace } = this.run.head;
 		let call: JoinHandle<unknown>;
 		try {
-			call = spawnFenced(runtime.place(), fence, fn, ...valueBytes.toArguments(args));
+			const spawn = (): JoinHandle<unknown> => spawnFenced(runtime.place(), fence, fn, ...valueBytes.toArguments(args));
+			call = trace === undefined ? spawn() : inTrace(Buffer.from(trace, "latin1"), spawn);
 		} catch (error) {
 			// The arguments do not fit the function on this node.
 			return this.#threw(changedIfUnreadable(error, args), name);
@@ -157,7 +167,7 @@ export class RunAttempt {
 			await this.run.complete(valueBytes.ofResult(value), this.usesJournal);
 		} catch (error) {
 			if (!isSkeinError(error) || !/^SKEIN_(?:CODEC_|DURABLE_TOO_LARGE)/.test(error.code)) throw error;
-			await this.#failed(error, node, true);
+			await this.#failed(error, node);
 		}
 	}
 
@@ -165,22 +175,56 @@ export class RunAttempt {
 	async #threw(error: unknown, node: string | undefined): Promise<void> {
 		const { run } = this;
 		if (node === undefined && isSkeinError(error)) return this.putBack({}, LATER);
-		if (isSkeinError(error, "SKEIN_DURABLE_SLEEPS")) {
-			const parked = error.details as unknown as Parked;
-			return parked.why === "replaced" ? undefined : run.park({ ...cleared(run.head), attempts: this.#number }, parked);
-		}
+		if (isSkeinError(error, "SKEIN_DURABLE_SLEEPS")) return this.#suspended(error.details as unknown as Parked);
+		// A node of an earlier release cannot read the call or the journal.
+		if (node !== this.#host.name && (isSkeinError(error, "SKEIN_DURABLE_FORMAT") || isUnknownSection(error)))
+			return this.putBack({ problem: `${node}: ${errorMessage(error)}` }, OTHER_NODE);
+		if (
+			isSkeinError(error, "SKEIN_DURABLE_CANCELLED") &&
+			run.head.onCancel !== undefined &&
+			error.details?.run === run.id
+		)
+			return void (await this.#host.connection.use((store) => store.cancel(run.id, true)));
 		// Its code may be that of another release, which some node still has.
 		if (isSkeinError(error, "SKEIN_DURABLE_CHANGED")) {
 			if (error.cause !== undefined) this.#host.warn(`${run.head.function}: ${error.message}`);
 			return this.putBack({ problem: error.message }, CHANGED);
 		}
-		const isLast = (run.head.failures ?? 0) >= run.head.retries;
-		await this.#failed(error, node ?? "", isLast || (this.usesJournal && (await run.isFinal())));
+		const policy = { ...DEFAULT_POLICY, retries: run.head.retries };
+		const pause = pauseAfter(error, (run.head.failures ?? 0) + 1, policy, this.#host.random);
+		if (pause !== undefined && this.usesJournal && (await run.isFinal()))
+			return this.#failed(error, node ?? "", { advice: await this.#whyFinal() });
+		await this.#failed(error, node ?? "", { pause });
 	}
 
-	#failed(error: unknown, node: string, isFinal: boolean): Promise<void> {
+	async #suspended(parked: Parked): Promise<void> {
+		const { run, token } = this;
+		const { why, thread, args } = parked;
+		if (why === "replaced") return;
+		if (why === "interrupted") return this.putBack({ attempts: this.#number + 1 });
+		if (args !== undefined) return run.restart(restarted(run.head, this.#host.functions.find(run.head)), args);
+		const home = thread === undefined ? {} : { home: { thread, token: token!, until: realDate() + this.#host.idle } };
+		return run.park({ ...cleared(run.head), attempts: this.#number, hasJournal: true, ...home }, parked);
+	}
+
+	async #whyFinal(): Promise<string> {
+		const last = (await this.#host.connection.use((store) => store.history(this.run.id)))?.journal.at(-1);
+		const what = last?.group === "final" && last.bytes.length > 0 ? String(valueBytes.toValue(last.bytes)) : "a step";
+		const advice = what.includes("step")
+			? "; to retry the step itself, use its `retries` or durable({ steps: { retries } })"
+			: "";
+		return ` (not retried, because the function went on after ${what} had failed${advice})`;
+	}
+
+	/** @param pause in milliseconds, until the next attempt. Without it the run has failed */
+	#failed(
+		error: unknown,
+		node: string,
+		{ pause, advice = "" }: { pause?: number | undefined; advice?: string } = {},
+	): Promise<void> {
 		const { run } = this;
-		const said = { message: describeThrown(error).slice(0, ERROR_TEXT), at: new Date(realDate()).toISOString(), node };
+		const message = describeThrown(error).slice(0, ERROR_TEXT) + advice;
+		const said = { message, at: new Date(realDate()).toISOString(), node };
 		const failures = (run.head.failures ?? 0) + 1;
 		const head = {
 			...cleared(run.head),
@@ -189,14 +233,23 @@ export class RunAttempt {
 			attempts: this.#number + 1,
 			...(this.usesJournal ? { hasJournal: true as const } : {}),
 		};
-		return isFinal
-			? run.fail(head, valueBytes.ofError(error))
-			: run.sleep(head, retryPause(failures, this.#host.random));
+		return pause === undefined ? run.fail(head, valueBytes.ofError(error)) : run.sleep(head, pause);
 	}
 }
 
 /** Without what no longer holds once the function has run to an end or a wait. */
-const cleared = ({ lost, problem, needsNode, ...head }: RunHead): RunHead => head;
+const cleared = ({ lost, problem, needsNode, home, worksAside, ...head }: RunHead): RunHead => head;
+
+/** The head after `continueAsNew`. The new arguments come from today's code, and fit its contract. */
+function restarted(before: RunHead, entry: RegisteredFunction | string): RunHead {
+	const { failures, errors, hasJournal, trace, contract, calls, ...head } = cleared(before);
+	const promised =
+		typeof entry === "string" || entry.contract === "" ? {} : { contract: entry.contract, calls: entry.calls };
+	return { ...head, ...promised, attempts: 0, restarts: (head.restarts ?? 0) + 1 };
+}
+
+const isUnknownSection = (error: unknown): boolean =>
+	isSkeinError(error, "SKEIN_LINK_FRAME") && error.message.includes("is mandatory");
 
 /** A node that stops or makes room has ended the attempt. */
 const wasEvicted = (failure: unknown): boolean =>

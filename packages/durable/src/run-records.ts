@@ -1,6 +1,7 @@
-/** What is stored about a run while it is kept, and what follows from that: its id, its rank, and its pause after an error. */
+/** What is stored about a run while it is kept, and what follows from that: its id and its rank. */
 import { hash, randomUUID } from "node:crypto";
-import { backoff, type Random, realDate, SkeinError, withJitter } from "@skein/kernel";
+import { realDate, SkeinError } from "@skein/kernel";
+import type { StepPolicy } from "./step-policy.js";
 
 /**
  * The status of a run: `waiting` for a node, `running`, `sleeping` (suspended until a timer, a signal or its next
@@ -30,6 +31,17 @@ export interface RunHead {
 	readonly hasOwnKey?: true;
 	/** How often the run is retried after an error of the function. */
 	readonly retries: number;
+	/** The default options of its steps. */
+	readonly steps?: Partial<StepPolicy>;
+	readonly onCancel?: "throw";
+	/** How often it has continued as new. Absent if it never has. */
+	readonly restarts?: number;
+	/** The span of the caller, to whose trace all attempts belong. */
+	readonly trace?: string;
+	/** Where the suspended function is in memory: its thread, the token of its last call, and until when, in milliseconds since 1970. */
+	readonly home?: { readonly thread: number; readonly token: number; readonly until: number };
+	/** Set if work beside a wait has woken the run. */
+	readonly worksAside?: true;
 	/** How many attempts have failed. Absent if none has. */
 	readonly failures?: number;
 	/** How many attempts have begun. Absent in records older than 0.2.0, where it is the same as `failures`. */
@@ -92,6 +104,9 @@ export interface LimitRule {
 /** In milliseconds. A cancelled run counts towards its `concurrency` until its attempt has stopped, but for no longer than this. */
 export const STOPPING_MS = 60_000;
 
+/** The signal that asks a run with `onCancel` to end. It is never taken, so each attempt sees it. */
+export const CANCEL_SIGNAL = "$skein/cancel";
+
 export interface CronRule {
 	readonly expression: string;
 	readonly timeZone: string;
@@ -150,6 +165,18 @@ const RECEIPT = "0".repeat(12);
 export const makeReceipt = (): string => RECEIPT + runId(makeKey()).slice(RECEIPT.length);
 export const isReceipt = (id: unknown): boolean => typeof id === "string" && id.startsWith(RECEIPT);
 
+/** Without the fields that only the engine needs. */
+export const shownHead = ({
+	hasOwnKey,
+	hasJournal,
+	needsNode,
+	lost,
+	home,
+	worksAside,
+	trace,
+	...head
+}: RunHead): RunHead => head;
+
 export const unknownRun = (id: string): SkeinError =>
 	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${id} is stored`, { details: { run: id } });
 
@@ -195,14 +222,3 @@ export const rankHeader = {
 		return { priority: Number(priority), group, ...(needs === undefined ? {} : { needs: decodeURIComponent(needs) }) };
 	},
 };
-
-const FIRST_PAUSE = 1_000;
-const MAX_DELAY_MS = 300_000;
-
-/**
- * How long a run sleeps after an error. It begins with half a second and doubles each time, up to five minutes. Up to
- * half of it is random.
- * @param errors the number of errors so far, 1 or more
- */
-export const retryPause = (errors: number, random: Random): number =>
-	withJitter(backoff(errors - 1, FIRST_PAUSE, MAX_DELAY_MS), random);

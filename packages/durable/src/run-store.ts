@@ -1,12 +1,14 @@
 /**
  * The contract between the workflow engine and its stores: SQLite, PostgreSQL and JetStream. `test/conformance` checks each rule on all of them.
  *
- * S1  a run owns its journal, signals and report. They stay while it is open, however old it is, and a reused key starts without them.
+ * S1  a run owns its journal, signals, report, stream and state. They stay while it is open, however old it is, and a reused key starts without them.
  * S2  a run has one end, and only its latest attempt stores anything.
  * S3  the end of a run wakes the runs that wait for it, and a child's end is retained while its parent is open.
  * S4  a method that rejects because the store cannot be reached is called again with the same arguments. That must be safe.
  */
-import type { JournalEntry, NewEntry, Parked } from "./journal/stored-journal.js";
+
+import type { Parked } from "./journal/run-facts.js";
+import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import type { RunHead, RunStatus } from "./run-records.js";
 import type { RunTransfer } from "./whole-run.js";
 
@@ -24,9 +26,12 @@ export interface RunStore {
 	addStatement?(run: NewRun): AddStatement;
 	/**
 	 * Returns false if the run had ended. A failed run is then dismissed. The run's own children are cancelled with it.
+	 * A run with `onCancel` that has begun is woken with `CANCEL_SIGNAL` instead, unless `isForced`.
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
-	cancel(id: string): Promise<boolean>;
+	cancel(id: string, isForced?: boolean): Promise<boolean>;
+	/** Wakes a parked run, and sets `worksAside`. Returns false if the run is running, and so cannot be woken yet. */
+	wake(id: string): Promise<boolean>;
 	/**
 	 * Returns false if the run had ended or is a schedule, and true if the signal is stored or one with its key was.
 	 * @throws SKEIN_DURABLE_UNKNOWN
@@ -52,7 +57,7 @@ export interface RunStore {
 	list(query: RunQuery): Promise<RunPage>;
 	count(): Promise<QueueCounts>;
 	isDrained(): Promise<boolean>;
-	/** Undefined for an unknown or cancelled run, and if the store has not retained it. */
+	/** Undefined for an unknown run, and if the store has not retained it. */
 	history(id: string): Promise<RunHistory | undefined>;
 
 	/**
@@ -61,9 +66,10 @@ export interface RunStore {
 	 * @throws SKEIN_DURABLE_UNKNOWN, the reason of `signal`
 	 */
 	ended(id: string, signal: AbortSignal | undefined, isKnown?: boolean): Promise<RunEnd>;
-	hasAnyEnded(ids: readonly string[]): Promise<boolean>;
-	/** Waits for signals that are later than `after` and that the run has not taken. May resolve with none after a while. */
-	signals(id: string, after: number, signal: AbortSignal): Promise<readonly Signal[]>;
+	/** Those of the runs that have ended. */
+	endTimes(ids: readonly string[]): Promise<readonly EndTime[]>;
+	/** The signals that are later than `after` and that the run has not taken. With `signal`, it waits a while for some. */
+	signals(id: string, after: number, signal?: AbortSignal): Promise<readonly Signal[]>;
 	/**
 	 * Waits for a report that is later than `after`. Undefined when the run has ended and there is none.
 	 * @throws SKEIN_DURABLE_UNKNOWN, the reason of `signal`
@@ -73,14 +79,34 @@ export interface RunStore {
 	/**
 	 * The journal for an attempt, without what it retries. Failed children that it retries are resumed. The attempt may run on
 	 * another node than the one that has claimed the run.
+	 * @param after only entries with greater numbers are read. Default: 0
 	 */
-	openJournal(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]>;
+	openJournal(id: string, token: number, isFirst: boolean, after?: number): Promise<readonly JournalEntry[]>;
 	/**
-	 * Returns the number of the entry, or undefined if the attempt is no longer the latest. The signal that it names is taken.
+	 * Returns the numbers of the entries, or undefined if the attempt is no longer the latest. The signals that they name are taken.
 	 * @param last the number of the last entry that the attempt knows
 	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
 	 */
-	addEntry(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined>;
+	addEntries(
+		id: string,
+		token: number,
+		entries: readonly NewEntry[],
+		last: number,
+	): Promise<readonly number[] | undefined>;
+
+	/**
+	 * Appends items to the stream of a run, or replaces its state. Returns false if the attempt is no longer the latest.
+	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
+	 */
+	addOutput(id: string, token: number, channel: Channel, items: readonly OutputItem[]): Promise<boolean>;
+	/** @throws SKEIN_DURABLE_UNKNOWN */
+	lastOutput(id: string, channel: Channel): Promise<OutputItem | undefined>;
+	/**
+	 * Waits for items of the stream from an offset on. The page may be empty. Undefined when the run has ended and there are none.
+	 * @param cursor that of the page before, or 0
+	 * @throws SKEIN_DURABLE_UNKNOWN, the reason of `signal`
+	 */
+	output(id: string, from: number, cursor: number, signal: AbortSignal): Promise<OutputPage | undefined>;
 
 	/** Starts to claim runs for a node. It is called once, and goes on with later connections. */
 	claim(connection: StoreAccess, node: RunConsumer): Claims;
@@ -137,6 +163,34 @@ export interface Signal {
 	readonly number: number;
 	readonly name: string;
 	readonly bytes: Uint8Array;
+	/** When it was stored, in milliseconds since 1970. */
+	readonly at: number;
+}
+
+export interface EndTime {
+	readonly id: string;
+	/** In milliseconds since 1970. */
+	readonly at: number;
+}
+
+export type Channel = "stream" | "state";
+
+export interface OutputHead {
+	readonly offset: number;
+	/** How many writes outside of steps there have been since the run last continued as new, and how often it has. */
+	readonly count: number;
+	readonly restarts?: number;
+	readonly step?: string;
+	readonly discardFrom?: number;
+}
+
+export interface OutputItem extends OutputHead {
+	readonly bytes: Uint8Array;
+}
+
+export interface OutputPage {
+	readonly items: readonly OutputItem[];
+	readonly cursor: number;
 }
 
 export interface Report {
@@ -237,6 +291,8 @@ export interface ClaimedRun {
 	sleep(head: RunHead, delay: number): Promise<void>;
 	/** Puts the run back until a time, a signal or the end of another run wakes it. */
 	park(head: RunHead, waits: Parked): Promise<void>;
+	/** Queues the run again with other arguments and an empty journal. */
+	restart(head: RunHead, args: Uint8Array): Promise<void>;
 	/** Always called last. If no outcome was stored, the attempt counts as lost, and the run is claimed again. */
 	release(): Promise<void>;
 }

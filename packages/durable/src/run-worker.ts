@@ -25,6 +25,8 @@ export interface RunWorkerOptions {
 	readonly random: Random;
 	readonly threads: number;
 	readonly concurrency: number | undefined;
+	/** `durable.idle` in milliseconds. */
+	readonly idle: number;
 }
 
 export class RunWorker implements RunConsumer, AttemptHost {
@@ -32,6 +34,8 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	readonly name: string;
 	readonly random: Random;
 	readonly functions: RunFunctions;
+	readonly idle: number;
+	readonly connection: StoreConnection;
 	isStopping = false;
 	readonly #options: RunWorkerOptions;
 	readonly #slots: RunSlots;
@@ -54,6 +58,8 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		this.runtime = runtime;
 		this.name = runtime.nodes()[0]!.name;
 		this.random = random;
+		this.idle = options.idle;
+		this.connection = options.connection;
 		this.functions = new RunFunctions(runtime, (problem) => this.warn(problem));
 		this.#slots = new RunSlots(threads, concurrency, () => this.#fillSlots());
 	}

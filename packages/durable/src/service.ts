@@ -1,12 +1,15 @@
+export { durableCalls } from "./durable-calls.js";
 export { DurableService } from "./durable-service.js";
 export { stepWatch } from "./journal/step-watch.js";
 export {
+	awaitedSignal,
 	findOrder,
 	type JournalEntry,
 	type JournalLine,
 	journalLines,
 	LOOKUP,
 	linkStep,
+	readPurpose,
 	splitEntries,
 } from "./journal/stored-journal.js";
 export { changeRun, functionOf, hasLink, listRuns } from "./look-at-runs.js";

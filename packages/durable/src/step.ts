@@ -1,30 +1,18 @@
 /** What a function can use while it runs as a durable call: steps that run once, sleeps and signals, which hold no thread. */
-import {
-	type Duration,
-	KeepAlive,
-	parseDuration,
-	realClock,
-	realDate,
-	realRandom,
-	SkeinError,
-	wait,
-} from "@skein/kernel";
+import { randomUUID } from "node:crypto";
+import { type Duration, KeepAlive, parseDuration, realClock, realDate, SkeinError, wait } from "@skein/kernel";
+import { findCurrentTask } from "@skein/runtime/seam";
+import { offerBinding } from "./bind-to-run.js";
+import { findJournal } from "./journal/find-journal.js";
 import { OwnWork } from "./journal/own-work.js";
-import { TaskJournal } from "./journal/task-journal.js";
-import { retryPause } from "./run-records.js";
+import type { TaskJournal } from "./journal/task-journal.js";
+import { StepAttempt } from "./step-attempt.js";
+import { checkStepOptions, DEFAULT_POLICY, pauseAfter, type StepOptions, type StepPolicy } from "./step-policy.js";
 
 /** In milliseconds. What a run has waited for is kept for a little longer than a year. */
 const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
 /** Timers cannot wait for more than 24 days. */
 const MAX_TIMER_MS = 24 * 3_600_000;
-
-/** The retry policy and timeout of a step. Both apply within one attempt of the run. */
-export interface StepOptions {
-	/** How often `body` is retried after an error, with exponential backoff from 1 s to 5 minutes. Default: 0. */
-	readonly retries?: number;
-	/** How long one call of `body` may take. Default: no limit. */
-	readonly timeout?: Duration;
-}
 
 /**
  * Runs `body` and records its result or error in the run's journal. When the workflow is replayed, after a wait, a
@@ -37,51 +25,48 @@ export interface StepOptions {
  * @throws the errors of `body`, SKEIN_TASK_DEADLINE, SKEIN_DURABLE_STEP, SKEIN_DURABLE_TOO_LARGE, SKEIN_CODEC_UNSENDABLE
  * @example const payment = await step("charge", () => charge(order));
  */
-export const step = <T>(name: string, body: () => T, options: StepOptions = {}): Promise<Awaited<T>> =>
-	OwnWork.apart(() => makeStep(name, body, options));
-
-async function makeStep<T>(name: string, body: () => T, options: StepOptions): Promise<Awaited<T>> {
-	if (typeof name !== "string" || name === "") throw refusal("step(): the name must be a non-empty string", name);
-	const { retries = 0, timeout = 0 } = options;
-	if (!Number.isInteger(retries) || retries < 0)
-		throw refusal("step(): retries must be a whole number of 0 or more", retries);
-	const limit = parseDuration(timeout, "step(): timeout");
-	const work = retries === 0 && limit === 0 ? body : () => tryAgain(name, body, retries, limit);
-	const journal = TaskJournal.find();
-	return (await (journal === undefined ? work() : journal.step(name, work, retries))) as Awaited<T>;
+export function step<T>(name: string, body: () => T, options: StepOptions = {}): Promise<Awaited<T>> {
+	let ended: (() => void) | undefined;
+	let journal: TaskJournal | undefined;
+	const result = OwnWork.apart(async () => {
+		if (typeof name !== "string" || name === "") throw refusal("step(): the name must be a non-empty string", name);
+		const policy = checkStepOptions(options, "step()");
+		journal = findJournal();
+		try {
+			return await (journal?.step(name, body, policy) ?? runPlainly(name, body, { ...DEFAULT_POLICY, ...policy }));
+		} finally {
+			ended?.();
+		}
+	});
+	ended = journal?.warnings.begins(name, result);
+	return result as Promise<Awaited<T>>;
 }
 
-async function tryAgain(name: string, body: () => unknown, retries: number, limit: number): Promise<unknown> {
-	for (let errors = 0; ; ) {
+/** Outside a workflow, retries are a loop in memory. */
+async function runPlainly(name: string, body: () => unknown, policy: StepPolicy): Promise<unknown> {
+	const task = findCurrentTask();
+	let key: string | undefined;
+	const options = {
+		...{ owner: undefined, outer: StepAttempt.find(), name, timeout: policy.timeout },
+		key: () => (key ??= randomUUID()),
+		taskSignal: task && (() => task.ownSignal),
+	};
+	for (let attempt = 0; ; attempt += 1) {
 		try {
-			return await (limit === 0 ? body() : within(name, body, limit));
+			return await new StepAttempt({ ...options, attempt, round: attempt }).run(body);
 		} catch (error) {
-			errors += 1;
-			if (errors > retries) throw error;
-			await wait(realClock, retryPause(errors, realRandom));
+			const pause = pauseAfter(error, attempt + 1, policy);
+			if (pause === undefined) throw error;
+			await waitUntil(realDate() + pause);
+			if (task?.aborted === true) throw error;
 		}
 	}
 }
 
-/** @param limit in milliseconds */
-function within(name: string, body: () => unknown, limit: number): Promise<unknown> {
-	return new Promise((resolve, reject) => {
-		const timer = realClock.schedule(limit, () =>
-			reject(
-				new SkeinError("SKEIN_TASK_DEADLINE", `the step ${JSON.stringify(name)} did not finish within ${limit} ms`),
-			),
-		);
-		Promise.resolve()
-			.then(body)
-			.then(resolve, reject)
-			.finally(() => timer.cancel());
-	});
-}
-
 /**
  * A durable timer that fires at the given time, up to a year away. The workflow is suspended meanwhile and holds no
- * thread. It is then replayed, so the code after `sleepUntil`, including `finally` blocks, runs only in that later
- * execution. Outside a workflow it is an ordinary timer.
+ * thread. After a long wait it is replayed, so the code after `sleepUntil`, including `finally` blocks, runs only in that
+ * later execution. Outside a workflow it is an ordinary timer.
  *
  * @param time a date, or milliseconds since 1970
  * @throws SKEIN_FUNCTION_OPTIONS
@@ -93,8 +78,10 @@ async function sleepTo(time: Date | number): Promise<void> {
 	const until = Number(time);
 	if (!Number.isFinite(until) || until - realDate() > MAX_SLEEP_MS)
 		throw refusal("sleepUntil(): the time must be within a year, as a Date or in milliseconds since 1970", time);
-	const journal = TaskJournal.find();
-	if (journal !== undefined) return journal.sleepUntil(until);
+	await (findJournal()?.sleepUntil(until) ?? waitUntil(until));
+}
+
+async function waitUntil(until: number): Promise<void> {
 	const alive = new KeepAlive();
 	alive.hold();
 	for (let left = until - realDate(); left > 0; left = until - realDate())
@@ -123,28 +110,35 @@ export const waitFor = <T = unknown>(name: string, options: { readonly timeout?:
 async function nextSignal<T>(name: string, options: { readonly timeout?: Duration }): Promise<T> {
 	if (typeof name !== "string" || name === "") throw refusal("waitFor(): the name must be a non-empty string", name);
 	const { timeout } = options;
-	const journal = TaskJournal.find();
-	if (journal === undefined) throw outside(`waitFor(${JSON.stringify(name)})`);
+	const journal = requireJournal(`waitFor(${JSON.stringify(name)})`);
 	const until = timeout === undefined ? undefined : realDate() + parseDuration(timeout, "waitFor(): timeout");
 	return (await journal.waitFor(name, until)) as T;
 }
 
 /**
  * Returns a URL path through which a webhook can signal this run without an API key. Prefix it with the address of your
- * gateway. It accepts a POST request with JSON, a form or text, and is valid until the run ends.
+ * gateway. It accepts a POST request with JSON, a form or text, and is valid until the run ends or continues as new.
  *
  * @throws SKEIN_DURABLE_OUTSIDE
  * @example const link = `https://app.example${await signalLink("paid")}`;
  */
 export const signalLink = (name: string): Promise<string> =>
 	OwnWork.apart(async () => {
-		const journal = TaskJournal.find();
-		if (journal === undefined) throw outside(`signalLink(${JSON.stringify(name)})`);
+		const journal = requireJournal(`signalLink(${JSON.stringify(name)})`);
 		return `/runs/${journal.run}/signals/${encodeURIComponent(name)}?secret=${await journal.linkSecret(name)}`;
 	});
 
-const outside = (what: string): SkeinError =>
-	new SkeinError("SKEIN_DURABLE_OUTSIDE", `${what}: only a workflow (a durable call) can receive signals`);
+/** @throws SKEIN_DURABLE_OUTSIDE */
+export function requireJournal(what: string): TaskJournal {
+	const journal = findJournal();
+	if (journal !== undefined) return journal;
+	throw new SkeinError(
+		"SKEIN_DURABLE_OUTSIDE",
+		`${what}: only a workflow can use this; start the function with durable().spawnFn`,
+	);
+}
+
+offerBinding(step, sleep, sleepUntil, waitFor, signalLink);
 
 const refusal = (what: string, value: unknown): SkeinError =>
 	new SkeinError("SKEIN_FUNCTION_OPTIONS", `${what}, not ${String(value)}`);

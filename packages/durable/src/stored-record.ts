@@ -18,6 +18,8 @@ import { SkeinError } from "@skein/kernel";
 
 const RECORD_VERSION = 4;
 
+const SINCE_VERSION_4 = ["isReused", "hasLargeEntries", "entryValue", "steps", "onCancel", "restarts"];
+
 const LINE_END = 10;
 const TEXT = new TextDecoder();
 
@@ -33,8 +35,7 @@ export function writeRecord(head: object, body: Uint8Array): Uint8Array {
 
 /** The lowest version whose readers handle the record correctly. */
 function versionOf(head: { readonly cron?: { readonly overlap?: string } }): number {
-	if ("isReused" in head || "hasLargeEntries" in head || "entryValue" in head || head.cron?.overlap !== undefined)
-		return 4;
+	if (SINCE_VERSION_4.some((field) => field in head) || head.cron?.overlap !== undefined) return 4;
 	return "group" in head || "hasJournal" in head ? 3 : "value" in head ? 2 : 1;
 }
 

@@ -2,7 +2,13 @@
 import { createVirtualClock, type VirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import { RunJournal } from "../src/journal/run-journal.js";
-import { type EntryGroup, type JournalEntry, type NewEntry, splitEntries } from "../src/journal/stored-journal.js";
+import {
+	type EntryGroup,
+	type JournalEntry,
+	type NewEntry,
+	outcomeOf,
+	splitEntries,
+} from "../src/journal/stored-journal.js";
 import { valueBytes } from "../src/stored-record.js";
 
 /** What comes from outside: the end of a sleep, a signal or the end of another run. */
@@ -66,17 +72,20 @@ async function attempt(body: Body, run: Run, die = Number.POSITIVE_INFINITY): Pr
 	const journal = new RunJournal({
 		clock,
 		open: async () => known,
-		async add(entry) {
+		async add(entries) {
 			if (run.token !== token) return undefined;
-			if (stored === die) {
-				run.token += 1;
-				over("dead");
-				return never;
+			const numbers: number[] = [];
+			for (const entry of entries) {
+				if (stored === die) {
+					run.token += 1;
+					over("dead");
+					return never;
+				}
+				stored += 1;
+				numbers.push((run.journal.at(-1)?.number ?? 0) + 1);
+				run.journal.push({ ...entry, number: numbers.at(-1)!, token });
 			}
-			stored += 1;
-			const number = (run.journal.at(-1)?.number ?? 0) + 1;
-			run.journal.push({ ...entry, number, token });
-			return number;
+			return numbers;
 		},
 		rest: () => {
 			run.rests.push(true);
@@ -87,7 +96,11 @@ async function attempt(body: Body, run: Run, die = Number.POSITIVE_INFINITY): Pr
 		fail: (error) => over({ failed: error, isFinal: false }),
 	});
 	const context: Context = {
-		step: (name, work) => journal.ask("step", name, () => void journal.work("step", name, work)) as never,
+		step: (name, work) =>
+			journal.ask("step", name, () => {
+				const named = { group: "step", name } as const;
+				void journal.work(named, async () => journal.store({ ...named, ...(await outcomeOf(work)) }));
+			}) as never,
 		wait: (group, name) => journal.ask(group, name, () => open.add(`${group} ${name}`)),
 	};
 	body(context).then(
@@ -97,7 +110,7 @@ async function attempt(body: Body, run: Run, die = Number.POSITIVE_INFINITY): Pr
 				(failed) => over({ failed, isFinal: false }),
 			);
 		},
-		async (failed) => over({ failed, isFinal: await journal.end(true, failed) }),
+		async (failed) => over({ failed, isFinal: (await journal.end(true, failed)) !== undefined }),
 	);
 	let isOver = false;
 	void end.then(() => {
@@ -312,7 +325,7 @@ it("a run is not parked when its sleep was stored so late that it is over (J4)",
 		async add() {
 			await isReached;
 			number += 1;
-			return number;
+			return [number];
 		},
 		rest: () => () => undefined,
 		park: () => void ends.push("parked"),
@@ -339,7 +352,7 @@ it("a run that waits in memory gives back its place, and takes one when it goes 
 	const journal = new RunJournal({
 		...{ clock, park: fail, lose: fail, fail },
 		open: async () => [],
-		add: async () => 1,
+		add: async () => [1],
 		rest: () => {
 			places.push("gives");
 			return () => void places.push("takes");

@@ -35,8 +35,9 @@ export const serviceFunctions = {
 	durable: [
 		...under(
 			"skein/durable",
-			"store end hold has-any-ended progress status cancel change signal signals",
-			"journal function-of has-link open-journal add-entry rest",
+			"store end hold peek progress status cancel change signal signals",
+			"journal function-of has-link open-journal add-entries rest wake",
+			"add-output last-output output",
 			"add-statement find-by-key find-by-receipt list retry",
 		),
 		"$skein/runs",

@@ -27,6 +27,8 @@ const OUTSIDE = "outside";
 export interface SimulationOptions extends TestClusterOptions {
 	/** Whether time always advances. By default it does so only while a call of the program has no outcome, or `advance` waits. */
 	readonly isExplored?: boolean;
+	/** Whether a workflow is replayed at each wake, although its node could keep it in memory. */
+	readonly isCold?: boolean;
 	/** Whether simulated time must wait for something that happens in real time. */
 	readonly isHeld?: () => boolean;
 	/** The maximum latency of a packet in milliseconds. Default: 1. */
@@ -38,6 +40,7 @@ export interface SimulationOptions extends TestClusterOptions {
 
 /** How often a starting cluster checks whether its nodes know each other. */
 const POLL_MS = 10;
+const DEPLOY_GRACE_MS = 100;
 
 interface Process {
 	readonly runtime: Runtime;
@@ -140,6 +143,27 @@ export class SimulatedCluster implements TestCluster {
 		);
 	}
 
+	async deploy(change?: () => void): Promise<void> {
+		await this.started;
+		const stopped = Promise.all(
+			this.names.map((node) => this.enter(node, () => this.runtimeOf(node)?.shutdown({ grace: DEPLOY_GRACE_MS }))),
+		);
+		this.#isMoving = true;
+		// Time must advance until they have stopped.
+		this.time.schedule(0, () => undefined);
+		await stopped;
+		this.#isMoving = false;
+		change?.();
+		for (const node of this.names) this.restart(node);
+	}
+
+	downtime(time: Duration): void {
+		const milliseconds = parseDuration(time, "downtime");
+		for (const node of this.names) this.kill(node);
+		for (const machine of this.#machines.values()) machine.ahead += milliseconds;
+		for (const node of this.names) this.restart(node);
+	}
+
 	delay(one: string, other: string, time: Duration): void {
 		for (const node of [one, other]) this.#check(node, [PROGRAM]);
 		this.#network.delay(one, other, parseDuration(time, "delay"));
@@ -239,7 +263,7 @@ export class SimulatedCluster implements TestCluster {
 			{
 				...(isNode && { transport: addressOf(name) }),
 				actors: { store: this.#store },
-				durable: { store: "memory:" },
+				durable: { store: "memory:", ...(this.#options.isCold === true && { idle: 0 }) },
 				...(split && { cluster: { split: split } }),
 				discovery: { static: seeds.map(addressOf) },
 				node: { name, labels: this.#labelsOfNext(), resources: { cpu: 4, memory: "8Gi" } },

@@ -44,6 +44,13 @@ export interface TestCluster extends AsyncDisposable {
 	kill(node: string): void;
 	/** Starts the node again under its name. If it is running, it is killed first. */
 	restart(node: string): void;
+	/**
+	 * Stops all nodes in order, and starts them again. Tasks get 100 ms to finish.
+	 * @param change is called while no node runs, for example to switch a mock to the next release of your code
+	 */
+	deploy(change?: () => void): Promise<void>;
+	/** Kills all nodes, sets every wall clock forward by `time`, and starts the nodes again. Years take no longer than seconds. */
+	downtime(time: Duration): void;
 	/** Adds latency between two nodes, in both directions. */
 	delay(one: string, other: string, time: Duration): void;
 	/** Lets this much simulated time pass. */

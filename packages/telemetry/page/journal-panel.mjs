@@ -67,11 +67,12 @@ const entry = (state, title, detail, ...times) =>
 		detail !== undefined && html("code", { class: state === "threw" ? state : "soft" }, detail),
 	);
 
-/** Runs may take months. */
-function when(moment) {
-	const date = new Date(moment);
-	if (date.toDateString() === new Date().toDateString()) return clock(date);
-	return `${date.toLocaleDateString("en", { month: "short", day: "numeric" })}, ${clock(date)}`;
+/** Runs may take years. */
+export function when(moment) {
+	const [date, now] = [new Date(moment), new Date()];
+	if (date.toDateString() === now.toDateString()) return clock(date);
+	const year = date.getFullYear() === now.getFullYear() ? undefined : "numeric";
+	return `${date.toLocaleDateString("en", { year, month: "short", day: "numeric" })}, ${clock(date)}`;
 }
 
 function say({ what, name, error }) {
@@ -79,8 +80,7 @@ function say({ what, name, error }) {
 	return {
 		step: `Step ${name} ${ended}`,
 		sleep: "Sleep finished",
-		// The name ends with the position of this wait among those for the same signal.
-		signal: `Signal ${name.replace(/\s\d+$/, "")} ${error === undefined ? "received" : "not received"}`,
+		signal: `Signal ${name} ${error === undefined ? "received" : "not received"}`,
 		call: "Started a child run",
 		run: `Run ${name} ${ended}`,
 		attempt: `Attempt on ${name} failed`,

@@ -3,22 +3,8 @@
  * other nodes only while a table is open.
  */
 import { files, objects } from "/data-lists.mjs";
-import {
-	byId,
-	clock,
-	glyph,
-	html,
-	keep,
-	nameOf,
-	number,
-	plural,
-	send,
-	show,
-	update,
-	whole,
-	words,
-} from "/elements.mjs";
-import { drawJournal, linkToRun, STATES } from "/journal-panel.mjs";
+import { byId, glyph, html, keep, nameOf, number, plural, send, show, update, whole, words } from "/elements.mjs";
+import { drawJournal, linkToRun, STATES, when } from "/journal-panel.mjs";
 
 /** The maximum number of rows in a table. */
 const MAX_ROWS = 500;
@@ -98,8 +84,8 @@ const runCells = ({ id, key, function: name, status, since, due, failures, error
 		html("td", { class: "cut", title: key }, html("a", { href: linkToRun(id) }, key)),
 		html("td", { class: "cut", title: name }, nameOf(name)),
 		html("td", {}, html("span", { class: "state" }, html("span", { class: `state ${state}` }, glyph(state)), status)),
-		number(clock(new Date(since)), "soft"),
-		number(due === undefined ? "–" : clock(new Date(due)), "soft"),
+		number(when(since), "soft"),
+		number(due === undefined ? "–" : when(due), "soft"),
 		restarted(failures),
 		words(error, "threw"),
 		html(

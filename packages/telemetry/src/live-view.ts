@@ -65,7 +65,7 @@ export class LiveView {
 
 	#event(): string {
 		const { completed, queued, functions, ran } = this.#runtime.metrics();
-		const own = functions.filter((one) => !one.function.startsWith("$skein/"));
+		const own = functions.filter(({ function: id }) => !id.startsWith("$skein/") && !id.startsWith("skein/durable/"));
 		const sum = (outcome: "ok" | "threw" | "cancelled" | "lost"): number =>
 			own.reduce((all, one) => all + one[outcome], 0);
 		const event = {

@@ -9,6 +9,7 @@ import { runControl } from "./run-control.js";
 import { runEnds } from "./run-ends.js";
 import { runLinks } from "./run-links.js";
 import { type Notes, noteId, runNotes } from "./run-notes.js";
+import { runOutput } from "./run-output.js";
 import type { RunQueue } from "./run-queue.js";
 import { runRemains } from "./run-remains.js";
 import { runSchedule } from "./run-schedule.js";
@@ -133,12 +134,13 @@ async function addKeyed(queue: RunQueue, run: NewRun, found?: Earlier): Promise<
 		return addNext(queue, run, { ...found, earlier: [...found.earlier, first] });
 	// Another call may store its run at any time. What is read before the key is seen to be free belongs to the old run.
 	const streams = ["runs", "waits", "failed", "progress", "notes", "ends"] as const;
-	const [remains, ...records] = await Promise.all([
+	const [remains, removeOutput, ...records] = await Promise.all([
 		runRemains.read(queue, id),
+		runOutput.findRemains(queue, id),
 		...streams.map((stream) => queue.find(stream, stream === "notes" ? noteId("end", id) : id)),
 	]);
 	const isReused = remains.journal.length > 0 || records.some((record) => record !== undefined);
-	if (isReused || (remains.lastSignal ?? remains.lastLink) !== undefined) {
+	if (isReused || (remains.lastSignal ?? remains.lastLink ?? removeOutput) !== undefined) {
 		const there = await locateRun(queue, id, 3);
 		if (there !== undefined && holdsKey(there, run)) return id;
 		// The run has ended since its records were read, so there may be more of them.
@@ -148,6 +150,7 @@ async function addKeyed(queue: RunQueue, run: NewRun, found?: Earlier): Promise<
 		)
 			return addKeyed(queue, run, found);
 		await runRemains.remove(queue, remains);
+		await removeOutput?.();
 		// The end goes last, because it keeps the other records from being run.
 		for (const [index, stream] of streams.entries()) {
 			const record = records[index];

@@ -47,6 +47,10 @@ export async function openQueue(connection: NatsConnection, options: QueueOption
 	await add("limits", { max_age: LIMITS_KEPT * NANOSECONDS });
 	await add("notes", {});
 	await add("links", { max_msgs_per_subject: -1 });
+	await add("output", {
+		max_msgs_per_subject: -1,
+		republish: { src: "skein.output.*", dest: "skein.wrote.{{wildcard(1)}}" },
+	});
 	await add("progress", {
 		max_age: options.keep * NANOSECONDS,
 		republish: { src: "skein.progress.*", dest: "skein.told.{{wildcard(1)}}" },

@@ -10,6 +10,7 @@ import { runEnds, wakeRun } from "./run-ends.js";
 import { CALLERS } from "./run-links.js";
 import { runSignals } from "./run-messages.js";
 import { type Notes, noteId, runNotes } from "./run-notes.js";
+import { runOutput, STATE_OF } from "./run-output.js";
 import type { RunQueue } from "./run-queue.js";
 import { runRemains } from "./run-remains.js";
 import { type Listed, STREAMS, type StreamName } from "./streams.js";
@@ -100,6 +101,11 @@ export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promi
 			const remains = await runRemains.read(queue, id);
 			if (!(await canGoOn(queue, id))) await runRemains.remove(queue, remains);
 		}
+	for (const subject of await idsIn(queue, "output", signal)) {
+		const id = subject.replace(STATE_OF, "");
+		const remove = await runOutput.findRemains(queue, id);
+		if ((await locateRun(queue, id, 3)) === undefined) await remove?.();
+	}
 	for (const id of await idsIn(queue, "notes", signal)) {
 		if (id.startsWith(COPY)) await runEnds.release(queue, id.slice(COPY.length));
 		const stored = await queue.find("notes", id);

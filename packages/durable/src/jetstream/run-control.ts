@@ -1,23 +1,37 @@
 /** What programs and people do with a run: cancel it, signal it and retry it. */
-import { realDate, SkeinError } from "@skein/kernel";
-import { isRunId, type RunHead, rankOf, unknownRun } from "../run-records.js";
+import { randomUUID } from "node:crypto";
+import { isSkeinError, realDate, SkeinError } from "@skein/kernel";
+import { CANCEL_SIGNAL, isRunId, type RunHead, rankOf, unknownRun } from "../run-records.js";
 import type { NewSignal } from "../run-store.js";
-import { writeRecord } from "../stored-record.js";
+import { readRecord, writeRecord } from "../stored-record.js";
+import { type BegunHead, keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locateRun } from "./locate-run.js";
 import { withRequestId } from "./request-ids.js";
 import { runEnds } from "./run-ends.js";
+import { runLinks } from "./run-links.js";
 import { runSignals } from "./run-messages.js";
 import type { RunQueue } from "./run-queue.js";
-import { ownChildren, runRemains } from "./run-remains.js";
+import { ownChildren, type Remains, runRemains } from "./run-remains.js";
 import { runSchedule } from "./run-schedule.js";
 import { storedJournal } from "./stream-journal.js";
 import { NOTHING } from "./streams.js";
 
 export const runControl = {
 	/** @throws SKEIN_DURABLE_UNKNOWN */
-	async cancel(queue: RunQueue, id: string): Promise<boolean> {
-		return cancel(queue, await requireRun(queue, id));
+	async cancel(queue: RunQueue, id: string, isForced = false): Promise<boolean> {
+		return cancel(queue, await requireRun(queue, id), isForced);
+	},
+
+	async wake(queue: RunQueue, id: string): Promise<boolean> {
+		const run = await locateRun(queue, id);
+		if (run?.stream !== "waits") return !isOpen(run);
+		const { head, body, sequence } = run;
+		if (head.claim !== undefined) return false;
+		if (head.isParked !== true) return true;
+		const due = realDate();
+		const record = writeRecord({ ...head, due, worksAside: true }, body);
+		return (await queue.put("waits", id, record, { sequence, rank: rankOf(head) })) !== undefined;
 	},
 
 	/** Takes a run that has failed off the list of failed ones, and cancels its own children. */
@@ -47,9 +61,9 @@ export const runControl = {
 			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `there is no failed or sleeping workflow run ${id}`, {
 				details: { run: id },
 			});
-		const { head, body, sequence } = sleeping;
+		const { head, body } = sleeping;
 		if (head.cron !== undefined) return runSchedule.trigger(queue, id, { head: { ...head, cron: head.cron }, body });
-		await queue.put("waits", id, writeRecord({ ...head, due: realDate() }, body), { sequence, rank: rankOf(head) });
+		await wakeNow(queue, sleeping);
 	},
 
 	/** Retries a failed run, if `parent` has started it and is being retried itself. */
@@ -66,8 +80,11 @@ async function requireRun(queue: RunQueue, id: string): Promise<Located> {
 }
 
 /** For a cancelled run it does everything again, because an outage may have interrupted it. */
-async function cancel(queue: RunQueue, run: Located): Promise<boolean> {
+async function cancel(queue: RunQueue, run: Located, isForced = false): Promise<boolean> {
 	const { id, head } = run;
+	const mayUndo = isOpen(run) && head.onCancel !== undefined && head.cron === undefined && !isForced;
+	if (mayUndo && (head.attempts !== undefined || (await queue.find("begun", id))?.sequence !== undefined))
+		return requestCancel(queue, run);
 	const isFirst = isOpen(run) && (await runControl.end(queue, id, head));
 	const [remains, ...records] = await Promise.all([
 		runRemains.read(queue, id),
@@ -78,8 +95,11 @@ async function cancel(queue: RunQueue, run: Located): Promise<boolean> {
 	if (over === undefined || isOpen(over) || over.head.status === "completed") return isFirst;
 	if (over.head.status === "cancelled") {
 		// Nodes do not look for the end of a new run, and an attempt that has begun must store nothing more.
-		await queue.put("begun", id, writeRecord({ node: "" }, NOTHING));
+		const last = await queue.find("begun", id);
+		if (isFirst || last === undefined || readRecord<BegunHead>(last.bytes).head.node !== "")
+			await queue.put("begun", id, writeRecord({ node: "" }, NOTHING));
 		queue.tell("cancelled", id);
+		if (isFirst && remains.journal.length > 0) await keepJournal(queue, run, remains);
 	}
 	for (const record of records) {
 		if (record === undefined) continue;
@@ -94,6 +114,34 @@ async function cancel(queue: RunQueue, run: Located): Promise<boolean> {
 	await runEnds.announce(queue, id, head);
 	return isFirst;
 }
+
+/** People can then see what the run had done. */
+async function keepJournal(queue: RunQueue, run: Located, { journal }: Remains): Promise<void> {
+	try {
+		const kept = { node: "", attempt: run.head.attempts ?? 0, args: await largeValues.get(queue, "arguments", run) };
+		await keptRun.keep(queue, run.id, kept, await storedJournal.fill(queue, journal));
+	} catch (error) {
+		// A full server must still let runs be cancelled, and another cancel may have removed the values.
+		if (!isSkeinError(error, "SKEIN_DURABLE_FULL") && !isSkeinError(error, "SKEIN_DURABLE_UNKNOWN")) throw error;
+	}
+}
+
+/** The children that the run starts after the first request undo its work, and are left alone. */
+async function requestCancel(queue: RunQueue, run: Located): Promise<boolean> {
+	const { id } = run;
+	await runSignals.add(queue, run, { name: CANCEL_SIGNAL, bytes: NOTHING, key: CANCEL_SIGNAL }, randomUUID());
+	const sleeping = await findIn(queue, "waits", id);
+	if (sleeping !== undefined && sleeping.head.claim === undefined) await wakeNow(queue, sleeping);
+	const asked = (await runSignals.list(queue, id, 0)).find(({ name }) => name === CANCEL_SIGNAL)?.at ?? 0;
+	for (const { child, since } of await runLinks.list(queue, id)) {
+		const found = child === undefined || Date.parse(since) > asked ? undefined : await locateRun(queue, child);
+		if (found !== undefined && found.head.status !== "completed") await cancel(queue, found);
+	}
+	return true;
+}
+
+const wakeNow = (queue: RunQueue, { id, head, body, sequence }: Located): Promise<unknown> =>
+	queue.put("waits", id, writeRecord({ ...head, due: realDate() }, body), { sequence, rank: rankOf(head) });
 
 /** Lets a failed run go on with all its retries. */
 async function resume(queue: RunQueue, failed: Located): Promise<void> {

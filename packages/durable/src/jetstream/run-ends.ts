@@ -1,7 +1,7 @@
 /** Stores the end of a run, retains it for its parent and other callers, and wakes the runs that wait for it. */
 import { realDate } from "@skein/kernel";
 import { type EndHead, type RunHead, rankOf } from "../run-records.js";
-import type { RunEnd } from "../run-store.js";
+import type { EndTime, RunEnd } from "../run-store.js";
 import { readRecord, writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import { canGoOn, findEnd, findIn, type Located } from "./locate-run.js";
@@ -58,8 +58,9 @@ export const runEnds = {
 		return { status, function: name, bytes: await largeValues.get(queue, isCopy ? "arguments" : "results", record) };
 	},
 
-	async hasAny(queue: RunQueue, ids: readonly string[]): Promise<boolean> {
-		return (await inBatches(ids, async (id) => (await findEnd(queue, id)) !== undefined)).includes(true);
+	async times(queue: RunQueue, ids: readonly string[]): Promise<readonly EndTime[]> {
+		const ends = await inBatches(ids, (id) => findEnd(queue, id));
+		return ends.flatMap((end, index) => (end === undefined ? [] : [{ id: ids[index]!, at: Date.parse(end.since) }]));
 	},
 
 	async addWaiter(queue: RunQueue, id: string, waiter: string): Promise<void> {

@@ -64,11 +64,14 @@ export const runSignals = {
 	/** The signals that are later than `after`, and that the run has not taken. */
 	async list(queue: RunQueue, run: string, after: number): Promise<readonly Signal[]> {
 		const signals = new Map<number, Signal>();
-		for (const { sequence, bytes } of await queue.list("signals", Number.POSITIVE_INFINITY, { id: run, after })) {
+		for (const { sequence, since, bytes } of await queue.list("signals", Number.POSITIVE_INFINITY, {
+			id: run,
+			after,
+		})) {
 			const { head, body } = readRecord<SignalHead>(bytes);
 			if (head.name === undefined) signals.delete(head.taken!);
 			else if (head.keyNote === undefined || (await takesKey(queue, run, head.keyNote, sequence)))
-				signals.set(sequence, { number: sequence, name: head.name, bytes: body });
+				signals.set(sequence, { number: sequence, name: head.name, bytes: body, at: Date.parse(since) });
 		}
 		return [...signals.values()];
 	},
@@ -121,7 +124,7 @@ export async function nextReport(
 }
 
 /** Resolves when one of them has ended, or `signal` has fired. */
-async function firstOf(heard: readonly Heard[], signal: AbortSignal): Promise<void> {
+export async function firstOf(heard: readonly Heard[], signal: AbortSignal): Promise<void> {
 	if (signal.aborted) return;
 	const { stop } = heard[0]!;
 	signal.addEventListener("abort", stop);

@@ -38,7 +38,7 @@ const NOT_FOUND = /^(no message found|sequence \d+ not found)$/;
 const ENVELOPE_BYTES = 1_024;
 const NANOSECONDS = 1e6;
 /** The subjects on which the server repeats what it stores. */
-const REPEATED = { ends: "ended", progress: "told", signals: "signalled" } as const;
+const REPEATED = { ends: "ended", progress: "told", signals: "signalled", output: "wrote" } as const;
 
 export interface QueueOptions {
 	readonly clock: Clock;
@@ -93,7 +93,7 @@ export class RunQueue {
 
 	/**
 	 * Replaces the record with this id and returns the new number, or undefined if the present record is not the one that
-	 * `sequence` names. In `steps`, `signals` and `links`, the earlier records stay.
+	 * `sequence` names. In `steps`, `signals`, `links` and `output`, the earlier records stay.
 	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
 	 */
 	put(stream: StreamName, id: string, bytes: Uint8Array, options: PutOptions = {}): Promise<number | undefined> {

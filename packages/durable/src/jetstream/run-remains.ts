@@ -5,6 +5,7 @@
 import { callsOf } from "../journal/stored-journal.js";
 import { runEnds } from "./run-ends.js";
 import { runLinks } from "./run-links.js";
+import { runSignals } from "./run-messages.js";
 import { noteId } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import { type BareEntry, storedJournal } from "./stream-journal.js";
@@ -25,6 +26,21 @@ export const runRemains = {
 			queue.find("links", id),
 		]);
 		return { id, journal, lastSignal, lastLink };
+	},
+
+	/** Removes the signals that only the journal still marks as taken. Returns the number of its last entry, or 0. */
+	async closeJournal(queue: RunQueue, id: string): Promise<number> {
+		const journal = await storedJournal.listBare(queue, id);
+		const taken = new Set(journal.map(({ signal }) => signal));
+		for (const { number } of await runSignals.list(queue, id, 0))
+			if (taken.has(number)) await runSignals.take(queue, id, number);
+		return journal.at(-1)?.number ?? 0;
+	},
+
+	/** Removes the entries up to this number, for a run that has continued as new. */
+	async removeJournal(queue: RunQueue, id: string, until: number): Promise<void> {
+		const journal = (await storedJournal.listBare(queue, id)).filter(({ number }) => number <= until);
+		await runRemains.remove(queue, { id, journal, lastSignal: undefined, lastLink: undefined });
 	},
 
 	async remove(queue: RunQueue, remains: Remains): Promise<void> {

@@ -65,7 +65,7 @@ export const runSchedule = {
 		if (action === "wait") await runEnds.addWaiter(queue, last!, id);
 		const made = typeof action === "number" ? await makeRun(queue, id, { head, body }, action) : {};
 		await put(queue, id, { head: { ...head, ...made, ...next }, body }, sequence);
-		if (action === "wait" && (await runEnds.hasAny(queue, [last!]))) await wakeRun(queue, id);
+		if (action === "wait" && (await runEnds.times(queue, [last!])).length > 0) await wakeRun(queue, id);
 	},
 
 	/** Makes a run now, and leaves the schedule's next time as it is. */

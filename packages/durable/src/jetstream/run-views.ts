@@ -1,6 +1,6 @@
 /** Reads runs for programs and people: one by its id or key, pages of them, their numbers, and a run's history. */
 import { realDate } from "@skein/kernel";
-import { isRunId, type RunStatus, runId } from "../run-records.js";
+import { isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
 import type { FoundRun, QueueCounts, RunHistory, RunPage, RunQuery } from "../run-store.js";
 import { keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
@@ -93,7 +93,7 @@ export const runViews = {
 	async history(queue: RunQueue, id: string): Promise<RunHistory | undefined> {
 		const run = await locateDetails(queue, id);
 		if (run === undefined || run.stream === "ends")
-			return run?.head.status === "completed" ? keptRun.find(queue, id) : undefined;
+			return run === undefined || run.head.status === "failed" ? undefined : keptRun.find(queue, id);
 		const { attempts, failures = 0 } = run.head;
 		const attempt = Math.max(0, (attempts ?? failures) - (run.stream === "failed" ? 1 : 0));
 		const [args, journal] = await Promise.all([
@@ -137,10 +137,9 @@ async function searchKey(queue: RunQueue, key: string): Promise<readonly string[
 function viewOf(run: Located, taken: number): FoundRun {
 	const known = { id: run.id, since: run.since, status: statusOf(run, taken) };
 	if (run.stream === "ends") return { function: run.head.function, key: run.head.key, ...known };
-	const { claim, woke, value, hasOwnKey, hasJournal, hasLargeEntries, isReused, needsNode, lost, due, ...head } =
-		run.head;
+	const { claim, woke, value, hasLargeEntries, isReused, staleUntil, due, ...head } = run.head;
 	const isShown = known.status === "sleeping" && due !== undefined && due <= realDate() + MAX_SHOWN_MS;
-	return { ...head, ...(isShown ? { due } : {}), ...known };
+	return { ...shownHead(head), ...(isShown ? { due } : {}), ...known };
 }
 
 function statusOf({ stream, head, sequence }: Located, taken: number): RunStatus {

@@ -23,6 +23,8 @@ export interface JournalOpening {
 	readonly token: number;
 	/** Whether it is the first attempt. */
 	readonly isFirst: boolean;
+	/** If it is not 0, only later entries are read, and nothing is tried again. */
+	readonly after?: number;
 	readonly retryChild?: (run: string) => Promise<void>;
 }
 
@@ -30,7 +32,11 @@ interface EntryHead extends Omit<JournalEntry, "number" | "bytes" | "group" | "s
 	readonly group?: EntryGroup;
 	/** The name of its bytes in the object store, if they do not follow. */
 	readonly entryValue?: string;
+	/** The real group and name of an entry that is stored as a `time` without a name, which 0.3.0 ignores. */
+	readonly as?: readonly [EntryGroup, string | number];
 }
+
+const NEW_GROUPS: ReadonlySet<EntryGroup> = new Set<EntryGroup>(["send", "child", "retry", "wrote"]);
 
 /** An entry without the bytes that are in the object store. */
 export type BareEntry = JournalEntry & Pick<EntryHead, "entryValue">;
@@ -39,10 +45,13 @@ export const storedJournal = {
 	async listBare(queue: RunQueue, run: string, after = 0): Promise<readonly BareEntry[]> {
 		const records = await queue.list("steps", Number.POSITIVE_INFINITY, { id: run, after });
 		return records.map(({ sequence, since, bytes }) => {
-			const { head, body } = readRecord<EntryHead>(bytes);
+			const {
+				head: { as, ...head },
+				body,
+			} = readRecord<EntryHead>(bytes);
 			// Without a group, a name is that of a step, and a number that of a sleep whose end is told.
 			const group = head.group ?? (typeof head.name === "string" ? "step" : "time");
-			return { ...head, group, number: sequence, since, bytes: body };
+			return { ...head, group: as?.[0] ?? group, name: as?.[1] ?? head.name, number: sequence, since, bytes: body };
 		});
 	},
 
@@ -67,15 +76,15 @@ export const storedJournal = {
 	async open(
 		queue: RunQueue,
 		run: string,
-		{ token, isFirst, retryChild }: JournalOpening,
+		{ token, isFirst, after = 0, retryChild }: JournalOpening,
 	): Promise<readonly JournalEntry[]> {
-		const entries = [...(await storedJournal.listBare(queue, run))];
+		const entries = [...(await storedJournal.listBare(queue, run, after))];
 		while (!isFirst || entries.length > 0) {
-			const last = entries.at(-1)?.number ?? 0;
+			const last = entries.at(-1)?.number ?? after;
 			const begun = { group: "attempt", name: token, bytes: NOTHING } as const;
 			const number = await storedJournal.add(queue, run, { ...begun, token }, last);
 			if (number !== undefined) {
-				const { kept, again } = splitEntries(entries);
+				const { kept, again } = after > 0 ? { kept: entries, again: [] } : splitEntries(entries);
 				for (const { group, name } of again) if (group === "run") await retryChild?.(awaitedRun({ name }));
 				await storedJournal.remove(queue, again);
 				return [...(await storedJournal.fill(queue, kept)), { ...begun, token, number }];
@@ -93,9 +102,11 @@ export const storedJournal = {
 	async add(
 		queue: RunQueue,
 		run: string,
-		{ bytes, group, ...entry }: NewEntry & { readonly token: number },
+		given: NewEntry & { readonly token: number },
 		last: number,
 	): Promise<number | undefined> {
+		const disguise = NEW_GROUPS.has(given.group) ? { group: "time", name: "", as: [given.group, given.name] } : {};
+		const { bytes, group, ...entry } = { ...given, ...disguise };
 		// Releases before 0.3.0 read what they can: results of steps, and the ends of sleeps.
 		const isOld = entry.failed !== true && (group === "step" || (group === "time" && typeof entry.name === "number"));
 		let record = writeRecord(isOld ? entry : { ...entry, group }, bytes);

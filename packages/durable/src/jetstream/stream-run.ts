@@ -9,7 +9,7 @@
  * T6  a node that has lost the run takes no fencing token, however long it was paused.
  */
 import { errorMessage, realDate } from "@skein/kernel";
-import type { Parked } from "../journal/stored-journal.js";
+import type { Parked } from "../journal/run-facts.js";
 import { type RunHead, rankOf } from "../run-records.js";
 import type { ClaimedRun, Lane, RunConsumer } from "../run-store.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
@@ -53,7 +53,7 @@ export class StreamRun implements ClaimedRun {
 	#isSettled = false;
 
 	constructor(taken: TakenRun, record: StoredRecord<StreamHead>, losses: number, options: StreamRunOptions) {
-		const { woke, claim, due, isParked, value, isReused, hasLargeEntries, ...head } = record.head;
+		const { woke, claim, due, isParked, value, isReused, hasLargeEntries, staleUntil, ...head } = record.head;
 		const lostToo = { attempts: (head.attempts ?? head.failures ?? 0) + losses, lost: (head.lost ?? 0) + losses };
 		this.id = taken.id;
 		this.lane = claim === undefined ? "plain" : "ranked";
@@ -70,7 +70,10 @@ export class StreamRun implements ClaimedRun {
 		const record = readRecord<StreamHead>(taken.bytes);
 		const losses = taken.deliveries === 1 ? 0 : await options.use((queue) => countLosses(queue, taken));
 		const run = new StreamRun(taken, record, losses, options);
-		return run.#isFirst || !(await run.#isOver()) ? run : undefined;
+		if (!run.#isFirst && (await run.#isOver())) return undefined;
+		const { staleUntil } = record.head;
+		if (staleUntil !== undefined) await options.use((queue) => runRemains.removeJournal(queue, taken.id, staleUntil));
+		return run;
 	}
 
 	async begin(): Promise<{ readonly token: number; readonly args: Uint8Array } | undefined> {
@@ -148,8 +151,23 @@ export class StreamRun implements ClaimedRun {
 		// What came before the record was there has not woken it.
 		await use(async (queue) => {
 			const hasSignal = signal !== undefined && (await runSignals.list(queue, id, signal)).length > 0;
-			if (hasSignal || (await runEnds.hasAny(queue, runs))) await wakeRun(queue, id);
+			if (hasSignal || (await runEnds.times(queue, runs)).length > 0) await wakeRun(queue, id);
 		});
+	}
+
+	/** The new record says which entries are void, and the node that takes it removes them. */
+	async restart(head: RunHead, args: Uint8Array): Promise<void> {
+		const { use, lease } = this.#options;
+		const { id } = this;
+		this.#isSettled = true;
+		const record = await use(async (queue) => {
+			const staleUntil = await runRemains.closeJournal(queue, id);
+			return largeValues.put(queue, "arguments", { head: { ...head, due: realDate(), staleUntil }, body: args });
+		});
+		if (!(await this.#isLatest()) || !lease.stands) return use((queue) => largeValues.remove(queue, record.head));
+		await use((queue) => queue.put("waits", id, writeRecord(record.head, record.body), { rank: rankOf(head) }));
+		this.#done();
+		await use((queue) => largeValues.remove(queue, this.#record.head));
 	}
 
 	/** Leaves the run to other nodes, which counts as nothing. */

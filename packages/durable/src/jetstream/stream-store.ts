@@ -2,22 +2,7 @@
 import { realRandom } from "@skein/kernel";
 import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
 import { isRunId, unknownRun } from "../run-records.js";
-import type {
-	Claims,
-	FoundRun,
-	NewRun,
-	NewSignal,
-	QueueCounts,
-	Report,
-	RunConsumer,
-	RunEnd,
-	RunHistory,
-	RunPage,
-	RunQuery,
-	RunStore,
-	Signal,
-	StoreAccess,
-} from "../run-store.js";
+import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
 import { addRun } from "./add-run.js";
 import { EndedRuns } from "./ended-runs.js";
@@ -29,6 +14,7 @@ import { runControl } from "./run-control.js";
 import { runEnds } from "./run-ends.js";
 import { nextReport, runSignals } from "./run-messages.js";
 import { runNotes } from "./run-notes.js";
+import { runOutput } from "./run-output.js";
 import type { RunQueue } from "./run-queue.js";
 import { RunTaker } from "./run-taker.js";
 import { runViews } from "./run-views.js";
@@ -39,7 +25,7 @@ import { transferOf } from "./whole-runs.js";
 /** After this many milliseconds, whoever waits for a result checks that the run is still stored. */
 const CHECK_AGAIN = 120_000;
 
-export class StreamStore implements RunStore {
+export class StreamStore implements Contract.RunStore {
 	readonly queue: RunQueue;
 	readonly closed: Promise<unknown>;
 	readonly transfer: RunTransfer;
@@ -65,7 +51,7 @@ export class StreamStore implements RunStore {
 		});
 	}
 
-	add(run: NewRun): Promise<string> {
+	add(run: Contract.NewRun): Promise<string> {
 		const before = run.isDebounced === true ? this.#debouncing.get(run.id) : undefined;
 		const added = before === undefined ? this.#add(run) : Promise.allSettled([before]).then(() => this.#add(run));
 		const forget = (): void => {
@@ -78,7 +64,7 @@ export class StreamStore implements RunStore {
 		return added;
 	}
 
-	async #add(run: NewRun): Promise<string> {
+	async #add(run: Contract.NewRun): Promise<string> {
 		const { id, head } = run;
 		await this.#noteFunction(head.function);
 		if (head.hasOwnKey === true && head.parent === undefined) {
@@ -92,11 +78,15 @@ export class StreamStore implements RunStore {
 		return withRequestId(run, ({ id: call }) => addRun(this.queue, { ...run, head: { ...head, call } }));
 	}
 
-	cancel(id: string): Promise<boolean> {
-		return runControl.cancel(this.queue, id);
+	cancel(id: string, isForced = false): Promise<boolean> {
+		return runControl.cancel(this.queue, id, isForced);
 	}
 
-	signal(id: string, signal: NewSignal): Promise<boolean> {
+	wake(id: string): Promise<boolean> {
+		return runControl.wake(this.queue, id);
+	}
+
+	signal(id: string, signal: Contract.NewSignal): Promise<boolean> {
 		return runControl.signal(this.queue, id, signal);
 	}
 
@@ -112,7 +102,7 @@ export class StreamStore implements RunStore {
 		return queueDrain.set(this.queue, isDrained);
 	}
 
-	find(id: string): Promise<FoundRun | undefined> {
+	find(id: string): Promise<Contract.FoundRun | undefined> {
 		return runViews.find(this.queue, id);
 	}
 
@@ -120,11 +110,11 @@ export class StreamStore implements RunStore {
 		return runViews.findByKey(this.queue, key, functions);
 	}
 
-	list(query: RunQuery): Promise<RunPage> {
+	list(query: Contract.RunQuery): Promise<Contract.RunPage> {
 		return runViews.list(this.queue, query);
 	}
 
-	count(): Promise<QueueCounts> {
+	count(): Promise<Contract.QueueCounts> {
 		return runViews.count(this.queue);
 	}
 
@@ -132,11 +122,11 @@ export class StreamStore implements RunStore {
 		return queueDrain.read(this.queue);
 	}
 
-	history(id: string): Promise<RunHistory | undefined> {
+	history(id: string): Promise<Contract.RunHistory | undefined> {
 		return runViews.history(this.queue, id);
 	}
 
-	async ended(id: string, signal?: AbortSignal): Promise<RunEnd> {
+	async ended(id: string, signal?: AbortSignal): Promise<Contract.RunEnd> {
 		const { queue } = this;
 		if (!isRunId(id)) throw unknownRun(id);
 		for (;;) {
@@ -146,15 +136,17 @@ export class StreamStore implements RunStore {
 		}
 	}
 
-	hasAnyEnded(ids: readonly string[]): Promise<boolean> {
-		return runEnds.hasAny(this.queue, ids.filter(isRunId));
+	endTimes(ids: readonly string[]): Promise<readonly Contract.EndTime[]> {
+		return runEnds.times(this.queue, ids.filter(isRunId));
 	}
 
-	signals(id: string, after: number, signal: AbortSignal): Promise<readonly Signal[]> {
-		return runSignals.next(this.queue, id, after, signal);
+	signals(id: string, after: number, signal?: AbortSignal): Promise<readonly Contract.Signal[]> {
+		return signal === undefined
+			? runSignals.list(this.queue, id, after)
+			: runSignals.next(this.queue, id, after, signal);
 	}
 
-	async progress(id: string, after: number, signal: AbortSignal): Promise<Report | undefined> {
+	async progress(id: string, after: number, signal: AbortSignal): Promise<Contract.Report | undefined> {
 		for (;;) {
 			signal.throwIfAborted();
 			const run = isRunId(id) ? await locateRun(this.queue, id, 3) : undefined;
@@ -165,29 +157,57 @@ export class StreamStore implements RunStore {
 		}
 	}
 
-	async openJournal(id: string, token: number, isFirst: boolean): Promise<readonly JournalEntry[]> {
+	async openJournal(id: string, token: number, isFirst: boolean, after = 0): Promise<readonly JournalEntry[]> {
 		const { queue } = this;
 		if (await keptRun.isReplaced(queue, id, token)) return storedJournal.list(queue, id);
 		return storedJournal.open(queue, id, {
 			token,
 			isFirst,
+			after,
 			retryChild: (run) => runControl.retryChild(queue, run, id),
 		});
 	}
 
-	async addEntry(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined> {
+	async addEntries(
+		id: string,
+		token: number,
+		entries: readonly NewEntry[],
+		last: number,
+	): Promise<readonly number[] | undefined> {
 		const { queue } = this;
 		const asked = queue.clock.now();
-		if (await keptRun.isReplaced(queue, id, entry.token)) return undefined;
-		const number = await storedJournal.add(queue, id, entry, last);
-		if (number !== undefined && entry.signal !== undefined) await runSignals.take(queue, id, entry.signal);
+		if (await keptRun.isReplaced(queue, id, token)) return undefined;
+		const numbers: number[] = [];
+		for (const entry of entries) {
+			const number = await storedJournal.add(queue, id, { ...entry, token }, numbers.at(-1) ?? last);
+			if (number === undefined) return undefined;
+			if (entry.signal !== undefined) await runSignals.take(queue, id, entry.signal);
+			numbers.push(number);
+		}
 		// During a pause, another attempt may have completed the run. Its journal is then empty again, and takes a first entry.
 		const wasPaused = last === 0 && queue.clock.now() - asked > queue.lease / 3;
-		return wasPaused && (await keptRun.isReplaced(queue, id, entry.token)) ? undefined : number;
+		return wasPaused && (await keptRun.isReplaced(queue, id, token)) ? undefined : numbers;
 	}
 
-	claim(connection: StoreAccess, node: RunConsumer): Claims {
-		const queueOf = (store: RunStore): RunQueue => (store as StreamStore).queue;
+	async addOutput(
+		id: string,
+		token: number,
+		channel: Contract.Channel,
+		items: readonly Contract.OutputItem[],
+	): Promise<boolean> {
+		return !(await keptRun.isReplaced(this.queue, id, token)) && runOutput.add(this.queue, id, token, channel, items);
+	}
+
+	lastOutput(id: string, channel: Contract.Channel): Promise<Contract.OutputItem | undefined> {
+		return runOutput.last(this.queue, id, channel);
+	}
+
+	output(id: string, from: number, cursor: number, signal: AbortSignal): Promise<Contract.OutputPage | undefined> {
+		return runOutput.next(this.queue, id, from, cursor, signal);
+	}
+
+	claim(connection: Contract.StoreAccess, node: Contract.RunConsumer): Contract.Claims {
+		const queueOf = (store: Contract.RunStore): RunQueue => (store as StreamStore).queue;
 		const use: UseQueue = (ask, signal) => connection.use((store) => ask(queueOf(store)), undefined, signal);
 		const taker = new RunTaker(this.queue, { use, node, random: realRandom });
 		connection.onOpen((store) => taker.connect(queueOf(store)));

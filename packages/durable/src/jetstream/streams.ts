@@ -4,7 +4,8 @@ import type { EndHead, Rank, RunHead } from "../run-records.js";
 /**
  * `runs` wait for a node or are running, `waits` sleep, `ends` have ended, and `failed` ones are retained for people to inspect.
  * `begun` has the last attempt of each run, `steps` its journal, `signals` its signals, and `progress` its last report. `limits` has
- * what runs with a limit have started, and `notes` and `links` are described in `run-notes.ts` and `run-links.ts`.
+ * what runs with a limit have started, and `notes`, `links` and `output` are described in `run-notes.ts`, `run-links.ts` and
+ * `run-output.ts`.
  */
 export const STREAMS = {
 	runs: "skein-runs",
@@ -18,6 +19,7 @@ export const STREAMS = {
 	signals: "skein-signals",
 	notes: "skein-notes",
 	links: "skein-links",
+	output: "skein-output",
 } as const;
 export type StreamName = keyof typeof STREAMS;
 
@@ -82,6 +84,8 @@ export interface StreamHead extends RunHead {
 	readonly isReused?: true;
 	/** Set if its journal has an entry in the object store. */
 	readonly hasLargeEntries?: true;
+	/** Set after `continueAsNew`: the entries up to this number belong to the journal before, and may not be removed yet. */
+	readonly staleUntil?: number;
 }
 
 export interface StreamEnd extends EndHead, Pick<RunHead, "parent" | "call" | "generation"> {

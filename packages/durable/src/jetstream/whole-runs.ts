@@ -13,6 +13,7 @@ import { findEnd, findIn, isOpen, type Located, locatedIn, locateRun } from "./l
 import { CALLERS, runLinks } from "./run-links.js";
 import { runSignals } from "./run-messages.js";
 import { noteId, runNotes } from "./run-notes.js";
+import { runOutput } from "./run-output.js";
 import type { RunQueue } from "./run-queue.js";
 import { storedJournal } from "./stream-journal.js";
 import { type Listed, STREAMS, type Stored, type ValueKind } from "./streams.js";
@@ -111,7 +112,9 @@ async function readRun(queue: RunQueue, id: string, stream: string, leases: Leas
 	]);
 	const hasFailed = stream === "failed" || ends?.head.status === "failed";
 	const canGoOn = ends === undefined || hasFailed;
-	const journal = canGoOn ? await storedJournal.list(queue, id) : [];
+	const journal = canGoOn
+		? await storedJournal.fill(queue, await storedJournal.listBare(queue, id, run.head.staleUntil))
+		: [];
 	const signals = canGoOn ? await runSignals.list(queue, id, 0) : [];
 	const signalKeys = canGoOn ? await runSignals.keys(queue, run, links) : [];
 	const now = realDate();
@@ -130,8 +133,15 @@ async function readRun(queue: RunQueue, id: string, stream: string, leases: Leas
 			head,
 			body: bytes,
 		})),
-		signals: signals.map(({ number, name, bytes }) => ({ sequence: number, since: now, head: { name }, body: bytes })),
+		signals: signals.map(({ number, name, bytes, at }) => ({
+			sequence: number,
+			since: at,
+			head: { name },
+			body: bytes,
+		})),
 		signalKeys,
+		stream: await runOutput.all(queue, id, "stream"),
+		state: await runOutput.all(queue, id, "state"),
 		children: links.flatMap(({ child }) => child ?? []),
 		callers: callers.flatMap(({ caller }) => caller ?? []),
 		waiters: waiters?.runs,

@@ -6,9 +6,11 @@
  *     one open `await` as long as it is open itself.
  * O2  each further open promise is settled by something else, such as a timer, a socket or an addon. Then the function works.
  * O3  what is not known counts as work: a promise that other code has made, and all code that makes very many promises.
+ * O4  the hooks slow down every promise of the thread. So they are off while no function can go on without its journal.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
+import { isSkeinError, nextTurn } from "@skein/kernel";
 
 /** Following a promise takes some microseconds. So many are followed in an attempt, and so many more for each step or wait. */
 const FOLLOWED = 2_000;
@@ -45,18 +47,16 @@ export class OwnWork {
 	#newWaits = new WeakSet<AnyPromise>();
 	#awaitsNewWait = false;
 	#left = FOLLOWED;
-	#isClosed = false;
+	/** The promises from `apart` that the function has not awaited. */
+	readonly #ignored = new WeakSet<AnyPromise>();
+	#calls = 0;
+	#isClosed: boolean;
+	#isHooked = false;
+	#isLooking = false;
 
 	/** Follows promises until `close` is called. */
-	constructor() {
-		followed += 1;
-		if (followed > 1) return;
-		stopHooks = promiseHooks.createHook({
-			init: OwnWork.#init,
-			before: (promise) => makers.get(promise)?.begin(promise),
-			after: (promise) => makers.get(promise)?.begin(undefined),
-			settled: (promise) => makers.get(promise)?.settle(promise),
-		}) as () => void;
+	constructor(follows = true) {
+		this.#isClosed = !follows;
 	}
 
 	/**
@@ -66,16 +66,57 @@ export class OwnWork {
 	static apart<T>(body: () => Promise<T>, isWait = false): Promise<T> {
 		const work = ownCode.getStore();
 		if (work === undefined) return body();
-		const result = ownCode.run(undefined, body);
+		const result: Promise<T> = OwnWork.outside(() =>
+			body().then(
+				(value) => {
+					work.#hook();
+					return value;
+				},
+				(error: unknown) => {
+					work.#hook();
+					// A cancel also ends the waits that the function has only kept for later.
+					if (isSkeinError(error, "SKEIN_DURABLE_CANCELLED")) OwnWork.outside(() => result.catch(() => undefined));
+					throw error;
+				},
+			),
+		);
 		work.#known.add(result);
+		if (work.#isHooked) work.#ignored.add(result);
 		work.#left += FOLLOWED_FOR_EACH;
 		if (isWait) work.#newWaits.add(result);
 		return result;
 	}
 
+	static outside<T>(body: () => T): T {
+		return ownCode.getStore() === undefined ? body() : ownCode.run(undefined, body);
+	}
+
+	/** Called when the running code makes a call. Returns a function for its end, if that code is outside of steps. */
+	static beginCall(): (() => void) | undefined {
+		const work = ownCode.getStore();
+		if (work === undefined) return undefined;
+		work.#calls += 1;
+		work.onChange();
+		return () => {
+			work.#calls -= 1;
+			work.onChange();
+		};
+	}
+
 	/** Calls the function of the run. */
 	enter<T>(body: () => T): T {
+		this.#hook();
 		return ownCode.run(this, body);
+	}
+
+	/** Whether a call that the function has made outside of steps is in flight, and may let it go on. */
+	get awaitsCall(): boolean {
+		return this.#calls > 0 && this.isWorking;
+	}
+
+	/** True if the function is known not to have awaited this result of `apart`. */
+	wasIgnored(result: AnyPromise): boolean {
+		return !this.#isClosed && this.#ignored.has(result);
 	}
 
 	/** Whether something else than the journal can let the function go on. It must not be read in a callback of a promise. */
@@ -100,8 +141,7 @@ export class OwnWork {
 		this.#isClosed = true;
 		this.#weights.clear();
 		this.#unread.clear();
-		followed -= 1;
-		if (followed === 0) stopHooks();
+		this.#unhook();
 	}
 
 	/** Called before and after a callback. If its promise stays open, it was resolved with something that has a `then`. */
@@ -116,6 +156,7 @@ export class OwnWork {
 		this.#weights.delete(promise);
 		const follower = this.#followers.get(promise);
 		if (follower !== undefined && this.#weights.has(follower)) this.#weigh(follower, 1);
+		this.#hook();
 		this.onChange();
 	}
 
@@ -138,6 +179,7 @@ export class OwnWork {
 		this.#unread.set(promise, origin);
 		if (parent !== undefined) {
 			this.#awaitsNewWait ||= this.#newWaits.has(parent);
+			this.#ignored.delete(parent);
 			if (this.#running !== undefined && this.#weights.has(this.#running)) {
 				this.#followers.set(promise, this.#running);
 				this.#weigh(this.#running, 0);
@@ -145,7 +187,37 @@ export class OwnWork {
 		}
 		this.#left -= 1;
 		if (this.#left < 0) this.close();
+		this.#hook();
 		this.onChange();
+	}
+
+	/** Follows promises at least until the next turn. */
+	#hook(): void {
+		if (this.#isLooking || this.#isClosed) return;
+		this.#isLooking = true;
+		nextTurn(this.#look);
+		if (this.#isHooked) return;
+		this.#isHooked = true;
+		followed += 1;
+		if (followed > 1) return;
+		stopHooks = promiseHooks.createHook({
+			init: OwnWork.#init,
+			before: (promise) => makers.get(promise)?.begin(promise),
+			after: (promise) => makers.get(promise)?.begin(undefined),
+			settled: (promise) => makers.get(promise)?.settle(promise),
+		}) as () => void;
+	}
+
+	readonly #look = (): void => {
+		this.#isLooking = false;
+		if (!this.isWorking) this.#unhook();
+	};
+
+	#unhook(): void {
+		if (!this.#isHooked) return;
+		this.#isHooked = false;
+		followed -= 1;
+		if (followed === 0) stopHooks();
 	}
 
 	#weigh(promise: AnyPromise, weight: number): void {

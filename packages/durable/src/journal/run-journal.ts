@@ -1,12 +1,12 @@
 /**
- * What one attempt at a run waits for. The function is called from the top in each attempt, and gets the outcomes that are
- * stored again, in their order. `test/run-journal.test.ts` ends it at each point.
+ * What the function of a run waits for. A replay calls the function from the top, and gives it the stored outcomes in their order.
+ * `test/run-journal.test.ts` ends it at each point.
  *
  * J1  an outcome, a value or an error, is stored before the function gets it.
  * J2  stored outcomes come in the order in which they were stored, one in a turn of the loop. So each race has its winner again.
  * J3  a step whose outcome is stored does not run again. Others run when all stored outcomes are delivered.
  * J4  a run waits if no step runs, a sleep, a signal or another run is open, and the function has no work of its own in flight or
- *     awaits a wait that it has asked for since its last outcome. Then it gives back its place, and soon it is parked.
+ *     awaits a wait that it has asked for since its last outcome. Then it gives back its slot, and soon it is parked.
  * J5  it is an error if the function ends well without having asked for an outcome that is stored, or asks for another one instead.
  * J6  when a later attempt has begun, this one stores nothing and gets nothing.
  * J7  when the function fails, what had the stored errors after which it has asked for nothing new is tried again.
@@ -14,30 +14,29 @@
  */
 import { AsyncResource } from "node:async_hooks";
 import { nextTurn } from "@skein/kernel";
-import { valueBytes } from "../stored-record.js";
-import { changed, graceSecondsFor, LONG, readOutcome } from "./changed-code.js";
+import { readOutcome } from "./changed-code.js";
+import { JournalReplayer } from "./journal-replay.js";
+import { JournalWriter, type WriterOptions } from "./journal-writer.js";
 import type { OwnWork } from "./own-work.js";
 import { RunWait, type WaitOptions, type WaitState } from "./run-wait.js";
+import { SeenErrors } from "./seen-errors.js";
 import type { JournalReplay } from "./step-watch.js";
-import { type EntryGroup, findOrder, isNote, type JournalEntry, type NewEntry } from "./stored-journal.js";
+import { type EntryGroup, idOf, isNote, type JournalEntry, type NewEntry, NOTHING } from "./stored-journal.js";
 
-/** In milliseconds. */
-const SECOND = 1_000;
-/** The same for a run that is only shown again, so that nobody waits for a minute. */
-const SECOND_OF_REPLAY = 50;
-const NOTHING = new Uint8Array();
-
-export interface JournalOptions extends WaitOptions {
+export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> {
 	readonly open: () => Promise<readonly JournalEntry[]>;
-	/** Returns undefined if a later attempt has begun. */
-	readonly add: (entry: NewEntry, last: number) => Promise<number | undefined>;
-	/** Ends this attempt although the function goes on. */
+	/** Ends the call although the function goes on. */
 	readonly park: () => void;
-	/** Whether an outcome exists and is still being read. A run that parked then would be woken at once, and might never get it. */
+	/** Whether an outcome is about to be stored. A run that parked then would be woken at once, and might never get it. */
 	readonly isOutcomeInFlight?: () => Promise<boolean>;
-	/** Called instead if a later attempt has begun. */
+	/** Called if a later attempt has begun. */
 	readonly lose: () => void;
 	readonly fail: (error: unknown) => void;
+	/** Called when a suspended function asks for something. */
+	readonly wake?: () => void;
+	/** Called with each entry that this attempt has stored. */
+	readonly stored?: (entry: JournalEntry) => void;
+	readonly describe?: (id: string) => string;
 	/** Undefined if the function is not followed. Then it counts as working after each outcome. */
 	readonly own?: OwnWork | undefined;
 	/** Whether the code that calls this belongs to a step. */
@@ -46,154 +45,210 @@ export interface JournalOptions extends WaitOptions {
 	readonly replay?: JournalReplay | undefined;
 }
 
-interface Wait {
-	readonly resolve: (value: unknown) => void;
-	readonly reject: (error: unknown) => void;
-}
+type Named = Pick<NewEntry, "group" | "name">;
+type Wait = Record<"resolve" | "reject", (outcome: unknown) => void> & { readonly isInner: boolean };
 
 const WAITS: ReadonlySet<EntryGroup> = new Set<EntryGroup>(["sleep", "signal", "run"]);
-const nameOf = ({ group, name }: Pick<NewEntry, "group" | "name">): string => `${group} ${JSON.stringify(name)}`;
-const isWait = (id: string): boolean => WAITS.has(id.slice(0, id.indexOf(" ")) as EntryGroup);
-const turn = (): Promise<void> => new Promise((over) => void nextTurn(over));
 
 export class RunJournal {
+	/** What was stored when the attempt began. Undefined until that is read. */
+	entries: readonly JournalEntry[] | undefined;
+	/** True once the function has ended. */
+	isOver = false;
+	readonly writer: JournalWriter;
+	readonly replayer: JournalReplayer;
 	readonly #options: JournalOptions;
 	readonly #waits = new Map<string, Wait>();
-	/** What begins when all stored outcomes are delivered. */
+	/** What begins when all stored outcomes are delivered, or when the run is resumed. */
 	readonly #starts = new Map<string, () => void>();
-	readonly #asked = new Set<string>();
 	/** What steps have asked for and have not got yet. */
 	readonly #inner = new Set<string>();
-	/** How much was asked for when the function got each error, and the entry of each of them. */
-	readonly #errors = new Map<unknown, { readonly entry: JournalEntry; readonly asked: number }>();
-	/** Outcomes without an order, by name. */
+	/** Outcomes without an order, by id. */
 	readonly #unordered = new Map<string, JournalEntry>();
-	readonly #all: JournalEntry[] = [];
-	#count = 0;
-	#replay: Promise<void> | undefined;
-	#isReplaying = true;
-	#isOver = false;
-	#isLost = false;
-	#asksToWait = false;
 	/** The steps and calls that are in flight. Each resolves when its outcome is stored. */
-	readonly #working = new Set<Promise<void>>();
-	#last = 0;
-	#stored: Promise<void> = Promise.resolve();
+	readonly #working = new Map<string, Promise<unknown>>();
+	readonly #errors = new SeenErrors();
 	readonly #wait: RunWait;
-	/** Tells the replay that the function has asked for something or has ended. */
-	#tell = (): void => undefined;
+	#loading: Promise<readonly JournalEntry[]> | undefined;
+	#replay: Promise<void> | undefined;
+	#phase: "replays" | "live" | "suspended" = "replays";
+	#asksToWait = false;
+	#cancelled: Error | undefined;
 
 	constructor(options: JournalOptions) {
+		const { clock, replay, add, lose, fail } = options;
 		this.#options = options;
-		this.#wait = new RunWait(options, { state: () => this.#state(), park: () => void this.#parkWhenStored() });
+		this.#wait = new RunWait(options, { state: () => this.state, park: () => void this.#parkWhenStored() });
+		this.writer = new JournalWriter({ add, stored: (entry) => this.#stored(entry), refused: lose, failed: fail });
+		this.replayer = new JournalReplayer({
+			...{ clock, isShown: replay !== undefined, describe: options.describe ?? String },
+			deliver: (entry) => this.#deliver(entry),
+			keep: (entry) => void this.#unordered.set(idOf(entry), entry),
+			asked: () => [...this.#starts.keys()],
+			isOver: () => this.isOver,
+			waits: () => this.#wait.stay(),
+			noteChange: ({ number }) => this.store({ group: "changed", name: number, bytes: NOTHING }),
+		});
 		if (options.own !== undefined) options.own.onChange = () => this.#wait.look();
 	}
 
-	/** What is stored about the run. */
-	async entries(): Promise<readonly JournalEntry[]> {
-		this.#replay ??= this.#replayAll();
-		await this.#loaded;
-		return this.#all;
+	get isReplaying(): boolean {
+		return this.#phase === "replays";
 	}
 
-	/** @param start is called if there is no stored outcome. Then somebody stores one with `store`. */
-	ask(group: EntryGroup, name: string | number, start: () => void): Promise<unknown> {
-		const id = nameOf({ group, name });
+	/** Whether something new may begin now. */
+	get isLive(): boolean {
+		return this.#phase === "live" && !this.isOver && !this.writer.isClosed;
+	}
+
+	get isWorking(): boolean {
+		return this.#working.size > 0;
+	}
+
+	/** Whether a step in flight waits for a timer, a signal or a run. */
+	get isStepWaiting(): boolean {
+		return this.isWorking && [...this.#inner].some((id) => !this.#working.has(id));
+	}
+
+	get state(): WaitState {
+		const { own, replay } = this.#options;
+		if (!this.isLive || replay !== undefined) return "busy";
+		// A step is never cut off, but what it waits for may need its slot.
+		if (this.isWorking) return this.isStepWaiting ? "works" : "busy";
+		if (this.#waits.size === 0) return "busy";
+		if (own?.awaitsCall === true) return "works";
+		return (this.#asksToWait && own?.awaitsNewWait !== false) || own?.isWorking === false ? "waits" : "works";
+	}
+
+	/** Resolves with `entries`. It stays pending if they cannot be read. */
+	load(): Promise<readonly JournalEntry[]> {
+		this.#loading ??= new Promise((loaded) => {
+			this.#replay = this.#replayAll(loaded);
+		});
+		return this.#loading;
+	}
+
+	/**
+	 * @param start is called if there is no stored outcome. Then somebody stores one with `store`.
+	 * @param scope see `NewEntry.scope`
+	 */
+	ask(group: EntryGroup, name: string | number, start: () => void, scope?: string): Promise<unknown> {
+		if (this.#cancelled !== undefined) return Promise.reject(this.#cancelled);
+		const id = idOf({ group, name });
 		const { replay } = this.#options;
 		const begin = replay === undefined ? start : () => replay.asks(id);
-		this.#asked.add(id);
-		this.#count += 1;
-		if (this.#options.isInStep?.()) this.#inner.add(id);
+		const isInner = this.#options.isInStep?.() === true;
+		this.#errors.asks(id, group !== "send");
+		if (isInner) this.#inner.add(id);
 		else if (WAITS.has(group)) this.#asksToWait = true;
-		const outcome = new Promise((resolve, reject) => this.#waits.set(id, { resolve, reject }));
+		const outcome = new Promise((resolve, reject) => this.#waits.set(id, { resolve, reject, isInner }));
+		const stored = this.#unordered.get(id);
+		if (stored?.failed === true && stored.scope !== scope) this.#unordered.delete(id);
 		if (this.#unordered.has(id)) nextTurn(() => this.#deliverUnordered());
-		else if (this.#isReplaying) this.#starts.set(id, AsyncResource.bind(begin));
+		// The journals of earlier releases have no sends, and their later outcomes may follow only from those.
+		else if (group === "send" ? this.#phase === "suspended" : this.#phase !== "live") {
+			const context = new AsyncResource("RunJournal");
+			this.#starts.set(id, () => context.runInAsyncScope(begin));
+		}
 		// A branch that nobody waits for any more begins nothing.
-		else if (!this.#isOver) begin();
-		this.#replay ??= this.#replayAll();
-		this.#tell();
+		else if (this.isLive || (group === "send" && !this.writer.isClosed)) begin();
+		if (this.#phase === "suspended") this.#options.wake?.();
+		void this.load();
+		this.replayer.tell();
 		this.#wait.reset();
 		return outcome;
 	}
 
-	/** Does the work, and stores how it ended. */
-	async work(group: EntryGroup, name: string | number, body: () => unknown): Promise<void> {
-		const stored = outcomeOf(body).then((outcome) => this.store({ group, name, ...outcome }));
-		this.#working.add(stored);
-		await stored;
-		this.#working.delete(stored);
+	/** Counts the step or call as in flight until `work` has stored how it ended. */
+	async work<T>(named: Named, work: () => Promise<T>): Promise<T> {
+		const id = idOf(named);
+		const working = work();
+		this.#working.set(id, working);
+		this.#wait.reset();
+		const result = await working;
+		// After an error, the function may have begun the step again.
+		if (this.#working.get(id) === working) this.#working.delete(id);
+		if (this.#cancelled !== undefined) this.#waits.get(id)?.reject(this.#cancelled);
+		this.#wait.reset();
+		return result;
+	}
+
+	/** Resolves when the entry is stored and the function has got it, or when the attempt is lost. */
+	store(entry: NewEntry): Promise<void> {
+		if (isNote(entry)) return this.writer.write(entry);
+		const wait = this.#waits.get(idOf(entry));
+		const beside = this.#waits.size - this.#inner.size - (wait === undefined ? 0 : 1);
+		return this.writer.write(wait?.isInner === true ? { ...entry, isInner: true } : { ...entry, beside });
+	}
+
+	/** Resolves when no step or call is in flight, and all is stored. */
+	async idle(): Promise<void> {
+		while (this.isWorking) await Promise.all(this.#working.values()).then(() => undefined);
+		await this.writer.idle();
+	}
+
+	/** Gives the function this error without storing it: at its waits now, and at each step when that has ended. */
+	cancel(error: Error): void {
+		this.#cancelled = error;
+		for (const [id, { reject }] of this.#waits) if (!this.#working.has(id)) reject(error);
+	}
+
+	/** Until `resume`, nothing begins. */
+	suspend(): void {
+		this.#phase = "suspended";
 		this.#wait.reset();
 	}
 
-	/** Resolves when the entry is stored, and the function has got it. */
-	store(entry: NewEntry): Promise<void> {
-		this.#stored = this.#stored.then(async () => {
-			if (this.#isLost) return;
-			try {
-				const beside = this.#waits.size - this.#inner.size - (this.#waits.has(nameOf(entry)) ? 1 : 0);
-				const place = this.#inner.has(nameOf(entry)) ? { isInner: true as const } : { beside };
-				const number = await this.#options.add(isNote(entry) ? entry : { ...entry, ...place }, this.#last);
-				if (number === undefined) {
-					this.#isLost = true;
-					this.#options.lose();
-					return;
-				}
-				this.#last = number;
-				const stored = { ...entry, number };
-				this.#all.push(stored);
-				this.#deliver(stored);
-			} catch (error) {
-				this.#isLost = true;
-				this.#options.fail(error);
-			}
-		});
-		return this.#stored;
+	resume(): void {
+		this.#phase = "live";
+		const starts = [...this.#starts];
+		this.#starts.clear();
+		for (const [id, begin] of starts) if (this.isLive || (id.startsWith("send ") && !this.writer.isClosed)) begin();
+		this.#wait.reset();
 	}
 
 	/**
-	 * Called when the function has ended. Returns true if it would end with the same error again.
+	 * Called when the function has ended. Returns the entry of its error if the function has handled that, and would fail again.
 	 * @throws SKEIN_DURABLE_CHANGED
 	 */
-	async end(hasFailed: boolean, error?: unknown): Promise<boolean> {
-		this.#isOver = true;
+	async end(hasFailed: boolean, error?: unknown): Promise<JournalEntry | undefined> {
+		this.isOver = true;
 		this.#wait.reset();
-		this.#tell();
+		this.replayer.tell();
 		// A function that has failed on its way to a stored outcome is only tried again.
-		await this.#replay?.catch((error: unknown) => {
-			if (!hasFailed) throw error;
+		await this.#replay?.catch((problem: unknown) => {
+			if (!hasFailed) throw problem;
 		});
-		if (!hasFailed) return false;
-		await Promise.all(this.#working);
-		await this.#stored;
-		const last = this.#errors.get(error);
-		const stays = (of: { readonly asked: number } | undefined): boolean => of !== undefined && of.asked < this.#count;
-		const seen = new Map([...this.#errors.values()].map((one) => [one.entry.number, one]));
-		// What this attempt has not asked for is as an earlier one has left it.
-		const isAgain = (entry: JournalEntry): boolean =>
-			entry.failed === true && this.#asked.has(nameOf(entry)) && !stays(seen.get(entry.number));
-		const again = this.#all.filter(isAgain);
-		if (again.length > 0) {
-			const bytes = valueBytes.ofResult(again.map(({ number }) => number));
-			await this.store({ group: "again", name: again[0]!.number, bytes });
-		}
-		return stays(last);
+		if (hasFailed || this.#cancelled !== undefined) await this.idle();
+		if (!hasFailed) return undefined;
+		const again = this.#errors.noteToRetry();
+		if (again !== undefined) await this.store(again);
+		return this.#errors.findHandled(error);
+	}
+
+	#stored(entry: JournalEntry): void {
+		this.#errors.add(entry);
+		this.#options.stored?.(entry);
+		if (!isNote(entry)) this.#deliver(entry);
 	}
 
 	/** Returns false if nobody waits for it. */
 	#deliver(entry: JournalEntry): boolean {
-		const id = nameOf(entry);
+		const id = idOf(entry);
 		const wait = this.#waits.get(id);
-		if (wait === undefined) return false;
+		if (wait === undefined) return this.isOver && this.#errors.wasAsked(id);
 		this.#waits.delete(id);
 		this.#starts.delete(id);
 		this.#inner.delete(id);
-		if (this.#isOver) return true;
+		if (this.isOver && entry.group !== "send") return true;
 		this.#options.replay?.gets(entry);
-		this.#asksToWait = false;
-		this.#options.own?.forgetWaits();
+		if (entry.group !== "send") {
+			this.#asksToWait = false;
+			this.#options.own?.forgetWaits();
+		}
 		const value = readOutcome(entry);
 		if (entry.failed === true) {
-			this.#errors.set(value, { entry, asked: this.#count });
+			this.#errors.gets(entry, value);
 			wait.reject(value);
 		} else wait.resolve(value);
 		this.#wait.reset();
@@ -203,94 +258,45 @@ export class RunJournal {
 	/** Delivers the oldest one that is waited for, so that races have their winners again as far as that is possible. */
 	#deliverUnordered(): void {
 		try {
-			for (const [id, entry] of this.#unordered) if (this.#deliver(entry)) return void this.#unordered.delete(id);
+			for (const [id, entry] of this.#unordered)
+				if (this.#waits.has(id) && this.#deliver(entry)) return void this.#unordered.delete(id);
 		} catch (error) {
-			this.#isLost = true;
-			this.#options.fail(error);
+			this.#fail(error);
 		}
 	}
 
-	#open: (entries: readonly JournalEntry[]) => void = () => undefined;
-	readonly #loaded = new Promise<readonly JournalEntry[]>((loaded) => {
-		this.#open = loaded;
-	});
-
-	async #replayAll(): Promise<void> {
+	async #replayAll(loaded: (entries: readonly JournalEntry[]) => void): Promise<void> {
 		try {
 			const entries = await this.#options.open();
-			this.#all.push(...entries);
-			this.#last = Math.max(0, ...entries.map(({ number }) => number));
-			this.#open(entries);
-			const isOrdered = findOrder(entries);
-			for (const entry of entries) if (!isNote(entry)) await this.#replayOne(entry, isOrdered(entry));
-			await turn();
-			this.#isReplaying = false;
-			const starts = [...this.#starts.values()];
-			this.#starts.clear();
-			if (!this.#isOver) for (const begin of starts) begin();
-			this.#wait.reset();
-		} catch (error) {
-			this.#isLost = true;
-			if (this.#isOver) throw error;
-			this.#options.fail(error);
-		}
-	}
-
-	async #replayOne(entry: JournalEntry, isOrdered: boolean): Promise<void> {
-		const { clock, replay } = this.#options;
-		// Seconds are counted one by one, so the time in which the process stands still does not count.
-		for (let seconds = 0; ; ) {
-			await turn();
-			if (this.#deliver(entry) || (this.#isOver && this.#asked.has(nameOf(entry)))) return;
-			if (!isOrdered) return void this.#unordered.set(nameOf(entry), entry);
-			const asked = [...this.#starts.keys()];
-			if (this.#isOver) throw changed(nameOf(entry), asked);
-			const grace = replay === undefined ? graceSecondsFor(entry, asked.length, this.#all) : LONG;
-			if (asked.length > 0 && seconds >= grace) {
-				await this.store({ group: "changed", name: entry.number, bytes: NOTHING });
-				throw changed(nameOf(entry), asked);
+			for (const entry of entries) {
+				this.writer.last = Math.max(this.writer.last, entry.number);
+				this.#errors.add(entry);
+				if (entry.group === "send") this.#unordered.set(idOf(entry), entry);
 			}
-			// Runs whose code has changed must not keep others from their places.
-			if (asked.length > 0 && replay === undefined) this.#wait.stay();
-			await new Promise<void>((told) => {
-				const timer = clock.schedule(replay === undefined ? SECOND : SECOND_OF_REPLAY, () => {
-					seconds += 1;
-					told();
-				});
-				this.#tell = () => {
-					timer.cancel();
-					told();
-				};
-			});
+			this.entries = entries;
+			loaded(entries);
+			await this.replayer.replay(entries);
+			this.resume();
+		} catch (error) {
+			if (this.isOver) {
+				this.writer.isClosed = true;
+				throw error;
+			}
+			this.#fail(error);
 		}
 	}
 
-	#state(): WaitState {
-		const { own, replay } = this.#options;
-		if (this.#isOver || this.#isLost || this.#isReplaying || replay !== undefined) return "busy";
-		// A step is never cut off, but what it waits for may need its place.
-		if (this.#working.size > 0) return [...this.#inner].some(isWait) ? "works" : "busy";
-		if (this.#waits.size === 0) return "busy";
-		return (this.#asksToWait && own?.awaitsNewWait !== false) || own?.isWorking === false ? "waits" : "works";
+	#fail(error: unknown): void {
+		this.writer.isClosed = true;
+		this.#options.fail(error);
 	}
 
 	async #parkWhenStored(): Promise<void> {
 		if (await this.#options.isOutcomeInFlight?.()) return this.#wait.reset();
 		// When a sleep was stored late, it may be over, and its end is stored next.
-		for (let stored: unknown; stored !== this.#stored; ) {
-			stored = this.#stored;
-			await stored;
-		}
-		if (!this.#wait.isDue || this.#state() !== "waits") return this.#wait.reset();
-		this.#isLost = true;
+		await this.writer.idle();
+		if (!this.#wait.isDue || this.state !== "waits") return this.#wait.reset();
 		this.#options.park();
-	}
-}
-
-async function outcomeOf(body: () => unknown): Promise<Pick<NewEntry, "failed" | "bytes">> {
-	try {
-		return { bytes: valueBytes.ofResult(await body()) };
-	} catch (error) {
-		return { failed: true, bytes: valueBytes.ofError(error) };
+		this.suspend();
 	}
 }

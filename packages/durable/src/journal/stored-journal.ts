@@ -6,11 +6,18 @@ import { valueBytes } from "../stored-record.js";
  * What an entry is about. `time` is when a sleep or a wait ends, `attempt` says that another attempt has begun, `again` has the
  * numbers of the errors with which the function has failed and which the next attempt does not get, and `final` says that the
  * function has ended with an error that it would end with again. `changed` says that an attempt has stopped because the function
- * did not ask for the entry with that number, and `redo` that somebody has removed the error with that number.
+ * did not ask for the entry with that number, and `redo` that somebody has removed the error with that number. `send` is a signal,
+ * cancel or retry for another run. `child` has the purpose of a call, `retry` the progress of a step's retries, and `wrote` the
+ * offset of a step's first item in the stream.
  */
-export type EntryGroup = "step" | "sleep" | "signal" | "run" | "call" | (typeof NOTES)[number];
+export type EntryGroup = "step" | "sleep" | "signal" | "run" | "call" | "send" | (typeof NOTES)[number];
 
-const NOTES = ["time", "attempt", "again", "final", "changed", "redo"] as const;
+const NOTES = ["time", "attempt", "again", "final", "changed", "redo", "child", "retry", "wrote"] as const;
+
+export const NOTHING: Uint8Array = new Uint8Array();
+
+/** Names what is asked for, and the entry with its outcome. */
+export const idOf = ({ group, name }: Pick<NewEntry, "group" | "name">): string => `${group} ${JSON.stringify(name)}`;
 
 /** True for an entry that says something about the run, and that nobody waits for. */
 export const isNote = ({ group }: Pick<NewEntry, "group">): boolean => (NOTES as readonly string[]).includes(group);
@@ -28,6 +35,10 @@ export interface NewEntry {
 	readonly beside?: number;
 	/** Set if a step has asked for it. A later attempt asks for it only if that step runs again. */
 	readonly isInner?: true;
+	/** For the error of a step inside a retried one: the attempt of that one, as `StepAttempt.scope`. Other attempts ignore it. */
+	readonly scope?: string;
+	/** Set for the errors by which the function has learned that its run is to be cancelled. */
+	readonly isCancel?: true;
 }
 
 export interface JournalEntry extends NewEntry {
@@ -39,17 +50,24 @@ export interface JournalEntry extends NewEntry {
 	readonly since?: string;
 }
 
-/** Why a call has ended although its run has not. The node that has the run reads it. */
-export interface Parked {
-	/** `replaced` if a later attempt has begun, so that nothing is to be done. */
-	readonly why: "waits" | "replaced";
-	/** When the run goes on by itself, in milliseconds since 1970. Undefined if it only waits for others. */
-	readonly until: number | undefined;
-	/** The number of the last signal that the run knows. Undefined if it waits for none. */
-	readonly signal: number | undefined;
-	/** The runs whose end it waits for. */
-	readonly runs: readonly string[];
+/** What a durable call is for. */
+export interface Purpose {
+	readonly function: string;
+	/** Of its key and its arguments. */
+	readonly hash: string;
 }
+
+export function readPurpose({ bytes }: Pick<NewEntry, "bytes">): Purpose {
+	const [name, hash] = valueBytes.toValue(bytes) as [string, string];
+	return { function: name, hash };
+}
+
+/** The name of the step that `patched` stores. */
+export const patchStep = (id: string): string => `patch ${id}`;
+
+/** The name that `waitFor` was given. That of the entry also has the number of the wait, and its step. */
+export const awaitedSignal = ({ name }: Pick<NewEntry, "name">): string =>
+	String(name).replace(/ \d+(?: in ".*"(?: \(retry [\d.]+\))?)?$/s, "");
 
 /** The name of the step that makes the link of a signal. */
 export const linkStep = (signal: string): string => `link of the signal ${signal}`;
@@ -112,7 +130,7 @@ export const journalLines = (entries: readonly JournalEntry[]): readonly Journal
 		const line = {
 			at: since,
 			what: group as JournalLine["what"],
-			name: group === "run" ? awaitedRun({ name }) : String(name),
+			name: group === "run" ? awaitedRun({ name }) : group === "signal" ? awaitedSignal({ name }) : String(name),
 		};
 		return [{ ...line, ...(failed === true ? { error: value } : value === undefined ? {} : { value }) }];
 	});
@@ -122,3 +140,15 @@ export const callsOf = (journal: readonly Pick<JournalEntry, "group" | "failed" 
 	journal.flatMap(({ group, failed, bytes }) =>
 		group === "call" && failed !== true ? [valueBytes.toValue(bytes) as MadeCall] : [],
 	);
+
+export type Outcome = Pick<NewEntry, "failed" | "bytes">;
+
+export const failure = (error: unknown): Outcome => ({ failed: true, bytes: valueBytes.ofError(error) });
+
+export async function outcomeOf(body: () => unknown): Promise<Outcome> {
+	try {
+		return { bytes: valueBytes.ofResult(await body()) };
+	} catch (error) {
+		return failure(error);
+	}
+}

@@ -1,8 +1,11 @@
 /** What an attempt stores. Each write names the attempt's fencing token, and is ignored unless the run is running with that token. */
-import { awaitedRun, type JournalEntry, type NewEntry, type Parked, splitEntries } from "../journal/stored-journal.js";
+
+import type { Parked } from "../journal/run-facts.js";
+import { awaitedRun, callsOf, type JournalEntry, type NewEntry, splitEntries } from "../journal/stored-journal.js";
 import type { RunHead } from "../run-records.js";
+import type { Channel, OutputItem } from "../run-store.js";
 import { resume } from "./control-writes.js";
-import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
+import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
 
 /** In milliseconds: ten years. */
@@ -68,6 +71,25 @@ export const ATTEMPT_WRITES = {
 		rows.sleep(row, { ...head, isParked: true }, rows.now + (hasNews ? 0 : Math.min(delay, FOREVER)));
 	},
 
+	async restart(rows: RunRows, attempt: Attempt, head: RunHead, args: Uint8Array): Promise<void> {
+		const row = ending(rows, attempt);
+		if (row === undefined) return;
+		await releaseCalled(rows, row);
+		await rows.items.removeAll([row.seq], ITEM.entry);
+		row.args = args;
+		rows.enqueue(row, head);
+	},
+
+	async addOutput(rows: RunRows, attempt: Attempt, channel: Channel, items: readonly OutputItem[]): Promise<boolean> {
+		const row = fenced(rows, attempt);
+		if (row === undefined) return false;
+		if (channel === "state") await rows.items.removeAll([row.seq], ITEM.state);
+		for (const { bytes, ...head } of items)
+			rows.items.add(row.seq, ITEM[channel], { number: head.offset, head: JSON.stringify(head), bytes });
+		if (channel === "stream") rows.changed.add(row.id);
+		return true;
+	},
+
 	async report(rows: RunRows, attempt: Attempt, bytes: Uint8Array): Promise<void> {
 		const row = fenced(rows, attempt);
 		if (row === undefined) return;
@@ -78,9 +100,10 @@ export const ATTEMPT_WRITES = {
 	},
 
 	/** A stale attempt reads the journal too, so that it repeats no step before its first write is refused. */
-	async openJournal(rows: RunRows, attempt: Attempt): Promise<readonly JournalEntry[]> {
+	async openJournal(rows: RunRows, attempt: Attempt, after: number): Promise<readonly JournalEntry[]> {
 		const row = rows.get(attempt.id);
 		if (row === undefined) return [];
+		if (after > 0) return rows.items.journal(row.seq, after);
 		const { kept, again } = splitEntries(await rows.items.journal(row.seq));
 		if (fenced(rows, attempt) === undefined) return kept;
 		for (const { group, name } of again) {
@@ -91,11 +114,36 @@ export const ATTEMPT_WRITES = {
 		return kept;
 	},
 
-	addEntry(rows: RunRows, attempt: Attempt, entry: NewEntry, last: number): number | undefined | Promise<number> {
+	addEntries(rows: RunRows, attempt: Attempt, entries: readonly NewEntry[], last: number): boolean | Promise<boolean> {
 		const row = fenced(rows, attempt);
-		if (row === undefined) return undefined;
-		rows.items.addEntry(row.seq, last + 1, { ...entry, token: attempt.token });
-		if (entry.signal === undefined) return last + 1;
-		return rows.items.remove(row.seq, ITEM.signal, [{ number: entry.signal }]).then(() => last + 1);
+		if (row === undefined) return false;
+		for (const [index, entry] of entries.entries())
+			rows.items.addEntry(row.seq, last + 1 + index, { ...entry, token: attempt.token });
+		const taken = entries.flatMap(({ signal }) => (signal === undefined ? [] : [{ number: signal }]));
+		return taken.length === 0 || rows.items.remove(row.seq, ITEM.signal, taken).then(() => true);
 	},
 };
+
+/** A run that never ends must not retain all the runs that it has ever called. Its open children still end with it. */
+async function releaseCalled(rows: RunRows, { id, seq }: RunRow): Promise<void> {
+	const journal = await rows.items.journal(seq);
+	const own = new Set((await rows.items.links([seq], ITEM.child)).get(seq));
+	const awaited = journal.flatMap((entry) => (entry.group === "run" ? [awaitedRun(entry)] : []));
+	const ids = [...new Set([...own, ...callsOf(journal).map(({ run }) => run), ...awaited])];
+	await rows.load(ids);
+	const released = ids.flatMap((one) => rows.get(one) ?? []).filter((row) => !(isOpen(row) && own.delete(row.id)));
+	for (const row of released) {
+		const { parent, ...head } = headOf(row);
+		if (parent === id) row.head = JSON.stringify(head);
+		row.waiters = waitersOf(row)
+			.filter((waiter) => waiter !== id)
+			.join(" ");
+		rows.save(row);
+	}
+	await rows.items.removeAll(
+		released.map((row) => row.seq),
+		ITEM.caller,
+		[id],
+	);
+	await rows.items.removeAll([seq], ITEM.child, [...own]);
+}

@@ -13,7 +13,10 @@ const LOCKED = 50;
 /** The same for what it may not take, such as runs whose function it lacks. */
 const BLOCKED = 1_000;
 
-const PLAIN = `state = ${STATE.waiting} ORDER BY due, seq LIMIT ?`;
+/** In milliseconds. For so long after its wake, a run is left to the node that has its function in memory. */
+const RESERVED = 250;
+
+const PLAIN = `state = ${STATE.waiting} AND (owner = '' OR owner = ? OR due <= ?) ORDER BY due, seq LIMIT ?`;
 
 /** The earliest time of each kind, or null. */
 interface Outlook {
@@ -56,7 +59,7 @@ export async function claimRuns(
 	const hasChangedQueues = most > 0 && isDue(outlook.queue) && (await claimRanked(rows, ranked));
 	const hasRankedRoom = claims.all.length < most;
 	const plain = outlook.waiting === null ? 0 : Math.min(demand.plain, total - claims.all.length);
-	const waiting = plain > 0 ? await claims.read(PLAIN, plain) : [];
+	const waiting = plain > 0 ? await claims.read(PLAIN, owner, Math.floor(now - RESERVED), plain) : [];
 	await claims.start(waiting);
 	const isLocked = plain > 0 && waiting.length === 0;
 	const hasLeftRanked = before !== null && waiting.length > 0 && claims.all.length < total;
@@ -69,7 +72,7 @@ export async function claimRuns(
 		hasRankedRoom
 			? after(outlook.queue, hasChangedQueues || hasLeftRanked ? 0 : await untilNextQueue(rows, outlook))
 			: Number.POSITIVE_INFINITY,
-		claims.isFull ? 0 : isLocked ? LOCKED : Number.POSITIVE_INFINITY,
+		claims.isFull ? 0 : isLocked ? LOCKED : waiting.length < plain ? RESERVED : Number.POSITIVE_INFINITY,
 	);
 	const needed = outlook.needs
 		? await tx.all<{ needs: string }>("SELECT DISTINCT needs FROM skein.queues WHERE needs > ''")

@@ -1,7 +1,7 @@
 /** What programs and people do with a run: cancel it, signal it and retry it. A write that throws has changed nothing. */
 import { SkeinError } from "@skein/kernel";
 import { callsOf, staleTimers } from "../journal/stored-journal.js";
-import { unknownRun } from "../run-records.js";
+import { CANCEL_SIGNAL, unknownRun } from "../run-records.js";
 import type { NewSignal } from "../run-store.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
 import { trigger } from "./schedules.js";
@@ -20,22 +20,24 @@ function required(rows: RunRows, id: string): RunRow {
 }
 
 export const CONTROL_WRITES = {
-	async cancel(rows: RunRows, { id }: Target): Promise<boolean> {
+	async cancel(rows: RunRows, { id }: Target, isForced: boolean): Promise<boolean> {
 		const row = required(rows, id);
 		const wasOpen = isOpen(row);
-		await cancelRow(rows, row);
+		await cancelRow(rows, row, isForced);
 		return wasOpen;
 	},
 
-	async signal(rows: RunRows, { id }: Target, { name, bytes, key }: NewSignal): Promise<boolean> {
+	wake(rows: RunRows, { id }: Target): boolean {
+		const row = rows.get(id);
+		if (row?.state === STATE.sleeping && headOf(row).isParked === true)
+			rows.enqueue(row, { ...headOf(row), worksAside: true });
+		return row?.state !== STATE.running;
+	},
+
+	async signal(rows: RunRows, { id }: Target, signal: NewSignal): Promise<boolean> {
 		const row = required(rows, id);
 		if (!isOpen(row) || headOf(row).cron !== undefined) return false;
-		if (key !== undefined && !(await takeSignalKey(rows, row, name, key))) return true;
-		row.signals += 1;
-		rows.save(row);
-		rows.items.add(row.seq, ITEM.signal, { number: row.signals, head: JSON.stringify({ name }), bytes });
-		rows.changed.add(id);
-		rows.wake(row);
+		if (await addSignal(rows, row, signal)) rows.wake(row);
 		return true;
 	},
 
@@ -83,11 +85,22 @@ export async function setSetting(rows: RunRows, name: string, value: string): Pr
 }
 
 /** Cancels an open run or dismisses a failed one, and does the same with its own children. */
-export async function cancelRow(rows: RunRows, row: RunRow): Promise<void> {
+export async function cancelRow(rows: RunRows, row: RunRow, isForced = false): Promise<void> {
 	// The list grows while it is read.
 	const tree = [row];
 	for (const one of tree) {
-		if (isOpen(one)) rows.cancel(one);
+		const head = headOf(one);
+		if (
+			isOpen(one) &&
+			head.onCancel !== undefined &&
+			head.cron === undefined &&
+			one.token > 0 &&
+			!(isForced && one === row)
+		) {
+			// The children that it starts from now on undo its work.
+			if (!(await addSignal(rows, one, { name: CANCEL_SIGNAL, bytes: NOTHING, key: CANCEL_SIGNAL }))) continue;
+			if (one.state === STATE.sleeping) rows.enqueue(one, head);
+		} else if (isOpen(one)) rows.cancel(one);
 		else if (one.state === STATE.failed) rows.save(Object.assign(one, { state: STATE.dismissed }));
 		else continue;
 		for (const child of await ownChildren(rows, one)) tree.push(child);
@@ -111,6 +124,15 @@ async function ownChildren(rows: RunRows, { seq }: RunRow): Promise<readonly Run
 }
 
 /** Returns false if the run has had a signal with this key. */
+async function addSignal(rows: RunRows, row: RunRow, { name, bytes, key }: NewSignal): Promise<boolean> {
+	if (key !== undefined && !(await takeSignalKey(rows, row, name, key))) return false;
+	row.signals += 1;
+	rows.save(row);
+	rows.items.add(row.seq, ITEM.signal, { number: row.signals, head: JSON.stringify({ name }), bytes });
+	rows.changed.add(row.id);
+	return true;
+}
+
 async function takeSignalKey(rows: RunRows, { seq }: RunRow, name: string, key: string): Promise<boolean> {
 	const { number: first, head } = signalKeyItem(name, key);
 	for (let number = first; ; number += 1) {

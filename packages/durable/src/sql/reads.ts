@@ -1,9 +1,10 @@
 /** The questions that change nothing. They take no locks. */
-import { isReceipt, isRunId, type RunStatus, runId } from "../run-records.js";
+import { isReceipt, isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
 import type { FoundRun, QueueCounts, Report, RunEnd, RunHistory, RunPage, RunQuery, Signal } from "../run-store.js";
 import { earlierIds, pointerId } from "./add-runs.js";
 import type { Queries } from "./database.js";
 import type { Answer, Request } from "./exchange.js";
+import { OUTPUT_READS } from "./output-reads.js";
 import { readItems, readJournal } from "./run-items.js";
 import { headOf, isOpen, type RunRow } from "./run-rows.js";
 import { ITEM, ifSmall, STATE } from "./tables.js";
@@ -21,6 +22,8 @@ export interface RunState {
 	/** The fencing token of its attempt. 0 unless it is running. */
 	readonly token: number;
 	readonly end?: RunEnd | undefined;
+	/** When it has ended, in milliseconds since 1970. */
+	readonly at?: number;
 }
 
 const SHOWN = "SELECT seq, id, state, due, since, head FROM skein.runs";
@@ -45,6 +48,7 @@ const rowOf = async (db: Reader, id: string): Promise<Shown | undefined> =>
 
 export const READS = {
 	...TRANSFER_READS,
+	...OUTPUT_READS,
 
 	async find(db: Reader, id: string): Promise<FoundRun | undefined> {
 		const sql = `SELECT waiters FROM skein.runs WHERE id = ? AND state = ${STATE.pointer}`;
@@ -104,7 +108,7 @@ export const READS = {
 		if (!isRunId(id)) return undefined;
 		const sql = "SELECT seq, state, head, args FROM skein.runs WHERE id = ?";
 		const [row] = await db.all<Shown & { readonly args: Uint8Array | null }>(sql, id);
-		if (row === undefined || row.args === null || row.state === STATE.cancelled) return undefined;
+		if (row === undefined || row.args === null) return undefined;
 		const { attempts, failures = 0 } = headOf(row);
 		const attempt = Math.max(0, (attempts ?? failures) - (STATUSES[row.state] === "failed" ? 1 : 0));
 		return { args: row.args, attempt, journal: await readJournal(db, row.seq) };
@@ -112,9 +116,9 @@ export const READS = {
 
 	/** Unknown runs are left out. */
 	async states(db: Reader, ids: readonly string[], withResults: boolean): Promise<readonly RunState[]> {
-		type Row = Pick<RunRow, "id" | "state" | "token" | "head" | "result"> & { readonly size?: number | null };
+		type Row = Pick<RunRow, "id" | "state" | "token" | "since" | "head" | "result"> & { readonly size?: number | null };
 		const select = (more: string, some: readonly string[]): Promise<Row[]> =>
-			db.all<Row>(`SELECT id, state, token, head${more} FROM skein.runs WHERE id IN (?)`, some);
+			db.all<Row>(`SELECT id, state, token, since, head${more} FROM skein.runs WHERE id IN (?)`, some);
 		const small = withResults ? `, length(result) AS size, ${ifSmall("result")} AS result` : "";
 		const rows: Row[] = [];
 		for (const row of await select(small, ids.filter(isRunId))) {
@@ -125,14 +129,19 @@ export const READS = {
 			const { id, state, result } = row;
 			if (isOpen(row)) return { id, token: state === STATE.running ? row.token : 0 };
 			const status = STATUSES[state] as RunEnd["status"];
-			return { id, token: 0, end: { status, function: headOf(row).function, bytes: result ?? NOTHING } };
+			return { id, token: 0, at: row.since, end: { status, function: headOf(row).function, bytes: result ?? NOTHING } };
 		});
 	},
 
 	async signals(db: Reader, id: string, after: number): Promise<readonly Signal[]> {
 		const row = await rowOf(db, id);
 		const items = row === undefined ? [] : await readItems(db, row.seq, ITEM.signal, after);
-		return items.map(({ number, head, bytes }) => ({ number, name: (JSON.parse(head) as Signal).name, bytes }));
+		return items.map(({ number, since, head, bytes }) => ({
+			number,
+			name: (JSON.parse(head) as Signal).name,
+			bytes,
+			at: since,
+		}));
 	},
 
 	/** The run is read first, because its last report is stored before its end. */
@@ -172,7 +181,7 @@ export async function runReads(
 
 function viewOf(row: Shown, now: number): FoundRun {
 	const { id, state, due } = row;
-	const { hasOwnKey, hasJournal, needsNode, lost, ...head } = headOf(row);
+	const head = shownHead(headOf(row));
 	const known = { id, status: STATUSES[state]!, since: new Date(row.since).toISOString() };
 	if (state === STATE.completed || state === STATE.cancelled)
 		return { function: head.function, key: head.key, ...known };

@@ -19,8 +19,8 @@ export const readItems = (queries: Queries, run: number, kind: number, after = -
 		...[run, kind, after],
 	);
 
-export const readJournal = async (queries: Queries, run: number): Promise<JournalEntry[]> =>
-	(await readItems(queries, run, ITEM.entry)).map(({ number, since, head, bytes }) => ({
+export const readJournal = async (queries: Queries, run: number, after?: number): Promise<JournalEntry[]> =>
+	(await readItems(queries, run, ITEM.entry, after)).map(({ number, since, head, bytes }) => ({
 		...(JSON.parse(head) as Omit<NewEntry, "bytes">),
 		number,
 		since: new Date(since).toISOString(),
@@ -45,9 +45,9 @@ export class RunItems {
 		this.add(run, ITEM.entry, { number, head: JSON.stringify(head), bytes });
 	}
 
-	async journal(run: number): Promise<JournalEntry[]> {
+	async journal(run: number, after?: number): Promise<JournalEntry[]> {
 		await this.flush();
-		return readJournal(this.#tx, run);
+		return readJournal(this.#tx, run, after);
 	}
 
 	/** The first item whose number is at least `from`, without its bytes. */
@@ -75,6 +75,13 @@ export class RunItems {
 		await this.#delete("run = ? AND kind = ? AND number IN (?)", run, kind, numbers);
 	}
 
+	/** Removes the items of one kind, or only those with one of these heads. */
+	async removeAll(runs: readonly number[], kind: number, heads?: readonly string[]): Promise<void> {
+		if (runs.length === 0 || heads?.length === 0) return;
+		if (heads === undefined) await this.#delete("run IN (?) AND kind = ?", runs, kind);
+		else await this.#delete("run IN (?) AND kind = ? AND head IN (?)", runs, kind, heads);
+	}
+
 	/** Removes all that belongs to these runs. */
 	async clear(runs: readonly number[]): Promise<void> {
 		if (runs.length > 0) await this.#delete("run IN (?)", runs);
@@ -88,7 +95,10 @@ export class RunItems {
 		await this.#tx.insert("items", COLUMNS, added);
 	}
 
-	async #delete(condition: string, ...values: readonly (number | readonly number[])[]): Promise<void> {
+	async #delete(
+		condition: string,
+		...values: readonly (number | readonly number[] | readonly string[])[]
+	): Promise<void> {
 		await this.flush();
 		this.hasWritten = true;
 		await this.#tx.all(`DELETE FROM skein.items WHERE ${condition}`, ...values);

@@ -18,7 +18,10 @@ export interface RunRow {
 	/** For a ranked run, the key of its limit and the function that it needs, with a space between them. Otherwise empty. */
 	queue: string;
 	priority: number;
-	/** The process that runs it. A cancelled run with a limit keeps its owner until its attempt has stopped. */
+	/**
+	 * The process that runs it, or that has its suspended function in memory. A cancelled run with a limit keeps its owner until its
+	 * attempt has stopped.
+	 */
 	owner: string;
 	token: number;
 	/** How many signals it was sent. */
@@ -135,7 +138,7 @@ export class RunRows {
 	/** Lets the run wait for a node. @param due its place in the queue */
 	enqueue(row: RunRow, { isParked, ...head }: RunHead, due = this.now): void {
 		const rank = rankOf(head);
-		this.#move(row, rank === undefined ? STATE.waiting : STATE.ranked, due);
+		this.#move(row, rank === undefined ? STATE.waiting : STATE.ranked, due, this.#homeOf(row, head));
 		row.head = JSON.stringify(head);
 		this.save(row);
 		row.priority = rank?.priority ?? 0;
@@ -150,7 +153,7 @@ export class RunRows {
 			this.enqueue(row, head);
 			return;
 		}
-		this.#move(row, STATE.sleeping, Math.ceil(until));
+		this.#move(row, STATE.sleeping, Math.ceil(until), this.#homeOf(row, head));
 		row.head = JSON.stringify(head);
 		this.save(row);
 		this.hasWork = true;
@@ -250,13 +253,17 @@ export class RunRows {
 		await this.tx.updateRuns(columns, values);
 	}
 
-	#move(row: RunRow, state: number, due: number): void {
+	#homeOf({ owner }: RunRow, head: RunHead): string {
+		return head.home !== undefined && head.home.until > this.now && rankOf(head) === undefined ? owner : "";
+	}
+
+	#move(row: RunRow, state: number, due: number, owner = ""): void {
 		const limit = row.state === STATE.running ? limitKeyOf(row.queue) : "";
 		if (limit !== "") this.freedLimits.add(limit);
 		row.state = state;
 		row.due = due;
 		row.since = this.now;
-		row.owner = "";
+		row.owner = owner;
 		if (!this.#dirty.has(row)) this.#dirty.set(row, false);
 	}
 }

@@ -1,7 +1,7 @@
 /** A run that this node has claimed in an SQL store. */
 import { realDate } from "@skein/kernel";
 import type { InFlight } from "../in-flight.js";
-import type { Parked } from "../journal/stored-journal.js";
+import type { Parked } from "../journal/run-facts.js";
 import type { RunHead } from "../run-records.js";
 import type { ClaimedRun, Lane, StoreAccess } from "../run-store.js";
 import type { Attempt } from "./attempt-writes.js";
@@ -67,6 +67,10 @@ export class SqlRun implements ClaimedRun {
 			const delay = until === undefined ? undefined : until - realDate();
 			return session.keep("park", [this.#attempt(runs), head, { delay, signal }]);
 		});
+	}
+
+	restart(head: RunHead, args: Uint8Array): Promise<void> {
+		return this.#end((session) => session.keep("restart", [this.#attempt(), head, new Uint8Array(args)], args.length));
 	}
 
 	async release(): Promise<void> {

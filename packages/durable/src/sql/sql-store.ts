@@ -69,8 +69,12 @@ export class SqlStore implements Contract.RunStore {
 		});
 	}
 
-	cancel(id: string): Promise<boolean> {
-		return this.#session.write("cancel", [{ id }]);
+	cancel(id: string, isForced = false): Promise<boolean> {
+		return this.#session.write("cancel", [{ id }, isForced]);
+	}
+
+	wake(id: string): Promise<boolean> {
+		return this.#session.write("wake", [{ id }]);
 	}
 
 	signal(id: string, signal: Contract.NewSignal): Promise<boolean> {
@@ -121,11 +125,14 @@ export class SqlStore implements Contract.RunStore {
 		return this.#takeInbox().then(() => this.#ends.wait(id, signal, isKnown));
 	}
 
-	async hasAnyEnded(ids: readonly string[]): Promise<boolean> {
-		return (await this.#session.read("states", ids, false)).some(({ end }) => end !== undefined);
+	async endTimes(ids: readonly string[]): Promise<readonly Contract.EndTime[]> {
+		return (await this.#session.read("states", ids, false)).flatMap(({ id, at }) =>
+			at === undefined ? [] : [{ id, at }],
+		);
 	}
 
-	signals(id: string, after: number, signal: AbortSignal): Promise<readonly Contract.Signal[]> {
+	signals(id: string, after: number, signal?: AbortSignal): Promise<readonly Contract.Signal[]> {
+		if (signal === undefined) return this.#session.read("signals", id, after);
 		return this.#watch(
 			id,
 			signal,
@@ -141,23 +148,51 @@ export class SqlStore implements Contract.RunStore {
 		return typeof found === "string" ? undefined : found;
 	}
 
-	openJournal(id: string, token: number): Promise<readonly JournalEntry[]> {
-		return this.#session.keep("openJournal", [{ id, token }]);
+	openJournal(id: string, token: number, _isFirst: boolean, after = 0): Promise<readonly JournalEntry[]> {
+		return this.#session.keep("openJournal", [{ id, token }, after]);
 	}
 
-	async addEntry(id: string, entry: NewEntry & { readonly token: number }, last: number): Promise<number | undefined> {
-		const { token, bytes } = entry;
-		try {
-			return await this.#session.keep(
-				"addEntry",
-				[{ id, token }, { ...entry, bytes: exact(bytes) }, last],
-				bytes.length,
-			);
-		} catch (error) {
-			// The next attempt reads whether it was stored.
-			if (isInDoubt(error)) return undefined;
-			throw error;
-		}
+	async addEntries(
+		id: string,
+		token: number,
+		entries: readonly NewEntry[],
+		last: number,
+	): Promise<readonly number[] | undefined> {
+		const stored = this.#session.keep(
+			"addEntries",
+			[{ id, token }, entries.map(withExactBytes), last],
+			sizeOf(entries),
+		);
+		return (await stored.catch(unlessInDoubt)) ? entries.map((_, index) => last + 1 + index) : undefined;
+	}
+
+	addOutput(
+		id: string,
+		token: number,
+		channel: Contract.Channel,
+		items: readonly Contract.OutputItem[],
+	): Promise<boolean> {
+		return this.#session
+			.keep("addOutput", [{ id, token }, channel, items.map(withExactBytes)], sizeOf(items))
+			.catch(unlessInDoubt);
+	}
+
+	async lastOutput(id: string, channel: Contract.Channel): Promise<Contract.OutputItem | undefined> {
+		const found = await this.#withInbox(() => this.#session.read("lastOutput", id, channel));
+		if (found === undefined) throw unknownRun(id);
+		return found[0];
+	}
+
+	async output(
+		id: string,
+		from: number,
+		cursor: number,
+		signal: AbortSignal,
+	): Promise<Contract.OutputPage | undefined> {
+		const read = () => this.#withInbox(() => this.#session.read("output", id, from));
+		const found = await this.#watch(id, signal, read, (state) => state !== "open");
+		if (found === undefined) throw unknownRun(id);
+		return typeof found === "string" ? undefined : { items: found, cursor };
 	}
 
 	claim(connection: Contract.StoreAccess, node: Contract.RunConsumer): Contract.Claims {
@@ -219,3 +254,14 @@ export class SqlStore implements Contract.RunStore {
 /** A message to another thread would copy all of the memory that the bytes are a part of. */
 const exact = (bytes: Uint8Array): Uint8Array =>
 	bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
+
+type WithBytes = { readonly bytes: Uint8Array };
+
+const withExactBytes = <T extends WithBytes>(one: T): T => ({ ...one, bytes: exact(one.bytes) });
+const sizeOf = (all: readonly WithBytes[]): number => all.reduce((sum, { bytes }) => sum + bytes.length, 0);
+
+/** A write in doubt ends its attempt. The next one reads whether it was stored. */
+function unlessInDoubt(error: unknown): false {
+	if (isInDoubt(error)) return false;
+	throw error;
+}

@@ -29,6 +29,9 @@ export const ITEM = {
 	child: 5,
 	/** Has the id of a run that got this one by its key, and may still ask for the result. */
 	caller: 6,
+	/** The next two have an `OutputHead`, and its offset as their number. */
+	stream: 7,
+	state: 8,
 } as const;
 
 /** The item for the key of a signal. If another key has its number, it gets the next free one. */

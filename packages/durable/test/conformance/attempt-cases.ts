@@ -18,12 +18,12 @@ export function attemptCases(it: Declare): void {
 		const attempt = await world.expectNext(await world.node(), id);
 		expect(attempt.run).toMatchObject({ lane: "plain", isNew: true, head });
 		expect([countsOf(attempt), textOf(attempt.args)]).toEqual([{ attempts: 0, lost: 0 }, "order"]);
-		expect([await world.status(id), await world.store.hasAnyEnded([id])]).toEqual(["running", false]);
+		expect([await world.status(id), await world.store.endTimes([id])]).toEqual(["running", []]);
 		await attempt.complete("sold");
 		expect(await ended).toMatchObject({ status: "completed", function: FUNCTION });
 		expect(textOf((await ended).bytes)).toBe("sold");
-		expect(await world.store.hasAnyEnded([NO_RUN, id])).toBe(true);
-		expect(await world.store.hasAnyEnded([])).toBe(false);
+		expect(await world.store.endTimes([NO_RUN, id])).toEqual([{ id, at: expect.any(Number) }]);
+		expect(await world.store.endTimes([])).toEqual([]);
 	});
 
 	it("a wait for an end rejects for an unknown run, and with the reason of its signal", async (world) => {
@@ -189,7 +189,7 @@ export function journalCases(it: Declare): void {
 	it("an attempt can use the journal through another node", async (world) => {
 		const { id, token } = await world.start(await world.node());
 		expect(await world.store.openJournal(id, token, true)).toEqual([]);
-		await world.store.addEntry(id, { group: "step", name: "charge", bytes: bytesOf(""), token }, 0);
+		await world.store.addEntries(id, token, [{ group: "step", name: "charge", bytes: bytesOf("") }], 0);
 		expect((await world.store.history(id))!.journal).toMatchObject([{ name: "charge" }]);
 	});
 
@@ -232,7 +232,7 @@ export function journalCases(it: Declare): void {
 		expect(await second.run.isFinal()).toBe(false);
 	});
 
-	it("the history has the arguments, the latest attempt and the journal, unless the run was cancelled", async (world) => {
+	it("the history has the arguments, the latest attempt and the journal, also after a cancel", async (world) => {
 		const node = await world.node();
 		const historyOf = async (id: string) => {
 			const { args, attempt, journal } = (await world.store.history(id))!;
@@ -254,6 +254,7 @@ export function journalCases(it: Declare): void {
 			["", 0, "charge"],
 		]);
 		await world.store.cancel(parked.id);
-		expect([await world.store.history(parked.id), await world.store.history(NO_RUN)]).toEqual([undefined, undefined]);
+		expect((await world.store.history(parked.id))!.journal).toMatchObject([{ name: "charge" }]);
+		expect(await world.store.history(NO_RUN)).toBeUndefined();
 	});
 }

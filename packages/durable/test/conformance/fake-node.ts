@@ -1,6 +1,7 @@
 /** A node for the conformance suite. It claims runs as a real one does, and leaves it to the test what becomes of them. */
 import { type Clock, realClock, wait } from "@skein/kernel";
-import type { JournalEntry, NewEntry, Parked } from "../../src/journal/stored-journal.js";
+import type { Parked } from "../../src/journal/run-facts.js";
+import type { JournalEntry, NewEntry } from "../../src/journal/stored-journal.js";
 import type { RunHead } from "../../src/run-records.js";
 import type { ClaimedRun, Claims, Lane, RunConsumer, RunStore } from "../../src/run-store.js";
 import type { StoreConnection } from "../../src/store-connection.js";
@@ -141,8 +142,8 @@ export class Attempt {
 	/** Returns undefined if the entry was refused. */
 	async write(entry: Omit<NewEntry, "bytes"> & Partial<NewEntry>): Promise<number | undefined> {
 		if (this.#last === undefined) await this.open();
-		const whole = { bytes: new Uint8Array(), ...entry, token: this.token };
-		const number = await this.#node.store.addEntry(this.id, whole, this.#last!);
+		const whole = { bytes: new Uint8Array(), ...entry };
+		const [number] = (await this.#node.store.addEntries(this.id, this.token, [whole], this.#last!)) ?? [];
 		this.#last = number ?? this.#last;
 		return number;
 	}
@@ -175,6 +176,11 @@ export class Attempt {
 	park(waits: Partial<Parked> = {}): Promise<void> {
 		const parked: Parked = { why: "waits", until: undefined, signal: undefined, runs: [], ...waits };
 		return this.#end(this.run.park({ ...this.head, attempts: this.number, hasJournal: true }, parked));
+	}
+
+	restart(args: string | Uint8Array): Promise<void> {
+		const head = { ...this.head, attempts: 0, restarts: (this.head.restarts ?? 0) + 1 };
+		return this.#end(this.run.restart(head, typeof args === "string" ? bytesOf(args) : args));
 	}
 
 	/** Releases the run without an outcome, as after the crash of a thread. */

@@ -103,7 +103,10 @@ it.each(["sleeps", "has failed"])("the ends of children are retained while their
 		await Promise.all([own.complete("own"), state === "sleeps" ? keyed.fail() : keyed.complete()]);
 		await (state === "sleeps" ? parent.park({ signal: 0 }) : parent.fail());
 		for (let passes = 0; passes < 3; passes += 1) await pass((state === "sleeps" ? 365 : 9) * DAY, node);
-		expect([await world.end(own.id), await world.store.hasAnyEnded([keyed.id])]).toEqual(["completed own", true]);
+		expect([await world.end(own.id), await world.store.endTimes([keyed.id])]).toMatchObject([
+			"completed own",
+			[{ id: keyed.id }],
+		]);
 		await world.store.cancel(parent.id);
 		await pass(31 * DAY, node);
 		await pass(31 * DAY, node);

@@ -7,6 +7,7 @@ import { openStore } from "../../src/open-store.js";
 import { attemptCases, journalCases, leaseCases } from "./attempt-cases.js";
 import { controlCases, listCases } from "./control-cases.js";
 import { debounceCases, keyCases } from "./key-cases.js";
+import { lifetimeCases } from "./lifetime-cases.js";
 import { queueCases, rankCases, scheduleCases } from "./queue-cases.js";
 import { type Declare, HOUR, MINUTE, StoreUnderTest } from "./store-under-test.js";
 import { valueCases } from "./value-cases.js";
@@ -35,6 +36,7 @@ const TOPICS = {
 	control: controlCases,
 	lists: listCases,
 	values: valueCases,
+	lifetimes: lifetimeCases,
 };
 
 export function storeConformance({ create, missing, open = openStore }: StoreKind): void {
@@ -42,7 +44,15 @@ export function storeConformance({ create, missing, open = openStore }: StoreKin
 		it(name, (context) => {
 			if (missing !== undefined) return context.skip(missing);
 			const defaults = { server: undefined, store: "", isChosen: true, login: {} };
-			const settings = { ...defaults, sync: "normal", lease: MINUTE, keep: HOUR, ...times, ...create() } as const;
+			const settings = {
+				...defaults,
+				sync: "normal",
+				idle: MINUTE,
+				lease: MINUTE,
+				keep: HOUR,
+				...times,
+				...create(),
+			} as const;
 			return new StoreUnderTest((clock) => open(settings, undefined, clock)).run(test);
 		});
 	for (const [topic, cases] of Object.entries(TOPICS)) describe.concurrent(topic, () => cases(declare));

@@ -215,7 +215,7 @@ export function childCases(it: Declare): void {
 			await world.reaches(later.id, undefined);
 			await expect(world.end(later.id)).rejects.toMatchObject(UNKNOWN);
 			expect(await world.end(child.id)).toBe("completed result");
-			expect(await world.store.hasAnyEnded([child.id])).toBe(true);
+			expect(await world.store.endTimes([child.id])).toHaveLength(1);
 			await world.store.retry(parent.id);
 			expect(await world.call(await world.expectNext(node, parent.id), 0)).toBe(child.id);
 			await world.expectIdle(node);

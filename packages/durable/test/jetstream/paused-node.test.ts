@@ -19,7 +19,7 @@ async function takeOver({ queue, startNode }: OpenNats): Promise<Begun> {
 
 async function completeElsewhere(nats: OpenNats): Promise<void> {
 	const { run, token } = await takeOver(nats);
-	await nats.store.addEntry(run.id, { ...STEP, token }, 0);
+	await nats.store.addEntries(run.id, token, [STEP], 0);
 	await run.complete(NOTHING, true);
 	await run.release();
 }
@@ -60,5 +60,5 @@ it("a first entry is refused if the run has completed while it was on its way", 
 	const id = await nats.add("order");
 	const { token } = await (await nats.startNode()).begin();
 	pauseBefore("steps", () => completeElsewhere(nats).then(() => clock.stall(HOUR)));
-	expect(await nats.store.addEntry(id, { ...STEP, token }, 0)).toBeUndefined();
+	expect(await nats.store.addEntries(id, token, [STEP], 0)).toBeUndefined();
 });

@@ -39,7 +39,7 @@ async function startCaller(
 	const begun = await (await nats.startNode()).begin();
 	const called = await nats.add(key, { parent }, more);
 	const bytes = valueBytes.ofResult({ run: called, isOwn: false });
-	await nats.store.addEntry(parent, { group: "call", name: 0, bytes, token: begun.token }, 0);
+	await nats.store.addEntries(parent, begun.token, [{ group: "call", name: 0, bytes }], 0);
 	return { ...begun, called };
 }
 

@@ -86,7 +86,7 @@ it("nodes that start together on a new server all open the queue", async (contex
 		const queues = await Promise.all(connections.map((connection) => openJetStream(connection, options)));
 		await Promise.all(queues.map((queue) => queue.close()));
 		const names = await streams.names().next();
-		expect(names).toHaveLength(11);
+		expect(names).toHaveLength(12);
 		for (const name of names) await streams.delete(name);
 	}
 	await admin.close();

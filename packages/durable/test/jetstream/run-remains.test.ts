@@ -4,7 +4,8 @@ import { expect, it } from "vitest";
 import { findIn } from "../../src/jetstream/locate-run.js";
 import { endExpiry, removeRemains, repairWakes } from "../../src/jetstream/queue-sweep.js";
 import type { RunQueue } from "../../src/jetstream/run-queue.js";
-import type { NewEntry, Parked } from "../../src/journal/stored-journal.js";
+import type { Parked } from "../../src/journal/run-facts.js";
+import type { NewEntry } from "../../src/journal/stored-journal.js";
 import { valueBytes, writeRecord } from "../../src/stored-record.js";
 import { HOUR, NEVER, NOTHING, openNats } from "./open-nats.js";
 
@@ -25,7 +26,7 @@ it("signals that are taken in another order than they came stay visible until th
 	const [inStock, , paid] = await store.signals(id, 0, NEVER);
 	let last = 0;
 	for (const { name, number } of [paid!, inStock!])
-		last = (await store.addEntry(id, { group: "signal", name, bytes: NOTHING, signal: number, token }, last))!;
+		last = (await store.addEntries(id, token, [{ group: "signal", name, bytes: NOTHING, signal: number }], last))![0]!;
 	expect((await store.signals(id, 0, AbortSignal.abort())).map(({ name }) => name)).toEqual(["address"]);
 });
 
@@ -47,7 +48,7 @@ it("a key whose failed run has expired starts without that run's journal, signal
 	const id = await add("cart");
 	const addChild = () => add("child", { hasOwnKey: true, parent: id }, { delay: HOUR });
 	const { run, token } = await node.begin();
-	await store.addEntry(id, { ...STEP, token }, 0);
+	await store.addEntries(id, token, [STEP], 0);
 	await store.signal(id, { name: "paid", bytes: NOTHING });
 	const child = await addChild();
 	await run.fail({ ...run.head, failures: 1 }, NOTHING);
@@ -66,8 +67,8 @@ it("a large step is in the object store until its run ends, and keeps nodes of 0
 	const node = await startNode();
 	const id = await add("large");
 	const first = await node.begin();
-	const addLarge = () => store.addEntry(id, { ...STEP, bytes: LARGE, token: first.token }, 0);
-	expect(await addLarge()).toBe(await addLarge());
+	const addLarge = () => store.addEntries(id, first.token, [{ ...STEP, bytes: LARGE }], 0);
+	expect(await addLarge()).toEqual(await addLarge());
 	await first.run.sleep(first.run.head, HOUR);
 	await first.run.release();
 	expect(Buffer.from((await queue.find("waits", id))!.bytes).toString()).toMatch(/^\{"version":4,/);
@@ -86,7 +87,7 @@ it("the large result of a child outlives durable.keep until its parent ends", as
 	const parent = await node.begin();
 	const child = await add("child", { hasOwnKey: true, parent: id });
 	const bytes = valueBytes.ofResult({ run: child, isOwn: true });
-	await store.addEntry(id, { group: "call", name: 0, bytes, token: parent.token }, 0);
+	await store.addEntries(id, parent.token, [{ group: "call", name: 0, bytes }], 0);
 	await (await node.begin()).run.complete(LARGE, false);
 	await expect.poll(() => queue.find("ends", child), { timeout: 10_000 }).toBeUndefined();
 	expect(LARGE.equals((await store.ended(child, NEVER)).bytes)).toBe(true);
@@ -131,7 +132,7 @@ it("a sweep removes the journal, signals and notes of a failed run that has expi
 	for (const key of ["open", "failed", "expired"]) {
 		const id = await add(key);
 		const { run, token } = await node.begin();
-		await store.addEntry(id, { ...STEP, token }, 0);
+		await store.addEntries(id, token, [STEP], 0);
 		await store.signal(id, { name: "paid", key, bytes: NOTHING });
 		if (key !== "open") await run.fail(run.head, NOTHING);
 		ids.push(id);

@@ -17,6 +17,7 @@ it("streams, their consumer and the ids of runs are called as in every release",
 		"signals",
 		"notes",
 		"links",
+		"output",
 	];
 	expect(STREAMS).toEqual(Object.fromEntries(names.map((name) => [name, `skein-${name}`])));
 	expect(CONSUMER).toBe("nodes");

@@ -28,7 +28,7 @@ it("the keys of signals are copied, whether the run has taken them or not, unles
 	const send = (to: RunStore, key: string) => to.signal(id, { name: "paid", key, bytes: Buffer.from(key) });
 	for (const key of ["taken", "queued"]) await send(store, key);
 	const [taken] = await store.signals(id, 0, NEVER);
-	await store.addEntry(id, { group: "signal", name: "paid 0", bytes: NOTHING, signal: taken!.number, token }, 0);
+	await store.addEntries(id, token, [{ group: "signal", name: "paid 0", bytes: NOTHING, signal: taken!.number }], 0);
 	await run.sleep(run.head, HOUR);
 	const put = queue.put.bind(queue);
 	vi.spyOn(queue, "put").mockImplementation((...args) =>

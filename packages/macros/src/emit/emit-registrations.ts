@@ -13,6 +13,7 @@ import type { ParsedModule } from "../source/parse-module.js";
 import type { Span } from "../source/position.js";
 import { forEachChild, type SyntaxNode, statementStart } from "../source/syntax-node.js";
 import { addCheckpoints, CHECKPOINT } from "./add-checkpoints.js";
+import { bindRun, findRunUses } from "./bind-run.js";
 
 const REGISTER = "__skein_register";
 const REGISTER_ACTOR = "__skein_registerActor";
@@ -84,7 +85,9 @@ export function emitRegistrations(emission: Emission): string {
  * @param isScript whether the output is CommonJS
  */
 export function additionsOf(emission: Emission, isScript: boolean): Additions | undefined {
-	if (emission.errorClasses.length > 0 || emission.functions.some(hasCheckpoints)) return undefined;
+	const { module, functions, errorClasses } = emission;
+	if (errorClasses.length > 0 || functions.some((one) => hasCheckpoints(one) || findRunUses(module, one, functions)))
+		return undefined;
 	const codecs = new Codecs(emission.importOf);
 	const first: string[] = [];
 	const wraps: Additions["wraps"][number][] = [];
@@ -161,6 +164,8 @@ class Codecs {
 function emitFunction(emission: Emission, found: Emission["functions"][number], codecs: Codecs): string[] {
 	const { text } = emission;
 	const { registration } = found;
+	const uses = findRunUses(emission.module, found, emission.functions);
+	if (uses !== undefined) bindRun(emission.module, text, uses);
 	if (registration.how === "itself") return [];
 	if (hasCheckpoints(found)) addCheckpoints(emission.module, text, found);
 	const info = infoOf(emission, found, codecs);

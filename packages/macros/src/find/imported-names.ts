@@ -74,6 +74,7 @@ function isRequired(expression: Expression, sources: ReadonlySet<string>): boole
 	return first.type === "Literal" && typeof first.value === "string" && sources.has(first.value);
 }
 
+export const DURABLE: ReadonlySet<string> = new Set(["skein/durable", "@skein/durable"]);
 export const SOURCES: ReadonlySet<string> = new Set(["skein", "@skein/runtime", "@skein/registry"]);
 
 /** The names under which a module has one export of Skein. */

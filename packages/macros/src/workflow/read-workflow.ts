@@ -6,7 +6,7 @@
  * W2  a name that the source does not show matches any name.
  */
 import type { CallExpression, Expression, Node } from "oxc-parser";
-import { type ImportedNames, importedNames } from "../find/imported-names.js";
+import { DURABLE, type ImportedNames, importedNames } from "../find/imported-names.js";
 import { isUserFile } from "../project/nearest-package.js";
 import { findBinding } from "../scope/find-binding.js";
 import type { ParsedModule } from "../source/parse-module.js";
@@ -21,6 +21,8 @@ export interface WorkflowAsk {
 	readonly names: RegExp;
 	/** The name, if the source shows it. */
 	readonly name: string | undefined;
+	/** For a call, the declaration of the child's function, if the source shows it. */
+	readonly child?: DeclaredValue | undefined;
 	/** After this position, each run has waited for it. Undefined if that is not certain. */
 	readonly awaitedAt: number | undefined;
 	readonly file: string;
@@ -37,15 +39,20 @@ export interface WorkflowSource {
 	readonly moduleOf: (file: string) => ParsedModule;
 }
 
-const DURABLE: ReadonlySet<string> = new Set(["skein/durable", "@skein/durable"]);
 const GROUPS: Readonly<Record<string, WorkflowAsk["group"]>> = {
 	step: "step",
 	signalLink: "step",
+	patched: "step",
 	waitFor: "signal",
 	sleep: "sleep",
 	sleepUntil: "sleep",
 	durable: "call",
 };
+
+/** What the names of their steps begin with. */
+const PREFIXES: Readonly<Record<string, string>> = { signalLink: "link of the signal ", patched: "patch " };
+/** The members of `currentRun()` that ask the journal. */
+const OF_RUN: ReadonlySet<string> = new Set(["step", "sleep", "sleepUntil", "waitFor"]);
 
 const DURABLE_API = new RegExp(`\\b(?:${Object.keys(GROUPS).join("|")})\\(`);
 
@@ -124,8 +131,10 @@ class FunctionText {
 			const span = { start: node.start, end: node.end };
 			this.#read.asks.push({
 				group,
-				...namesOf(named, word === "signalLink"),
-				awaitedAt: isOwn ? awaitedAt(this.#path) : undefined,
+				...namesOf(named, PREFIXES[word] ?? ""),
+				...(group === "call" ? { child: this.#childOf(node) } : {}),
+				// Runs that have come past a patch do not have it.
+				awaitedAt: isOwn && word !== "patched" ? awaitedAt(this.#path) : undefined,
 				file,
 				span,
 			});
@@ -141,10 +150,21 @@ class FunctionText {
 	#durableApiOf(callee: Expression): string | undefined {
 		const { members, namespaces } = this.#imported;
 		const nodes = [...this.#place.around, ...this.#path];
-		if (callee.type === "Identifier")
-			return findBinding(callee.name, nodes) === undefined ? members.get(callee.name) : undefined;
-		if (callee.type !== "MemberExpression" || callee.computed || callee.object.type !== "Identifier") return undefined;
-		return namespaces.has(callee.object.name) ? callee.property.name : undefined;
+		const name = field((field(callee, "property") ?? callee) as SyntaxNode, "name") as string;
+		if (OF_RUN.has(name) && [...members.values()].some((one) => /^[cC]urrentRun$/.test(one))) return name;
+		if (callee.type === "Identifier") return findBinding(name, nodes) === undefined ? members.get(name) : undefined;
+		if (callee.type !== "MemberExpression" || callee.computed) return undefined;
+		if (name === "many" && this.#durableApiOf(callee.object) === "durable") return "durable";
+		return callee.object.type === "Identifier" && namespaces.has(callee.object.name) ? name : undefined;
+	}
+
+	/** @param options the call `durable(…)`, which is the last node of the path */
+	#childOf(options: CallExpression): DeclaredValue | undefined {
+		const [call, member] = this.#path.slice(-3);
+		if (member?.type !== "MemberExpression" || field(member, "object") !== options || call?.type !== "CallExpression")
+			return undefined;
+		const [fn] = (call as CallExpression).arguments;
+		return fn === undefined || fn.type === "SpreadElement" ? undefined : this.#declarationOf(fn);
 	}
 
 	#usesDurableApi({ callee }: CallExpression): boolean {
@@ -172,8 +192,7 @@ function isNamedFunction(node: SyntaxNode): boolean {
 const isConsole = (callee: Expression): boolean =>
 	callee.type === "MemberExpression" && callee.object.type === "Identifier" && callee.object.name === "console";
 
-function namesOf(first: Node | undefined, isLink: boolean): Pick<WorkflowAsk, "names" | "name"> {
-	const before = isLink ? "link of the signal " : "";
+function namesOf(first: Node | undefined, before: string): Pick<WorkflowAsk, "names" | "name"> {
 	if (first?.type === "Literal" && typeof first.value === "string")
 		return { names: new RegExp(`^${escaped(before + first.value)}$`), name: before + first.value };
 	if (first?.type !== "TemplateLiteral") return { names: /^/, name: undefined };

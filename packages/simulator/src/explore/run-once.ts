@@ -76,6 +76,7 @@ export async function runOnce(
 		nodes,
 		seed: seed.number,
 		isExplored: true,
+		isCold: seed.number % 2 === 0,
 		isHeld,
 		slowest: 100 ** random.next(),
 		onCall: (node) => story.onMoment(node),
@@ -132,9 +133,11 @@ function outcomeOf(program: Explored, world: World, cluster: SimulatedCluster): 
 function endless(program: Runtime): Error {
 	const names = program
 		.tasks()
-		.tasks.map(({ function: id }) =>
-			/^skein\/durable\/(?:end|hold)$/.test(id) ? "the result of a durable call" : id.slice(id.lastIndexOf("/") + 1),
-		);
+		.tasks.flatMap(({ function: id }) => (id.startsWith("skein/durable/") ? [] : [id.slice(id.lastIndexOf("/") + 1)]));
+	if (
+		program.metrics().functions.some(({ function: id, open }) => open > 0 && /^skein\/durable\/(?:end|hold)$/.test(id))
+	)
+		names.push("the result of a durable call");
 	const waits = names.length === 0 ? "" : `, and waits for ${[...new Set(names)].join(", ")}`;
 	return new Error(`the program has not finished after an hour of simulated time${waits}`);
 }

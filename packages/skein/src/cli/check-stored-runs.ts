@@ -3,11 +3,13 @@
  * do not fit, or no longer continue, because the code asks for other steps than the run has.
  */
 import {
+	awaitedSignal,
 	findOrder,
 	hasRuns,
 	type JournalEntry,
 	LOOKUP,
 	type RunStore,
+	readPurpose,
 	runsWith,
 	splitEntries,
 } from "@skein/durable/service";
@@ -45,6 +47,12 @@ async function checkRuns(store: RunStore, projects: readonly OpenedProject[], lo
 			.flatMap(({ engine, described }) => projectWorkflows(engine, described))
 			.flatMap((one) => [one.id, ...aliasesOf(one.options)].map((id) => [id, one.workflow] as const)),
 	);
+	const idsAt = (child: NonNullable<WorkflowAsk["child"]>): readonly string[] | undefined => {
+		const isDeclared = ({ file, span }: (typeof functions)[number]): boolean =>
+			file === child.file && span.start >= child.span.start && span.end <= child.span.end;
+		const found = functions.find(isDeclared);
+		return found && [found.id, ...aliasesOf(found.options)];
+	};
 	const packages = new Set(projects.flatMap(({ described }) => described.map(({ packageName }) => packageName)));
 	const seen = new Set<string>();
 	const unfit = new Map<string, number>();
@@ -63,7 +71,7 @@ async function checkRuns(store: RunStore, projects: readonly OpenedProject[], lo
 		const isOurs = packages.has(name.slice(0, name.lastIndexOf("/")));
 		const problem =
 			workflow !== undefined
-				? findChange(workflow, (await store.history(id))?.journal ?? [])
+				? findChange(workflow, (await store.history(id))?.journal ?? [], idsAt)
 				: now === undefined && isOurs
 					? "no function has this id any more; if it was renamed, add the old id to its aliases"
 					: undefined;
@@ -95,16 +103,29 @@ const GROUPS: ReadonlySet<string> = new Set<WorkflowAsk["group"]>(["step", "sign
 /**
  * Says why the function cannot continue what the run has stored. Returns undefined if its source shows no reason.
  */
-function findChange({ asks }: Workflow, journal: readonly JournalEntry[]): string | undefined {
+function findChange(
+	{ asks }: Workflow,
+	journal: readonly JournalEntry[],
+	idsAt: (child: NonNullable<WorkflowAsk["child"]>) => readonly string[] | undefined,
+): string | undefined {
 	const isLookup = ({ group, name }: JournalEntry): boolean => group === "call" && String(name).startsWith(LOOKUP);
 	const all = splitEntries(journal).kept.filter((entry) => GROUPS.has(entry.group) && !isLookup(entry));
 	// The run continues without the others.
 	const stored = all.filter(findOrder(journal));
-	const fits = (ask: WorkflowAsk, { group, name }: JournalEntry): boolean =>
-		// Signals are numbered.
-		ask.group === group && ask.names.test(group === "signal" ? String(name).replace(/ \d+$/, "") : String(name));
+	const children = new Map(
+		journal.flatMap((entry) => (entry.group === "child" ? [[entry.name, readPurpose(entry).function]] : [])),
+	);
+	const childOf = ({ group, name }: JournalEntry): string | undefined =>
+		group === "call" ? children.get(name) : undefined;
+	const fits = (ask: WorkflowAsk, entry: JournalEntry): boolean => {
+		if (ask.group !== entry.group) return false;
+		const child = childOf(entry);
+		if (child !== undefined && ask.child !== undefined) return idsAt(ask.child)?.includes(child) ?? true;
+		return ask.names.test(entry.group === "signal" ? awaitedSignal(entry) : String(entry.name));
+	};
 	for (const entry of stored) {
-		const what = `${entry.group} ${JSON.stringify(entry.name)}`;
+		const child = childOf(entry);
+		const what = child === undefined ? `${entry.group} ${JSON.stringify(entry.name)}` : `a call of ${child}`;
 		const places = asks.filter((ask) => fits(ask, entry));
 		if (places.length === 0) return `${what} is in the journal, but the function no longer requests it`;
 		const isBefore = (ask: WorkflowAsk): boolean =>

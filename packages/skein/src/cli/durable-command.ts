@@ -28,6 +28,7 @@ const FLAGS = {
 	function: { type: "string", help: "list, retry, cancel: only runs of this function" },
 	search: { type: "string", help: "list, retry, cancel: only runs whose key or last error contains this text" },
 	step: { type: "string", help: "retry: also retry this step, even if the function caught its error" },
+	force: { type: "boolean", help: "cancel: end a run with onCancel at once, without letting it undo its work" },
 	entry: {
 		type: "string",
 		multiple: true,
@@ -62,6 +63,7 @@ interface Asked {
 	readonly signal: { readonly name: string; readonly bytes: Uint8Array };
 	readonly json: boolean;
 	readonly all: boolean;
+	readonly force: boolean;
 	readonly limit: number;
 	readonly filters: Filters;
 	readonly step: string | undefined;
@@ -100,19 +102,26 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 		await store.retry(id);
 		print(`${id}: retry scheduled`);
 	},
-	async cancel({ store, id }) {
-		print(`${id}: ${(await store.cancel(id)) ? "cancelled" : "already finished"}`);
+	async cancel({ store, id, force }) {
+		if (!(await store.cancel(id, force))) print(`${id}: already finished`);
+		else if ((await requireRun(store, id)).status === "cancelled") print(`${id}: cancelled`);
+		else print(`${id}: asked to cancel; it undoes its work first, unless you add --force`);
 	},
 	async replay({ store, id }) {
 		const run = await requireRun(store, id);
 		const history = await store.history(id);
+		if (run.status === "cancelled") throw new UsageError(`${id} is cancelled, and cannot be replayed`);
 		if (history === undefined)
 			throw new UsageError(`${id} is ${run.status}, and its arguments and journal were not retained`);
 		const { attempt, journal } = history;
 		const args = valueBytes.toArguments(history.args);
 		return async (config, entries) => {
 			const { replayRun } = await import("./replay-run.js");
-			return replayRun({ id, function: run.function, attempt, arguments: args, journal }, config, entries);
+			return replayRun(
+				{ id, key: run.key, function: run.function, attempt, arguments: args, journal },
+				config,
+				entries,
+			);
 		};
 	},
 	async drain({ store }) {
@@ -169,7 +178,15 @@ export async function durableCommand(args: string[]): Promise<number> {
 	const limit = wholeNumber(flags.limit, "limit") ?? 100;
 	const step = flags.step as string | undefined;
 	const signal = { name: rest[0] ?? "", bytes: valueBytes.ofResult(signalValue(rest[1] ?? "")) };
-	const asked = { signal, json: flags.json === true, all: flags.all === true, limit, filters, step };
+	const asked = {
+		signal,
+		json: flags.json === true,
+		all: flags.all === true,
+		force: flags.force === true,
+		limit,
+		filters,
+		step,
+	};
 	const later = await askStore(durable, async (store) => {
 		const found = isForMany ? (await chosenRuns(store, asked)).map(({ id }) => id) : [];
 		const ids = isForMany ? found : [name === undefined ? "" : await idOf(store, name)];

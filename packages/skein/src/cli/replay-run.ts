@@ -23,6 +23,7 @@ import { formatValue, print } from "./terminal.js";
 
 export interface ReplayedRun {
 	readonly id: string;
+	readonly key: string;
 	readonly function: string;
 	readonly attempt: number;
 	readonly arguments: readonly unknown[];
@@ -53,8 +54,8 @@ class ReplayedRuns extends DurableService {
 		return this.#journal;
 	}
 
-	override async addEntry(_id: string, _entry: unknown, last: number): Promise<number> {
-		return last + 1;
+	override async addEntries(_id: string, _token: number, entries: readonly unknown[], last: number): Promise<number[]> {
+		return entries.map((_, index) => last + 1 + index);
 	}
 }
 
@@ -94,7 +95,8 @@ export async function replayRun(run: ReplayedRun, config: ResolvedConfig, entrie
 		};
 		look();
 	});
-	const fence = { token: run.journal.length + 1, attempt: run.attempt, run: run.id, timeout: 0 };
+	const facts = JSON.stringify({ key: run.key, hasRun: true });
+	const fence = { token: run.journal.length + 1, attempt: run.attempt, run: run.id, timeout: 0, facts };
 	const call = runtime.run(() => spawnFenced(runtime.place(), fence, fn, ...run.arguments));
 	const outcome = await Promise.race([call.outcome(), isAtEnd]);
 	if (outcome === "waits") print(`the journal ends here: the function requests ${asked.join(", ")}`);

@@ -167,7 +167,7 @@ function countFunctions(sights: readonly Sight[]): Map<string, Count> {
 	for (const { function: name, open, ok, threw, cancelled, lost } of sights.flatMap(
 		({ metrics }) => metrics.functions,
 	)) {
-		if (name.startsWith("$skein/")) continue;
+		if (name.startsWith("$skein/") || name.startsWith("skein/durable/")) continue;
 		const count = all.get(name) ?? { open: 0, ok: 0, failed: 0 };
 		count.open += open;
 		count.ok += ok;

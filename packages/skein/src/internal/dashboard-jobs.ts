@@ -22,11 +22,8 @@ const MAX_TEXT_LENGTH = 500;
  * @throws SKEIN_DURABLE_UNKNOWN
  */
 export async function describeJournal(runtime: Runtime, id: string, showsValues: boolean): Promise<object> {
-	const [{ durableRun }, { linkStep }] = await Promise.all([
-		import("@skein/durable"),
-		import("@skein/durable/service"),
-	]);
-	const journal = await runtime.run(() => durableRun(id).journal());
+	const { durableCalls, journalLines, linkStep } = await import("@skein/durable/service");
+	const journal = journalLines(await callHere(runtime.place()).spawnFn(durableCalls.journal, id, true));
 	const write = (value: unknown): string =>
 		(value instanceof Error ? `${value.name}: ${value.message}` : inspect(value, { depth: 4 })).slice(
 			0,

@@ -117,6 +117,8 @@ provideService({
 	name: "durable",
 	functions: serviceFunctions.durable,
 	module: import.meta.url,
+	// Users know these calls as runs and steps.
+	isUnlisted: true,
 	isEager: ({ durable, leavesMachine }) =>
 		durable?.isChosen === true || (durable !== undefined && leavesMachine === false && existsSync(folderOf(durable))),
 	// Another process of this directory may make the first durable call.

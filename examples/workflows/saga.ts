@@ -1,0 +1,24 @@
+/** A saga: if a booking fails, or the run is cancelled, the earlier bookings are undone. Start it with `onCancel: "throw"`. */
+import { distributed } from "skein";
+import { NonRetryableError, step } from "skein/durable";
+import { request } from "./services.js";
+
+export const bookTrip = distributed({ idempotent: true }, async (parts: string[]): Promise<string> => {
+	const toUndo: string[] = [];
+	try {
+		for (const part of parts) {
+			// A step that fails may still have had its effect, so the undo is noted first.
+			toUndo.unshift(part);
+			await step(`book ${part}`, () => book(part), { retries: 3 });
+		}
+		return "booked";
+	} catch (error) {
+		for (const part of toUndo) await step(`release ${part}`, () => request(`release ${part}`), { retries: 10 });
+		throw error;
+	}
+});
+
+function book(part: string): Promise<string> {
+	if (part === "yacht") throw new NonRetryableError("no yacht is free");
+	return request(`book ${part}`);
+}

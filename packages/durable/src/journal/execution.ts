@@ -1,0 +1,255 @@
+/**
+ * One call of a run's function, from its top to its end. It may span many calls of the node, one for each wake.
+ *
+ * X1  a suspended function stays in memory. The next attempt continues it, if it reaches this thread and no other came between.
+ * X2  an interruption is no outcome. After the task's signal has fired, no error is stored or delivered, and nothing new begins.
+ * X3  only if the run was cancelled does the function get an error, so that its `finally` runs.
+ */
+import { isSkeinError, waitWatch } from "@skein/kernel";
+import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
+import { durableCalls } from "../durable-calls.js";
+import { valueBytes } from "../stored-record.js";
+import { turn } from "./journal-writer.js";
+import { OpenWaits } from "./open-waits.js";
+import type { OwnWork } from "./own-work.js";
+import { keepResident, type Resident } from "./residents.js";
+import { cancelledRun, DEFAULT_IDLE_MS, type Parked, type RunFacts, readFacts, suspension } from "./run-facts.js";
+import { type JournalOptions, RunJournal } from "./run-journal.js";
+import { stepWatch } from "./step-watch.js";
+import { idOf, type JournalEntry, type NewEntry, outcomeOf } from "./stored-journal.js";
+
+export interface ExecutionOptions extends Pick<JournalOptions, "own" | "isInStep" | "describe" | "stored"> {
+	/** Called when the function has ended, and before its journal does. */
+	readonly ending: (hasFailed: boolean) => Promise<void>;
+	/** Fires the signals of the steps in flight. */
+	readonly abortSteps: (reason: unknown) => void;
+	readonly stepSignal: () => AbortSignal | undefined;
+}
+
+export class Execution implements Resident {
+	readonly run: string;
+	readonly journal: RunJournal;
+	readonly waits: OpenWaits;
+	readonly own: OwnWork | undefined;
+	/** The next three are those of the latest call. */
+	task: RunningTask;
+	token: number;
+	facts: RunFacts;
+	readonly #options: ExecutionOptions;
+	/** Settles the call that continues the function. */
+	#settle: ((result: PromiseLike<unknown>) => void) | undefined;
+	#hasEnded = false;
+	#isStopping = false;
+	#waking: { abort(): void } | undefined;
+	/** Called when the function is resumed. */
+	readonly #onResume: (() => void)[] = [];
+
+	constructor(task: RunningTask, options: ExecutionOptions) {
+		const { run, token } = task.fence!;
+		this.run = run;
+		this.task = task;
+		this.token = token;
+		this.facts = readFacts(task.fence!);
+		this.own = options.own;
+		this.#options = options;
+		this.journal = new RunJournal({
+			...options,
+			clock: task.clock,
+			open: () => this.#open(),
+			add: async (entries, last) =>
+				this.ask(() => spawnBlocking(durableCalls.addEntries, run, this.token, entries, last)),
+			rest: () => this.#rest(),
+			workTime: () => this.task.workTime,
+			// Otherwise nodes that take turns would each cut the work off.
+			patience: () => (this.facts.worksAside && this.task.first === undefined && this.own?.isWorking ? this.#idle : 0),
+			park: () => this.#park(),
+			isOutcomeInFlight: () => this.waits.hasNews(),
+			lose: () => this.lose(),
+			fail: (error) => this.fail(error),
+			wake: () => this.#wake(),
+			replay: stepWatch.replay,
+		});
+		this.waits = new OpenWaits(this);
+		this.#watch(task);
+		if (task.aborted) this.lose();
+	}
+
+	get #idle(): number {
+		return this.facts.idle ?? DEFAULT_IDLE_MS;
+	}
+
+	/** Timers call this, and a clock need not keep the task, which says whose node is asked. */
+	ask<T>(call: () => T): T {
+		return this.task.enter(call);
+	}
+
+	/** Resolves when the function has a call, and wakes its run for that. It stays pending if the function is evicted. */
+	async awake(): Promise<void> {
+		if (this.task.isSuspended !== true && this.#waking === undefined) return;
+		this.#wake();
+		await new Promise<void>((resumed) => this.#onResume.push(resumed));
+	}
+
+	/** Returns true, and ends the call when the steps in flight have ended, if the task's signal has fired (X2). */
+	stopsIfInterrupted(): boolean {
+		if (!this.task.isInterrupted) return false;
+		void turn()
+			.then(() => this.journal.idle())
+			.then(() => this.task.aborted || this.leave("interrupted"));
+		return true;
+	}
+
+	/** Runs a child's start or a send, and stores its outcome. */
+	perform(named: Pick<NewEntry, "group" | "name" | "scope">, body: () => Promise<unknown>): Promise<void> {
+		return this.journal.work(named, async () => {
+			const outcome = await outcomeOf(body);
+			if (outcome.failed !== true || !this.stopsIfInterrupted()) await this.journal.store({ ...named, ...outcome });
+		});
+	}
+
+	/** Ends the call because of an error of a request to the store. */
+	fail(error: unknown): void {
+		// The node aborts the requests of a task before the task hears of its own abort.
+		if (this.task.aborted || isSkeinError(error, "SKEIN_TASK_CANCELLED")) this.lose();
+		else this.task.fail(error);
+	}
+
+	/** Called when the task was aborted, or the store has refused it. */
+	lose(): void {
+		void this.#stop();
+	}
+
+	/** Ends the call, and gives the function up. */
+	leave(why: Parked["why"], waits?: Partial<Parked>): void {
+		this.task.suspend(suspension(this.run, why, waits));
+		this.evict();
+	}
+
+	resume(task: RunningTask): Promise<unknown> | undefined {
+		const facts = readFacts(task.fence!);
+		if (facts.resumes !== this.token || task.attempt !== this.task.attempt || this.task.aborted) return undefined;
+		this.token = task.fence!.token;
+		this.facts = facts;
+		this.#waking?.abort();
+		this.#waking = { abort: () => undefined };
+		task.resume(this.task);
+		this.task = task;
+		this.#watch(task);
+		return new Promise((settle) => void this.#continue(settle));
+	}
+
+	evict(): void {
+		this.journal.writer.isClosed = true;
+		this.#waking?.abort();
+		this.own?.close();
+		this.task.abort();
+	}
+
+	#watch(task: RunningTask): void {
+		task.ending = (hasFailed, error) => this.#end(hasFailed, error);
+		task.stepSignal = this.#options.stepSignal;
+		task.interrupted = () => {
+			this.#options.abortSteps(task.ownSignal.reason);
+			if (task.aborted) this.lose();
+		};
+		task.ended = () => {
+			this.waits.stop();
+			if (task.isSuspended !== true) this.own?.close();
+		};
+	}
+
+	async #open(after = 0): Promise<readonly JournalEntry[]> {
+		const { run, token, task } = this;
+		const isFirst = task.attempt === 0 && after === 0;
+		const entries = await this.ask(() => spawnBlocking(durableCalls.openJournal, run, token, isFirst, after));
+		await this.waits.open(entries);
+		return entries;
+	}
+
+	async #continue(settle: (result: PromiseLike<unknown>) => void): Promise<void> {
+		const { writer } = this.journal;
+		try {
+			const later = await this.#open(writer.last);
+			if (this.task.aborted) return;
+			if (later.some(({ group, token }) => group !== "attempt" || token !== this.token)) return this.leave("waits");
+			writer.last = later.at(-1)?.number ?? writer.last;
+		} catch (error) {
+			return this.fail(error);
+		} finally {
+			this.#settle = settle;
+			if (this.#hasEnded) settle(this.task.first!.result!);
+		}
+		this.#waking = undefined;
+		this.journal.resume();
+		this.waits.resume();
+		for (const resumed of this.#onResume.splice(0)) resumed();
+	}
+
+	#park(): void {
+		const { task } = this;
+		if (this.#idle === 0) {
+			this.leave("waits", this.waits.parked());
+			return;
+		}
+		if (task.first === undefined) {
+			const ended = (): void => {
+				this.#hasEnded = true;
+				if (this.#settle === undefined) this.#wake();
+				else this.#settle(task.result!);
+			};
+			task.result!.then(ended, ended);
+		}
+		this.#settle = undefined;
+		task.suspend(suspension(this.run, "waits", { ...this.waits.parked(), thread: task.thread }));
+		keepResident(task, this, this.#idle);
+	}
+
+	/** Work beside a wait has led the suspended function to something that needs a call. */
+	#wake(): void {
+		if (this.#waking !== undefined || this.task.aborted) return;
+		const call = this.task.detached(() => spawnBlocking(durableCalls.wake, this.run));
+		this.#waking = call;
+		call.catch((error: unknown) => {
+			if (isSkeinError(error, "SKEIN_TASK_CANCELLED") || isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
+			process.emitWarning(`workflows: could not wake the run ${this.run}: ${String(error)}`, { type: "SkeinWarning" });
+		});
+	}
+
+	async #stop(): Promise<void> {
+		const { task, journal, run } = this;
+		journal.writer.isClosed = true;
+		this.waits.stop();
+		if (this.#isStopping || task.isOver) return;
+		this.#isStopping = true;
+		const status = await task.detached(() => spawnBlocking(durableCalls.status, run)).outcome();
+		if (status.status === "ok" && status.value === "cancelled") {
+			task.abort();
+			return journal.cancel(cancelledRun(run, task.function));
+		}
+		// The next attempt should not begin beside a step that is still stopping.
+		if (task.aborted) await journal.idle();
+		task.fail(suspension(run, "replaced"));
+	}
+
+	async #end(hasFailed: boolean, error: unknown): Promise<void> {
+		if (!this.task.aborted) await this.#options.ending(hasFailed);
+		const handled = await this.journal.end(hasFailed, error);
+		if (handled !== undefined)
+			await this.journal.store({ group: "final", name: this.token, bytes: valueBytes.ofResult(idOf(handled)) });
+	}
+
+	/** Lets another run begin on the node, and another task in this thread. */
+	#rest(): () => void {
+		const { task, run } = this;
+		const goesOn = task.enter(() => waitWatch.begin?.());
+		const tell = (rests: boolean): void => {
+			// If nobody hears it, the run only keeps its slot.
+			task.enter(() => spawnBlocking(durableCalls.rest, run, rests)).catch(() => undefined);
+		};
+		tell(true);
+		return () => {
+			goesOn?.();
+			if (!task.isOver) tell(false);
+		};
+	}
+}

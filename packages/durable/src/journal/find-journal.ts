@@ -1,0 +1,61 @@
+/** Begins or continues the function of each attempt in this thread, and finds the journal of the running code. */
+import { SkeinError, waitWatch } from "@skein/kernel";
+import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
+import { OwnWork } from "./own-work.js";
+import { takeResident } from "./residents.js";
+import { TaskJournal } from "./task-journal.js";
+
+/** Both by the task that has begun the function. */
+const journals = new WeakMap<RunningTask, TaskJournal>();
+const ownWorks = new WeakMap<RunningTask, OwnWork>();
+/** By the id of a function: whether it has ever used a journal here. Absent until that is known. Plain jobs are not followed. */
+const usesJournal = new Map<string, boolean>();
+
+/** In milliseconds. A function that has worked for so long without its journal counts as a plain job. */
+const JOB_MS = 1_000;
+
+waitWatch.call = () => OwnWork.beginCall();
+
+waitWatch.attempt = (attempt, body) => {
+	const task = attempt as RunningTask;
+	const resident = takeResident(task);
+	const resumed = resident?.resume(task);
+	if (resumed !== undefined) return resumed;
+	resident?.evict();
+	const known = usesJournal.get(task.function);
+	// The function may begin work of its own before it uses its journal.
+	const own = new OwnWork(known !== false);
+	ownWorks.set(task, own);
+	const stopFollowing = (): void => {
+		if (usesJournal.get(task.function) === true) return;
+		usesJournal.set(task.function, false);
+		own.close();
+	};
+	// A timeout would count the waits of a function that is not followed.
+	const timer = known === undefined ? task.clock.schedule(JOB_MS, () => task.workTime ?? stopFollowing()) : undefined;
+	task.ended = () => {
+		timer?.cancel();
+		stopFollowing();
+		own.close();
+	};
+	const result = own.enter(body);
+	// Only a promise has an end at which the journal can finish its work.
+	return journals.has(task) ? Promise.resolve(result) : result;
+};
+
+/** That of the current task. Undefined if it does not belong to a durable run. */
+export function findJournal(): TaskJournal | undefined {
+	const current = findCurrentTask();
+	if (current?.fence === undefined) return undefined;
+	const task = current.first ?? current;
+	const known = journals.get(task);
+	if (known !== undefined) return known;
+	if (current.fence.run === "") {
+		const message = "the node that took this run has an older release that does not support steps; update it";
+		throw new SkeinError("SKEIN_DURABLE_FORMAT", message);
+	}
+	usesJournal.set(task.function, true);
+	const journal = OwnWork.outside(() => new TaskJournal(task, ownWorks.get(task)));
+	journals.set(task, journal);
+	return journal;
+}

@@ -1,0 +1,115 @@
+/** The signals of a run that its function has not got yet, and its waits for them. */
+import { spawnBlocking } from "@skein/runtime/seam";
+import { durableCalls } from "../durable-calls.js";
+import type { Signal } from "../run-store.js";
+import type { NewEntry } from "./stored-journal.js";
+import type { WaitHost } from "./wait-host.js";
+
+interface Listener {
+	/** Whether signals are needed although no wait is open. */
+	listens(): boolean;
+	heard(signal: Signal): void;
+}
+
+export class HeardSignals {
+	/** The number of the last signal that was read. */
+	last = 0;
+	readonly #execution: WaitHost;
+	readonly #listener: Listener;
+	/** By the name of the signal: the open waits, and the signals. Both have the newest at the end, and no empty lists. */
+	readonly #waits = new Map<string, string[]>();
+	readonly #queued = new Map<string, Signal[]>();
+	/** Those that the journal has. The store may not have removed them yet. */
+	readonly #taken = new Set<number>();
+	/** The request in flight. It would keep the process alive for a suspended run. */
+	#read: { abort(): void } | undefined;
+
+	constructor(execution: WaitHost, listener: Listener) {
+		this.#execution = execution;
+		this.#listener = listener;
+	}
+
+	get isListening(): boolean {
+		return this.#waits.size > 0 || this.#listener.listens();
+	}
+
+	skip(number: number): void {
+		this.#taken.add(number);
+	}
+
+	add(name: string, wait: string): void {
+		push(this.#waits, name, wait);
+		this.listen();
+	}
+
+	remove(name: string, wait: string): void {
+		const waits = this.#waits.get(name)!;
+		waits.splice(waits.lastIndexOf(wait), 1);
+		if (waits.length === 0) this.#waits.delete(name);
+	}
+
+	/** The oldest signal for which a wait is open. */
+	next(): Signal | undefined {
+		let oldest: Signal | undefined;
+		for (const name of (this.#waits.size < this.#queued.size ? this.#waits : this.#queued).keys()) {
+			const first = this.#waits.has(name) ? this.#queued.get(name)?.[0] : undefined;
+			if (first !== undefined && first.number < (oldest?.number ?? Number.POSITIVE_INFINITY)) oldest = first;
+		}
+		return oldest;
+	}
+
+	/** Gives `next` to its wait. */
+	take(): NewEntry {
+		const { name, number, bytes } = this.next()!;
+		const [queued, wait] = [this.#queued.get(name)!, this.#waits.get(name)!.at(-1)!];
+		queued.shift();
+		if (queued.length === 0) this.#queued.delete(name);
+		this.remove(name, wait);
+		return { group: "signal", name: wait, bytes, signal: number };
+	}
+
+	takeAll(): readonly Pick<NewEntry, "group" | "name">[] {
+		const waits = [...this.#waits.values()].flat();
+		this.#waits.clear();
+		return waits.map((name) => ({ group: "signal", name }));
+	}
+
+	/** Two requests may bring the same signals. */
+	hear(signals: readonly Signal[]): void {
+		for (const signal of signals) {
+			if (signal.number <= this.last) continue;
+			this.last = signal.number;
+			if (this.#taken.delete(signal.number)) continue;
+			push(this.#queued, signal.name, signal);
+			this.#listener.heard(signal);
+		}
+	}
+
+	listen(): void {
+		const execution = this.#execution;
+		if (this.#read !== undefined || !this.isListening || execution.task.isOver || execution.task.aborted) return;
+		const read = execution.ask(() => spawnBlocking(durableCalls.signals, execution.run, this.last));
+		this.#read = read;
+		read.then(
+			(signals) => {
+				if (this.#read !== read) return;
+				this.#read = undefined;
+				this.hear(signals);
+				this.listen();
+			},
+			(error: unknown) => this.#read === read && execution.fail(error),
+		);
+	}
+
+	stop(): void {
+		const read = this.#read;
+		this.#read = undefined;
+		read?.abort();
+	}
+}
+
+export function push<T>(lists: Map<string, T[]>, key: string, item: T): void {
+	const list = lists.get(key);
+	if (list === undefined) lists.set(key, [item]);
+	else list.push(item);
+}

@@ -1,0 +1,260 @@
+/**
+ * The timers, signals and other runs that a function waits for.
+ *
+ * E1  of the events that end open waits, the earliest is stored first, however late the node notices them.
+ * E2  a signal goes to the newest wait of its name, because the others may have lost their race. Without one, it stays queued.
+ */
+import { realDate, type Timer } from "@skein/kernel";
+import { spawnBlocking } from "@skein/runtime/seam";
+import { durableCalls } from "../durable-calls.js";
+import { CANCEL_SIGNAL } from "../run-records.js";
+import type { Signal } from "../run-store.js";
+import { AwaitedRuns } from "./awaited-runs.js";
+import { HeardSignals } from "./heard-signals.js";
+import { turn } from "./journal-writer.js";
+import { cancelledRun, type Parked } from "./run-facts.js";
+import { failure, idOf, type JournalEntry, type NewEntry, type Outcome } from "./stored-journal.js";
+import type { WaitHost } from "./wait-host.js";
+
+/** Timers cannot wait for more than 24 days. */
+const MAX_TIMER_MS = 24 * 3_600_000;
+/** With more runs open, a signal is compared only with the ends that are known. */
+const MAX_COMPARED = 100;
+
+type Named = Pick<NewEntry, "group" | "name">;
+
+/** A sleep, the timeout of a wait for a signal, or the pause before a step's retry. */
+export interface OpenTimer extends Named {
+	/** In milliseconds since 1970. */
+	readonly due: number;
+	/** Returns the outcome that is stored, if there is one. */
+	readonly fire: () => Outcome | undefined;
+}
+
+export class OpenWaits {
+	/** True from a request to cancel a run with `onCancel: "throw"`, until the function gets the error. */
+	isCancelling = false;
+	/** Called when the request is heard. */
+	onCancel = (): void => undefined;
+	readonly #execution: WaitHost;
+	readonly #signals: HeardSignals;
+	readonly #runs: AwaitedRuns;
+	/** The earliest first. */
+	readonly #timers: OpenTimer[] = [];
+	#alarm: { readonly due: number; readonly timer: Timer } | undefined;
+	#hasThrown = false;
+	#isStoring = false;
+	#hasChanged = false;
+
+	constructor(execution: WaitHost) {
+		this.#execution = execution;
+		this.#runs = new AwaitedRuns(execution, () => this.look());
+		this.#signals = new HeardSignals(execution, {
+			listens: () => this.#expectsCancel,
+			heard: (signal) => this.#heard(signal),
+		});
+	}
+
+	get #expectsCancel(): boolean {
+		return this.#execution.facts.onCancel !== undefined && !this.#hasThrown;
+	}
+
+	/** Called with the stored entries, before the function gets any. */
+	async open(entries: readonly JournalEntry[]): Promise<void> {
+		for (const { signal, isCancel } of entries) {
+			if (signal !== undefined) this.#signals.skip(signal);
+			this.#hasThrown ||= isCancel === true;
+		}
+		if (!this.#expectsCancel) return;
+		await this.#peek([], true);
+		this.#signals.listen();
+	}
+
+	addTimer(timer: OpenTimer): void {
+		this.#timers.splice(this.#timers.findLastIndex(({ due }) => due <= timer.due) + 1, 0, timer);
+		this.look();
+	}
+
+	/** @param wait the name of its entry */
+	addSignal(name: string, wait: string): void {
+		this.#signals.add(name, wait);
+		this.look();
+	}
+
+	/** Forgets a wait for a signal that has timed out. */
+	dropSignal(name: string, wait: string): void {
+		this.#signals.remove(name, wait);
+	}
+
+	addRun(run: string, name: string, isInStep: boolean): void {
+		this.#runs.add(run, name, isInStep);
+		this.look();
+	}
+
+	/** Stores the events that have happened. */
+	look(): void {
+		this.#hasChanged = true;
+		if (!this.#isStoring) void this.#storeEvents();
+	}
+
+	/** Ends the requests and the timer, which would outlive the call. */
+	stop(): void {
+		this.#alarm?.timer.cancel();
+		this.#alarm = undefined;
+		this.#signals.stop();
+		this.#runs.stop();
+	}
+
+	resume(): void {
+		this.#signals.listen();
+		this.#runs.resume();
+		this.look();
+	}
+
+	/** Asks the store whether an event has happened that the function has not got yet. */
+	async hasNews(): Promise<boolean> {
+		try {
+			await this.#peek(this.#runs.unknown(true), this.#signals.isListening);
+		} catch (error) {
+			this.#execution.fail(error);
+			return true;
+		}
+		if (!this.#isStoring && !this.isCancelling && this.#earliest() === undefined) return false;
+		this.look();
+		return true;
+	}
+
+	parked(): Omit<Parked, "why"> {
+		const signal = this.#signals.isListening ? this.#signals.last : undefined;
+		return { until: this.#timers[0]?.due, signal, runs: this.#runs.ids() };
+	}
+
+	/**
+	 * Gives the error of the cancel to all open waits.
+	 * @param step gets it first
+	 */
+	async throwCancel(step?: Named): Promise<void> {
+		const { journal, run, task } = this.#execution;
+		this.isCancelling = false;
+		this.#hasThrown = true;
+		const open = [
+			...(step ? [step] : []),
+			...this.#timers.splice(0),
+			...this.#signals.takeAll(),
+			...this.#runs.takeAll(),
+		];
+		const outcome = { ...failure(cancelledRun(run, task.function)), isCancel: true } as const;
+		const entries = new Map(open.map(({ group, name }) => [idOf({ group, name }), { group, name, ...outcome }]));
+		await Promise.all([...entries.values()].map((entry) => journal.store(entry)));
+	}
+
+	#heard({ name }: Signal): void {
+		if (name === CANCEL_SIGNAL && this.#expectsCancel) {
+			this.isCancelling = true;
+			this.onCancel();
+		}
+		this.look();
+	}
+
+	async #storeEvents(): Promise<void> {
+		this.#isStoring = true;
+		try {
+			while (this.#hasChanged) {
+				// The function first asks for all that follows from its last outcome.
+				await turn();
+				this.#hasChanged = false;
+				if (this.#execution.journal.isLive && (await this.#storeEarliest())) this.#hasChanged = true;
+			}
+			this.#setAlarm();
+		} catch (error) {
+			this.#execution.fail(error);
+		}
+		this.#isStoring = false;
+	}
+
+	/** Returns false if there is nothing to store now. */
+	async #storeEarliest(): Promise<boolean> {
+		const { journal } = this.#execution;
+		if (this.isCancelling && (journal.state === "waits" || journal.isStepWaiting))
+			return this.throwCancel().then(() => true);
+		const noticed = this.#earliest();
+		if (noticed === undefined) return false;
+		const comparesAll = noticed === "timer" || (noticed === "signal" && this.#runs.size <= MAX_COMPARED);
+		const hasRivals = noticed !== "run" || this.#runs.size > 1 || this.#timers.length > 0 || this.#signals.isListening;
+		await this.#peek(
+			hasRivals ? this.#runs.unknown(comparesAll) : [],
+			noticed !== "signal" && this.#signals.isListening,
+		);
+		if (!journal.isLive) return false;
+		const kind = this.#earliest();
+		// The cancel has ended the run's children, too.
+		if (kind === "run" && this.isCancelling) return this.throwCancel().then(() => true);
+		const entries =
+			kind === "run"
+				? this.#runs.takeEnded(this.#rivalOfRuns())
+				: kind === "signal"
+					? this.#takeSignal()
+					: this.#fire();
+		await Promise.all(entries.map((entry) => journal.store(entry)));
+		// Otherwise the result of the earliest run is still being read.
+		return kind !== "run" || entries.length > 0;
+	}
+
+	#earliest(): "signal" | "run" | "timer" | undefined {
+		const [signal, run, timer] = [this.#signals.next()?.at ?? Infinity, this.#runs.earliest(), this.#dueTimer()];
+		const first = Math.min(signal, run, timer);
+		if (first === Infinity) return undefined;
+		return first === signal ? "signal" : first === run ? "run" : "timer";
+	}
+
+	#dueTimer(): number {
+		const due = this.#timers[0]?.due ?? Infinity;
+		return due <= realDate() ? due : Infinity;
+	}
+
+	#rivalOfRuns(): number {
+		return Math.min(this.#signals.next()?.at ?? Infinity, this.#dueTimer());
+	}
+
+	#takeSignal(): readonly NewEntry[] {
+		const entry = this.#signals.take();
+		const timeout = this.#timers.findLastIndex(({ group, name }) => group === "signal" && name === entry.name);
+		if (timeout >= 0) this.#timers.splice(timeout, 1);
+		return [entry];
+	}
+
+	/** Timers with the same time are stored together. */
+	#fire(): readonly NewEntry[] {
+		const due = this.#dueTimer();
+		const count = this.#timers.findIndex((timer) => timer.due > due);
+		return this.#timers
+			.splice(0, due === Infinity ? 0 : count < 0 ? this.#timers.length : count)
+			.flatMap(({ group, name, fire }) => {
+				const outcome = fire();
+				return outcome === undefined ? [] : [{ group, name, ...outcome }];
+			});
+	}
+
+	async #peek(runs: readonly string[], withSignals: boolean): Promise<void> {
+		if (runs.length === 0 && !withSignals) return;
+		const execution = this.#execution;
+		const after = withSignals ? this.#signals.last : undefined;
+		const news = await execution.ask(() => spawnBlocking(durableCalls.peek, execution.run, after, runs));
+		this.#runs.learn(runs, news.ends);
+		this.#signals.hear(news.signals);
+	}
+
+	#setAlarm(): void {
+		const { journal, task } = this.#execution;
+		const due = this.#timers[0]?.due ?? Infinity;
+		if (!journal.isLive || due >= (this.#alarm?.due ?? Infinity)) return;
+		// The result of a run that has ended earlier is being read, and its arrival leads here again.
+		if (this.#earliest() === "run") return;
+		this.#alarm?.timer.cancel();
+		const timer = task.clock.schedule(Math.min(Math.max(1, due - realDate()), MAX_TIMER_MS), () => {
+			this.#alarm = undefined;
+			this.look();
+		});
+		this.#alarm = { due, timer };
+	}
+}

@@ -1,0 +1,58 @@
+/** What the node that has claimed a run tells the thread of its attempt, and what the thread answers when its call ends early. */
+import { type Fence, SkeinError } from "@skein/kernel";
+import type { RunHead } from "../run-records.js";
+
+export interface RunFacts extends Partial<Pick<RunHead, "key" | "generation" | "restarts" | "steps" | "onCancel">> {
+	/** The token with which the function was suspended, if it may still be in memory. */
+	readonly resumes?: number;
+	/** `durable.idle` in milliseconds, unless it is the default. */
+	readonly idle?: number;
+	/** Set if an earlier attempt has called the function. */
+	readonly hasRun?: true;
+	readonly worksAside?: true;
+}
+
+/** Why a call has ended although its run has not. */
+export interface Parked {
+	/**
+	 * `replaced` if a later attempt has begun, `interrupted` if the node stops, and `continues` after `continueAsNew`. A node of
+	 * 0.3.0 knows only the first, and parks the run otherwise.
+	 */
+	readonly why: "waits" | "replaced" | "interrupted" | "continues";
+	/** When the run goes on by itself, in milliseconds since 1970. Undefined if it only waits for others. */
+	readonly until: number | undefined;
+	/** The number of the last signal that the run knows. Undefined if it waits for none. */
+	readonly signal: number | undefined;
+	/** The runs whose end it waits for. */
+	readonly runs: readonly string[];
+	/** The thread that keeps the function in memory. */
+	readonly thread?: number | undefined;
+	/** The arguments of `continueAsNew`. */
+	readonly args?: Uint8Array;
+}
+
+export const DEFAULT_IDLE_MS = 60_000;
+
+/** The parts of a fence that follow from the head. A plain job has none. */
+export function writeFacts(head: RunHead, idle: number): Pick<Fence, "facts" | "needsFacts" | "thread"> {
+	const { generation, restarts, steps, onCancel, home, worksAside } = head;
+	const facts = JSON.stringify({
+		key: head.hasOwnKey === true && head.parent === undefined ? undefined : head.key,
+		...{ generation, restarts, steps, onCancel, worksAside },
+		resumes: home?.token,
+		idle: idle === DEFAULT_IDLE_MS ? undefined : idle,
+		hasRun: head.hasJournal ?? (head.attempts ? true : undefined),
+	});
+	if (facts === "{}") return {};
+	return { facts, needsFacts: (restarts ?? steps ?? onCancel) !== undefined, thread: home?.thread };
+}
+
+export const readFacts = ({ facts }: Fence): RunFacts => (facts === undefined ? {} : (JSON.parse(facts) as RunFacts));
+
+export const suspension = (run: string, why: Parked["why"], waits: Partial<Parked> = {}): SkeinError =>
+	new SkeinError("SKEIN_DURABLE_SLEEPS", `the run ${run} is suspended`, {
+		details: { why, until: 0, runs: [], ...waits },
+	});
+
+export const cancelledRun = (run: string, name: string): SkeinError =>
+	new SkeinError("SKEIN_DURABLE_CANCELLED", `the run ${run} of ${name} was cancelled`, { details: { run } });

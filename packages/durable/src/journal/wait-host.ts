@@ -1,0 +1,16 @@
+/** What the open waits of a function need of its `Execution`. */
+import type { RunningTask } from "@skein/runtime/seam";
+import type { RunFacts } from "./run-facts.js";
+import type { RunJournal } from "./run-journal.js";
+
+export interface WaitHost {
+	readonly run: string;
+	readonly journal: RunJournal;
+	/** The next two are those of the latest call. */
+	readonly task: RunningTask;
+	readonly facts: RunFacts;
+	/** Makes a request as a part of the latest call. */
+	ask<T>(call: () => T): T;
+	/** Ends the call because of an error of a request. */
+	fail(error: unknown): void;
+}

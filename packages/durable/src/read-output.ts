@@ -1,0 +1,49 @@
+/** Reads the state and the stream of a run. */
+import { spawnBlocking } from "@skein/runtime/seam";
+import { durableCalls } from "./durable-calls.js";
+import { refusal } from "./refusal.js";
+import { valueBytes } from "./stored-record.js";
+
+/** An item of a run's stream: a value, or a mark that takes earlier values back. */
+export type StreamItem<V = unknown> =
+	| {
+			/** The position in the stream, from 0 and without gaps. */
+			readonly offset: number;
+			/** What the run has written. */
+			readonly value: V;
+			/** The step that has written it. Absent if it was written outside of steps. */
+			readonly step?: string;
+			readonly discardFrom?: undefined;
+	  }
+	| {
+			readonly offset: number;
+			readonly value?: undefined;
+			readonly step: string;
+			/** An attempt of `step` has failed or was lost. Discard the earlier items of that step from this offset on. */
+			readonly discardFrom: number;
+	  };
+
+type Find = () => string | Promise<string>;
+
+export async function stateOf<S>(find: Find): Promise<S | undefined> {
+	const last = await spawnBlocking(durableCalls.lastOutput, await find(), "state");
+	return last && (valueBytes.toValue(last.bytes) as S);
+}
+
+export async function* itemsOf<V>(
+	find: Find,
+	{ from = 0 }: { readonly from?: number } = {},
+): AsyncGenerator<StreamItem<V>, void> {
+	if (!Number.isSafeInteger(from) || from < 0) throw refusal("from", "a whole number of 0 or more", from, "stream()");
+	const id = await find();
+	for (let next = from, cursor = 0; ; ) {
+		const page = await spawnBlocking(durableCalls.output, id, next, cursor);
+		if (page === undefined) return;
+		cursor = page.cursor;
+		for (const { offset, step, discardFrom, bytes } of page.items) {
+			next = offset + 1;
+			if (discardFrom !== undefined) yield { offset, step: step!, discardFrom };
+			else yield { offset, value: valueBytes.toValue(bytes) as V, ...(step === undefined ? {} : { step }) };
+		}
+	}
+}

@@ -1,0 +1,143 @@
+/** One call of a step's body, with its signal and its timeout. */
+import { AsyncLocalStorage } from "node:async_hooks";
+import { setMaxListeners } from "node:events";
+import { realClock, SkeinError } from "@skein/kernel";
+
+/** The attempt of a step that is running. `currentStep()` returns it. */
+export interface CurrentStep {
+	/** The name of the step. */
+	readonly name: string;
+	/** Fires when the step's `timeout` is over, the run is cancelled, or its node stops. */
+	readonly signal: AbortSignal;
+	/** How many attempts of the step have failed before this one. */
+	readonly attempt: number;
+	/** An idempotency key for other services. It is the same in all attempts of this step, and differs for each step and run. */
+	readonly key: string;
+}
+
+export interface AttemptOptions extends Pick<CurrentStep, "name" | "attempt"> {
+	/** The steps of its run. Undefined outside a workflow. */
+	readonly owner: object | undefined;
+	readonly outer: StepAttempt | undefined;
+	/** Like `attempt`, but it never starts again. */
+	readonly round: number;
+	/** In milliseconds. 0 for none. */
+	readonly timeout: number;
+	readonly key: () => string;
+	/** Returns a signal that serves as that of the step, unless there is a timeout. */
+	readonly taskSignal: (() => AbortSignal) | undefined;
+}
+
+const stepCode = new AsyncLocalStorage<StepAttempt>();
+
+export class StepAttempt implements CurrentStep {
+	readonly name: string;
+	readonly attempt: number;
+	readonly owner: object | undefined;
+	/** Tells apart the attempts of this step and of those around it. Undefined while all are at their first. */
+	readonly scope: string | undefined;
+	isOver = false;
+	abortedFor: SkeinError | undefined;
+	readonly #options: AttemptOptions;
+	readonly #rounds: readonly number[];
+	readonly #hasOwnSignal: boolean;
+	#controller: AbortController | undefined;
+	#end: ((error: unknown) => void) | undefined;
+	#unfollow: (() => void) | undefined;
+
+	constructor(options: AttemptOptions) {
+		const { outer, round, timeout, taskSignal } = options;
+		this.name = options.name;
+		this.attempt = options.attempt;
+		this.owner = options.owner;
+		this.#options = options;
+		this.#rounds = outer === undefined ? [round] : [...outer.#rounds, round];
+		this.scope = this.#rounds.some((one) => one > 0) ? this.#rounds.join(".") : undefined;
+		this.#hasOwnSignal = timeout > 0 || taskSignal === undefined || (outer === undefined ? false : outer.#hasOwnSignal);
+	}
+
+	/** The one to which the running code belongs. */
+	static find(): StepAttempt | undefined {
+		return stepCode.getStore();
+	}
+
+	get key(): string {
+		return this.#options.key();
+	}
+
+	get signal(): AbortSignal {
+		return this.ownSignal ?? this.#options.taskSignal!();
+	}
+
+	/** Undefined if the step has the signal of its task. */
+	get ownSignal(): AbortSignal | undefined {
+		if (!this.#hasOwnSignal) return undefined;
+		if (this.#controller === undefined) {
+			const controller = new AbortController();
+			this.#controller = controller;
+			if (this.abortedFor !== undefined) controller.abort(this.abortedFor);
+			else if (!this.isOver) this.#follow(controller);
+		}
+		return this.#controller.signal;
+	}
+
+	/** Rejects when the timeout is over. What `body` does later is ignored. */
+	run(body: () => unknown): Promise<unknown> {
+		const { name, timeout } = this.#options;
+		const late = (): SkeinError =>
+			new SkeinError("SKEIN_TASK_DEADLINE", `the step ${JSON.stringify(name)} did not finish within ${timeout} ms`);
+		const timer = timeout === 0 ? undefined : realClock.schedule(timeout, () => this.#timeOut(late()));
+		return new Promise((resolve, reject) => {
+			this.#end = reject;
+			if (this.abortedFor !== undefined) reject(this.abortedFor);
+			else stepCode.run(this, async () => body()).then(resolve, reject);
+		}).finally(() => {
+			this.isOver = true;
+			timer?.cancel();
+			this.#unfollow?.();
+		});
+	}
+
+	abort(reason: unknown): void {
+		this.abortedFor ??= reason as SkeinError;
+		this.#controller?.abort(this.abortedFor);
+	}
+
+	/** Ends the attempt with this error, although its body goes on. */
+	end(error: unknown): undefined {
+		this.#end?.(error);
+	}
+
+	/** The body of an attempt that has timed out must begin nothing new. */
+	throwIfLate(): void {
+		if (this.abortedFor?.code === "SKEIN_TASK_DEADLINE") throw this.abortedFor;
+	}
+
+	/** The signal of the step around it, or of its task, fires this one. */
+	#follow(controller: AbortController): void {
+		const above = this.#options.outer?.signal ?? this.#options.taskSignal?.();
+		if (above === undefined) return;
+		const abort = (): void => controller.abort(above.reason);
+		if (above.aborted) abort();
+		// A run may have thousands of steps in flight.
+		setMaxListeners(0, above);
+		above.addEventListener("abort", abort);
+		this.#unfollow = () => above.removeEventListener("abort", abort);
+	}
+
+	#timeOut(error: SkeinError): void {
+		this.end(error);
+		this.abort(error);
+	}
+}
+
+/**
+ * Returns the attempt of the step that is running: its signal, its number, and an idempotency key.
+ * @throws SKEIN_DURABLE_OUTSIDE
+ * @example await step("charge", () => bank.charge(order, { idempotencyKey: currentStep().key }), { retries: 3 });
+ */
+export function currentStep(): CurrentStep {
+	const attempt = stepCode.getStore();
+	if (attempt !== undefined) return attempt;
+	throw new SkeinError("SKEIN_DURABLE_OUTSIDE", "currentStep(): call it in the body of a step");
+}

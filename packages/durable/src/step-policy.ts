@@ -1,0 +1,103 @@
+/** When a step is retried: its options, and the errors that change that. */
+import { registerErrorClass } from "@skein/codec";
+import { backoff, type Duration, parseDuration, realDate, realRandom, withJitter } from "@skein/kernel";
+import { refusal } from "./refusal.js";
+
+/** The retry policy and timeout of a step. */
+export interface StepOptions {
+	/** How often `body` is retried after an error. The count and the pauses are stored, and survive a restart. Default: 0. */
+	readonly retries?: number;
+	/**
+	 * The pause before a retry doubles each time, starting at `from` and ending at `to`. Jitter shortens each by up to half.
+	 * Default: from 1 s to 5 minutes.
+	 */
+	readonly backoff?: { readonly from?: Duration; readonly to?: Duration };
+	/** How long one call of `body` may take. Then its signal fires, and its result is ignored. Default: no limit. */
+	readonly timeout?: Duration;
+}
+
+/** Times are in milliseconds. */
+export interface StepPolicy {
+	readonly retries: number;
+	readonly from: number;
+	readonly to: number;
+	/** 0 for none. */
+	readonly timeout: number;
+}
+
+export const DEFAULT_POLICY: StepPolicy = { retries: 0, from: 1_000, to: 300_000, timeout: 0 };
+
+/** In milliseconds: a year. */
+const MAX_PAUSE_MS = 366 * 24 * 3_600_000;
+
+/**
+ * An error that ends the retries of its step, and those of its run.
+ * @example if (answer.status === 402) throw new NonRetryableError("card declined");
+ */
+export class NonRetryableError extends Error {
+	override name = "NonRetryableError";
+	/** Marks the error for a node that does not know its class. */
+	readonly isNonRetryable: true = true;
+}
+
+/**
+ * An error whose retry waits for the given time instead of the backoff. It uses up a retry like any other error.
+ * @example if (answer.status === 429) throw new RetryAfterError("rate limit", "30s");
+ */
+export class RetryAfterError extends Error {
+	override name = "RetryAfterError";
+	/** The pause in milliseconds. */
+	readonly retryAfterMs: number;
+
+	/**
+	 * @param after a duration, or the time of the retry
+	 * @throws SKEIN_CONFIG_INVALID
+	 */
+	constructor(message: string, after: Duration | Date, options?: ErrorOptions) {
+		super(message, options);
+		const pause = after instanceof Date ? Math.max(0, after.getTime() - realDate()) : after;
+		this.retryAfterMs = parseDuration(pause, "RetryAfterError");
+		Object.assign(this, { isRetryAfter: true });
+	}
+}
+
+registerErrorClass("skein/NonRetryableError", NonRetryableError);
+registerErrorClass("skein/RetryAfterError", RetryAfterError);
+
+/**
+ * Returns only what the options have set.
+ * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID
+ */
+export function checkStepOptions(
+	{ retries, backoff: pauses, timeout }: StepOptions,
+	asked: string,
+): Partial<StepPolicy> {
+	if (retries !== undefined && (!Number.isInteger(retries) || retries < 0))
+		throw refusal("retries", "a whole number of 0 or more", retries, asked);
+	if (pauses !== undefined && (typeof pauses !== "object" || pauses === null))
+		throw refusal("backoff", 'an object such as { from: "1s", to: "5m" }', pauses, asked);
+	const policy: { -readonly [K in keyof StepPolicy]?: number } = retries === undefined ? {} : { retries };
+	if (timeout !== undefined) policy.timeout = parseDuration(timeout, `${asked}: timeout`);
+	if (pauses?.from !== undefined) policy.from = parseDuration(pauses.from, `${asked}: backoff.from`);
+	if (pauses?.to !== undefined) policy.to = parseDuration(pauses.to, `${asked}: backoff.to`);
+	if (policy.from !== undefined && policy.from > (policy.to ?? Number.POSITIVE_INFINITY))
+		throw refusal("backoff.to", "at least backoff.from", pauses?.to, asked);
+	return policy;
+}
+
+/**
+ * The milliseconds until the next attempt, or undefined if there is none.
+ * @param failures how many attempts have failed, including this one
+ */
+export function pauseAfter(
+	error: unknown,
+	failures: number,
+	{ retries, from, to }: Omit<StepPolicy, "timeout">,
+	random = realRandom,
+): number | undefined {
+	const marks = (typeof error === "object" && error !== null ? error : {}) as Readonly<Record<string, unknown>>;
+	if (failures > retries || marks.isNonRetryable === true) return undefined;
+	const asked = marks.isRetryAfter === true ? Number(marks.retryAfterMs) : Number.NaN;
+	const pause = asked >= 0 ? asked : withJitter(backoff(failures - 1, from, Math.max(from, to)), random);
+	return Math.min(pause, MAX_PAUSE_MS);
+}

@@ -1,0 +1,283 @@
+// Explores the rules that keep workflows right through deploys, downtime and replays, with warm and cold caches and random faults.
+import { setTimeout as pause } from "node:timers/promises";
+import { currentTask, distributed, spawnFn } from "skein";
+import {
+	continueAsNew,
+	type DurableRun,
+	durable,
+	durableRun,
+	patched,
+	sleep,
+	sleepUntil,
+	step,
+	waitFor,
+} from "skein/durable";
+import { explore, type TestCluster, type World } from "skein/testing";
+import { expect, it } from "vitest";
+
+const RUNS = Number(process.env.SKEIN_RULE_RUNS ?? 12);
+const NODES = ["node-1", "node-2", "node-3"];
+
+let log: string[] = [];
+/** The release of the code that the nodes have. */
+let release = 1;
+
+function explored(program: (world: World) => Promise<void>, options = {}): Promise<void> {
+	const fresh = (world: World): Promise<void> => {
+		[log, release] = [[], 1];
+		return program(world);
+	};
+	return explore(fresh, { runs: RUNS, ...options });
+}
+/** For programs that stop and start the nodes themselves. */
+const CALM = { faults: false };
+
+async function until(isSo: () => unknown): Promise<void> {
+	while (!(await isSo())) await pause(50);
+}
+const asleep = (run: DurableRun): Promise<void> => until(async () => (await run.status()) === "sleeping");
+
+const deploy = (cluster: TestCluster): Promise<void> => cluster.deploy(() => release++);
+
+const bill = distributed({ idempotent: true }, async (customer: string, _time?: number) => `bill of ${customer}`);
+const remind = distributed({ idempotent: true }, async (customer: string) => `reminder of ${customer}`);
+
+/** Its branches reach their calls in a random order. */
+const billAll = distributed({ idempotent: true }, async (customers: string[]) => {
+	const billOne = async (customer: string): Promise<string> => {
+		await pause(Math.random() * 300);
+		return (await durable().spawnFn(bill, customer)).result();
+	};
+	const bills = await Promise.all(customers.map(billOne));
+	await sleep("5s");
+	return bills;
+});
+
+it("W2 each branch gets its own child, in whatever order a replay reaches the calls", () =>
+	explored(async () => {
+		const run = await durable().spawnFn(billAll, ["ann", "bob", "cy"]);
+		expect(await run.result()).toEqual(["bill of ann", "bill of bob", "bill of cy"]);
+	}));
+
+const billWithTimes = distributed({ idempotent: true }, async () => {
+	const ids: string[] = [];
+	for (const customer of ["ann", "bob"]) {
+		const child = await durable().spawnFn(bill, customer, Date.now());
+		ids.push(`${await child.result()}`);
+		await sleep("2s");
+	}
+	return ids;
+});
+
+it("W2 a child whose arguments have the time is found again, and is started once", () =>
+	explored(async () => {
+		expect(await (await durable().spawnFn(billWithTimes)).result()).toEqual(["bill of ann", "bill of bob"]);
+		const children: string[] = [];
+		for await (const { id } of durable.list({ fn: bill, status: "completed" })) children.push(id);
+		expect(children).toHaveLength(2);
+	}));
+
+const billOrRemind = distributed({ idempotent: true }, async () => {
+	const result = await (await durable().spawnFn(release === 2 ? remind : bill, "ann")).result();
+	await waitFor("go");
+	return result;
+});
+
+it("W2 another function never gets a stored child: the run waits for the earlier code", () =>
+	explored(
+		async ({ cluster }) => {
+			const run = await durable().spawnFn(billOrRemind);
+			await until(async () => (await run.journal()).length === 2);
+			await deploy(cluster);
+			await run.signal("go");
+			let error: string | undefined;
+			await until(async () => {
+				for await (const listed of durable.list({ fn: billOrRemind, status: "sleeping" })) ({ error } = listed);
+				return error;
+			});
+			expect(error).toMatch(/has a call of \S*bill, but the function asks for a call of \S*remind/);
+			await deploy(cluster);
+			expect(await run.result()).toBe("bill of ann");
+		},
+		{ ...CALM, runs: 3 },
+	));
+
+const slowly = distributed({ idempotent: true }, async () => waitFor<string>("finish"));
+const RACES = {
+	race: (last: number) => Promise.race([waitFor("approval"), sleepUntil(last)]),
+	timeout: (last: number) => waitFor("approval", { timeout: Math.max(1, last - Date.now()) }).catch(() => undefined),
+};
+const approve = distributed(
+	{ idempotent: true },
+	async (how: keyof typeof RACES, last: number) => (await RACES[how](last)) ?? "too late",
+);
+
+it.each([
+	["before", "approved"],
+	["after", "too late"],
+])("W3 a signal that is stored %s the deadline, while no node runs, gives %j", (when, wanted) =>
+	explored(async ({ cluster }) => {
+		const last = Date.now() + 20_000;
+		const runs = await durable.many([
+			[approve, "race", last],
+			[approve, "timeout", last],
+		]);
+		for (const run of runs) await asleep(run);
+		for (const node of NODES) cluster.kill(node);
+		await pause(last - Date.now() + (when === "before" ? -2_000 : 2_000));
+		for (const run of runs) await run.signal("approval", "approved");
+		await pause(5_000);
+		for (const node of NODES) cluster.restart(node);
+		expect(await Promise.all(runs.map((run) => run.result()))).toEqual([wanted, wanted]);
+	}, CALM),
+);
+
+const firstOf = distributed({ idempotent: true }, (ids: string[]) =>
+	Promise.race([
+		...ids.map((id, index) =>
+			durableRun(id)
+				.result()
+				.catch(() => `run ${index}`),
+		),
+		waitFor("stop"),
+		sleep("30s"),
+	]),
+);
+
+it("W3 of two runs and a signal, the one wins that came first while no node ran", () =>
+	explored(async ({ cluster }) => {
+		const others = await durable.many([[slowly], [slowly]]);
+		const run = await durable().spawnFn(
+			firstOf,
+			others.map(({ id }) => id),
+		);
+		await asleep(run);
+		for (const node of NODES) cluster.kill(node);
+		const events = [
+			...others.map((other, index) => ({ name: `run ${index}`, happen: () => other.cancel(), order: Math.random() })),
+			{ name: "signal", happen: () => run.signal("stop", "signal"), order: Math.random() },
+		].sort((one, other) => one.order - other.order);
+		for (const { happen } of events) await Promise.all([happen(), pause(500)]);
+		await pause(40_000);
+		for (const node of NODES) cluster.restart(node);
+		expect(await run.result()).toBe(events[0]!.name);
+	}, CALM));
+
+const account = distributed({ idempotent: true }, async () => {
+	for (let sum = 0; ; ) {
+		const amount = await waitFor<number | "close">("book");
+		if (amount === "close") return sum;
+		sum += amount;
+	}
+});
+const payIn = distributed({ idempotent: true }, async (id: string) => {
+	await durableRun(id).signal("book", 100);
+	await sleep("3s");
+	await step("more", () => durableRun(id).signal("book", 10));
+	await sleep("3s");
+	void durableRun(id).signal("book", 1);
+});
+
+it("W4 each signal of a run arrives once: before a sleep, in a step, and without an await", () =>
+	explored(async () => {
+		const run = await durable().spawnFn(account);
+		await (await durable().spawnFn(payIn, run.id)).result();
+		await run.signal("book", "close");
+		expect(await run.result()).toBe(111);
+	}));
+
+const trip = distributed({ idempotent: true }, async (isNested: boolean) => {
+	const book = async (): Promise<string> => {
+		log.push("book");
+		return pause(release === 1 ? 60_000 : 10, "booked", { signal: currentTask().signal });
+	};
+	try {
+		return await step("book", isNested ? () => step("ask", book).catch(() => "sold out") : book, { retries: 0 });
+	} catch {
+		log.push("caught");
+		return step("refund", () => "refunded");
+	}
+});
+
+it.each([false, true])(
+	"W5 a step that a deploy aborts runs again, and no code sees its error (nested: %s)",
+	(isNested) =>
+		explored(async ({ cluster }) => {
+			const run = await durable().spawnFn(trip, isNested);
+			await until(() => log.length > 0);
+			await deploy(cluster);
+			expect([await run.result(), log]).toEqual(["booked", ["book", "book"]]);
+		}, CALM),
+);
+
+const draw = distributed({ idempotent: true, retries: 5 }, () => pause(3_000, "offer.pdf"));
+const offer = distributed({ idempotent: true }, async () => {
+	const mail = async (): Promise<unknown> => step(`mail ${await spawnFn(draw)}`, () => log.push("mail"));
+	return (await Promise.all([waitFor("approval"), mail()]))[0];
+});
+
+it("W7 a call beside a wait keeps the run running until it has ended", () =>
+	explored(async () => {
+		const run = await durable().spawnFn(offer);
+		await until(() => log.length > 0);
+		await run.signal("approval", "yes");
+		expect(await run.result()).toBe("yes");
+	}));
+
+const sell = distributed({ idempotent: true }, async () => {
+	await step("charge", () => "paid");
+	const isChecked = release > 1 && (await patched("check")) && (await step("check", () => true));
+	await waitFor("packed");
+	const isInsured = release > 1 && (await patched("insure")) && (await step("insure", () => true));
+	await sleep("5s");
+	return [isChecked, isInsured, release > 1 && (await patched("check"))];
+});
+
+it("patched is false only in runs that had passed it, and stays so through further deploys", () =>
+	explored(async ({ cluster }) => {
+		const old = await durable().spawnFn(sell);
+		await asleep(old);
+		await deploy(cluster);
+		const runs = [old, await durable().spawnFn(sell)];
+		for (const run of runs) await run.signal("packed");
+		for (const run of runs) await until(async () => (await run.journal()).some(({ name }) => name === "insure"));
+		await deploy(cluster);
+		expect(await Promise.all(runs.map((run) => run.result()))).toEqual([
+			[false, true, false],
+			[true, true, true],
+		]);
+	}, CALM));
+
+const collect = distributed({ idempotent: true }, async (bills: string[]): Promise<string[]> => {
+	if (bills.length === 4) return bills;
+	const customer = await waitFor<string>("customer");
+	return continueAsNew([...bills, await (await durable().spawnFn(bill, customer)).result()]);
+});
+
+it("continueAsNew keeps the id and the queued signals, empties the journal, and gets new children", () =>
+	explored(async () => {
+		const run = await durable({ key: "all" }).spawnFn(collect, []);
+		for (const customer of ["ann", "bob", "cy", "di"]) await durableRun(collect, "all").signal("customer", customer);
+		expect(await run.result()).toEqual(["bill of ann", "bill of bob", "bill of cy", "bill of di"]);
+		expect(await run.journal()).toEqual([]);
+	}));
+
+const yearly = distributed({ idempotent: true }, async (): Promise<number[]> => {
+	const child = await durable().spawnFn(bill, "ann");
+	const years: number[] = [];
+	for (let year = 0; year < 3; year += 1) {
+		await sleep("365d");
+		years.push(await step(`year ${year}`, () => new Date().getUTCFullYear()));
+	}
+	return child.result().then(() => years);
+});
+
+it("a run goes on after years, and still gets the result of a child that has ended long ago", () =>
+	explored(async ({ cluster }) => {
+		const run = await durable().spawnFn(yearly);
+		for (let year = 0; year < 3; year += 1) {
+			await until(async () => (await run.journal()).length === 1 + 2 * year && (await run.status()) === "sleeping");
+			cluster.downtime("366d");
+		}
+		expect(await run.result()).toEqual([2027, 2028, 2029]);
+	}, CALM));
