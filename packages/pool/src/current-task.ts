@@ -1,6 +1,7 @@
 /** Finds the task that runs the calling code. */
 import { SkeinError } from "@skein/kernel";
-import { type CurrentTask, currentTaskStore, type RunningTask } from "./thread/running-task.js";
+import { currentTaskStore, type RunningTask } from "./thread/running-task.js";
+import type { CurrentTask } from "./thread/task-roles.js";
 
 /**
  * Returns the context of the running task: its id, node, abort signal and progress reporting. It works anywhere in a

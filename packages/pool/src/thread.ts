@@ -18,5 +18,6 @@ export { LocalValues, threadValues } from "./thread/local-values.js";
 export { outliveErrors } from "./thread/outlive-errors.js";
 export { outliveOutput, printAtOnce } from "./thread/print-at-once.js";
 export { provideResultKeeper, type ResultKeeper } from "./thread/reply-writer.js";
-export type { CurrentTask, Heir, RunningTask } from "./thread/running-task.js";
+export type { RunningTask } from "./thread/running-task.js";
+export type { CurrentTask, Heir } from "./thread/task-roles.js";
 export { simulatedValues, type ThreadLocal, threadLocal } from "./thread/thread-local.js";

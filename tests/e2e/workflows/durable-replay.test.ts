@@ -115,11 +115,11 @@ it("a run is shown again with its errors, in a debugger too, without effects, an
 	expect(waits.stdout).toMatch(/step charge failed with RangeError: declined\n.*call 0 returned/);
 	expect(waits.stdout).toContain('stopped with {"order":17,"card":"RangeError","twice":34}');
 	expect(waits.stdout).toContain('the journal ends here: the function requests signal "approval"');
-	expect(fails.stdout).toContain("signal approval 0 returned 'no stock'");
+	expect(fails.stdout).toContain("signal approval returned 'no stock'");
 	expect(fails.stdout).toContain("the function throws Error: no stock");
 	expect(asks.stdout).toContain("a replay is read-only");
 	expect(requests).toBe(0);
-	const timeline = /step charge failed .*call 0 returned .*signal approval 0 returned 'sent'.*step send/s;
+	const timeline = /step charge failed .*call 0 returned .*signal approval returned 'sent'.*step send/s;
 	expect([good.stdout, shown.stdout]).toEqual([expect.stringMatching(timeline), expect.stringMatching(timeline)]);
 	expect(good.stdout).toContain("the function returns 'RangeError38'");
 	expect(plain.stdout).toContain("the function returns 8");

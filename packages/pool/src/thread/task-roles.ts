@@ -1,0 +1,54 @@
+/** A running task as its function sees it, and what others attach to it. */
+import type { Frame } from "@skein/kernel";
+
+/** The context of a running task. `currentTask()` returns it. */
+export interface CurrentTask {
+	/** The id of the task. The handle of the call has the same one. */
+	readonly id: string;
+	/** The name of the node that runs the task. */
+	readonly node: string;
+	/** Fires when the task is aborted. */
+	readonly signal: AbortSignal;
+	/** How many milliseconds were left when the task arrived. Undefined without a deadline. */
+	readonly deadline: number | undefined;
+	/** 0 for the first attempt. */
+	readonly attempt: number;
+	/**
+	 * Of two attempts at one durable run, the later one has the greater token. A database that refuses a smaller token
+	 * than it has seen is therefore protected from an earlier attempt that was believed lost. Undefined for other
+	 * calls.
+	 */
+	readonly fencingToken: number | undefined;
+	/** Indexes of the GPUs that the task holds; empty when it asked for none. */
+	readonly gpus: readonly number[];
+	/**
+	 * Reports progress to the caller, who reads it from `handle.progress`. The report may be any sendable value of at
+	 * most 4 KiB. This never waits, and reports that nobody reads may be dropped.
+	 *
+	 * @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT
+	 */
+	report(progress: unknown): void;
+	/**
+	 * Works like `console.log`, but the output always belongs to this task. Use it in code that cannot know which task
+	 * it runs for, such as a listener that several tasks share. If the task was spawned with `place().withLogs()`, the
+	 * output goes to the caller's `handle.logs`. Otherwise it is printed here.
+	 */
+	log(...data: unknown[]): void;
+}
+
+/** Something that a task works for and that outlives the task, for example an actor. */
+export interface Heir {
+	/** Called with an error that the task caused after it had ended, and that nobody caught. */
+	inherit(error: unknown): void;
+	/** Called when the task was asked to stop. */
+	stopping?(): void;
+}
+
+/** The streams of a task. */
+export interface RunningStreams {
+	/** Called with each frame from the caller. */
+	receive(frame: Frame): void;
+	abort(): void;
+	/** Called when the task has ended. */
+	close(): void;
+}
