@@ -6,7 +6,7 @@
 import { CancellationToken, Semaphore, type TaskScope, taskScope, timeout } from "skein/sync";
 import { openSite } from "./site.js";
 
-const LIMIT = "500ms";
+const LIMIT = "5s";
 
 interface Findings {
 	readonly seen: Set<string>;

@@ -12,7 +12,7 @@ it("the crawler reads a site, and says what was too slow or broken", async () =>
 	expect(stderr).toBe("");
 	expect(stdout.split("\n")).toEqual([
 		"54 pages read",
-		"not read: /17: the work did not finish within 500 ms and was aborted",
+		"not read: /17: the work did not finish within 5000 ms and was aborted",
 		"not read: /23: the server answered 500",
 		"",
 	]);
