@@ -3,6 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { currentTask, distributed, spawnFn } from "skein";
 import {
 	continueAsNew,
+	currentStep,
 	type DurableRun,
 	durable,
 	durableRun,
@@ -281,3 +282,60 @@ it("a run goes on after years, and still gets the result of a child that has end
 		}
 		expect(await run.result()).toEqual([2027, 2028, 2029]);
 	}, CALM));
+
+const copies = distributed({ idempotent: true }, () =>
+	step("copy", async () => {
+		const { signal } = currentStep();
+		let rows = 0;
+		for (; rows < 80 && !signal.aborted; rows += 1) await pause(100, log.push("row"));
+		return rows;
+	}),
+);
+
+it("W5 a step that returns early because of a deploy runs again", () =>
+	explored(async ({ cluster }) => {
+		const run = await durable().spawnFn(copies);
+		await until(() => log.length > 0);
+		await deploy(cluster);
+		expect(await run.result()).toBe(80);
+	}, CALM));
+
+const renews = distributed({ idempotent: true }, async (how: "restarts" | "loops" | "keeps"): Promise<unknown> => {
+	const kept = how === "keeps" ? waitFor("stop") : undefined;
+	for (let round = 0; ; round += 1) {
+		if (await Promise.race([kept ?? waitFor("stop"), sleep("2s")])) return "stopped";
+		await step(`charge ${round}`, () => log.push("charge") && pause(1_000));
+		if (how === "restarts") return continueAsNew(how);
+	}
+});
+
+it.each(["restarts", "loops", "keeps"] as const)(
+	"a signal that comes after its wait has lost a race is not lost in a run that %s",
+	(how) =>
+		explored(
+			async () => {
+				const run = await durable().spawnFn(renews, how);
+				await until(() => log.length > 0);
+				await run.signal("stop", true);
+				expect([await run.result(), log]).toEqual(["stopped", ["charge"]]);
+			},
+			{ ...CALM, runs: 4 },
+		),
+);
+
+const awaitsInStep = distributed({ idempotent: true }, async (): Promise<unknown> => {
+	const approval = waitFor("approval");
+	await Promise.race([approval, sleep("2s")]);
+	return step("wait", () => pause(500).then(() => log.push("waits") && approval));
+});
+
+it("a wait that has lost a race gets its signal when a step awaits it", () =>
+	explored(
+		async () => {
+			const run = await durable().spawnFn(awaitsInStep);
+			await until(() => log.length > 0);
+			await run.signal("approval", "yes");
+			expect(await run.result()).toBe("yes");
+		},
+		{ ...CALM, runs: 4 },
+	));

@@ -242,3 +242,112 @@ it("a reader who reconnects gets each value once, and can discard those of faile
 		}
 		expect([items.map(({ value }) => value).join(""), await run.state()]).toEqual(["<abc>", "answered"]);
 	}));
+
+const flaky = distributed({ idempotent: true }, async () => {
+	const { write, setState } = currentRun();
+	await write("begin");
+	try {
+		await write(await step("ask", () => (log.push("ask") === 1 ? Promise.reject(new Error("503")) : "answer")));
+		await setState("ok");
+	} catch (error) {
+		await Promise.all([write("error"), setState("error")]);
+		throw error;
+	}
+	await sleep("5s");
+	await write("end");
+});
+
+it("a retried run writes what follows its retried step, and nothing twice", () =>
+	explored(async () => {
+		const run = await durable({ retries: 1 }).spawnFn(flaky);
+		const values: unknown[] = [];
+		for await (const { value } of run.stream!()) values.push(value);
+		expect([values, await run.state!()]).toEqual([["begin", "error", "answer", "end"], "ok"]);
+	}, CALM));
+
+const LOSERS = {
+	step: () => step("quote", () => pause(60_000, undefined, { signal: currentStep().signal })),
+	child: async () => (await durable().spawnFn(stubborn, "returns")).result(),
+	"waiting step": () => step("quote", () => waitFor("quote")),
+};
+const withLoser = distributed({ idempotent: true }, async (loser: keyof typeof LOSERS) => {
+	await Promise.race([LOSERS[loser](), sleep("500ms")]);
+	await step("pack", () => log.push("pack") && pause(2_000));
+	await step("ship", () => log.push("ship"));
+});
+
+it.each(["step", "child", "waiting step"] as const)(
+	"a %s that has lost a race does not use up the error of a cancel",
+	(loser) =>
+		explored(async () => {
+			const run = await durable({ onCancel: "throw" }).spawnFn(withLoser, loser);
+			await until(() => log.length > 0);
+			await run.cancel();
+			expect([await codeOf(run.result()), log]).toEqual(["SKEIN_DURABLE_CANCELLED", ["pack"]]);
+		}, CALM),
+);
+
+const wrapped = distributed(
+	{ idempotent: true },
+	() => new Promise((resolve, reject) => LOSERS.step().then(resolve, reject)),
+);
+
+it("a cancel reaches a function that awaits its step through a promise of its own", () =>
+	explored(async () => {
+		const run = await durable({ onCancel: "throw" }).spawnFn(wrapped);
+		await pause(3_000);
+		await run.cancel();
+		expect(await codeOf(run.result())).toBe("SKEIN_DURABLE_CANCELLED");
+	}, CALM));
+
+const hangs = distributed({ idempotent: true }, () =>
+	step("outer", () => step("inner", () => (log.push("inner") === 1 ? pause(600_000) : "done")), {
+		retries: 1,
+		timeout: "1s",
+	}),
+);
+
+it("the timeout of a step also ends the steps inside it, so that its retry runs them again", () =>
+	explored(async () => expect(await (await durable().spawnFn(hangs)).result()).toBe("done"), CALM));
+
+const talks = distributed({ idempotent: true }, async () => {
+	await step("talk", () => {
+		for (let token = 0; token < 1_200; token += 1) void currentRun().write(token);
+	});
+	log.push(currentTask().node);
+	await waitFor("close");
+});
+
+it("what a step has written without await is stored before its outcome", () =>
+	explored(async ({ cluster }) => {
+		const run = await durable().spawnFn(talks);
+		while (log.length === 0) await pause(0.2);
+		cluster.restart(log[0]!);
+		await run.signal("close");
+		let count = 0;
+		for await (const _ of run.stream!()) count += 1;
+		expect(count).toBe(1_200);
+	}, CALM));
+
+const edited = distributed({ idempotent: true }, async (change: "adds" | "removes") => {
+	const { write } = currentRun();
+	if (log.includes("deployed") === (change === "adds")) await write("begin");
+	await write(await step("charge", () => "charged"));
+	await waitFor("ship");
+	await write("shipped");
+});
+
+it.each([
+	["adds", ["charged", "shipped"]],
+	["removes", ["begin", "charged", "shipped"]],
+] as const)("a deploy that %s an earlier write repeats and drops no later one", (change, wanted) =>
+	explored(async ({ cluster }) => {
+		const run = await durable().spawnFn(edited, change);
+		await until(async () => (await run.status()) === "sleeping");
+		await cluster.deploy(() => log.push("deployed"));
+		await run.signal("ship");
+		const values: unknown[] = [];
+		for await (const { value } of run.stream!()) values.push(value);
+		expect(values).toEqual(wanted);
+	}, CALM),
+);

@@ -175,11 +175,23 @@ export interface EndTime {
 
 export type Channel = "stream" | "state";
 
+/** Where in the course of its function a run has written something outside of steps. */
+export interface WritePosition {
+	/** How often the run had continued as new. */
+	readonly restarts: number;
+	/** How many outcomes the function had got. */
+	readonly outcomes: number;
+	/** The number of the write since the last of those, and since the top of the function. */
+	readonly index: number;
+	readonly count: number;
+	/** The token of the attempt. */
+	readonly token: number;
+}
+
 export interface OutputHead {
 	readonly offset: number;
-	/** How many writes outside of steps there have been since the run last continued as new, and how often it has. */
-	readonly count: number;
-	readonly restarts?: number;
+	/** That of the last write outside of steps. Absent if there was none. */
+	readonly position?: WritePosition | undefined;
 	readonly step?: string;
 	readonly discardFrom?: number;
 }

@@ -37,9 +37,12 @@ export class StepAttempt implements CurrentStep {
 	/** Tells apart the attempts of this step and of those around it. Undefined while all are at their first. */
 	readonly scope: string | undefined;
 	isOver = false;
+	hasTakenSignal = false;
 	abortedFor: SkeinError | undefined;
 	readonly #options: AttemptOptions;
 	readonly #rounds: readonly number[];
+	/** The attempts in flight of the steps inside it. */
+	#inner: Set<StepAttempt> | undefined;
 	readonly #hasOwnSignal: boolean;
 	#controller: AbortController | undefined;
 	#end: ((error: unknown) => void) | undefined;
@@ -71,6 +74,7 @@ export class StepAttempt implements CurrentStep {
 
 	/** Undefined if the step has the signal of its task. */
 	get ownSignal(): AbortSignal | undefined {
+		this.hasTakenSignal = true;
 		if (!this.#hasOwnSignal) return undefined;
 		if (this.#controller === undefined) {
 			const controller = new AbortController();
@@ -83,7 +87,8 @@ export class StepAttempt implements CurrentStep {
 
 	/** Rejects when the timeout is over. What `body` does later is ignored. */
 	run(body: () => unknown): Promise<unknown> {
-		const { name, timeout } = this.#options;
+		const { name, timeout, outer } = this.#options;
+		if (outer !== undefined) outer.#inner = (outer.#inner ?? new Set<StepAttempt>()).add(this);
 		const late = (): SkeinError =>
 			new SkeinError("SKEIN_TASK_DEADLINE", `the step ${JSON.stringify(name)} did not finish within ${timeout} ms`);
 		const timer = timeout === 0 ? undefined : realClock.schedule(timeout, () => this.#timeOut(late()));
@@ -95,6 +100,7 @@ export class StepAttempt implements CurrentStep {
 			this.isOver = true;
 			timer?.cancel();
 			this.#unfollow?.();
+			if (outer !== undefined) outer.#inner!.delete(this);
 		});
 	}
 
@@ -128,6 +134,7 @@ export class StepAttempt implements CurrentStep {
 	#timeOut(error: SkeinError): void {
 		this.end(error);
 		this.abort(error);
+		for (const inner of this.#inner ?? []) inner.#timeOut(error);
 	}
 }
 

@@ -104,15 +104,23 @@ export const sleep = (duration: Duration): Promise<void> =>
  * @throws SKEIN_DURABLE_TIMEOUT, SKEIN_DURABLE_OUTSIDE in a call that is not durable
  * @example const approval = await waitFor<Approval>("approval", { timeout: "3d" });
  */
-export const waitFor = <T = unknown>(name: string, options: { readonly timeout?: Duration } = {}): Promise<T> =>
-	OwnWork.apart(() => nextSignal<T>(name, options), true);
+export function waitFor<T = unknown>(name: string, options: { readonly timeout?: Duration } = {}): Promise<T> {
+	let hasLostRace: (() => boolean) | undefined;
+	const result = OwnWork.apart(() => nextSignal<T>(name, options, () => hasLostRace?.() === true), true);
+	hasLostRace = OwnWork.watchRaces(result, () => findJournal()?.execution.waits.look());
+	return result;
+}
 
-async function nextSignal<T>(name: string, options: { readonly timeout?: Duration }): Promise<T> {
+async function nextSignal<T>(
+	name: string,
+	options: { readonly timeout?: Duration },
+	hasLostRace: () => boolean,
+): Promise<T> {
 	if (typeof name !== "string" || name === "") throw refusal("waitFor(): the name must be a non-empty string", name);
 	const { timeout } = options;
 	const journal = requireJournal(`waitFor(${JSON.stringify(name)})`);
 	const until = timeout === undefined ? undefined : realDate() + parseDuration(timeout, "waitFor(): timeout");
-	return (await journal.waitFor(name, until)) as T;
+	return (await journal.waitFor(name, until, hasLostRace)) as T;
 }
 
 /**

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { CLI } from "../../support/start-node.js";
-import { userProject } from "../../support/user-project.js";
+import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 
 /** Prints the line of `skein durable list` for the key, as soon as it names a problem. */
 const TELL = `import { execFile } from "node:child_process";
@@ -52,6 +52,79 @@ console.log(run.id, await run.result());`),
 		"[ 1, 'own' ]\nno node has the function shop/sell; if it was renamed, add the old id to its aliases\n",
 	);
 	expect((await project.skein("run", "alias.ts")).stdout).toBe(`${id} [ 1, 'yes' ]\n`);
+});
+
+it("check --durable names a changed child, and accepts a patch, `durable.many` and the steps of `currentRun()`", async () => {
+	const flows = (child: string, patch: string): string => `import { distributed } from "skein";
+import { currentRun, durable, patched, waitFor } from "skein/durable";
+export const bill = distributed({ idempotent: true }, () => 1);
+export const remind = distributed({ idempotent: true }, () => 2);
+export const sell = distributed({ idempotent: true }, async () => {
+	await durable().spawnFn(${child});
+	await waitFor("go");
+});
+export const other = distributed({ idempotent: true }, async () => {
+	const run = currentRun();
+	${patch}
+	await run.step("charge", () => Date.now());
+	await durable.many([[bill]]);
+	await waitFor("go");
+});`;
+	using project = userProject({
+		"tsconfig.json": JSON.stringify({ compilerOptions: COMPILER_OPTIONS, include: ["src"] }),
+		"src/flows.ts": flows("bill", ""),
+		"src/main.ts": `import { durable } from "skein/durable";
+import { other, sell } from "./flows.js";
+for (const run of [await durable({ key: "a" }).spawnFn(sell), await durable({ key: "b" }).spawnFn(other)])
+	while ((await run.status()) !== "sleeping");`,
+	});
+	expect((await project.skein("run", "src/main.ts")).code).toBe(0);
+	writeFileSync(
+		`${project.folder}/src/flows.ts`,
+		flows("remind", 'if (await patched("fraud")) await run.step("check", () => 1);'),
+	);
+	const { stdout, stderr } = await project.skein("check", "--durable");
+	expect((stdout + stderr).split("\n").filter((line) => /cannot resume|SKEIN_MACRO_REPLAY/.test(line))).toEqual([
+		expect.stringMatching(/sell: a call of \S+bill is in the journal, but the function no longer requests it; .*: a$/),
+	]);
+});
+
+it("a step that nobody awaits is reported, and the loser of a race is not", async () => {
+	using project = userProject({
+		"tell.ts": TELL,
+		"main.ts": program(`export const races = distributed({ idempotent: true }, () =>
+	Promise.race([step("slow", () => new Promise(() => undefined)), step("fast", () => 1)]));
+export const forgets = distributed({ idempotent: true }, async () => void step("mail", () => 1));
+for (const fn of [races, forgets, races]) await (await durable().spawnFn(fn)).result();`),
+	});
+	const { stderr } = await project.skein("run", "main.ts");
+	expect(stderr.match(/has returned without awaiting the step "\w+"/g)).toEqual([
+		'has returned without awaiting the step "mail"',
+	]);
+});
+
+it("after one step is tried again, a sleep does not count as over because the error's path has slept", async () => {
+	using project = userProject({
+		"tell.ts": TELL,
+		"main.ts": program(`import { sleep } from "skein/durable";
+export const sell = distributed({ idempotent: true }, async () => {
+	try {
+		await step("charge", () => { if (!existsSync("bank")) throw new Error("503"); });
+	} catch (error) {
+		await sleep(1);
+		throw error;
+	}
+	await sleep("3d");
+});
+const run = await durable({ key: "17" }).spawnFn(sell);
+let status;
+do status = await run.status(); while (status === "waiting" || status === "running");
+console.log(status);`),
+	});
+	expect((await project.skein("run", "main.ts")).stdout).toBe("failed\n");
+	writeFileSync(`${project.folder}/bank`, "");
+	await project.skein("durable", "retry", "17", "--step", "charge");
+	expect((await project.skein("run", "main.ts")).stdout).toBe("sleeping\n");
 });
 
 it("one step is tried again, although the function has dealt with its error in a later step", async () => {

@@ -4,7 +4,7 @@ import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import type { EndTime, RunEnd } from "../run-store.js";
 import { cancelledRun } from "./run-facts.js";
-import { failure, type NewEntry, type Outcome } from "./stored-journal.js";
+import { failure, type Named, type NewEntry, type Outcome } from "./stored-journal.js";
 import type { WaitHost } from "./wait-host.js";
 
 interface Awaited {
@@ -83,20 +83,18 @@ export class AwaitedRuns {
 		return entries;
 	}
 
-	takeAll(): readonly Pick<NewEntry, "group" | "name">[] {
-		this.stop();
-		return [...this.#open].map((awaited) => {
+	takeAll(isMeant: (named: Named) => boolean): readonly Named[] {
+		return [...this.#open].flatMap((awaited) => {
+			const named = { group: "run", name: awaited.name } as const;
+			if (!isMeant(named)) return [];
 			this.#forget(awaited);
-			return { group: "run", name: awaited.name };
+			stopReading(awaited);
+			return [named];
 		});
 	}
 
 	stop(): void {
-		for (const awaited of this.#open) {
-			const { read } = awaited;
-			awaited.read = undefined;
-			read?.abort();
-		}
+		for (const awaited of this.#open) stopReading(awaited);
 	}
 
 	resume(): void {
@@ -124,6 +122,12 @@ export class AwaitedRuns {
 			(error: unknown) => awaited.read === read && finish(isOutcome(error) ? failure(error) : undefined),
 		);
 	}
+}
+
+function stopReading(awaited: Awaited): void {
+	const { read } = awaited;
+	awaited.read = undefined;
+	read?.abort();
 }
 
 /** Other errors say only that this node stops. */

@@ -21,6 +21,8 @@ import { idOf, type JournalEntry, type NewEntry, outcomeOf } from "./stored-jour
 export interface ExecutionOptions extends Pick<JournalOptions, "own" | "isInStep" | "describe" | "stored"> {
 	/** Called when the function has ended, and before its journal does. */
 	readonly ending: (hasFailed: boolean) => Promise<void>;
+	/** Called when the function is evicted although it has a pending promise of its own. */
+	readonly cutOff: () => void;
 	/** Fires the signals of the steps in flight. */
 	readonly abortSteps: (reason: unknown) => void;
 	readonly stepSignal: () => AbortSignal | undefined;
@@ -70,6 +72,7 @@ export class Execution implements Resident {
 			replay: stepWatch.replay,
 		});
 		this.waits = new OpenWaits(this);
+		if (options.own !== undefined) options.own.onClose = () => this.waits.look();
 		this.#watch(task);
 		if (task.aborted) this.lose();
 	}
@@ -138,7 +141,8 @@ export class Execution implements Resident {
 		return new Promise((settle) => void this.#continue(settle));
 	}
 
-	evict(): void {
+	evict(isNeeded = false): void {
+		if (isNeeded && this.own?.isFollowed === true && this.own.isWorking) this.#options.cutOff();
 		this.journal.writer.isClosed = true;
 		this.#waking?.abort();
 		this.own?.close();

@@ -2,7 +2,7 @@
 import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import type { Signal } from "../run-store.js";
-import type { NewEntry } from "./stored-journal.js";
+import type { Named, NewEntry } from "./stored-journal.js";
 import type { WaitHost } from "./wait-host.js";
 
 interface Listener {
@@ -11,13 +11,19 @@ interface Listener {
 	heard(signal: Signal): void;
 }
 
+interface Wait {
+	/** The name of its entry. */
+	readonly wait: string;
+	readonly hasLostRace: () => boolean;
+}
+
 export class HeardSignals {
 	/** The number of the last signal that was read. */
 	last = 0;
 	readonly #execution: WaitHost;
 	readonly #listener: Listener;
 	/** By the name of the signal: the open waits, and the signals. Both have the newest at the end, and no empty lists. */
-	readonly #waits = new Map<string, string[]>();
+	readonly #waits = new Map<string, Wait[]>();
 	readonly #queued = new Map<string, Signal[]>();
 	/** Those that the journal has. The store may not have removed them yet. */
 	readonly #taken = new Set<number>();
@@ -37,14 +43,17 @@ export class HeardSignals {
 		this.#taken.add(number);
 	}
 
-	add(name: string, wait: string): void {
+	add(name: string, wait: Wait): void {
 		push(this.#waits, name, wait);
 		this.listen();
 	}
 
 	remove(name: string, wait: string): void {
 		const waits = this.#waits.get(name)!;
-		waits.splice(waits.lastIndexOf(wait), 1);
+		waits.splice(
+			waits.findLastIndex((one) => one.wait === wait),
+			1,
+		);
 		if (waits.length === 0) this.#waits.delete(name);
 	}
 
@@ -52,7 +61,8 @@ export class HeardSignals {
 	next(): Signal | undefined {
 		let oldest: Signal | undefined;
 		for (const name of (this.#waits.size < this.#queued.size ? this.#waits : this.#queued).keys()) {
-			const first = this.#waits.has(name) ? this.#queued.get(name)?.[0] : undefined;
+			const first =
+				this.#queued.has(name) && this.#takerOf(name) !== undefined ? this.#queued.get(name)![0] : undefined;
 			if (first !== undefined && first.number < (oldest?.number ?? Number.POSITIVE_INFINITY)) oldest = first;
 		}
 		return oldest;
@@ -61,17 +71,24 @@ export class HeardSignals {
 	/** Gives `next` to its wait. */
 	take(): NewEntry {
 		const { name, number, bytes } = this.next()!;
-		const [queued, wait] = [this.#queued.get(name)!, this.#waits.get(name)!.at(-1)!];
+		const [queued, wait] = [this.#queued.get(name)!, this.#takerOf(name)!];
 		queued.shift();
 		if (queued.length === 0) this.#queued.delete(name);
 		this.remove(name, wait);
 		return { group: "signal", name: wait, bytes, signal: number };
 	}
 
-	takeAll(): readonly Pick<NewEntry, "group" | "name">[] {
-		const waits = [...this.#waits.values()].flat();
-		this.#waits.clear();
-		return waits.map((name) => ({ group: "signal", name }));
+	takeAll(isMeant: (named: Named) => boolean): readonly Named[] {
+		const all = [...this.#waits].flatMap(([signal, waits]) =>
+			waits.map(({ wait }) => ({ signal, group: "signal" as const, name: wait })),
+		);
+		const taken = all.filter(isMeant);
+		for (const { signal, name } of taken.toReversed()) this.remove(signal, name);
+		return taken;
+	}
+
+	#takerOf(name: string): string | undefined {
+		return this.#waits.get(name)?.findLast(({ hasLostRace }) => !hasLostRace())?.wait;
 	}
 
 	/** Two requests may bring the same signals. */
@@ -108,7 +125,7 @@ export class HeardSignals {
 	}
 }
 
-export function push<T>(lists: Map<string, T[]>, key: string, item: T): void {
+function push<T>(lists: Map<string, T[]>, key: string, item: T): void {
 	const list = lists.get(key);
 	if (list === undefined) lists.set(key, [item]);
 	else list.push(item);

@@ -2,7 +2,7 @@
  * The timers, signals and other runs that a function waits for.
  *
  * E1  of the events that end open waits, the earliest is stored first, however late the node notices them.
- * E2  a signal goes to the newest wait of its name, because the others may have lost their race. Without one, it stays queued.
+ * E2  a signal goes to the newest wait of its name that is not known to have lost its race. Without one, it stays queued.
  */
 import { realDate, type Timer } from "@skein/kernel";
 import { spawnBlocking } from "@skein/runtime/seam";
@@ -13,7 +13,7 @@ import { AwaitedRuns } from "./awaited-runs.js";
 import { HeardSignals } from "./heard-signals.js";
 import { turn } from "./journal-writer.js";
 import { cancelledRun, type Parked } from "./run-facts.js";
-import { failure, idOf, type JournalEntry, type NewEntry, type Outcome } from "./stored-journal.js";
+import { failure, idOf, type JournalEntry, type Named, type NewEntry, type Outcome } from "./stored-journal.js";
 import type { WaitHost } from "./wait-host.js";
 
 /** Timers cannot wait for more than 24 days. */
@@ -21,7 +21,8 @@ const MAX_TIMER_MS = 24 * 3_600_000;
 /** With more runs open, a signal is compared only with the ends that are known. */
 const MAX_COMPARED = 100;
 
-type Named = Pick<NewEntry, "group" | "name">;
+/** In milliseconds. So long, a cancel waits for a function that works outside of steps to come to its next one. */
+const CANCEL_GRACE_MS = 1_000;
 
 /** A sleep, the timeout of a wait for a signal, or the pause before a step's retry. */
 export interface OpenTimer extends Named {
@@ -42,6 +43,8 @@ export class OpenWaits {
 	/** The earliest first. */
 	readonly #timers: OpenTimer[] = [];
 	#alarm: { readonly due: number; readonly timer: Timer } | undefined;
+	readonly #held: Named[] = [];
+	#grace: Timer | "over" | undefined;
 	#hasThrown = false;
 	#isStoring = false;
 	#hasChanged = false;
@@ -76,8 +79,8 @@ export class OpenWaits {
 	}
 
 	/** @param wait the name of its entry */
-	addSignal(name: string, wait: string): void {
-		this.#signals.add(name, wait);
+	addSignal(name: string, wait: string, hasLostRace: () => boolean): void {
+		this.#signals.add(name, { wait, hasLostRace });
 		this.look();
 	}
 
@@ -129,23 +132,54 @@ export class OpenWaits {
 		return { until: this.#timers[0]?.due, signal, runs: this.#runs.ids() };
 	}
 
+	/** Keeps the error of the cancel from a step that has failed, which may be the loser of a race, until the others have ended. */
+	holdCancelled(step: Named): void {
+		this.#held.push(step);
+		this.look();
+	}
+
 	/**
-	 * Gives the error of the cancel to all open waits.
-	 * @param step gets it first
+	 * Gives the error of the cancel to all open waits. Inside a step, that only ends the step, and the function has not got it yet.
+	 * @param asked gets it first
 	 */
-	async throwCancel(step?: Named): Promise<void> {
+	async throwCancel(
+		asked?: Named,
+		isInner = asked !== undefined && this.#execution.journal.isInner(asked),
+	): Promise<void> {
 		const { journal, run, task } = this.#execution;
-		this.isCancelling = false;
-		this.#hasThrown = true;
+		const isMeant = (named: Named): boolean => !isInner || journal.isInner(named);
+		const timers = this.#timers.splice(0);
+		this.#timers.push(...timers.filter((timer) => !isMeant(timer)));
 		const open = [
-			...(step ? [step] : []),
-			...this.#timers.splice(0),
-			...this.#signals.takeAll(),
-			...this.#runs.takeAll(),
+			...(asked ? [asked] : []),
+			...(isInner ? [] : this.#held.splice(0)),
+			...timers.filter(isMeant),
+			...this.#signals.takeAll(isMeant),
+			...this.#runs.takeAll(isMeant),
 		];
-		const outcome = { ...failure(cancelledRun(run, task.function)), isCancel: true } as const;
+		if (!isInner) [this.isCancelling, this.#hasThrown] = [false, true];
+		const outcome = { ...failure(cancelledRun(run, task.function)), ...(!isInner && { isCancel: true as const }) };
 		const entries = new Map(open.map(({ group, name }) => [idOf({ group, name }), { group, name, ...outcome }]));
 		await Promise.all([...entries.values()].map((entry) => journal.store(entry)));
+	}
+
+	/** Returns true if it has stored something. */
+	async #applyCancel(): Promise<boolean> {
+		const { journal, task } = this.#execution;
+		if (journal.isWorking) {
+			const { last } = journal.writer;
+			if (journal.isStepWaiting) await this.throwCancel(undefined, true);
+			return journal.writer.last > last;
+		}
+		// The cancel has ended the run's children, too. The function may await them, or a step, through a promise of its own.
+		const isHeld = this.#held.length > 0 || this.#runs.earliest() < Infinity;
+		if (journal.state === "waits" || (isHeld && this.#grace === "over")) return this.throwCancel().then(() => true);
+		if (isHeld)
+			this.#grace ??= task.clock.schedule(CANCEL_GRACE_MS, () => {
+				this.#grace = "over";
+				this.look();
+			});
+		return false;
 	}
 
 	#heard({ name }: Signal): void {
@@ -175,8 +209,7 @@ export class OpenWaits {
 	/** Returns false if there is nothing to store now. */
 	async #storeEarliest(): Promise<boolean> {
 		const { journal } = this.#execution;
-		if (this.isCancelling && (journal.state === "waits" || journal.isStepWaiting))
-			return this.throwCancel().then(() => true);
+		if (this.isCancelling && (await this.#applyCancel())) return true;
 		const noticed = this.#earliest();
 		if (noticed === undefined) return false;
 		const comparesAll = noticed === "timer" || (noticed === "signal" && this.#runs.size <= MAX_COMPARED);
@@ -187,8 +220,6 @@ export class OpenWaits {
 		);
 		if (!journal.isLive) return false;
 		const kind = this.#earliest();
-		// The cancel has ended the run's children, too.
-		if (kind === "run" && this.isCancelling) return this.throwCancel().then(() => true);
 		const entries =
 			kind === "run"
 				? this.#runs.takeEnded(this.#rivalOfRuns())
@@ -201,7 +232,11 @@ export class OpenWaits {
 	}
 
 	#earliest(): "signal" | "run" | "timer" | undefined {
-		const [signal, run, timer] = [this.#signals.next()?.at ?? Infinity, this.#runs.earliest(), this.#dueTimer()];
+		const [signal, run, timer] = [
+			this.#signals.next()?.at ?? Infinity,
+			this.isCancelling ? Infinity : this.#runs.earliest(),
+			this.#dueTimer(),
+		];
 		const first = Math.min(signal, run, timer);
 		if (first === Infinity) return undefined;
 		return first === signal ? "signal" : first === run ? "run" : "timer";

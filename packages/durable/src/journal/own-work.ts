@@ -11,29 +11,33 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
 import { isSkeinError, nextTurn } from "@skein/kernel";
+import { isOfRace, type Origin, weightOf } from "./promise-origin.js";
 
 /** Following a promise takes some microseconds. So many are followed in an attempt, and so many more for each step or wait. */
 const FOLLOWED = 2_000;
 const FOLLOWED_FOR_EACH = 100;
-const PASS_ON: ReadonlySet<string | null> = new Set(["all", "allSettled", "any", "race"]);
 
 type AnyPromise = Promise<unknown>;
 
-/** Where a promise was made. Most promises are settled before anybody reads this. */
-interface Origin {
-	readonly hasParent: boolean;
-	readonly stack?: unknown;
+/** How the function uses a wait. */
+interface Uses {
+	/** The results of the races in which it is. Undefined once it is used in another way, too. */
+	races: AnyPromise[] | undefined;
+	readonly changed: () => void;
 }
 
 const ownCode = new AsyncLocalStorage<OwnWork | undefined>();
 /** Whose function has made each open promise. */
 const makers = new WeakMap<AnyPromise, OwnWork>();
+const waitUses = new WeakMap<AnyPromise, Uses>();
 let followed = 0;
 let stopHooks = (): void => undefined;
 
 export class OwnWork {
 	/** Called when the answers below may have changed. */
 	onChange = (): void => undefined;
+	/** Called when nothing is known any more. */
+	onClose = (): void => undefined;
 	/** What each open promise adds to `#sum`: 1 if something must settle it, -1 for an `await`, and 0 if it passes on. */
 	readonly #weights = new Map<AnyPromise, number>();
 	#sum = 0;
@@ -49,6 +53,10 @@ export class OwnWork {
 	#left = FOLLOWED;
 	/** The promises from `apart` that the function has not awaited. */
 	readonly #ignored = new WeakSet<AnyPromise>();
+	#watchesRaces = false;
+	#steps = 0;
+	/** The promises without a parent that were made in this turn. */
+	#roots: AnyPromise[] = [];
 	#calls = 0;
 	#isClosed: boolean;
 	#isHooked = false;
@@ -87,6 +95,20 @@ export class OwnWork {
 		return result;
 	}
 
+	/**
+	 * Returns a function that says whether this result of `apart` is only in races that are decided.
+	 * @param changed is called when the function uses it again
+	 */
+	static watchRaces(result: AnyPromise, changed: () => void): (() => boolean) | undefined {
+		const work = ownCode.getStore();
+		if (work === undefined || !work.#isHooked) return undefined;
+		const uses: Uses = { races: [], changed };
+		waitUses.set(result, uses);
+		work.#watchesRaces = true;
+		return () =>
+			!work.#isClosed && uses.races?.length !== 0 && uses.races?.every((race) => !work.#weights.has(race)) === true;
+	}
+
 	static outside<T>(body: () => T): T {
 		return ownCode.getStore() === undefined ? body() : ownCode.run(undefined, body);
 	}
@@ -107,6 +129,21 @@ export class OwnWork {
 	enter<T>(body: () => T): T {
 		this.#hook();
 		return ownCode.run(this, body);
+	}
+
+	/** A step may await a wait that has lost a race. Returns a function to call when the step has ended. */
+	beginStep(): (() => void) | undefined {
+		if (!this.#watchesRaces) return undefined;
+		this.#steps += 1;
+		this.#hook();
+		return () => {
+			this.#steps -= 1;
+			this.#hook();
+		};
+	}
+
+	get isFollowed(): boolean {
+		return !this.#isClosed;
 	}
 
 	/** Whether a call that the function has made outside of steps is in flight, and may let it go on. */
@@ -142,6 +179,7 @@ export class OwnWork {
 		this.#weights.clear();
 		this.#unread.clear();
 		this.#unhook();
+		this.onClose();
 	}
 
 	/** Called before and after a callback. If its promise stays open, it was resolved with something that has a `then`. */
@@ -162,11 +200,14 @@ export class OwnWork {
 
 	static #init(promise: AnyPromise, parent: AnyPromise | undefined): void {
 		const work = ownCode.getStore();
-		if (work === undefined || work.#isClosed) return;
+		if (work === undefined || work.#isClosed) {
+			if (parent !== undefined) noteUse(waitUses.get(parent), undefined);
+			return;
+		}
 		const origin = { hasParent: parent !== undefined };
 		const { stackTraceLimit } = Error;
 		// The first frame may be the one in which Node calls all hooks.
-		Error.stackTraceLimit = 2;
+		Error.stackTraceLimit = parent !== undefined && waitUses.has(parent) ? 4 : 2;
 		Error.captureStackTrace(origin, OwnWork.#init);
 		Error.stackTraceLimit = stackTraceLimit;
 		work.#add(promise, parent, origin);
@@ -177,7 +218,9 @@ export class OwnWork {
 		this.#known.add(promise);
 		this.#weigh(promise, parent === undefined || this.#known.has(parent) ? 0 : 1);
 		this.#unread.set(promise, origin);
-		if (parent !== undefined) {
+		if (parent === undefined) this.#roots.push(promise);
+		else {
+			this.#use(parent, origin);
 			this.#awaitsNewWait ||= this.#newWaits.has(parent);
 			this.#ignored.delete(parent);
 			if (this.#running !== undefined && this.#weights.has(this.#running)) {
@@ -189,6 +232,13 @@ export class OwnWork {
 		if (this.#left < 0) this.close();
 		this.#hook();
 		this.onChange();
+	}
+
+	#use(wait: AnyPromise, origin: Origin): void {
+		const uses = waitUses.get(wait);
+		if (uses?.races === undefined) return;
+		const race = isOfRace(origin) ? this.#roots.findLast((root) => isOfRace(this.#unread.get(root))) : undefined;
+		noteUse(uses, race && [...uses.races.filter((one) => this.#weights.has(one)), race]);
 	}
 
 	/** Follows promises at least until the next turn. */
@@ -210,7 +260,8 @@ export class OwnWork {
 
 	readonly #look = (): void => {
 		this.#isLooking = false;
-		if (!this.isWorking) this.#unhook();
+		this.#roots = [];
+		if (this.#steps === 0 && !this.isWorking) this.#unhook();
 	};
 
 	#unhook(): void {
@@ -227,14 +278,8 @@ export class OwnWork {
 	}
 }
 
-function weightOf(origin: Origin): number {
-	const { prepareStackTrace } = Error;
-	Error.prepareStackTrace = (_, sites) => sites;
-	const { stack } = origin;
-	Error.prepareStackTrace = prepareStackTrace;
-	if (!Array.isArray(stack)) return 1;
-	const site = (stack as NodeJS.CallSite[]).find((one) => one.getFileName() !== "node:internal/promise_hooks");
-	const isOfLanguage = site === undefined || site.getLineNumber() === null;
-	if (origin.hasParent) return isOfLanguage ? 0 : -1;
-	return isOfLanguage && PASS_ON.has(site?.getFunctionName() ?? null) ? 0 : 1;
+function noteUse(uses: Uses | undefined, races: Uses["races"]): void {
+	if (uses?.races === undefined) return;
+	if (uses.races.length > 0) nextTurn(() => OwnWork.outside(uses.changed));
+	uses.races = races;
 }

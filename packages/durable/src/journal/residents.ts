@@ -8,7 +8,8 @@ const MAX_RESIDENTS = 1_000;
 export interface Resident {
 	/** Returns undefined if the task is not the next attempt after the suspension. Otherwise it is the result of its call. */
 	resume(task: RunningTask): Promise<unknown> | undefined;
-	evict(): void;
+	/** @param isNeeded whether its run still sleeps there, as far as this thread knows */
+	evict(isNeeded?: boolean): void;
 }
 
 /** By the clocks of their nodes, because simulated nodes share a thread. */
@@ -23,8 +24,8 @@ export function keepResident(task: RunningTask, resident: Resident, idle: number
 	byClock.set(clock, all);
 	const key = keyOf(task);
 	take(clock, key)?.evict();
-	if (all.size >= MAX_RESIDENTS) take(clock, all.keys().next().value!)?.evict();
-	all.set(key, { resident, timer: clock.schedule(idle, () => take(clock, key)?.evict()) });
+	if (all.size >= MAX_RESIDENTS) take(clock, all.keys().next().value!)?.evict(true);
+	all.set(key, { resident, timer: clock.schedule(idle, () => take(clock, key)?.evict(true)) });
 }
 
 /** Removes and returns the function that the run of this task has left here. */

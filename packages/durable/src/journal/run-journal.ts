@@ -21,7 +21,15 @@ import type { OwnWork } from "./own-work.js";
 import { RunWait, type WaitOptions, type WaitState } from "./run-wait.js";
 import { SeenErrors } from "./seen-errors.js";
 import type { JournalReplay } from "./step-watch.js";
-import { type EntryGroup, idOf, isNote, type JournalEntry, type NewEntry, NOTHING } from "./stored-journal.js";
+import {
+	type EntryGroup,
+	idOf,
+	isNote,
+	type JournalEntry,
+	type Named,
+	type NewEntry,
+	NOTHING,
+} from "./stored-journal.js";
 
 export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> {
 	readonly open: () => Promise<readonly JournalEntry[]>;
@@ -45,7 +53,6 @@ export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> 
 	readonly replay?: JournalReplay | undefined;
 }
 
-type Named = Pick<NewEntry, "group" | "name">;
 type Wait = Record<"resolve" | "reject", (outcome: unknown) => void> & { readonly isInner: boolean };
 
 const WAITS: ReadonlySet<EntryGroup> = new Set<EntryGroup>(["sleep", "signal", "run"]);
@@ -55,6 +62,10 @@ export class RunJournal {
 	entries: readonly JournalEntry[] | undefined;
 	/** True once the function has ended. */
 	isOver = false;
+	/** The token of the attempt that has stored the latest outcome that the function has got. Infinite for this one. */
+	outcomeToken = 0;
+	/** How many outcomes the function has got outside of steps. */
+	outcomes = 0;
 	readonly writer: JournalWriter;
 	readonly replayer: JournalReplayer;
 	readonly #options: JournalOptions;
@@ -108,6 +119,11 @@ export class RunJournal {
 	/** Whether a step in flight waits for a timer, a signal or a run. */
 	get isStepWaiting(): boolean {
 		return this.isWorking && [...this.#inner].some((id) => !this.#working.has(id));
+	}
+
+	/** Whether a step has asked for it. */
+	isInner(named: Named): boolean {
+		return this.#inner.has(idOf(named));
 	}
 
 	get state(): WaitState {
@@ -229,7 +245,7 @@ export class RunJournal {
 	#stored(entry: JournalEntry): void {
 		this.#errors.add(entry);
 		this.#options.stored?.(entry);
-		if (!isNote(entry)) this.#deliver(entry);
+		if (!isNote(entry)) this.#deliver({ ...entry, token: Number.POSITIVE_INFINITY });
 	}
 
 	/** Returns false if nobody waits for it. */
@@ -243,6 +259,8 @@ export class RunJournal {
 		if (this.isOver && entry.group !== "send") return true;
 		this.#options.replay?.gets(entry);
 		if (entry.group !== "send") {
+			if (!wait.isInner)
+				[this.outcomes, this.outcomeToken] = [this.outcomes + 1, Math.max(this.outcomeToken, entry.token ?? 0)];
 			this.#asksToWait = false;
 			this.#options.own?.forgetWaits();
 		}

@@ -1,12 +1,14 @@
 /**
  * Writes the stream and the state of a run.
  *
- * P1  what the function writes outside of steps is counted, and each item has the count. So a replay skips what is stored.
+ * P1  each item has the position of the last write outside of steps, and a replay skips the writes up to there. After an outcome that
+ *     a later attempt has stored, nothing is skipped, because a retry or changed code may write other things.
  * P2  before a step writes, the journal notes where. If that attempt fails or is lost, a mark follows its items.
+ * P3  what a step has written is stored before its outcome.
  */
 import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
-import type { Channel, OutputHead, OutputItem } from "../run-store.js";
+import type { Channel, OutputHead, OutputItem, WritePosition } from "../run-store.js";
 import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
 import { stepWatch } from "./step-watch.js";
@@ -18,9 +20,13 @@ const MAX_BYTES = 1024 * 1024;
 
 interface Write extends Pick<OutputHead, "step" | "discardFrom"> {
 	readonly bytes: Uint8Array;
-	/** Its number among the writes outside of steps, from 1. */
-	readonly count?: number;
+	/** The next two are set outside of steps. */
+	readonly position?: WritePosition;
+	/** See `RunJournal.outcomeToken`. */
+	readonly outcomeToken?: number;
 }
+
+type Last = Pick<OutputItem, "offset" | "position">;
 
 export class RunOutput {
 	readonly #execution: Execution;
@@ -28,8 +34,8 @@ export class RunOutput {
 	readonly #queue: { readonly write: Write; readonly done: () => void }[] = [];
 	/** The offset of the first item of each step's latest attempt. */
 	#firstOffsets: Map<string | number, number> | undefined;
-	#last: Pick<OutputItem, "offset" | "count"> | undefined;
-	#count = 0;
+	#last: Last | undefined;
+	#position: WritePosition | undefined;
 	#flushing: Promise<void> | undefined;
 
 	constructor(execution: Execution, channel: Channel) {
@@ -39,7 +45,12 @@ export class RunOutput {
 
 	/** Stays pending if the attempt is lost. */
 	write(bytes: Uint8Array, step: string | undefined): Promise<void> {
-		return this.#add(step === undefined ? { bytes, count: ++this.#count } : { bytes, step });
+		if (step !== undefined) return this.#add({ bytes, step });
+		const { journal, facts, token } = this.#execution;
+		const { outcomes, outcomeToken } = journal;
+		const index = outcomes === this.#position?.outcomes ? this.#position.index + 1 : 1;
+		this.#position = { restarts: facts.restarts ?? 0, outcomes, index, count: (this.#position?.count ?? 0) + 1, token };
+		return this.#add({ bytes, position: this.#position, outcomeToken });
 	}
 
 	/** Marks what the last attempt of the step has written. Returns undefined if that is nothing. */
@@ -51,6 +62,10 @@ export class RunOutput {
 			if (discardFrom !== undefined) void this.#add({ bytes: NOTHING, step, discardFrom });
 			return this.idle();
 		});
+	}
+
+	get isWriting(): boolean {
+		return this.#flushing !== undefined;
 	}
 
 	async idle(): Promise<void> {
@@ -90,29 +105,29 @@ export class RunOutput {
 		});
 	}
 
-	async #readLast(): Promise<Pick<OutputItem, "offset" | "count">> {
+	async #readLast(): Promise<Last> {
 		const execution = this.#execution;
 		const last = await execution.ask(() => spawnBlocking(durableCalls.lastOutput, execution.run, this.#channel));
-		return { offset: last?.offset ?? -1, count: last?.restarts === execution.facts.restarts ? (last?.count ?? 0) : 0 };
+		return { offset: last?.offset ?? -1, position: last?.position };
 	}
 
 	async #storeBatch(): Promise<void> {
 		const execution = this.#execution;
-		const { run, token, journal, facts } = execution;
+		const { run, token, journal } = execution;
 		const items: OutputItem[] = [];
 		const notes: Promise<void>[] = [];
 		let [taken, size] = [0, 0];
 		for (; taken < Math.min(MAX_ITEMS, this.#queue.length) && size < MAX_BYTES; taken += 1) {
-			const { write } = this.#queue[taken]!;
+			const { outcomeToken = 0, ...write } = this.#queue[taken]!.write;
 			const last = items.at(-1) ?? this.#last!;
-			if (write.count !== undefined && write.count <= last.count) continue;
+			if (write.position !== undefined && isStored(write.position, outcomeToken, last.position)) continue;
 			const offset = last.offset + 1;
-			const { step, discardFrom, count = last.count } = write;
+			const { step, discardFrom, position = last.position } = write;
 			if (this.#channel === "stream" && step !== undefined && discardFrom === undefined && !this.#offsets().has(step)) {
 				this.#offsets().set(step, offset);
 				notes.push(journal.store({ group: "wrote", name: step, bytes: valueBytes.ofResult(offset) }));
 			}
-			items.push({ ...write, offset, count, ...(facts.restarts === undefined ? {} : { restarts: facts.restarts }) });
+			items.push({ ...write, offset, position });
 			size += write.bytes.length;
 		}
 		await Promise.all(notes);
@@ -125,4 +140,14 @@ export class RunOutput {
 		this.#last = items.at(-1) ?? this.#last;
 		for (const { done } of this.#queue.splice(0, taken)) done();
 	}
+}
+
+function isStored(
+	{ restarts, outcomes, index, count }: WritePosition,
+	outcomeToken: number,
+	last: WritePosition | undefined,
+): boolean {
+	if (last?.restarts !== restarts || outcomeToken > last.token) return false;
+	// In a replay, a branch with slow work of its own comes to its write after more outcomes.
+	return outcomes === last.outcomes ? index <= last.index : outcomes < last.outcomes || count <= last.count;
 }

@@ -36,6 +36,8 @@ interface Named {
 
 export interface StepsOptions {
 	readonly keyOf: (name: string) => string;
+	/** Resolves when all that was written is stored. Undefined if it is. */
+	readonly flushOutput: () => Promise<unknown> | undefined;
 	/** Called before an attempt of the step begins, and when one has failed. */
 	readonly discardOutput: (name: string) => Promise<void> | undefined;
 }
@@ -137,12 +139,16 @@ export class RunSteps {
 			if (execution.task.isInterrupted) throw execution.task.ownSignal.reason;
 			if (waits.isCancelling) attempt.abort(cancelledRun(execution.run, execution.task.function));
 			const value = await this.#call(attempt, step, policy.retries - failures);
+			// A step that watches its signal may have returned only a part of its work.
+			if (execution.task.isInterrupted && attempt.hasTakenSignal) throw execution.task.ownSignal.reason;
 			outcome = await outcomeOf(() => value);
+			const flushing = this.#options.flushOutput();
+			if (flushing !== undefined) await flushing;
 		} catch (error) {
 			// The steps around it must not see the error either, and would wait for ever.
 			if (execution.stopsIfInterrupted()) return outer?.end(error);
 			await this.#options.discardOutput(name);
-			if (waits.isCancelling) return waits.throwCancel({ group: "step", name }).then(() => undefined);
+			if (waits.isCancelling && outer === undefined) return void waits.holdCancelled({ group: "step", name });
 			const isCancelled = attempt.abortedFor?.code === "SKEIN_DURABLE_CANCELLED";
 			const pause = isCancelled || outer?.isOver === true ? undefined : pauseAfter(error, failures + 1, policy);
 			if (pause !== undefined) return this.#note(name, [failures + 1, round + 1, realDate() + pause]);
@@ -158,11 +164,13 @@ export class RunSteps {
 
 	async #call(attempt: StepAttempt, { name, body }: Step, retries: number): Promise<unknown> {
 		const { around } = stepWatch;
+		const ended = this.#execution.own?.beginStep();
 		this.#attempts.add(attempt);
 		try {
 			return await attempt.run(around === undefined ? body : () => around(name, body, retries));
 		} finally {
 			this.#attempts.delete(attempt);
+			ended?.();
 		}
 	}
 

@@ -1,4 +1,4 @@
-/** Warns of mistakes that do not stop a run: a step that nobody awaits, and a journal that keeps growing. */
+/** Warns of mistakes that do not stop a run: a step that nobody awaits, work that an eviction cuts off, and a journal that keeps growing. */
 import type { Execution } from "./execution.js";
 import { isNote } from "./stored-journal.js";
 
@@ -7,6 +7,8 @@ const LONG_JOURNAL = 20_000;
 
 /** The functions of this thread that have left a step behind. */
 const warned = new Set<string>();
+/** Those that were evicted with a pending promise. */
+const evicted = new Set<string>();
 
 export class RunWarnings {
 	readonly #execution: Execution;
@@ -34,6 +36,15 @@ export class RunWarnings {
 				`${task.function} has returned without awaiting the step ${JSON.stringify(name)}, so that step may not run, or may be cut off, in ${run}; add await`,
 			);
 		}
+	}
+
+	cutOff(): void {
+		const { task, run } = this.#execution;
+		if (evicted.has(task.function)) return;
+		evicted.add(task.function);
+		warn(
+			`the sleeping run ${run} of ${task.function} leaves memory with a promise of its own pending. If it waits inside a queue or a lock, that stays taken, and its replay may hang there; wait outside of them, and put other work into a step`,
+		);
 	}
 
 	/** Called with each new outcome. */

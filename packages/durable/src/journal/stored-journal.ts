@@ -41,6 +41,8 @@ export interface NewEntry {
 	readonly isCancel?: true;
 }
 
+export type Named = Pick<NewEntry, "group" | "name">;
+
 export interface JournalEntry extends NewEntry {
 	/** Greater than that of every earlier entry of the run. */
 	readonly number: number;

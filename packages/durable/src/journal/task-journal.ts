@@ -16,6 +16,7 @@ import { RunSteps } from "./run-steps.js";
 import { RunWarnings } from "./run-warnings.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, isNote, type JournalEntry, linkStep, patchStep } from "./stored-journal.js";
+import { StoredTimes } from "./stored-times.js";
 
 const SLEPT = { bytes: valueBytes.ofResult(undefined) };
 
@@ -31,8 +32,7 @@ export class TaskJournal {
 	/** The sends in flight. They are made even if the function does not await them. */
 	readonly #sends = new Set<Promise<unknown>>();
 	#children: ChildCalls | undefined;
-	/** When the stored sleeps and waits end, in milliseconds since 1970. */
-	#times: Map<string | number, number> | undefined;
+	readonly #times: StoredTimes;
 	#hasNewOutcome = false;
 
 	constructor(task: RunningTask, own: OwnWork | undefined) {
@@ -42,14 +42,17 @@ export class TaskJournal {
 			describe: (id) => this.#describe(id),
 			stored: (entry) => this.#stored(entry),
 			ending: (hasFailed) => this.#ending(hasFailed),
+			cutOff: () => this.warnings.cutOff(),
 			abortSteps: (reason) => this.#steps.abort(reason),
 			stepSignal: () => this.#steps.current?.ownSignal,
 		});
 		this.run = this.execution.run;
+		this.#times = new StoredTimes(this.execution.journal);
 		this.warnings = new RunWarnings(this.execution);
 		this.#output = { stream: new RunOutput(this.execution, "stream"), state: new RunOutput(this.execution, "state") };
 		this.#steps = new RunSteps(this.execution, {
 			keyOf: (name) => this.#keyOf(`step ${name}`),
+			flushOutput: () => this.#flushOutput(),
 			discardOutput: (name) => this.#output.stream.discard(name),
 		});
 	}
@@ -63,17 +66,17 @@ export class TaskJournal {
 		return this.#steps.step(name, body, { ...DEFAULT_POLICY, ...this.execution.facts.steps, ...options });
 	}
 
-	/** @param time in milliseconds since 1970. Functions say "in three days", so what the first attempt gave counts. */
+	/** @param time in milliseconds since 1970. */
 	sleepUntil(time: number): Promise<unknown> {
 		const { journal, waits } = this.execution;
-		const name = this.#next("sleep");
+		const name = this.#times.nameOf(this.#next("sleep"), time);
 		return journal.ask("sleep", name, () =>
-			waits.addTimer({ group: "sleep", name, due: this.#dueOf(name, time), fire: () => SLEPT }),
+			waits.addTimer({ group: "sleep", name, due: this.#times.dueOf(name, time), fire: () => SLEPT }),
 		);
 	}
 
 	/** @param time when the wait ends without a signal, in milliseconds since 1970 */
-	waitFor(signal: string, time: number | undefined): Promise<unknown> {
+	waitFor(signal: string, time: number | undefined, hasLostRace: () => boolean): Promise<unknown> {
 		const { journal, waits } = this.execution;
 		const name = `${signal} ${this.#next(`signal ${signal}`)}`;
 		const fire = () => {
@@ -83,8 +86,9 @@ export class TaskJournal {
 			);
 		};
 		return journal.ask("signal", name, () => {
-			waits.addSignal(signal, name);
-			if (time !== undefined) waits.addTimer({ group: "signal", name, due: this.#dueOf(name, time), fire });
+			// A wait that the function keeps for later must not time out although its signal has come.
+			waits.addSignal(signal, name, () => time === undefined && hasLostRace());
+			if (time !== undefined) waits.addTimer({ group: "signal", name, due: this.#times.dueOf(name, time), fire });
 		});
 	}
 
@@ -189,7 +193,12 @@ export class TaskJournal {
 		if (journal.entries === undefined) await journal.load();
 		this.#children?.finish();
 		if (!journal.writer.isClosed && stepWatch.replay === undefined)
-			await Promise.all([...this.#sends, this.#output.stream.idle(), this.#output.state.idle()]);
+			await Promise.all([...this.#sends, this.#flushOutput()]);
+	}
+
+	#flushOutput(): Promise<unknown> | undefined {
+		const { stream, state } = this.#output;
+		return stream.isWriting || state.isWriting ? Promise.all([stream.idle(), state.idle()]) : undefined;
 	}
 
 	#stored(entry: JournalEntry): void {
@@ -202,18 +211,6 @@ export class TaskJournal {
 		const known = this.#known.get(name) ?? ask();
 		this.#known.set(name, known);
 		return known;
-	}
-
-	/** Returns the time that an earlier attempt has stored, or else stores this one. */
-	#dueOf(name: string | number, time: number): number {
-		const { journal } = this.execution;
-		this.#times ??= new Map(
-			journal.entries!.flatMap((entry) =>
-				entry.group === "time" ? [[entry.name, Number(valueBytes.toValue(entry.bytes))]] : [],
-			),
-		);
-		if (!this.#times.has(name)) void journal.store({ group: "time", name, bytes: valueBytes.ofResult(time) });
-		return this.#times.get(name) ?? time;
 	}
 
 	/** Each attempt of a step counts by itself, because a replay may not run it. */

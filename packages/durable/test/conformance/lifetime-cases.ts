@@ -9,7 +9,7 @@ const UNDOES = { head: { onCancel: "throw" } } as const;
 
 const signalsOf = async ({ store }: StoreUnderTest, id: string): Promise<string[]> =>
 	(await store.signals(id, 0)).map(({ name }) => name);
-const item = (offset: number, text: string): OutputItem => ({ offset, count: 0, bytes: bytesOf(text) });
+const item = (offset: number, text: string): OutputItem => ({ offset, bytes: bytesOf(text) });
 
 async function streamOf({ store }: StoreUnderTest, id: string, from = 0): Promise<string[]> {
 	const texts: string[] = [];

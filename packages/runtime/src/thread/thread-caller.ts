@@ -46,7 +46,7 @@ import type { RelayOptions } from "../call/relay-call.js";
 import type { Caller } from "../caller.js";
 import { fetchToSend, holdInside } from "../kept/fetch-inside.js";
 import { MapReports } from "../map/progress-reports.js";
-import { traceSection } from "../trace/open-tracing.js";
+import { isTraced, traceSection } from "../trace/open-tracing.js";
 
 export class ThreadCaller implements Caller, NestedCalls {
 	readonly clock: Clock;
@@ -97,8 +97,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 		if (ends !== undefined) this.#ofRuns.set(call, ends);
 		try {
 			const within = callTracing.tracer?.current() ?? parent?.trace;
-			// The requests of a journal would outnumber the user's own spans.
-			const trace = within !== undefined && call.entry.id.startsWith("skein/durable/") ? undefined : within;
+			const trace = within !== undefined && isTraced(call) ? within : undefined;
 			const before = kindsWritten;
 			let frame = this.#encoder.encode(call, args, sectionsOf(call, trace, undefined));
 			if (kindsWritten !== before) {

@@ -56,9 +56,12 @@ export function inTrace<T>(trace: Uint8Array | undefined, spawn: () => T): T {
  * @param within the trace of the task that makes the call. A node that does not trace passes it on
  */
 export function traceCall(call: OutgoingCall, within = givenTrace ?? callTracing.tracer?.current()): void {
-	if (within !== undefined)
+	if (within !== undefined && isTraced(call))
 		call.ownExtras().span = callTracing.tracer?.spawns(call.entry.id, within) ?? passedOn(within);
 }
+
+/** The requests of workflows to their store would outnumber the user's own spans. */
+export const isTraced = ({ entry }: OutgoingCall): boolean => !entry.id.startsWith("skein/durable/");
 
 const passedOn = (trace: Uint8Array): CallSpan => ({ trace, entered: () => undefined, ended: () => undefined });
 
