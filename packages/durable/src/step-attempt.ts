@@ -86,21 +86,25 @@ export class StepAttempt implements CurrentStep {
 	}
 
 	/** Rejects when the timeout is over. What `body` does later is ignored. */
-	run(body: () => unknown): Promise<unknown> {
+	run(body: () => unknown, ended?: () => void): Promise<unknown> {
 		const { name, timeout, outer } = this.#options;
 		if (outer !== undefined) outer.#inner = (outer.#inner ?? new Set<StepAttempt>()).add(this);
 		const late = (): SkeinError =>
 			new SkeinError("SKEIN_TASK_DEADLINE", `the step ${JSON.stringify(name)} did not finish within ${timeout} ms`);
 		const timer = timeout === 0 ? undefined : realClock.schedule(timeout, () => this.#timeOut(late()));
 		return new Promise((resolve, reject) => {
-			this.#end = reject;
-			if (this.abortedFor !== undefined) reject(this.abortedFor);
-			else stepCode.run(this, async () => body()).then(resolve, reject);
-		}).finally(() => {
-			this.isOver = true;
-			timer?.cancel();
-			this.#unfollow?.();
-			if (outer !== undefined) outer.#inner!.delete(this);
+			const finish = (settle: (outcome: unknown) => void, outcome: unknown): void => {
+				if (this.isOver) return;
+				this.isOver = true;
+				timer?.cancel();
+				this.#unfollow?.();
+				if (outer !== undefined) outer.#inner!.delete(this);
+				ended?.();
+				settle(outcome);
+			};
+			this.#end = (error) => finish(reject, error);
+			if (this.abortedFor !== undefined) this.#end(this.abortedFor);
+			else stepCode.run(this, async () => body()).then((value) => finish(resolve, value), this.#end);
 		});
 	}
 

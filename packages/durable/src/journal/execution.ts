@@ -18,7 +18,7 @@ import { type JournalOptions, RunJournal } from "./run-journal.js";
 import { stepWatch } from "./step-watch.js";
 import { idOf, type JournalEntry, type NewEntry, outcomeOf } from "./stored-journal.js";
 
-export interface ExecutionOptions extends Pick<JournalOptions, "own" | "isInStep" | "describe" | "stored"> {
+export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | "isInStep" | "describe" | "stored">> {
 	/** Called when the function has ended, and before its journal does. */
 	readonly ending: (hasFailed: boolean) => Promise<void>;
 	/** Called when the function is evicted although it has a pending promise of its own. */
@@ -55,11 +55,13 @@ export class Execution implements Resident {
 		this.own = options.own;
 		this.#options = options;
 		this.journal = new RunJournal({
-			...options,
+			own: options.own,
+			isInStep: options.isInStep,
+			describe: options.describe,
+			stored: options.stored,
 			clock: task.clock,
 			open: () => this.#open(),
-			add: async (entries, last) =>
-				this.ask(() => spawnBlocking(durableCalls.addEntries, run, this.token, entries, last)),
+			add: (entries, last) => this.ask(() => spawnBlocking(durableCalls.addEntries, run, this.token, entries, last)),
 			rest: () => this.#rest(),
 			workTime: () => this.task.workTime,
 			// Otherwise nodes that take turns would each cut the work off.
@@ -72,7 +74,7 @@ export class Execution implements Resident {
 			replay: stepWatch.replay,
 		});
 		this.waits = new OpenWaits(this);
-		if (options.own !== undefined) options.own.onClose = () => this.waits.look();
+		if (options.own !== undefined) options.own.onClose = () => this.task.isOver || this.waits.look();
 		this.#watch(task);
 		if (task.aborted) this.lose();
 	}
@@ -166,7 +168,7 @@ export class Execution implements Resident {
 		const { run, token, task } = this;
 		const isFirst = task.attempt === 0 && after === 0;
 		const entries = await this.ask(() => spawnBlocking(durableCalls.openJournal, run, token, isFirst, after));
-		await this.waits.open(entries);
+		if (entries.length > 0 || this.facts.onCancel !== undefined) await this.waits.open(entries);
 		return entries;
 	}
 

@@ -23,8 +23,14 @@ waitWatch.attempt = (attempt, body) => {
 	if (resumed !== undefined) return resumed;
 	resident?.evict();
 	const known = usesJournal.get(task.function);
-	// The function may begin work of its own before it uses its journal.
-	const own = new OwnWork(known !== false);
+	const result = known === false ? body() : follow(task, body, known === undefined);
+	// Only a promise has an end at which the journal can finish its work.
+	return journals.has(task) ? Promise.resolve(result) : result;
+};
+
+/** The function may begin work of its own before it uses its journal. */
+function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unknown {
+	const own = new OwnWork();
 	ownWorks.set(task, own);
 	const stopFollowing = (): void => {
 		if (usesJournal.get(task.function) === true) return;
@@ -32,16 +38,14 @@ waitWatch.attempt = (attempt, body) => {
 		own.close();
 	};
 	// A timeout would count the waits of a function that is not followed.
-	const timer = known === undefined ? task.clock.schedule(JOB_MS, () => task.workTime ?? stopFollowing()) : undefined;
+	const timer = mayBeJob ? task.clock.schedule(JOB_MS, () => task.workTime ?? stopFollowing()) : undefined;
 	task.ended = () => {
 		timer?.cancel();
 		stopFollowing();
 		own.close();
 	};
-	const result = own.enter(body);
-	// Only a promise has an end at which the journal can finish its work.
-	return journals.has(task) ? Promise.resolve(result) : result;
-};
+	return own.enter(body);
+}
 
 /** That of the current task. Undefined if it does not belong to a durable run. */
 export function findJournal(): TaskJournal | undefined {

@@ -8,7 +8,7 @@ const MAX_BYTES = 1024 * 1024;
 
 export interface WriterOptions {
 	/** Returns the numbers of the entries, or undefined if a later attempt has begun. */
-	readonly add: (entries: readonly NewEntry[], last: number) => Promise<readonly number[] | undefined>;
+	readonly add: (entries: readonly NewEntry[], last: number) => PromiseLike<readonly number[] | undefined>;
 	/** Called with each entry that is stored. Outcomes come one in a turn, as they do in a replay. */
 	readonly stored: (entry: JournalEntry) => void;
 	readonly refused: () => void;

@@ -48,7 +48,7 @@ export class OwnWork {
 	readonly #followers = new WeakMap<AnyPromise, AnyPromise>();
 	/** The promise whose callback runs now. */
 	#running: AnyPromise | undefined;
-	#newWaits = new WeakSet<AnyPromise>();
+	readonly #newWaits = new Set<AnyPromise>();
 	#awaitsNewWait = false;
 	#left = FOLLOWED;
 	/** The promises from `apart` that the function has not awaited. */
@@ -58,14 +58,9 @@ export class OwnWork {
 	/** The promises without a parent that were made in this turn. */
 	#roots: AnyPromise[] = [];
 	#calls = 0;
-	#isClosed: boolean;
+	#isClosed = false;
 	#isHooked = false;
 	#isLooking = false;
-
-	/** Follows promises until `close` is called. */
-	constructor(follows = true) {
-		this.#isClosed = !follows;
-	}
 
 	/**
 	 * Runs what belongs to the journal and not to the function.
@@ -169,7 +164,7 @@ export class OwnWork {
 	}
 
 	forgetWaits(): void {
-		this.#newWaits = new WeakSet();
+		if (this.#newWaits.size > 0) this.#newWaits.clear();
 		this.#awaitsNewWait = false;
 	}
 

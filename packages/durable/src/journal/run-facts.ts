@@ -36,6 +36,8 @@ export const DEFAULT_IDLE_MS = 60_000;
 /** The parts of a fence that follow from the head. A plain job has none. */
 export function writeFacts(head: RunHead, idle: number): Pick<Fence, "facts" | "needsFacts" | "thread"> {
 	const { generation, restarts, steps, onCancel, home, worksAside } = head;
+	const isPlain = head.hasOwnKey === true && (head.parent ?? head.attempts ?? steps ?? onCancel) === undefined;
+	if (isPlain && idle === DEFAULT_IDLE_MS) return {};
 	const facts = JSON.stringify({
 		key: head.hasOwnKey === true && head.parent === undefined ? undefined : head.key,
 		...{ generation, restarts, steps, onCancel, worksAside },

@@ -92,7 +92,9 @@ export class RunJournal {
 		this.#wait = new RunWait(options, { state: () => this.state, park: () => void this.#parkWhenStored() });
 		this.writer = new JournalWriter({ add, stored: (entry) => this.#stored(entry), refused: lose, failed: fail });
 		this.replayer = new JournalReplayer({
-			...{ clock, isShown: replay !== undefined, describe: options.describe ?? String },
+			clock,
+			isShown: replay !== undefined,
+			describe: options.describe ?? String,
 			deliver: (entry) => this.#deliver(entry),
 			keep: (entry) => void this.#unordered.set(idOf(entry), entry),
 			asked: () => [...this.#starts.keys()],
@@ -118,7 +120,7 @@ export class RunJournal {
 
 	/** Whether a step in flight waits for a timer, a signal or a run. */
 	get isStepWaiting(): boolean {
-		return this.isWorking && [...this.#inner].some((id) => !this.#working.has(id));
+		return this.isWorking && this.#inner.size > 0 && [...this.#inner].some((id) => !this.#working.has(id));
 	}
 
 	/** Whether a step has asked for it. */
@@ -245,11 +247,11 @@ export class RunJournal {
 	#stored(entry: JournalEntry): void {
 		this.#errors.add(entry);
 		this.#options.stored?.(entry);
-		if (!isNote(entry)) this.#deliver({ ...entry, token: Number.POSITIVE_INFINITY });
+		if (!isNote(entry)) this.#deliver(entry, Number.POSITIVE_INFINITY);
 	}
 
 	/** Returns false if nobody waits for it. */
-	#deliver(entry: JournalEntry): boolean {
+	#deliver(entry: JournalEntry, token = entry.token ?? 0): boolean {
 		const id = idOf(entry);
 		const wait = this.#waits.get(id);
 		if (wait === undefined) return this.isOver && this.#errors.wasAsked(id);
@@ -259,8 +261,7 @@ export class RunJournal {
 		if (this.isOver && entry.group !== "send") return true;
 		this.#options.replay?.gets(entry);
 		if (entry.group !== "send") {
-			if (!wait.isInner)
-				[this.outcomes, this.outcomeToken] = [this.outcomes + 1, Math.max(this.outcomeToken, entry.token ?? 0)];
+			if (!wait.isInner) [this.outcomes, this.outcomeToken] = [this.outcomes + 1, Math.max(this.outcomeToken, token)];
 			this.#asksToWait = false;
 			this.#options.own?.forgetWaits();
 		}

@@ -13,7 +13,7 @@ import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
 import { cancelledRun } from "./run-facts.js";
 import { stepWatch } from "./step-watch.js";
-import { failure, type Outcome, outcomeOf } from "./stored-journal.js";
+import { failure, type Outcome, success } from "./stored-journal.js";
 
 /** What a `retry` note has. `round` counts all attempts of the step that have failed, and never starts again. */
 type Progress = readonly [failures: number, round: number, due?: number];
@@ -21,8 +21,6 @@ type Progress = readonly [failures: number, round: number, due?: number];
 interface Step {
 	readonly name: string;
 	readonly body: () => unknown;
-	/** Restores the async context in which it was asked for. */
-	readonly enter: (body: () => void) => void;
 	readonly policy: StepPolicy;
 	/** The attempt of the step inside which it was asked for. */
 	readonly outer: StepAttempt | undefined;
@@ -89,8 +87,7 @@ export class RunSteps {
 	}
 
 	#start(name: string, body: () => unknown, policy: StepPolicy): void {
-		const context = new AsyncResource("step");
-		const step: Step = { name, body, policy, outer: this.current, enter: (work) => context.runInAsyncScope(work) };
+		const step: Step = { name, body, policy, outer: this.current };
 		const { entries = [] } = this.#execution.journal;
 		this.#progress ??= new Map(
 			entries.flatMap(({ group, name, bytes }) =>
@@ -103,7 +100,8 @@ export class RunSteps {
 	}
 
 	#pause(step: Step, [failures, round, due]: Progress): void {
-		const fire = (): undefined => void step.enter(() => this.#attempt(step, failures, round));
+		const context = new AsyncResource("step");
+		const fire = (): undefined => void context.runInAsyncScope(() => this.#attempt(step, failures, round));
 		this.#execution.waits.addTimer({ group: "step", name: step.name, due: due!, fire });
 	}
 
@@ -129,7 +127,12 @@ export class RunSteps {
 		if (discarding !== undefined) await discarding;
 		if (journal.writer.isClosed) return undefined;
 		const attempt = new StepAttempt({
-			...{ owner: this, name, outer, round, attempt: failures, timeout: policy.timeout },
+			owner: this,
+			name,
+			outer,
+			round,
+			attempt: failures,
+			timeout: policy.timeout,
 			key: () => this.#options.keyOf(name),
 			// Only a cancel with `onCancel` fires the signal of a step without that of its task.
 			taskSignal: execution.facts.onCancel === undefined ? () => execution.task.ownSignal : undefined,
@@ -141,7 +144,7 @@ export class RunSteps {
 			const value = await this.#call(attempt, step, policy.retries - failures);
 			// A step that watches its signal may have returned only a part of its work.
 			if (execution.task.isInterrupted && attempt.hasTakenSignal) throw execution.task.ownSignal.reason;
-			outcome = await outcomeOf(() => value);
+			outcome = success(value);
 			const flushing = this.#options.flushOutput();
 			if (flushing !== undefined) await flushing;
 		} catch (error) {
@@ -162,16 +165,14 @@ export class RunSteps {
 		return undefined;
 	}
 
-	async #call(attempt: StepAttempt, { name, body }: Step, retries: number): Promise<unknown> {
+	#call(attempt: StepAttempt, { name, body }: Step, retries: number): Promise<unknown> {
 		const { around } = stepWatch;
 		const ended = this.#execution.own?.beginStep();
 		this.#attempts.add(attempt);
-		try {
-			return await attempt.run(around === undefined ? body : () => around(name, body, retries));
-		} finally {
+		return attempt.run(around === undefined ? body : () => around(name, body, retries), () => {
 			this.#attempts.delete(attempt);
 			ended?.();
-		}
+		});
 	}
 
 	async #note(name: string, progress: Progress): Promise<Progress> {

@@ -147,10 +147,13 @@ export type Outcome = Pick<NewEntry, "failed" | "bytes">;
 
 export const failure = (error: unknown): Outcome => ({ failed: true, bytes: valueBytes.ofError(error) });
 
-export async function outcomeOf(body: () => unknown): Promise<Outcome> {
+/** A value that cannot be stored is a failure. */
+export function success(value: unknown): Outcome {
 	try {
-		return { bytes: valueBytes.ofResult(await body()) };
+		return { bytes: valueBytes.ofResult(value) };
 	} catch (error) {
 		return failure(error);
 	}
 }
+
+export const outcomeOf = (body: () => unknown): Promise<Outcome> => (async () => body())().then(success, failure);

@@ -64,10 +64,10 @@ export const ReservedSection = {
  */
 export function encodeSection(tag: SectionTag, content: Uint8Array, isMandatory = false): Uint8Array {
 	const section = new Uint8Array(SECTION_HEADER_BYTES + content.length);
-	const view = new DataView(section.buffer);
-	view.setUint8(0, tag);
-	view.setUint8(1, isMandatory ? MANDATORY : 0);
-	view.setUint32(4, content.length, true);
+	section[0] = tag;
+	section[1] = isMandatory ? MANDATORY : 0;
+	// A `DataView` would move a small array out of the heap, which costs more than all the rest.
+	for (let byte = 0; byte < 4; byte += 1) section[4 + byte] = content.length >>> (8 * byte);
 	section.set(content, SECTION_HEADER_BYTES);
 	return section;
 }
@@ -84,17 +84,21 @@ export function eachSection(
 ): void {
 	const end = at + HEADER_BYTES + frameSections(view, at);
 	for (let position = at + HEADER_BYTES; position < end; ) {
-		if (end - position < SECTION_HEADER_BYTES) throw malformed("a frame section is truncated");
-		const length = view.getUint32(position + 4, true);
-		const start = position + SECTION_HEADER_BYTES;
-		if (length > end - start) throw malformed("a section is longer than its frame");
-		const here = view.getUint8(position);
-		if (isKnown(here)) visit(here, bytes.subarray(start, start + length), view.getUint8(position + 1));
-		else if ((view.getUint8(position + 1) & MANDATORY) !== 0) {
-			throw malformed(`section ${here} is mandatory, but this node does not support it`);
-		}
-		position = start + length;
+		const next = endOfSection(view, position, end);
+		const tag = view.getUint8(position);
+		if (isKnown(tag)) visit(tag, bytes.subarray(position + SECTION_HEADER_BYTES, next), view.getUint8(position + 1));
+		position = next;
 	}
+}
+
+/** @param end that of all sections */
+function endOfSection(view: DataView, position: number, end: number): number {
+	if (end - position < SECTION_HEADER_BYTES) throw malformed("a frame section is truncated");
+	const next = position + SECTION_HEADER_BYTES + view.getUint32(position + 4, true);
+	if (next > end) throw malformed("a section is longer than its frame");
+	if ((view.getUint8(position + 1) & MANDATORY) !== 0 && !isKnown(view.getUint8(position)))
+		throw malformed(`section ${view.getUint8(position)} is mandatory, but this node does not support it`);
+	return next;
 }
 
 /**
@@ -103,9 +107,12 @@ export function eachSection(
  */
 export function findSection(bytes: Uint8Array, view: DataView, at: number, tag: SectionTag): Uint8Array | undefined {
 	let found: Uint8Array | undefined;
-	eachSection(bytes, view, at, (here, content) => {
-		if (here === tag) found = content;
-	});
+	const end = at + HEADER_BYTES + frameSections(view, at);
+	for (let position = at + HEADER_BYTES; position < end; ) {
+		const next = endOfSection(view, position, end);
+		if (view.getUint8(position) === tag) found = bytes.subarray(position + SECTION_HEADER_BYTES, next);
+		position = next;
+	}
 	return found;
 }
 
