@@ -351,3 +351,29 @@ it.each([
 		expect(values).toEqual(wanted);
 	}, CALM),
 );
+
+const pays = distributed({ idempotent: true }, async () => {
+	if (log.push("try") <= 2) throw new Error("503");
+	log.push("charged");
+});
+const paysInStep = distributed({ idempotent: true }, () =>
+	step("pay", async () => (await durable().spawnFn(pays)).result(), { retries: 1 }),
+);
+
+it("the retry of a run resumes the last child of a retried step, and starts no other", () =>
+	explored(async () => {
+		await (await durable({ retries: 1 }).spawnFn(paysInStep)).result();
+		await pause(10_000);
+		expect(log).toEqual(["try", "try", "try", "charged"]);
+	}, CALM));
+
+const withSibling = distributed({ idempotent: true }, async () => {
+	const flakyStep = step("flaky", () => (log.push("try") === 1 ? Promise.reject(new Error("503")) : "done"));
+	const sibling = flakyStep.catch(() => currentRun().write("beside")).then(() => step("next", () => "next"));
+	return Promise.all([flakyStep, sibling]);
+});
+
+it("a branch that asks for a step after the function has failed does not keep the run from its retry", () =>
+	explored(async () => {
+		expect(await (await durable({ retries: 1 }).spawnFn(withSibling)).result()).toEqual(["done", "next"]);
+	}, CALM));

@@ -2,7 +2,7 @@
  * The calls that a program and its tasks make to their own node, which has the connection to the server. These are
  * ordinary calls, so one without an answer keeps the process alive, and ends with its caller.
  */
-import { SkeinError } from "@skein/kernel";
+import { callTracing, SkeinError } from "@skein/kernel";
 import { currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { DurableService } from "./durable-service.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
@@ -37,6 +37,9 @@ export interface RunNews {
 }
 
 const origin = { module: import.meta.url, service: "durable" };
+// These calls would outnumber the user's own spans.
+callTracing.untraced = new Set(callTracing.untraced).add(origin.service);
+
 const service = (): DurableService => currentService<DurableService>();
 const use = <T>(ask: (store: RunStore) => Promise<T>): Promise<T> => service().use(ask);
 

@@ -188,7 +188,8 @@ export class RunAttempt {
 		// Its code may be that of another release, which some node still has.
 		if (isSkeinError(error, "SKEIN_DURABLE_CHANGED")) {
 			if (error.cause !== undefined) this.#host.warn(`${run.head.function}: ${error.message}`);
-			return this.putBack({ problem: error.message }, CHANGED);
+			const hint = run.head.onCancel === undefined ? "" : " with --force, because it cannot undo its work";
+			return this.putBack({ problem: error.message + hint }, CHANGED);
 		}
 		const policy = { ...DEFAULT_POLICY, retries: run.head.retries };
 		const pause = pauseAfter(error, (run.head.failures ?? 0) + 1, policy, this.#host.random);
@@ -262,4 +263,6 @@ const lostTooOften = (): SkeinError =>
 const describeThrown = (thrown: unknown): string =>
 	typeof thrown === "object" && !(thrown instanceof Error)
 		? inspect(thrown, { breakLength: Number.POSITIVE_INFINITY })
-		: errorMessage(thrown);
+		: thrown instanceof AggregateError && thrown.message === ""
+			? thrown.errors.map(errorMessage).join("; ")
+			: errorMessage(thrown);

@@ -132,6 +132,10 @@ export interface CallTracer {
  *
  * A *trace* is the section of a frame with the span that a call belongs to, in the format of W3C.
  */
-export const callTracing: { tracer: CallTracer | undefined } = globalSlot("skein.call-tracing", () => ({
+export const callTracing: {
+	tracer: CallTracer | undefined;
+	/** The names of the services whose calls get no spans. */
+	untraced?: Set<string>;
+} = globalSlot("skein.call-tracing", () => ({
 	tracer: undefined,
 }));

@@ -108,6 +108,8 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	claim: CallClaim | undefined;
 	/** How many tasks of the function may be in flight in one thread. */
 	readonly tasks: number | undefined;
+	/** Set only for a call that prefers a thread. */
+	declare thread: number | undefined;
 	readonly sink: ReplySink;
 	/** The id that the caller gave the call. */
 	readonly call: number;

@@ -11,6 +11,7 @@ const durable = {
 	login: { nkey: "a.nk" },
 	keep: 7 * 86_400_000,
 	lease: 10_000,
+	idle: 60_000,
 };
 const resolve = (config: CapabilityConfig) => resolveCapabilities(config, "my.json", { nkey: "a.nk" });
 

@@ -129,7 +129,9 @@ export class OpenWaits {
 
 	parked(): Omit<Parked, "why"> {
 		const signal = this.#signals.isListening ? this.#signals.last : undefined;
-		return { until: this.#timers[0]?.due, signal, runs: this.#runs.ids() };
+		// A signal may have come since `hasNews`, and the store would not wake the run for one that it knows.
+		const until = this.isCancelling || this.#signals.next() !== undefined ? 0 : this.#timers[0]?.due;
+		return { until, signal, runs: this.#runs.ids() };
 	}
 
 	/** Keeps the error of the cancel from a step that has failed, which may be the loser of a race, until the others have ended. */
@@ -200,6 +202,8 @@ export class OpenWaits {
 				if (this.#execution.journal.isLive && (await this.#storeEarliest())) this.#hasChanged = true;
 			}
 			this.#setAlarm();
+			// Work beside a wait has awaited the loser of a race again.
+			if (this.#execution.task.isSuspended && this.#signals.next() !== undefined) void this.#execution.awake();
 		} catch (error) {
 			this.#execution.fail(error);
 		}

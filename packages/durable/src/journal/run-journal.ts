@@ -156,7 +156,7 @@ export class RunJournal {
 		const { replay } = this.#options;
 		const begin = replay === undefined ? start : () => replay.asks(id);
 		const isInner = this.#options.isInStep?.() === true;
-		this.#errors.asks(id, group !== "send");
+		this.#errors.asks(id, group !== "send" && !this.isOver);
 		if (isInner) this.#inner.add(id);
 		else if (WAITS.has(group)) this.#asksToWait = true;
 		const outcome = new Promise((resolve, reject) => this.#waits.set(id, { resolve, reject, isInner }));

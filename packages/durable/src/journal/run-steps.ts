@@ -15,7 +15,7 @@ import { cancelledRun } from "./run-facts.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, type Outcome, success } from "./stored-journal.js";
 
-/** What a `retry` note has. `round` counts all attempts of the step that have failed, and never starts again. */
+/** What a `retry` note has. `round` counts the retries of the step, and never starts again. */
 type Progress = readonly [failures: number, round: number, due?: number];
 
 interface Step {
@@ -157,8 +157,9 @@ export class RunSteps {
 			if (pause !== undefined) return this.#note(name, [failures + 1, round + 1, realDate() + pause]);
 			outcome = failure(isCancelled ? attempt.abortedFor : error);
 		}
-		// If the run or the function tries the step again, it has all its retries.
-		if (failures > 0 && outcome.failed === true) void this.#note(name, [0, round + 1]);
+		// If the run or the function tries the step again, it has all its retries. It stays in this round, whose failed child the
+		// retry of the run resumes.
+		if (failures > 0 && outcome.failed === true) void this.#note(name, [0, round]);
 		const scope = outcome.failed === true ? outer?.scope : undefined;
 		await journal.store({ group: "step", name, ...outcome, ...(scope === undefined ? {} : { scope }) });
 		if (!execution.task.isOver && !journal.writer.isClosed) execution.ask(() => stepWatch.stored?.(name));

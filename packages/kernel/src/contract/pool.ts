@@ -55,6 +55,8 @@ export interface PoolCall {
 	hasHeld?: boolean;
 	/** Set when its task first awaits something, if it counts against an adaptive limit of its thread. */
 	epoch?: number;
+	/** The origin of the thread that should run the call, if that thread has capacity. */
+	thread?: number | undefined;
 	/** Until this time of the pool's clock, no other thread takes the call from the one that it prefers. */
 	staysUntil?: number;
 	/** How many threads have ended that had the call and had not started it. */

@@ -19,9 +19,6 @@ export interface PickedLane {
 	readonly quota?: number;
 }
 
-export const hasCapacity = (lane: PickedLane, limit: number): boolean =>
-	lane.backlog < BACKLOG && lane.active < limit && lane.quota !== 0;
-
 /**
  * Undefined if no lane has capacity. A lane where calls fail that work elsewhere gets nothing for a while, unless this is
  * so in all lanes.
@@ -36,7 +33,7 @@ export function pickLane<L extends PickedLane>(
 	const skips = paused !== undefined && paused.size > 0 && lanes.some((lane) => !paused.has(lane) && lane.quota !== 0);
 	let best: L | undefined;
 	for (const lane of lanes) {
-		if (!hasCapacity(lane, limit) || (skips && paused!.has(lane))) continue;
+		if (lane.backlog >= BACKLOG || lane.active >= limit || lane.quota === 0 || (skips && paused!.has(lane))) continue;
 		if (
 			best === undefined ||
 			lane.backlog < best.backlog ||

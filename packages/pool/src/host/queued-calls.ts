@@ -5,7 +5,7 @@
  * A call that an adaptive limit holds back stays first in its queue, so that calls start in order. The wait is short unless the threads
  * are busy, and then the calls after it could not run either.
  */
-import { type Clock, type FailingRunners, type Frame, findPreferredThread, type PoolCall } from "@skein/kernel";
+import type { Clock, FailingRunners, Frame, PoolCall } from "@skein/kernel";
 import type { WorkEstimate } from "../work-estimate.js";
 import { AdaptiveLimits, isExempt } from "./adaptive-limits.js";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
@@ -13,7 +13,7 @@ import { KeyedCalls } from "./keyed-calls.js";
 import type { Lane } from "./lane.js";
 import { LimitedCalls } from "./limited-calls.js";
 import { MemoryLimits, waitLong } from "./memory-limits.js";
-import { hasCapacity, LANE_LIMIT, pickLane } from "./pick-lane.js";
+import { LANE_LIMIT, pickLane } from "./pick-lane.js";
 import { NO_QUOTA } from "./recycler.js";
 
 /** The `tasks` value of a call whose function uses much memory, or has large kept results. `MemoryLimits` decides its limit. */
@@ -77,7 +77,8 @@ export class QueuedCalls {
 		const limits = this.memory.of[call.target];
 		const waitsLong = limits !== undefined && waitLong(limits);
 		let lane: Lane | undefined;
-		if (isFirst && limits === undefined) lane = pickLane(this.#preferred(call, frame, this.lanes), failing, this.limit);
+		if (isFirst && limits === undefined)
+			lane = pickLane(call.thread === undefined ? this.lanes : this.#preferred(call, this.lanes), failing, this.limit);
 		else if (isFirst && !waitsLong) lane = this.#pickWithinLimits(call, frame);
 		if (lane?.fits(frame) === true) lane.call(call, frame);
 		else {
@@ -117,7 +118,7 @@ export class QueuedCalls {
 			}
 			const lane =
 				limits === undefined
-					? pickLane(this.#preferred(call, frame, this.lanes), failing, this.limit)
+					? pickLane(call.thread === undefined ? this.lanes : this.#preferred(call, this.lanes), failing, this.limit)
 					: this.#pickWithinLimits(call, frame);
 			if (lane?.fits(frame) !== true) return;
 			this.#plain.shift();
@@ -165,14 +166,14 @@ export class QueuedCalls {
 		const { target, tasks } = call;
 		const free = this.lanes.filter((lane) => lane.activeOf(target) < tasks! && !lane.holds(target));
 		if (tasks === BY_MEMORY) return this.#pickWithinLimits(call, frame, free);
-		return pickLane(this.#preferred(call, frame, free), this.#options.failing, this.limit);
+		return pickLane(call.thread === undefined ? free : this.#preferred(call, free), this.#options.failing, this.limit);
 	}
 
 	#pickWithinLimits(call: PoolCall, frame: Frame, lanes = this.lanes): Lane | undefined {
 		const { target } = call;
 		const { memory } = this;
 		const { failing } = this.#options;
-		const best = pickLane(this.#preferred(call, frame, lanes), failing, this.limit);
+		const best = pickLane(call.thread === undefined ? lanes : this.#preferred(call, lanes), failing, this.limit);
 		if (best === undefined || this.#admits(best, target, frame)) return best;
 		memory.ask(this.lanes, target);
 		const free = lanes.filter((lane) => lane !== best && this.#admits(lane, target, frame));
@@ -180,10 +181,10 @@ export class QueuedCalls {
 	}
 
 	/** Only the lane that the call prefers, if that has capacity. Otherwise all of them. */
-	#preferred(call: PoolCall, frame: Frame, lanes: readonly Lane[]): readonly Lane[] {
-		const origin = findPreferredThread(frame);
-		if (origin === undefined) return lanes;
-		const own = lanes.filter((lane) => lane.origin === origin && hasCapacity(lane, this.limit));
+	#preferred(call: PoolCall, lanes: readonly Lane[]): readonly Lane[] {
+		const own = lanes.filter(
+			(lane) => lane.origin === call.thread && pickLane([lane], this.#options.failing, this.limit) !== undefined,
+		);
 		if (own.length === 0) return lanes;
 		call.staysUntil = this.#options.clock.now() + STAY_MS;
 		return own;

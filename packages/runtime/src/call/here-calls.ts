@@ -36,6 +36,8 @@ export class HereCalls {
 		const claim = call.plan.claim && claimOfCall(call, preempts, again);
 		const asked = new AdmittedCall(call.entry.index, claim, this.#sink, call.call);
 		asked.isKept = call.extras.isKept;
+		const thread = call.plan.overrides?.fence?.thread;
+		if (thread !== undefined) asked.thread = thread;
 		asked.isNested = node.draining && call.isNested;
 		call.enterHere(this.#name, frame, moment, asked);
 		if (again) this.#kept.keep(call.call, frame);

@@ -9,6 +9,7 @@ import {
 	type Frame,
 	FrameKind,
 	findAddress,
+	findPreferredThread,
 	findStreams,
 	frameCall,
 	frameKind,
@@ -257,13 +258,13 @@ export class LinkRouter implements ReplySink {
 		try {
 			const target = frameTarget(frame.view, frame.start);
 			const entry = this.#options.functions.list[target];
-			if (entry === undefined)
-				throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", `no function has the index ${target} here`);
+			if (entry === undefined) throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", `no function has the index ${target}`);
 			const asked = new AdmittedCall(target, readClaim(frame), this, call);
 			const { claim } = asked;
 			this.access?.check(entry, claim?.reservation ? { ...claim, ...this.reserved?.get(claim.reservation) } : claim);
 			if (entry.service !== undefined || frameSections(frame.view, frame.start) !== 0) {
 				asked.host = this.#options.hosts?.of(entry, findAddress(frame)?.key);
+				asked.thread = findPreferredThread(frame);
 				asked.isServed = entry.service !== undefined;
 			}
 			const refusal = this.#admitStreams(frame, call) ?? this.#options.node.submit(asked, frame);
@@ -282,9 +283,8 @@ export class LinkRouter implements ReplySink {
 
 	#admitStreams({ bytes, view, start }: Frame, call: number): SkeinError | undefined {
 		if (frameSections(view, start) === 0 || findStreams(bytes, view, start) === undefined) return undefined;
-		const { maxStreams } = this.#options;
-		if (this.#streamed.size >= maxStreams) {
-			const message = `${maxStreams} streaming calls from node ${this.#peer.name} are running here, which is the limit for one link`;
+		if (this.#streamed.size >= this.#options.maxStreams) {
+			const message = `${this.#streamed.size} streaming calls from node ${this.#peer.name} are running here, which is the limit for one link`;
 			return new SkeinError("SKEIN_NODE_OVERLOADED", message);
 		}
 		this.#streamed.add(call);

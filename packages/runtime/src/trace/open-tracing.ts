@@ -60,8 +60,8 @@ export function traceCall(call: OutgoingCall, within = givenTrace ?? callTracing
 		call.ownExtras().span = callTracing.tracer?.spawns(call.entry.id, within) ?? passedOn(within);
 }
 
-/** The requests of workflows to their store would outnumber the user's own spans. */
-export const isTraced = ({ entry }: OutgoingCall): boolean => !entry.id.startsWith("skein/durable/");
+export const isTraced = ({ entry: { service } }: OutgoingCall): boolean =>
+	service === undefined || callTracing.untraced?.has(service) !== true;
 
 const passedOn = (trace: Uint8Array): CallSpan => ({ trace, entered: () => undefined, ended: () => undefined });
 
