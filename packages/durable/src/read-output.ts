@@ -13,11 +13,15 @@ export type StreamItem<V = unknown> =
 			readonly value: V;
 			/** The step that has written it. Absent if it was written outside of steps. */
 			readonly step?: string;
+			/** Only a mark has it. */
 			readonly discardFrom?: undefined;
 	  }
 	| {
+			/** A mark has a position of its own. */
 			readonly offset: number;
+			/** A mark has none. */
 			readonly value?: undefined;
+			/** The step whose items it takes back. */
 			readonly step: string;
 			/** An attempt of `step` has failed or was lost. Discard the earlier items of that step from this offset on. */
 			readonly discardFrom: number;

@@ -11,7 +11,12 @@ export interface StepOptions {
 	 * The pause before a retry doubles each time, starting at `from` and ending at `to`. Jitter shortens each by up to half.
 	 * Default: from 1 s to 5 minutes.
 	 */
-	readonly backoff?: { readonly from?: Duration; readonly to?: Duration };
+	readonly backoff?: {
+		/** The first pause. */
+		readonly from?: Duration;
+		/** The longest pause. */
+		readonly to?: Duration;
+	};
 	/** How long one call of `body` may take. Then its signal fires, and its result is ignored. Default: no limit. */
 	readonly timeout?: Duration;
 }
@@ -35,6 +40,7 @@ const MAX_PAUSE_MS = 366 * 24 * 3_600_000;
  * @example if (answer.status === 402) throw new NonRetryableError("card declined");
  */
 export class NonRetryableError extends Error {
+	/** The name of the class. */
 	override name = "NonRetryableError";
 	/** Marks the error for a node that does not know its class. */
 	readonly isNonRetryable: true = true;
@@ -45,6 +51,7 @@ export class NonRetryableError extends Error {
  * @example if (answer.status === 429) throw new RetryAfterError("rate limit", "30s");
  */
 export class RetryAfterError extends Error {
+	/** The name of the class. */
 	override name = "RetryAfterError";
 	/** The pause in milliseconds. */
 	readonly retryAfterMs: number;
