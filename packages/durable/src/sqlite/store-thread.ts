@@ -46,7 +46,7 @@ const hasNews = ({ news }: Outcome): boolean => news.hasWork || news.changed.len
 
 function serve(): void {
 	const database = openDatabase(options);
-	const checkLog = guardLog(join(options.folder, FILE));
+	let checkLog = guardLog(join(options.folder, FILE));
 	const origin = randomUUID();
 	const host = new SqliteHost({ ...options, database, now: realDate, beforeCommit: storeNews });
 	const lastNews = (): number => host.all<NewsRow>("SELECT coalesce(max(number), 0) AS number FROM news")[0]!.number;
@@ -102,6 +102,8 @@ function serve(): void {
 
 	receiveRequests((asked: Asked | "close") => {
 		if (asked !== "close") return void answer(asked).catch((error: unknown) => tellError(asked.number, error));
+		// The last process that closes the file deletes its log, and requests may still follow.
+		checkLog = () => undefined;
 		bell.close();
 		database.close();
 		port.close();
