@@ -26,12 +26,10 @@ export const runControl = {
 	async wake(queue: RunQueue, id: string): Promise<boolean> {
 		const run = await locateRun(queue, id);
 		if (run?.stream !== "waits") return !isOpen(run);
-		const { head, body, sequence } = run;
+		const { head } = run;
 		if (head.claim !== undefined) return false;
 		if (head.isParked !== true) return true;
-		const due = realDate();
-		const record = writeRecord({ ...head, due, worksAside: true }, body);
-		return (await queue.put("waits", id, record, { sequence, rank: rankOf(head) })) !== undefined;
+		return (await wakeNow(queue, { ...run, head: { ...head, worksAside: true } })) !== undefined;
 	},
 
 	/** Takes a run that has failed off the list of failed ones, and cancels its own children. */
@@ -140,7 +138,7 @@ async function requestCancel(queue: RunQueue, run: Located): Promise<boolean> {
 	return true;
 }
 
-const wakeNow = (queue: RunQueue, { id, head, body, sequence }: Located): Promise<unknown> =>
+const wakeNow = (queue: RunQueue, { id, head, body, sequence }: Located): Promise<number | undefined> =>
 	queue.put("waits", id, writeRecord({ ...head, due: realDate() }, body), { sequence, rank: rankOf(head) });
 
 /** Lets a failed run go on with all its retries. */

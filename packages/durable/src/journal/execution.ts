@@ -65,7 +65,8 @@ export class Execution implements Resident {
 			rest: () => this.#rest(),
 			workTime: () => this.task.workTime,
 			// Otherwise nodes that take turns would each cut the work off.
-			patience: () => (this.facts.worksAside && this.task.first === undefined && this.own?.isWorking ? this.#idle : 0),
+			extraDelay: () =>
+				this.facts.worksAside && this.task.first === undefined && this.own?.isWorking ? this.#idle : 0,
 			park: () => this.#park(),
 			isOutcomeInFlight: () => this.waits.hasNews(),
 			lose: () => this.lose(),

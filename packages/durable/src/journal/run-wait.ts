@@ -16,8 +16,8 @@ export interface WaitOptions {
 	readonly clock: Clock;
 	/** Gives back the place of the run. The result is called when the run needs one again. */
 	readonly rest: () => () => void;
-	/** For how many milliseconds longer than usual the run stays awake. */
-	readonly patience?: () => number;
+	/** By how many milliseconds the suspension is delayed. */
+	readonly extraDelay?: () => number;
 	/** Returns undefined if the function has no time limit. */
 	readonly workTime?: () => { readonly waited: number; pause(): () => void } | undefined;
 }
@@ -83,7 +83,7 @@ export class RunWait {
 		const [short, quiet] = (time?.waited ?? 0) > MAX_WAITED_MS ? [0, 0] : [SHORT, QUIET];
 		this.#after(short, () => {
 			this.#rest();
-			if (parks) this.#after(quiet - short + (time ? 0 : (this.#options.patience?.() ?? 0)), () => this.#park());
+			if (parks) this.#after(quiet - short + (time ? 0 : (this.#options.extraDelay?.() ?? 0)), () => this.#park());
 		});
 	}
 
