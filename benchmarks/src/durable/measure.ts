@@ -58,7 +58,8 @@ const USAGE = `usage: npm run bench:durable -- [options]
   --docs file   put the table between the durable markers of a Markdown file`;
 
 const { only, quick, earlier, docs } = readPartFlags(Object.keys(PARTS), USAGE);
-const [ROUNDS, ROUND_MS, WARM_UP_MS] = quick ? [1, 200, 200] : [3, 1_200, 2_000];
+// On two busy cores, V8 goes on compiling for several seconds.
+const [ROUNDS, ROUND_MS, WARM_UP_MS] = quick ? [1, 200, 200] : [5, 1_200, 6_000];
 
 function against(store: Store, loads: readonly Load[], theirs: readonly Contestant[]): Row[] {
 	const settings = [skein(store), skein(store, { concurrency: HIGH_CONCURRENCY })];

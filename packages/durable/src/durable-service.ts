@@ -106,6 +106,7 @@ export class DurableService implements NodeService {
 		if (attempt?.token === token) {
 			const isEmpty = attempt.run.isNew && !attempt.usesJournal;
 			attempt.usesJournal = true;
+			this.#worker!.functions.withJournal.add(attempt.run.head.function);
 			if (isEmpty) return [];
 		}
 		return this.persist((store) => store.openJournal(id, token, isFirst, after));
@@ -117,7 +118,9 @@ export class DurableService implements NodeService {
 		entries: readonly NewEntry[],
 		last: number,
 	): Promise<readonly number[] | undefined> {
-		return this.persist((store) => store.addEntries(id, token, entries, last));
+		const write = this.persist((store) => store.addEntries(id, token, entries, last));
+		const attempt = this.#worker?.attemptOf(id);
+		return attempt?.token === token ? attempt.afterWrite(write) : write;
 	}
 
 	rest(id: string, rests: boolean): void {

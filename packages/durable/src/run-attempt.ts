@@ -13,8 +13,9 @@ import { changedIfUnreadable } from "./journal/changed-code.js";
 import { type Parked, writeFacts } from "./journal/run-facts.js";
 import type { RunFunctions } from "./run-functions.js";
 import type { RunHead } from "./run-records.js";
-import type { Slot } from "./run-slots.js";
+import type { RunSlots, Slot } from "./run-slots.js";
 import type { ClaimedRun, StoreAccess } from "./run-store.js";
+import type { ShortRuns } from "./short-runs.js";
 import { DEFAULT_POLICY, pauseAfter } from "./step-policy.js";
 import { valueBytes } from "./stored-record.js";
 
@@ -42,6 +43,10 @@ export interface AttemptHost {
 	/** `durable.idle` in milliseconds. */
 	readonly idle: number;
 	readonly connection: StoreAccess;
+	readonly slots: RunSlots;
+	readonly shortRuns: ShortRuns;
+	/** Whether the node may claim more such runs than it has slots. */
+	mayPrefetch(run: ClaimedRun): boolean;
 	warn(problem: unknown): void;
 }
 
@@ -59,6 +64,7 @@ export class RunAttempt {
 	#slot: Slot | undefined;
 	#call: JoinHandle<unknown> | undefined;
 	#isAborted = false;
+	#mayLend = false;
 
 	constructor(run: ClaimedRun, host: AttemptHost) {
 		this.run = run;
@@ -68,7 +74,14 @@ export class RunAttempt {
 
 	/** Called when the run has begun to wait for something, or goes on. */
 	rest(rests: boolean): void {
-		this.#slot?.setWorking(!rests);
+		if (this.#slot !== undefined) this.#host.slots.setNeeded(this.#slot, !rests);
+	}
+
+	/** Settles like a write to the journal, when the function may go on. */
+	afterWrite<T>(write: Promise<T>): Promise<T> {
+		const { slots, shortRuns } = this.#host;
+		if (!this.#mayLend || this.#slot === undefined) return write;
+		return slots.afterWrite(this.#slot, write, shortRuns.isShort(this.run.head.function));
 	}
 
 	abort(): void {
@@ -83,10 +96,10 @@ export class RunAttempt {
 	}
 
 	/** Resolves when the outcome is stored, or when the attempt is lost. */
-	async work(slot: Slot): Promise<void> {
-		const { functions } = this.#host;
+	async work(): Promise<void> {
+		const { functions, slots } = this.#host;
 		const { head } = this.run;
-		this.#slot = slot;
+		this.#slot = slots.take(this.run.lane);
 		try {
 			if ((head.lost ?? 0) >= MAX_LOSSES) return await this.#failed(lostTooOften(), this.#host.name);
 			const entry = functions.find(head);
@@ -100,20 +113,35 @@ export class RunAttempt {
 
 	#leaveSlot(): void {
 		const slot = this.#slot;
+		if (slot === undefined) return;
 		this.#slot = undefined;
-		slot?.setWorking(false);
+		this.#host.slots.setNeeded(slot, false);
+		if (this.#call !== undefined && this.#host.mayPrefetch(this.run))
+			this.#host.shortRuns.record(this.run.head.function, slot.workMs);
 	}
 
 	async #start({ id, fn, options }: RegisteredFunction): Promise<void> {
-		const { runtime, name, idle } = this.#host;
+		const { runtime, name, idle, functions } = this.#host;
 		const begun = await this.run.begin();
 		if (begun === undefined) return;
+		if (this.#isAborted) return this.putBack();
 		const { token, args } = begun;
 		this.token = token;
 		const limit = parseDuration(options.timeout ?? 0, `${id}: timeout`);
 		// The thread ends a function in time, unless that blocks it.
 		const timeout = limit === 0 ? 0 : limit + BLOCKED;
-		const fence = { token, attempt: this.#number, run: this.run.id, timeout, ...writeFacts(this.run.head, idle) };
+		// The wait for a slot would count towards a time limit.
+		this.#mayLend = limit === 0 && options.runTimeout === undefined && this.#host.mayPrefetch(this.run);
+		// This saves the request for an empty journal.
+		const isNew = this.run.isNew && functions.withJournal.has(id);
+		this.usesJournal = isNew;
+		const fence = {
+			token,
+			attempt: this.#number,
+			run: this.run.id,
+			timeout,
+			...writeFacts(this.run.head, idle, isNew),
+		};
 		const { trace } = this.run.head;
 		let call: JoinHandle<unknown>;
 		try {
@@ -124,7 +152,6 @@ export class RunAttempt {
 			return this.#threw(changedIfUnreadable(error, args), name);
 		}
 		this.#call = call;
-		if (this.#isAborted) call.abort();
 		const reports = this.#storeReports(call);
 		const outcome = await call.outcome();
 		const failure = outcome.status === "ok" ? undefined : await call.catch((error: unknown) => error);

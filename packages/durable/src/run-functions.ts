@@ -10,6 +10,8 @@ import type { Runtime } from "@skein/runtime";
 import type { RunHead } from "./run-records.js";
 
 export class RunFunctions {
+	/** Those of which a run has used its journal on this node. */
+	readonly withJournal = new Set<string>();
 	readonly #runtime: Runtime;
 	readonly #warn: (problem: string) => void;
 	/** Functions that no longer fit some of their stored runs. */

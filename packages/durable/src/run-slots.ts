@@ -1,42 +1,128 @@
-/** How many runs work at once on a node. A run that only waits gives up its slot. When it goes on, there are more until one ends. */
+/**
+ * How many runs work at once on a node. A run that only waits gives up its slot. When it goes on, there are more until one ends.
+ * A run can also lend its slot while its step is stored. Then it queues for the next free one, before runs that have not begun.
+ */
+import type { Clock, Timer } from "@skein/kernel";
 import type { Lane } from "./run-store.js";
 
 /** There are more slots than threads, because most tasks wait for something. */
 const RUNS_PER_THREAD = 4;
+/** If no lender gets a slot for so long, one goes on without. It may hold a lock for which all working runs wait. */
+const STALL_MS = 250;
+/** No slot is lent for so long after a stall. */
+const AFTER_STALL_MS = 10_000;
 
 export interface Slot {
-	/** Called with false when the run needs no slot, and with true when it goes on. */
-	setWorking(isWorking: boolean): void;
+	readonly lane: Lane;
+	/** False while the run waits, and after its end. */
+	isNeeded: boolean;
+	isHeld: boolean;
+	/** Set during a write to the run's journal. */
+	write: "holds" | "lends" | undefined;
+	/** For how long the run has worked before `worksSince`. Waits and writes do not count. */
+	workMs: number;
+	worksSince: number | undefined;
+}
+
+export interface RunSlotsOptions {
+	readonly clock: Clock;
+	readonly threads: number;
+	/** Limits both lanes together. By default each has its own slots, so ranked runs do not wait for others. */
+	readonly concurrency: number | undefined;
 }
 
 export class RunSlots {
-	readonly #perLane: number;
+	readonly perLane: number;
+	/** How many runs have lent their slots. All of them are plain. */
+	lenders = 0;
 	readonly #total: number;
+	readonly #clock: Clock;
 	readonly #onFree: () => void;
 	readonly #working: Record<Lane, number> = { plain: 0, ranked: 0 };
+	/** Each gives a slot back to a lender whose step is stored. */
+	readonly #queued: (() => void)[] = [];
+	#resumed = 0;
+	#stalledAt = Number.NEGATIVE_INFINITY;
+	#timer: Timer | undefined;
 
-	/** @param concurrency limits both lanes together. By default each has its own slots, so ranked runs do not wait for others. */
-	constructor(threads: number, concurrency: number | undefined, onFree: () => void) {
-		this.#perLane = concurrency ?? threads * RUNS_PER_THREAD;
-		this.#total = concurrency ?? 2 * this.#perLane;
+	constructor({ clock, threads, concurrency }: RunSlotsOptions, onFree: () => void) {
+		this.perLane = concurrency ?? threads * RUNS_PER_THREAD;
+		this.#total = concurrency ?? 2 * this.perLane;
+		this.#clock = clock;
 		this.#onFree = onFree;
+	}
+
+	/** How many lenders wait for a slot. */
+	get queued(): number {
+		return this.#queued.length;
 	}
 
 	free(lane?: Lane): number {
 		const total = this.#total - this.#working.plain - this.#working.ranked;
-		return Math.max(0, lane === undefined ? total : Math.min(total, this.#perLane - this.#working[lane]));
+		return Math.max(0, lane === undefined ? total : Math.min(total, this.perLane - this.#working[lane]));
 	}
 
 	take(lane: Lane): Slot {
-		let holds = true;
-		this.#working[lane] += 1;
-		return {
-			setWorking: (isWorking) => {
-				if (isWorking === holds) return;
-				holds = isWorking;
-				this.#working[lane] += isWorking ? 1 : -1;
-				if (!isWorking) this.#onFree();
-			},
-		};
+		const slot: Slot = { lane, isNeeded: true, isHeld: false, write: undefined, workMs: 0, worksSince: undefined };
+		this.#update(slot);
+		return slot;
+	}
+
+	setNeeded(slot: Slot, isNeeded: boolean): void {
+		slot.isNeeded = isNeeded;
+		this.#update(slot);
+	}
+
+	/**
+	 * Settles like `write`, once the run has a slot.
+	 * @param mayLend whether other runs may use the slot meanwhile. It must be a plain one
+	 */
+	afterWrite<T>(slot: Slot, write: Promise<T>, mayLend: boolean): Promise<T> {
+		if (slot.write !== undefined || !slot.isNeeded) return write;
+		const lends = mayLend && this.#clock.now() >= this.#stalledAt + AFTER_STALL_MS;
+		slot.write = lends ? "lends" : "holds";
+		if (lends) this.lenders += 1;
+		this.#update(slot);
+		return new Promise((resolve) => {
+			const resume = (): void => {
+				slot.write = undefined;
+				if (lends) this.lenders -= 1;
+				this.#update(slot);
+				resolve(write);
+			};
+			const written = (): void => {
+				if (lends) this.#queued.push(resume);
+				else resume();
+				this.#resumeLenders();
+			};
+			write.then(written, written);
+		});
+	}
+
+	#update(slot: Slot): void {
+		const now = this.#clock.now();
+		slot.workMs += now - (slot.worksSince ?? now);
+		slot.worksSince = slot.isNeeded && slot.write === undefined ? now : undefined;
+		const isHeld = slot.isNeeded && slot.write !== "lends";
+		if (isHeld === slot.isHeld) return;
+		slot.isHeld = isHeld;
+		this.#working[slot.lane] += isHeld ? 1 : -1;
+		if (isHeld) return;
+		this.#resumeLenders();
+		this.#onFree();
+	}
+
+	#resumeLenders(): void {
+		for (; this.#queued.length > 0 && this.free("plain") > 0; this.#resumed += 1) this.#queued.shift()!();
+		if (this.#queued.length === 0 || this.#timer !== undefined) return;
+		const resumed = this.#resumed;
+		this.#timer = this.#clock.schedule(STALL_MS, () => {
+			this.#timer = undefined;
+			if (this.#resumed === resumed) {
+				this.#stalledAt = this.#clock.now();
+				this.#queued.shift()!();
+			}
+			this.#resumeLenders();
+		});
 	}
 }

@@ -264,8 +264,10 @@ export type Lane = "plain" | "ranked";
 /** A node that runs workflows. */
 export interface RunConsumer {
 	readonly name: string;
-	/** How many more runs of a lane the node can start now. Without a lane: of both together, which may be less than their sum. */
+	/** How many more runs of a lane the node takes now. Without a lane: of both together, which may be less than their sum. */
 	free(lane?: Lane): number;
+	/** How many of its plain runs wait for a slot. */
+	readonly backlog?: number;
 	/** Whether a connected node has the function. */
 	hasFunction(id: string): boolean;
 	/** Takes a claimed run. If its slot was filled meanwhile, it waits for the next one. */
@@ -299,6 +301,8 @@ export interface ClaimedRun {
 	/** @param hasJournal false if the run is sure to have none */
 	complete(result: Uint8Array, hasJournal: boolean): Promise<void>;
 	fail(head: RunHead, error: Uint8Array): Promise<void>;
+	/** Returns a run that has not begun to its place in the queue. Runs are prefetched only from a store that can do this. */
+	giveBack?(): Promise<void>;
 	/** Puts the run back for `delay` milliseconds. */
 	sleep(head: RunHead, delay: number): Promise<void>;
 	/** Puts the run back until a time, a signal or the end of another run wakes it. */

@@ -1,11 +1,13 @@
 /** The part of a node with threads that claims runs from the store, and gives each a slot and an attempt. */
 import { type Clock, errorMessage, isSkeinError, type Random, type Timer, wait, withJitter } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
+import { Backlog } from "./backlog.js";
 import { InFlight } from "./in-flight.js";
 import { type AttemptHost, RunAttempt } from "./run-attempt.js";
 import { RunFunctions } from "./run-functions.js";
 import { RunSlots } from "./run-slots.js";
 import type { ClaimedRun, Claims, Lane, RunConsumer } from "./run-store.js";
+import { ShortRuns } from "./short-runs.js";
 import type { StoreConnection } from "./store-connection.js";
 
 /** In milliseconds. So often, a node that must take no runs looks whether that still holds. */
@@ -36,15 +38,15 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	readonly functions: RunFunctions;
 	readonly idle: number;
 	readonly connection: StoreConnection;
+	readonly slots: RunSlots;
+	readonly shortRuns = new ShortRuns();
 	isStopping = false;
 	readonly #options: RunWorkerOptions;
-	readonly #slots: RunSlots;
 	/** Each attempt until its run is released. */
 	readonly #attempts = new InFlight<RunAttempt>();
 	/** The latest attempt of each run. */
 	readonly #byId = new InFlight<RunAttempt, string>();
-	/** Those whose slot was filled while they were claimed. */
-	readonly #waiting: RunAttempt[] = [];
+	readonly #backlog: Backlog;
 	readonly #draining = new AbortController();
 	readonly #onIdle: (() => void)[] = [];
 	#suspect: RunAttempt | undefined;
@@ -53,7 +55,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	#warned = "";
 
 	constructor(options: RunWorkerOptions) {
-		const { runtime, random, threads, concurrency } = options;
+		const { runtime, random, clock } = options;
 		this.#options = options;
 		this.runtime = runtime;
 		this.name = runtime.nodes()[0]!.name;
@@ -61,7 +63,11 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		this.idle = options.idle;
 		this.connection = options.connection;
 		this.functions = new RunFunctions(runtime, (problem) => this.warn(problem));
-		this.#slots = new RunSlots(threads, concurrency, () => this.#fillSlots());
+		this.slots = new RunSlots(options, () => this.#fillSlots());
+		this.#backlog = new Backlog(clock, (overdue) => {
+			this.shortRuns.reset();
+			this.#giveBack(overdue);
+		});
 	}
 
 	async start(): Promise<void> {
@@ -84,7 +90,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	async drain(): Promise<void> {
 		this.#draining.abort();
 		this.#timer?.cancel();
-		for (const attempt of this.#waiting.splice(0)) void this.#finish(attempt, attempt.putBack());
+		this.#giveBack([...this.#backlog.takeAll("plain"), ...this.#backlog.takeAll("ranked")]);
 		await this.#claims?.stop();
 		if (this.#attempts.size > 0) await new Promise<void>((resolve) => this.#onIdle.push(resolve));
 	}
@@ -102,8 +108,19 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	}
 
 	free(lane?: Lane): number {
-		const free = this.#slots.free(lane) - this.#waiting.filter(({ run }) => run.lane === (lane ?? run.lane)).length;
+		const { slots } = this;
+		if (lane === undefined && this.#options.concurrency === undefined) return this.free("plain") + this.free("ranked");
+		const beyond = lane === "plain" ? this.shortRuns.prefetch(slots.perLane) - slots.lenders : 0;
+		const free = slots.free(lane) + beyond - this.#backlog.size(lane);
 		return free <= 0 || this.#isKeptFree() ? 0 : free;
+	}
+
+	get backlog(): number {
+		return this.#backlog.size("plain") + this.slots.queued;
+	}
+
+	mayPrefetch(run: ClaimedRun): boolean {
+		return this.#options.concurrency === undefined && run.lane === "plain" && run.giveBack !== undefined;
 	}
 
 	hasFunction(id: string): boolean {
@@ -114,10 +131,15 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		const attempt = new RunAttempt(run, this);
 		attempt.key = this.#attempts.add(attempt);
 		this.#byId.set(run.id, attempt);
+		const isSuspect = (run.head.lost ?? 0) >= SUSPECT_LOSSES;
+		if (isSuspect) this.#suspect ??= attempt;
 		// The node may have begun to drain while the run was claimed.
-		if (this.#isKeptFree()) void this.#finish(attempt, attempt.putBack());
-		else if (this.#slots.free(run.lane) > 0) this.#begin(attempt);
-		else this.#waiting.push(attempt);
+		if (this.#isKeptFree()) this.#giveBack([attempt]);
+		else if (isSuspect && this.#suspect !== attempt) {
+			void this.#finish(attempt, attempt.putBack({}, withJitter(LOOK_AGAIN, this.random)));
+			this.#claims?.poll();
+		} else if (this.slots.free(run.lane) > 0) this.#begin(attempt);
+		else this.#backlog.add(attempt, this.mayPrefetch(run));
 	}
 
 	cancelled(id: string, run?: ClaimedRun): void {
@@ -136,22 +158,17 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	}
 
 	#begin(attempt: RunAttempt): void {
-		const { head, lane } = attempt.run;
-		if ((head.lost ?? 0) >= SUSPECT_LOSSES) {
-			this.#suspect ??= attempt;
-			if (this.#suspect !== attempt) {
-				void this.#finish(attempt, attempt.putBack({}, withJitter(LOOK_AGAIN, this.random)));
-				this.#fillSlots();
-				return;
-			}
-		}
-		void this.#finish(attempt, attempt.work(this.#slots.take(lane)));
+		void this.#finish(attempt, attempt.work());
 	}
 
 	#fillSlots(): void {
-		const next = this.#waiting.findIndex(({ run }) => this.#slots.free(run.lane) > 0);
-		if (next >= 0) this.#begin(this.#waiting.splice(next, 1)[0]!);
+		const next = this.#backlog.takeNext(this.slots);
+		if (next !== undefined) this.#begin(next);
 		else this.#claims?.poll();
+	}
+
+	#giveBack(attempts: readonly RunAttempt[]): void {
+		for (const attempt of attempts) void this.#finish(attempt, attempt.run.giveBack?.() ?? attempt.putBack());
 	}
 
 	async #finish(attempt: RunAttempt, work: Promise<void>): Promise<void> {

@@ -168,7 +168,9 @@ export class Execution implements Resident {
 	async #open(after = 0): Promise<readonly JournalEntry[]> {
 		const { run, token, task } = this;
 		const isFirst = task.attempt === 0 && after === 0;
-		const entries = await this.ask(() => spawnBlocking(durableCalls.openJournal, run, token, isFirst, after));
+		const entries = this.facts.isNew
+			? []
+			: await this.ask(() => spawnBlocking(durableCalls.openJournal, run, token, isFirst, after));
 		if (entries.length > 0 || this.facts.onCancel !== undefined) await this.waits.open(entries);
 		return entries;
 	}

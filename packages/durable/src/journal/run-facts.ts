@@ -9,6 +9,8 @@ export interface RunFacts extends Partial<Pick<RunHead, "key" | "generation" | "
 	readonly idle?: number;
 	/** Set if an earlier attempt has called the function. */
 	readonly hasRun?: true;
+	/** Set if the journal is known to be empty. */
+	readonly isNew?: true;
 	readonly worksAside?: true;
 }
 
@@ -34,13 +36,18 @@ export interface Parked {
 export const DEFAULT_IDLE_MS = 60_000;
 
 /** The parts of a fence that follow from the head. A plain job has none. */
-export function writeFacts(head: RunHead, idle: number): Pick<Fence, "facts" | "needsFacts" | "thread"> {
+export function writeFacts(
+	head: RunHead,
+	idle: number,
+	isNew: boolean,
+): Pick<Fence, "facts" | "needsFacts" | "thread"> {
 	const { generation, restarts, steps, onCancel, home, worksAside } = head;
 	const isPlain = head.hasOwnKey === true && (head.parent ?? head.attempts ?? steps ?? onCancel) === undefined;
-	if (isPlain && idle === DEFAULT_IDLE_MS) return {};
+	if (isPlain && idle === DEFAULT_IDLE_MS) return isNew ? { facts: '{"isNew":true}' } : {};
 	const facts = JSON.stringify({
 		key: head.hasOwnKey === true && head.parent === undefined ? undefined : head.key,
 		...{ generation, restarts, steps, onCancel, worksAside },
+		isNew: isNew || undefined,
 		resumes: home?.token,
 		idle: idle === DEFAULT_IDLE_MS ? undefined : idle,
 		hasRun: head.hasJournal ?? (head.attempts ? true : undefined),

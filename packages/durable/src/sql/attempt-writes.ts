@@ -49,6 +49,15 @@ export const ATTEMPT_WRITES = {
 		rows.end(row, STATE.failed, error);
 	},
 
+	giveBack(rows: RunRows, attempt: Attempt, isNew: boolean): void {
+		const row = ending(rows, attempt);
+		if (row === undefined) return;
+		const { home, ...head } = headOf(row);
+		rows.enqueue(row, head, row.due);
+		// No code has seen the token, and 0 says that the run has not begun.
+		if (isNew) row.token = 0;
+	},
+
 	sleep(rows: RunRows, attempt: Attempt, head: RunHead, delay: number): void {
 		const row = ending(rows, attempt);
 		if (row !== undefined) rows.sleep(row, head, rows.now + delay);

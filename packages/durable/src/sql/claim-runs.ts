@@ -52,7 +52,7 @@ export async function claimRuns(
 	const claims = new ClaimList(rows, owner);
 	const total = outlook.drained === "1" ? 0 : demand.total;
 	const most = Math.min(total, demand.ranked);
-	const lowest = outlook.waiting === null ? Number.MIN_SAFE_INTEGER : 0;
+	const lowest = outlook.waiting === null && !demand.hasBacklog ? Number.MIN_SAFE_INTEGER : 0;
 	// If the lanes share their slots, neither may overtake the other.
 	const before = total < demand.plain + demand.ranked ? outlook.waiting : null;
 	const ranked = { most, lowest, before, functions: demand.functions, claims };

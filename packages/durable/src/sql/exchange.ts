@@ -28,6 +28,8 @@ export interface Demand {
 	readonly functions: readonly string[];
 	/** Whether it has claimed runs whose lease must be renewed. */
 	readonly hasRuns: boolean;
+	/** Whether it has plain runs that wait for a slot. They go before negative priorities. */
+	readonly hasBacklog?: boolean;
 	/** False soon after an outage, when other nodes have had no chance to renew their leases. */
 	readonly recovers: boolean;
 }

@@ -15,14 +15,25 @@ interface Pending {
 
 export class RequestBatches {
 	readonly #send: (requests: readonly Request[]) => Promise<readonly Answer[]>;
+	readonly #linger: (() => Promise<void> | undefined) | undefined;
 	#pending: Pending[] = [];
 	#count = 0;
 	/** Whether a batch is wanted even if it has no requests. */
 	#isWanted = false;
 	#sending: Promise<void> | undefined;
 
-	constructor(send: (requests: readonly Request[]) => Promise<readonly Answer[]>) {
+	/** @param linger may delay a batch, so that it grows */
+	constructor(
+		send: (requests: readonly Request[]) => Promise<readonly Answer[]>,
+		linger?: () => Promise<void> | undefined,
+	) {
 		this.#send = send;
+		this.#linger = linger;
+	}
+
+	/** How many requests have not been sent. */
+	get size(): number {
+		return this.#pending.length;
 	}
 
 	/** @param bytes the size of the values, roughly */
@@ -48,6 +59,8 @@ export class RequestBatches {
 		do {
 			// Those who have just got their answers ask again in this turn.
 			await new Promise<void>((resolve) => nextTurn(resolve));
+			const lingering = this.#linger?.();
+			if (lingering !== undefined) await lingering;
 			this.#isWanted = false;
 			await this.#sendBatch(this.#take());
 		} while (this.#isWanted || this.#pending.length > 0);

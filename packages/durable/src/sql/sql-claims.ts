@@ -1,6 +1,5 @@
 /**
- * Claims runs for a node. Each exchange asks for as many runs as the node has free slots, and renews one lease for all that it has.
- * A run is never claimed ahead, so a claim is an attempt, and no run waits at a busy node while another is idle.
+ * Claims runs for a node. Each exchange asks for as many runs as the node takes, and renews one lease for all that it has.
  */
 import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
@@ -53,6 +52,10 @@ export class SqlClaims implements Claims, Claimer {
 		options.session.exchangeSoon();
 	}
 
+	get backlog(): number {
+		return this.#options.node.backlog ?? 0;
+	}
+
 	poll(): void {
 		const { node, session } = this.#options;
 		const { plain, ranked } = this.#mayHaveWork;
@@ -84,6 +87,7 @@ export class SqlClaims implements Claims, Claimer {
 			total: free(),
 			functions: this.#needed.filter((id) => node.hasFunction(id)),
 			hasRuns: this.#runs.size > 0,
+			hasBacklog: this.backlog > 0,
 			recovers: now >= this.#recoveryDue && now - this.#failedAt > lease,
 		};
 		return { demand, prunes: !this.#isStopped && now >= this.#pruneDue };

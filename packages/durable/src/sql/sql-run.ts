@@ -58,6 +58,10 @@ export class SqlRun implements ClaimedRun {
 		return this.#end((session) => session.keep("fail", [this.#attempt(), head, error], error.length));
 	}
 
+	giveBack(): Promise<void> {
+		return this.#end((session) => session.keep("giveBack", [this.#attempt(), this.isNew]));
+	}
+
 	sleep(head: RunHead, delay: number): Promise<void> {
 		return this.#end((session) => session.keep("sleep", [this.#attempt(), head, delay]));
 	}

@@ -10,6 +10,7 @@ import type { WRITES } from "./run-exchange.js";
 export const LARGEST = 250_000_000;
 /** Milliseconds between tries while the disk is full. */
 const FULL_RETRY = 1_000;
+const MAX_LINGER_MS = 10;
 
 type Values<F> = F extends (first: never, ...values: infer V) => unknown ? V : never;
 type Result<F> = F extends (...values: never) => infer R ? Awaited<R> : never;
@@ -17,6 +18,8 @@ type Writes = typeof WRITES & { add(rows: never, run: unknown): string };
 
 /** The part of a process that claims runs. It takes part in each exchange. */
 export interface Claimer {
+	/** See `RunConsumer`. */
+	readonly backlog: number;
 	plan(): Pick<Exchange, "demand" | "prunes">;
 	accept(outcome: Outcome, exchange: Exchange): void;
 	failed(error: unknown): void;
@@ -28,13 +31,17 @@ export class SqlSession {
 	claimer: Claimer | undefined;
 	readonly #link: SqlLink;
 	readonly #clock: Clock;
-	readonly #writes = new RequestBatches((requests) => this.#exchange(requests));
+	readonly #writes = new RequestBatches(
+		(requests) => this.#exchange(requests),
+		() => this.#linger(),
+	);
 	readonly #reads: RequestBatches;
 	/** Lists and counts can take long, and must not hold up results. */
 	readonly #scans: RequestBatches;
 	readonly #listeners: ((news: News) => void)[] = [];
 	#owner = randomUUID();
 	#exchanges = 0;
+	#endLinger: (() => void) | undefined;
 	#isFull = false;
 	#isClosed = false;
 
@@ -49,6 +56,7 @@ export class SqlSession {
 	/** @param bytes the size of the values, roughly */
 	write<K extends keyof Writes>(operation: K, values: Values<Writes[K]>, bytes = 0): Promise<Result<Writes[K]>> {
 		if (this.#isClosed) return Promise.reject(closed());
+		if (this.#endLinger !== undefined && !this.#expectsMore()) this.#endLinger();
 		return bytes > LARGEST ? Promise.reject(tooLarge(bytes)) : this.#writes.ask(operation, values, bytes);
 	}
 
@@ -92,8 +100,26 @@ export class SqlSession {
 
 	async close(): Promise<void> {
 		this.#isClosed = true;
+		this.#endLinger?.();
 		await this.#writes.settled();
 		await this.#link.close();
+	}
+
+	/** A node with prefetched runs commits one half of them while it works on the other. Smaller commits would only cost more. */
+	#expectsMore(): boolean {
+		return (this.claimer?.backlog ?? 0) > this.#writes.size + 1 && !this.#isClosed;
+	}
+
+	#linger(): Promise<void> | undefined {
+		if (!this.#expectsMore()) return undefined;
+		return new Promise((resolve) => {
+			this.#endLinger = () => {
+				this.#endLinger = undefined;
+				timer.cancel();
+				resolve();
+			};
+			const timer = this.#clock.schedule(MAX_LINGER_MS, this.#endLinger);
+		});
 	}
 
 	async #exchange(requests: readonly Request[]): Promise<readonly Answer[]> {
