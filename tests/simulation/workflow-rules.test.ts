@@ -323,6 +323,121 @@ it.each(["restarts", "loops", "keeps"] as const)(
 		),
 );
 
+async function receive(name: string): Promise<unknown> {
+	await sleep(1);
+	await null;
+	return { value: await waitFor(name) };
+}
+const BRANCHES = {
+	"has a timeout": () => waitFor("stop", { timeout: "4s" }),
+	"is followed by then": () =>
+		waitFor("stop")
+			.then((value) => ({ value }))
+			.finally(String),
+	"is in a helper": () => receive("stop"),
+	"is returned by a helper": async () => waitFor("stop"),
+	"is in Promise.all": () => Promise.all([sleep(1), Promise.race([receive("stop"), receive("other")])]),
+};
+type Branch = keyof typeof BRANCHES;
+const racesAgain = distributed({ idempotent: true }, async (branch: Branch, keeps: boolean): Promise<boolean> => {
+	const first = BRANCHES[branch]();
+	await Promise.race([first, sleep("1s")]);
+	await step("lost", () => log.push("lost"));
+	await receive("go");
+	return (await Promise.race([keeps ? first : BRANCHES[branch](), sleep("3s")])) !== undefined;
+});
+
+it.each(Object.keys(BRANCHES) as Branch[])("U1 a wait that %s and has lost a race leaves its signal queued", (branch) =>
+	explored(
+		async () => {
+			const runs = await durable.many([false, true].map((keeps) => [racesAgain, branch, keeps] as const));
+			await until(() => log.length === 2);
+			for (const run of runs) await run.signal("stop", true);
+			await pause(5_000);
+			for (const run of runs) await run.signal("go");
+			expect(await Promise.all(runs.map((run) => run.result()))).toEqual([true, true]);
+		},
+		{ ...CALM, runs: 3 },
+	),
+);
+
+const watches = distributed({ idempotent: true }, async (how: "flag" | "poll"): Promise<boolean> => {
+	let isStopped = false;
+	const stop = how === "flag" ? waitFor("stop").then(() => (isStopped = true)) : waitFor<boolean>("stop");
+	await Promise.race([stop, sleep("1s")]);
+	for (let round = 0; round < 5 && !isStopped; round += 1) {
+		await step(`work ${round}`, () => log.push("work") && pause(500));
+		if (how === "poll") isStopped = await Promise.race([stop, false]);
+	}
+	return isStopped;
+});
+
+it.each(["flag", "poll"] as const)("U2 a wait that has lost a race still serves a %s", (how) =>
+	explored(
+		async () => {
+			const run = await durable().spawnFn(watches, how);
+			await until(() => log.length > 0);
+			await run.signal("stop", true);
+			expect(await run.result()).toBe(true);
+		},
+		{ ...CALM, runs: 2 },
+	),
+);
+
+const drains = distributed({ idempotent: true }, async (): Promise<unknown[]> => {
+	const got: unknown[] = [];
+	for (let round = 0; round < 60 && got.length < 5; round += 1) {
+		const item = await Promise.race([waitFor("item"), step(`work ${round}`, () => void log.push("work"))]);
+		if (item !== undefined) got.push(item);
+	}
+	while (got.length < 5) got.push(await waitFor("item", { timeout: "5s" }));
+	return got;
+});
+
+it("a signal is not lost to a step whose outcome is being stored", () =>
+	explored(
+		async () => {
+			const run = await durable().spawnFn(drains);
+			for (const item of [1, 2, 3, 4, 5]) await run.signal("item", item);
+			expect(await run.result()).toEqual([1, 2, 3, 4, 5]);
+		},
+		{ ...CALM, runs: 3 },
+	));
+
+const leavesOpen = distributed({ idempotent: true }, async (isFirst: boolean): Promise<unknown> => {
+	const item = waitFor("item", { timeout: "1m" });
+	if (!isFirst) return [await item, await Promise.race([waitFor("item"), sleep("2s")])];
+	await waitFor("go");
+	return continueAsNew(false);
+});
+
+it("continueAsNew passes on the signal of a wait that nobody has awaited, once", () =>
+	explored(
+		async () => {
+			const run = await durable().spawnFn(leavesOpen, true);
+			await run.signal("item", 1);
+			await run.signal("go");
+			expect(await run.result()).toEqual([1, undefined]);
+		},
+		{ runs: 4 },
+	));
+
+const asksTwice = distributed({ idempotent: true }, () =>
+	step("ask", () => log.push("asks") && waitFor("answer"), { timeout: "1s", retries: 1, backoff: { from: "8s" } }),
+);
+
+it("the wait of an attempt that has timed out leaves the signal to the retry of its step", () =>
+	explored(
+		async () => {
+			const run = await durable().spawnFn(asksTwice);
+			await until(() => log.length > 0);
+			await pause(1_500);
+			await run.signal("answer", "yes");
+			expect(await run.result()).toBe("yes");
+		},
+		{ ...CALM, runs: 2 },
+	));
+
 const awaitsInStep = distributed({ idempotent: true }, async (): Promise<unknown> => {
 	const approval = waitFor("approval");
 	await Promise.race([approval, sleep("2s")]);

@@ -40,7 +40,7 @@ export class StepAttempt implements CurrentStep {
 	hasTakenSignal = false;
 	abortedFor: SkeinError | undefined;
 	readonly #options: AttemptOptions;
-	readonly #rounds: readonly number[];
+	readonly #rounds: string;
 	/** The attempts in flight of the steps inside it. */
 	#inner: Set<StepAttempt> | undefined;
 	readonly #hasOwnSignal: boolean;
@@ -54,8 +54,8 @@ export class StepAttempt implements CurrentStep {
 		this.attempt = options.attempt;
 		this.owner = options.owner;
 		this.#options = options;
-		this.#rounds = outer === undefined ? [round] : [...outer.#rounds, round];
-		this.scope = this.#rounds.some((one) => one > 0) ? this.#rounds.join(".") : undefined;
+		this.#rounds = outer === undefined ? `${round}` : `${outer.#rounds}.${round}`;
+		this.scope = round > 0 || outer?.scope !== undefined ? this.#rounds : undefined;
 		this.#hasOwnSignal = timeout > 0 || taskSignal === undefined || (outer === undefined ? false : outer.#hasOwnSignal);
 	}
 
@@ -103,8 +103,13 @@ export class StepAttempt implements CurrentStep {
 				settle(outcome);
 			};
 			this.#end = (error) => finish(reject, error);
-			if (this.abortedFor !== undefined) this.#end(this.abortedFor);
-			else stepCode.run(this, async () => body()).then((value) => finish(resolve, value), this.#end);
+			try {
+				if (this.abortedFor !== undefined) throw this.abortedFor;
+				// The `then` of a query may begin its work, which belongs to the step.
+				stepCode.run(this, () => Promise.resolve(body())).then((value) => finish(resolve, value), this.#end);
+			} catch (error) {
+				this.#end(error);
+			}
 		});
 	}
 

@@ -6,13 +6,12 @@ import { offerBinding } from "./bind-to-run.js";
 import { findJournal } from "./journal/find-journal.js";
 import { OwnWork } from "./journal/own-work.js";
 import type { TaskJournal } from "./journal/task-journal.js";
+import { WaitUse } from "./journal/wait-use.js";
 import { StepAttempt } from "./step-attempt.js";
 import { checkStepOptions, DEFAULT_POLICY, pauseAfter, type StepOptions, type StepPolicy } from "./step-policy.js";
 
 /** In milliseconds. What a run has waited for is kept for a little longer than a year. */
 const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
-/** Timers cannot wait for more than 24 days. */
-const MAX_TIMER_MS = 24 * 3_600_000;
 
 /**
  * Runs `body` and records its result or error in the run's journal. When the workflow is replayed, after a wait, a
@@ -26,20 +25,18 @@ const MAX_TIMER_MS = 24 * 3_600_000;
  * @example const payment = await step("charge", () => charge(order));
  */
 export function step<T>(name: string, body: () => T, options: StepOptions = {}): Promise<Awaited<T>> {
-	let ended: (() => void) | undefined;
-	let journal: TaskJournal | undefined;
-	const result = OwnWork.apart(async () => {
+	return OwnWork.apart(() => beginStep(name, body, options), false, name) as Promise<Awaited<T>>;
+}
+
+/** It is not async, because each promise costs several calls of hooks. */
+function beginStep(name: string, body: () => unknown, options: StepOptions): Promise<unknown> {
+	try {
 		if (typeof name !== "string" || name === "") throw refusal("step(): the name must be a non-empty string", name);
 		const policy = checkStepOptions(options, "step()");
-		journal = findJournal();
-		try {
-			return await (journal?.step(name, body, policy) ?? runPlainly(name, body, { ...DEFAULT_POLICY, ...policy }));
-		} finally {
-			ended?.();
-		}
-	});
-	ended = journal?.warnings.begins(name, result);
-	return result as Promise<Awaited<T>>;
+		return findJournal()?.step(name, body, policy) ?? runPlainly(name, body, { ...DEFAULT_POLICY, ...policy });
+	} catch (error) {
+		return Promise.reject(error);
+	}
 }
 
 /** Outside a workflow, retries are a loop in memory. */
@@ -84,8 +81,7 @@ async function sleepTo(time: Date | number): Promise<void> {
 async function waitUntil(until: number): Promise<void> {
 	const alive = new KeepAlive();
 	alive.hold();
-	for (let left = until - realDate(); left > 0; left = until - realDate())
-		await wait(realClock, Math.min(left, MAX_TIMER_MS));
+	for (let left = until - realDate(); left > 0; left = until - realDate()) await wait(realClock, left);
 	alive.close();
 }
 
@@ -105,22 +101,18 @@ export const sleep = (duration: Duration): Promise<void> =>
  * @example const approval = await waitFor<Approval>("approval", { timeout: "3d" });
  */
 export function waitFor<T = unknown>(name: string, options: { readonly timeout?: Duration } = {}): Promise<T> {
-	let hasLostRace: (() => boolean) | undefined;
-	const result = OwnWork.apart(() => nextSignal<T>(name, options, () => hasLostRace?.() === true), true);
-	hasLostRace = OwnWork.watchRaces(result, () => findJournal()?.execution.waits.look());
+	const use = new WaitUse();
+	const result = OwnWork.apart(() => nextSignal<T>(name, options, use), true);
+	use.watch(result);
 	return result;
 }
 
-async function nextSignal<T>(
-	name: string,
-	options: { readonly timeout?: Duration },
-	hasLostRace: () => boolean,
-): Promise<T> {
+async function nextSignal<T>(name: string, options: { readonly timeout?: Duration }, use: WaitUse): Promise<T> {
 	if (typeof name !== "string" || name === "") throw refusal("waitFor(): the name must be a non-empty string", name);
 	const { timeout } = options;
 	const journal = requireJournal(`waitFor(${JSON.stringify(name)})`);
 	const until = timeout === undefined ? undefined : realDate() + parseDuration(timeout, "waitFor(): timeout");
-	return (await journal.waitFor(name, until, hasLostRace)) as T;
+	return (await journal.waitFor(name, until, use)) as T;
 }
 
 /**

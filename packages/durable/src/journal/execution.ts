@@ -20,7 +20,8 @@ import { idOf, type JournalEntry, type NewEntry, outcomeOf } from "./stored-jour
 
 export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | "isInStep" | "describe" | "stored">> {
 	/** Called when the function has ended, and before its journal does. */
-	readonly ending: (hasFailed: boolean) => Promise<void>;
+	readonly ending: (hasFailed: boolean) => Promise<unknown> | undefined;
+	readonly parks: () => void;
 	/** Called when the function is evicted although it has a pending promise of its own. */
 	readonly cutOff: () => void;
 	/** Fires the signals of the steps in flight. */
@@ -67,6 +68,8 @@ export class Execution implements Resident {
 			// Otherwise nodes that take turns would each cut the work off.
 			extraDelay: () =>
 				this.facts.worksAside && this.task.first === undefined && this.own?.isWorking ? this.#idle : 0,
+			// An evicted function would never free its slot there. But a node ends a call that outlasts its time limit.
+			mustStay: () => this.task.workTime === undefined && this.own?.isInLimiter === true,
 			park: () => this.#park(),
 			isOutcomeInFlight: () => this.waits.hasNews(),
 			lose: () => this.lose(),
@@ -145,11 +148,16 @@ export class Execution implements Resident {
 	}
 
 	evict(isNeeded = false): void {
-		if (isNeeded && this.own?.isFollowed === true && this.own.isWorking) this.#options.cutOff();
+		if (isNeeded) this.#checkWork();
 		this.journal.writer.isClosed = true;
 		this.#waking?.abort();
 		this.own?.close();
 		this.task.abort();
+	}
+
+	#checkWork(): void {
+		const { own } = this;
+		if (own?.isFollowed === true && (own.isWorking || own.isInLimiter)) this.#options.cutOff();
 	}
 
 	#watch(task: RunningTask): void {
@@ -196,7 +204,9 @@ export class Execution implements Resident {
 
 	#park(): void {
 		const { task } = this;
+		this.#options.parks();
 		if (this.#idle === 0) {
+			this.#checkWork();
 			this.leave("waits", this.waits.parked());
 			return;
 		}
@@ -241,7 +251,8 @@ export class Execution implements Resident {
 	}
 
 	async #end(hasFailed: boolean, error: unknown): Promise<void> {
-		if (!this.task.aborted) await this.#options.ending(hasFailed);
+		const ending = this.task.aborted ? undefined : this.#options.ending(hasFailed);
+		if (ending !== undefined) await ending;
 		const handled = await this.journal.end(hasFailed, error);
 		if (handled !== undefined)
 			await this.journal.store({ group: "final", name: this.token, bytes: valueBytes.ofResult(idOf(handled)) });

@@ -11,10 +11,12 @@ interface Listener {
 	heard(signal: Signal): void;
 }
 
-interface Wait {
+export interface SignalWait {
 	/** The name of its entry. */
 	readonly wait: string;
-	readonly hasLostRace: () => boolean;
+	/** Whether nobody would get its result now. */
+	readonly hasLost: () => boolean;
+	readonly isInBranch: () => boolean;
 }
 
 export class HeardSignals {
@@ -23,7 +25,7 @@ export class HeardSignals {
 	readonly #execution: WaitHost;
 	readonly #listener: Listener;
 	/** By the name of the signal: the open waits, and the signals. Both have the newest at the end, and no empty lists. */
-	readonly #waits = new Map<string, Wait[]>();
+	readonly #waits = new Map<string, SignalWait[]>();
 	readonly #queued = new Map<string, Signal[]>();
 	/** Those that the journal has. The store may not have removed them yet. */
 	readonly #taken = new Set<number>();
@@ -43,7 +45,7 @@ export class HeardSignals {
 		this.#taken.add(number);
 	}
 
-	add(name: string, wait: Wait): void {
+	add(name: string, wait: SignalWait): void {
 		push(this.#waits, name, wait);
 		this.listen();
 	}
@@ -68,6 +70,20 @@ export class HeardSignals {
 		return oldest;
 	}
 
+	/** Whether a signal of this name is queued that had come by then. */
+	hasCome(name: string, time: number): boolean {
+		return (this.#queued.get(name)?.[0]?.at ?? Number.POSITIVE_INFINITY) <= time;
+	}
+
+	/** The name of a signal that keeps code in a lost branch from running. A loop, which leaves several waits, will take it. */
+	findHeldBack(): string | undefined {
+		for (const name of this.#queued.keys()) {
+			const waits = this.#waits.get(name);
+			if (waits?.length === 1 && waits[0]!.isInBranch() && waits[0]!.hasLost()) return name;
+		}
+		return undefined;
+	}
+
 	/** Gives `next` to its wait. */
 	take(): NewEntry {
 		const { name, number, bytes } = this.next()!;
@@ -88,7 +104,7 @@ export class HeardSignals {
 	}
 
 	#takerOf(name: string): string | undefined {
-		return this.#waits.get(name)?.findLast(({ hasLostRace }) => !hasLostRace())?.wait;
+		return this.#waits.get(name)?.findLast(({ hasLost }) => !hasLost())?.wait;
 	}
 
 	/** Two requests may bring the same signals. */

@@ -2,8 +2,8 @@
 import { nextTurn } from "@skein/kernel";
 import { isNote, type JournalEntry, type NewEntry } from "./stored-journal.js";
 
-const MAX_ENTRIES = 500;
-/** A batch ends with the entry that reaches this size. */
+const MAX_ITEMS = 500;
+/** A batch ends with the item that reaches this size. */
 const MAX_BYTES = 1024 * 1024;
 
 export interface WriterOptions {
@@ -17,13 +17,22 @@ export interface WriterOptions {
 
 export const turn = (): Promise<void> => new Promise((over) => void nextTurn(over));
 
+/** How many items from the start of a queue go into one request. */
+export function batchSize<T>(queue: readonly T[], bytesOf: (item: T) => Uint8Array): number {
+	let count = 0;
+	for (let size = 0; count < Math.min(MAX_ITEMS, queue.length) && size < MAX_BYTES; count += 1)
+		size += bytesOf(queue[count]!).length;
+	return count;
+}
+
 export class JournalWriter {
 	/** The number of the last entry that is known to be stored. */
 	last = 0;
 	/** Once this is true, nothing more is stored or passed on. */
 	isClosed = false;
 	readonly #options: WriterOptions;
-	readonly #queue: { readonly entry: NewEntry; readonly done: () => void }[] = [];
+	#queue: { readonly entry: NewEntry; readonly done: () => void }[] = [];
+	#ahead: (() => void) | undefined;
 	#flushing: Promise<void> | undefined;
 
 	constructor(options: WriterOptions) {
@@ -38,6 +47,22 @@ export class JournalWriter {
 		});
 	}
 
+	/**
+	 * Calls `write` when the function has reacted to all that was stored. What it writes comes before the queued entries. Only one
+	 * such call may be open.
+	 */
+	writeAhead(write: () => Promise<void> | undefined): Promise<void> {
+		return new Promise((done) => {
+			this.#ahead = () => {
+				this.#ahead = undefined;
+				const later = this.#queue.splice(0);
+				done(write());
+				this.#queue = this.#queue.concat(later);
+			};
+			this.#flushing ??= this.#flush();
+		});
+	}
+
 	async idle(): Promise<void> {
 		while (this.#flushing !== undefined) await this.#flushing;
 	}
@@ -45,10 +70,14 @@ export class JournalWriter {
 	async #flush(): Promise<void> {
 		// Entries that are written together are stored together.
 		await undefined;
-		while (this.#queue.length > 0) {
-			const batch = this.#queue.splice(0, this.#batchSize());
+		while (this.#queue.length > 0 || this.#ahead !== undefined) {
+			if (this.#ahead !== undefined) await turn().then(this.#ahead);
+			const batch = this.#queue.splice(
+				0,
+				batchSize(this.#queue, ({ entry }) => entry.bytes),
+			);
 			try {
-				if (!this.isClosed) await this.#store(batch.map(({ entry }) => entry));
+				if (!this.isClosed && batch.length > 0) await this.#store(batch.map(({ entry }) => entry));
 			} catch (error) {
 				if (!this.isClosed) this.#options.failed(error);
 				this.isClosed = true;
@@ -71,12 +100,5 @@ export class JournalWriter {
 			if (!isNote(entry) && outcomes++ > 0) await turn();
 			if (!this.isClosed) this.#options.stored({ ...entry, number: numbers[index]! });
 		}
-	}
-
-	#batchSize(): number {
-		let [count, bytes] = [0, 0];
-		for (; count < Math.min(MAX_ENTRIES, this.#queue.length) && bytes < MAX_BYTES; count += 1)
-			bytes += this.#queue[count]!.entry.bytes.length;
-		return count;
 	}
 }

@@ -3,6 +3,7 @@
  *
  * E1  of the events that end open waits, the earliest is stored first, however late the node notices them.
  * E2  a signal goes to the newest wait of its name that is not known to have lost its race. Without one, it stays queued.
+ * E3  a wait that has lost does not time out while a signal is queued that came in time, because it may be awaited again.
  */
 import { realDate, type Timer } from "@skein/kernel";
 import { spawnBlocking } from "@skein/runtime/seam";
@@ -16,8 +17,6 @@ import { cancelledRun, type Parked } from "./run-facts.js";
 import { failure, idOf, type JournalEntry, type Named, type NewEntry, type Outcome } from "./stored-journal.js";
 import type { WaitHost } from "./wait-host.js";
 
-/** Timers cannot wait for more than 24 days. */
-const MAX_TIMER_MS = 24 * 3_600_000;
 /** With more runs open, a signal is compared only with the ends that are known. */
 const MAX_COMPARED = 100;
 
@@ -37,11 +36,12 @@ export class OpenWaits {
 	isCancelling = false;
 	/** Called when the request is heard. */
 	onCancel = (): void => undefined;
+	readonly signals: HeardSignals;
 	readonly #execution: WaitHost;
-	readonly #signals: HeardSignals;
 	readonly #runs: AwaitedRuns;
 	/** The earliest first. */
 	readonly #timers: OpenTimer[] = [];
+	readonly #postponed: OpenTimer[] = [];
 	#alarm: { readonly due: number; readonly timer: Timer } | undefined;
 	readonly #held: Named[] = [];
 	#grace: Timer | "over" | undefined;
@@ -52,7 +52,7 @@ export class OpenWaits {
 	constructor(execution: WaitHost) {
 		this.#execution = execution;
 		this.#runs = new AwaitedRuns(execution, () => this.look());
-		this.#signals = new HeardSignals(execution, {
+		this.signals = new HeardSignals(execution, {
 			listens: () => this.#expectsCancel,
 			heard: (signal) => this.#heard(signal),
 		});
@@ -65,12 +65,12 @@ export class OpenWaits {
 	/** Called with the stored entries, before the function gets any. */
 	async open(entries: readonly JournalEntry[]): Promise<void> {
 		for (const { signal, isCancel } of entries) {
-			if (signal !== undefined) this.#signals.skip(signal);
+			if (signal !== undefined) this.signals.skip(signal);
 			this.#hasThrown ||= isCancel === true;
 		}
 		if (!this.#expectsCancel) return;
 		await this.#peek([], true);
-		this.#signals.listen();
+		this.signals.listen();
 	}
 
 	addTimer(timer: OpenTimer): void {
@@ -78,15 +78,9 @@ export class OpenWaits {
 		this.look();
 	}
 
-	/** @param wait the name of its entry */
-	addSignal(name: string, wait: string, hasLostRace: () => boolean): void {
-		this.#signals.add(name, { wait, hasLostRace });
-		this.look();
-	}
-
-	/** Forgets a wait for a signal that has timed out. */
-	dropSignal(name: string, wait: string): void {
-		this.#signals.remove(name, wait);
+	/** Keeps a timeout that is due until the next signal is taken (E3). */
+	postpone(timer: OpenTimer): undefined {
+		this.#postponed.push(timer);
 	}
 
 	addRun(run: string, name: string, isInStep: boolean): void {
@@ -104,12 +98,12 @@ export class OpenWaits {
 	stop(): void {
 		this.#alarm?.timer.cancel();
 		this.#alarm = undefined;
-		this.#signals.stop();
+		this.signals.stop();
 		this.#runs.stop();
 	}
 
 	resume(): void {
-		this.#signals.listen();
+		this.signals.listen();
 		this.#runs.resume();
 		this.look();
 	}
@@ -117,7 +111,7 @@ export class OpenWaits {
 	/** Asks the store whether an event has happened that the function has not got yet. */
 	async hasNews(): Promise<boolean> {
 		try {
-			await this.#peek(this.#runs.unknown(true), this.#signals.isListening);
+			await this.#peek(this.#runs.unknown(true), this.signals.isListening);
 		} catch (error) {
 			this.#execution.fail(error);
 			return true;
@@ -128,9 +122,9 @@ export class OpenWaits {
 	}
 
 	parked(): Omit<Parked, "why"> {
-		const signal = this.#signals.isListening ? this.#signals.last : undefined;
+		const signal = this.signals.isListening ? this.signals.last : undefined;
 		// A signal may have come since `hasNews`, and the store would not wake the run for one that it knows.
-		const until = this.isCancelling || this.#signals.next() !== undefined ? 0 : this.#timers[0]?.due;
+		const until = this.isCancelling || this.signals.next() !== undefined ? 0 : this.#timers[0]?.due;
 		return { until, signal, runs: this.#runs.ids() };
 	}
 
@@ -150,13 +144,13 @@ export class OpenWaits {
 	): Promise<void> {
 		const { journal, run, task } = this.#execution;
 		const isMeant = (named: Named): boolean => !isInner || journal.isInner(named);
-		const timers = this.#timers.splice(0);
+		const timers = [...this.#postponed.splice(0), ...this.#timers.splice(0)];
 		this.#timers.push(...timers.filter((timer) => !isMeant(timer)));
 		const open = [
 			...(asked ? [asked] : []),
 			...(isInner ? [] : this.#held.splice(0)),
 			...timers.filter(isMeant),
-			...this.#signals.takeAll(isMeant),
+			...this.signals.takeAll(isMeant),
 			...this.#runs.takeAll(isMeant),
 		];
 		if (!isInner) [this.isCancelling, this.#hasThrown] = [false, true];
@@ -203,7 +197,7 @@ export class OpenWaits {
 			}
 			this.#setAlarm();
 			// Work beside a wait has awaited the loser of a race again.
-			if (this.#execution.task.isSuspended && this.#signals.next() !== undefined) void this.#execution.awake();
+			if (this.#execution.task.isSuspended && this.signals.next() !== undefined) void this.#execution.awake();
 		} catch (error) {
 			this.#execution.fail(error);
 		}
@@ -217,19 +211,16 @@ export class OpenWaits {
 		const noticed = this.#earliest();
 		if (noticed === undefined) return false;
 		const comparesAll = noticed === "timer" || (noticed === "signal" && this.#runs.size <= MAX_COMPARED);
-		const hasRivals = noticed !== "run" || this.#runs.size > 1 || this.#timers.length > 0 || this.#signals.isListening;
+		const hasRivals = noticed !== "run" || this.#runs.size > 1 || this.#timers.length > 0 || this.signals.isListening;
 		await this.#peek(
 			hasRivals ? this.#runs.unknown(comparesAll) : [],
-			noticed !== "signal" && this.#signals.isListening,
+			noticed !== "signal" && this.signals.isListening,
 		);
 		if (!journal.isLive) return false;
 		const kind = this.#earliest();
-		const entries =
-			kind === "run"
-				? this.#runs.takeEnded(this.#rivalOfRuns())
-				: kind === "signal"
-					? this.#takeSignal()
-					: this.#fire();
+		// An outcome that is being stored may decide the race of the wait.
+		if (kind === "signal") return journal.writer.writeAhead(() => this.#takeSignal()).then(() => true);
+		const entries = kind === "run" ? this.#runs.takeEnded(this.#rivalOfRuns()) : this.#fire();
 		await Promise.all(entries.map((entry) => journal.store(entry)));
 		// Otherwise the result of the earliest run is still being read.
 		return kind !== "run" || entries.length > 0;
@@ -237,7 +228,7 @@ export class OpenWaits {
 
 	#earliest(): "signal" | "run" | "timer" | undefined {
 		const [signal, run, timer] = [
-			this.#signals.next()?.at ?? Infinity,
+			this.signals.next()?.at ?? Infinity,
 			this.isCancelling ? Infinity : this.#runs.earliest(),
 			this.#dueTimer(),
 		];
@@ -252,14 +243,17 @@ export class OpenWaits {
 	}
 
 	#rivalOfRuns(): number {
-		return Math.min(this.#signals.next()?.at ?? Infinity, this.#dueTimer());
+		return Math.min(this.signals.next()?.at ?? Infinity, this.#dueTimer());
 	}
 
-	#takeSignal(): readonly NewEntry[] {
-		const entry = this.#signals.take();
+	#takeSignal(): Promise<void> | undefined {
+		const { journal } = this.#execution;
+		if (!journal.isLive || this.#earliest() !== "signal") return undefined;
+		for (const timer of this.#postponed.splice(0)) this.addTimer(timer);
+		const entry = this.signals.take();
 		const timeout = this.#timers.findLastIndex(({ group, name }) => group === "signal" && name === entry.name);
 		if (timeout >= 0) this.#timers.splice(timeout, 1);
-		return [entry];
+		return journal.store(entry);
 	}
 
 	/** Timers with the same time are stored together. */
@@ -277,10 +271,10 @@ export class OpenWaits {
 	async #peek(runs: readonly string[], withSignals: boolean): Promise<void> {
 		if (runs.length === 0 && !withSignals) return;
 		const execution = this.#execution;
-		const after = withSignals ? this.#signals.last : undefined;
+		const after = withSignals ? this.signals.last : undefined;
 		const news = await execution.ask(() => spawnBlocking(durableCalls.peek, execution.run, after, runs));
 		this.#runs.learn(runs, news.ends);
-		this.#signals.hear(news.signals);
+		this.signals.hear(news.signals);
 	}
 
 	#setAlarm(): void {
@@ -290,7 +284,7 @@ export class OpenWaits {
 		// The result of a run that has ended earlier is being read, and its arrival leads here again.
 		if (this.#earliest() === "run") return;
 		this.#alarm?.timer.cancel();
-		const timer = task.clock.schedule(Math.min(Math.max(1, due - realDate()), MAX_TIMER_MS), () => {
+		const timer = task.clock.schedule(Math.max(1, due - realDate()), () => {
 			this.#alarm = undefined;
 			this.look();
 		});

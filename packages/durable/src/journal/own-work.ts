@@ -11,25 +11,21 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
 import { isSkeinError, nextTurn } from "@skein/kernel";
-import { isOfRace, type Origin, weightOf } from "./promise-origin.js";
+import { FollowedPromise } from "./followed-promise.js";
+import { isOfLimiter, weightOf } from "./promise-origin.js";
 
 /** Following a promise takes some microseconds. So many are followed in an attempt, and so many more for each step or wait. */
 const FOLLOWED = 2_000;
 const FOLLOWED_FOR_EACH = 100;
+/** Each promise refers to earlier ones. After so many, these links are resolved, so that a long run does not retain them all. */
+const MAX_LINKED = 200;
 
 type AnyPromise = Promise<unknown>;
-
-/** How the function uses a wait. */
-interface Uses {
-	/** The results of the races in which it is. Undefined once it is used in another way, too. */
-	races: AnyPromise[] | undefined;
-	readonly changed: () => void;
-}
+type Followed = FollowedPromise<OwnWork>;
 
 const ownCode = new AsyncLocalStorage<OwnWork | undefined>();
-/** Whose function has made each open promise. */
-const makers = new WeakMap<AnyPromise, OwnWork>();
-const waitUses = new WeakMap<AnyPromise, Uses>();
+/** The promises that functions and their journals have made. */
+const known = new WeakMap<AnyPromise, Followed>();
 let followed = 0;
 let stopHooks = (): void => undefined;
 
@@ -38,25 +34,26 @@ export class OwnWork {
 	onChange = (): void => undefined;
 	/** Called when nothing is known any more. */
 	onClose = (): void => undefined;
-	/** What each open promise adds to `#sum`: 1 if something must settle it, -1 for an `await`, and 0 if it passes on. */
-	readonly #weights = new Map<AnyPromise, number>();
+	/** The open promises that the function has made. */
+	readonly #open = new Set<Followed>();
+	/** Of their weights. */
 	#sum = 0;
-	readonly #unread = new Map<AnyPromise, Origin>();
-	/** Those that the function or its journal has made. */
-	readonly #known = new WeakSet<AnyPromise>();
-	/** For a promise of `then`, the one that was resolved with its parent. */
-	readonly #followers = new WeakMap<AnyPromise, AnyPromise>();
-	/** The promise whose callback runs now. */
-	#running: AnyPromise | undefined;
-	readonly #newWaits = new Set<AnyPromise>();
+	/** Those whose origins may not be part of the sum yet. */
+	readonly #unread: Followed[] = [];
+	readonly #linked: Followed[] = [];
+	/** The promise of the function itself. */
+	#result: Followed | undefined;
+	/** The promise whose callback runs now, and the last one that was made in it. */
+	#running: Followed | undefined;
+	#previous: Followed | undefined;
+	#newWaits: Set<Followed> | undefined;
 	#awaitsNewWait = false;
 	#left = FOLLOWED;
-	/** The promises from `apart` that the function has not awaited. */
-	readonly #ignored = new WeakSet<AnyPromise>();
-	#watchesRaces = false;
-	#steps = 0;
-	/** The promises without a parent that were made in this turn. */
-	#roots: AnyPromise[] = [];
+	/** The open steps, with their names. */
+	readonly #steps = new Map<Followed, string>();
+	/** The results of callbacks that a limiter has called for another run. */
+	#jobs: readonly Followed[] = [];
+	#followsSteps = false;
 	#calls = 0;
 	#isClosed = false;
 	#isHooked = false;
@@ -65,43 +62,50 @@ export class OwnWork {
 	/**
 	 * Runs what belongs to the journal and not to the function.
 	 * @param isWait whether the result is a sleep, a signal or the end of another run
+	 * @param step the name of the step whose result it is
 	 */
-	static apart<T>(body: () => Promise<T>, isWait = false): Promise<T> {
+	static apart<T>(body: () => Promise<T>, isWait = false, step?: string): Promise<T> {
 		const work = ownCode.getStore();
 		if (work === undefined) return body();
-		const result: Promise<T> = OwnWork.outside(() =>
+		const made = new FollowedPromise(work);
+		const result: Promise<T> = ownCode.run(undefined, () =>
 			body().then(
 				(value) => {
-					work.#hook();
+					work.#deliver(made);
 					return value;
 				},
 				(error: unknown) => {
-					work.#hook();
+					work.#deliver(made);
 					// A cancel also ends the waits that the function has only kept for later.
 					if (isSkeinError(error, "SKEIN_DURABLE_CANCELLED")) OwnWork.outside(() => result.catch(() => undefined));
 					throw error;
 				},
 			),
 		);
-		work.#known.add(result);
-		if (work.#isHooked) work.#ignored.add(result);
+		known.set(result, made);
+		if (!work.#isHooked) made.use(undefined);
 		work.#left += FOLLOWED_FOR_EACH;
-		if (isWait) work.#newWaits.add(result);
+		if (step !== undefined) work.#steps.set(made, step);
+		if (isWait) work.#newWaits = (work.#newWaits ?? new Set<Followed>()).add(made);
 		return result;
 	}
 
-	/**
-	 * Returns a function that says whether this result of `apart` is only in races that are decided.
-	 * @param changed is called when the function uses it again
-	 */
-	static watchRaces(result: AnyPromise, changed: () => void): (() => boolean) | undefined {
+	/** From now on, it is also noticed when a step uses this result of `apart`. Undefined if it is not followed. */
+	static watch(result: AnyPromise): FollowedPromise<OwnWork> | undefined {
+		const made = known.get(result);
+		if (made !== undefined) made.owner.#followsSteps = true;
+		return made;
+	}
+
+	/** Calls a callback of the function that a limiter has started from the code of another run. */
+	static runJob<T>(job: () => T): T {
 		const work = ownCode.getStore();
-		if (work === undefined || !work.#isHooked) return undefined;
-		const uses: Uses = { races: [], changed };
-		waitUses.set(result, uses);
-		work.#watchesRaces = true;
-		return () =>
-			!work.#isClosed && uses.races?.length !== 0 && uses.races?.every((race) => !work.#weights.has(race)) === true;
+		if (work === undefined) return job();
+		work.#hook();
+		const result = job();
+		const made = known.get(result as AnyPromise);
+		if (made !== undefined) work.#jobs = [...work.#jobs.filter(({ isOpen }) => isOpen), made];
+		return result;
 	}
 
 	static outside<T>(body: () => T): T {
@@ -123,18 +127,9 @@ export class OwnWork {
 	/** Calls the function of the run. */
 	enter<T>(body: () => T): T {
 		this.#hook();
-		return ownCode.run(this, body);
-	}
-
-	/** A step may await a wait that has lost a race. Returns a function to call when the step has ended. */
-	beginStep(): (() => void) | undefined {
-		if (!this.#watchesRaces) return undefined;
-		this.#steps += 1;
-		this.#hook();
-		return () => {
-			this.#steps -= 1;
-			this.#hook();
-		};
+		const result = ownCode.run(this, body);
+		this.#result = known.get(result as AnyPromise);
+		return result;
 	}
 
 	get isFollowed(): boolean {
@@ -146,15 +141,22 @@ export class OwnWork {
 		return this.#calls > 0 && this.isWorking;
 	}
 
-	/** True if the function is known not to have awaited this result of `apart`. */
-	wasIgnored(result: AnyPromise): boolean {
-		return !this.#isClosed && this.#ignored.has(result);
+	/** The name of an open step that the function is known not to have awaited. */
+	findIgnoredStep(): string | undefined {
+		if (!this.#isClosed) for (const [{ isUsed }, name] of this.#steps) if (!isUsed) return name;
+		return undefined;
+	}
+
+	/** Whether the function is known to have a job in a queue or a limiter. */
+	get isInLimiter(): boolean {
+		return this.#jobs.some(({ isOpen }) => isOpen) || [...this.#open].some(({ origin }) => isOfLimiter(origin));
 	}
 
 	/** Whether something else than the journal can let the function go on. It must not be read in a callback of a promise. */
 	get isWorking(): boolean {
 		if (this.#isClosed) return true;
-		for (const [promise, origin] of this.#unread) this.#weigh(promise, this.#weights.get(promise)! + weightOf(origin));
+		for (const made of this.#unread.splice(0))
+			if (!made.isWeighed) this.#weigh(made, made.weight + weightOf(made.origin, made.hasParent));
 		return this.#sum > 0;
 	}
 
@@ -164,76 +166,97 @@ export class OwnWork {
 	}
 
 	forgetWaits(): void {
-		if (this.#newWaits.size > 0) this.#newWaits.clear();
+		this.#newWaits = undefined;
 		this.#awaitsNewWait = false;
 	}
 
 	close(): void {
 		if (this.#isClosed) return;
 		this.#isClosed = true;
-		this.#weights.clear();
-		this.#unread.clear();
+		this.#open.clear();
+		this.#jobs = [];
 		this.#unhook();
 		this.onClose();
 	}
 
-	/** Called before and after a callback. If its promise stays open, it was resolved with something that has a `then`. */
-	begin(promise: AnyPromise | undefined): void {
-		this.#running = promise;
-		if (promise !== undefined && this.#weights.has(promise)) this.#weigh(promise, 1);
+	static readonly #hooks = {
+		init(promise: AnyPromise, parent: AnyPromise | undefined): void {
+			const work = ownCode.getStore();
+			const used = parent && known.get(parent);
+			if (work === undefined || work.#isClosed) {
+				used?.use(undefined);
+				return;
+			}
+			const trace = {};
+			const { stackTraceLimit } = Error;
+			// The first frame may be the one in which Node calls all hooks, and a wait for a signal has its own `then`.
+			Error.stackTraceLimit = work.#followsSteps ? 4 : 3;
+			Error.captureStackTrace(trace, OwnWork.#hooks.init);
+			Error.stackTraceLimit = stackTraceLimit;
+			const made = new FollowedPromise(work, trace, parent !== undefined);
+			known.set(promise, made);
+			used?.use(used.owner === work ? made : undefined);
+			work.#add(made, used?.owner === work ? used : undefined);
+		},
+		before(promise: AnyPromise): void {
+			const made = known.get(promise);
+			if (made !== undefined) made.owner.#begin(made);
+		},
+		after(promise: AnyPromise): void {
+			const made = known.get(promise);
+			if (made !== undefined) made.owner.#begin(undefined);
+		},
+		settled(promise: AnyPromise): void {
+			const made = known.get(promise);
+			if (made !== undefined) made.owner.#settle(made);
+		},
+	};
+
+	#deliver(made: Followed): void {
+		this.#steps.delete(made);
+		this.#hook();
 	}
 
-	settle(promise: AnyPromise): void {
-		if (this.#isClosed) return;
-		this.#weigh(promise, 0);
-		this.#weights.delete(promise);
-		const follower = this.#followers.get(promise);
-		if (follower !== undefined && this.#weights.has(follower)) this.#weigh(follower, 1);
+	/** Called before and after a callback. If its promise stays open, it was resolved with something that has a `then`. */
+	#begin(made: Followed | undefined): void {
+		this.#running = made !== undefined && this.#open.has(made) ? made : undefined;
+		this.#previous = undefined;
+		if (this.#running !== undefined) this.#weigh(this.#running, 1);
+	}
+
+	#settle(made: Followed): void {
+		made.isOpen = false;
+		made.users = undefined;
+		if (!this.#open.delete(made)) return;
+		this.#weigh(made, 0);
+		if (made.follower?.isOpen) this.#weigh(made.follower, 1);
+		made.follower = undefined;
 		this.#hook();
 		this.onChange();
 	}
 
-	static #init(promise: AnyPromise, parent: AnyPromise | undefined): void {
-		const work = ownCode.getStore();
-		if (work === undefined || work.#isClosed) {
-			if (parent !== undefined) noteUse(waitUses.get(parent), undefined);
-			return;
+	#add(made: Followed, parent: Followed | undefined): void {
+		const running = this.#running;
+		made.parent = parent;
+		made.previous = this.#previous;
+		made.running = running;
+		this.#previous = made;
+		this.#open.add(made);
+		this.#unread.push(made);
+		this.#linked.push(made);
+		if (parent !== undefined) this.#awaitsNewWait ||= this.#newWaits?.has(parent) === true;
+		else if (made.hasParent) {
+			made.weight = 1;
+			this.#sum += 1;
 		}
-		const origin = { hasParent: parent !== undefined };
-		const { stackTraceLimit } = Error;
-		// The first frame may be the one in which Node calls all hooks.
-		Error.stackTraceLimit = parent !== undefined && waitUses.has(parent) ? 4 : 2;
-		Error.captureStackTrace(origin, OwnWork.#init);
-		Error.stackTraceLimit = stackTraceLimit;
-		work.#add(promise, parent, origin);
-	}
-
-	#add(promise: AnyPromise, parent: AnyPromise | undefined, origin: Origin): void {
-		makers.set(promise, this);
-		this.#known.add(promise);
-		this.#weigh(promise, parent === undefined || this.#known.has(parent) ? 0 : 1);
-		this.#unread.set(promise, origin);
-		if (parent === undefined) this.#roots.push(promise);
-		else {
-			this.#use(parent, origin);
-			this.#awaitsNewWait ||= this.#newWaits.has(parent);
-			this.#ignored.delete(parent);
-			if (this.#running !== undefined && this.#weights.has(this.#running)) {
-				this.#followers.set(promise, this.#running);
-				this.#weigh(this.#running, 0);
-			}
+		if (made.hasParent && running?.isOpen) {
+			made.follower = running;
+			this.#weigh(running, 0);
 		}
 		this.#left -= 1;
 		if (this.#left < 0) this.close();
 		this.#hook();
 		this.onChange();
-	}
-
-	#use(wait: AnyPromise, origin: Origin): void {
-		const uses = waitUses.get(wait);
-		if (uses?.races === undefined) return;
-		const race = isOfRace(origin) ? this.#roots.findLast((root) => isOfRace(this.#unread.get(root))) : undefined;
-		noteUse(uses, race && [...uses.races.filter((one) => this.#weights.has(one)), race]);
 	}
 
 	/** Follows promises at least until the next turn. */
@@ -245,19 +268,27 @@ export class OwnWork {
 		this.#isHooked = true;
 		followed += 1;
 		if (followed > 1) return;
-		stopHooks = promiseHooks.createHook({
-			init: OwnWork.#init,
-			before: (promise) => makers.get(promise)?.begin(promise),
-			after: (promise) => makers.get(promise)?.begin(undefined),
-			settled: (promise) => makers.get(promise)?.settle(promise),
-		}) as () => void;
+		stopHooks = promiseHooks.createHook(OwnWork.#hooks) as () => void;
 	}
 
 	readonly #look = (): void => {
 		this.#isLooking = false;
-		this.#roots = [];
-		if (this.#steps === 0 && !this.isWorking) this.#unhook();
+		this.#previous = undefined;
+		if (this.#isClosed) return;
+		if (this.#linked.length > MAX_LINKED) {
+			for (const made of this.#linked) made.findTarget();
+			for (const made of this.#linked.splice(0)) made.unlink();
+		}
+		if (this.#followsSteps && this.#steps.size > 0) return;
+		if (this.#awaitsOnlyStep() || !this.isWorking) this.#unhook();
 	};
+
+	/** The usual case, for which the stack of the await need not be read. */
+	#awaitsOnlyStep(): boolean {
+		const [result, last] = [this.#result, this.#linked.at(-1)];
+		if (this.#open.size !== 2 || !result?.isOpen || !last?.isOpen) return false;
+		return this.#steps.has(last.parent as Followed) && result.origin.kind === "async";
+	}
 
 	#unhook(): void {
 		if (!this.#isHooked) return;
@@ -266,15 +297,9 @@ export class OwnWork {
 		if (followed === 0) stopHooks();
 	}
 
-	#weigh(promise: AnyPromise, weight: number): void {
-		this.#sum += weight - (this.#weights.get(promise) ?? 0);
-		this.#weights.set(promise, weight);
-		this.#unread.delete(promise);
+	#weigh(made: Followed, weight: number): void {
+		this.#sum += weight - made.weight;
+		made.weight = weight;
+		made.isWeighed = true;
 	}
-}
-
-function noteUse(uses: Uses | undefined, races: Uses["races"]): void {
-	if (uses?.races === undefined) return;
-	if (uses.races.length > 0) nextTurn(() => OwnWork.outside(uses.changed));
-	uses.races = races;
 }

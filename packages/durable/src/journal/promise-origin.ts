@@ -1,41 +1,61 @@
 /** Tells from the stack at which a promise was made what kind of promise it is. */
 
-/** Where a promise was made. Most promises are settled before anybody reads this. */
+/**
+ * Without a parent, a promise is that of an `async` function (or of an addon), the result of a `race` or of `all`, or `plain`.
+ * With a parent, it stands for an await in an `async` function, for an input of a `race` or of `all`, or it lets another promise
+ * `adopt` the outcome of the parent. The result of `then` is `plain`.
+ */
 export interface Origin {
-	readonly hasParent: boolean;
-	readonly stack?: unknown;
+	readonly kind: "async" | "race" | "all" | "adopt" | "plain" | "unknown";
+	/** The nearest code that is not built into the language. */
+	readonly site?: NodeJS.CallSite | undefined;
 }
 
-const RACES: ReadonlySet<string | null> = new Set(["any", "race"]);
-const PASS_ON: ReadonlySet<string | null> = new Set(["all", "allSettled", ...RACES]);
+/** The name of a method that only calls the `then` of the language. */
+export const OWN_THEN = "thenOfWait";
 
-const isOfLanguage = (site: NodeJS.CallSite | undefined): boolean =>
-	site === undefined || site.getLineNumber() === null;
+const COMBINATORS: ReadonlyMap<string | null | undefined, Origin["kind"]> = new Map([
+	["race", "race"],
+	["any", "race"],
+	["all", "all"],
+	["allSettled", "all"],
+]);
+const LIMITERS = /node_modules[\\/](?:p-limit|p-queue|bottleneck|async-mutex)[\\/]/;
 
-function sitesOf(origin: Origin): readonly NodeJS.CallSite[] | undefined {
+const keepSites = (_: Error, sites: NodeJS.CallSite[]): unknown => sites;
+const isShown = (site: NodeJS.CallSite): boolean =>
+	site.getFileName() !== "node:internal/promise_hooks" && site.getFunctionName() !== OWN_THEN;
+
+/** @param trace was given to `Error.captureStackTrace` */
+export function readOrigin(trace: { readonly stack?: unknown }, hasParent: boolean): Origin {
 	const { prepareStackTrace } = Error;
-	Error.prepareStackTrace = (_, sites) => sites;
-	const { stack } = origin;
+	Error.prepareStackTrace = keepSites;
+	const { stack } = trace;
 	Error.prepareStackTrace = prepareStackTrace;
-	if (!Array.isArray(stack)) return undefined;
-	return (stack as NodeJS.CallSite[]).filter((one) => one.getFileName() !== "node:internal/promise_hooks");
+	if (!Array.isArray(stack)) return { kind: "unknown" };
+	const sites = (stack as NodeJS.CallSite[]).filter(isShown);
+	const builtIn = sites.findIndex((one) => one.getLineNumber() !== null);
+	const site = sites[builtIn];
+	if (builtIn === 0) return { kind: "async", site };
+	const maker = sites[hasParent ? 1 : 0];
+	const combinator = maker === site ? undefined : COMBINATORS.get(maker?.getFunctionName());
+	const isOfEngine = hasParent && (site === undefined || site.getFileName()?.startsWith("node:") === true);
+	return { kind: combinator ?? (isOfEngine ? "adopt" : "plain"), site };
 }
 
 /** 1 if something must settle the promise, -1 for an `await`, and 0 if it passes on. */
-export function weightOf(origin: Origin): number {
-	const sites = sitesOf(origin);
-	if (sites === undefined) return 1;
-	const [site] = sites;
-	if (origin.hasParent) return isOfLanguage(site) ? 0 : -1;
-	return isOfLanguage(site) && PASS_ON.has(site?.getFunctionName() ?? null) ? 0 : 1;
+export function weightOf({ kind }: Origin, hasParent: boolean): number {
+	if (kind === "unknown") return 1;
+	if (hasParent) return kind === "async" ? -1 : 0;
+	return kind === "race" || kind === "all" ? 0 : 1;
 }
 
-/** Whether `Promise.race` or `Promise.any` has made it: as its result, or to follow one of its promises. */
-export function isOfRace(origin: Origin | undefined): boolean {
-	for (const site of (origin && sitesOf(origin)) ?? []) {
-		if (!isOfLanguage(site)) return false;
-		if (RACES.has(site.getFunctionName())) return true;
-		if (!origin!.hasParent) return false;
-	}
-	return false;
-}
+/** Whether the same async function, or the same kind of combinator, has made both. */
+export const hasSameMaker = ({ kind, site }: Origin, other: Origin): boolean =>
+	kind === other.kind &&
+	(kind !== "async" ||
+		(site!.getEnclosingLineNumber() === other.site!.getEnclosingLineNumber() &&
+			site!.getEnclosingColumnNumber() === other.site!.getEnclosingColumnNumber() &&
+			site!.getFileName() === other.site!.getFileName()));
+
+export const isOfLimiter = ({ site }: Origin): boolean => LIMITERS.test(site?.getFileName() ?? "");

@@ -89,7 +89,11 @@ export class RunJournal {
 	constructor(options: JournalOptions) {
 		const { clock, replay, add, lose, fail } = options;
 		this.#options = options;
-		this.#wait = new RunWait(options, { state: () => this.state, park: () => void this.#parkWhenStored() });
+		this.#wait = new RunWait(options, {
+			state: () => this.state,
+			isBusy: () => !this.isLive || (this.isWorking && this.#inner.size === 0),
+			park: () => void this.#parkWhenStored(),
+		});
 		this.writer = new JournalWriter({ add, stored: (entry) => this.#stored(entry), refused: lose, failed: fail });
 		this.replayer = new JournalReplayer({
 			clock,
@@ -178,17 +182,18 @@ export class RunJournal {
 	}
 
 	/** Counts the step or call as in flight until `work` has stored how it ended. */
-	async work<T>(named: Named, work: () => Promise<T>): Promise<T> {
+	work<T>(named: Named, work: () => Promise<T>): Promise<T> {
 		const id = idOf(named);
 		const working = work();
 		this.#working.set(id, working);
 		this.#wait.reset();
-		const result = await working;
-		// After an error, the function may have begun the step again.
-		if (this.#working.get(id) === working) this.#working.delete(id);
-		if (this.#cancelled !== undefined) this.#waits.get(id)?.reject(this.#cancelled);
-		this.#wait.reset();
-		return result;
+		return working.then((result) => {
+			// After an error, the function may have begun the step again.
+			if (this.#working.get(id) === working) this.#working.delete(id);
+			if (this.#cancelled !== undefined) this.#waits.get(id)?.reject(this.#cancelled);
+			this.#wait.reset();
+			return result;
+		});
 	}
 
 	/** Resolves when the entry is stored and the function has got it, or when the attempt is lost. */
@@ -234,9 +239,10 @@ export class RunJournal {
 		this.#wait.reset();
 		this.replayer.tell();
 		// A function that has failed on its way to a stored outcome is only tried again.
-		await this.#replay?.catch((problem: unknown) => {
-			if (!hasFailed) throw problem;
-		});
+		if (this.isReplaying)
+			await this.#replay?.catch((problem: unknown) => {
+				if (!hasFailed) throw problem;
+			});
 		if (hasFailed || this.#cancelled !== undefined) await this.idle();
 		if (!hasFailed) return undefined;
 		const again = this.#errors.noteToRetry();

@@ -11,12 +11,9 @@ import { durableCalls } from "../durable-calls.js";
 import type { Channel, OutputHead, OutputItem, WritePosition } from "../run-store.js";
 import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
+import { batchSize } from "./journal-writer.js";
 import { stepWatch } from "./step-watch.js";
 import { NOTHING } from "./stored-journal.js";
-
-const MAX_ITEMS = 500;
-/** A batch ends with the item that reaches this size. */
-const MAX_BYTES = 1024 * 1024;
 
 interface Write extends Pick<OutputHead, "step" | "discardFrom"> {
 	readonly bytes: Uint8Array;
@@ -116,9 +113,9 @@ export class RunOutput {
 		const { run, token, journal } = execution;
 		const items: OutputItem[] = [];
 		const notes: Promise<void>[] = [];
-		let [taken, size] = [0, 0];
-		for (; taken < Math.min(MAX_ITEMS, this.#queue.length) && size < MAX_BYTES; taken += 1) {
-			const { outcomeToken = 0, ...write } = this.#queue[taken]!.write;
+		const taken = batchSize(this.#queue, ({ write }) => write.bytes);
+		for (const queued of this.#queue.slice(0, taken)) {
+			const { outcomeToken = 0, ...write } = queued.write;
 			const last = items.at(-1) ?? this.#last!;
 			if (write.position !== undefined && isStored(write.position, outcomeToken, last.position)) continue;
 			const offset = last.offset + 1;
@@ -128,7 +125,6 @@ export class RunOutput {
 				notes.push(journal.store({ group: "wrote", name: step, bytes: valueBytes.ofResult(offset) }));
 			}
 			items.push({ ...write, offset, position });
-			size += write.bytes.length;
 		}
 		await Promise.all(notes);
 		const sent = this.#channel === "state" ? items.slice(-1) : items;

@@ -59,7 +59,8 @@ export class RunSteps {
 		return attempt?.owner === this ? attempt : undefined;
 	}
 
-	async step(name: string, body: () => unknown, policy: StepPolicy): Promise<unknown> {
+	/** @throws SKEIN_DURABLE_STEP, and the reason for which the run or the step around it was aborted */
+	step(name: string, body: () => unknown, policy: StepPolicy): Promise<unknown> {
 		const { task, journal } = this.#execution;
 		if (task.aborted) throw task.ownSignal.reason;
 		const outer = this.current;
@@ -68,17 +69,15 @@ export class RunSteps {
 		if (known !== undefined) {
 			if (outer === undefined || known.outer === outer || known.outer?.name !== outer.name) throw doubleName(name);
 			known.outer = outer;
-			return known.result;
+			return known.result!;
 		}
 		const result = journal.ask("step", name, () => this.#start(name, body, policy), outer?.scope);
 		this.#steps.set(name, outer === undefined ? {} : { outer, result });
-		try {
-			return await result;
-		} catch (error) {
+		return result.catch((error: unknown) => {
 			// The function may try a step again that has failed.
 			this.#steps.delete(name);
 			throw error;
-		}
+		});
 	}
 
 	/** Fires the signals of the attempts in flight. */
@@ -162,18 +161,17 @@ export class RunSteps {
 		if (failures > 0 && outcome.failed === true) void this.#note(name, [0, round]);
 		const scope = outcome.failed === true ? outer?.scope : undefined;
 		await journal.store({ group: "step", name, ...outcome, ...(scope === undefined ? {} : { scope }) });
-		if (!execution.task.isOver && !journal.writer.isClosed) execution.ask(() => stepWatch.stored?.(name));
+		if (stepWatch.stored !== undefined && !execution.task.isOver && !journal.writer.isClosed)
+			execution.ask(() => stepWatch.stored?.(name));
 		return undefined;
 	}
 
 	#call(attempt: StepAttempt, { name, body }: Step, retries: number): Promise<unknown> {
 		const { around } = stepWatch;
-		const ended = this.#execution.own?.beginStep();
 		this.#attempts.add(attempt);
-		return attempt.run(around === undefined ? body : () => around(name, body, retries), () => {
-			this.#attempts.delete(attempt);
-			ended?.();
-		});
+		return attempt.run(around === undefined ? body : () => around(name, body, retries), () =>
+			this.#attempts.delete(attempt),
+		);
 	}
 
 	async #note(name: string, progress: Progress): Promise<Progress> {

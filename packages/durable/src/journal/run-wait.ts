@@ -18,6 +18,8 @@ export interface WaitOptions {
 	readonly rest: () => () => void;
 	/** By how many milliseconds the suspension is delayed. */
 	readonly extraDelay?: () => number;
+	/** Whether the run must not be suspended now. */
+	readonly mustStay?: () => boolean;
 	/** Returns undefined if the function has no time limit. */
 	readonly workTime?: () => { readonly waited: number; pause(): () => void } | undefined;
 }
@@ -27,6 +29,8 @@ export type WaitState = "busy" | "works" | "waits";
 
 interface WaitingRun {
 	readonly state: () => WaitState;
+	/** True if it is sure to stay `busy` until the next `reset`. */
+	readonly isBusy: () => boolean;
 	readonly park: () => void;
 }
 
@@ -56,7 +60,7 @@ export class RunWait {
 
 	/** Reads the state of the run in the next turn, when the function has done all that it can do now. */
 	look(): void {
-		if (this.#isLooking) return;
+		if (this.#isLooking || (this.#state === "busy" && this.#run.isBusy())) return;
 		this.#isLooking = true;
 		nextTurn(() => this.#scope.runInAsyncScope(this.#read, this));
 	}
@@ -96,6 +100,7 @@ export class RunWait {
 	}
 
 	#park(): void {
+		if (this.#options.mustStay?.() === true) return;
 		this.isDue = true;
 		this.#run.park();
 	}

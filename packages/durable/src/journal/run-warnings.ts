@@ -1,48 +1,63 @@
-/** Warns of mistakes that do not stop a run: a step that nobody awaits, work that an eviction cuts off, and a journal that keeps growing. */
+/** Warns of mistakes that do not stop a run, but may lose its work or let it hang. */
 import type { Execution } from "./execution.js";
 import { isNote } from "./stored-journal.js";
 
 /** How many outcomes a journal may have without a warning. */
 const LONG_JOURNAL = 20_000;
 
-/** The functions of this thread that have left a step behind. */
+/** Each warning comes once for each function of this thread. */
 const warned = new Set<string>();
-/** Those that were evicted with a pending promise. */
-const evicted = new Set<string>();
 
 export class RunWarnings {
 	readonly #execution: Execution;
-	/** The promises that the function has got for its open steps, with their names. */
-	readonly #open = new Map<Promise<unknown>, string>();
 	#outcomes: number | undefined;
 
 	constructor(execution: Execution) {
 		this.#execution = execution;
 	}
 
-	/** Returns a function to call when the step has ended. */
-	begins(name: string, result: Promise<unknown>): () => void {
-		this.#open.set(result, name);
-		return () => void this.#open.delete(result);
-	}
-
 	/** Called when the function has returned. The loser of a race was awaited. */
 	returned(): void {
 		const { own, task, run } = this.#execution;
-		for (const [result, name] of this.#open) {
-			if (warned.has(task.function) || own?.wasIgnored(result) !== true) continue;
-			warned.add(task.function);
-			warn(
-				`${task.function} has returned without awaiting the step ${JSON.stringify(name)}, so that step may not run, or may be cut off, in ${run}; add await`,
-			);
-		}
+		const name = own?.findIgnoredStep();
+		if (name === undefined) return;
+		this.#once(
+			"ignored",
+			`${task.function} has returned without awaiting the step ${JSON.stringify(name)}, so that step may not run, or may be cut off, in ${run}; add await`,
+		);
+	}
+
+	/** Called when the function has returned or is suspended. */
+	checkSignals(): void {
+		const { waits, task, run } = this.#execution;
+		const name = waits.signals.findHeldBack();
+		if (name === undefined) return;
+		this.#once(
+			"held",
+			`the signal ${JSON.stringify(name)} stays queued in the run ${run} of ${task.function}, because the branch that waits for it has lost a race; if that branch should go on, await it again, or keep it out of the race`,
+		);
+	}
+
+	waitsAgain(step: string, signal: string): void {
+		const { task, run } = this.#execution;
+		this.#once(
+			"again",
+			`the retry of the step ${JSON.stringify(step)} in the run ${run} of ${task.function} waits for a new signal ${JSON.stringify(signal)}, because a failed attempt has taken the last one; to use one signal in all attempts, call waitFor() before the step`,
+		);
+	}
+
+	lateStep(name: string): void {
+		const { task, run } = this.#execution;
+		this.#once(
+			"late",
+			`the step ${JSON.stringify(name)} will never run, because it was called in the async context of the run ${run} of ${task.function}, which has returned; if a shared queue or limiter has called it for another run, take currentRun() before the job is queued, and use its step()`,
+		);
 	}
 
 	cutOff(): void {
 		const { task, run } = this.#execution;
-		if (evicted.has(task.function)) return;
-		evicted.add(task.function);
-		warn(
+		this.#once(
+			"evicted",
 			`the sleeping run ${run} of ${task.function} leaves memory with a promise of its own pending. If it waits inside a queue or a lock, that stays taken, and its replay may hang there; wait outside of them, and put other work into a step`,
 		);
 	}
@@ -55,6 +70,12 @@ export class RunWarnings {
 			warn(
 				`the journal of the run ${run} of ${task.function} has ${LONG_JOURNAL} events, and each replay reads them all; restart it with continueAsNew()`,
 			);
+	}
+
+	#once(kind: string, message: string): void {
+		const key = `${kind} ${this.#execution.task.function}`;
+		if (!warned.has(key)) warn(message);
+		warned.add(key);
 	}
 }
 

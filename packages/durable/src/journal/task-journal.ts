@@ -1,8 +1,8 @@
 /** What the function of a run can ask its journal for, and the names under which that is stored. */
 import { AsyncResource } from "node:async_hooks";
 import { hash, randomUUID } from "node:crypto";
-import { SkeinError } from "@skein/kernel";
-import type { RunningTask } from "@skein/runtime/seam";
+import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
+import { durableCalls } from "../durable-calls.js";
 import type { MadeCall } from "../run-records.js";
 import type { Channel } from "../run-store.js";
 import { DEFAULT_POLICY, type StepPolicy } from "../step-policy.js";
@@ -14,9 +14,11 @@ import type { OwnWork } from "./own-work.js";
 import { RunOutput } from "./run-output.js";
 import { RunSteps } from "./run-steps.js";
 import { RunWarnings } from "./run-warnings.js";
+import { SignalWaits } from "./signal-waits.js";
 import { stepWatch } from "./step-watch.js";
-import { failure, isNote, type JournalEntry, linkStep, patchStep } from "./stored-journal.js";
+import { isNote, type JournalEntry, linkStep, patchStep } from "./stored-journal.js";
 import { StoredTimes } from "./stored-times.js";
+import type { WaitUse } from "./wait-use.js";
 
 const SLEPT = { bytes: valueBytes.ofResult(undefined) };
 
@@ -33,7 +35,9 @@ export class TaskJournal {
 	readonly #sends = new Set<Promise<unknown>>();
 	#children: ChildCalls | undefined;
 	readonly #times: StoredTimes;
+	#signals: SignalWaits | undefined;
 	#hasNewOutcome = false;
+	#hasReturned = false;
 
 	constructor(task: RunningTask, own: OwnWork | undefined) {
 		this.execution = new Execution(task, {
@@ -42,6 +46,7 @@ export class TaskJournal {
 			describe: (id) => this.#describe(id),
 			stored: (entry) => this.#stored(entry),
 			ending: (hasFailed) => this.#ending(hasFailed),
+			parks: () => this.warnings.checkSignals(),
 			cutOff: () => this.warnings.cutOff(),
 			abortSteps: (reason) => this.#steps.abort(reason),
 			stepSignal: () => this.#steps.current?.ownSignal,
@@ -63,6 +68,7 @@ export class TaskJournal {
 	}
 
 	step(name: string, body: () => unknown, options: Partial<StepPolicy> = {}): Promise<unknown> {
+		if (this.#hasReturned) this.warnings.lateStep(name);
 		return this.#steps.step(name, body, { ...DEFAULT_POLICY, ...this.execution.facts.steps, ...options });
 	}
 
@@ -76,20 +82,10 @@ export class TaskJournal {
 	}
 
 	/** @param time when the wait ends without a signal, in milliseconds since 1970 */
-	waitFor(signal: string, time: number | undefined, hasLostRace: () => boolean): Promise<unknown> {
-		const { journal, waits } = this.execution;
+	waitFor(signal: string, time: number | undefined, use: WaitUse): Promise<unknown> {
 		const name = `${signal} ${this.#next(`signal ${signal}`)}`;
-		const fire = () => {
-			waits.dropSignal(signal, name);
-			return failure(
-				new SkeinError("SKEIN_DURABLE_TIMEOUT", `timed out waiting for the signal ${JSON.stringify(signal)}`),
-			);
-		};
-		return journal.ask("signal", name, () => {
-			// A wait that the function keeps for later must not time out although its signal has come.
-			waits.addSignal(signal, name, () => time === undefined && hasLostRace());
-			if (time !== undefined) waits.addTimer({ group: "signal", name, due: this.#times.dueOf(name, time), fire });
-		});
+		this.#signals ??= new SignalWaits(this.execution, this.#times, this.warnings);
+		return this.#signals.ask({ signal, name, time, use, attempt: this.#steps.current });
 	}
 
 	/** A text that nobody can guess, for the link by which others tell the run something. */
@@ -175,25 +171,49 @@ export class TaskJournal {
 		await execution.journal.load();
 		await execution.awake();
 		try {
-			await this.#ending(false);
+			this.warnings.returned();
+			await this.#flush();
 			await execution.journal.end(false);
 			// A signal that the journal has taken must not be taken from the next start as well.
 			await execution.journal.writer.idle();
-			if (stepWatch.replay === undefined && !execution.journal.writer.isClosed) execution.leave("continues", { args });
+			if (stepWatch.replay === undefined && !execution.journal.writer.isClosed) {
+				await this.#requeueSignals();
+				execution.leave("continues", { args });
+			}
 		} catch (error) {
-			execution.task.fail(error);
+			execution.fail(error);
 		}
 		return new Promise(() => undefined);
 	}
 
-	async #ending(hasFailed: boolean): Promise<void> {
+	/** The next start gets the signals that this one has taken and never looked at. */
+	async #requeueSignals(): Promise<void> {
+		const { execution, run } = this;
+		for (const { signal, name, value } of this.#signals?.unread ?? []) {
+			const [bytes, key] = [valueBytes.ofResult(value), this.#keyOf(`unread ${name}`)];
+			await whenAvailable(execution.task, async () =>
+				execution.ask(() => spawnBlocking(durableCalls.signal, run, signal, bytes, key)),
+			);
+		}
+	}
+
+	#ending(hasFailed: boolean): Promise<unknown> | undefined {
+		if (!hasFailed) {
+			this.#hasReturned = true;
+			this.warnings.returned();
+			this.warnings.checkSignals();
+		}
+		return this.#flush();
+	}
+
+	/** Lets nothing new begin, and resolves when the sends and writes are stored. Undefined if they are. */
+	#flush(): Promise<unknown> | undefined {
 		const { journal } = this.execution;
-		if (!hasFailed) this.warnings.returned();
 		journal.isOver = true;
-		if (journal.entries === undefined) await journal.load();
+		if (journal.entries === undefined) return journal.load().then(() => this.#flush());
 		this.#children?.finish();
-		if (!journal.writer.isClosed && stepWatch.replay === undefined)
-			await Promise.all([...this.#sends, this.#flushOutput()]);
+		if (journal.writer.isClosed || stepWatch.replay !== undefined) return undefined;
+		return this.#sends.size === 0 ? this.#flushOutput() : Promise.all([...this.#sends, this.#flushOutput()]);
 	}
 
 	#flushOutput(): Promise<unknown> | undefined {

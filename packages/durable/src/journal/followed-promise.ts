@@ -1,0 +1,81 @@
+/** A promise of a run's function, and where its outcome goes. Most are settled before anybody asks, so stacks are read late. */
+import { hasSameMaker, type Origin, readOrigin } from "./promise-origin.js";
+
+export class FollowedPromise<Owner = unknown> {
+	readonly owner: Owner;
+	readonly hasParent: boolean;
+	isOpen = true;
+	/** What it adds to the sum of its `OwnWork`, and whether its origin is part of that. */
+	weight = 0;
+	isWeighed = false;
+	/** For a promise of `then`, the one that was resolved with its parent. */
+	follower: FollowedPromise<Owner> | undefined;
+	/** The promises whose parent it is, until it is settled. */
+	users: FollowedPromise[] | undefined;
+	isUsed = false;
+	/** Whether its outcome is needed, whatever becomes of `users`. */
+	isNeeded = false;
+	/** Called when it is used. */
+	onUse: (() => void) | undefined;
+	/** The next three serve `findTarget`. */
+	parent: FollowedPromise | undefined;
+	/** The one that was made before it in the same callback. */
+	previous: FollowedPromise | undefined;
+	/** The one in whose callback it was made. */
+	running: FollowedPromise | undefined;
+	#trace: object | undefined;
+	#origin: Origin | undefined;
+	#target: FollowedPromise | undefined;
+
+	/** @param trace has its stack. Undefined for a promise of the journal */
+	constructor(owner: Owner, trace?: object, hasParent = false) {
+		this.owner = owner;
+		this.#trace = trace;
+		this.hasParent = hasParent;
+	}
+
+	get origin(): Origin {
+		this.#origin ??= readOrigin(this.#trace ?? {}, this.hasParent);
+		this.#trace = undefined;
+		return this.#origin;
+	}
+
+	/** @param user undefined if code that is not followed uses it */
+	use(user: FollowedPromise | undefined): void {
+		this.isUsed = true;
+		if (!this.isOpen) return;
+		if (user === undefined) this.isNeeded = true;
+		else if (this.users === undefined) this.users = [user];
+		else this.users.push(user);
+		this.onUse?.();
+	}
+
+	/** The promise to which it passes the outcome of its parent: that of its async function or its combinator, or else itself. */
+	findTarget(): FollowedPromise {
+		this.#target ??= (this.hasParent ? this.#search() : undefined) ?? this;
+		return this.#target;
+	}
+
+	/** Lets go of earlier promises. The targets of all that were made so far must have been found. */
+	unlink(): void {
+		this.parent = this.previous = this.running = undefined;
+	}
+
+	#search(): FollowedPromise | undefined {
+		const { origin, running } = this;
+		if (origin.kind === "adopt") return this.previous === undefined ? running : undefined;
+		if (origin.kind === "plain" || origin.kind === "unknown") return undefined;
+		for (let earlier = this.previous; earlier !== undefined; earlier = earlier.previous) {
+			if (earlier !== this.parent && hasSameMaker(origin, earlier.origin)) {
+				if (!earlier.hasParent) return earlier;
+				// An async function that has called itself cannot be told from that call.
+				if (origin.kind === "async") return undefined;
+				if (earlier.#target !== undefined) return earlier.#target;
+			}
+		}
+		// The function was resumed after an earlier await.
+		return origin.kind === "async" && running?.hasParent && hasSameMaker(origin, running.origin)
+			? running.findTarget()
+			: undefined;
+	}
+}

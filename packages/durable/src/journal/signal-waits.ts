@@ -1,0 +1,91 @@
+/** The calls of `waitFor` in one execution of a function. */
+import { SkeinError } from "@skein/kernel";
+import type { StepAttempt } from "../step-attempt.js";
+import type { Execution } from "./execution.js";
+import type { OpenTimer } from "./open-waits.js";
+import type { RunWarnings } from "./run-warnings.js";
+import { failure } from "./stored-journal.js";
+import type { StoredTimes } from "./stored-times.js";
+import type { WaitUse } from "./wait-use.js";
+
+interface Wait {
+	readonly signal: string;
+	/** The name of its entry. */
+	readonly name: string;
+	/** When it ends without a signal, in milliseconds since 1970. */
+	readonly time: number | undefined;
+	readonly use: WaitUse;
+	/** Undefined outside of steps. */
+	readonly attempt: StepAttempt | undefined;
+}
+
+type Taken = Wait & { readonly value: unknown };
+
+/** The same for a wait in all attempts of its step. */
+const withoutRetry = (name: string | number): string => String(name).replace(/ \(retry [\d.]+\)$/, "");
+
+export class SignalWaits {
+	readonly #execution: Execution;
+	readonly #times: StoredTimes;
+	readonly #warnings: RunWarnings;
+	/** The waits in steps that have got a signal in this execution. */
+	readonly #answered = new Set<string>();
+	#unread: readonly Taken[] = [];
+
+	constructor(execution: Execution, times: StoredTimes, warnings: RunWarnings) {
+		this.#execution = execution;
+		this.#times = times;
+		this.#warnings = warnings;
+	}
+
+	/** The waits that have taken a signal, and that the function has never awaited. */
+	get unread(): readonly Taken[] {
+		return this.#unread.filter(({ use }) => use.isIgnored);
+	}
+
+	ask(wait: Wait): Promise<unknown> {
+		const outcome = this.#execution.journal.ask("signal", wait.name, () => this.#open(wait));
+		const note = (value: unknown): void => {
+			if (wait.attempt !== undefined) this.#answered.add(withoutRetry(wait.name));
+			else if (wait.use.isIgnored) this.#unread = [...this.unread, { ...wait, value }];
+		};
+		// The caller gets the error.
+		outcome.then(note, () => undefined);
+		return outcome;
+	}
+
+	#open({ signal, name, time, use, attempt }: Wait): void {
+		const { waits } = this.#execution;
+		if (attempt?.scope !== undefined && this.#wasAnswered(withoutRetry(name)))
+			this.#warnings.waitsAgain(attempt.name, signal);
+		use.onChange = () => waits.look();
+		waits.signals.add(signal, {
+			wait: name,
+			hasLost: () => attempt?.isOver === true || use.hasLost,
+			isInBranch: () => use.isInBranch,
+		});
+		waits.look();
+		if (time === undefined) return;
+		const timer: OpenTimer = {
+			group: "signal",
+			name,
+			due: this.#times.dueOf(name, time),
+			fire: () => {
+				if (waits.signals.hasCome(signal, timer.due)) return waits.postpone(timer);
+				waits.signals.remove(signal, name);
+				return failure(
+					new SkeinError("SKEIN_DURABLE_TIMEOUT", `timed out waiting for the signal ${JSON.stringify(signal)}`),
+				);
+			},
+		};
+		waits.addTimer(timer);
+	}
+
+	#wasAnswered(wait: string): boolean {
+		const { entries = [] } = this.#execution.journal;
+		return (
+			this.#answered.has(wait) ||
+			entries.some(({ signal, name }) => signal !== undefined && withoutRetry(name) === wait)
+		);
+	}
+}
