@@ -1,6 +1,7 @@
 /** Keeps functions with their run. Queues and limiters call a job in the async context of the job before, which may be another run's. */
 import { AsyncResource } from "node:async_hooks";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
+import { OwnWork } from "./journal/own-work.js";
 
 type AnyFunction = (...args: never[]) => unknown;
 type Bind = <F extends AnyFunction>(fn: F) => F;
@@ -17,8 +18,20 @@ export function boundToRun(): Bind {
 	const context = new AsyncResource("workflow");
 	// Code of the same run keeps its context, which says whether it is in a step.
 	return (fn) =>
-		((...args) => (firstTask() === task ? fn(...args) : context.runInAsyncScope(() => fn(...args)))) as typeof fn;
+		((...args) =>
+			firstTask() === task
+				? fn(...args)
+				: context.runInAsyncScope(() => OwnWork.runJob(() => fn(...args)))) as typeof fn;
 }
+
+/** The macro passes each callback through this that may be the job of a limiter. */
+function bindJob(job: () => unknown): () => unknown {
+	const bound = boundToRun()(job);
+	// Some libraries send the source text of a callback elsewhere.
+	return bound === job ? job : Object.assign(bound, { toString: () => String(job) });
+}
+
+Object.defineProperty(globalThis, "__skein_job", { value: bindJob, configurable: true });
 
 /** The macro calls this method at the top of a distributed function that uses one of these in a callback. */
 const BIND = "__skein_bind";

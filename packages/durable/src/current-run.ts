@@ -30,7 +30,8 @@ export interface CurrentRun {
 	 */
 	readonly setState: (value: unknown) => Promise<void>;
 	/**
-	 * Appends a value to the stream that `DurableRun.stream()` reads, and resolves when it is stored. A replay does not repeat it.
+	 * Appends a value to the stream that `DurableRun.stream()` reads. A replay does not repeat it. In a step it resolves when the value
+	 * is stored. Elsewhere it resolves at once, and the value is stored before the next step, child or signal.
 	 * @throws SKEIN_CODEC_UNSENDABLE
 	 */
 	readonly write: (value: unknown) => Promise<void>;
@@ -63,7 +64,7 @@ export const patched = (id: string): Promise<boolean> =>
 	OwnWork.apart(async () => {
 		if (typeof id !== "string" || id === "") throw refusal("the id", "a non-empty string", id, "patched()");
 		const journal = findJournal();
-		return journal === undefined || journal.isInStep || ((await journal.patched(id)) as boolean);
+		return journal === undefined || ((await journal.patched(id)) as boolean);
 	});
 
 /**

@@ -171,7 +171,11 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 				const key = options.key === undefined ? undefined : checkKey(options.key, "key", "signal()");
 				const bytes = valueBytes.ofResult(value);
 				const what = `signal ${JSON.stringify([id, name, key])}`;
-				return change(what, async (once) => spawnBlocking(durableCalls.signal, await find(), name, bytes, key ?? once));
+				return change(
+					what,
+					async (once) => spawnBlocking(durableCalls.signal, await find(), name, bytes, key ?? once),
+					bytes,
+				);
 			}),
 		cancel: () =>
 			OwnWork.apart(() => change(`cancel ${id}`, async () => spawnBlocking(durableCalls.cancel, await find()))),
@@ -181,8 +185,8 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 }
 
 /** In a workflow it goes through the journal, and `make` gets a key against repetition. */
-const change = async <T>(what: string, make: (key?: string) => Promise<T>): Promise<T> =>
-	findJournal()?.send(what, make) ?? make();
+const change = async <T>(what: string, make: (key?: string) => Promise<T>, value?: Uint8Array): Promise<T> =>
+	findJournal()?.send(what, make, value) ?? make();
 
 async function resultOf(
 	id: string,
@@ -192,7 +196,7 @@ async function resultOf(
 	if (journal !== undefined) {
 		if (find === undefined) return journal.resultOf(id, position);
 		// A replay must wait for the same run, even if the key now means another.
-		const call = { functions, hash: runId(key).slice(-22), prefix: LOOKUP };
+		const call = { functions, hash: runId(key).slice(-22), prefix: LOOKUP, hasKey: true };
 		const found = await journal.call(call, async (at) => ({ run: await find(), isOwn: false, position: at }));
 		return journal.resultOf(found.run, found.position);
 	}

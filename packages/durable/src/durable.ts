@@ -84,7 +84,12 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 				if (journal === undefined) return runOf(await store(entry, bytes), { isKnown: true });
 				const isOwn = options.key === undefined && cron === undefined && storeOptions.delay === 0;
 				const purpose = Buffer.concat([Buffer.from(`${options.key ?? ""}\n`), bytes]);
-				const call = { functions: idsOf(entry), hash: hash("sha256", purpose, "base64").slice(0, 22), prefix: "" };
+				const call = {
+					functions: idsOf(entry),
+					hash: hash("sha256", purpose, "base64").slice(0, 22),
+					prefix: "",
+					hasKey: options.key !== undefined,
+				};
 				const { run, position } = await journal.call(call, async (position): Promise<MadeCall> => {
 					const { restarts } = journal.execution.facts;
 					const key = `${entry.id} ${position} of ${journal.run}${restarts === undefined ? "" : ` #${restarts}`}`;

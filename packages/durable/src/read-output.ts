@@ -1,6 +1,8 @@
 /** Reads the state and the stream of a run. */
 import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "./durable-calls.js";
+import { findJournal } from "./journal/find-journal.js";
+import { unfinishedWrites } from "./journal/stored-journal.js";
 import { refusal } from "./refusal.js";
 import { valueBytes } from "./stored-record.js";
 
@@ -41,8 +43,9 @@ export async function* itemsOf<V>(
 	if (!Number.isSafeInteger(from) || from < 0) throw refusal("from", "a whole number of 0 or more", from, "stream()");
 	const id = await find();
 	for (let next = from, cursor = 0; ; ) {
-		const page = await spawnBlocking(durableCalls.output, id, next, cursor);
-		if (page === undefined) return;
+		const goOn = findJournal()?.execution.restSoon();
+		const page = await spawnBlocking(durableCalls.output, id, next, cursor).finally(goOn);
+		if (page === undefined) return yield* missingMarks(id, next);
 		cursor = page.cursor;
 		for (const { offset, step, discardFrom, bytes } of page.items) {
 			next = offset + 1;
@@ -50,4 +53,16 @@ export async function* itemsOf<V>(
 			else yield { offset, value: valueBytes.toValue(bytes) as V, ...(step === undefined ? {} : { step }) };
 		}
 	}
+}
+
+/** An attempt that was cancelled, timed out or crashed could not store its marks. A retry of the run stores them at these offsets. */
+async function* missingMarks(id: string, from: number): AsyncGenerator<StreamItem<never>, void> {
+	if (from === 0 || (await spawnBlocking(durableCalls.status, id)) === "completed") return;
+	const journal = await spawnBlocking(durableCalls.journal, id, true);
+	let offset = (await spawnBlocking(durableCalls.lastOutput, id, "stream"))?.offset ?? from;
+	// The run was retried meanwhile.
+	if (offset >= from) return;
+	const end = offset;
+	for (const [step, discardFrom] of unfinishedWrites(journal))
+		if (discardFrom <= end && ++offset >= from) yield { offset, step, discardFrom };
 }

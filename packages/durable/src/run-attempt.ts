@@ -11,6 +11,7 @@ import type { JoinHandle, Runtime } from "@skein/runtime";
 import { inTrace, spawnFenced } from "@skein/runtime/seam";
 import { changedIfUnreadable } from "./journal/changed-code.js";
 import { type Parked, writeFacts } from "./journal/run-facts.js";
+import { findSkippedStep, idOf } from "./journal/stored-journal.js";
 import type { RunFunctions } from "./run-functions.js";
 import type { RunHead } from "./run-records.js";
 import type { RunSlots, Slot } from "./run-slots.js";
@@ -32,6 +33,7 @@ const MAX_LOSSES = 10;
 /** How many errors of a run are kept, and how many characters of each. */
 const ERRORS = 20;
 const ERROR_TEXT = 1_000;
+const STEP_ADVICE = "; to retry the step itself, use its `retries` or durable({ steps: { retries } })";
 
 /** What the attempts of a node share. */
 export interface AttemptHost {
@@ -222,7 +224,8 @@ export class RunAttempt {
 		const pause = pauseAfter(error, (run.head.failures ?? 0) + 1, policy, this.#host.random);
 		if (pause !== undefined && this.usesJournal && (await run.isFinal()))
 			return this.#failed(error, node ?? "", { advice: await this.#whyFinal() });
-		await this.#failed(error, node ?? "", { pause });
+		const wasRetried = pause === undefined && this.usesJournal && (run.head.failures ?? 0) > 0;
+		await this.#failed(error, node ?? "", { pause, advice: wasRetried ? await this.#whatWasSkipped() : "" });
 	}
 
 	async #suspended(parked: Parked): Promise<void> {
@@ -235,12 +238,16 @@ export class RunAttempt {
 		return run.park({ ...cleared(run.head), attempts: this.#number, hasJournal: true, ...home }, parked);
 	}
 
+	async #whatWasSkipped(): Promise<string> {
+		const history = await this.#host.connection.use((store) => store.history(this.run.id));
+		const step = findSkippedStep(history?.journal ?? []);
+		return step ? ` (${idOf(step)} had failed and was not retried, because the function went on${STEP_ADVICE})` : "";
+	}
+
 	async #whyFinal(): Promise<string> {
 		const last = (await this.#host.connection.use((store) => store.history(this.run.id)))?.journal.at(-1);
 		const what = last?.group === "final" && last.bytes.length > 0 ? String(valueBytes.toValue(last.bytes)) : "a step";
-		const advice = what.includes("step")
-			? "; to retry the step itself, use its `retries` or durable({ steps: { retries } })"
-			: "";
+		const advice = what.includes("step") ? STEP_ADVICE : "";
 		return ` (not retried, because the function went on after ${what} had failed${advice})`;
 	}
 

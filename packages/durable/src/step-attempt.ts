@@ -37,13 +37,16 @@ export class StepAttempt implements CurrentStep {
 	/** Tells apart the attempts of this step and of those around it. Undefined while all are at their first. */
 	readonly scope: string | undefined;
 	isOver = false;
-	hasTakenSignal = false;
+	/** Set if it has ended without a result, although its body may go on. */
+	failure: { readonly error: unknown } | undefined;
+	isAbandoned = false;
 	abortedFor: SkeinError | undefined;
 	readonly #options: AttemptOptions;
 	readonly #rounds: string;
 	/** The attempts in flight of the steps inside it. */
 	#inner: Set<StepAttempt> | undefined;
 	readonly #hasOwnSignal: boolean;
+	#hasTakenSignal = false;
 	#controller: AbortController | undefined;
 	#end: ((error: unknown) => void) | undefined;
 	#unfollow: (() => void) | undefined;
@@ -64,6 +67,11 @@ export class StepAttempt implements CurrentStep {
 		return stepCode.getStore();
 	}
 
+	/** Whether its body, or that of a step around it, has read its signal. */
+	get hasTakenSignal(): boolean {
+		return this.#hasTakenSignal || this.#options.outer?.hasTakenSignal === true;
+	}
+
 	get key(): string {
 		return this.#options.key();
 	}
@@ -74,7 +82,7 @@ export class StepAttempt implements CurrentStep {
 
 	/** Undefined if the step has the signal of its task. */
 	get ownSignal(): AbortSignal | undefined {
-		this.hasTakenSignal = true;
+		this.#hasTakenSignal = true;
 		if (!this.#hasOwnSignal) return undefined;
 		if (this.#controller === undefined) {
 			const controller = new AbortController();
@@ -96,6 +104,7 @@ export class StepAttempt implements CurrentStep {
 			const finish = (settle: (outcome: unknown) => void, outcome: unknown): void => {
 				if (this.isOver) return;
 				this.isOver = true;
+				if (settle === reject) this.failure = { error: outcome };
 				timer?.cancel();
 				this.#unfollow?.();
 				if (outer !== undefined) outer.#inner!.delete(this);
@@ -121,6 +130,12 @@ export class StepAttempt implements CurrentStep {
 	/** Ends the attempt with this error, although its body goes on. */
 	end(error: unknown): undefined {
 		this.#end?.(error);
+	}
+
+	/** Ends the attempt without an outcome, because the function of its run has ended. */
+	abandon(): void {
+		this.isAbandoned ||= !this.isOver;
+		this.end(new SkeinError("SKEIN_TASK_CANCELLED", `the run of the step ${JSON.stringify(this.name)} has ended`));
 	}
 
 	/** The body of an attempt that has timed out must begin nothing new. */

@@ -4,6 +4,7 @@
  *
  * M1  a call takes the oldest position with its function and its arguments.
  * M2  failing that, it takes the oldest with its function, once the replay cannot advance otherwise. So arguments may have a time.
+ *     A step need not be deterministic, so there a call with a key takes no other.
  * M3  calls that earlier releases have stored have no notes, and are matched by their order.
  */
 import { wait } from "@skein/kernel";
@@ -23,6 +24,7 @@ export interface Call {
 	readonly functions: readonly string[];
 	/** Of the key and the arguments. */
 	readonly hash: string;
+	readonly hasKey: boolean;
 	/** Calls are numbered for each of these. They are the parts of a position before and after the number. */
 	readonly prefix: string;
 	readonly place: string;
@@ -91,7 +93,7 @@ export class ChildCalls {
 	#placeSurely(call: Call, placed: Placed): boolean {
 		const exact = this.#find(call, ` ${call.hash}`);
 		if (exact !== undefined) placed(this.#take(exact), undefined);
-		else if (this.#find(call) !== undefined) return false;
+		else if (!(call.hasKey && call.place !== "") && this.#find(call) !== undefined) return false;
 		else {
 			const count = this.#countOf(call);
 			while (this.#used.has(positionOf(call, count.next))) count.next += 1;

@@ -11,16 +11,19 @@ import { durableCalls } from "../durable-calls.js";
 import { valueBytes } from "../stored-record.js";
 import { turn } from "./journal-writer.js";
 import { OpenWaits } from "./open-waits.js";
-import type { OwnWork } from "./own-work.js";
+import { OwnWork } from "./own-work.js";
 import { keepResident, type Resident } from "./residents.js";
 import { cancelledRun, DEFAULT_IDLE_MS, type Parked, type RunFacts, readFacts, suspension } from "./run-facts.js";
 import { type JournalOptions, RunJournal } from "./run-journal.js";
+import { QUIET } from "./run-wait.js";
 import { stepWatch } from "./step-watch.js";
 import { idOf, type JournalEntry, type NewEntry, outcomeOf } from "./stored-journal.js";
 
-export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | "isInStep" | "describe" | "stored">> {
+export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | "findStep" | "describe" | "stored">> {
 	/** Called when the function has ended, and before its journal does. */
 	readonly ending: (hasFailed: boolean) => Promise<unknown> | undefined;
+	/** Resolves when what the function has written outside of steps is stored. */
+	readonly flushOutput: () => Promise<unknown> | undefined;
 	readonly parks: () => void;
 	/** Called when the function is evicted although it has a pending promise of its own. */
 	readonly cutOff: () => void;
@@ -57,7 +60,7 @@ export class Execution implements Resident {
 		this.#options = options;
 		this.journal = new RunJournal({
 			own: options.own,
-			isInStep: options.isInStep,
+			findStep: options.findStep,
 			describe: options.describe,
 			stored: options.stored,
 			clock: task.clock,
@@ -78,7 +81,6 @@ export class Execution implements Resident {
 			replay: stepWatch.replay,
 		});
 		this.waits = new OpenWaits(this);
-		if (options.own !== undefined) options.own.onClose = () => this.task.isOver || this.waits.look();
 		this.#watch(task);
 		if (task.aborted) this.lose();
 	}
@@ -109,11 +111,24 @@ export class Execution implements Resident {
 	}
 
 	/** Runs a child's start or a send, and stores its outcome. */
-	perform(named: Pick<NewEntry, "group" | "name" | "scope">, body: () => Promise<unknown>): Promise<void> {
+	perform(named: Pick<NewEntry, "group" | "name" | "hash">, body: () => Promise<unknown>): Promise<void> {
 		return this.journal.work(named, async () => {
+			await this.#options.flushOutput();
 			const outcome = await outcomeOf(body);
 			if (outcome.failed !== true || !this.stopsIfInterrupted()) await this.journal.store({ ...named, ...outcome });
 		});
+	}
+
+	/** Gives back the run's slot after a while, because the run that it waits for may need it. Returns a function for the end. */
+	restSoon(): () => void {
+		let goOn: (() => void) | undefined;
+		const timer = this.task.clock.schedule(QUIET, () => {
+			if (!this.task.isOver) goOn = OwnWork.outside(() => this.#rest());
+		});
+		return () => {
+			timer.cancel();
+			OwnWork.outside(() => goOn?.());
+		};
 	}
 
 	/** Ends the call because of an error of a request to the store. */

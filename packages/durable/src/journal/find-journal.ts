@@ -35,7 +35,7 @@ function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unkn
 	const stopFollowing = (): void => {
 		if (usesJournal.get(task.function) === true) return;
 		usesJournal.set(task.function, false);
-		own.close();
+		own.giveUp();
 	};
 	// A timeout would count the waits of a function that is not followed.
 	const timer = mayBeJob ? task.clock.schedule(JOB_MS, () => task.workTime ?? stopFollowing()) : undefined;

@@ -13,6 +13,7 @@ export class FollowedPromise<Owner = unknown> {
 	/** The promises whose parent it is, until it is settled. */
 	users: FollowedPromise[] | undefined;
 	isUsed = false;
+	isUsedInStep = false;
 	/** Whether its outcome is needed, whatever becomes of `users`. */
 	isNeeded = false;
 	/** Called when it is used. */
@@ -54,6 +55,21 @@ export class FollowedPromise<Owner = unknown> {
 	findTarget(): FollowedPromise {
 		this.#target ??= (this.hasParent ? this.#search() : undefined) ?? this;
 		return this.#target;
+	}
+
+	get isInDecidedRace(): boolean {
+		return this.origin.kind === "race" && !this.findTarget().isOpen;
+	}
+
+	/** The promises that its outcome would reach, if all ways end in decided races. Otherwise undefined. */
+	findLostBranch(): ReadonlySet<FollowedPromise> | undefined {
+		const reached = new Set<FollowedPromise>([this]);
+		for (const promise of reached) {
+			const users = promise.users?.filter(({ isOpen }) => isOpen) ?? [];
+			if (promise.isNeeded || users.length === 0) return undefined;
+			for (const user of users) if (!user.isInDecidedRace) reached.add(user.findTarget());
+		}
+		return reached;
 	}
 
 	/** Lets go of earlier promises. The targets of all that were made so far must have been found. */

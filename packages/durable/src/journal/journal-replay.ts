@@ -1,13 +1,29 @@
 /** Gives a function the stored outcomes in their order, one in a turn, and notices when its code has changed (J2 and J5 of `RunJournal`). */
-import type { Clock } from "@skein/kernel";
+import { type Clock, nextTurn } from "@skein/kernel";
 import { changed, graceSecondsFor, LONG } from "./changed-code.js";
 import { turn } from "./journal-writer.js";
-import { findOrder, idOf, isNote, type JournalEntry } from "./stored-journal.js";
+import { findOrder, idOf, isNote, type JournalEntry, type NewEntry, NOTHING } from "./stored-journal.js";
 
 /** In milliseconds. */
 const SECOND = 1_000;
 /** The same for a run that is only shown again, so that nobody waits for a minute. */
 const SECOND_OF_REPLAY = 50;
+
+/** How far a function has come, by the outcomes that it has got outside of steps. */
+export interface Progress {
+	readonly outcomes: number;
+	/** The number of the latest one's entry, and the token of the attempt that has stored it. That is infinite for this attempt. */
+	readonly number: number;
+	readonly token: number;
+}
+
+export const NO_PROGRESS: Progress = { outcomes: 0, number: 0, token: 0 };
+
+export const advance = (before: Progress, number: number, token: number): Progress => ({
+	outcomes: before.outcomes + 1,
+	number: Math.max(before.number, number),
+	token: Math.max(before.token, token),
+});
 
 export interface ReplayOptions {
 	readonly clock: Clock;
@@ -15,8 +31,8 @@ export interface ReplayOptions {
 	readonly isShown: boolean;
 	/** Returns false if the function has not asked for the outcome. */
 	readonly deliver: (entry: JournalEntry) => boolean;
-	/** Takes an outcome for which the function may ask later, or never. */
-	readonly keep: (entry: JournalEntry) => void;
+	readonly isAwaited: (id: string) => boolean;
+	readonly fail: (error: unknown) => void;
 	/** What the function has asked for and is not stored. */
 	readonly asked: () => readonly string[];
 	/** Turns the id of an entry into words for people. */
@@ -24,7 +40,7 @@ export interface ReplayOptions {
 	readonly isOver: () => boolean;
 	/** Called while the function asks for something else. */
 	readonly waits: () => void;
-	readonly noteChange: (entry: JournalEntry) => Promise<void>;
+	readonly store: (note: NewEntry) => Promise<void>;
 }
 
 export class JournalReplayer {
@@ -33,23 +49,49 @@ export class JournalReplayer {
 	/** Called when the function has asked for something or has ended. */
 	tell = (): void => undefined;
 	readonly #options: ReplayOptions;
+	/** By id: the outcomes for which the function may ask later or never, and the sends that the replay has not reached. */
+	readonly #unordered = new Map<string, JournalEntry>();
+	readonly #sends = new Map<string, JournalEntry>();
 
 	constructor(options: ReplayOptions) {
 		this.#options = options;
 	}
 
+	/** Returns true if the function will get a stored outcome that it need not have asked for. */
+	serves(id: string, scope: string | undefined): boolean {
+		const stored = this.#unordered.get(id);
+		if (stored?.failed === true && stored.scope !== scope) this.#unordered.delete(id);
+		if (!this.#unordered.has(id)) return this.#sends.has(id);
+		nextTurn(() => {
+			try {
+				this.#deliverOldest(this.#unordered);
+			} catch (error) {
+				this.#options.fail(error);
+			}
+		});
+		return true;
+	}
+
 	/** @throws SKEIN_DURABLE_CHANGED */
 	async replay(entries: readonly JournalEntry[]): Promise<void> {
-		const { deliver, keep } = this.#options;
 		const isOrdered = findOrder(entries);
+		for (const entry of entries) if (entry.group === "send") this.#sends.set(idOf(entry), entry);
 		for (const entry of entries) {
-			if (isNote(entry) || entry.group === "send") continue;
+			if (isNote(entry)) continue;
 			await turn();
-			if (deliver(entry)) continue;
-			if (isOrdered(entry)) await this.#waitForAsk(entry, entries);
-			else keep(entry);
+			const isSend = entry.group === "send";
+			if ((isSend && !this.#sends.delete(idOf(entry))) || this.#options.deliver(entry)) continue;
+			if (!isSend && isOrdered(entry)) await this.#waitForAsk(entry, entries);
+			else this.#unordered.set(idOf(entry), entry);
 		}
 		await turn();
+	}
+
+	/** So races have their winners again as far as that is possible. Returns false if none of them is awaited. */
+	#deliverOldest(entries: Map<string, JournalEntry>): boolean {
+		const { isAwaited, deliver } = this.#options;
+		for (const [id, entry] of entries) if (isAwaited(id) && deliver(entry)) return entries.delete(id);
+		return false;
 	}
 
 	async #waitForAsk(entry: JournalEntry, entries: readonly JournalEntry[]): Promise<void> {
@@ -57,11 +99,16 @@ export class JournalReplayer {
 		this.blocking = entry;
 		// Seconds are counted one by one, so the time in which the process stands still does not count.
 		for (let seconds = 0; !deliver(entry); ) {
+			// A send that a later release or changed code has added is stored after the outcomes that follow from it.
+			if (this.#deliverOldest(this.#sends)) {
+				await turn();
+				continue;
+			}
 			const asked = this.#options.asked();
 			const error = (): Error => changed(describe(idOf(entry)), asked.map(describe));
 			if (this.#options.isOver()) throw error();
 			if (asked.length > 0 && seconds >= (isShown ? LONG : graceSecondsFor(entry, asked.length, entries))) {
-				await this.#options.noteChange(entry);
+				await this.#options.store({ group: "changed", name: entry.number, bytes: NOTHING });
 				throw error();
 			}
 			// Runs whose code has changed must not keep others from their slots.

@@ -45,6 +45,8 @@ export class OpenWaits {
 	#alarm: { readonly due: number; readonly timer: Timer } | undefined;
 	readonly #held: Named[] = [];
 	#grace: Timer | "over" | undefined;
+	/** When the cancel was stored, in milliseconds since 1970. */
+	#cancelledAt = 0;
 	#hasThrown = false;
 	#isStoring = false;
 	#hasChanged = false;
@@ -161,14 +163,17 @@ export class OpenWaits {
 
 	/** Returns true if it has stored something. */
 	async #applyCancel(): Promise<boolean> {
-		const { journal, task } = this.#execution;
-		if (journal.isWorking) {
+		const { journal, task, own } = this.#execution;
+		const waits = [...(own?.waits ?? [])];
+		// A step that awaits a wait of the function would never end.
+		if (journal.isWorking && !waits.some(({ isUsedInStep }) => isUsedInStep)) {
 			const { last } = journal.writer;
 			if (journal.isStepWaiting) await this.throwCancel(undefined, true);
 			return journal.writer.last > last;
 		}
-		// The cancel has ended the run's children, too. The function may await them, or a step, through a promise of its own.
-		const isHeld = this.#held.length > 0 || this.#runs.earliest() < Infinity;
+		// The cancel has ended the run's children, too. The function may await them, a step or a wait through a promise of its own.
+		const isAwaited = waits.some((wait) => wait.isUsed && wait.findLostBranch() === undefined);
+		const isHeld = isAwaited || this.#held.length > 0 || this.#runs.earliest() < Infinity;
 		if (journal.state === "waits" || (isHeld && this.#grace === "over")) return this.throwCancel().then(() => true);
 		if (isHeld)
 			this.#grace ??= task.clock.schedule(CANCEL_GRACE_MS, () => {
@@ -178,9 +183,10 @@ export class OpenWaits {
 		return false;
 	}
 
-	#heard({ name }: Signal): void {
+	#heard({ name, at }: Signal): void {
 		if (name === CANCEL_SIGNAL && this.#expectsCancel) {
 			this.isCancelling = true;
+			this.#cancelledAt = at;
 			this.onCancel();
 		}
 		this.look();
@@ -207,7 +213,14 @@ export class OpenWaits {
 	/** Returns false if there is nothing to store now. */
 	async #storeEarliest(): Promise<boolean> {
 		const { journal } = this.#execution;
-		if (this.isCancelling && (await this.#applyCancel())) return true;
+		if (this.isCancelling) {
+			// The function must learn what had happened before, or it could not undo that.
+			await this.#peek(this.#runs.unknown(true), false);
+			if (!journal.isLive) return false;
+			const isFirst =
+				(this.signals.next()?.at ?? Infinity) > this.#cancelledAt && this.#runs.earliest() >= this.#cancelledAt;
+			if (this.isCancelling && isFirst && (await this.#applyCancel())) return true;
+		}
 		const noticed = this.#earliest();
 		if (noticed === undefined) return false;
 		const comparesAll = noticed === "timer" || (noticed === "signal" && this.#runs.size <= MAX_COMPARED);
@@ -229,7 +242,7 @@ export class OpenWaits {
 	#earliest(): "signal" | "run" | "timer" | undefined {
 		const [signal, run, timer] = [
 			this.signals.next()?.at ?? Infinity,
-			this.isCancelling ? Infinity : this.#runs.earliest(),
+			this.isCancelling && this.#runs.earliest() >= this.#cancelledAt ? Infinity : this.#runs.earliest(),
 			this.#dueTimer(),
 		];
 		const first = Math.min(signal, run, timer);
@@ -243,7 +256,8 @@ export class OpenWaits {
 	}
 
 	#rivalOfRuns(): number {
-		return Math.min(this.signals.next()?.at ?? Infinity, this.#dueTimer());
+		const last = this.isCancelling ? Math.max(this.#cancelledAt - 1, this.#runs.earliest()) : Infinity;
+		return Math.min(this.signals.next()?.at ?? Infinity, this.#dueTimer(), last);
 	}
 
 	#takeSignal(): Promise<void> | undefined {

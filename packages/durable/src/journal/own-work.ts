@@ -7,12 +7,13 @@
  * O2  each further open promise is settled by something else, such as a timer, a socket or an addon. Then the function works.
  * O3  what is not known counts as work: a promise that other code has made, and all code that makes very many promises.
  * O4  the hooks slow down every promise of the thread. So they are off while no function can go on without its journal.
+ * O5  while a wait for a signal is open, each use of it is seen: also in steps, and after `giveUp`.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
 import { isSkeinError, nextTurn } from "@skein/kernel";
 import { FollowedPromise } from "./followed-promise.js";
-import { isOfLimiter, weightOf } from "./promise-origin.js";
+import { captureTrace, isOfLimiter, weightOf } from "./promise-origin.js";
 
 /** Following a promise takes some microseconds. So many are followed in an attempt, and so many more for each step or wait. */
 const FOLLOWED = 2_000;
@@ -32,8 +33,8 @@ let stopHooks = (): void => undefined;
 export class OwnWork {
 	/** Called when the answers below may have changed. */
 	onChange = (): void => undefined;
-	/** Called when nothing is known any more. */
-	onClose = (): void => undefined;
+	/** The open sleeps, and waits for signals and runs. */
+	readonly waits: Set<Followed> = new Set();
 	/** The open promises that the function has made. */
 	readonly #open = new Set<Followed>();
 	/** Of their weights. */
@@ -53,8 +54,10 @@ export class OwnWork {
 	readonly #steps = new Map<Followed, string>();
 	/** The results of callbacks that a limiter has called for another run. */
 	#jobs: readonly Followed[] = [];
-	#followsSteps = false;
+	/** The open waits for signals. */
+	#watched: Set<Followed> | undefined;
 	#calls = 0;
+	#isUnknown = false;
 	#isClosed = false;
 	#isHooked = false;
 	#isLooking = false;
@@ -83,17 +86,20 @@ export class OwnWork {
 			),
 		);
 		known.set(result, made);
-		if (!work.#isHooked) made.use(undefined);
+		if (!work.#isUnknown) work.#hook();
+		if (isWait) work.waits.add(made);
 		work.#left += FOLLOWED_FOR_EACH;
 		if (step !== undefined) work.#steps.set(made, step);
 		if (isWait) work.#newWaits = (work.#newWaits ?? new Set<Followed>()).add(made);
 		return result;
 	}
 
-	/** From now on, it is also noticed when a step uses this result of `apart`. Undefined if it is not followed. */
+	/** Takes a result of `apart` that is a wait for a signal (O5). Undefined if it is not followed. */
 	static watch(result: AnyPromise): FollowedPromise<OwnWork> | undefined {
 		const made = known.get(result);
-		if (made !== undefined) made.owner.#followsSteps = true;
+		if (made === undefined || made.owner.#isClosed) return undefined;
+		made.owner.#watched = (made.owner.#watched ?? new Set<Followed>()).add(made);
+		made.owner.#hook();
 		return made;
 	}
 
@@ -133,7 +139,7 @@ export class OwnWork {
 	}
 
 	get isFollowed(): boolean {
-		return !this.#isClosed;
+		return !this.#isUnknown;
 	}
 
 	/** Whether a call that the function has made outside of steps is in flight, and may let it go on. */
@@ -143,7 +149,7 @@ export class OwnWork {
 
 	/** The name of an open step that the function is known not to have awaited. */
 	findIgnoredStep(): string | undefined {
-		if (!this.#isClosed) for (const [{ isUsed }, name] of this.#steps) if (!isUsed) return name;
+		if (!this.#isUnknown) for (const [{ isUsed }, name] of this.#steps) if (!isUsed) return name;
 		return undefined;
 	}
 
@@ -154,7 +160,7 @@ export class OwnWork {
 
 	/** Whether something else than the journal can let the function go on. It must not be read in a callback of a promise. */
 	get isWorking(): boolean {
-		if (this.#isClosed) return true;
+		if (this.#isUnknown) return true;
 		for (const made of this.#unread.splice(0))
 			if (!made.isWeighed) this.#weigh(made, made.weight + weightOf(made.origin, made.hasParent));
 		return this.#sum > 0;
@@ -162,7 +168,7 @@ export class OwnWork {
 
 	/** False if the function has only kept the waits for later that it has asked for since `forgetWaits`. */
 	get awaitsNewWait(): boolean {
-		return this.#awaitsNewWait || this.#isClosed;
+		return this.#awaitsNewWait || this.#isUnknown;
 	}
 
 	forgetWaits(): void {
@@ -170,29 +176,34 @@ export class OwnWork {
 		this.#awaitsNewWait = false;
 	}
 
+	/** From now on, the function counts as working. */
+	giveUp(): void {
+		this.#isUnknown = true;
+		this.#running = this.#previous = undefined;
+		if (!this.#watched?.size) this.#unhook();
+	}
+
 	close(): void {
-		if (this.#isClosed) return;
 		this.#isClosed = true;
-		this.#open.clear();
-		this.#jobs = [];
-		this.#unhook();
-		this.onClose();
+		this.#watched = undefined;
+		this.giveUp();
+	}
+
+	get #needsHooks(): boolean {
+		return !this.#isUnknown || Boolean(this.#watched?.size);
 	}
 
 	static readonly #hooks = {
 		init(promise: AnyPromise, parent: AnyPromise | undefined): void {
 			const work = ownCode.getStore();
 			const used = parent && known.get(parent);
-			if (work === undefined || work.#isClosed) {
+			if (work === undefined || work.#left < 0 || !work.#needsHooks) {
+				if (used !== undefined && work === undefined) used.isUsedInStep = true;
 				used?.use(undefined);
 				return;
 			}
-			const trace = {};
-			const { stackTraceLimit } = Error;
 			// The first frame may be the one in which Node calls all hooks, and a wait for a signal has its own `then`.
-			Error.stackTraceLimit = work.#followsSteps ? 4 : 3;
-			Error.captureStackTrace(trace, OwnWork.#hooks.init);
-			Error.stackTraceLimit = stackTraceLimit;
+			const trace = captureTrace(OwnWork.#hooks.init, work.#watched ? 4 : 3);
 			const made = new FollowedPromise(work, trace, parent !== undefined);
 			known.set(promise, made);
 			used?.use(used.owner === work ? made : undefined);
@@ -214,6 +225,9 @@ export class OwnWork {
 
 	#deliver(made: Followed): void {
 		this.#steps.delete(made);
+		this.waits.delete(made);
+		this.#watched?.delete(made);
+		if (!this.#needsHooks) this.#unhook();
 		this.#hook();
 	}
 
@@ -242,7 +256,7 @@ export class OwnWork {
 		made.running = running;
 		this.#previous = made;
 		this.#open.add(made);
-		this.#unread.push(made);
+		if (!this.#isUnknown) this.#unread.push(made);
 		this.#linked.push(made);
 		if (parent !== undefined) this.#awaitsNewWait ||= this.#newWaits?.has(parent) === true;
 		else if (made.hasParent) {
@@ -254,16 +268,16 @@ export class OwnWork {
 			this.#weigh(running, 0);
 		}
 		this.#left -= 1;
-		if (this.#left < 0) this.close();
+		if (this.#left < 0) this.giveUp();
 		this.#hook();
 		this.onChange();
 	}
 
 	/** Follows promises at least until the next turn. */
 	#hook(): void {
-		if (this.#isLooking || this.#isClosed) return;
+		if (!this.#needsHooks) return;
+		if (!this.#isLooking) nextTurn(this.#look);
 		this.#isLooking = true;
-		nextTurn(this.#look);
 		if (this.#isHooked) return;
 		this.#isHooked = true;
 		followed += 1;
@@ -279,7 +293,7 @@ export class OwnWork {
 			for (const made of this.#linked) made.findTarget();
 			for (const made of this.#linked.splice(0)) made.unlink();
 		}
-		if (this.#followsSteps && this.#steps.size > 0) return;
+		if (this.#isUnknown || (this.#watched?.size && this.#steps.size > 0)) return;
 		if (this.#awaitsOnlyStep() || !this.isWorking) this.#unhook();
 	};
 
@@ -291,6 +305,11 @@ export class OwnWork {
 	}
 
 	#unhook(): void {
+		// Nothing would show when these are settled.
+		if (this.#isUnknown) {
+			this.#open.clear();
+			this.#jobs = [];
+		}
 		if (!this.#isHooked) return;
 		this.#isHooked = false;
 		followed -= 1;

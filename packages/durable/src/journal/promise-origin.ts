@@ -26,7 +26,16 @@ const keepSites = (_: Error, sites: NodeJS.CallSite[]): unknown => sites;
 const isShown = (site: NodeJS.CallSite): boolean =>
 	site.getFileName() !== "node:internal/promise_hooks" && site.getFunctionName() !== OWN_THEN;
 
-/** @param trace was given to `Error.captureStackTrace` */
+/** Records so many frames below the call of `hook`. */
+export function captureTrace(hook: (...args: never[]) => void, frames: number): object {
+	const trace = {};
+	const { stackTraceLimit } = Error;
+	Error.stackTraceLimit = frames;
+	Error.captureStackTrace(trace, hook);
+	Error.stackTraceLimit = stackTraceLimit;
+	return trace;
+}
+
 export function readOrigin(trace: { readonly stack?: unknown }, hasParent: boolean): Origin {
 	const { prepareStackTrace } = Error;
 	Error.prepareStackTrace = keepSites;

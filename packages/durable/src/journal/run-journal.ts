@@ -10,26 +10,18 @@
  * J5  it is an error if the function ends well without having asked for an outcome that is stored, or asks for another one instead.
  * J6  when a later attempt has begun, this one stores nothing and gets nothing.
  * J7  when the function fails, what had the stored errors after which it has asked for nothing new is tried again.
- * J8  steps that run when the function fails end before it is tried again.
+ * J8  steps that run when the function fails end before it is tried again. Those that wait are abandoned.
  */
 import { AsyncResource } from "node:async_hooks";
 import { nextTurn } from "@skein/kernel";
 import { readOutcome } from "./changed-code.js";
-import { JournalReplayer } from "./journal-replay.js";
+import { advance, JournalReplayer, NO_PROGRESS, type Progress } from "./journal-replay.js";
 import { JournalWriter, type WriterOptions } from "./journal-writer.js";
 import type { OwnWork } from "./own-work.js";
 import { RunWait, type WaitOptions, type WaitState } from "./run-wait.js";
 import { SeenErrors } from "./seen-errors.js";
 import type { JournalReplay } from "./step-watch.js";
-import {
-	type EntryGroup,
-	idOf,
-	isNote,
-	type JournalEntry,
-	type Named,
-	type NewEntry,
-	NOTHING,
-} from "./stored-journal.js";
+import { type EntryGroup, idOf, isNote, type JournalEntry, type Named, type NewEntry } from "./stored-journal.js";
 
 export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> {
 	readonly open: () => Promise<readonly JournalEntry[]>;
@@ -47,13 +39,15 @@ export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> 
 	readonly describe?: (id: string) => string;
 	/** Undefined if the function is not followed. Then it counts as working after each outcome. */
 	readonly own?: OwnWork | undefined;
-	/** Whether the code that calls this belongs to a step. */
-	readonly isInStep?: () => boolean;
+	/** The attempt of the step to which the calling code belongs. */
+	readonly findStep?: () => Wait["step"];
 	/** Set if the run is only shown again. */
 	readonly replay?: JournalReplay | undefined;
 }
 
-type Wait = Record<"resolve" | "reject", (outcome: unknown) => void> & { readonly isInner: boolean };
+type Wait = Record<"resolve" | "reject", (outcome: unknown) => void> & {
+	readonly step: { abandon(): void } | undefined;
+};
 
 const WAITS: ReadonlySet<EntryGroup> = new Set<EntryGroup>(["sleep", "signal", "run"]);
 
@@ -62,10 +56,9 @@ export class RunJournal {
 	entries: readonly JournalEntry[] | undefined;
 	/** True once the function has ended. */
 	isOver = false;
-	/** The token of the attempt that has stored the latest outcome that the function has got. Infinite for this one. */
-	outcomeToken = 0;
-	/** How many outcomes the function has got outside of steps. */
-	outcomes = 0;
+	hasFailed = false;
+	progress: Progress = NO_PROGRESS;
+	readonly errors: SeenErrors = new SeenErrors();
 	readonly writer: JournalWriter;
 	readonly replayer: JournalReplayer;
 	readonly #options: JournalOptions;
@@ -74,11 +67,8 @@ export class RunJournal {
 	readonly #starts = new Map<string, () => void>();
 	/** What steps have asked for and have not got yet. */
 	readonly #inner = new Set<string>();
-	/** Outcomes without an order, by id. */
-	readonly #unordered = new Map<string, JournalEntry>();
 	/** The steps and calls that are in flight. Each resolves when its outcome is stored. */
 	readonly #working = new Map<string, Promise<unknown>>();
-	readonly #errors = new SeenErrors();
 	readonly #wait: RunWait;
 	#loading: Promise<readonly JournalEntry[]> | undefined;
 	#replay: Promise<void> | undefined;
@@ -100,11 +90,12 @@ export class RunJournal {
 			isShown: replay !== undefined,
 			describe: options.describe ?? String,
 			deliver: (entry) => this.#deliver(entry),
-			keep: (entry) => void this.#unordered.set(idOf(entry), entry),
+			isAwaited: (id) => this.#waits.has(id),
+			fail: (error) => this.#fail(error),
 			asked: () => [...this.#starts.keys()],
 			isOver: () => this.isOver,
 			waits: () => this.#wait.stay(),
-			noteChange: ({ number }) => this.store({ group: "changed", name: number, bytes: NOTHING }),
+			store: (note) => this.store(note),
 		});
 		if (options.own !== undefined) options.own.onChange = () => this.#wait.look();
 	}
@@ -159,25 +150,16 @@ export class RunJournal {
 		const id = idOf({ group, name });
 		const { replay } = this.#options;
 		const begin = replay === undefined ? start : () => replay.asks(id);
-		const isInner = this.#options.isInStep?.() === true;
-		this.#errors.asks(id, group !== "send" && !this.isOver);
-		if (isInner) this.#inner.add(id);
+		const step = this.#options.findStep?.();
+		this.errors.asks(id, group !== "send" && !this.isOver);
+		if (step !== undefined) this.#inner.add(id);
 		else if (WAITS.has(group)) this.#asksToWait = true;
-		const outcome = new Promise((resolve, reject) => this.#waits.set(id, { resolve, reject, isInner }));
-		const stored = this.#unordered.get(id);
-		if (stored?.failed === true && stored.scope !== scope) this.#unordered.delete(id);
-		if (this.#unordered.has(id)) nextTurn(() => this.#deliverUnordered());
-		// The journals of earlier releases have no sends, and their later outcomes may follow only from those.
-		else if (group === "send" ? this.#phase === "suspended" : this.#phase !== "live") {
-			const context = new AsyncResource("RunJournal");
-			this.#starts.set(id, () => context.runInAsyncScope(begin));
-		}
-		// A branch that nobody waits for any more begins nothing.
-		else if (this.isLive || (group === "send" && !this.writer.isClosed)) begin();
+		const outcome = new Promise((resolve, reject) => this.#waits.set(id, { resolve, reject, step }));
+		if (!this.replayer.serves(id, scope)) this.#begin(id, begin);
 		if (this.#phase === "suspended") this.#options.wake?.();
 		void this.load();
 		this.replayer.tell();
-		this.#wait.reset();
+		this.#changed();
 		return outcome;
 	}
 
@@ -191,7 +173,7 @@ export class RunJournal {
 			// After an error, the function may have begun the step again.
 			if (this.#working.get(id) === working) this.#working.delete(id);
 			if (this.#cancelled !== undefined) this.#waits.get(id)?.reject(this.#cancelled);
-			this.#wait.reset();
+			this.#changed();
 			return result;
 		});
 	}
@@ -201,7 +183,7 @@ export class RunJournal {
 		if (isNote(entry)) return this.writer.write(entry);
 		const wait = this.#waits.get(idOf(entry));
 		const beside = this.#waits.size - this.#inner.size - (wait === undefined ? 0 : 1);
-		return this.writer.write(wait?.isInner === true ? { ...entry, isInner: true } : { ...entry, beside });
+		return this.writer.write(wait?.step !== undefined ? { ...entry, isInner: true } : { ...entry, beside });
 	}
 
 	/** Resolves when no step or call is in flight, and all is stored. */
@@ -226,7 +208,7 @@ export class RunJournal {
 		this.#phase = "live";
 		const starts = [...this.#starts];
 		this.#starts.clear();
-		for (const [id, begin] of starts) if (this.isLive || (id.startsWith("send ") && !this.writer.isClosed)) begin();
+		for (const [id, begin] of starts) this.#begin(id, begin);
 		this.#wait.reset();
 	}
 
@@ -236,7 +218,8 @@ export class RunJournal {
 	 */
 	async end(hasFailed: boolean, error?: unknown): Promise<JournalEntry | undefined> {
 		this.isOver = true;
-		this.#wait.reset();
+		this.hasFailed = hasFailed;
+		this.#changed();
 		this.replayer.tell();
 		// A function that has failed on its way to a stored outcome is only tried again.
 		if (this.isReplaying)
@@ -245,13 +228,35 @@ export class RunJournal {
 			});
 		if (hasFailed || this.#cancelled !== undefined) await this.idle();
 		if (!hasFailed) return undefined;
-		const again = this.#errors.noteToRetry();
+		const again = this.errors.noteToRetry(error);
 		if (again !== undefined) await this.store(again);
-		return this.#errors.findHandled(error);
+		return this.errors.findHandled(error);
+	}
+
+	#begin(id: string, begin: () => void): void {
+		const isSend = id.startsWith("send ");
+		// The journals of earlier releases have no sends, and their later outcomes may follow only from those.
+		if (isSend ? this.#phase === "suspended" : this.#phase !== "live") {
+			const context = new AsyncResource("RunJournal");
+			this.#starts.set(id, () => context.runInAsyncScope(begin));
+		} else if (!this.writer.isClosed && (isSend || this.#isNeeded(id))) begin();
+	}
+
+	/** A branch that nobody waits for any more begins nothing and gets nothing. */
+	#isNeeded(id: string): boolean {
+		return !this.isOver || (this.hasFailed && this.#inner.has(id));
+	}
+
+	#changed(): void {
+		this.#wait.reset();
+		if (!this.hasFailed || this.#cancelled !== undefined) return;
+		nextTurn(() => {
+			for (const id of this.#inner) if (!this.#working.has(id)) this.#waits.get(id)?.step?.abandon();
+		});
 	}
 
 	#stored(entry: JournalEntry): void {
-		this.#errors.add(entry);
+		this.errors.add(entry);
 		this.#options.stored?.(entry);
 		if (!isNote(entry)) this.#deliver(entry, Number.POSITIVE_INFINITY);
 	}
@@ -260,34 +265,25 @@ export class RunJournal {
 	#deliver(entry: JournalEntry, token = entry.token ?? 0): boolean {
 		const id = idOf(entry);
 		const wait = this.#waits.get(id);
-		if (wait === undefined) return this.isOver && this.#errors.wasAsked(id);
+		if (wait === undefined) return this.isOver && this.errors.wasAsked(id);
+		const isNeeded = this.#isNeeded(id);
 		this.#waits.delete(id);
 		this.#starts.delete(id);
 		this.#inner.delete(id);
-		if (this.isOver && entry.group !== "send") return true;
+		if (!isNeeded && entry.group !== "send") return true;
 		this.#options.replay?.gets(entry);
 		if (entry.group !== "send") {
-			if (!wait.isInner) [this.outcomes, this.outcomeToken] = [this.outcomes + 1, Math.max(this.outcomeToken, token)];
+			if (!wait.step) this.progress = advance(this.progress, entry.number, token);
 			this.#asksToWait = false;
 			this.#options.own?.forgetWaits();
 		}
 		const value = readOutcome(entry);
 		if (entry.failed === true) {
-			this.#errors.gets(entry, value);
+			this.errors.gets(entry, value);
 			wait.reject(value);
 		} else wait.resolve(value);
 		this.#wait.reset();
 		return true;
-	}
-
-	/** Delivers the oldest one that is waited for, so that races have their winners again as far as that is possible. */
-	#deliverUnordered(): void {
-		try {
-			for (const [id, entry] of this.#unordered)
-				if (this.#waits.has(id) && this.#deliver(entry)) return void this.#unordered.delete(id);
-		} catch (error) {
-			this.#fail(error);
-		}
 	}
 
 	async #replayAll(loaded: (entries: readonly JournalEntry[]) => void): Promise<void> {
@@ -295,8 +291,7 @@ export class RunJournal {
 			const entries = await this.#options.open();
 			for (const entry of entries) {
 				this.writer.last = Math.max(this.writer.last, entry.number);
-				this.#errors.add(entry);
-				if (entry.group === "send") this.#unordered.set(idOf(entry), entry);
+				this.errors.add(entry);
 			}
 			this.entries = entries;
 			loaded(entries);

@@ -5,6 +5,8 @@
  *     a later attempt has stored, nothing is skipped, because a retry or changed code may write other things.
  * P2  before a step writes, the journal notes where. If that attempt fails or is lost, a mark follows its items.
  * P3  what a step has written is stored before its outcome.
+ * P4  outside of steps, a write resolves at once, because a replay could not repeat its timing. It is stored before the next step begins.
+ * P5  the marks for earlier attempts come before all new items, because readers of a failed run have got them at those offsets.
  */
 import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
@@ -13,26 +15,30 @@ import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
 import { batchSize } from "./journal-writer.js";
 import { stepWatch } from "./step-watch.js";
-import { NOTHING } from "./stored-journal.js";
+import { NOTHING, unfinishedWrites } from "./stored-journal.js";
+
+/** With so many items queued, a write outside of steps waits for the store, too. */
+const MAX_QUEUED = 10_000;
 
 interface Write extends Pick<OutputHead, "step" | "discardFrom"> {
 	readonly bytes: Uint8Array;
 	/** The next two are set outside of steps. */
 	readonly position?: WritePosition;
-	/** See `RunJournal.outcomeToken`. */
+	/** See `Progress.token`. */
 	readonly outcomeToken?: number;
 }
 
-type Last = Pick<OutputItem, "offset" | "position">;
+type Last = Pick<OutputItem, "offset" | "position" | "step">;
 
 export class RunOutput {
 	readonly #execution: Execution;
 	readonly #channel: Channel;
 	readonly #queue: { readonly write: Write; readonly done: () => void }[] = [];
 	/** The offset of the first item of each step's latest attempt. */
-	#firstOffsets: Map<string | number, number> | undefined;
+	#firstOffsets: Map<string, number> | undefined;
 	#last: Last | undefined;
 	#position: WritePosition | undefined;
+	#ownWrite: Promise<void> | undefined;
 	#flushing: Promise<void> | undefined;
 
 	constructor(execution: Execution, channel: Channel) {
@@ -44,10 +50,16 @@ export class RunOutput {
 	write(bytes: Uint8Array, step: string | undefined): Promise<void> {
 		if (step !== undefined) return this.#add({ bytes, step });
 		const { journal, facts, token } = this.#execution;
-		const { outcomes, outcomeToken } = journal;
+		const { outcomes, token: outcomeToken } = journal.progress;
 		const index = outcomes === this.#position?.outcomes ? this.#position.index + 1 : 1;
 		this.#position = { restarts: facts.restarts ?? 0, outcomes, index, count: (this.#position?.count ?? 0) + 1, token };
-		return this.#add({ bytes, position: this.#position, outcomeToken });
+		this.#ownWrite = this.#add({ bytes, position: this.#position, outcomeToken });
+		return this.#queue.length < MAX_QUEUED ? Promise.resolve() : this.#ownWrite;
+	}
+
+	/** Resolves when the writes outside of steps are stored, or the attempt is lost. Undefined if nothing is being written. */
+	flushOwn(): Promise<void> | undefined {
+		return this.#flushing && Promise.race([this.#ownWrite, this.#flushing]);
 	}
 
 	/** Marks what the last attempt of the step has written. Returns undefined if that is nothing. */
@@ -69,12 +81,8 @@ export class RunOutput {
 		while (this.#flushing !== undefined) await this.#flushing;
 	}
 
-	#offsets(): Map<string | number, number> {
-		this.#firstOffsets ??= new Map(
-			this.#execution.journal.entries!.flatMap(({ group, name, bytes }) =>
-				group === "wrote" ? [[name, Number(valueBytes.toValue(bytes))]] : [],
-			),
-		);
+	#offsets(): Map<string, number> {
+		this.#firstOffsets ??= unfinishedWrites(this.#execution.journal.entries!);
 		return this.#firstOffsets;
 	}
 
@@ -93,6 +101,7 @@ export class RunOutput {
 		await execution.awake();
 		await journal.work({ group: "wrote", name: this.#channel }, async () => {
 			try {
+				if (this.#last === undefined && this.#channel === "stream") this.#markEarlierAttempts();
 				this.#last ??= await this.#readLast();
 				while (this.#queue.length > 0 && !journal.writer.isClosed) await this.#storeBatch();
 			} catch (error) {
@@ -102,10 +111,22 @@ export class RunOutput {
 		});
 	}
 
+	#markEarlierAttempts(): void {
+		const marks = [...this.#offsets()].map(([step, discardFrom]) => ({ bytes: NOTHING, step, discardFrom }));
+		this.#queue.unshift(...marks.map((write) => ({ write, done: () => undefined })));
+		this.#offsets().clear();
+	}
+
+	/** After its last outcome, an attempt that then failed may have set a state which the retry does not set. */
+	#correctsState({ outcomes }: WritePosition, { step, position }: Last): boolean {
+		const isRetry = this.#channel === "state" && this.#execution.task.attempt > 0;
+		return isRetry && step === undefined && outcomes === position?.outcomes;
+	}
+
 	async #readLast(): Promise<Last> {
 		const execution = this.#execution;
 		const last = await execution.ask(() => spawnBlocking(durableCalls.lastOutput, execution.run, this.#channel));
-		return { offset: last?.offset ?? -1, position: last?.position };
+		return { offset: last?.offset ?? -1, position: last?.position, ...(last?.step && { step: last.step }) };
 	}
 
 	async #storeBatch(): Promise<void> {
@@ -117,7 +138,8 @@ export class RunOutput {
 		for (const queued of this.#queue.slice(0, taken)) {
 			const { outcomeToken = 0, ...write } = queued.write;
 			const last = items.at(-1) ?? this.#last!;
-			if (write.position !== undefined && isStored(write.position, outcomeToken, last.position)) continue;
+			const own = write.position;
+			if (own !== undefined && isStored(own, outcomeToken, last.position) && !this.#correctsState(own, last)) continue;
 			const offset = last.offset + 1;
 			const { step, discardFrom, position = last.position } = write;
 			if (this.#channel === "stream" && step !== undefined && discardFrom === undefined && !this.#offsets().has(step)) {

@@ -3,7 +3,8 @@
  *
  * R1  the count of a step's failures and the time of its next attempt are stored. The pause is a wait like a sleep.
  * R2  a retry begins only after the store has accepted a write, so none begins after a cancel.
- * R3  a step inside a retried step runs again only if it has failed.
+ * R3  a step inside a retried step runs again only if it has failed. It is not retried once the step around it has failed.
+ * R4  a failed step that the function repeats is in a new round, and so has new waits and children.
  */
 import { AsyncResource } from "node:async_hooks";
 import { realDate, SkeinError } from "@skein/kernel";
@@ -13,7 +14,7 @@ import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
 import { cancelledRun } from "./run-facts.js";
 import { stepWatch } from "./step-watch.js";
-import { failure, type Outcome, success } from "./stored-journal.js";
+import { failure, idOf, type Outcome, success } from "./stored-journal.js";
 
 /** What a `retry` note has. `round` counts the retries of the step, and never starts again. */
 type Progress = readonly [failures: number, round: number, due?: number];
@@ -24,18 +25,23 @@ interface Step {
 	readonly policy: StepPolicy;
 	/** The attempt of the step inside which it was asked for. */
 	readonly outer: StepAttempt | undefined;
+	/** How often the function has got an error from it. */
+	readonly repeats: number;
 }
 
 /** A step that is open or has succeeded. Only one inside another step has these fields. */
 interface Named {
 	outer?: StepAttempt;
-	readonly result?: Promise<unknown>;
+	/** Encoded, because each attempt of the outer step may change its copy. */
+	readonly outcome?: Promise<Outcome>;
 }
 
 export interface StepsOptions {
 	readonly keyOf: (name: string) => string;
 	/** Resolves when all that was written is stored. Undefined if it is. */
 	readonly flushOutput: () => Promise<unknown> | undefined;
+	/** The same for what was written outside of steps. */
+	readonly flushOwnOutput: () => Promise<unknown> | undefined;
 	/** Called before an attempt of the step begins, and when one has failed. */
 	readonly discardOutput: (name: string) => Promise<void> | undefined;
 }
@@ -46,10 +52,16 @@ export class RunSteps {
 	readonly #steps = new Map<string, Named>();
 	readonly #attempts = new Set<StepAttempt>();
 	#progress: Map<string | number, Progress> | undefined;
+	#repeats: Map<string, number> | undefined;
+	/** For the stored results of inner steps, the names of the steps around them. */
+	#outers: Map<string | number, string> | undefined;
+	/** Whether the function has read the signal of its task outside of steps, so that any step may watch it. */
+	#sharesSignal: boolean;
 
 	constructor(execution: Execution, options: StepsOptions) {
 		this.#execution = execution;
 		this.#options = options;
+		this.#sharesSignal = execution.task.isSignalTaken === true;
 		execution.waits.onCancel = () => this.abort(cancelledRun(execution.run, execution.task.function));
 	}
 
@@ -57,6 +69,12 @@ export class RunSteps {
 	get current(): StepAttempt | undefined {
 		const attempt = StepAttempt.find();
 		return attempt?.owner === this ? attempt : undefined;
+	}
+
+	/** Called when the function reads the signal of its task. Undefined unless the running step has one of its own. */
+	takeSignal(): AbortSignal | undefined {
+		this.#sharesSignal ||= this.current === undefined;
+		return this.current?.ownSignal;
 	}
 
 	/** @throws SKEIN_DURABLE_STEP, and the reason for which the run or the step around it was aborted */
@@ -69,13 +87,19 @@ export class RunSteps {
 		if (known !== undefined) {
 			if (outer === undefined || known.outer === outer || known.outer?.name !== outer.name) throw doubleName(name);
 			known.outer = outer;
-			return known.result!;
+			return known.outcome!.then(({ failed, bytes }) =>
+				failed ? Promise.reject(valueBytes.toValue(bytes)) : valueBytes.toValue(bytes),
+			);
 		}
-		const result = journal.ask("step", name, () => this.#start(name, body, policy), outer?.scope);
-		this.#steps.set(name, outer === undefined ? {} : { outer, result });
+		if (this.#belongsToOther(name, outer)) throw doubleName(name);
+		const key = outer?.scope === undefined ? name : `${outer.scope} ${name}`;
+		const step: Step = { name, body, policy, outer, repeats: this.#repeats?.get(key) ?? 0 };
+		const result = journal.ask("step", name, () => this.#start(step), outer?.scope);
+		this.#steps.set(name, outer === undefined ? {} : { outer, outcome: result.then(success, failure) });
 		return result.catch((error: unknown) => {
 			// The function may try a step again that has failed.
 			this.#steps.delete(name);
+			this.#repeats = (this.#repeats ?? new Map<string, number>()).set(key, step.repeats + 1);
 			throw error;
 		});
 	}
@@ -85,8 +109,24 @@ export class RunSteps {
 		for (const attempt of this.#attempts) attempt.abort(reason);
 	}
 
-	#start(name: string, body: () => unknown, policy: StepPolicy): void {
-		const step: Step = { name, body, policy, outer: this.current };
+	/** Ends the attempts in flight without outcomes. Resolves when their items are marked, and is undefined without any attempts. */
+	abandon(): Promise<unknown> | undefined {
+		if (this.#attempts.size === 0) return undefined;
+		const attempts = [...this.#attempts];
+		for (const attempt of attempts) attempt.abandon();
+		return Promise.all(attempts.map(({ name }) => this.#options.discardOutput(name)));
+	}
+
+	/** A replay does not run a finished step, and so does not come to the names inside it. */
+	#belongsToOther(name: string, outer: StepAttempt | undefined): boolean {
+		const { entries, errors } = this.#execution.journal;
+		if (!entries?.length) return false;
+		this.#outers ??= new Map(entries.flatMap((one) => (one.outer === undefined ? [] : [[one.name, one.outer]])));
+		const stored = this.#outers.get(name);
+		return stored !== undefined && stored !== outer?.name && errors.wasAsked(idOf({ group: "step", name: stored }));
+	}
+
+	#start(step: Step): void {
 		const { entries = [] } = this.#execution.journal;
 		this.#progress ??= new Map(
 			entries.flatMap(({ group, name, bytes }) =>
@@ -100,7 +140,9 @@ export class RunSteps {
 
 	#pause(step: Step, [failures, round, due]: Progress): void {
 		const context = new AsyncResource("step");
-		const fire = (): undefined => void context.runInAsyncScope(() => this.#attempt(step, failures, round));
+		// A retry of the outer step may have asked for it meanwhile.
+		const retry = (): void => this.#attempt({ ...step, outer: this.#steps.get(step.name)?.outer }, failures, round);
+		const fire = (): undefined => void context.runInAsyncScope(retry);
 		this.#execution.waits.addTimer({ group: "step", name: step.name, due: due!, fire });
 	}
 
@@ -108,7 +150,13 @@ export class RunSteps {
 		const execution = this.#execution;
 		const { name } = step;
 		const named = { group: "step", name } as const;
-		if (execution.waits.isCancelling) return void execution.waits.throwCancel(named);
+		if (execution.waits.isCancelling) {
+			void this.#options.discardOutput(name);
+			// A step that is being retried may have lost a race meanwhile.
+			if (failures > 0 && step.outer === undefined) execution.waits.holdCancelled(named);
+			else void execution.waits.throwCancel(named);
+			return;
+		}
 		const working = execution.journal.work(named, () => this.#run(step, failures, round));
 		void working.then((next) => {
 			if (next !== undefined) this.#pause(step, next);
@@ -122,6 +170,8 @@ export class RunSteps {
 		const { journal, waits } = execution;
 		const { name, policy, outer } = step;
 		if (failures > 0) await this.#note(name, [failures, round]);
+		const writing = this.#options.flushOwnOutput();
+		if (writing !== undefined) await writing;
 		const discarding = this.#options.discardOutput(name);
 		if (discarding !== undefined) await discarding;
 		if (journal.writer.isClosed) return undefined;
@@ -129,7 +179,7 @@ export class RunSteps {
 			owner: this,
 			name,
 			outer,
-			round,
+			round: round + step.repeats,
 			attempt: failures,
 			timeout: policy.timeout,
 			key: () => this.#options.keyOf(name),
@@ -139,17 +189,20 @@ export class RunSteps {
 		let outcome: Outcome;
 		try {
 			if (execution.task.isInterrupted) throw execution.task.ownSignal.reason;
+			if (failures > 0 && outer?.failure !== undefined) throw outer.failure.error;
 			if (waits.isCancelling) attempt.abort(cancelledRun(execution.run, execution.task.function));
 			const value = await this.#call(attempt, step, policy.retries - failures);
 			// A step that watches its signal may have returned only a part of its work.
-			if (execution.task.isInterrupted && attempt.hasTakenSignal) throw execution.task.ownSignal.reason;
+			if (execution.task.isInterrupted && (attempt.hasTakenSignal || this.#sharesSignal))
+				throw execution.task.ownSignal.reason;
 			outcome = success(value);
-			const flushing = this.#options.flushOutput();
+			const flushing = outcome.failed ? this.#options.discardOutput(name) : this.#options.flushOutput();
 			if (flushing !== undefined) await flushing;
 		} catch (error) {
 			// The steps around it must not see the error either, and would wait for ever.
 			if (execution.stopsIfInterrupted()) return outer?.end(error);
 			await this.#options.discardOutput(name);
+			if (attempt.isAbandoned) return undefined;
 			if (waits.isCancelling && outer === undefined) return void waits.holdCancelled({ group: "step", name });
 			const isCancelled = attempt.abortedFor?.code === "SKEIN_DURABLE_CANCELLED";
 			const pause = isCancelled || outer?.isOver === true ? undefined : pauseAfter(error, failures + 1, policy);
@@ -159,8 +212,8 @@ export class RunSteps {
 		// If the run or the function tries the step again, it has all its retries. It stays in this round, whose failed child the
 		// retry of the run resumes.
 		if (failures > 0 && outcome.failed === true) void this.#note(name, [0, round]);
-		const scope = outcome.failed === true ? outer?.scope : undefined;
-		await journal.store({ group: "step", name, ...outcome, ...(scope === undefined ? {} : { scope }) });
+		const inside = outer && (outcome.failed ? outer.scope && { scope: outer.scope } : { outer: outer.name });
+		await journal.store({ group: "step", name, ...outcome, ...inside });
 		if (stepWatch.stored !== undefined && !execution.task.isOver && !journal.writer.isClosed)
 			execution.ask(() => stepWatch.stored?.(name));
 		return undefined;

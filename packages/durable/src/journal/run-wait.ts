@@ -5,7 +5,7 @@ import { type Clock, nextTurn, type Timer } from "@skein/kernel";
 /** In milliseconds. What comes within this time is not worth giving the place back for. */
 const SHORT = 20;
 /** In milliseconds. So long, the function may do something else before it is parked. */
-const QUIET = 1_000;
+export const QUIET = 1_000;
 /**
  * In milliseconds. An attempt with a time limit that has waited for so long in all is parked at its next wait. Its node cannot
  * tell waiting from a thread that is blocked, and would end it 30 s after the limit.

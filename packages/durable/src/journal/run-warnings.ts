@@ -27,6 +27,14 @@ export class RunWarnings {
 		);
 	}
 
+	leavesChild(): void {
+		const { task, run } = this.#execution;
+		this.#once(
+			"child",
+			`${task.function} has returned before its durable().spawnFn() had resolved, so that child of ${run} may not start; add await`,
+		);
+	}
+
 	/** Called when the function has returned or is suspended. */
 	checkSignals(): void {
 		const { waits, task, run } = this.#execution;

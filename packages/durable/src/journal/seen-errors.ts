@@ -2,21 +2,28 @@
 import { valueBytes } from "../stored-record.js";
 import { idOf, type JournalEntry, type NewEntry } from "./stored-journal.js";
 
+interface Seen {
+	readonly entry: JournalEntry;
+	readonly error: unknown;
+	/** How much was asked for when the function got it. */
+	readonly at: number;
+}
+
 export class SeenErrors {
 	readonly #stored: JournalEntry[] = [];
-	readonly #asked = new Set<string>();
-	/** How much was asked for when the function got each error, and the entry of each of them. */
-	readonly #got = new Map<unknown, { readonly entry: JournalEntry; readonly asked: number }>();
+	/** How much was asked for before each id. */
+	readonly #asked = new Map<string, number>();
+	readonly #seen: Seen[] = [];
 	#count = 0;
 
-	/** Called with each entry of the journal. */
+	/** Called with each entry of the journal. The errors of a cancel are final. */
 	add(entry: JournalEntry): void {
-		if (entry.failed === true) this.#stored.push(entry);
+		if (entry.failed === true && entry.isCancel !== true) this.#stored.push(entry);
 	}
 
 	/** @param handles whether this shows that the function has handled its earlier errors */
 	asks(id: string, handles: boolean): void {
-		this.#asked.add(id);
+		this.#asked.set(id, this.#count);
 		if (handles) this.#count += 1;
 	}
 
@@ -25,21 +32,32 @@ export class SeenErrors {
 	}
 
 	gets(entry: JournalEntry, error: unknown): void {
-		this.#got.set(error, { entry, asked: this.#count });
+		this.#seen.push({ entry, error, at: this.#count });
 	}
 
 	/** The entry of the error, if the function has asked for something after it. */
 	findHandled(error: unknown): JournalEntry | undefined {
-		const got = this.#got.get(error);
-		return got !== undefined && got.asked < this.#count ? got.entry : undefined;
+		const seen = this.#seen.findLast((one) => one.error === error);
+		return seen !== undefined && seen.at < this.#count ? seen.entry : undefined;
 	}
 
 	/** Undefined if there is nothing to try again. What this attempt has not asked for is as an earlier one has left it. */
-	noteToRetry(): NewEntry | undefined {
-		const handled = new Set([...this.#got.keys()].map((error) => this.findHandled(error)?.number));
+	noteToRetry(error: unknown): NewEntry | undefined {
+		const handled = new Set(this.#seen.flatMap(({ entry, at }) => (at < this.#count ? [entry.number] : [])));
+		const from = this.#startOfHandler(error);
 		const again = this.#stored.flatMap((entry) =>
-			this.#asked.has(idOf(entry)) && !handled.has(entry.number) ? [entry.number] : [],
+			(this.#asked.get(idOf(entry)) ?? -1) >= from && !handled.has(entry.number) ? [entry.number] : [],
 		);
 		return again.length === 0 ? undefined : { group: "again", name: again[0]!, bytes: valueBytes.ofResult(again) };
+	}
+
+	/** If the function has failed while it handled an error, with a refund for example, it has given up the branches from before. */
+	#startOfHandler(error: unknown): number {
+		const seen = this.#seen.filter(({ entry }) => entry.isInner !== true);
+		const thrown = seen.findLast((one) => one.error === error);
+		if (thrown !== undefined && thrown.at < this.#count) return thrown.at;
+		const last = thrown ?? seen.at(-1);
+		const asked = last === undefined ? -1 : this.#asked.get(idOf(last.entry))!;
+		return seen.findLast(({ at }) => at <= asked)?.at ?? 0;
 	}
 }

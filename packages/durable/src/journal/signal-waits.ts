@@ -56,7 +56,7 @@ export class SignalWaits {
 
 	#open({ signal, name, time, use, attempt }: Wait): void {
 		const { waits } = this.#execution;
-		if (attempt?.scope !== undefined && this.#wasAnswered(withoutRetry(name)))
+		if (attempt !== undefined && attempt.attempt > 0 && this.#wasAnswered(withoutRetry(name)))
 			this.#warnings.waitsAgain(attempt.name, signal);
 		use.onChange = () => waits.look();
 		waits.signals.add(signal, {

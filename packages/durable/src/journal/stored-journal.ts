@@ -37,6 +37,10 @@ export interface NewEntry {
 	readonly isInner?: true;
 	/** For the error of a step inside a retried one: the attempt of that one, as `StepAttempt.scope`. Other attempts ignore it. */
 	readonly scope?: string;
+	/** For the result of a step inside another: the name of that one. */
+	readonly outer?: string;
+	/** For a send: the hash of its value. */
+	readonly hash?: string;
 	/** Set for the errors by which the function has learned that its run is to be cancelled. */
 	readonly isCancel?: true;
 }
@@ -106,6 +110,23 @@ export function staleTimers(entries: readonly JournalEntry[]): readonly JournalE
 	const { kept, again } = splitEntries(entries);
 	const late = new Set(again.flatMap(({ group, name }) => (group === "signal" ? [name] : [])));
 	return kept.filter(({ group, name }) => group === "time" && late.has(name));
+}
+
+/** The steps that have written to the stream and have no outcome since, with the offsets of their first items. */
+export function unfinishedWrites(entries: readonly JournalEntry[]): Map<string, number> {
+	const offsets = new Map<string, number>();
+	for (const { group, name, bytes } of entries) {
+		if (group === "wrote") offsets.set(String(name), Number(valueBytes.toValue(bytes)));
+		else if (group === "step") offsets.delete(String(name));
+	}
+	return offsets;
+}
+
+/** The last failed step that a retry of the run skips, if that retry would repeat nothing else. */
+export function findSkippedStep(entries: readonly JournalEntry[]): JournalEntry | undefined {
+	if (entries.some(({ group }) => group === "again")) return undefined;
+	const steps = entries.filter(({ group, isInner, isCancel }) => group === "step" && !isInner && !isCancel);
+	return [...new Map(steps.map((entry) => [entry.name, entry])).values()].findLast(({ failed }) => failed);
 }
 
 /** One event in the history of a run, as `DurableRun.journal()` returns it. */

@@ -7,16 +7,18 @@ import type { MadeCall } from "../run-records.js";
 import type { Channel } from "../run-store.js";
 import { DEFAULT_POLICY, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
+import { AskOrder } from "./ask-order.js";
 import { whenAvailable } from "./attempt-calls.js";
 import { type Call, ChildCalls, type Position } from "./child-calls.js";
 import { Execution } from "./execution.js";
 import type { OwnWork } from "./own-work.js";
 import { RunOutput } from "./run-output.js";
+import { RunSends } from "./run-sends.js";
 import { RunSteps } from "./run-steps.js";
 import { RunWarnings } from "./run-warnings.js";
 import { SignalWaits } from "./signal-waits.js";
 import { stepWatch } from "./step-watch.js";
-import { isNote, type JournalEntry, linkStep, patchStep } from "./stored-journal.js";
+import { isNote, type JournalEntry, linkStep, NOTHING, patchStep } from "./stored-journal.js";
 import { StoredTimes } from "./stored-times.js";
 import type { WaitUse } from "./wait-use.js";
 
@@ -31,8 +33,10 @@ export class TaskJournal {
 	readonly #counts = new Map<string, number>();
 	/** What is asked for once, and gives the same result after that. */
 	readonly #known = new Map<string, Promise<unknown>>();
-	/** The sends in flight. They are made even if the function does not await them. */
-	readonly #sends = new Set<Promise<unknown>>();
+	readonly #order = new AskOrder();
+	#sends: RunSends | undefined;
+	/** How many children are not stored yet. */
+	#starting = 0;
 	#children: ChildCalls | undefined;
 	readonly #times: StoredTimes;
 	#signals: SignalWaits | undefined;
@@ -42,14 +46,15 @@ export class TaskJournal {
 	constructor(task: RunningTask, own: OwnWork | undefined) {
 		this.execution = new Execution(task, {
 			own,
-			isInStep: () => this.isInStep,
+			findStep: () => this.#steps.current,
+			flushOutput: () => this.#flushOwnOutput(),
 			describe: (id) => this.#describe(id),
 			stored: (entry) => this.#stored(entry),
 			ending: (hasFailed) => this.#ending(hasFailed),
 			parks: () => this.warnings.checkSignals(),
 			cutOff: () => this.warnings.cutOff(),
 			abortSteps: (reason) => this.#steps.abort(reason),
-			stepSignal: () => this.#steps.current?.ownSignal,
+			stepSignal: () => this.#steps.takeSignal(),
 		});
 		this.run = this.execution.run;
 		this.#times = new StoredTimes(this.execution.journal);
@@ -58,6 +63,7 @@ export class TaskJournal {
 		this.#steps = new RunSteps(this.execution, {
 			keyOf: (name) => this.#keyOf(`step ${name}`),
 			flushOutput: () => this.#flushOutput(),
+			flushOwnOutput: () => this.#flushOwnOutput(),
 			discardOutput: (name) => this.#output.stream.discard(name),
 		});
 	}
@@ -75,17 +81,21 @@ export class TaskJournal {
 	/** @param time in milliseconds since 1970. */
 	sleepUntil(time: number): Promise<unknown> {
 		const { journal, waits } = this.execution;
-		const name = this.#times.nameOf(this.#next("sleep"), time);
-		return journal.ask("sleep", name, () =>
-			waits.addTimer({ group: "sleep", name, due: this.#times.dueOf(name, time), fire: () => SLEPT }),
-		);
+		return this.#inOrder(() => {
+			const name = this.#times.nameOf(this.#next("sleep"), time);
+			return journal.ask("sleep", name, () =>
+				waits.addTimer({ group: "sleep", name, due: this.#times.dueOf(name, time), fire: () => SLEPT }),
+			);
+		});
 	}
 
 	/** @param time when the wait ends without a signal, in milliseconds since 1970 */
 	waitFor(signal: string, time: number | undefined, use: WaitUse): Promise<unknown> {
-		const name = `${signal} ${this.#next(`signal ${signal}`)}`;
-		this.#signals ??= new SignalWaits(this.execution, this.#times, this.warnings);
-		return this.#signals.ask({ signal, name, time, use, attempt: this.#steps.current });
+		return this.#inOrder(() => {
+			const name = `${signal} ${this.#next(`signal ${signal}`)}`;
+			this.#signals ??= new SignalWaits(this.execution, this.#times, this.warnings);
+			return this.#signals.ask({ signal, name, time, use, attempt: this.#steps.current });
+		});
 	}
 
 	/** A text that nobody can guess, for the link by which others tell the run something. */
@@ -97,12 +107,15 @@ export class TaskJournal {
 	patched(id: string): Promise<unknown> {
 		const { journal, facts } = this.execution;
 		const name = patchStep(id);
-		return this.#once(name, async () => {
-			const entries = journal.entries ?? (await journal.load());
+		const outer = this.#steps.current?.name;
+		if (outer !== undefined) return this.#known.get(name) ?? this.#patchedIn(outer, name);
+		const answer = async (): Promise<unknown> => {
+			const entries = journal.entries!;
 			const isStored = entries.some((entry) => entry.group === "step" && entry.name === name);
 			const hasRun = facts.hasRun === true || entries.some(({ group }) => group !== "attempt");
 			return isStored || !hasRun || this.#hasNewOutcome ? this.step(name, () => true) : false;
-		});
+		};
+		return this.#order.keepPosition(journal.load(), () => this.#once(name, answer));
 	}
 
 	/**
@@ -111,7 +124,11 @@ export class TaskJournal {
 	 */
 	resultOf(run: string, position?: Position): Promise<unknown> {
 		const { journal, waits } = this.execution;
-		const name = position === undefined ? run : `${run} ${position}`;
+		const place = this.#place();
+		// A run that the function has retried has another result.
+		const retries = this.#counts.get(`retry ${run}${place}`);
+		const name =
+			[run, position, retries && `retried ${retries}`].filter((part) => part !== undefined).join(" ") + place;
 		return this.#once(`run ${name}`, () => journal.ask("run", name, () => waits.addRun(run, name, this.isInStep)));
 	}
 
@@ -121,9 +138,11 @@ export class TaskJournal {
 		const { journal, waits } = execution;
 		const place = this.#place();
 		const context = new AsyncResource("call");
+		const count = call.prefix + place === "" ? 1 : 0;
+		this.#starting += count;
 		const entries = journal.entries ?? (await journal.load());
 		this.#children ??= new ChildCalls(execution, entries);
-		return new Promise((resolve) =>
+		return new Promise<MadeCall>((resolve) =>
 			this.#children!.place({ ...call, place }, (name, note) => {
 				const named = { group: "call", name } as const;
 				const make = async (): Promise<MadeCall> => {
@@ -134,33 +153,28 @@ export class TaskJournal {
 				const start = (): void => void (waits.isCancelling ? waits.throwCancel(named) : execution.perform(named, make));
 				resolve(context.runInAsyncScope(() => journal.ask("call", name, start)) as Promise<MadeCall>);
 			}),
-		);
+		).finally(() => (this.#starting -= count));
 	}
 
 	/**
 	 * Changes another run once, however often the function is replayed.
 	 * @param make gets a key that is the same in each replay
 	 */
-	send<T>(what: string, make: (key: string) => Promise<T>): Promise<T> {
-		const { execution } = this;
-		const { journal } = execution;
-		const name = `${what} ${this.#next(what)}`;
-		let settle = (): void => undefined;
-		const ended = new Promise<void>((resolve) => (settle = resolve));
-		this.#sends.add(ended);
-		const body = (): Promise<T> => whenAvailable(execution.task, () => make(this.#keyOf(name)));
-		const start = (): void => void execution.perform({ group: "send", name }, body).then(settle);
-		const ask = (): Promise<unknown> => journal.ask("send", name, start);
-		return (journal.entries === undefined ? journal.load().then(ask) : ask()).finally(() => {
-			this.#sends.delete(ended);
-			settle();
-		}) as Promise<T>;
+	send<T>(what: string, make: (key: string) => Promise<T>, value: Uint8Array = NOTHING): Promise<T> {
+		const digest = hash("sha256", value, "base64").slice(0, 22);
+		// A step that runs again may send other values.
+		const kind = this.isInStep ? `${what} ${digest}${this.#place()}` : what;
+		if (what.startsWith("retry ")) this.#next(what);
+		this.#sends ??= new RunSends(this.execution);
+		return this.#sends.send(kind, digest, (name) => make(this.#keyOf(name)));
 	}
 
 	write(channel: Channel, bytes: Uint8Array): Promise<void> {
 		const attempt = this.#steps.current;
 		attempt?.throwIfLate();
 		if (this.execution.task.aborted) throw this.execution.task.ownSignal.reason;
+		// It would follow the mark of its attempt.
+		if (attempt?.failure !== undefined) return Promise.resolve();
 		return this.#output[channel].write(bytes, attempt?.name);
 	}
 
@@ -171,7 +185,7 @@ export class TaskJournal {
 		await execution.journal.load();
 		await execution.awake();
 		try {
-			this.warnings.returned();
+			this.#checkEnd();
 			await this.#flush();
 			await execution.journal.end(false);
 			// A signal that the journal has taken must not be taken from the next start as well.
@@ -186,6 +200,18 @@ export class TaskJournal {
 		return new Promise(() => undefined);
 	}
 
+	/** False if an earlier attempt has recorded something inside that step without asking. */
+	#patchedIn(outer: string, patch: string): Promise<unknown> {
+		const place = ` in ${JSON.stringify(outer)}`;
+		return this.#once(patch + place, async () => {
+			const inside = this.execution.journal.entries!.filter(
+				(one) => one.outer === outer || `${one.name}`.includes(place),
+			);
+			const isNew = inside.length === 0 || inside.some(({ name }) => name === patch + place);
+			return isNew && this.step(patch + place, () => true);
+		});
+	}
+
 	/** The next start gets the signals that this one has taken and never looked at. */
 	async #requeueSignals(): Promise<void> {
 		const { execution, run } = this;
@@ -198,12 +224,18 @@ export class TaskJournal {
 	}
 
 	#ending(hasFailed: boolean): Promise<unknown> | undefined {
+		this.execution.journal.hasFailed = hasFailed;
 		if (!hasFailed) {
 			this.#hasReturned = true;
-			this.warnings.returned();
+			this.#checkEnd();
 			this.warnings.checkSignals();
 		}
 		return this.#flush();
+	}
+
+	#checkEnd(): void {
+		this.warnings.returned();
+		if (this.#starting > 0) this.warnings.leavesChild();
 	}
 
 	/** Lets nothing new begin, and resolves when the sends and writes are stored. Undefined if they are. */
@@ -213,7 +245,18 @@ export class TaskJournal {
 		if (journal.entries === undefined) return journal.load().then(() => this.#flush());
 		this.#children?.finish();
 		if (journal.writer.isClosed || stepWatch.replay !== undefined) return undefined;
-		return this.#sends.size === 0 ? this.#flushOutput() : Promise.all([...this.#sends, this.#flushOutput()]);
+		const marking = journal.hasFailed ? undefined : this.#steps.abandon();
+		if ((marking ?? this.#sends) === undefined) return this.#flushOutput();
+		return Promise.all([...(this.#sends?.inFlight ?? []), marking, this.#flushOutput()]);
+	}
+
+	#inOrder(ask: () => Promise<unknown>): Promise<unknown> {
+		return this.isInStep ? ask() : this.#order.ask(ask);
+	}
+
+	#flushOwnOutput(): Promise<unknown> | undefined {
+		const [stream, state] = [this.#output.stream.flushOwn(), this.#output.state.flushOwn()];
+		return stream && state ? Promise.all([stream, state]) : (stream ?? state);
 	}
 
 	#flushOutput(): Promise<unknown> | undefined {

@@ -1,11 +1,13 @@
 /** What the open waits of a function need of its `Execution`. */
 import type { RunningTask } from "@skein/runtime/seam";
+import type { OwnWork } from "./own-work.js";
 import type { RunFacts } from "./run-facts.js";
 import type { RunJournal } from "./run-journal.js";
 
 export interface WaitHost {
 	readonly run: string;
 	readonly journal: RunJournal;
+	readonly own: OwnWork | undefined;
 	/** The next two are those of the latest call. */
 	readonly task: RunningTask;
 	readonly facts: RunFacts;

@@ -45,23 +45,15 @@ export class WaitUse {
 
 	/** It must not be read in a callback of the function's promises. */
 	get hasLost(): boolean {
-		if (this.#wait?.owner.isFollowed !== true) return false;
-		const reached = new Set<FollowedPromise>([this.#wait]);
-		for (const promise of reached) {
-			const users = promise.users?.filter(({ isOpen }) => isOpen) ?? [];
-			if (promise.isNeeded || users.length === 0) return false;
-			for (const user of users) if (!isInDecidedRace(user)) reached.add(user.findTarget());
-		}
+		const reached = this.#wait?.findLostBranch();
+		if (reached === undefined) return false;
 		for (const promise of reached) promise.onUse ??= () => nextTurn(() => this.#usedAgain(promise));
 		return true;
 	}
 
 	#usedAgain(promise: FollowedPromise): void {
-		const user = promise.users?.at(-1);
 		// A race that is decided at once only asks whether the wait is over.
-		promise.isNeeded ||= user !== undefined && isInDecidedRace(user);
+		promise.isNeeded ||= promise.users?.at(-1)?.isInDecidedRace === true;
 		OwnWork.outside(this.onChange);
 	}
 }
-
-const isInDecidedRace = (user: FollowedPromise): boolean => user.origin.kind === "race" && !user.findTarget().isOpen;

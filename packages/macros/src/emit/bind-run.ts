@@ -1,6 +1,6 @@
 /**
  * Binds `step`, `sleep` and the like to the run whose function has them in a callback. A queue or a limiter may call that callback
- * in the async context of another run.
+ * in the async context of another run. Callbacks that look like such jobs are bound as a whole, because they may call helpers.
  */
 import type MagicString from "magic-string";
 import type { CallExpression, Expression } from "oxc-parser";
@@ -20,9 +20,10 @@ const FUNCTION = /Function(?:Expression|Declaration)$/;
 interface Uses {
 	readonly body: SyntaxNode;
 	readonly callees: readonly { readonly node: SyntaxNode; readonly name: string }[];
+	readonly jobs: readonly SyntaxNode[];
 }
 
-/** Undefined if no callback in the text of the function uses the workflow API. */
+/** Undefined if no callback in the text of the function may use the workflow API. */
 export function findRunUses(
 	{ code, program }: ParsedModule,
 	{ fn, kind }: FoundFunction,
@@ -31,6 +32,7 @@ export function findRunUses(
 	if (kind === "closure" || kind === "actor" || kind === "method" || !code.includes("skein/durable")) return undefined;
 	const imported = importedNames(program, DURABLE);
 	const callees: Uses["callees"][number][] = [];
+	const jobs: SyntaxNode[] = [];
 	const path: SyntaxNode[] = [];
 	const lifted = new Set(all.flatMap(({ registration }) => (registration.how === "lift" ? [registration.node] : [])));
 	let body: SyntaxNode | undefined;
@@ -44,21 +46,39 @@ export function findRunUses(
 			if (body !== undefined || own === null) return;
 			body = own;
 		}
-		if (node.type === "CallExpression" && depth > 1 && node.start >= body!.start) {
-			const { callee } = node as CallExpression;
+		if (node.type === "CallExpression" && depth > 0 && node.start >= body!.start) {
+			const { callee, arguments: given } = node as CallExpression;
 			const name = nameOf(callee, imported, path);
-			if (name !== undefined && BOUND.has(name)) callees.push({ node: callee, name });
+			if (name === undefined) jobs.push(...given.filter((one) => !lifted.has(one) && isJob(one)));
+			else if (depth > 1 && BOUND.has(name)) callees.push({ node: callee, name });
 		}
 		path.push(node);
 		forEachChild(node, (child) => visit(child, depth + (isFunction ? 1 : 0)));
 		path.pop();
 	};
 	visit(program, 0);
-	return body === undefined || callees.length === 0 ? undefined : { body, callees };
+	return body === undefined || callees.length + jobs.length === 0 ? undefined : { body, callees, jobs };
+}
+
+const isJob = (node: SyntaxNode): boolean =>
+	node.type === "ArrowFunctionExpression" && (field(node, "params") as unknown[]).length === 0 && hasCall(node);
+
+function hasCall(node: SyntaxNode): boolean {
+	let found = node.type === "CallExpression";
+	forEachChild(node, (child) => {
+		found ||= hasCall(child);
+	});
+	return found;
 }
 
 /** Nothing inserted has a line break. */
-export function bindRun({ code }: ParsedModule, text: MagicString, { body, callees }: Uses): void {
+export function bindRun({ code }: ParsedModule, text: MagicString, { body, callees, jobs }: Uses): void {
+	for (const { start, end } of jobs) {
+		// The function is missing in a thread that has not loaded `skein/durable`.
+		text.appendLeft(start, "(globalThis.__skein_job ?? Object)(");
+		text.prependRight(end, ")");
+	}
+	if (callees.length === 0) return;
 	const sources = new Map<string, string>();
 	for (const { node, name } of callees) {
 		const source = code.slice(node.start, node.end);

@@ -90,6 +90,8 @@ export class RunningTask implements CurrentTask {
 	declare interrupted: (() => void) | undefined;
 	/** Returns the signal of the running step, if that has one of its own. */
 	declare stepSignal: (() => AbortSignal | undefined) | undefined;
+	/** Set when the function of an attempt has read `signal`. */
+	declare isSignalTaken: true | undefined;
 	/** Set only if the call has a `runTimeout`. */
 	declare runTimer: RunTimer | undefined;
 	/** True once `currentTask()` has returned this task. The items of a chunk cannot share it then. */
@@ -180,6 +182,7 @@ export class RunningTask implements CurrentTask {
 	}
 
 	get signal(): AbortSignal {
+		if (this.fence !== undefined) this.isSignalTaken = true;
 		return this.stepSignal?.() ?? this.ownSignal;
 	}
 

@@ -1,0 +1,31 @@
+/**
+ * Sleeps and waits are numbered in the order in which the function asks for them. A new `await patched()` in one branch must not let
+ * the others overtake it, or they would get each other's timers.
+ */
+
+/** Resolves when all callbacks of promises have run, but in the same turn. */
+const drained = (): Promise<void> => new Promise((over) => process.nextTick(over));
+
+export class AskOrder {
+	/** What other branches have asked for since a branch began to wait for its answer. */
+	#held: (() => void)[] | undefined;
+
+	ask<T>(ask: () => Promise<T>): Promise<T> {
+		const held = this.#held;
+		return held === undefined ? ask() : new Promise((resolve) => held.push(() => resolve(this.ask(ask))));
+	}
+
+	/** Calls `answer` after `ready`. What the function asks for at once with that answer keeps the position of this call. */
+	keepPosition<T>(ready: Promise<unknown>, answer: () => Promise<T>): Promise<T> {
+		return this.ask(async () => {
+			const held: (() => void)[] = [];
+			this.#held = held;
+			await ready.then(drained);
+			this.#held = undefined;
+			void drained().then(() => {
+				for (const ask of held) ask();
+			});
+			return answer();
+		});
+	}
+}
