@@ -36,7 +36,7 @@ function check(
 		async ({ cluster }) => {
 			[log, warnings, body] = [[], "", code];
 			// The simulator has replaced it, and restores it.
-			process.emitWarning = (message): void => void (warnings += message);
+			process.emitWarning = (message): void => {warnings += message;};
 			await test(await durable({ retries: 0, ...options }).spawnFn(workflow), cluster);
 		},
 		{ faults: false, runs: 1 },
@@ -375,13 +375,13 @@ it("patched is false inside a step that an old run has begun", () =>
 		(run, cluster) => replay(run, cluster).then(() => gives(undefined, ["old"])(run)),
 	));
 
-const flaky = distributed({ idempotent: true }, async () => (await failFirst()) ?? "done");
+const flaky = distributed({ idempotent: true }, async () => log.push("try") > 1 || fail());
 
 it("a child that its parent has retried has a new result", () =>
 	check(async () => {
 		const run = await durable({ retries: 0 }).spawnFn(flaky);
 		return run.result().catch(() => run.retry!().then(() => run.result()));
-	}, gives("done")));
+	}, gives(true, ["try", "try"])));
 
 it("runs that read the streams of their children leave their slots to them", () =>
 	check(
