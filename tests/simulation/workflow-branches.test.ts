@@ -36,7 +36,9 @@ function check(
 		async ({ cluster }) => {
 			[log, warnings, body] = [[], "", code];
 			// The simulator has replaced it, and restores it.
-			process.emitWarning = (message): void => {warnings += message;};
+			process.emitWarning = (message): void => {
+				warnings += message;
+			};
 			await test(await durable({ retries: 0, ...options }).spawnFn(workflow), cluster);
 		},
 		{ faults: false, runs: 1 },
@@ -378,10 +380,13 @@ it("patched is false inside a step that an old run has begun", () =>
 const flaky = distributed({ idempotent: true }, async () => log.push("try") > 1 || fail());
 
 it("a child that its parent has retried has a new result", () =>
-	check(async () => {
-		const run = await durable({ retries: 0 }).spawnFn(flaky);
-		return run.result().catch(() => run.retry!().then(() => run.result()));
-	}, gives(true, ["try", "try"])));
+	check(
+		async () => {
+			const run = await durable({ retries: 0 }).spawnFn(flaky);
+			return run.result().catch(() => run.retry!().then(() => run.result()));
+		},
+		gives(true, ["try", "try"]),
+	));
 
 it("runs that read the streams of their children leave their slots to them", () =>
 	check(
@@ -390,4 +395,18 @@ it("runs that read the streams of their children leave their slots to them", () 
 			const runs = await durable.many(Array.from({ length: 30 }, () => [workflow] as const));
 			expect(await Promise.all(runs.map(endOf))).not.toContain("hangs");
 		},
+	));
+
+it("a listener beside work outside of steps does not use up the error of a cancel", () =>
+	check(
+		async () => {
+			void waitFor("note").catch(String);
+			await step("begin", () => 1).then(() => pause(6_000));
+			await step("charge", () => log.push("charge"));
+		},
+		async (run) => {
+			await pause(2_000).then(() => run.cancel());
+			await gives("SKEIN_DURABLE_CANCELLED")(run);
+		},
+		{ onCancel: "throw" },
 	));

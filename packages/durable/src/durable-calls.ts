@@ -163,8 +163,10 @@ export const durableCalls = {
 			service().addEntries(checkedId(id), token, entries, last),
 	),
 	/** Says whether the run only waits now, so that its node can take another one. */
-	rest: distributed({ id: "skein/durable/rest", ...origin }, (id: string, rests: boolean): void =>
-		service().rest(id, rests),
+	rest: distributed(
+		{ id: "skein/durable/rest", ...origin },
+		(id: string, rests: boolean, forwards = false): Promise<void> | undefined =>
+			!service().rest(id, rests) && forwards ? forwardRest(id, rests) : undefined,
 	),
 	/** The signals that are later than `after`. Empty if there are none for a while. */
 	signals: distributed(
@@ -190,6 +192,18 @@ export const durableCalls = {
 		(id: string): Promise<boolean> => use((store) => store.cancel(checkedId(id))),
 	),
 };
+
+/** Only one of the other nodes has claimed the run, and some may not even have this service. */
+async function forwardRest(id: string, rests: boolean): Promise<void> {
+	const runtime = service().runtime!;
+	const others = runtime
+		.nodes()
+		.slice(1)
+		.filter(({ threads }) => threads > 0);
+	await Promise.allSettled(
+		others.map(({ name }) => runtime.place().onNode(name).withTimeout("10s").spawnFn(durableCalls.rest, id, rests)),
+	);
+}
 
 /** A new parent under a used key makes its calls at the same positions, and they must not count as replays of the old ones. */
 async function storeOnce(run: NewRun): Promise<string> {

@@ -7,6 +7,7 @@ import { durableCalls } from "./durable-calls.js";
 import { checkKey } from "./durable-options.js";
 import { findJournal } from "./journal/find-journal.js";
 import { OwnWork } from "./journal/own-work.js";
+import { awaitOtherRun } from "./journal/release-slot.js";
 import { cancelledRun } from "./journal/run-facts.js";
 import { type JournalLine, journalLines, LOOKUP } from "./journal/stored-journal.js";
 import { itemsOf, type StreamItem, stateOf } from "./read-output.js";
@@ -211,7 +212,7 @@ async function resultOf(
 async function* reportsOf(find: () => string | Promise<string>): AsyncGenerator<unknown, void> {
 	const id = await find();
 	for (let last = 0; ; ) {
-		const report = await spawnBlocking(durableCalls.progress, id, last);
+		const report = await awaitOtherRun(spawnBlocking(durableCalls.progress, id, last));
 		if (report === undefined) return;
 		last = report.number;
 		yield valueBytes.toValue(report.bytes);

@@ -25,6 +25,8 @@ export class DurableService implements NodeService {
 	readonly module = new URL("./durable-calls.js", import.meta.url).href;
 	readonly #settings: Pick<ServiceSettings, "durable" | "leavesMachine">;
 	readonly #memory: (() => Promise<RunStore>) | undefined;
+	/** Undefined until the service starts. */
+	runtime: Runtime | undefined;
 	#connection: StoreConnection | undefined;
 	/** Undefined on a node without threads. */
 	#worker: RunWorker | undefined;
@@ -37,6 +39,7 @@ export class DurableService implements NodeService {
 	}
 
 	start(runtime: Runtime): void {
+		this.runtime = runtime;
 		const { durable, leavesMachine } = this.#settings;
 		// Nodes elsewhere would not see the runs in a folder of this machine, unless somebody has thought of that.
 		if (durable === undefined || (leavesMachine === true && !durable.isChosen)) return;
@@ -123,8 +126,11 @@ export class DurableService implements NodeService {
 		return attempt?.token === token ? attempt.afterWrite(write) : write;
 	}
 
-	rest(id: string, rests: boolean): void {
-		this.#worker?.attemptOf(id)?.rest(rests);
+	/** Returns false if another node has claimed the run. */
+	rest(id: string, rests: boolean): boolean {
+		const attempt = this.#worker?.attemptOf(id);
+		attempt?.rest(rests);
+		return attempt !== undefined;
 	}
 
 	/** For attempts and for waits, which outlast an outage of any length. */

@@ -1,7 +1,7 @@
 /** Reads the state and the stream of a run. */
 import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "./durable-calls.js";
-import { findJournal } from "./journal/find-journal.js";
+import { awaitOtherRun } from "./journal/release-slot.js";
 import { unfinishedWrites } from "./journal/stored-journal.js";
 import { refusal } from "./refusal.js";
 import { valueBytes } from "./stored-record.js";
@@ -43,8 +43,7 @@ export async function* itemsOf<V>(
 	if (!Number.isSafeInteger(from) || from < 0) throw refusal("from", "a whole number of 0 or more", from, "stream()");
 	const id = await find();
 	for (let next = from, cursor = 0; ; ) {
-		const goOn = findJournal()?.execution.restSoon();
-		const page = await spawnBlocking(durableCalls.output, id, next, cursor).finally(goOn);
+		const page = await awaitOtherRun(spawnBlocking(durableCalls.output, id, next, cursor));
 		if (page === undefined) return yield* missingMarks(id, next);
 		cursor = page.cursor;
 		for (const { offset, step, discardFrom, bytes } of page.items) {

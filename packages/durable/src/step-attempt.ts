@@ -135,7 +135,9 @@ export class StepAttempt implements CurrentStep {
 	/** Ends the attempt without an outcome, because the function of its run has ended. */
 	abandon(): void {
 		this.isAbandoned ||= !this.isOver;
-		this.end(new SkeinError("SKEIN_TASK_CANCELLED", `the run of the step ${JSON.stringify(this.name)} has ended`));
+		const error = new SkeinError("SKEIN_TASK_CANCELLED", `the run of the step ${JSON.stringify(this.name)} has ended`);
+		this.end(error);
+		this.abort(error);
 	}
 
 	/** The body of an attempt that has timed out must begin nothing new. */

@@ -5,17 +5,17 @@
  * X2  an interruption is no outcome. After the task's signal has fired, no error is stored or delivered, and nothing new begins.
  * X3  only if the run was cancelled does the function get an error, so that its `finally` runs.
  */
-import { isSkeinError, waitWatch } from "@skein/kernel";
+import { isSkeinError } from "@skein/kernel";
 import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import { valueBytes } from "../stored-record.js";
 import { turn } from "./journal-writer.js";
 import { OpenWaits } from "./open-waits.js";
-import { OwnWork } from "./own-work.js";
+import type { OwnWork } from "./own-work.js";
+import { releaseSlot } from "./release-slot.js";
 import { keepResident, type Resident } from "./residents.js";
 import { cancelledRun, DEFAULT_IDLE_MS, type Parked, type RunFacts, readFacts, suspension } from "./run-facts.js";
 import { type JournalOptions, RunJournal } from "./run-journal.js";
-import { QUIET } from "./run-wait.js";
 import { stepWatch } from "./step-watch.js";
 import { idOf, type JournalEntry, type NewEntry, outcomeOf } from "./stored-journal.js";
 
@@ -66,7 +66,7 @@ export class Execution implements Resident {
 			clock: task.clock,
 			open: () => this.#open(),
 			add: (entries, last) => this.ask(() => spawnBlocking(durableCalls.addEntries, run, this.token, entries, last)),
-			rest: () => this.#rest(),
+			rest: () => releaseSlot(this.task),
 			workTime: () => this.task.workTime,
 			// Otherwise nodes that take turns would each cut the work off.
 			extraDelay: () =>
@@ -117,18 +117,6 @@ export class Execution implements Resident {
 			const outcome = await outcomeOf(body);
 			if (outcome.failed !== true || !this.stopsIfInterrupted()) await this.journal.store({ ...named, ...outcome });
 		});
-	}
-
-	/** Gives back the run's slot after a while, because the run that it waits for may need it. Returns a function for the end. */
-	restSoon(): () => void {
-		let goOn: (() => void) | undefined;
-		const timer = this.task.clock.schedule(QUIET, () => {
-			if (!this.task.isOver) goOn = OwnWork.outside(() => this.#rest());
-		});
-		return () => {
-			timer.cancel();
-			OwnWork.outside(() => goOn?.());
-		};
 	}
 
 	/** Ends the call because of an error of a request to the store. */
@@ -271,20 +259,5 @@ export class Execution implements Resident {
 		const handled = await this.journal.end(hasFailed, error);
 		if (handled !== undefined)
 			await this.journal.store({ group: "final", name: this.token, bytes: valueBytes.ofResult(idOf(handled)) });
-	}
-
-	/** Lets another run begin on the node, and another task in this thread. */
-	#rest(): () => void {
-		const { task, run } = this;
-		const goesOn = task.enter(() => waitWatch.begin?.());
-		const tell = (rests: boolean): void => {
-			// If nobody hears it, the run only keeps its slot.
-			task.enter(() => spawnBlocking(durableCalls.rest, run, rests)).catch(() => undefined);
-		};
-		tell(true);
-		return () => {
-			goesOn?.();
-			if (!task.isOver) tell(false);
-		};
 	}
 }

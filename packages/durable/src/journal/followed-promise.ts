@@ -57,6 +57,13 @@ export class FollowedPromise<Owner = unknown> {
 		return this.#target;
 	}
 
+	/** Whether it may be inside a `new Promise` that is still pending. */
+	get isWrapped(): boolean {
+		for (let earlier = this.previous; earlier !== undefined; earlier = earlier.previous)
+			if (earlier.isOpen && !earlier.hasParent && earlier.origin.kind === "plain") return true;
+		return false;
+	}
+
 	get isInDecidedRace(): boolean {
 		return this.origin.kind === "race" && !this.findTarget().isOpen;
 	}

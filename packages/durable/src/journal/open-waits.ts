@@ -172,7 +172,9 @@ export class OpenWaits {
 			return journal.writer.last > last;
 		}
 		// The cancel has ended the run's children, too. The function may await them, a step or a wait through a promise of its own.
-		const isAwaited = waits.some((wait) => wait.isUsed && wait.findLostBranch() === undefined);
+		const isAwaited = waits.some(
+			(wait) => wait.users?.some((user) => user.isWrapped) && wait.findLostBranch() === undefined,
+		);
 		const isHeld = isAwaited || this.#held.length > 0 || this.#runs.earliest() < Infinity;
 		if (journal.state === "waits" || (isHeld && this.#grace === "over")) return this.throwCancel().then(() => true);
 		if (isHeld)

@@ -1,6 +1,10 @@
 /** The calls of `waitFor` in one execution of a function. */
 import { SkeinError } from "@skein/kernel";
+import { spawnBlocking } from "@skein/runtime/seam";
+import { durableCalls } from "../durable-calls.js";
 import type { StepAttempt } from "../step-attempt.js";
+import { valueBytes } from "../stored-record.js";
+import { whenAvailable } from "./attempt-calls.js";
 import type { Execution } from "./execution.js";
 import type { OpenTimer } from "./open-waits.js";
 import type { RunWarnings } from "./run-warnings.js";
@@ -24,6 +28,8 @@ type Taken = Wait & { readonly value: unknown };
 /** The same for a wait in all attempts of its step. */
 const withoutRetry = (name: string | number): string => String(name).replace(/ \(retry [\d.]+\)$/, "");
 
+const isUnread = ({ use }: Wait): boolean => use.isIgnored;
+
 export class SignalWaits {
 	readonly #execution: Execution;
 	readonly #times: StoredTimes;
@@ -38,16 +44,22 @@ export class SignalWaits {
 		this.#warnings = warnings;
 	}
 
-	/** The waits that have taken a signal, and that the function has never awaited. */
-	get unread(): readonly Taken[] {
-		return this.#unread.filter(({ use }) => use.isIgnored);
+	/** Sends the run those signals again that its function has taken and never looked at. */
+	async requeueUnread(keyOf: (wait: string) => string): Promise<void> {
+		const execution = this.#execution;
+		for (const { signal, name, value } of this.#unread.filter(isUnread)) {
+			const bytes = valueBytes.ofResult(value);
+			await whenAvailable(execution.task, async () =>
+				execution.ask(() => spawnBlocking(durableCalls.signal, execution.run, signal, bytes, keyOf(name))),
+			);
+		}
 	}
 
 	ask(wait: Wait): Promise<unknown> {
 		const outcome = this.#execution.journal.ask("signal", wait.name, () => this.#open(wait));
 		const note = (value: unknown): void => {
 			if (wait.attempt !== undefined) this.#answered.add(withoutRetry(wait.name));
-			else if (wait.use.isIgnored) this.#unread = [...this.unread, { ...wait, value }];
+			else if (wait.use.isIgnored) this.#unread = [...this.#unread.filter(isUnread), { ...wait, value }];
 		};
 		// The caller gets the error.
 		outcome.then(note, () => undefined);

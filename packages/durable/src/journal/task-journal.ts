@@ -1,8 +1,7 @@
 /** What the function of a run can ask its journal for, and the names under which that is stored. */
 import { AsyncResource } from "node:async_hooks";
 import { hash, randomUUID } from "node:crypto";
-import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
-import { durableCalls } from "../durable-calls.js";
+import type { RunningTask } from "@skein/runtime/seam";
 import type { MadeCall } from "../run-records.js";
 import type { Channel } from "../run-store.js";
 import { DEFAULT_POLICY, type StepPolicy } from "../step-policy.js";
@@ -127,8 +126,8 @@ export class TaskJournal {
 		const place = this.#place();
 		// A run that the function has retried has another result.
 		const retries = this.#counts.get(`retry ${run}${place}`);
-		const name =
-			[run, position, retries && `retried ${retries}`].filter((part) => part !== undefined).join(" ") + place;
+		const call = position === undefined ? run : `${run} ${position}`;
+		const name = call + (retries === undefined ? "" : ` retried ${retries}`) + place;
 		return this.#once(`run ${name}`, () => journal.ask("run", name, () => waits.addRun(run, name, this.isInStep)));
 	}
 
@@ -191,7 +190,7 @@ export class TaskJournal {
 			// A signal that the journal has taken must not be taken from the next start as well.
 			await execution.journal.writer.idle();
 			if (stepWatch.replay === undefined && !execution.journal.writer.isClosed) {
-				await this.#requeueSignals();
+				await this.#signals?.requeueUnread((name) => this.#keyOf(`unread ${name}`));
 				execution.leave("continues", { args });
 			}
 		} catch (error) {
@@ -210,17 +209,6 @@ export class TaskJournal {
 			const isNew = inside.length === 0 || inside.some(({ name }) => name === patch + place);
 			return isNew && this.step(patch + place, () => true);
 		});
-	}
-
-	/** The next start gets the signals that this one has taken and never looked at. */
-	async #requeueSignals(): Promise<void> {
-		const { execution, run } = this;
-		for (const { signal, name, value } of this.#signals?.unread ?? []) {
-			const [bytes, key] = [valueBytes.ofResult(value), this.#keyOf(`unread ${name}`)];
-			await whenAvailable(execution.task, async () =>
-				execution.ask(() => spawnBlocking(durableCalls.signal, run, signal, bytes, key)),
-			);
-		}
 	}
 
 	#ending(hasFailed: boolean): Promise<unknown> | undefined {
