@@ -173,7 +173,7 @@ export class OpenWaits {
 		}
 		// The cancel has ended the run's children, too. The function may await them, a step or a wait through a promise of its own.
 		const isAwaited = waits.some(
-			(wait) => wait.users?.some((user) => user.isWrapped) && wait.findLostBranch() === undefined,
+			(wait) => wait.isUsedInStep || (wait.users?.some((user) => user.isWrapped) && !wait.findLostBranch()),
 		);
 		const isHeld = isAwaited || this.#held.length > 0 || this.#runs.earliest() < Infinity;
 		if (journal.state === "waits" || (isHeld && this.#grace === "over")) return this.throwCancel().then(() => true);
