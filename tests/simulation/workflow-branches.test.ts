@@ -1,7 +1,7 @@
 // Tests that concurrent branches, inner steps and repeated steps get the same in a replay or a retry as they got at first.
 import { setTimeout as pause } from "node:timers/promises";
 import { runInThisContext } from "node:vm";
-import { currentTask, distributed } from "skein";
+import { currentTask, distributed, spawnFn } from "skein";
 import {
 	continueAsNew,
 	currentRun,
@@ -404,6 +404,24 @@ it("a listener beside work outside of steps does not use up the error of a cance
 			await step("begin", () => 1).then(() => pause(6_000));
 			await step("charge", () => log.push("charge"));
 		},
+		async (run) => {
+			await pause(2_000).then(() => run.cancel());
+			await gives("SKEIN_DURABLE_CANCELLED")(run);
+		},
+		{ onCancel: "throw" },
+	));
+
+const charge = distributed(() => pause(2_000, "charge", { signal: currentTask().signal }).then((one) => log.push(one)));
+
+it("the timeout of a step aborts its calls", () =>
+	check(
+		() => step("pay", () => spawnFn(charge), { timeout: "1s" }).catch(() => step("give up", () => pause(3_000))),
+		gives(undefined),
+	));
+
+it("a cancel reaches a loop of continueAsNew without steps", () =>
+	check(
+		() => pause(700).then(() => continueAsNew()),
 		async (run) => {
 			await pause(2_000).then(() => run.cancel());
 			await gives("SKEIN_DURABLE_CANCELLED")(run);

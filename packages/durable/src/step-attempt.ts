@@ -49,6 +49,8 @@ export class StepAttempt implements CurrentStep {
 	#hasTakenSignal = false;
 	#controller: AbortController | undefined;
 	#end: ((error: unknown) => void) | undefined;
+	/** Each aborts a call in flight. */
+	#calls: Set<() => void> | undefined;
 	#unfollow: (() => void) | undefined;
 
 	constructor(options: AttemptOptions) {
@@ -125,6 +127,14 @@ export class StepAttempt implements CurrentStep {
 	abort(reason: unknown): void {
 		this.abortedFor ??= reason as SkeinError;
 		this.#controller?.abort(this.abortedFor);
+		// Calls may finish in the grace period of a node that stops.
+		if (this.abortedFor.code !== "SKEIN_TASK_CANCELLED") for (const abort of this.#calls ?? []) abort();
+	}
+
+	/** Called when its body makes a call. Returns a function for the end of that call. */
+	beginCall(abort: () => void): () => void {
+		this.#calls = (this.#calls ?? new Set<() => void>()).add(abort);
+		return () => void this.#calls!.delete(abort);
 	}
 
 	/** Ends the attempt with this error, although its body goes on. */

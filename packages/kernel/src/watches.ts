@@ -14,7 +14,7 @@ export interface WaitWatch {
 	/** Called in place of the function of a durable run, which is `body`. */
 	attempt?: (task: object, body: () => unknown) => unknown;
 	/** Called when a durable run makes a call. The result, if there is one, is called when that call has ended. */
-	call?: () => (() => void) | undefined;
+	call?: (abort: () => void) => (() => void) | undefined;
 }
 
 export const waitWatch: WaitWatch = globalSlot("skein.wait-watch", () => ({ begin: undefined }));

@@ -1,6 +1,7 @@
 /** Begins or continues the function of each attempt in this thread, and finds the journal of the running code. */
 import { SkeinError, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
+import { StepAttempt } from "../step-attempt.js";
 import { OwnWork } from "./own-work.js";
 import { takeResident } from "./residents.js";
 import { TaskJournal } from "./task-journal.js";
@@ -14,7 +15,7 @@ const usesJournal = new Map<string, boolean>();
 /** In milliseconds. A function that has worked for so long without its journal counts as a plain job. */
 const JOB_MS = 1_000;
 
-waitWatch.call = () => OwnWork.beginCall();
+waitWatch.call = (abort) => OwnWork.beginCall() ?? StepAttempt.find()?.beginCall(abort);
 
 waitWatch.attempt = (attempt, body) => {
 	const task = attempt as RunningTask;

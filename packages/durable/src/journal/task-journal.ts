@@ -21,6 +21,7 @@ import { isNote, type JournalEntry, linkStep, NOTHING, patchStep } from "./store
 import { StoredTimes } from "./stored-times.js";
 import type { WaitUse } from "./wait-use.js";
 
+const CONTINUE = "continueAsNew()";
 const SLEPT = { bytes: valueBytes.ofResult(undefined) };
 
 export class TaskJournal {
@@ -180,9 +181,12 @@ export class TaskJournal {
 	/** Ends the call, and has the run start again with these arguments. */
 	async continueAsNew(args: Uint8Array): Promise<never> {
 		const { execution } = this;
-		stepWatch.replay?.asks("continueAsNew");
-		await execution.journal.load();
+		const entries = await execution.journal.load();
 		await execution.awake();
+		// A loop without steps and waits would never get the error of a cancel.
+		if (execution.waits.isCancelling || entries.some(({ name, isCancel }) => isCancel && name === CONTINUE))
+			await this.step(CONTINUE, () => undefined);
+		stepWatch.replay?.asks("continueAsNew");
 		try {
 			this.#checkEnd();
 			await this.#flush();

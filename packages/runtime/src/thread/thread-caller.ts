@@ -93,8 +93,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#pending.add(call);
 		const goesOn = waitWatch.begin?.();
 		if (goesOn !== undefined) this.#waits.set(call, goesOn);
-		const ends = parent?.fence === undefined || call.entry.service !== undefined ? undefined : waitWatch.call?.();
-		if (ends !== undefined) this.#ofRuns.set(call, ends);
+		if (parent?.fence !== undefined && call.entry.service === undefined) this.#holdRun(call);
 		try {
 			const within = callTracing.tracer?.current() ?? parent?.trace;
 			const trace = within !== undefined && isTraced(call) ? within : undefined;
@@ -196,6 +195,11 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#waits.get(call)?.();
 		this.#waits.delete(call);
 		if (this.#ofRuns.size > 0) this.#releaseRun(call);
+	}
+
+	#holdRun(call: OutgoingCall): void {
+		const ends = waitWatch.call?.(() => call.abortAsked || this.abort(call));
+		if (ends !== undefined) this.#ofRuns.set(call, ends);
 	}
 
 	#releaseRun(call: OutgoingCall): void {
