@@ -1,7 +1,6 @@
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import { Handovers } from "../src/topics/handovers.js";
-import { Positions } from "../src/topics/positions.js";
 
 vi.mock("../src/topics/handover-calls.js", () => ({ TAKE_PARKED: "take", listParked: undefined }));
 const asked = vi.hoisted((): string[] => []);
@@ -15,7 +14,7 @@ it("an activation asks only the nodes that have announced its class, and all of 
 	const clock = createVirtualClock();
 	const nodes = () => ["self", "a", "b", "c"].map((name) => ({ name, instance: name }));
 	const runtime = { clock, nodes, place: () => undefined };
-	const handovers = new Handovers(runtime as never, new Set(), new Positions(clock));
+	const handovers = new Handovers(runtime as never, {} as never);
 	handovers.expect("a", "app/Room\nann");
 	handovers.expect("b", "app/Room\nbob");
 	handovers.expect("c", "app/Feed\nann");

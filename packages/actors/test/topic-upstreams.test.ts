@@ -1,16 +1,22 @@
 // Tests how a program receives topics from a node. The node's functions are called directly.
 import { SkeinError } from "@skein/kernel";
+import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { Feed } from "../src/topics/feed.js";
+import { FeedReceiver } from "../src/topics/feed-receiver.js";
+import { Positions } from "../src/topics/positions.js";
 import { Subscribers, Subscription } from "../src/topics/subscriptions.js";
+import type { FeedValues } from "../src/topics/topic-calls.js";
 import { openFeedUpstream, openStreamsUpstream, type TopicNode } from "../src/topics/upstreams.js";
 
 const value = (first: number, length = 1): Uint8Array => new Uint8Array(length).fill(first);
+const clock = createVirtualClock();
+const unnumbered = (...firsts: number[]) => firsts.map((first) => [value(first), undefined]);
 const abortable = (stream: AsyncGenerator) => Object.assign(stream, { abort: () => undefined });
 
 it("a feed sends each value once, and marks where a subscription begins", async () => {
 	const node = new Subscribers();
-	const feed = new Feed(node);
+	const feed = new Feed(node, new Positions(clock));
 	const batches = feed.read(new AbortController().signal);
 	await batches.next();
 	feed.follow("a", 1);
@@ -22,12 +28,12 @@ it("a feed sends each value once, and marks where a subscription begins", async 
 	node.deliver("a", value(4));
 	feed.unfollow("a", 2);
 	node.deliver("a", value(5));
-	expect((await batches.next()).value).toEqual([1, ["a", [value(1)], 0], 2, ["a", [value(2), value(4)], 0]]);
+	expect((await batches.next()).value).toEqual([1, ["a", unnumbered(1), 0], 2, ["a", unnumbered(2, 4), 0]]);
 });
 
 it("a feed that is not read drops the oldest values, and sends the rest in bounded batches", async () => {
 	const node = new Subscribers();
-	const feed = new Feed(node);
+	const feed = new Feed(node, new Positions(clock));
 	const batches = feed.read(new AbortController().signal);
 	await batches.next();
 	feed.follow("a", 1);
@@ -39,8 +45,23 @@ it("a feed that is not read drops the oldest values, and sends the rest in bound
 	expect([await next(), await next()]).toEqual([[[256, 3]], [[256, 0]]]);
 });
 
+it("a program counts each numbered value that its feed has dropped once, also the last of a publisher", async () => {
+	const [node, receiver, subscription] = [new Subscribers(), new FeedReceiver(clock), new Subscription("a")];
+	const feed = new Feed(node, new Positions(clock));
+	const batches = feed.read(new AbortController().signal);
+	await batches.next();
+	feed.follow("a", 1);
+	await batches.next();
+	receiver.start(subscription);
+	await clock.advance(1);
+	node.deliver("a", value(1), 0, ["quiet", 1, 0]);
+	for (let sent = 1; sent <= 10_002; sent += 1) node.deliver("a", value(2), 0, ["busy", sent, 0]);
+	receiver.receive((await batches.next()).value![0] as FeedValues);
+	expect(subscription.take().dropped).toBe(3);
+});
+
 it("a topic that the node denies fails only its own subscription", async () => {
-	const feed = new Feed(new Subscribers());
+	const feed = new Feed(new Subscribers(), new Positions(clock));
 	const node = {
 		openFeed: () => abortable(feed.read(new AbortController().signal)),
 		async follow(topic: string, id: number) {
@@ -48,7 +69,7 @@ it("a topic that the node denies fails only its own subscription", async () => {
 			feed.follow(topic, id);
 		},
 	};
-	const upstream = openFeedUpstream(node as unknown as TopicNode);
+	const upstream = openFeedUpstream(node as unknown as TopicNode, new FeedReceiver(clock));
 	const [denied, allowed] = [new Subscription("secret"), new Subscription("prices")];
 	upstream.add(denied);
 	upstream.add(allowed);

@@ -17,7 +17,7 @@ export const serviceFunctions = {
 			"load-state save-state delete-state compare-stores",
 			"publish hear-topic subscribe hosts page",
 			"remind reminders cancel-reminder look-at-reminders look-at-reminder-bucket take-reminder-shards",
-			"open-feed follow-topic unfollow-topic read-positions end-feed resume-feed upgrade",
+			"open-feed follow-topic unfollow-topic announce-positions read-positions end-feed resume-feed upgrade",
 			"park-subscription end-subscription return-unread announce-parked list-parked take-parked",
 		),
 		"$skein/actors",

@@ -1,6 +1,6 @@
-// Tests that the subscriptions of a program move to another node, in simulated time.
-import { expect, it, vi } from "vitest";
-import { topic } from "../src/index.js";
+// Tests that the subscriptions of a program move to another node, and that missed values are counted, in simulated time.
+import { expect, it } from "vitest";
+import { type Subscription, topic } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 
 it.each(["node-1", "node-2"])(
@@ -29,26 +29,74 @@ it.each(["node-1", "node-2"])(
 				if (value === -1) break;
 				received.push(value);
 			}
-			expect(received).toEqual(sent);
+			expect([received, subscription.dropped]).toEqual([sent, 0]);
 		});
 	},
 );
 
-it("a node with subscriptions warns of the values that it has missed in a partition", async () => {
-	using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+/** The list grows as values arrive. */
+function collect(subscription: Subscription<number>): number[] {
+	const received: number[] = [];
+	void (async () => {
+		for await (const value of subscription) received.push(value);
+	})();
+	return received;
+}
+
+it("values that are missed in a partition are counted for their topic when it heals", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
 	await cluster.advance("5s");
-	const ticks = topic<number>("ticks");
-	const subscription = cluster.runtimeOf("node-1")!.run(() => ticks.subscribe());
-	const publish = (value: number) => cluster.program.run(() => ticks.publish(value));
+	const subscribe = (name: string) => cluster.runtimeOf("node-1")!.run(() => topic<number>(name).subscribe());
+	const publish = (name: string, value: number) => cluster.program.run(() => topic(name).publish(value));
+	const subscriptions = ["old", "new", "quiet"].map(subscribe);
+	const received = subscriptions.map(collect);
 	await cluster.advance("1s");
-	await publish(1);
+	await publish("old", 1);
 	cluster.partition(["node-1"]);
-	await Promise.all([publish(2), publish(3), cluster.advance("15s")]);
+	await Promise.all([publish("old", 2), publish("old", 3), cluster.advance("15s")]);
+	await publish("new", 1);
 	cluster.heal();
 	await cluster.advance("20s");
-	await Promise.all([publish(4), publish(5), cluster.advance("1s")]);
-	expect([(await subscription.next()).value, (await subscription.next()).value]).toEqual([1, 4]);
-	const gaps = warnings.mock.calls.map(([message]) => String(message)).filter((text) => text.includes("publisher"));
-	expect(gaps).toEqual([expect.stringContaining("node node-1 did not receive 2 of the values")]);
+	expect(subscriptions.map(({ dropped }) => dropped)).toEqual([2, 1, 0]);
+	await Promise.all([publish("old", 4), cluster.advance("1s")]);
+	expect([received, subscriptions[0]!.dropped]).toEqual([[[1, 4], [], []], 2]);
 });
+
+it("a node that joins counts no earlier values as dropped", async () => {
+	await using cluster = createTestCluster({ nodes: 2 });
+	await cluster.advance("5s");
+	const publish = (value: number) => cluster.program.run(() => topic("ticks").publish(value));
+	await Promise.all([publish(1), cluster.runtimeOf("node-2")!.shutdown(), cluster.advance("5s")]);
+	cluster.restart("node-2");
+	const subscription = cluster.runtimeOf("node-2")!.run(() => topic<number>("ticks").subscribe());
+	const received = collect(subscription);
+	await cluster.advance("20s");
+	await Promise.all([publish(2), cluster.advance("1s")]);
+	expect([received, subscription.dropped]).toEqual([[2], 0]);
+});
+
+it.each([0, 400])(
+	"a program whose node crashes gets or counts each value once, if the next node lags by %i ms",
+	async (lag) => {
+		await using cluster = createTestCluster({ nodes: 3 });
+		await cluster.advance("5s");
+		const ticks = topic<number>("ticks");
+		const publish = (value: number) => cluster.runtimeOf("node-2")!.run(() => ticks.publish(value));
+		await Promise.all([publish(-1), cluster.advance("1s")]);
+		const subscriptions = cluster.program.run(() => [ticks.subscribe(), ticks.subscribe()]);
+		const received = subscriptions.map(collect);
+		await cluster.advance("1s");
+		cluster.delay("node-2", "node-3", lag);
+		for (let value = 0; value < 60; value += 1) {
+			void publish(value);
+			if (value === 30) cluster.crash("node-1");
+			await cluster.advance(17);
+		}
+		await cluster.advance("30s");
+		for (const [at, { dropped }] of subscriptions.entries()) {
+			expect(received[at]!.length + dropped).toBe(60);
+			expect(new Set(received[at]).size).toBe(received[at]!.length);
+			if (lag === 0) expect(dropped).toBeGreaterThan(0);
+		}
+	},
+);

@@ -3,15 +3,35 @@
  *
  * F1  a value is sent once, however many subscriptions of the program receive it.
  * F2  the id of a new subscription is sent between the values, so it receives none that was published before it.
- * F3  a feed that takes over from another one starts paused. When it resumes, it leaves out the values that the other one has carried.
+ * F3  a feed that takes over from another one starts paused. The program leaves out the values that both carry.
+ * F4  a topic begins with the node's positions, so a program that comes from another node can count what it has missed.
  */
-import { isNewValue } from "./positions.js";
-import { countBatch, MAX_BATCH_BYTES, type Subscriber, type Subscribers, ValueBuffer } from "./subscriptions.js";
-import type { FeedEnd, FeedItem, Position } from "./topic-calls.js";
+import type { Positions } from "./positions.js";
+import { MAX_BATCH_BYTES, MAX_BUFFERED_VALUES, type Subscriber, type Subscribers } from "./subscriptions.js";
+import type { Delivery, FeedItem, Position } from "./topic-calls.js";
 
-interface Segment {
+/** About what a position takes when it is encoded. */
+const POSITION_BYTES = 64;
+
+/** Queued values of one topic. Beyond the limit it drops the oldest. */
+class Segment {
 	readonly topic: string;
-	readonly buffer: ValueBuffer;
+	readonly deliveries: Delivery[] = [];
+	/** By series, the last position that was dropped. */
+	readonly skipped = new Map<string, Position>();
+	/** The number of dropped values without a position. */
+	dropped = 0;
+
+	constructor(topic: string) {
+		this.topic = topic;
+	}
+
+	push(delivery: Delivery): void {
+		if (this.deliveries.push(delivery) <= MAX_BUFFERED_VALUES) return;
+		const [, position] = this.deliveries.shift()!;
+		if (position === undefined) this.dropped += 1;
+		else this.skipped.set(position[0], position);
+	}
 }
 
 interface FollowedTopic extends Subscriber {
@@ -20,23 +40,20 @@ interface FollowedTopic extends Subscriber {
 	open: Segment | undefined;
 }
 
-const isSegment = (item: Segment | FeedItem): item is Segment => typeof item === "object" && "buffer" in item;
-
 export class Feed {
 	readonly #subscribers: Subscribers;
 	readonly #topics = new Map<string, FollowedTopic>();
 	/** What has yet to be sent, in order: values, ids of subscriptions that start, and handover events. */
-	readonly #queue = new Set<Segment | number | "stopping" | FeedEnd>();
-	/** The positions of the queued values, while the feed is paused. */
-	#paused: WeakMap<Uint8Array, Position> | undefined;
-	/** By publisher, the last value that earlier feeds of the program have carried. */
-	received: ReadonlyMap<string, number> = new Map();
+	readonly #queue = new Set<Segment | number | "stopping" | "end">();
+	readonly #positions: Positions;
+	#isPaused: boolean;
 	#wake: () => void = () => undefined;
 
 	/** @param subscribers those of the node */
-	constructor(subscribers: Subscribers, isPaused = false) {
+	constructor(subscribers: Subscribers, positions: Positions, isPaused = false) {
 		this.#subscribers = subscribers;
-		if (isPaused) this.#paused = new WeakMap();
+		this.#positions = positions;
+		this.#isPaused = isPaused;
 	}
 
 	get topics(): Iterable<string> {
@@ -44,21 +61,14 @@ export class Feed {
 	}
 
 	/** Sends the item after the values that the node has received so far, and before all later ones. */
-	notify(item: "stopping" | FeedEnd): void {
+	notify(item: "stopping" | "end"): void {
 		for (const followed of this.#topics.values()) followed.open = undefined;
 		this.#queue.add(item);
 		this.#wake();
 	}
 
-	/** @param positions those up to which the earlier feed has carried the values */
-	resume(positions: readonly Position[]): void {
-		const paused = this.#paused;
-		if (paused === undefined) return;
-		this.#paused = undefined;
-		this.received = new Map(positions);
-		// Publishers of 0.3.0 send no positions. The earlier node has received their values, too.
-		const isNew = (value: Uint8Array): boolean => paused.has(value) && isNewValue(paused.get(value), this.received);
-		for (const next of this.#queue) if (isSegment(next)) next.buffer.values = next.buffer.values.filter(isNew);
+	resume(): void {
+		this.#isPaused = false;
 		this.#wake();
 	}
 
@@ -83,7 +93,7 @@ export class Feed {
 		try {
 			yield [];
 			while (!signal.aborted) {
-				if (this.#queue.size > 0 && this.#paused === undefined) yield this.#takeBatch();
+				if (this.#queue.size > 0 && !this.#isPaused) yield this.#takeBatch();
 				else
 					await new Promise<void>((resolve) => {
 						this.#wake = resolve;
@@ -99,14 +109,15 @@ export class Feed {
 			subscriptions: new Set(),
 			open: undefined,
 			push: (value, _dropped, position) => {
-				if (!isNewValue(position, this.received)) return;
-				if (position !== undefined) this.#paused?.set(value, position);
-				followed.open ??= { topic, buffer: new ValueBuffer() };
-				followed.open.buffer.push(value);
+				// Publishers of 0.3.0 send no positions. The earlier node has received their values, too.
+				if (this.#isPaused && position === undefined) return;
+				followed.open ??= new Segment(topic);
+				followed.open.push([value, position]);
 				this.#queue.add(followed.open);
 				this.#wake();
 			},
 		};
+		for (const position of this.#positions.of(topic)) followed.push(undefined, 0, position);
 		this.#topics.set(topic, followed);
 		this.#subscribers.add(topic, followed);
 		return followed;
@@ -117,17 +128,22 @@ export class Feed {
 		let bytes = 0;
 		for (const next of this.#queue) {
 			if (bytes >= MAX_BATCH_BYTES) break;
-			if (!isSegment(next)) batch.push(next);
+			if (!(next instanceof Segment)) batch.push(next);
 			else {
-				const { topic, buffer } = next;
+				const { topic, deliveries, skipped } = next;
 				// Later values queue at the end, so a busy topic does not starve the others.
 				const followed = this.#topics.get(topic);
 				if (followed?.open === next) followed.open = undefined;
-				const values = buffer.values.splice(0, countBatch(buffer.values, MAX_BATCH_BYTES - bytes));
-				for (const { length } of values) bytes += length;
-				batch.push([topic, values, buffer.dropped]);
-				buffer.dropped = 0;
-				if (buffer.values.length > 0) break;
+				let count = 0;
+				for (; count < deliveries.length && bytes < MAX_BATCH_BYTES; count += 1) {
+					const [value, position] = deliveries[count]!;
+					bytes += (value?.length ?? 0) + (position === undefined ? 0 : POSITION_BYTES);
+				}
+				const lost = Array.from(skipped.values(), (position): Delivery => [undefined, position]);
+				batch.push([topic, lost.concat(deliveries.splice(0, count)), next.dropped]);
+				skipped.clear();
+				next.dropped = 0;
+				if (deliveries.length > 0) break;
 			}
 			this.#queue.delete(next);
 		}

@@ -43,7 +43,10 @@ interface Parked {
 
 /** Decides which subscriptions receive values. */
 export interface Receivers {
-	add(subscription: Subscription): void;
+	/** How far the source of its values has got. */
+	positionsOf(subscription: Subscription): Positions;
+	/** @param previous a subscription to the same topic that this one continues without a gap */
+	add(subscription: Subscription, previous?: Subscription): void;
 	delete(subscription: Subscription): void;
 }
 
@@ -62,7 +65,6 @@ export class Handovers implements HandoverHandlers {
 	readonly #runtime: Runtime;
 	readonly #nodes: NodeNames;
 	readonly #receivers: Receivers;
-	readonly #positions: Positions;
 	/** The subscriptions that actors are reading. */
 	readonly #open = new Map<string, ActorSubscription>();
 	/** By actor, in the order in which it subscribed. */
@@ -76,11 +78,10 @@ export class Handovers implements HandoverHandlers {
 	/** The classes that a warning has named. */
 	readonly #warned = new Set<string>();
 
-	constructor(runtime: Runtime, receivers: Receivers, positions: Positions) {
+	constructor(runtime: Runtime, receivers: Receivers) {
 		this.#runtime = runtime;
 		this.#nodes = new NodeNames(runtime, TAKE_PARKED);
 		this.#receivers = receivers;
-		this.#positions = positions;
 	}
 
 	/** Returns the parked subscription of a keyed actor to that topic, or else a new one. */
@@ -104,12 +105,12 @@ export class Handovers implements HandoverHandlers {
 				this.takeOver(actor).finally(() => this.#taking.delete(actor)),
 			);
 		await this.#taking.get(actor);
-		this.#receivers.add(subscription);
 		const parked = this.#findByTopic(id);
+		this.#receivers.add(subscription, parked?.subscription);
 		if (parked === undefined) return;
 		subscription.received = parked.subscription.received;
 		this.#unpark(parked);
-		// Through a relay it starts later. From then on both receive the values.
+		// Through a node of 0.3.0 it starts later. From then on both receive the values.
 		await subscription.started;
 		subscription.prepend([[], Math.max(0, parked.subscription.backlog - subscription.backlog)]);
 		this.#receivers.delete(parked.subscription);
@@ -135,7 +136,7 @@ export class Handovers implements HandoverHandlers {
 		const open = this.#open.get(keyOf(id));
 		if (open !== undefined) {
 			this.closed(id);
-			this.#add(id).received = open.received;
+			this.#add(id, open).received = open.received;
 			this.#receivers.delete(open);
 			open.end();
 		}
@@ -185,13 +186,16 @@ export class Handovers implements HandoverHandlers {
 	}
 
 	async *give(id: SubscriptionId, positions: readonly Position[]): Handover {
-		await this.#positions.catchUp(positions);
+		const found = this.#find(id);
+		if (found === undefined) return;
+		const reached = this.#receivers.positionsOf(found.subscription);
+		await reached.catchUp(positions);
 		const parked = this.#find(id);
 		if (parked === undefined) return;
 		const { subscription } = parked;
 		this.#unpark(parked);
 		this.#receivers.delete(subscription);
-		yield { count: subscription.backlog, positions: this.#positions.including(subscription.received) };
+		yield { count: subscription.backlog, positions: reached.including(id.topic, subscription.received.values()) };
 		const { values } = subscription.take();
 		while (values.length > 0) yield [values.splice(0, countBatch(values)), 0];
 	}
@@ -209,26 +213,29 @@ export class Handovers implements HandoverHandlers {
 
 	async #take(node: string, [id, backlog]: ParkedView): Promise<void> {
 		const subscription = this.#add(id);
+		// Through a relay it starts later.
+		await Promise.race([subscription.started, wait(this.#runtime.clock, PEER_TIMEOUT_MS)]);
 		subscription.hold();
+		const heldFrom = this.#receivers.positionsOf(subscription).latest(id.topic);
 		const values: Uint8Array[] = [];
 		let head = { count: backlog, positions: [] as readonly Position[] };
 		try {
-			for await (const item of this.#nodes.at(node).spawnStream(takeParked, id, this.#positions.latest())) {
+			for await (const item of this.#nodes.at(node).spawnStream(takeParked, id, heldFrom)) {
 				if ("count" in item) head = item;
 				else values.push(...item[0]);
 			}
 		} catch {
 			// What has not arrived counts as dropped.
 		}
-		subscription.release([values, head.count - values.length], head.positions);
+		subscription.release([values, head.count - values.length], head.positions, heldFrom);
 	}
 
-	#add(id: SubscriptionId): ActorSubscription {
+	#add(id: SubscriptionId, previous?: Subscription): ActorSubscription {
 		const subscription = new ActorSubscription(id.topic);
 		const expiry = this.#runtime.clock.schedule(PARKED_TIMEOUT_MS, () => this.#discard(parked));
 		const parked = { id, subscription, expiry };
 		this.#parked.set(id.actor, [...(this.#parked.get(id.actor) ?? []), parked]);
-		this.#receivers.add(subscription);
+		this.#receivers.add(subscription, previous);
 		return subscription;
 	}
 

@@ -1,56 +1,97 @@
-/** How far a node has got in the values of each publisher. All nodes receive them in the same order, so positions can be compared. */
-import { BoundedMap, type Clock, wait } from "@skein/kernel";
+/** How far a node or a program has got in each series of values. A gap in the numbers of a series is what it has missed. */
+import { type Clock, wait } from "@skein/kernel";
 import type { Position } from "./topic-calls.js";
 
-const MAX_PUBLISHERS = 10_000;
+const MAX_SERIES = 50_000;
 /** How long a node waits for values that another node has received already. */
 const CATCH_UP_TIMEOUT_MS = 5_000;
 /** A value that was received this long ago is no longer in flight to another node. */
 const MAX_IN_FLIGHT_MS = 60_000;
 const POLL_MS = 10;
 
-/** Whether a value comes after those that were received, by publisher. Publishers of 0.3.0 send no positions. */
-export const isNewValue = (position: Position | undefined, received: ReadonlyMap<string, number>): boolean =>
-	position === undefined || position[1] > (received.get(position[0]) ?? 0);
+interface Series {
+	readonly id: string;
+	readonly topic: string;
+	readonly startedAt: number;
+	sequence: number;
+	/** When it reached that number. */
+	at: number;
+}
 
 export class Positions {
 	readonly #clock: Clock;
-	readonly #last = new BoundedMap<string, { readonly sequence: number; readonly at: number }>(MAX_PUBLISHERS);
+	/** The one that advanced last comes last. */
+	readonly #series = new Map<string, Series>();
+	readonly #byTopic = new Map<string, Set<Series>>();
+	/** An unknown series that started after this time was missed. An earlier one may have been evicted, or be older than this node. */
+	#completeSince: number;
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
+		this.#completeSince = clock.now();
 	}
 
-	/** Returns how many values of the publisher this node has missed since the last one. */
-	note([publisher, sequence]: Position): number {
-		const expected = (this.#last.get(publisher)?.sequence ?? sequence) + 1;
-		this.#last.set(publisher, { sequence, at: this.#clock.now() });
-		return Math.max(0, sequence - expected);
+	/**
+	 * Returns by how many values the series has advanced.
+	 * @param since when the receiver began to follow the topic
+	 */
+	advance(topic: string, [id, sequence, age]: Position, since: number = Number.NEGATIVE_INFINITY): number {
+		const at = this.#clock.now();
+		const startedAt = at - age;
+		const isMissed = startedAt > this.#completeSince && startedAt >= since;
+		const series = this.#series.get(id) ?? this.#add({ id, topic, startedAt, sequence: isMissed ? 0 : sequence, at });
+		const count = sequence - series.sequence;
+		if (count <= 0) return 0;
+		series.sequence = sequence;
+		series.at = at;
+		this.#series.delete(id);
+		this.#series.set(id, series);
+		return count;
 	}
 
-	/** The positions for which another node should wait. A node that has joined since an earlier value never gets it. */
-	latest(): Position[] {
-		return this.#within(CATCH_UP_TIMEOUT_MS);
+	hasReached([id, sequence]: Position): boolean {
+		return (this.#series.get(id)?.sequence ?? 0) >= sequence;
+	}
+
+	/** @param within leaves out the series that have not advanced for this many milliseconds */
+	of(topic: string, within: number = Number.POSITIVE_INFINITY): Position[] {
+		const now = this.#clock.now();
+		const recent = [...(this.#byTopic.get(topic) ?? [])].filter(({ at }) => now - at <= within);
+		return recent.map(({ id, sequence, startedAt }) => [id, sequence, Math.ceil(now - startedAt)]);
+	}
+
+	/** The positions for which another node should wait. A node that has joined since an earlier value may never get it. */
+	latest(topic: string): Position[] {
+		return this.of(topic, CATCH_UP_TIMEOUT_MS);
 	}
 
 	/** The positions that another node may not have reached, followed by those of `others` that this one has not. */
-	including(others: Iterable<Position>): Position[] {
-		return [...this.#within(MAX_IN_FLIGHT_MS), ...[...others].filter((position) => !this.#hasReached(position))];
+	including(topic: string, others: Iterable<Position>): Position[] {
+		return [...this.of(topic, MAX_IN_FLIGHT_MS), ...[...others].filter((position) => !this.hasReached(position))];
 	}
 
 	/** Resolves when this node has reached the positions, or after a timeout, because a publisher may have no link to it. */
 	async catchUp(positions: readonly Position[]): Promise<void> {
 		const deadline = this.#clock.now() + CATCH_UP_TIMEOUT_MS;
-		while (!positions.every((position) => this.#hasReached(position)) && this.#clock.now() < deadline)
+		while (!positions.every((position) => this.hasReached(position)) && this.#clock.now() < deadline)
 			await wait(this.#clock, POLL_MS);
 	}
 
-	#hasReached([publisher, sequence]: Position): boolean {
-		return (this.#last.get(publisher)?.sequence ?? 0) >= sequence;
-	}
-
-	#within(milliseconds: number): Position[] {
-		const since = this.#clock.now() - milliseconds;
-		return [...this.#last].flatMap(([publisher, { sequence, at }]) => (at < since ? [] : [[publisher, sequence]]));
+	#add(series: Series): Series {
+		this.#series.set(series.id, series);
+		this.#byTopic.set(series.topic, (this.#byTopic.get(series.topic) ?? new Set()).add(series));
+		if (this.#series.size <= MAX_SERIES) return series;
+		const oldest = this.#series.values().next().value!;
+		const ofTopic = this.#byTopic.get(oldest.topic)!;
+		this.#series.delete(oldest.id);
+		ofTopic.delete(oldest);
+		if (ofTopic.size === 0) this.#byTopic.delete(oldest.topic);
+		// A value that is delayed makes its series look younger.
+		this.#completeSince = Math.max(this.#completeSince, oldest.startedAt + MAX_IN_FLIGHT_MS);
+		return series;
 	}
 }
+
+/** How many values were missed if their series has advanced by `count`, with or without a value. */
+export const countMissed = (count: number, value: Uint8Array | undefined): number =>
+	Math.max(0, value === undefined ? count : count - 1);

@@ -3,10 +3,12 @@ import { type NodeView, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
 import type { NodeNames } from "../identity/node-names.js";
-import { Subscribers, type Subscription } from "./subscriptions.js";
+import { FeedReceiver } from "./feed-receiver.js";
+import type { Subscription } from "./subscriptions.js";
 import {
 	endFeed,
 	FEED,
+	type FeedValues,
 	followTopic,
 	openFeed,
 	readPositions,
@@ -22,8 +24,7 @@ const RECONNECT_DELAY_MS = 100;
 const hasFeeds = ({ functions }: NodeView): boolean => functions?.has(FEED) ?? true;
 
 export class Relay {
-	/** The subscriptions by topic, for what the program publishes while it has no node. */
-	readonly subscribers: Subscribers = new Subscribers();
+	readonly receiver: FeedReceiver;
 	readonly #runtime: Runtime;
 	readonly #nodes: NodeNames;
 	readonly #all = new Set<Subscription>();
@@ -34,23 +35,30 @@ export class Relay {
 	constructor(runtime: Runtime, nodes: NodeNames) {
 		this.#runtime = runtime;
 		this.#nodes = nodes;
+		this.receiver = new FeedReceiver(runtime.clock);
 	}
 
-	add(subscription: Subscription): void {
+	/** @param previous a subscription to the same topic that this one continues without a gap */
+	add(subscription: Subscription, previous?: Subscription): void {
 		if (this.#all.has(subscription)) return;
 		this.#all.add(subscription);
-		this.subscribers.add(subscription.topic, subscription);
+		if (previous !== undefined && this.receiver.has(previous)) this.receiver.start(subscription);
 		this.#upstream?.add(subscription);
 		if (!this.#isRunning) void this.#run();
 	}
 
 	delete(subscription: Subscription): void {
 		this.#all.delete(subscription);
-		this.subscribers.delete(subscription.topic, subscription);
+		this.receiver.delete(subscription);
 		this.#upstream?.delete(subscription);
 		if (this.#all.size > 0) return;
 		this.#upstream?.close();
 		this.#upstream = undefined;
+	}
+
+	/** Delivers what the program publishes while it has no node. */
+	deliverOwn(values: FeedValues): void {
+		if (this.#all.size > 0) this.receiver.receive(values);
 	}
 
 	async #run(): Promise<void> {
@@ -70,22 +78,24 @@ export class Relay {
 		const nodes = this.#findNodes();
 		const withFeeds = nodes.filter(hasFeeds);
 		if (nodes.length === 0) {
-			for (const subscription of this.#all) subscription.markStarted();
+			for (const subscription of this.#all) this.receiver.start(subscription);
 			return undefined;
 		}
 		if (withFeeds.length === 0) {
+			// Such a node sends no positions, so its values would later count as missed.
+			for (const subscription of this.#all) this.receiver.delete(subscription);
 			const streams = this.#use(openStreamsUpstream(this.#connect(nodes)));
 			await streams.closed;
 			return streams;
 		}
 		let node = this.#connect(withFeeds);
-		let feed = this.#use(openFeedUpstream(node));
+		let feed = this.#use(openFeedUpstream(node, this.receiver));
 		while ((await feed.stopping) && this.#upstream === feed) {
 			const others = this.#findNodes().filter((one) => hasFeeds(one) && !one.draining && one.name !== node.name);
 			if (others.length === 0) break;
 			const previous = feed;
 			node = this.#connect(others, true);
-			feed = this.#use(openFeedUpstream(node));
+			feed = this.#use(openFeedUpstream(node, this.receiver));
 			try {
 				await previous.handOver(feed);
 			} catch {
@@ -127,7 +137,7 @@ export class Relay {
 			subscribe: (topic) => at.spawnStream(subscribeTopic, topic),
 			readPositions: () => at.spawnFn(readPositions, feed),
 			endFeed: (positions) => at.spawnFn(endFeed, feed, positions),
-			resumeFeed: (positions) => at.spawnFn(resumeFeed, feed, positions),
+			resumeFeed: () => at.spawnFn(resumeFeed, feed),
 		};
 	}
 }

@@ -1,21 +1,24 @@
 /** The buffer of one subscription, and the subscriptions of a runtime by topic. */
 import type { Position, TopicBatch } from "./topic-calls.js";
 
-const MAX_BUFFERED_VALUES = 10_000;
+export const MAX_BUFFERED_VALUES = 10_000;
 /** A batch ends with the value that exceeds this size. */
 export const MAX_BATCH_BYTES: number = 256 * 1_024;
 
-/** How many of the values go into a batch of `maxBytes`. */
-export function countBatch(values: readonly Uint8Array[], maxBytes: number = MAX_BATCH_BYTES): number {
+/** How many of the values go into one batch. */
+export function countBatch(values: readonly Uint8Array[]): number {
 	let count = 0;
-	for (let bytes = 0; count < values.length && bytes < maxBytes; count += 1) bytes += values[count]!.length;
+	for (let bytes = 0; count < values.length && bytes < MAX_BATCH_BYTES; count += 1) bytes += values[count]!.length;
 	return count;
 }
 
 /** Receives the encoded values of a topic. */
 export interface Subscriber {
-	/** @param dropped how many values were lost before this one */
-	push(value: Uint8Array, dropped?: number, position?: Position): void;
+	/**
+	 * @param value undefined if there is only a loss or a position to report
+	 * @param dropped how many values were lost before this one
+	 */
+	push(value: Uint8Array | undefined, dropped?: number, position?: Position): void;
 }
 
 /** Holds the newest values, and counts those that it drops. */
@@ -23,9 +26,9 @@ export class ValueBuffer implements Subscriber {
 	values: Uint8Array[] = [];
 	dropped = 0;
 
-	push(value: Uint8Array, dropped = 0): void {
+	push(value: Uint8Array | undefined, dropped = 0): void {
 		this.dropped += dropped;
-		if (this.values.push(value) <= MAX_BUFFERED_VALUES) return;
+		if (value === undefined || this.values.push(value) <= MAX_BUFFERED_VALUES) return;
 		this.values.shift();
 		this.dropped += 1;
 	}
@@ -49,7 +52,7 @@ export class Subscription implements Subscriber {
 		});
 	}
 
-	push(value: Uint8Array, dropped?: number): void {
+	push(value: Uint8Array | undefined, dropped?: number): void {
 		this.#buffer.push(value, dropped);
 		this.#wake();
 	}
@@ -102,10 +105,6 @@ export class Subscription implements Subscriber {
 export class Subscribers {
 	readonly #byTopic = new Map<string, Set<Subscriber>>();
 
-	get isEmpty(): boolean {
-		return this.#byTopic.size === 0;
-	}
-
 	add(topic: string, subscriber: Subscriber): void {
 		this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Set()).add(subscriber));
 	}
@@ -115,7 +114,7 @@ export class Subscribers {
 		if (all?.delete(subscriber) === true && all.size === 0) this.#byTopic.delete(topic);
 	}
 
-	deliver(topic: string, value: Uint8Array, dropped?: number, position?: Position): void {
+	deliver(topic: string, value: Uint8Array | undefined, dropped?: number, position?: Position): void {
 		for (const subscriber of this.#byTopic.get(topic) ?? []) subscriber.push(value, dropped, position);
 	}
 }

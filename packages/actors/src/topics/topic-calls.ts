@@ -1,4 +1,5 @@
 /** The functions by which programs, actors and nodes use topics. Values are encoded already, so nodes only pass them on. */
+import { isSkeinError } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import {
 	currentCaller,
@@ -10,8 +11,14 @@ import {
 } from "@skein/runtime/seam";
 import { identityOf } from "../identity/identity.js";
 
-/** The position of a value among all that one node or program has published, counted from 1. */
-export type Position = readonly [publisher: string, sequence: number];
+/**
+ * A series has the values of one publisher for one topic, numbered from 1. Its age in milliseconds tells a receiver that does not know
+ * the series whether it should have got the earlier values.
+ */
+export type Position = readonly [series: string, sequence: number, age: number];
+
+/** A value, or only the position that its series has reached. Publishers of 0.3.0 send no positions. */
+export type Delivery = readonly [value: Uint8Array | undefined, position: Position | undefined];
 
 /** Names a subscription of a keyed actor, or of a spawned one that may restart. */
 export interface SubscriptionId {
@@ -25,17 +32,15 @@ export interface SubscriptionId {
 /** What a subscription gets at once: the values, and how many were dropped before them. */
 export type TopicBatch = readonly [values: readonly Uint8Array[], dropped: number];
 
-/** The last item of a feed that is handed over. The feed has carried the values up to these positions. */
-export interface FeedEnd {
-	readonly positions: readonly Position[];
-}
+/** `dropped` counts only values without positions. The program finds the other gaps itself. */
+export type FeedValues = readonly [topic: string, deliveries: readonly Delivery[], dropped: number];
 
 /** What a feed carries: values of a topic, the id of a subscription that receives the values from here on, or a handover event. */
-export type FeedItem = readonly [topic: string, ...TopicBatch] | number | "stopping" | FeedEnd;
+export type FeedItem = FeedValues | number | "stopping" | "end";
 
 interface FeedTopics {
 	readonly topics: Iterable<string>;
-	resume(positions: readonly Position[]): void;
+	resume(): void;
 	follow(topic: string, subscription: number): void;
 	unfollow(topic: string, subscription: number): void;
 }
@@ -45,14 +50,14 @@ interface HasTopics extends NodeService {
 		/** Resolves when all nodes have the value. */
 		publish(name: string, value: Uint8Array): Promise<void>;
 		/** Delivers a value to the subscriptions of this node. */
-		deliver(name: string, value: Uint8Array, position?: Position): void;
+		deliver(name: string, value: Uint8Array | undefined, position?: Position): void;
 		/** The first batch is empty, and says that the subscription has started. It ends when the signal of `task` fires. */
 		subscribe(name: string, task: RunningTask, id?: SubscriptionId): AsyncGenerator<TopicBatch, void, never>;
 		/** The first batch is empty, and says that the feed is open. It ends when `signal` fires. */
 		openFeed(id: string, signal: AbortSignal, isPaused?: boolean): AsyncGenerator<readonly FeedItem[], void, never>;
 		/** Ends the feed once this node has reached the positions. */
 		endFeed(id: string, positions: readonly Position[]): Promise<void>;
-		latestPositions(): readonly Position[];
+		latestPositions(feed: string): readonly Position[];
 		readonly feeds: ReadonlyMap<string, FeedTopics>;
 	};
 }
@@ -94,6 +99,21 @@ export const subscribeTopic = distributed(
 /** Releases before 0.4.0 have neither this function nor those below. */
 export const FEED = "skein/actors/open-feed";
 
+/** Tells a node how far a publisher has got, so that it can count what it has missed. */
+export const announcePositions = distributed(
+	{ id: "skein/actors/announce-positions", ...service },
+	(positions: readonly (readonly [topic: string, position: Position])[]): void => {
+		for (const [name, position] of positions) {
+			try {
+				here(name).deliver(name, undefined, position);
+			} catch (error) {
+				// Nobody has missed values that the caller may not publish.
+				if (!isSkeinError(error, "SKEIN_ACCESS_DENIED")) throw error;
+			}
+		}
+	},
+);
+
 /** A new feed carries nothing, so access is checked when a topic is added to it. */
 export const openFeed = distributed(
 	{ id: FEED, ...service },
@@ -121,7 +141,7 @@ function hereForFeed(feed: string): HasTopics["topics"] {
 
 export const readPositions = distributed(
 	{ id: "skein/actors/read-positions", ...service },
-	(feed: string): readonly Position[] => hereForFeed(feed).latestPositions(),
+	(feed: string): readonly Position[] => hereForFeed(feed).latestPositions(feed),
 );
 
 export const endFeed = distributed(
@@ -129,7 +149,6 @@ export const endFeed = distributed(
 	(feed: string, positions: readonly Position[]): Promise<void> => hereForFeed(feed).endFeed(feed, positions),
 );
 
-export const resumeFeed = distributed(
-	{ id: "skein/actors/resume-feed", ...service },
-	(feed: string, positions: readonly Position[]): void => hereForFeed(feed).feeds.get(feed)?.resume(positions),
+export const resumeFeed = distributed({ id: "skein/actors/resume-feed", ...service }, (feed: string): void =>
+	hereForFeed(feed).feeds.get(feed)?.resume(),
 );

@@ -23,7 +23,7 @@ export interface Topic<T> {
 export interface Subscription<T> extends AsyncIterableIterator<T> {
 	/** Resolves when the subscription also receives what other programs publish. Rejects if a node refuses it. */
 	readonly ready: Promise<void>;
-	/** How many values were dropped because the buffer was full, or were missed while the actor that has subscribed moved or restarted. */
+	/** How many values were dropped because the buffer was full, or were missed in a partition, a crash, a move or a restart. */
 	readonly dropped: number;
 	/** Ends the subscription, as leaving the loop does. */
 	return(): Promise<IteratorResult<T>>;

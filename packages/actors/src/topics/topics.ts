@@ -7,33 +7,25 @@
  * P4  a value that is published after `subscribe` was called in the same program reaches that subscription.
  * P5  a subscription that a node refuses fails with that error.
  * P6  a node that stops asks programs to move their feeds to other nodes, and waits for that.
+ * P7  values that do not reach a subscription count as dropped once a later position of their series does.
  */
 import { wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { callAt, type RunningTask } from "@skein/runtime/seam";
+import type { RunningTask } from "@skein/runtime/seam";
 import { identityOf } from "../identity/identity.js";
 import { NodeNames } from "../identity/node-names.js";
 import { ActorSubscription } from "./actor-subscription.js";
 import { Feed } from "./feed.js";
-import { TAKE_PARKED } from "./handover-calls.js";
 import { Handovers, type Receivers } from "./handovers.js";
-import { Positions } from "./positions.js";
+import { countMissed, Positions } from "./positions.js";
+import { Publisher } from "./publisher.js";
 import { Relay } from "./relay.js";
 import { Subscribers, Subscription } from "./subscriptions.js";
-import {
-	DELIVER,
-	deliverValue,
-	FEED,
-	type FeedItem,
-	type Position,
-	type SubscriptionId,
-	type TopicBatch,
-} from "./topic-calls.js";
+import { DELIVER, FEED, type FeedItem, type Position, type SubscriptionId, type TopicBatch } from "./topic-calls.js";
 
 /** How long a program that does not move its feed delays a drain. It is longer than a node waits to catch up with another. */
 const FEED_TIMEOUT_MS = 7_000;
 const POLL_MS = 20;
-const WARNING_INTERVAL_MS = 60_000;
 
 export class Topics {
 	/** The open feeds of programs, by their ids. */
@@ -50,13 +42,14 @@ export class Topics {
 	readonly #relayed = new WeakSet<Subscription>();
 	/** A program that is not a member of the cluster gets the values through a node. */
 	readonly #receivers: Receivers = {
-		add: (subscription) => {
+		positionsOf: (subscription) => (this.#relayed.has(subscription) ? this.#relay.receiver.positions : this.#positions),
+		add: (subscription, previous) => {
 			if (this.#nodes.members().includes(this.#nodes.self)) {
 				this.#subscribers.add(subscription.topic, subscription);
 				subscription.markStarted();
 			} else {
 				this.#relayed.add(subscription);
-				this.#relay.add(subscription);
+				this.#relay.add(subscription, previous);
 			}
 		},
 		delete: (subscription) => {
@@ -64,9 +57,8 @@ export class Topics {
 			else this.#subscribers.delete(subscription.topic, subscription);
 		},
 	};
-	#published = 0;
+	readonly #publisher: Publisher;
 	#isStopping = false;
-	#nextWarning = Number.NEGATIVE_INFINITY;
 	/** Resolves when the subscriptions that were requested here have started. */
 	#started: Promise<unknown> = Promise.resolve();
 
@@ -74,9 +66,10 @@ export class Topics {
 		this.#runtime = runtime;
 		this.#nodes = new NodeNames(runtime, DELIVER);
 		this.#relay = new Relay(runtime, this.#nodes);
+		this.#publisher = new Publisher(runtime, this.#nodes);
 		this.#positions = new Positions(runtime.clock);
-		this.handovers = new Handovers(runtime, this.#receivers, this.#positions);
-		this.#restarts = new Handovers(runtime, this.#receivers, this.#positions);
+		this.handovers = new Handovers(runtime, this.#receivers);
+		this.#restarts = new Handovers(runtime, this.#receivers);
 	}
 
 	handoversOf(actor: string): Handovers {
@@ -95,36 +88,16 @@ export class Topics {
 
 	async publish(name: string, value: Uint8Array): Promise<void> {
 		await this.#started;
-		const { self } = this.#nodes;
-		const position = [self, ++this.#published] as const;
-		const members = new Set(this.#nodes.members());
-		const others = this.#runtime.nodes().filter(({ instance = "" }) => instance !== self && members.has(instance));
-		const deliveries = others.map(({ name: node, functions }) => {
-			const at = callAt({ node }, { background: true }, this.#runtime.place());
-			// Nodes of 0.3.0 get no positions.
-			const more: [Position?] = functions?.has(TAKE_PARKED) === false ? [] : [position];
-			return at.spawnFn(deliverValue, name, value, ...more).outcome();
-		});
+		const { position, deliveries } = this.#publisher.send(name, value);
 		this.deliver(name, value, position);
-		if (others.length === 0) this.#relay.subscribers.deliver(name, value);
+		if (deliveries.length === 0) this.#relay.deliverOwn([name, [[value, position]], 0]);
 		// A node that has gone has no subscriptions any more.
 		await Promise.all(deliveries);
 	}
 
-	deliver(name: string, value: Uint8Array, position?: Position): void {
-		const missed = position === undefined ? 0 : this.#positions.note(position);
-		if (missed > 0 && !this.#subscribers.isEmpty) this.#warnOfGap(missed);
-		this.#subscribers.deliver(name, value, 0, position);
-	}
-
-	/** Positions count the values of all topics together, so `dropped` cannot have this number. */
-	#warnOfGap(missed: number): void {
-		const { clock } = this.#runtime;
-		if (clock.now() < this.#nextWarning) return;
-		this.#nextWarning = clock.now() + WARNING_INTERVAL_MS;
-		const what = `node ${this.#runtime.nodes()[0]?.name} did not receive ${missed} of the values of a publisher`;
-		const message = `${what}, as happens in a network partition. Its subscriptions to topics may have missed them`;
-		process.emitWarning(message, { type: "SkeinWarning" });
+	deliver(name: string, value: Uint8Array | undefined, position?: Position): void {
+		const missed = position && countMissed(this.#positions.advance(name, position), value);
+		this.#subscribers.deliver(name, value, missed, position);
 	}
 
 	subscribe(name: string, task: RunningTask, id?: SubscriptionId): AsyncGenerator<TopicBatch, void, never> {
@@ -144,7 +117,7 @@ export class Topics {
 		signal: AbortSignal,
 		isPaused?: boolean,
 	): AsyncGenerator<readonly FeedItem[], void, never> {
-		const feed = new Feed(this.#subscribers, isPaused);
+		const feed = new Feed(this.#subscribers, this.#positions, isPaused);
 		if (this.#isStopping) feed.notify("stopping");
 		this.feeds.set(id, feed);
 		try {
@@ -154,14 +127,13 @@ export class Topics {
 		}
 	}
 
-	latestPositions(): readonly Position[] {
-		return this.#positions.latest();
+	latestPositions(feed: string): readonly Position[] {
+		return [...(this.feeds.get(feed)?.topics ?? [])].flatMap((topic) => this.#positions.latest(topic));
 	}
 
 	async endFeed(id: string, positions: readonly Position[]): Promise<void> {
 		await this.#positions.catchUp(positions);
-		const feed = this.feeds.get(id);
-		feed?.notify({ positions: this.#positions.including(feed.received) });
+		this.feeds.get(id)?.notify("end");
 	}
 
 	/** Resolves when the programs have moved their feeds to other nodes, or are not going to. */

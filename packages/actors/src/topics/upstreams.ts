@@ -1,7 +1,8 @@
 /** The two ways in which a program receives topics from a node: over one feed, or from a node of 0.3.0 over a stream per subscription. */
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import { Subscribers, type Subscription } from "./subscriptions.js";
-import type { FeedEnd, FeedItem, Position, TopicBatch } from "./topic-calls.js";
+import type { FeedReceiver } from "./feed-receiver.js";
+import type { Subscription } from "./subscriptions.js";
+import type { FeedItem, Position, TopicBatch } from "./topic-calls.js";
 
 type Stream<T> = AsyncIterableIterator<T> & { abort(): void };
 
@@ -14,7 +15,7 @@ export interface TopicNode {
 	subscribe(topic: string): Stream<TopicBatch>;
 	readPositions(): PromiseLike<readonly Position[]>;
 	endFeed(positions: readonly Position[]): PromiseLike<void>;
-	resumeFeed(positions: readonly Position[]): PromiseLike<void>;
+	resumeFeed(): PromiseLike<void>;
 }
 
 export interface Upstream {
@@ -35,17 +36,16 @@ export interface FeedUpstream extends Upstream {
 	handOver(next: FeedUpstream): Promise<void>;
 	/** Resolves with the positions of the node once it follows the topics of all subscriptions. */
 	readPositions(): Promise<readonly Position[]>;
-	resume(positions: readonly Position[]): PromiseLike<void>;
+	resume(): PromiseLike<void>;
 }
 
 /** True for an error that a retry would only repeat. All others mean that the node has gone or is stopping. */
 const isRefusal = (error: unknown): boolean =>
 	isSkeinError(error) && /^SKEIN_(ACCESS_DENIED|NODE_OVERLOADED|CODEC_\w+)$/.test(error.code);
 
-export function openFeedUpstream(node: TopicNode): FeedUpstream {
+export function openFeedUpstream(node: TopicNode, receiver: FeedReceiver): FeedUpstream {
 	const ids = new Map<Subscription, { readonly id: number; readonly followed: Promise<unknown> }>();
 	const pending = new Map<number, Subscription>();
-	const receiving = new Subscribers();
 	const stream = node.openFeed();
 	const opened = stream.next();
 	let lastId = 0;
@@ -53,29 +53,23 @@ export function openFeedUpstream(node: TopicNode): FeedUpstream {
 	const stopping = new Promise<boolean>((resolve) => {
 		onStopping = resolve;
 	});
-	const receive = (item: Exclude<FeedItem, FeedEnd | "stopping">): void => {
-		if (typeof item !== "number") {
-			const [topic, values, dropped] = item;
-			for (const [at, value] of values.entries()) receiving.deliver(topic, value, at === 0 ? dropped : 0);
-			return;
-		}
-		const subscription = pending.get(item);
-		if (subscription === undefined) return;
-		pending.delete(item);
-		receiving.add(subscription.topic, subscription);
-		subscription.markStarted();
+	const start = (id: number): void => {
+		const subscription = pending.get(id);
+		pending.delete(id);
+		if (subscription !== undefined) receiver.start(subscription);
 	};
-	let end: FeedEnd | undefined;
+	let hasEnded = false;
 	const read = async (): Promise<void> => {
 		await opened;
 		for await (const batch of stream)
 			for (const item of batch) {
-				if (typeof item === "object" && "positions" in item) {
-					end = item;
+				if (item === "end") {
+					hasEnded = true;
 					return;
 				}
 				if (item === "stopping") onStopping(true);
-				else receive(item);
+				else if (typeof item === "number") start(item);
+				else receiver.receive(item);
 			}
 	};
 	const closed = read()
@@ -90,14 +84,14 @@ export function openFeedUpstream(node: TopicNode): FeedUpstream {
 			// The node may exit before it responds, so only the last item of the feed counts.
 			node.endFeed(await next.readPositions()).then(undefined, () => stream.abort());
 			await closed;
-			if (end === undefined) throw new SkeinError("SKEIN_TASK_LOST", "the feed has ended before its handover");
-			await next.resume(end.positions);
+			if (!hasEnded) throw new SkeinError("SKEIN_TASK_LOST", "the feed has ended before its handover");
+			await next.resume();
 		},
 		async readPositions() {
 			await Promise.all(Array.from(ids.values(), ({ followed }) => followed));
 			return node.readPositions();
 		},
-		resume: (positions) => node.resumeFeed(positions),
+		resume: () => node.resumeFeed(),
 		add(subscription) {
 			const id = ++lastId;
 			pending.set(id, subscription);
@@ -110,7 +104,6 @@ export function openFeedUpstream(node: TopicNode): FeedUpstream {
 			const { id, followed } = ids.get(subscription)!;
 			ids.delete(subscription);
 			pending.delete(id);
-			receiving.delete(subscription.topic, subscription);
 			// If this fails, the feed has ended. The end of the last subscription closes it anyway.
 			if (ids.size > 0) void followed.then(() => node.unfollow(subscription.topic, id));
 		},
