@@ -11,7 +11,7 @@ import {
 	writeHeader,
 } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { Lane } from "../src/host/lane.js";
 import { BACKLOG } from "../src/host/pick-lane.js";
 import { QueuedCalls } from "../src/host/queued-calls.js";
@@ -30,11 +30,12 @@ function gangFrame(): Frame {
 /** A thread that has started two tasks, which is its limit. */
 function fullThread() {
 	const clock = createVirtualClock();
+	const failing = new FailingRunners<Lane>(clock);
 	const queued = new QueuedCalls({
 		threads: 1,
 		adaptsLimits: true,
 		clock,
-		failing: new FailingRunners(clock),
+		failing,
 		estimate: new WorkEstimate(BACKLOG),
 		refuse: () => false,
 	});
@@ -57,7 +58,7 @@ function fullThread() {
 	queued.memory.awaits(0);
 	queued.memory.onUpdate(lane, { target: 0, limit: 1_000, holdsMuch: false });
 	for (const call of sent) queued.adaptive!.onStarted(lane, call);
-	return { queued, lane, sent, submit };
+	return { queued, lane, sent, submit, failing };
 }
 
 it("sends the calls that were held back before a test skips time, and holds back later ones again", () => {
@@ -85,4 +86,13 @@ it("does not limit a function once one of its tasks has spawned another (A3)", (
 	queued.adaptive!.onStarted(lane, sent[2]!);
 	submit(1);
 	expect(sent).toHaveLength(11);
+});
+
+it("a call that prefers a failing thread counts as one try of it", () => {
+	const { queued, lane, failing } = fullThread();
+	Object.assign(lane, { origin: 7 });
+	failing.failed(lane, 1);
+	const tries = vi.spyOn(failing, "tries");
+	queued.submit({ target: 1, thread: 7 } as PoolCall, plainFrame());
+	expect(tries.mock.calls).toEqual([[lane]]);
 });

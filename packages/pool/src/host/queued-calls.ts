@@ -77,9 +77,10 @@ export class QueuedCalls {
 		const limits = this.memory.of[call.target];
 		const waitsLong = limits !== undefined && waitLong(limits);
 		let lane: Lane | undefined;
-		if (isFirst && limits === undefined)
-			lane = pickLane(call.thread === undefined ? this.lanes : this.#preferred(call, this.lanes), failing, this.limit);
-		else if (isFirst && !waitsLong) lane = this.#pickWithinLimits(call, frame);
+		// Most calls have neither limits nor a preferred thread.
+		if (isFirst && limits === undefined && call.thread === undefined) lane = pickLane(this.lanes, failing, this.limit);
+		else if (isFirst && !waitsLong)
+			lane = limits === undefined ? this.#pick(call) : this.#pickWithinLimits(call, frame);
 		if (lane?.fits(frame) === true) lane.call(call, frame);
 		else {
 			enterQueue(call, frame, clock.now());
@@ -101,7 +102,7 @@ export class QueuedCalls {
 	pump(): void {
 		this.keyed.pump();
 		this.#few.pump();
-		const { estimate, failing, clock } = this.#options;
+		const { estimate, clock } = this.#options;
 		for (let call = this.#plain.peek(); call !== undefined; call = this.#plain.peek()) {
 			if (this.#options.refuse(call)) {
 				this.#plain.shift();
@@ -116,10 +117,7 @@ export class QueuedCalls {
 				this.#few.take(call, frame);
 				continue;
 			}
-			const lane =
-				limits === undefined
-					? pickLane(call.thread === undefined ? this.lanes : this.#preferred(call, this.lanes), failing, this.limit)
-					: this.#pickWithinLimits(call, frame);
+			const lane = limits === undefined ? this.#pick(call) : this.#pickWithinLimits(call, frame);
 			if (lane?.fits(frame) !== true) return;
 			this.#plain.shift();
 			leaveQueue(call, frame, clock);
@@ -166,28 +164,28 @@ export class QueuedCalls {
 		const { target, tasks } = call;
 		const free = this.lanes.filter((lane) => lane.activeOf(target) < tasks! && !lane.holds(target));
 		if (tasks === BY_MEMORY) return this.#pickWithinLimits(call, frame, free);
-		return pickLane(call.thread === undefined ? free : this.#preferred(call, free), this.#options.failing, this.limit);
+		return this.#pick(call, free);
 	}
 
 	#pickWithinLimits(call: PoolCall, frame: Frame, lanes = this.lanes): Lane | undefined {
 		const { target } = call;
 		const { memory } = this;
 		const { failing } = this.#options;
-		const best = pickLane(call.thread === undefined ? lanes : this.#preferred(call, lanes), failing, this.limit);
+		const best = this.#pick(call, lanes);
 		if (best === undefined || this.#admits(best, target, frame)) return best;
 		memory.ask(this.lanes, target);
 		const free = lanes.filter((lane) => lane !== best && this.#admits(lane, target, frame));
 		return pickLane(free, failing, this.limit);
 	}
 
-	/** Only the lane that the call prefers, if that has capacity. Otherwise all of them. */
-	#preferred(call: PoolCall, lanes: readonly Lane[]): readonly Lane[] {
-		const own = lanes.filter(
-			(lane) => lane.origin === call.thread && pickLane([lane], this.#options.failing, this.limit) !== undefined,
-		);
-		if (own.length === 0) return lanes;
-		call.staysUntil = this.#options.clock.now() + STAY_MS;
-		return own;
+	/** The lane that the call prefers, if that has capacity. Otherwise the one with the least work. */
+	#pick(call: PoolCall, lanes = this.lanes): Lane | undefined {
+		const { failing, clock } = this.#options;
+		const preferred =
+			call.thread === undefined ? undefined : pickLane(lanesOf(call.thread, lanes), failing, this.limit);
+		if (preferred === undefined) return pickLane(lanes, failing, this.limit);
+		call.staysUntil = clock.now() + STAY_MS;
+		return preferred;
 	}
 
 	#admits(lane: Lane, target: number, frame: Frame): boolean {
@@ -200,3 +198,5 @@ export class QueuedCalls {
 		return tasks === undefined ? this.#plain : this.#few.queueOf(target);
 	}
 }
+
+const lanesOf = (thread: number, lanes: readonly Lane[]): Lane[] => lanes.filter(({ origin }) => origin === thread);
