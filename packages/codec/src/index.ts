@@ -9,6 +9,7 @@ export { isBuiltInPrototype } from "./encode-any.js";
 export { encodeArguments, encodeValue } from "./encode-value.js";
 export { type ErrorClass, findErrorClass, registerDeclaredErrorClass, registerErrorClass } from "./error-classes.js";
 export { graphCount } from "./graph.js";
+export { hasReference } from "./has-reference.js";
 export { findUnreadableClass } from "./instances.js";
 export {
 	checkWhole,

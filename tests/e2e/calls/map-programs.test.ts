@@ -139,12 +139,24 @@ await change({ sum: 0 });`);
 	expect(stderr).not.toMatch(/spawnMap\(\S*read/);
 });
 
-it("warns if only the last item changes a small captured variable", async () => {
+it("warns if only the last item changes a captured variable, whatever its size, and the program exits at once", async () => {
 	const { stderr } = await run(`import { spawnMap } from "skein";
-const add = (totals: { sum: number }, n: number) => (totals.sum += n);
-async function change(totals: { sum: number }) { return await spawnMap((n) => add(totals, n), [0, 0, 0, 0, 0, 1], { chunk: 1, concurrency: 1 }); }
-await change({ sum: 0 });`);
-	expect(stderr).toContain("has changed a variable that it captured");
+type Totals = { sum: number; more?: unknown };
+const add = (totals: Totals, n: number) => (totals.sum += n);
+const [items, singly] = [[0, 0, 0, 0, 0, 1], { chunk: 1, concurrency: 1 }];
+async function small(totals: Totals) { await spawnMap((n) => add(totals, n), items, singly); }
+async function large(totals: Totals) { await spawnMap((n) => add(totals, n), items, singly); }
+async function shared(totals: Totals) { await spawnMap((n) => add(totals, n), [1, 1], { chunk: 2 }); }
+async function read(totals: Totals) { await spawnMap((n) => totals.sum + n, items); }
+async function count(words: Int32Array) { await spawnMap((n) => Atomics.add(words, 0, n), [1, 1], { chunk: 2 }); }
+await small({ sum: 0 });
+await shared({ sum: 0, more: new SharedArrayBuffer(4) });
+await count(new Int32Array(new SharedArrayBuffer(4)));
+await read({ sum: 0, more: [new Uint8Array(3e6), new RangeError("no"), new Date()] });
+await large({ sum: 0, more: new Uint8Array(3e6) });
+process.exit();`);
+	const warned = stderr.match(/(small|large|shared|read|count)(?=\S*\) has changed a variable)/g);
+	expect(new Set(warned), stderr).toEqual(new Set(["small", "large", "shared"]));
 });
 
 it("warns of a changed variable although the program ends before the thread's next tick", async () => {

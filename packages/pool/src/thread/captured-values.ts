@@ -43,10 +43,15 @@ export class Captured {
 	/** The positions of the variables that travel with each call instead. */
 	readonly #gaps: readonly number[];
 
-	constructor(decoded: unknown, byteLength: number) {
+	constructor(decoded: unknown, encoded: Buffer) {
 		[this.#values, this.#gaps] = decoded as [unknown[], number[]];
-		this.byteLength = byteLength;
-		this.changes = new ChangeCheck(this.#values, byteLength);
+		this.byteLength = encoded.length;
+		this.changes = new ChangeCheck(decoded, encoded);
+	}
+
+	/** Those of the function's arguments that have come with the call. */
+	inGaps(args: readonly unknown[]): unknown[] {
+		return this.#gaps.map((position) => args[position]);
 	}
 
 	/** The arguments of the function. Those of the call fill the gaps, and then comes the item. */
@@ -107,13 +112,18 @@ class CapturedCache {
 		let bytes = 0;
 		for (const [at, [key, { byteLength }]] of [...this.#kept].reverse().slice(2).entries()) {
 			if (at < MAX_KEPT_MAPS && bytes + byteLength <= MAX_KEPT_BYTES) bytes += byteLength;
-			else this.#kept.delete(key);
+			else this.#drop(key);
 		}
+	}
+
+	#drop(key: string): void {
+		this.#kept.get(key)!.changes.flush();
+		this.#kept.delete(key);
 	}
 
 	readonly #dropUnused = (): void => {
 		for (const [key, captured] of this.#kept) {
-			if (!captured.isUsed) this.#kept.delete(key);
+			if (!captured.isUsed) this.#drop(key);
 			captured.isUsed = false;
 		}
 		this.#timer = this.#kept.size === 0 ? undefined : this.#clock.schedule(IDLE_PERIOD_MS, this.#dropUnused);
@@ -134,11 +144,12 @@ export function withCaptured(asker: Asker, part: Buffer, run: (captured: Capture
 }
 
 function decode(bytes: Uint8Array): Captured | Promise<Captured> {
-	const { length } = bytes;
-	const value = decodeValue(bytes, 0, length);
+	// The memory of the frame will be used again.
+	const encoded = Buffer.from(bytes);
+	const value = decodeValue(bytes, 0, bytes.length);
 	const late = takeLate();
-	if (late === undefined) return new Captured(value, length);
-	return completeValue(value, late).then((whole) => new Captured(whole, length));
+	if (late === undefined) return new Captured(value, encoded);
+	return completeValue(value, late).then((whole) => new Captured(whole, encoded));
 }
 
 function ask({ task, send }: Asker): Promise<Captured> {

@@ -24,6 +24,7 @@ import {
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { type Captured, withCaptured } from "./captured-values.js";
+import { watchVariables } from "./change-check.js";
 import type { RunningTask } from "./running-task.js";
 
 /** The maximum size of the results in a report. With them it is still a small frame. */
@@ -83,15 +84,20 @@ class ChunkRun {
 		const { task, entry } = this.#context;
 		const { generated } = entry.codec;
 		this.#args = args;
+		const skip = this.#omitsItem ? args.length : args.length - 1;
+		const sharesVariables = skip > 0 && this.#items.length > 0;
+		const compare = sharesVariables
+			? watchVariables(entry.id, captured?.inGaps(args) ?? args.slice(0, skip))
+			: undefined;
 		this.#startedAt = task.clock.now();
 		task.isSeen = false;
 		task.ended = () => {
 			this.#report(false);
-			captured?.changes.afterChunk(entry.id);
+			captured?.changes.afterChunk(entry.id, task.clock);
+			compare?.();
 		};
 		if (this.#items.length > 0) this.#results = sparePackers.pop() ?? new ValuePacker(MAX_RESULT_BYTES);
 		if (generated !== undefined) {
-			const skip = this.#omitsItem ? args.length : args.length - 1;
 			this.#check = createArgumentsCheck(entry.id, generated, skip);
 			if (captured?.isChecked === false) createArgumentsCheck(entry.id, generated, 0)(args);
 			else if (captured !== undefined) this.#check(args);

@@ -4,9 +4,8 @@ import {
 	copyWith,
 	decodeValue,
 	encodeValue,
-	findValueKind,
+	hasReference,
 	kindsWritten,
-	objectsIn,
 	ValueNotReady,
 } from "@skein/codec";
 import { CAPTURE_KEY_BYTES, NO_BYTES } from "@skein/kernel";
@@ -94,15 +93,3 @@ function tryEncode(values: readonly unknown[], gaps: readonly number[]): Capture
 /** Whether the value cannot change, and is shorter than what would stand for it. */
 const isSmall = (value: unknown): boolean =>
 	typeof value === "string" ? value.length < 64 : value == null || ["number", "boolean"].includes(typeof value);
-
-/** Shared values, actors, channels and shared memory decide where a call runs, and must live as long as it does. */
-export function hasReference(value: unknown): boolean {
-	if (typeof value === "function") return findValueKind(value) !== undefined;
-	for (const object of objectsIn(value)) {
-		const prototype: unknown = Object.getPrototypeOf(object);
-		if (prototype === Object.prototype || prototype === Array.prototype) continue;
-		const { buffer = object } = object as { readonly buffer?: unknown };
-		if (buffer instanceof SharedArrayBuffer || findValueKind(object) !== undefined) return true;
-	}
-	return false;
-}

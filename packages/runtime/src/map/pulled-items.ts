@@ -6,11 +6,10 @@
  *     the chunk is split or sent again.
  * P2  the first item is an argument of the call, so it is copied. An item that is not plain data has a chunk of its own.
  */
-import { copyWith, unpackValues, ValuePacker } from "@skein/codec";
+import { copyWith, hasReference, unpackValues, ValuePacker } from "@skein/codec";
 import { copyBytes, NO_BYTES } from "@skein/kernel";
 import { isAsyncIterable } from "@skein/pool/thread";
 import { copyArguments } from "../kept/call-arguments.js";
-import { hasReference } from "./captured-variables.js";
 
 /** The maximum number of bytes of the further items of a chunk. A larger frame could not move between threads. */
 export const MAX_PACKED_BYTES: number = 12 * 1024;
