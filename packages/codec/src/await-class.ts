@@ -3,6 +3,7 @@ import { warnOfHiddenState } from "./class-table.js";
 import {
 	type ErrorClass,
 	findErrorClass,
+	idByCode,
 	isSkeinPrototype,
 	nameInId,
 	nameOfErrorClass,
@@ -56,6 +57,8 @@ function claim(asked: ErrorClass, error: Error): boolean {
 	if (at < 0 || !isInstance.call(known.constructor, prototype)) return false;
 	// Only an error that came with the marks of a SkeinError can be one.
 	if (isSkeinPrototype(prototype) && !isSkeinPrototype(known)) return false;
+	// It may also be another version or build of the same class, so it is not refused.
+	if (ids[at]!.startsWith("#") && ids[at] !== idByCode(asked)) warnOfOtherCode(name);
 	registerErrorClass(ids[at]!, asked);
 	claimed.set(name, asked);
 	Object.setPrototypeOf(error, prototype);
@@ -63,3 +66,9 @@ function claim(asked: ErrorClass, error: Error): boolean {
 	if (at === 0) unclaimed.delete(error);
 	return true;
 }
+
+const warnOfOtherCode = (name: string): void =>
+	process.emitWarning(
+		`an error has become an instance of the class ${name}, although the sender's class of that name has other code. It may be another class, or another version or build of this one; give each class an id after its declaration: registerErrorClass("my-app/users/${name}", ${name})`,
+		{ type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" },
+	);

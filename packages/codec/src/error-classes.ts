@@ -3,7 +3,7 @@
  *
  * The table is stored under a registered symbol, so that all copies of this package share it.
  */
-import { globalSlot, isSkeinError, SkeinError } from "@skein/kernel";
+import { globalSlot, hashText, isSkeinError, SkeinError } from "@skein/kernel";
 
 /** An error class, whatever its constructor takes: it is never called. */
 export type ErrorClass = abstract new (...args: never[]) => Error;
@@ -105,7 +105,7 @@ export function findErrorClass(id: string): ErrorClass | undefined {
 
 /**
  * The ids of the classes that an error is an instance of, the nearest first; `Error` is left out. The id of a class that is
- * not registered is its name after a slash. No class is registered under such an id before somebody claims it.
+ * not registered is that of `idByCode`. No class is registered under such an id before somebody claims it.
  */
 export function errorClassIds(error: object): string[] {
 	const ids: string[] = [];
@@ -119,10 +119,23 @@ export function errorClassIds(error: object): string[] {
 		if (id === Error.name) break;
 		const name = Object.hasOwn(at, "constructor") ? nameOfErrorClass(at.constructor) : "";
 		if (id !== undefined) ids.push(id, ...earlier);
-		else if (name !== "" && isErrorPrototype(at)) ids.push(`/${name}`);
+		else if (name !== "" && isErrorPrototype(at)) ids.push(idByCode(at.constructor));
 	}
 	if (isSkeinError(error) && !ids.includes(SKEIN_ERROR)) ids.push(SKEIN_ERROR);
 	return ids;
+}
+
+const idsByCode = new WeakMap<object, string>();
+
+/** `#1x2y3z/PaymentError`, with a hash of the class's source. Nothing else distinguishes unregistered classes of one name. */
+export function idByCode(errorClass: object): string {
+	let id = idsByCode.get(errorClass);
+	if (id === undefined) {
+		const source = typeof errorClass === "function" ? Function.prototype.toString.call(errorClass) : "";
+		id = `#${(hashText(source.replace(/\s+/g, "")) >>> 0).toString(36)}/${nameOfErrorClass(errorClass)}`;
+		idsByCode.set(errorClass, id);
+	}
+	return id;
 }
 
 /**

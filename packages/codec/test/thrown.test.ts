@@ -396,6 +396,20 @@ it("a warning says once that an error may have got the wrong one of two classes 
 	expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining("two error classes are named Twin")]);
 });
 
+it("the first test with a class of the same name and other code gives a warning", () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const OfUsers = class Namesake extends Error {};
+	const OfFiles = class Namesake extends Error {
+		readonly path = "/";
+	};
+	const [ofUsers, ofFiles] = [new OfUsers(), new OfFiles()];
+	expect(thrown(ofUsers)).toBeInstanceOf(OfUsers);
+	const error = thrown(ofFiles);
+	expect(warn).not.toHaveBeenCalled();
+	expect(error).toBeInstanceOf(OfUsers);
+	expect(warn.mock.calls).toEqual([[expect.stringContaining("class Namesake, although"), expect.anything()]]);
+});
+
 it("ids of their own tell two classes apart, although the macro has given both the same one", () => {
 	const declare = (id: string) => {
 		class Missing extends Error {}
