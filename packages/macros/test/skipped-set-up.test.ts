@@ -1,6 +1,6 @@
-import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { findSkippedSetUp } from "../src/diagnose/find-skipped-set-up.js";
 
@@ -11,6 +11,11 @@ import { cache, initLazy, loadFiles, prepare, redis, setRate, setZone, settings,
 
 const FILES = {
 	"package.json": '{ "name": "my-app", "type": "module" }',
+	"node_modules/axios/package.json": '{ "dependencies": { "money": "1", "twice": "1" } }',
+	"node_modules/money/package.json": '{ "peerDependencies": { "big": "1", "axios": "1", "absent": "1" } }',
+	"node_modules/big/package.json": "{}",
+	"node_modules/twice/package.json": "{}",
+	"node_modules/axios/node_modules/twice/package.json": "{}",
 	"index.js": 'export * from "./state.js";',
 	"zone.js": 'import { Settings } from "luxon"; Settings.defaultZone = "UTC";',
 	"state.js": `import _ from "lodash"; import axios from "axios"; import dayjs from "dayjs"; import dotenv from "dotenv"; import fs from "node:fs";
@@ -32,7 +37,10 @@ function reported(statements: string, functions = 'import { f } from "./jobs.js"
 	const folder = realpathSync(mkdtempSync(join(tmpdir(), "skein-set-up-")));
 	try {
 		const files = { ...FILES, "app.js": `${IMPORTS}${functions}\n${statements}` };
-		for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+		for (const [name, text] of Object.entries(files)) {
+			mkdirSync(dirname(join(folder, name)), { recursive: true });
+			writeFileSync(join(folder, name), text);
+		}
 		const found = findSkippedSetUp(join(folder, "app.js"));
 		return found.map(({ file, span }) => readFileSync(file, "utf8").slice(span.start, span.end).replace(/;$/, ""));
 	} finally {
@@ -80,4 +88,10 @@ it("functions of the entry get a warning only for what their threads skip, and w
 	for (const functions of ["export const f = distributed(() => work());", "await spawnFn(() => work());"]) {
 		expect(reported(statements, functions)).toEqual(["globalThis.RATE = 5", "dayjs.extend(utc)"]);
 	}
+});
+
+it("set-up of a package is reported if a package of the functions depends on that copy of it", () => {
+	expect(reported('import Big from "big"; import Twice from "twice"; Big.DP = 2; Twice.DP = 2;')).toEqual([
+		"Big.DP = 2",
+	]);
 });

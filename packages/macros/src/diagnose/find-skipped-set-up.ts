@@ -4,7 +4,8 @@
  *
  * Most entries have no set-up, and then no other file is examined.
  */
-import { relative } from "node:path";
+import { dirname, relative } from "node:path";
+import { findInstalled, withDependencies } from "../reach/installed-packages.js";
 import { importsOf } from "../reach/known-functions.js";
 import { packageOf, SetUpTargets, type Target } from "../reach/set-up-targets.js";
 import { CodeReader, type UsedCode } from "../reach/used-code.js";
@@ -111,6 +112,7 @@ class SetUpCheck {
 		const inEntry = code.flatMap(({ module, nodes }) => (module.file === entry ? nodes : []));
 		const texts = [...loaded.map((file) => this.#codeOf(file)), ...inEntry.map((one) => this.#textOf(entry, one))];
 		const run = compact(texts.join(""));
+		const isDependency = createDependencyTest(used, root);
 		return ({ file, setUp, targets }) => {
 			if (loaded.includes(file) || (file === entry && slice?.some((unit) => contains(unit, setUp)))) return false;
 			// Threads may do the same by themselves.
@@ -119,7 +121,10 @@ class SetUpCheck {
 			const name = setUp.path.at(-1)!;
 			if (setUp.path.length > 1 && /^(?:connect|init)/.test(name) && run.includes(`${setUp.path.join(".")}(`))
 				return false;
-			return targets.some(([target, callers]) => !callers.some((one) => used.has(one)) && isUsed(target, name, used));
+			return targets.some(
+				([target, callers]) =>
+					!callers.some((one) => used.has(one)) && (isUsed(target, name, used) || isDependency(target, file)),
+			);
 		};
 	}
 
@@ -161,6 +166,19 @@ function usedTargets(code: readonly UsedCode[]): ReadonlySet<Target> {
 			return [...nodes, ...sources.map(packageOf), ...[...globals].map((name) => `global:${name}`)];
 		}),
 	);
+}
+
+const isPackage = (target: Target): target is string => typeof target === "string" && /^[@\w][^:]*$/.test(target);
+
+/** Returns a test that says whether a used package depends on the copy of a package that a file imports. */
+function createDependencyTest(used: ReadonlySet<Target>, root: string): (target: Target, file: string) => boolean {
+	let reached: ReadonlySet<string> | undefined;
+	return (target, file) => {
+		const copy = isPackage(target) ? findInstalled(target, dirname(file)) : undefined;
+		if (copy === undefined) return false;
+		reached ??= withDependencies([...used].filter(isPackage), dirname(root));
+		return reached.has(copy);
+	};
 }
 
 const asUnit = (node: SyntaxNode): Pick<SliceUnit, "node" | "needs"> => ({ node, needs: freeNames(node) });

@@ -37,8 +37,15 @@ function inFolder(folder: string, cache: PackageCache): NearestPackage {
 	return found;
 }
 
-function readManifest(path: string): { name: string | undefined; type: string | undefined } | undefined {
-	let manifest: { name?: unknown; type?: unknown } | null;
+interface Manifest {
+	readonly name: string | undefined;
+	readonly type: string | undefined;
+	/** Including peers and optional ones. */
+	readonly dependencies: readonly string[];
+}
+
+export function readManifest(path: string): Manifest | undefined {
+	let manifest: Record<string, unknown> | null;
 	try {
 		manifest = JSON.parse(decodeText(readFileSync(path)));
 	} catch {
@@ -46,7 +53,9 @@ function readManifest(path: string): { name: string | undefined; type: string | 
 		return undefined;
 	}
 	const text = (value: unknown): string | undefined => (typeof value === "string" && value !== "" ? value : undefined);
-	return { name: text(manifest?.name), type: text(manifest?.type) };
+	const lists = [manifest?.dependencies, manifest?.peerDependencies, manifest?.optionalDependencies];
+	const dependencies = lists.flatMap((list) => Object.keys(list ?? {}));
+	return { name: text(manifest?.name), type: text(manifest?.type), dependencies };
 }
 
 const INSTALLED = /[\\/]node_modules[\\/]/;
