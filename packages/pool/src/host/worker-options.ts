@@ -2,7 +2,9 @@
  * The options that give a worker thread the process settings of its program. Node.js copies the environment when the thread starts,
  * and passes on the flags by itself. `thread/adopt-process-info.ts` is the thread's side.
  */
+import { fileURLToPath } from "node:url";
 import type { ResourceLimits } from "node:worker_threads";
+import { warnAtOnce } from "../disposal.js";
 import type { ProcessInfo } from "../lane-messages.js";
 
 export interface WorkerOptions {
@@ -10,24 +12,58 @@ export interface WorkerOptions {
 	readonly argv: string[];
 	/** Absent if the thread inherits the flags of the process. */
 	readonly execArgv?: string[];
+	/** Absent if the thread gets a copy of the environment. */
+	readonly env?: Record<string, string>;
 	readonly resourceLimits: ResourceLimits;
 }
 
 /** Node.js gives a thread a stack of this size. */
 const DEFAULT_STACK_MB = 4;
 
-/** Calls `start`, and calls it again without the flags that Node.js refuses for a thread. */
+const PRELOADED_PATH = /^(?:--import|--require|-r)[= ]"?(?:\.|\/|file:|[A-Za-z]:)/;
+
+/** Returns what `start` returns. It is called again if Node.js refuses the options. */
 export function withWorkerOptions<T>(
 	args: readonly string[],
 	limits: ResourceLimits | undefined,
 	start: (options: WorkerOptions) => T,
 ): T {
 	const options = { argv: [...args], resourceLimits: { ...stackLimit(), ...limits } };
+	if (!preloadsOwnFile()) return startWithFlags(options, start);
+	// Node.js preloads the modules of this variable first.
+	const guard = `--require ${JSON.stringify(fileURLToPath(new URL("../thread/guard-preloads.cjs", import.meta.url)))}`;
+	const NODE_OPTIONS = [guard, process.env.NODE_OPTIONS ?? []].flat().join(" ");
+	try {
+		return startWithFlags({ ...options, env: { ...process.env, NODE_OPTIONS } }, start, joinValues(process.execArgv));
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code !== "ERR_WORKER_INVALID_EXEC_ARGV") throw error;
+		const message =
+			"worker threads repeat the file writes of preloaded modules unchecked, because of a flag in NODE_OPTIONS; give that flag on the command line";
+		warnAtOnce("SKEIN_NODE_SURROUNDINGS", message, (error as Error).message);
+		return startWithFlags(options, start);
+	}
+}
+
+/** For a thread with its own environment Node.js parses the flags again, and would stop at the value in `--title app`. */
+function joinValues(flags: readonly string[]): string[] {
+	const isValue = (at: number): boolean =>
+		flags[at]?.startsWith("-") === false && /^--(?!import$|require$|eval$|print$)/.test(flags[at - 1] ?? "");
+	return flags.flatMap((flag, at) => (isValue(at) ? [] : isValue(at + 1) ? `${flag}=${flags[at + 1]}` : flag));
+}
+
+function preloadsOwnFile(): boolean {
+	const flags = [process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ").split(/ +(?=-)/);
+	const skein = new URL("..", import.meta.url).href;
+	return flags.some((flag) => PRELOADED_PATH.test(flag) && !flag.includes("node_modules") && !flag.includes(skein));
+}
+
+/** Calls `start`, and calls it again without the flags that Node.js refuses for a thread. */
+function startWithFlags<T>(options: WorkerOptions, start: (options: WorkerOptions) => T, flags = process.execArgv): T {
 	// A thread that inherits `--input-type` refuses to load a file. With `--inspect-brk` it would wait for a debugger of its own.
 	const isForMainOnly = (flag: string, at: number): boolean =>
-		/^--(?:input-type|inspect-brk|inspect-wait)/.test(flag) || process.execArgv[at - 1] === "--input-type";
-	if (!process.execArgv.some(isForMainOnly)) return start(options);
-	const execArgv = process.execArgv.filter((flag, at) => !isForMainOnly(flag, at));
+		/^--(?:input-type|inspect-brk|inspect-wait)/.test(flag) || flags[at - 1] === "--input-type";
+	if (flags.length === process.execArgv.length && !flags.some(isForMainOnly)) return start(options);
+	const execArgv = flags.filter((flag, at) => !isForMainOnly(flag, at));
 	try {
 		return start({ ...options, execArgv });
 	} catch (error) {

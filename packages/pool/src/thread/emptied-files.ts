@@ -77,6 +77,7 @@ const GUARDS: Readonly<Record<string, Guard>> = {
 };
 
 export function protectWrittenFiles(): void {
+	endPreloadGuard();
 	const fs = process.getBuiltinModule("node:fs");
 	for (const [name, guard] of Object.entries(GUARDS)) {
 		const isLeftOut = (args: unknown[]): boolean => {
@@ -94,6 +95,14 @@ export function protectWrittenFiles(): void {
 	guardOpening(fs);
 	watchDescriptors();
 	process.getBuiltinModule("node:module").syncBuiltinESMExports();
+}
+
+/** Takes over from `guard-preloads.cts`, if that was loaded. */
+function endPreloadGuard(): void {
+	const key = Symbol.for("skein.preloadWarnings");
+	for (const message of new Set<string>(Reflect.get(globalThis, key)))
+		process.nextTick(warnAtOnce, "SKEIN_NODE_SURROUNDINGS", message);
+	Reflect.deleteProperty(globalThis, key);
 }
 
 function guardOpening(fs: typeof import("node:fs")): void {

@@ -1,0 +1,37 @@
+// Node.js runs a preloaded module again in each thread.
+import { expect, it } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { userProject } from "../../support/user-project.js";
+
+const WRITES = `writeFileSync("same.txt", "head ");
+writeFileSync("other.txt", threadId + " ");
+closeSync(openSync("opened.txt", "w"));
+createWriteStream("streamed.txt").end();`;
+const NAMES = "{ closeSync, createWriteStream, openSync, writeFileSync }";
+
+const FILES = {
+	"first.mjs": `import ${NAMES} from "node:fs"; import { threadId } from "node:worker_threads"; ${WRITES}`,
+	"first.cjs": `const ${NAMES} = require("node:fs"), { threadId } = require("node:worker_threads"); ${WRITES}`,
+	"job.mjs": `import { writeFileSync } from "node:fs";
+import { distributed } from "skein";
+export const flags = () => process.env.NODE_OPTIONS;
+export const job = distributed({ id: "job", module: import.meta.url }, () => (writeFileSync("task.txt", "task"), flags()));`,
+	"app.mjs": `import { appendFileSync, existsSync, readFileSync } from "node:fs";
+import { spawnFn } from "skein";
+import { flags, job } from "./job.mjs";
+while (!existsSync("streamed.txt")) await new Promise(setImmediate);
+const files = ["same.txt", "other.txt", "opened.txt", "streamed.txt", "task.txt"];
+for (const file of files) appendFileSync(file, "row");
+console.log((await spawnFn(job)) === flags(), files.map((file) => readFileSync(file, "utf8")).join());`,
+};
+
+it.each([
+	[["--title", "app", "--import", "./first.mjs"], ""],
+	[[], "--max-old-space-size=500 -r ./first.cjs"],
+])("a preloaded module does not empty the program's files in a thread: %j %s", async (flags, NODE_OPTIONS) => {
+	using project = userProject(FILES);
+	const options = { cwd: project.folder, env: { ...process.env, NODE_OPTIONS } };
+	const { stdout, stderr } = await runCommand(process.execPath, [...flags, "app.mjs"], options);
+	expect(stdout, stderr).toBe("true head row,0 row,row,row,task\n");
+	expect(new Set(stderr.match(/(?<=first\.[cm]js:)\d(?=.*isMainThread)/g))).toEqual(new Set(["2", "3", "4"]));
+});
