@@ -382,14 +382,14 @@ describe("values of a topic", () => {
 			// The handover waits for a value that has not reached the old node.
 			await Promise.all(range(10).map((at) => topic<number>("ticks").publish(at)));
 			cluster.delay("program", node, 4_000);
-			void topic<number>("other").publish(0);
+			void topic<number>("ticks").publish(99);
 			void cluster.runtimeOf(node)!.shutdown({ grace: "10s" });
 			await cluster.advance("2s");
 			cluster.kill(node);
 			await cluster.advance("40s");
 			await topic<number>("ticks").publish(10);
 			await cluster.advance("1s");
-			expect(await listener.read()).toEqual({ values: [0, 10], dropped: 9 });
+			expect(await listener.read()).toEqual({ values: [0, 10], dropped: 10 });
 		});
 	});
 

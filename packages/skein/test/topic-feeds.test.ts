@@ -89,7 +89,7 @@ it.each([0, 400])(
 		cluster.delay("node-2", "node-3", lag);
 		for (let value = 0; value < 60; value += 1) {
 			void publish(value);
-			if (value === 30) cluster.crash("node-1");
+			if (value === 30) cluster.kill("node-1");
 			await cluster.advance(17);
 		}
 		await cluster.advance("30s");
@@ -100,3 +100,19 @@ it.each([0, 400])(
 		}
 	},
 );
+
+it("a subscription that a program makes while it has no node gets the values of a node that comes later", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.advance("5s");
+	cluster.kill("node-1");
+	await cluster.advance("30s");
+	const ticks = topic<number>("ticks");
+	const subscription = cluster.program.run(() => ticks.subscribe());
+	const received = collect(subscription);
+	await cluster.program.run(() => ticks.publish(1));
+	cluster.restart("node-1");
+	await cluster.advance("40s");
+	for (const [at, runtime] of [cluster.runtimeOf("node-1")!, cluster.program].entries())
+		await Promise.all([runtime.run(() => ticks.publish(2 + at)), cluster.advance("1s")]);
+	expect([received, subscription.dropped]).toEqual([[1, 2, 3], 0]);
+});

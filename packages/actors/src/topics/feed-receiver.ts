@@ -2,7 +2,7 @@
 import type { Clock } from "@skein/kernel";
 import { countMissed, Positions } from "./positions.js";
 import type { Subscriber, Subscription } from "./subscriptions.js";
-import type { FeedValues } from "./topic-calls.js";
+import type { FeedValues, Position } from "./topic-calls.js";
 
 export class FeedReceiver {
 	readonly positions: Positions;
@@ -24,6 +24,16 @@ export class FeedReceiver {
 		this.#topics.set(subscription.topic, followed);
 		followed.subscriptions.add(subscription);
 		subscription.markStarted();
+	}
+
+	/** Starts it before a node has sent its positions. Those that remain from an earlier subscription are outdated. */
+	startFrom(subscription: Subscription, positions: readonly Position[]): void {
+		const { topic } = subscription;
+		if (!this.#topics.has(topic)) {
+			this.positions.forget(topic);
+			for (const position of positions) this.positions.advance(topic, position);
+		}
+		this.start(subscription);
 	}
 
 	delete(subscription: Subscription): void {

@@ -3,8 +3,8 @@ import { distributed } from "@skein/registry";
 import { currentCaller, currentService, type NodeService } from "@skein/runtime/seam";
 import { checkActor, type Position, type SubscriptionId, type TopicBatch } from "./topic-calls.js";
 
-/** A parked subscription, and the number of values that would be lost with it. */
-export type ParkedView = readonly [id: SubscriptionId, values: number];
+/** A parked subscription, the number of values that would be lost with it, and the positions up to which it has them. */
+export type ParkedView = readonly [id: SubscriptionId, values: number, positions: readonly Position[]];
 
 /** The first item of a handover. The values follow in batches. */
 export interface HandoverHead {

@@ -182,20 +182,23 @@ export class Handovers implements HandoverHandlers {
 	}
 
 	list(actor: string): readonly ParkedView[] {
-		return this.#parked.get(actor)?.map(({ id, subscription }) => [id, subscription.backlog]) ?? [];
+		return (
+			this.#parked
+				.get(actor)
+				?.map(({ id, subscription }) => [id, subscription.backlog, this.#reachedBy(subscription)]) ?? []
+		);
 	}
 
 	async *give(id: SubscriptionId, positions: readonly Position[]): Handover {
 		const found = this.#find(id);
 		if (found === undefined) return;
-		const reached = this.#receivers.positionsOf(found.subscription);
-		await reached.catchUp(positions);
+		await this.#receivers.positionsOf(found.subscription).catchUp(positions);
 		const parked = this.#find(id);
 		if (parked === undefined) return;
 		const { subscription } = parked;
 		this.#unpark(parked);
 		this.#receivers.delete(subscription);
-		yield { count: subscription.backlog, positions: reached.including(id.topic, subscription.received.values()) };
+		yield { count: subscription.backlog, positions: this.#reachedBy(subscription) };
 		const { values } = subscription.take();
 		while (values.length > 0) yield [values.splice(0, countBatch(values)), 0];
 	}
@@ -211,14 +214,18 @@ export class Handovers implements HandoverHandlers {
 		for (const parked of [...this.#parked.values()].flat()) this.#discard(parked);
 	}
 
-	async #take(node: string, [id, backlog]: ParkedView): Promise<void> {
+	#reachedBy(subscription: ActorSubscription): Position[] {
+		return this.#receivers.positionsOf(subscription).including(subscription.topic, subscription.received.values());
+	}
+
+	async #take(node: string, [id, backlog, positions]: ParkedView): Promise<void> {
 		const subscription = this.#add(id);
 		// Through a relay it starts later.
 		await Promise.race([subscription.started, wait(this.#runtime.clock, PEER_TIMEOUT_MS)]);
 		subscription.hold();
 		const heldFrom = this.#receivers.positionsOf(subscription).latest(id.topic);
 		const values: Uint8Array[] = [];
-		let head = { count: backlog, positions: [] as readonly Position[] };
+		let head = { count: backlog, positions };
 		try {
 			for await (const item of this.#nodes.at(node).spawnStream(takeParked, id, heldFrom)) {
 				if ("count" in item) head = item;

@@ -49,6 +49,11 @@ export class Positions {
 		return count;
 	}
 
+	forget(topic: string): void {
+		for (const { id } of this.#byTopic.get(topic) ?? []) this.#series.delete(id);
+		this.#byTopic.delete(topic);
+	}
+
 	hasReached([id, sequence]: Position): boolean {
 		return (this.#series.get(id)?.sequence ?? 0) >= sequence;
 	}

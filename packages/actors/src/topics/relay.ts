@@ -78,7 +78,7 @@ export class Relay {
 		const nodes = this.#findNodes();
 		const withFeeds = nodes.filter(hasFeeds);
 		if (nodes.length === 0) {
-			for (const subscription of this.#all) this.receiver.start(subscription);
+			for (const subscription of this.#all) this.receiver.startFrom(subscription, []);
 			return undefined;
 		}
 		if (withFeeds.length === 0) {

@@ -9,7 +9,7 @@
  * P6  a node that stops asks programs to move their feeds to other nodes, and waits for that.
  * P7  values that do not reach a subscription count as dropped once a later position of their series does.
  */
-import { wait } from "@skein/kernel";
+import { isClusterNode, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import type { RunningTask } from "@skein/runtime/seam";
 import { identityOf } from "../identity/identity.js";
@@ -44,20 +44,24 @@ export class Topics {
 	readonly #receivers: Receivers = {
 		positionsOf: (subscription) => (this.#relayed.has(subscription) ? this.#relay.receiver.positions : this.#positions),
 		add: (subscription, previous) => {
-			if (this.#nodes.members().includes(this.#nodes.self)) {
+			if (this.#isMember && !this.#relayed.has(subscription)) {
 				this.#subscribers.add(subscription.topic, subscription);
 				subscription.markStarted();
+				if (!isClusterNode(this.#runtime.nodes()[0]!)) void this.#relayLater(subscription);
 			} else {
 				this.#relayed.add(subscription);
 				this.#relay.add(subscription, previous);
 			}
 		},
 		delete: (subscription) => {
+			this.#withoutNode?.delete(subscription);
 			if (this.#relayed.delete(subscription)) this.#relay.delete(subscription);
 			else this.#subscribers.delete(subscription.topic, subscription);
 		},
 	};
 	readonly #publisher: Publisher;
+	/** The subscriptions that a program has made while it has no node. */
+	#withoutNode: Set<Subscription> | undefined;
 	#isStopping = false;
 	/** Resolves when the subscriptions that were requested here have started. */
 	#started: Promise<unknown> = Promise.resolve();
@@ -143,6 +147,28 @@ export class Topics {
 		this.#isStopping = true;
 		for (const feed of this.feeds.values()) feed.notify("stopping");
 		while (this.feeds.size > 0 && this.#hasSuccessor && clock.now() < deadline) await wait(clock, POLL_MS);
+	}
+
+	/** A program without nodes is the only member. */
+	get #isMember(): boolean {
+		return this.#nodes.members().includes(this.#nodes.self);
+	}
+
+	/** Connects the subscription to a node as soon as the program has one. */
+	async #relayLater(subscription: Subscription): Promise<void> {
+		if (this.#withoutNode?.add(subscription) !== undefined) return;
+		const waiting = new Set([subscription]);
+		this.#withoutNode = waiting;
+		for await (const _ of this.#runtime.events()) {
+			if (this.#isMember) continue;
+			this.#withoutNode = undefined;
+			for (const one of waiting) {
+				this.#receivers.delete(one);
+				this.#relay.receiver.startFrom(one, this.#positions.of(one.topic));
+				this.#receivers.add(one);
+			}
+			return;
+		}
 	}
 
 	get #hasSuccessor(): boolean {
