@@ -20,6 +20,8 @@ export interface WorkerOptions {
 /** Node.js gives a thread a stack of this size. */
 const DEFAULT_STACK_MB = 4;
 
+/** All long flags but the common ones that threads know. */
+const MAY_BE_UNKNOWN_FLAG = /^--(?!(?:import|require|eval|print|env-file|conditions|loader)$)/;
 const PRELOADED_PATH = /^(?:--import|--require|-r)[= ]"?(?:\.|\/|file:|[A-Za-z]:)/;
 
 /** Returns what `start` returns. It is called again if Node.js refuses the options. */
@@ -47,7 +49,7 @@ export function withWorkerOptions<T>(
 /** For a thread with its own environment Node.js parses the flags again, and would stop at the value in `--title app`. */
 function joinValues(flags: readonly string[]): string[] {
 	const isValue = (at: number): boolean =>
-		flags[at]?.startsWith("-") === false && /^--(?!import$|require$|eval$|print$)/.test(flags[at - 1] ?? "");
+		flags[at]?.startsWith("-") === false && MAY_BE_UNKNOWN_FLAG.test(flags[at - 1] ?? "");
 	return flags.flatMap((flag, at) => (isValue(at) ? [] : isValue(at + 1) ? `${flag}=${flags[at + 1]}` : flag));
 }
 
