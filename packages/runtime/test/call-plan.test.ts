@@ -1,6 +1,7 @@
-import { type DistributedOptions, encodeSection, SectionTag } from "@skein/kernel";
+import { type DistributedOptions, encodeFence, encodeSection, SectionTag } from "@skein/kernel";
 import { describe, expect, it } from "vitest";
 import { compilePlan } from "../src/call/call-plan.js";
+import { KnownPlans } from "../src/call/known-plans.js";
 import type { PlanOverrides } from "../src/call/merge-options.js";
 import { registeredAs } from "./registered-as.js";
 
@@ -31,6 +32,11 @@ describe("the plan of a call", () => {
 			countsWaiting: false,
 			overrides: undefined,
 		});
+	});
+
+	it("keeps its fence when it is compiled again, so a workflow that a joining node has claimed has its journal", () => {
+		const fence = { token: 7, attempt: 0, run: "7f" };
+		expect(new KnownPlans({}).compile(entry(), { fence }).sections).toEqual(encodeFence(fence));
 	});
 
 	it("asks the scheduler for what the options say", () => {

@@ -17,6 +17,7 @@ export class KnownPlans {
 
 	/** A plan that is not cached. */
 	compile(entry: RegisteredFunction, overrides: PlanOverrides): CallPlan {
+		if (overrides.fence !== undefined) return withFence(this.default(entry), overrides.fence, overrides);
 		return compilePlan(entry, this.configured[entry.id], overrides);
 	}
 
@@ -30,7 +31,7 @@ export class KnownPlans {
 	}
 
 	with(entry: RegisteredFunction, overrides: PlanOverrides): CallPlan {
-		if (overrides.fence !== undefined) return withFence(this.default(entry), overrides.fence, overrides);
+		if (overrides.fence !== undefined) return this.compile(entry, overrides);
 		let plans = this.#plans.get(entry);
 		if (plans === undefined) {
 			plans = new WeakMap();
