@@ -6,4 +6,5 @@ export { STOP_GRACE } from "./explore/faults.js";
 export type { ServiceClient, ServiceMethods } from "./explore/outside-world.js";
 export type { World } from "./explore/run-once.js";
 export { type Harm, type NodeFault, readSeed } from "./explore/run-seed.js";
+export type { WorkflowExploreOptions, WorkflowFault } from "./explore/workflow-faults.js";
 export type { TestCluster, TestClusterOptions } from "./test-cluster.js";

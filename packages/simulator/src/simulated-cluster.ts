@@ -52,6 +52,7 @@ export class SimulatedCluster implements TestCluster {
 	readonly names: readonly string[];
 	readonly time: SimulatedTime;
 	readonly outside: Machine;
+	readonly runs: SimulatedRuns;
 	#starts = 0;
 	/** What runs now: the nodes that were not killed, and the program. */
 	readonly #processes = new Map<string, Process>();
@@ -61,7 +62,6 @@ export class SimulatedCluster implements TestCluster {
 	readonly #everyMachine: Machine[] = [];
 	readonly #random: SeededRandom;
 	readonly #network: SimulatedNetwork;
-	readonly #runs: SimulatedRuns;
 	/** Resolves when the program can make calls. */
 	readonly started: Promise<void>;
 	readonly #options: SimulationOptions;
@@ -79,7 +79,7 @@ export class SimulatedCluster implements TestCluster {
 		this.outside = this.#machineOf(OUTSIDE);
 		const shares = { loss: loss / 100, repeats: repeats / 100, slowest };
 		this.#network = new SimulatedNetwork((node) => this.#machineOf(node), this.#random, shares);
-		this.#runs = new SimulatedRuns(this.outside, this.#random);
+		this.runs = new SimulatedRuns(this.outside, this.#random);
 		this.names = Array.from({ length: nodes }, (_, index) => `node-${index + 1}`);
 		// One address is enough for the nodes. The program has all addresses, so that its first calls can go to any
 		// node.
@@ -160,8 +160,13 @@ export class SimulatedCluster implements TestCluster {
 	downtime(time: Duration): void {
 		const milliseconds = parseDuration(time, "downtime");
 		for (const node of this.names) this.kill(node);
-		for (const machine of this.#machines.values()) machine.ahead += milliseconds;
+		this.setClocksForward(milliseconds);
 		for (const node of this.names) this.restart(node);
+	}
+
+	/** Changes all wall clocks, and no timer. */
+	setClocksForward(milliseconds: number): void {
+		for (const machine of this.#machines.values()) machine.ahead += milliseconds;
 	}
 
 	delay(one: string, other: string, time: Duration): void {
@@ -271,7 +276,7 @@ export class SimulatedCluster implements TestCluster {
 			},
 			"createTestCluster",
 		);
-		const config = { ...resolved, services: [this.#runs.serviceOf(machine, resolved)] };
+		const config = { ...resolved, services: [this.runs.serviceOf(machine, resolved)] };
 		const transport = this.#network.transportOf(machine);
 		const { onCall } = this.#options;
 		const environment = ownThreadEnvironment(config, {

@@ -2,7 +2,14 @@
  * The store of the durable calls of a simulated cluster. Messages between it and the nodes have latency, so a node can
  * be killed between any two of them.
  */
-import { DurableService, RunMemory, type StoreRoad } from "@skein/durable/service";
+import {
+	DurableService,
+	type FoundRun,
+	RunMemory,
+	type RunStore,
+	runsWith,
+	type StoreRoad,
+} from "@skein/durable/service";
 import { type Random, realClock } from "@skein/kernel";
 import type { LazyService, ServiceSettings } from "@skein/runtime/seam";
 import type { Machine } from "./machine.js";
@@ -15,6 +22,7 @@ export class SimulatedRuns {
 	readonly #random: Random;
 	readonly #starts = new Set<() => void>();
 	#memory: RunMemory | undefined;
+	#store: Promise<RunStore> | undefined;
 
 	/** @param machine that of the store */
 	constructor(machine: Machine, random: Random) {
@@ -50,6 +58,31 @@ export class SimulatedRuns {
 				return service;
 			},
 		};
+	}
+
+	async openRuns(): Promise<readonly FoundRun[]> {
+		const store = await this.#ownStore();
+		const runs: FoundRun[] = [];
+		if (store !== undefined)
+			for await (const run of runsWith(store, ["waiting", "running", "sleeping"])) runs.push(run);
+		return runs;
+	}
+
+	/** Returns false if the run had ended. */
+	async cancel(id: string): Promise<boolean> {
+		return (await this.#ownStore())?.cancel(id) ?? false;
+	}
+
+	/** Makes all nodes look for due runs, as each write of this setting does. */
+	async notifyNodes(): Promise<void> {
+		const store = await this.#ownStore();
+		await store?.setDrained(await store.isDrained());
+	}
+
+	/** The simulator's connection, which has no latency. Undefined before the first durable call. */
+	#ownStore(): Promise<RunStore> | undefined {
+		this.#store ??= this.#memory?.open(this.#machine);
+		return this.#store;
 	}
 
 	/** Messages of one direction arrive in their order. */

@@ -17,5 +17,7 @@ export {
 	type ServiceMethods,
 	type TestCluster,
 	type TestClusterOptions,
+	type WorkflowExploreOptions,
+	type WorkflowFault,
 	type World,
 } from "@skein/simulator";

@@ -2,6 +2,7 @@
 import { isSkeinError, type WatchedCall } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { Machine } from "../machine.js";
+import { PROGRAM } from "../simulated-cluster.js";
 
 /** The code that does something: a task, or the program. */
 export interface Initiator {
@@ -21,6 +22,8 @@ export const isAlive = ({ machine }: Initiator): boolean => machine?.isOver !== 
 /** The ids of functions begin with their package and module. */
 export const shortName = (id: string): string => id.slice(id.lastIndexOf("/") + 1);
 
+const RUN_WAITS = /^skein\/durable\/(?:end|hold|output)$/;
+
 export class ProgramCalls {
 	readonly all: MadeCall[] = [];
 	readonly open = new Set<MadeCall>();
@@ -28,7 +31,13 @@ export class ProgramCalls {
 	readonly names = new Map<string, string>();
 	/** Requests to services whose responses have not been awaited. */
 	readonly #unasked = new Set<Initiator & { readonly method: string }>();
+	#runWaits = 0;
 	#moment = 0;
+
+	/** Whether the program waits for the result or the stream of a run. */
+	get awaitsRun(): boolean {
+		return this.#runWaits > 0;
+	}
 
 	nameOf({ task }: Initiator): string {
 		return task === undefined ? "the program" : (this.names.get(task.id) ?? shortName(task.function));
@@ -46,19 +55,21 @@ export class ProgramCalls {
 
 	spawned(call: WatchedCall): void {
 		const { entry, plan } = call;
+		if (RUN_WAITS.test(entry.id) && Machine.here()?.name === PROGRAM) {
+			this.#runWaits += 1;
+			onSettled(call, () => {
+				this.#runWaits -= 1;
+			});
+		}
 		// Skein itself makes these.
 		if (entry.service !== undefined || /^\$?skein\//.test(entry.id) || plan.overrides?.fence !== undefined) return;
 		const made = { ...currentInitiator(), call, sent: this.now(), answered: Number.POSITIVE_INFINITY };
 		this.all.push(made);
 		this.open.add(made);
-		const ended = (): void => {
+		onSettled(call, () => {
 			made.answered = this.now();
 			this.open.delete(made);
-		};
-		// Observing the promise must not count as awaiting it.
-		const { awaited } = call;
-		Promise.prototype.then.call(call.promise, ended, ended);
-		call.awaited = awaited;
+		});
 	}
 
 	/** Returns a promise of the same response, which records whether it is awaited. */
@@ -92,4 +103,11 @@ export class ProgramCalls {
 	unsettled(): readonly MadeCall[] {
 		return [...this.open].filter(({ call, ...doer }) => !call.detached && !call.plan.background && isAlive(doer));
 	}
+}
+
+/** Observing the promise must not count as awaiting it. */
+function onSettled(call: WatchedCall, ended: () => void): void {
+	const { awaited } = call;
+	Promise.prototype.then.call(call.promise, ended, ended);
+	call.awaited = awaited;
 }

@@ -51,9 +51,9 @@ class ModelMachine extends Machine {
 export class RunChecks {
 	/** Resolves with a failure that is found before the program has ended. */
 	readonly early: Promise<Error>;
+	readonly calls = new ProgramCalls();
 	readonly #cluster: SimulatedCluster;
 	readonly #wanted: Checks;
-	readonly #calls = new ProgramCalls();
 	readonly #deadlocks: Deadlocks;
 	readonly #actors: ActorHistories;
 	readonly #emit = process.emit;
@@ -66,12 +66,12 @@ export class RunChecks {
 		this.early = new Promise((resolve) => {
 			found = resolve;
 		});
-		this.#deadlocks = new Deadlocks(this.#calls, cluster.outside, (text) => {
+		this.#deadlocks = new Deadlocks(this.calls, cluster.outside, (text) => {
 			if (wanted.deadlocks !== false) found(mistake("deadlocks", text));
 		});
-		this.#actors = new ActorHistories(this.#calls, this.#deadlocks);
+		this.#actors = new ActorHistories(this.calls, this.#deadlocks);
 		exploreWatch.spawned = (call) => {
-			if (!leavesModel()) this.#calls.spawned(call);
+			if (!leavesModel()) this.calls.spawned(call);
 		};
 		exploreWatch.locks = (lock, permit) => this.#deadlocks.locks(lock, permit);
 		exploreWatch.arrives = (message, method) => this.#actors.arrives(message, method);
@@ -86,7 +86,7 @@ export class RunChecks {
 
 	/** Called with each request to a service. */
 	asked<T>(method: string, ask: () => Promise<T>): Promise<T> {
-		return leavesModel() ? new Promise(() => undefined) : this.#calls.asked(method, ask());
+		return leavesModel() ? new Promise(() => undefined) : this.calls.asked(method, ask());
 	}
 
 	/** A deadlock that a timeout has ended. It is also the reason if the program has failed meanwhile. */
@@ -100,7 +100,7 @@ export class RunChecks {
 		const { unawaited = true, unsettled = true, order = true } = this.#wanted;
 		const endless = unsettled ? await this.#findUnsettled() : undefined;
 		if (endless !== undefined) return mistake("unsettled", endless);
-		const forgotten = unawaited ? this.#calls.findUnawaited() : undefined;
+		const forgotten = unawaited ? this.calls.findUnawaited() : undefined;
 		if (forgotten !== undefined) return mistake("unawaited", forgotten);
 		for (const history of order ? this.#actors.doubtful() : []) {
 			const disorder = await this.#findDisorder(history);
@@ -115,7 +115,7 @@ export class RunChecks {
 	}
 
 	async #findUnsettled(): Promise<string | undefined> {
-		const calls = this.#calls;
+		const { calls } = this;
 		const { outside } = this.#cluster;
 		// Node reports unhandled rejections at the end of a turn.
 		await wait(outside, 0);

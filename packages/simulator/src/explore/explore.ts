@@ -10,6 +10,7 @@ import { describeFailure } from "./describe-failure.js";
 import { createRealWorkWatch, noteRealWork } from "./real-work.js";
 import { type Explored, endOf, kindOf, type RunResult, runOnce } from "./run-once.js";
 import { type RunSeed, readSeed, writeSeed } from "./run-seed.js";
+import { checkWorkflowOptions, kindsOf, type WorkflowExploreOptions } from "./workflow-faults.js";
 
 /** The options of `explore`. */
 export interface ExploreOptions {
@@ -19,8 +20,10 @@ export interface ExploreOptions {
 	readonly seed?: number;
 	/** The number of nodes. Their names are `node-1`, `node-2` and so on. Default: 3. */
 	readonly nodes?: number;
-	/** With false, no faults are injected, and runs differ only in their orderings and delays. Default: true. */
+	/** With false, no faults are injected but those of `workflows`. Runs still differ in their orderings and delays. Default: true. */
 	readonly faults?: boolean;
+	/** Adds deploys, downtime, cancels and time skipping: `{ deploy: true, downtime: "30d" }`. Default: none. */
+	readonly workflows?: WorkflowExploreOptions;
 	/** Turns off built-in checks: `{ memory: false }`. Default: all are on. */
 	readonly checks?: Checks;
 }
@@ -45,21 +48,23 @@ const SEEDS = 2 ** 24;
  * }, { runs: 2_000 });
  */
 export async function explore(program: Explored, options: ExploreOptions = {}): Promise<void> {
-	const { runs = 100, seed = 1, nodes = 3, faults = true, checks = {} } = options;
+	const { runs = 100, seed = 1, nodes = 3, faults = true, checks = {}, workflows = {} } = options;
 	for (const [name, value] of Object.entries({ runs, nodes }))
 		if (!Number.isInteger(value) || value < 1)
 			throw invalid(`${name} must be a whole number of 1 or more, not ${value}`);
 	if (!Number.isInteger(seed)) throw invalid(`seed must be a whole number, not ${seed}`);
 	const unknown = Object.keys(checks).find((name) => !CHECKS.includes(name));
 	if (unknown !== undefined) throw invalid(`unknown check "${unknown}"; the checks are ${CHECKS.join(", ")}`);
+	checkWorkflowOptions(workflows);
+	const hasFaults = faults || kindsOf(workflows).length > 0;
 	const restore = simulateRealm(() => Machine.here());
 	const speak = silence();
 	try {
 		const random = createSeededRandom(seed);
 		const given = process.env.SKEIN_TEST_SEED;
-		const draw = (): RunSeed => ({ number: random.integer(SEEDS), faults: faults ? undefined : [] });
+		const draw = (): RunSeed => ({ number: random.integer(SEEDS), faults: hasFaults ? undefined : [] });
 		const seeds = given ? [givenSeed(given)] : Array.from({ length: runs - 1 }, draw);
-		const surroundings = { nodes, checks, isHeld: createRealWorkWatch() };
+		const surroundings = { nodes, checks, workflows, hasNodeFaults: faults, isHeld: createRealWorkWatch() };
 		const memory = checks.memory === false ? undefined : new LeakCheck();
 		const run = (next: RunSeed): Promise<RunResult> => runOnce(program, next, surroundings);
 		for (const [index, next] of [NO_FAULTS, ...seeds].entries()) {

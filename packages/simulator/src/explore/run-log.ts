@@ -89,15 +89,17 @@ export class RunLog {
 
 	/** @param running what runs on the node */
 	killed(node: string, running: readonly RunningCall[], how = "is killed"): void {
-		const cut = this.#events
-			.filter(isAction)
-			.filter(({ task, isStored }) => task.node === node && !task.isOver && !isStored);
+		const cut = this.#inFlight().filter(({ task }) => task.node === node);
 		const isInStep = cut.some(({ task }) => task.fence !== undefined);
 		const functions = new Set(running.flatMap(({ id, isActor }) => (isActor ? [] : [nameOf({ function: id })])));
 		const calls = functions.size === 0 ? "" : ` while it runs ${[...functions].join(", ")}`;
 		const actors = running.some(({ isActor }) => isActor) ? `${calls && ","} where actors live` : "";
 		const when = isInStep ? " before the result is stored" : `${calls}${actors}`;
 		this.#events.push({ text: `${node} ${how}${when}`, isEnd: false, cut });
+	}
+
+	allStopped(text: string): void {
+		this.#events.push({ text, isEnd: false, cut: this.#inFlight() });
 	}
 
 	/** @param isEnd whether this is the recovery from a fault */
@@ -121,6 +123,10 @@ export class RunLog {
 			.slice(-MAX_LINES)
 			.map((event) => textOf(event) + (isAction(event) && isWasted(event) ? "; its result is not stored" : ""));
 		return all.length > MAX_LINES ? [`(${all.length - MAX_LINES} earlier events)`, ...told] : told;
+	}
+
+	#inFlight(): readonly Action[] {
+		return this.#events.filter(isAction).filter(({ task, isStored }) => !task.isOver && !isStored);
 	}
 
 	#actionHere(): Action | undefined {

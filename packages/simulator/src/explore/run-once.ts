@@ -10,6 +10,8 @@ import { Faults } from "./faults.js";
 import { OutsideWorld, type ServiceClient, type ServiceMethods } from "./outside-world.js";
 import { RunLog } from "./run-log.js";
 import type { Harm, NodeFault, RunSeed } from "./run-seed.js";
+import { skipTime } from "./skip-time.js";
+import { type WorkflowExploreOptions, type WorkflowFault, WorkflowFaults } from "./workflow-faults.js";
 
 /** Simulated milliseconds after which a program counts as one that never ends. */
 const RUN_TIMEOUT_MS = 3_600_000;
@@ -33,10 +35,17 @@ export interface World {
 	 */
 	calls(method: string): readonly (readonly unknown[])[];
 	/**
-	 * Returns the faults that `explore` has injected in this run so far.
+	 * Returns the faults of single nodes that `explore` has injected in this run so far.
 	 * @example if (world.faults().length === 0) expect(outcome.status).toBe("ok");
 	 */
 	faults(): readonly Pick<NodeFault, "kind" | "node">[];
+	/** Returns the deploys, downtimes and cancels that `explore` has injected in this run so far. */
+	workflowFaults(): readonly WorkflowFault[];
+	/**
+	 * Calls `change` in each injected deploy, while no node runs. Use it to switch to changed code.
+	 * @example world.onDeploy(() => { release += 1; });
+	 */
+	onDeploy(change: () => void): void;
 }
 
 export type Explored = (world: World) => unknown;
@@ -61,6 +70,8 @@ export function endOf({ failure }: RunResult): string | undefined {
 export interface Surroundings {
 	readonly nodes: number;
 	readonly checks: Checks;
+	readonly hasNodeFaults: boolean;
+	readonly workflows: WorkflowExploreOptions;
 	/** Whether simulated time must wait for something that happens in real time. */
 	readonly isHeld: () => boolean;
 }
@@ -68,7 +79,7 @@ export interface Surroundings {
 export async function runOnce(
 	program: Explored,
 	seed: RunSeed,
-	{ nodes, isHeld, checks: wanted }: Surroundings,
+	{ nodes, isHeld, checks: wanted, hasNodeFaults, workflows: options }: Surroundings,
 ): Promise<RunResult> {
 	const random = createSeededRandom(~seed.number);
 	const story = new RunLog();
@@ -76,12 +87,25 @@ export async function runOnce(
 		nodes,
 		seed: seed.number,
 		isExplored: true,
-		isCold: seed.number % 2 === 0,
+		isCold: options.cache === undefined ? seed.number % 2 === 0 : options.cache === "cold",
 		isHeld,
 		slowest: 100 ** random.next(),
 		onCall: (node) => story.onMoment(node),
 	});
-	const faults = new Faults({ cluster, story, seed: seed.number + 2 ** 24, only: seed.faults });
+	let fail = (_: unknown): void => undefined;
+	const failed = new Promise<RunResult["failure"]>((resolve) => {
+		fail = (error) => resolve({ error });
+	});
+	const workflows = new WorkflowFaults(cluster, story, options);
+	const faults = new Faults({
+		cluster,
+		story,
+		seed: seed.number + 2 ** 24,
+		only: seed.faults,
+		hasNodeFaults,
+		workflows,
+		fail,
+	});
 	const checks = new RunChecks(cluster, wanted);
 	const outside = new OutsideWorld({ machine: cluster.outside, random, story, checks, program: cluster.program });
 	const world: World = {
@@ -90,22 +114,31 @@ export async function runOnce(
 		service: (name, methods) => outside.service(name, methods),
 		calls: (method) => outside.calls(method),
 		faults: () => faults.struck.map(({ kind, node }) => ({ kind, node })),
+		workflowFaults: () => [...workflows.injected],
+		onDeploy: (change) => void workflows.changes.push(change),
 	};
 	stepWatch.around = (name, body, retries) => story.step(name, body, retries);
 	stepWatch.stored = (name) => story.stored(name);
 	try {
 		await cluster.met();
 		faults.start();
+		void checks.early.then(fail);
+		if (options.skipTime === true) cluster.outside.enter(() => skipTime(cluster, checks.calls)).catch(fail);
+		const timeout = cluster.outside.schedule(RUN_TIMEOUT_MS, () =>
+			fail(checks.findDeadlock() ?? endless(world.program, checks.calls.awaitsRun)),
+		);
 		const checked = outcomeOf(program, world, cluster).then(async (failure) => {
+			timeout.cancel();
 			const error = failure === undefined ? await checks.atEnd() : checks.findDeadlock();
 			return error === undefined ? failure : { error };
 		});
-		const failure = await Promise.race([checked, checks.early.then((error) => ({ error }))]);
+		const failure = await Promise.race([checked, failed]);
 		return {
 			failure,
 			faults: faults.happened,
 			struck: faults.struck,
 			lostAnswers: faults.lostAnswers,
+			workflowFaults: faults.workflowFaults,
 			story: failure === undefined ? [] : story.tell(),
 		};
 	} finally {
@@ -117,27 +150,21 @@ export async function runOnce(
 }
 
 function outcomeOf(program: Explored, world: World, cluster: SimulatedCluster): Promise<RunResult["failure"]> {
-	return new Promise((resolve) => {
-		cluster.outside.schedule(RUN_TIMEOUT_MS, () => resolve({ error: endless(world.program) }));
-		cluster.enter(PROGRAM, () =>
-			world.program
-				.run(async () => program(world))
-				.then(
-					() => resolve(undefined),
-					(error: unknown) => resolve({ error }),
-				),
-		);
-	});
+	return cluster.enter(PROGRAM, () =>
+		world.program
+			.run(async () => program(world))
+			.then(
+				() => undefined,
+				(error: unknown) => ({ error }),
+			),
+	);
 }
 
-function endless(program: Runtime): Error {
+function endless(program: Runtime, awaitsRun: boolean): Error {
 	const names = program
 		.tasks()
 		.tasks.flatMap(({ function: id }) => (id.startsWith("skein/durable/") ? [] : [id.slice(id.lastIndexOf("/") + 1)]));
-	if (
-		program.metrics().functions.some(({ function: id, open }) => open > 0 && /^skein\/durable\/(?:end|hold)$/.test(id))
-	)
-		names.push("the result of a durable call");
+	if (awaitsRun) names.push("the result of a durable call");
 	const waits = names.length === 0 ? "" : `, and waits for ${[...new Set(names)].join(", ")}`;
 	return new Error(`the program has not finished after an hour of simulated time${waits}`);
 }

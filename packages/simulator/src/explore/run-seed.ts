@@ -2,8 +2,8 @@
  * The seed of an explored run as a string, such as `981115.135k3w12f500`. It has six hexadecimal digits, and after dots the only
  * faults that happen, or 0 for none. A fault has its number. If it has hit a node, there follow a letter for its kind, the number
  * of the node, `w` if the node was at work or else `a`, the milliseconds since the program has begun, `f`, and those that it lasted.
- * If it has lost the response of a service, there follows `l`. So the string is all that another machine needs, for a simulated cluster and
- * for a real one.
+ * If it has lost the response of a service, there follows `l`, and `x` for a deploy, a downtime or a cancel. So the string is all that
+ * another machine needs, for a simulated cluster and for a real one.
  */
 
 export interface RunSeed {
@@ -28,13 +28,16 @@ export interface Harm {
 	readonly struck: readonly NodeFault[];
 	/** The numbers of the faults that have lost the response of a service. */
 	readonly lostAnswers: readonly number[];
+	/** The numbers of the deploys, downtimes and cancels. */
+	readonly workflowFaults: readonly number[];
 }
 
 const LETTERS = { kill: "k", stop: "s", partition: "c", freeze: "p" } as const;
-const FAULT = /^(\d+)(?:([kscp])(\d+)([wa])(\d+)f(\d+)|l)?$/;
+const FAULT = /^(\d+)(?:([kscp])(\d+)([wa])(\d+)f(\d+)|[lx])?$/;
 
-export function writeSeed({ number, faults }: RunSeed, { struck, lostAnswers }: Harm): string {
+export function writeSeed({ number, faults }: RunSeed, { struck, lostAnswers, workflowFaults }: Harm): string {
 	const write = (fault: number): string => {
+		if (workflowFaults.includes(fault)) return `${fault}x`;
 		const one = struck.find((other) => other.number === fault);
 		if (one === undefined) return lostAnswers.includes(fault) ? `${fault}l` : String(fault);
 		return `${fault}${LETTERS[one.kind]}${one.node.slice("node-".length)}${one.isAtWork ? "w" : "a"}${one.at}f${one.lasts}`;
@@ -58,6 +61,13 @@ export function readSeed(text: string): (RunSeed & Harm) | undefined {
 			: [{ number: Number(number), kind, node: `node-${node}`, isAtWork: work === "w", ...times }];
 	});
 	const numbers = parts.length === 0 ? undefined : faults.map(([, number]) => Number(number));
-	const lostAnswers = faults.flatMap(([all, number]) => (all.endsWith("l") ? [Number(number)] : []));
-	return { number: Number.parseInt(digits, 16), faults: numbers, struck, lostAnswers };
+	const marked = (letter: string): number[] =>
+		faults.flatMap(([all, number]) => (all.endsWith(letter) ? [Number(number)] : []));
+	return {
+		number: Number.parseInt(digits, 16),
+		faults: numbers,
+		struck,
+		lostAnswers: marked("l"),
+		workflowFaults: marked("x"),
+	};
 }

@@ -15,6 +15,7 @@ import { print } from "./terminal.js";
 
 /** The interval at which to poll for a busy node. */
 const POLL_MS = 5;
+const WORKFLOW_FAULTS = "deploys, downtime of all nodes or cancels";
 
 /** Returns the faults in their order. @throws UsageError */
 export function faultsOf(text: string): Harm {
@@ -22,6 +23,8 @@ export function faultsOf(text: string): Harm {
 	if (seed === undefined)
 		throw new UsageError(`--replay takes the seed that explore() printed, such as 9f3a1c.135k3w12f500, not "${text}"`);
 	if (seed.struck.length > 0) return { ...seed, struck: seed.struck.toSorted((one, other) => one.at - other.at) };
+	if (seed.workflowFaults.length > 0)
+		throw new UsageError(`the run ${text} has only ${WORKFLOW_FAULTS}, which are not replayed on real nodes`);
 	throw new UsageError(
 		seed.faults === undefined
 			? `${text} contains no faults; give the whole seed that explore() printed, including the parts after the dots`
@@ -32,7 +35,7 @@ export function faultsOf(text: string): Harm {
 /** `plan.time` is how long a fault waits for a busy node. */
 export async function replayFaults(
 	runtime: Runtime,
-	{ struck: faults, lostAnswers }: Harm,
+	{ struck: faults, lostAnswers, workflowFaults }: Harm,
 	plan: Pick<FaultPlan, "time" | "clock" | "stopped">,
 ): Promise<void> {
 	const { clock, time } = plan;
@@ -71,6 +74,7 @@ export async function replayFaults(
 		missed.push(
 			`${lostAnswers.length === 1 ? "a response" : `${lostAnswers.length} responses`} that a world.service lost`,
 		);
+	if (workflowFaults.length > 0) missed.push(WORKFLOW_FAULTS);
 	missed.push("the delays of the network and of services");
 	for (const what of missed) print(`not replayed: ${what}`);
 }
