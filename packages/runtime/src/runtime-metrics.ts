@@ -36,7 +36,7 @@ export interface RuntimeMetrics {
 	readonly deadLetters: number;
 	/** Calls that wait here for a thread. */
 	readonly queued: number;
-	/** Statistics of the calls of this runtime and of its node's tasks, by function, the busiest first. */
+	/** Statistics of the calls of this runtime and of its node's tasks, by function, the busiest first. Skein's internal calls are left out. */
 	readonly functions: readonly FunctionFigures[];
 	/** When this node's certificate expires, in milliseconds since 1970. Absent if it has none. */
 	readonly certificateEnds?: number;

@@ -22,7 +22,7 @@ export {
 export { distributed } from "@skein/registry";
 export { DEFAULT_ACTOR_STORE, fileSources, serviceFunctions, stateStores, warnOfNewStore } from "@skein/settings";
 export { type AddressFinder, LateAddress } from "./call/address.js";
-export { DurationTally } from "./call/call-statistics.js";
+export { DurationTally, isInternalFunction } from "./call/call-statistics.js";
 export { noteDefinition } from "./config/extensions.js";
 export { fetchInside } from "./kept/fetch-inside.js";
 export type { Shared } from "./kept/object-store.js";

@@ -65,9 +65,8 @@ export class LiveView {
 
 	#event(): string {
 		const { completed, queued, functions, ran } = this.#runtime.metrics();
-		const own = functions.filter(({ function: id }) => !id.startsWith("$skein/") && !id.startsWith("skein/durable/"));
 		const sum = (outcome: "ok" | "threw" | "cancelled" | "lost"): number =>
-			own.reduce((all, one) => all + one[outcome], 0);
+			functions.reduce((all, one) => all + one[outcome], 0);
 		const event = {
 			at: realClock.now(),
 			nodes: this.#runtime.nodes().map(describe),
@@ -79,7 +78,7 @@ export class LiveView {
 			delay: this.#delay.take()["1"],
 			memory: process.memoryUsage.rss(),
 			outcomes: { ok: sum("ok"), threw: sum("threw"), cancelled: sum("cancelled"), lost: sum("lost") },
-			functions: own.slice(0, MAX_ROWS),
+			functions: functions.slice(0, MAX_ROWS),
 			...this.#runtime.tasks(MAX_ROWS),
 		};
 		return `data: ${JSON.stringify(event)}\n\n`;

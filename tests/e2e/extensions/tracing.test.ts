@@ -99,3 +99,22 @@ it("a message of a channel carries its trace into another program", async () => 
 		[0, 1, 2].flatMap((at) => [0, 1, 2].map((n) => [`use ${at} ${n}`, n === 1 ? undefined : `send ${at} ${n}`])),
 	);
 });
+
+it.each([
+	["in memory", "1m"],
+	["by a replay", "0s"],
+])("a run that goes on %s stays in the trace of its caller", async (how, idle) => {
+	const sdk = new URL("../fixtures/tracing-sdk.mjs", import.meta.url).href;
+	const settings = { SKEIN_POOL_THREADS: "1", SKEIN_DURABLE_STORE: "memory:", SKEIN_DURABLE_IDLE: idle };
+	const env = { ...settings, SPANS: join(folder, how), NODE_OPTIONS: `--import ${sdk}` };
+	const args = ["--import", REGISTER, fixture("traced-workflow.ts")];
+	expect(await runCommand(process.execPath, args, { env })).toMatchObject({ code: 0 });
+
+	const lines = readFileSync(env.SPANS, "utf8").trimEnd().split("\n");
+	const spans = lines.map((line) => JSON.parse(line) as SpanLine);
+	expect(spans.map(({ name }) => name)).toEqual(expect.arrayContaining(["request", "before", "after"]));
+	expect(new Set(spans.map(({ trace }) => trace)).size).toBe(1);
+	const wakes = spans.filter(({ name }) => name === "spawn skein-e2e/approve");
+	expect(wakes.length).toBeGreaterThan(1);
+	expect(wakes.filter(({ attributes }) => attributes["skein.status"] !== "ok")).toEqual([]);
+});

@@ -102,6 +102,18 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 	await open("order 7");
 	await page.getByText("Set showArguments: true to see the values, too.").waitFor();
 	expect(await page.content()).not.toContain("4242");
+
+	await program.run(() => run.cancel());
+	await page.getByText("This run has finished").waitFor();
+	const done = ["Step charge completed", "Step mail failed", "Signal approval received"];
+	expect(await entries.allTextContents()).toEqual(done.map((line) => expect.stringContaining(line)));
+
+	const dayOfDue = (): string =>
+		new Date(Date.now() + 3 * 86_400_000).toLocaleDateString("en", { month: "short", day: "numeric" });
+	// Midnight may pass meanwhile.
+	const earliest = dayOfDue();
+	await program.run(() => durable({ key: "order 8", delay: "3d" }).spawnFn(deliver));
+	await page.getByRole("row", { name: new RegExp(`^order 8 .* (?:${earliest}|${dayOfDue()}), `) }).waitFor();
 	expect(wrong).toEqual([]);
 });
 

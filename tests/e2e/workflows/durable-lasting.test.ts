@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
 import { type DurableRun, durable, durableRun } from "skein/durable";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI } from "../../support/start-node.js";
 import { books, counts, grows, mailsAside, refunds, sharesLimiter } from "../fixtures/lasting-runs.js";
 import { openStore, STORES, type TestStore } from "./durable-store.js";
 
@@ -48,13 +50,11 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		await store[Symbol.asyncDispose]();
 	});
 
-	it("a sleeping run goes on in its thread without a replay, and its sleeps are no failed calls", () =>
+	it("a sleeping run goes on in its thread without a replay, and the metrics show no failed or internal calls", () =>
 		runtime.run(async () => {
 			expect([await addUp("warm"), lines()]).toEqual([[3, false, true], ["top"]]);
-			expect(runtime.metrics().functions.find((one) => one.function.endsWith("/counts"))).toMatchObject({
-				threw: 0,
-				open: 0,
-			});
+			const { functions, ran } = runtime.metrics();
+			expect(functions).toMatchObject([{ function: "skein-e2e/counts", ok: ran.count, threw: 0, open: 0 }]);
 		}));
 
 	it("work beside a wait wakes its sleeping run, for a step or for the run's end", () =>
@@ -116,4 +116,17 @@ it("with durable.idle 0, each wake is a replay, which sets no earlier state", as
 	await using runtime = await createRuntime({ pool: { threads: 1 }, durable: { store: "memory:cold", idle: 0 } });
 	await runtime.run(async () => expect(await addUp("cold")).toEqual([3, false, true]));
 	expect(lines().length).toBeGreaterThanOrEqual(3);
+});
+
+it("skein durable cancel lets a run undo its work, and with --force ends it at once", async () => {
+	const store = `file:${join(log, "../runs")}`;
+	const skein = async (...args: string[]): Promise<string> =>
+		(await runCommand(process.execPath, [CLI, "durable", ...args, "--store", store])).stdout;
+	await using runtime = await createRuntime({ pool: { threads: 1 }, durable: { store } });
+	const { id } = await runtime.run(() => durable({ onCancel: "throw" }).spawnFn(books, log));
+	await runtime.run(async () => await asleep(durableRun(id)));
+	await runtime.shutdown();
+	expect(await skein("cancel", id)).toBe(`${id}: asked to cancel; it undoes its work first, unless you add --force\n`);
+	expect(await skein("cancel", id, "--force")).toBe(`${id}: cancelled\n`);
+	expect(await skein("show", id)).toMatch(/cancelled.*step hotel/s);
 });

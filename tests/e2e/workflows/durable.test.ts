@@ -223,6 +223,8 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			]);
 			await expect(run.result()).rejects.toMatchObject({ code: "SKEIN_TASK_LOST" });
 			expect(lines()).toHaveLength(10);
+			const { value } = await durable.list({ fn: endThread, status: "failed" })[Symbol.asyncIterator]().next();
+			expect(value.error).toBe("the run crashed its thread or node 10 times");
 			expect(await beside.result()).toBe("survived");
 		}));
 

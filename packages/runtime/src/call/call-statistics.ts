@@ -1,4 +1,4 @@
-/** Cumulative statistics of a dispatcher's calls: their outcomes and durations. */
+/** Cumulative statistics of a dispatcher's calls: their outcomes and durations. Skein's internal calls have only a history. */
 import type { RegisteredFunction } from "@skein/registry";
 import { CallHistory, type CallTimes } from "./call-history.js";
 import type { EndedAs } from "./ended-call.js";
@@ -25,11 +25,14 @@ const TIMED = 20;
 /** The number of functions that have a history. Each one takes 10 kB. */
 const REMEMBERED = 500;
 
+/** Whether Skein calls the function for its own purposes. A call of `spawnProcess` is the program's. */
+export const isInternalFunction = (id: string): boolean => /^\$?skein\/(?!process\/run$)/.test(id);
+
 export class CallStatistics {
 	/** The statistics by the index of the function. */
 	readonly #functions: Counted[] = [];
-	/** The durations of each function, by the same index. */
-	readonly #times: DurationTally[] = [];
+	/** The durations of each function, by the same index. False for an internal one. */
+	readonly #times: (DurationTally | false)[] = [];
 	/** The functions with their histories, by the same index. */
 	readonly #histories: RememberedFunction[] = [];
 	#remembered = 0;
@@ -41,9 +44,11 @@ export class CallStatistics {
 	}
 
 	/** Adds the times of `calls` calls that a node has had. Both times are in milliseconds. */
-	time({ index }: RegisteredFunction, waited: number, ran: number, calls: number): void {
-		this.#times[index] ??= new DurationTally();
-		this.#times[index].add(ran, calls);
+	time({ index, id }: RegisteredFunction, waited: number, ran: number, calls: number): void {
+		this.#times[index] ??= !isInternalFunction(id) && new DurationTally();
+		const times = this.#times[index];
+		if (times === false) return;
+		times.add(ran, calls);
 		this.#waited.add(waited, calls);
 		this.#ran.add(ran, calls);
 	}
@@ -69,7 +74,9 @@ export class CallStatistics {
 	functions(open: readonly RegisteredFunction[]): readonly FunctionFigures[] {
 		for (const counted of this.#functions) if (counted !== undefined) counted.open = 0;
 		for (const entry of open) this.#of(entry).open += 1;
-		const all = this.#functions.flatMap((counted, index) => (counted === undefined ? [] : [{ counted, index }]));
+		const all = this.#functions.flatMap((counted, index) =>
+			counted === undefined || isInternalFunction(counted.function) ? [] : [{ counted, index }],
+		);
 		all.sort((one, other) => sum(other.counted) - sum(one.counted));
 		return all.map(({ counted, index }, place) => {
 			const times = place < TIMED ? this.#times[index] : undefined;

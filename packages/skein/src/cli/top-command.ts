@@ -1,5 +1,6 @@
 /** `skein top`: what is wrong now, and then the nodes, maps and functions that are busiest, by their rates over the last second. */
 import { type NodeView, realClock, wait } from "@skein/kernel";
+import { isInternalFunction } from "@skein/runtime/seam";
 import {
 	askAround,
 	type ClusterMap,
@@ -167,7 +168,8 @@ function countFunctions(sights: readonly Sight[]): Map<string, Count> {
 	for (const { function: name, open, ok, threw, cancelled, lost } of sights.flatMap(
 		({ metrics }) => metrics.functions,
 	)) {
-		if (name.startsWith("$skein/") || name.startsWith("skein/durable/")) continue;
+		// Nodes of 0.3.0 report these, too.
+		if (isInternalFunction(name)) continue;
 		const count = all.get(name) ?? { open: 0, ok: 0, failed: 0 };
 		count.open += open;
 		count.ok += ok;
