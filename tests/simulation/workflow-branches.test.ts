@@ -242,6 +242,7 @@ it.each<[string, () => unknown]>([
 );
 
 it.each<[string, (wait: Promise<unknown>) => unknown]>([
+	["in Promise.any", (wait) => Promise.any([wait, sleep("1d")])],
 	["in a step", (wait) => step("wait", () => wait)],
 	[
 		"through a promise of its own",

@@ -10,7 +10,7 @@ import type { RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import { inTrace, spawnFenced } from "@skein/runtime/seam";
 import { changedIfUnreadable } from "./journal/changed-code.js";
-import { type Parked, writeFacts } from "./journal/run-facts.js";
+import { isCancelOf, type Parked, writeFacts } from "./journal/run-facts.js";
 import { findSkippedStep, idOf } from "./journal/stored-journal.js";
 import type { RunFunctions } from "./run-functions.js";
 import type { RunHead } from "./run-records.js";
@@ -208,11 +208,7 @@ export class RunAttempt {
 		// A node of an earlier release cannot read the call or the journal.
 		if (node !== this.#host.name && (isSkeinError(error, "SKEIN_DURABLE_FORMAT") || isUnknownSection(error)))
 			return this.putBack({ problem: `${node}: ${errorMessage(error)}` }, OTHER_NODE);
-		if (
-			isSkeinError(error, "SKEIN_DURABLE_CANCELLED") &&
-			run.head.onCancel !== undefined &&
-			error.details?.run === run.id
-		)
+		if (run.head.onCancel !== undefined && isCancelOf(run.id, error))
 			return void (await this.#host.connection.use((store) => store.cancel(run.id, true)));
 		// Its code may be that of another release, which some node still has.
 		if (isSkeinError(error, "SKEIN_DURABLE_CHANGED")) {

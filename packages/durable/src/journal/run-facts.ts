@@ -1,5 +1,5 @@
 /** What the node that has claimed a run tells the thread of its attempt, and what the thread answers when its call ends early. */
-import { type Fence, SkeinError } from "@skein/kernel";
+import { type Fence, isSkeinError, SkeinError } from "@skein/kernel";
 import type { RunHead } from "../run-records.js";
 
 export interface RunFacts extends Partial<Pick<RunHead, "key" | "generation" | "restarts" | "steps" | "onCancel">> {
@@ -65,3 +65,9 @@ export const suspension = (run: string, why: Parked["why"], waits: Partial<Parke
 
 export const cancelledRun = (run: string, name: string): SkeinError =>
 	new SkeinError("SKEIN_DURABLE_CANCELLED", `the run ${run} of ${name} was cancelled`, { details: { run } });
+
+/** `Promise.any` wraps the errors of its waits. */
+export const isCancelOf = (run: string, error: unknown): boolean =>
+	error instanceof AggregateError
+		? error.errors.length > 0 && error.errors.every((one) => isCancelOf(run, one))
+		: isSkeinError(error, "SKEIN_DURABLE_CANCELLED") && error.details?.run === run;

@@ -1,4 +1,5 @@
 /** Stores new runs, and decides what a call gets whose key has been used. */
+import { NOTHING } from "../journal/stored-journal.js";
 import { keyOfOpenRun, numberedKey, type RunHead, runId } from "../run-records.js";
 import type { NewRun } from "../run-store.js";
 import { cancelRow } from "./control-writes.js";
@@ -6,8 +7,6 @@ import { heldRuns } from "./prune-runs.js";
 import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { saveSchedule } from "./schedules.js";
 import { ITEM, STATE } from "./tables.js";
-
-const NOTHING = new Uint8Array();
 
 /** The id of the row that names the latest run of a key that has had several. No key and no function can have it. */
 export const pointerId = (key: string, name: string): string => runId(key, `\nlatest ${name}`);

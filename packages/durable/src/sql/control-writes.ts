@@ -1,13 +1,12 @@
 /** What programs and people do with a run: cancel it, signal it and retry it. A write that throws has changed nothing. */
+
 import { SkeinError } from "@skein/kernel";
-import { callsOf, staleTimers } from "../journal/stored-journal.js";
+import { callsOf, NOTHING, staleTimers } from "../journal/stored-journal.js";
 import { CANCEL_SIGNAL, unknownRun } from "../run-records.js";
 import type { NewSignal } from "../run-store.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
 import { trigger } from "./schedules.js";
 import { ITEM, STATE, signalKeyItem } from "./tables.js";
-
-const NOTHING = new Uint8Array();
 
 export interface Target {
 	readonly id: string;

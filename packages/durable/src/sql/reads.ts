@@ -1,4 +1,5 @@
 /** The questions that change nothing. They take no locks. */
+import { NOTHING } from "../journal/stored-journal.js";
 import { isReceipt, isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
 import type { FoundRun, QueueCounts, Report, RunEnd, RunHistory, RunPage, RunQuery, Signal } from "../run-store.js";
 import { earlierIds, pointerId } from "./add-runs.js";
@@ -40,7 +41,6 @@ const STATUSES: readonly RunStatus[] = [
 ];
 /** In milliseconds. Runs that wait only for others have a later time. */
 const MAX_SHOWN_MS = 367 * 24 * 3_600_000;
-const NOTHING = new Uint8Array();
 
 /** Other text than an id may have a NUL, which PostgreSQL refuses. */
 const rowOf = async (db: Reader, id: string): Promise<Shown | undefined> =>

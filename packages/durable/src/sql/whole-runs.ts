@@ -2,7 +2,9 @@
  * Reads and writes whole runs for `skein durable move`. A copy has a mark with the fingerprint of what was copied. So a later move can
  * tell whether the source has changed, or the copy, or both.
  */
+
 import { createHash } from "node:crypto";
+import { NOTHING } from "../journal/stored-journal.js";
 import {
 	type Imported,
 	ITEM_COLUMNS,
@@ -17,7 +19,6 @@ import { headOf, isOpen, type RunRows } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
 
 const PAGE_RUNS = 500;
-const NOTHING = new Uint8Array();
 /** The condition for runs whose node has renewed its lease in time. It takes the time. */
 const LEASED = `state = ${STATE.running} AND owner IN (SELECT id FROM skein.owners WHERE until > ?)`;
 
