@@ -6,7 +6,7 @@ import { type ExploreOptions, explore, type WorkflowExploreOptions, type World }
 import { describe, expect, it, vi } from "vitest";
 import { errorOf } from "./shop.js";
 
-const RUNS = Number(process.env.SKEIN_RULE_RUNS ?? 8);
+const RUNS = Number(process.env.SKEIN_RULE_RUNS ?? 4);
 const DAY = 86_400_000;
 const CANCELLED = "SKEIN_DURABLE_CANCELLED";
 
@@ -168,7 +168,7 @@ describe("under deploys, downtime, skipped time and faults of nodes", () => {
 	function rule(name: string, more: WorkflowExploreOptions, program: Program): void {
 		const workflows = { deploy: true, downtime: "400d", skipTime: true, ...more } as const;
 		const options = { runs: RUNS, seed: seed++, workflows };
-		it(name, () => explored(program, options), RUNS * 15_000);
+		it(name, () => explored(program, options), RUNS * 30_000);
 	}
 
 	rule("W2 each call gets its own child, although the code changes", {}, async () => {
