@@ -5,6 +5,7 @@
 import { hash } from "node:crypto";
 import { callTracing, SkeinError } from "@skein/kernel";
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
+import { Runtime } from "@skein/runtime";
 import {
 	type ArgumentsOf,
 	type Arrived,
@@ -101,9 +102,9 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 	};
 
 	async function store(entry: RegisteredFunction, bytes: Uint8Array, parent?: Parent): Promise<string> {
+		const direct = DirectCalls.find();
 		const [id, head, args, more] = describe(entry, bytes, parent);
-		const direct = DirectCalls.find()?.store({ ...more, id, head, args });
-		return direct ?? spawnBlocking(durableCalls.store, id, head, args, more);
+		return direct?.store({ id, head, args, ...more }) ?? spawnBlocking(durableCalls.store, id, head, args, more);
 	}
 
 	async function storeIn<T>(
@@ -128,6 +129,8 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		parent?: Parent,
 	): Parameters<typeof durableCalls.store> {
 		const key = String(options.key ?? (cron === undefined ? (parent?.key ?? makeKey()) : scheduleKey(entry.id, bytes)));
+		// The runtime sets up tracing, and this call may be the first to need it.
+		if (findCurrentTask() === undefined) Runtime.current();
 		const trace = cron === undefined ? (callTracing.tracer?.current() ?? findCurrentTask()?.trace) : undefined;
 		const head: RunHead = {
 			function: entry.id,
