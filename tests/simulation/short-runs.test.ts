@@ -35,7 +35,7 @@ async function running(runs: readonly DurableRun[]): Promise<number> {
 
 /** Runs the test on a node that has seen many short runs. */
 async function afterShortRuns(test: (cluster: TestCluster) => Promise<void>): Promise<void> {
-	await using cluster = createTestCluster({ nodes: 1, threads: 1, seed: 1 });
+	await using cluster = createTestCluster({ nodes: 1, seed: 1 });
 	await cluster.program.run(async () => {
 		await results(await start(80, 0));
 		[begun, working, mostWorking] = [[], 0, 0];
