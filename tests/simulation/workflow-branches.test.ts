@@ -367,6 +367,48 @@ it("N1 N2 each signal is sent once if a replay reaches them in another order, or
 		},
 	));
 
+it("patched is true in the retry of a run that threw before it", () =>
+	check(
+		async () => {
+			await step("reserve", () => undefined);
+			if (currentTask().attempt < 2) await fail();
+			return patched("check");
+		},
+		gives(true),
+		{ retries: 2 },
+	));
+
+it("patched is false, with a warning, before an old step that is retried", () =>
+	check(
+		async () => {
+			await step("reserve", () => undefined);
+			if (currentTask().attempt > 0 && (await patched("bank"))) return "new";
+			return step("charge", () => failFirst() ?? "old");
+		},
+		(run) => gives("old")(run).then(() => expect(warnings).toContain("without the patch bank")),
+		{ retries: 1 },
+	));
+
+it("a sleep that gets the time of a removed one causes a warning", () =>
+	check(
+		() => sleep(log.length > 0 ? "30d" : "1s").then(() => waitFor("go")),
+		async (run, cluster) => {
+			await replay(run, cluster, () => log.push("new"));
+			await run.result();
+			expect(warnings).toContain("ends much earlier than the code says");
+		},
+	));
+
+it("a job without steps that returns early in a deploy runs again", () =>
+	check(
+		async () => {
+			const { signal, attempt } = currentTask();
+			while (attempt === 0 && !signal.aborted) await pause(100);
+			return signal.aborted ? "a part" : "all";
+		},
+		(run, cluster) => replay(run, cluster).then(() => gives("all")(run)),
+	));
+
 it("patched is false inside a step that an old run has begun", () =>
 	check(
 		() =>

@@ -21,7 +21,7 @@ import { idOf, type JournalEntry, type NewEntry, outcomeOf } from "./stored-jour
 
 export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | "findStep" | "describe" | "stored">> {
 	/** Called when the function has ended, and before its journal does. */
-	readonly ending: (hasFailed: boolean) => Promise<unknown> | undefined;
+	readonly ending: (hasFailed: boolean, error: unknown) => Promise<unknown> | undefined;
 	/** Resolves when what the function has written outside of steps is stored. */
 	readonly flushOutput: () => Promise<unknown> | undefined;
 	readonly parks: () => void;
@@ -254,7 +254,7 @@ export class Execution implements Resident {
 	}
 
 	async #end(hasFailed: boolean, error: unknown): Promise<void> {
-		const ending = this.task.aborted ? undefined : this.#options.ending(hasFailed);
+		const ending = this.task.aborted ? undefined : this.#options.ending(hasFailed, error);
 		if (ending !== undefined) await ending;
 		const handled = await this.journal.end(hasFailed, error);
 		if (handled !== undefined)

@@ -109,6 +109,10 @@ export class RunJournal {
 		return this.#phase === "live" && !this.isOver && !this.writer.isClosed;
 	}
 
+	get hasOpenRequests(): boolean {
+		return this.#waits.size > 0;
+	}
+
 	get isWorking(): boolean {
 		return this.#working.size > 0;
 	}

@@ -62,6 +62,22 @@ export class RunWarnings {
 		);
 	}
 
+	guessesPatch(name: string): void {
+		const { task, run } = this.#execution;
+		this.#once(
+			name,
+			`the run ${run} of ${task.function} goes on without the ${name}, because an attempt that failed or was lost may have begun the old code after patched(); if every run needs the new code, also put it into the step that follows`,
+		);
+	}
+
+	keepsTimer(): void {
+		const { task, run } = this.#execution;
+		this.#once(
+			"timer",
+			`a sleep in the run ${run} of ${task.function} ends much earlier than the code says, because the time that is stored at its position counts; if a deploy has added, removed or changed a sleep, guard that with patched()`,
+		);
+	}
+
 	cutOff(): void {
 		const { task, run } = this.#execution;
 		this.#once(

@@ -6,6 +6,8 @@ import { findOrder, type JournalEntry } from "./stored-journal.js";
 
 /** In milliseconds. Two sleeps whose durations or ends differ by less are the same. */
 const SAME_MS = 5_000;
+/** A smaller difference may come from clocks or a slow store. */
+const CHANGE_MS = 60_000;
 
 export class StoredTimes {
 	readonly #journal: RunJournal;
@@ -32,6 +34,14 @@ export class StoredTimes {
 		const shift = time - due;
 		const isSame = Math.abs(shift) < SAME_MS || Math.abs(shift - (realDate() - Date.parse(note.since))) < SAME_MS;
 		return isSame ? position : this.nameOf(`${position} again`, time);
+	}
+
+	/** Whether the sleep that is stored under this name is less than half as long as one until `time`, and ends well before it. */
+	isMuchShorter(name: string | number, time: number): boolean {
+		const note = this.#find(name);
+		if (note?.since === undefined) return false;
+		const due = Number(valueBytes.toValue(note.bytes));
+		return time - due > CHANGE_MS && time - realDate() > 2 * Math.max(0, due - Date.parse(note.since)) + CHANGE_MS;
 	}
 
 	#find(name: string | number): JournalEntry | undefined {

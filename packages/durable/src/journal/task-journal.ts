@@ -12,6 +12,7 @@ import { type Call, ChildCalls, type Position } from "./child-calls.js";
 import { Execution } from "./execution.js";
 import type { OwnWork } from "./own-work.js";
 import { RunOutput } from "./run-output.js";
+import { RunPatches } from "./run-patches.js";
 import { RunSends } from "./run-sends.js";
 import { RunSteps } from "./run-steps.js";
 import { RunWarnings } from "./run-warnings.js";
@@ -40,7 +41,7 @@ export class TaskJournal {
 	#children: ChildCalls | undefined;
 	readonly #times: StoredTimes;
 	#signals: SignalWaits | undefined;
-	#hasNewOutcome = false;
+	readonly #patches: RunPatches;
 	#hasReturned = false;
 
 	constructor(task: RunningTask, own: OwnWork | undefined) {
@@ -50,7 +51,7 @@ export class TaskJournal {
 			flushOutput: () => this.#flushOwnOutput(),
 			describe: (id) => this.#describe(id),
 			stored: (entry) => this.#stored(entry),
-			ending: (hasFailed) => this.#ending(hasFailed),
+			ending: (hasFailed, error) => this.#ending(hasFailed, error),
 			parks: () => this.warnings.checkSignals(),
 			cutOff: () => this.warnings.cutOff(),
 			abortSteps: (reason) => this.#steps.abort(reason),
@@ -59,6 +60,7 @@ export class TaskJournal {
 		this.run = this.execution.run;
 		this.#times = new StoredTimes(this.execution.journal);
 		this.warnings = new RunWarnings(this.execution);
+		this.#patches = new RunPatches(this.execution, this.warnings);
 		this.#output = { stream: new RunOutput(this.execution, "stream"), state: new RunOutput(this.execution, "state") };
 		this.#steps = new RunSteps(this.execution, {
 			keyOf: (name) => this.#keyOf(`step ${name}`),
@@ -83,6 +85,7 @@ export class TaskJournal {
 		const { journal, waits } = this.execution;
 		return this.#inOrder(() => {
 			const name = this.#times.nameOf(this.#next("sleep"), time);
+			void journal.load().then(() => this.#times.isMuchShorter(name, time) && this.warnings.keepsTimer());
 			return journal.ask("sleep", name, () =>
 				waits.addTimer({ group: "sleep", name, due: this.#times.dueOf(name, time), fire: () => SLEPT }),
 			);
@@ -103,19 +106,17 @@ export class TaskJournal {
 		return this.#once(linkStep(signal), () => this.step(linkStep(signal), () => randomUUID()));
 	}
 
-	/** True unless an earlier attempt has come past this point without asking. */
 	patched(id: string): Promise<unknown> {
-		const { journal, facts } = this.execution;
 		const name = patchStep(id);
 		const outer = this.#steps.current?.name;
-		if (outer !== undefined) return this.#known.get(name) ?? this.#patchedIn(outer, name);
-		const answer = async (): Promise<unknown> => {
-			const entries = journal.entries!;
-			const isStored = entries.some((entry) => entry.group === "step" && entry.name === name);
-			const hasRun = facts.hasRun === true || entries.some(({ group }) => group !== "attempt");
-			return isStored || !hasRun || this.#hasNewOutcome ? this.step(name, () => true) : false;
-		};
-		return this.#order.keepPosition(journal.load(), () => this.#once(name, answer));
+		const answer = (step: string, applies: () => boolean): Promise<unknown> =>
+			this.#once(step, async () => applies() && this.step(step, () => true));
+		if (outer === undefined)
+			return this.#order.keepPosition(this.execution.journal.load(), () =>
+				answer(name, () => this.#patches.applies(name)),
+			);
+		const place = ` in ${JSON.stringify(outer)}`;
+		return this.#known.get(name) ?? answer(name + place, () => this.#patches.appliesIn(outer, place, name + place));
 	}
 
 	/**
@@ -203,21 +204,10 @@ export class TaskJournal {
 		return new Promise(() => undefined);
 	}
 
-	/** False if an earlier attempt has recorded something inside that step without asking. */
-	#patchedIn(outer: string, patch: string): Promise<unknown> {
-		const place = ` in ${JSON.stringify(outer)}`;
-		return this.#once(patch + place, async () => {
-			const inside = this.execution.journal.entries!.filter(
-				(one) => one.outer === outer || `${one.name}`.includes(place),
-			);
-			const isNew = inside.length === 0 || inside.some(({ name }) => name === patch + place);
-			return isNew && this.step(patch + place, () => true);
-		});
-	}
-
-	#ending(hasFailed: boolean): Promise<unknown> | undefined {
+	#ending(hasFailed: boolean, error: unknown): Promise<unknown> | undefined {
 		this.execution.journal.hasFailed = hasFailed;
-		if (!hasFailed) {
+		if (hasFailed) this.#patches.threw(error);
+		else {
 			this.#hasReturned = true;
 			this.#checkEnd();
 			this.warnings.checkSignals();
@@ -258,7 +248,7 @@ export class TaskJournal {
 
 	#stored(entry: JournalEntry): void {
 		if (isNote(entry)) return;
-		this.#hasNewOutcome ||= entry.group !== "send";
+		this.#patches.hasNewOutcome ||= entry.group !== "send";
 		this.warnings.stored();
 	}
 

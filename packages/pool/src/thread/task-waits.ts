@@ -56,6 +56,8 @@ interface Attempt {
 	workTime: WorkTime | undefined;
 	result: PromiseLike<unknown> | undefined;
 	readonly runTimer: RunTimer | undefined;
+	readonly isSignalTaken: true | undefined;
+	readonly ownSignal: AbortSignal;
 	fail(error: unknown): void;
 }
 
@@ -81,6 +83,8 @@ export async function endOf(
 		task.workTime?.close();
 	}
 	await task.ending?.(false, undefined);
+	// A function that watches its signal may have returned only a part of its work, so it runs again.
+	if (task.isSignalTaken === true) task.ownSignal.throwIfAborted();
 	return value;
 }
 
