@@ -403,7 +403,7 @@ it("a job without steps that returns early in a deploy runs again", () =>
 	check(
 		async () => {
 			const { signal, attempt } = currentTask();
-			while (attempt === 0 && !signal.aborted) await pause(100);
+			if (attempt === 0) await new Promise((resolve) => signal.addEventListener("abort", resolve));
 			return signal.aborted ? "a part" : "all";
 		},
 		(run, cluster) => replay(run, cluster).then(() => gives("all")(run)),
