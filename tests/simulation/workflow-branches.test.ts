@@ -305,7 +305,7 @@ it.each([
 
 it.each<[string, () => unknown]>([
 	["waits for a new signal", () => step("ask", () => waitFor("go", { timeout: "3s" }).then(fail), { retries: 1 })],
-	["stays queued", () => Promise.race([waitFor("go").then(String), sleep(1)]).then(() => sleep("3s"))],
+	["has lost a race", () => Promise.race([waitFor("go").then(String), sleep(1)]).then(() => sleep("3s"))],
 	["may not start", () => void durable().spawnFn(child, "child")],
 	["will never run", () => sleep(1).then(() => void pause(100).then(() => step("late", () => 1)))],
 ])("a warning says what %s", (text, code) => {

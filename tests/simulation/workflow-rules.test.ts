@@ -323,27 +323,17 @@ it.each(["restarts", "loops", "keeps"] as const)(
 		),
 );
 
-async function receive(name: string): Promise<unknown> {
-	await sleep(1);
-	await null;
-	return { value: await waitFor(name) };
-}
 const BRANCHES = {
 	"has a timeout": () => waitFor("stop", { timeout: "4s" }),
-	"is followed by then": () =>
-		waitFor("stop")
-			.then((value) => ({ value }))
-			.finally(String),
-	"is in a helper": () => receive("stop"),
-	"is returned by a helper": async () => waitFor("stop"),
-	"is in Promise.all": () => Promise.all([sleep(1), Promise.race([receive("stop"), receive("other")])]),
+	"is followed by then": () => waitFor("stop").then((value) => ({ kind: "stop()", value })),
+	"is in Promise.all": () => Promise.all([sleep(1), Promise.race([waitFor("stop"), waitFor("other")])]),
 };
 type Branch = keyof typeof BRANCHES;
 const racesAgain = distributed({ idempotent: true }, async (branch: Branch, keeps: boolean): Promise<boolean> => {
 	const first = BRANCHES[branch]();
 	await Promise.race([first, sleep("1s")]);
 	await step("lost", () => log.push("lost"));
-	await receive("go");
+	await waitFor("go");
 	return (await Promise.race([keeps ? first : BRANCHES[branch](), sleep("3s")])) !== undefined;
 });
 
@@ -361,18 +351,27 @@ it.each(Object.keys(BRANCHES) as Branch[])("U1 a wait that %s and has lost a rac
 	),
 );
 
-const watches = distributed({ idempotent: true }, async (how: "flag" | "poll"): Promise<boolean> => {
-	let isStopped = false;
-	const stop = how === "flag" ? waitFor("stop").then(() => (isStopped = true)) : waitFor<boolean>("stop");
-	await Promise.race([stop, sleep("1s")]);
-	for (let round = 0; round < 5 && !isStopped; round += 1) {
-		await step(`work ${round}`, () => log.push("work") && pause(500));
-		if (how === "poll") isStopped = await Promise.race([stop, false]);
-	}
-	return isStopped;
-});
+const watches = distributed(
+	{ idempotent: true },
+	async (how: "flag" | "call" | "helper" | "poll"): Promise<boolean> => {
+		let isStopped = false;
+		const mark = (): boolean => (isStopped = true);
+		const stop = {
+			flag: () => waitFor("stop").then(mark),
+			call: () => waitFor("stop").then(() => mark()),
+			helper: async () => (await waitFor<boolean>("stop")) && mark(),
+			poll: () => waitFor<boolean>("stop"),
+		}[how]();
+		await Promise.race([stop, sleep("1s")]);
+		for (let round = 0; round < 5 && !isStopped; round += 1) {
+			await step(`work ${round}`, () => log.push("work") && pause(500));
+			if (how === "poll") isStopped = await Promise.race([stop, false]);
+		}
+		return isStopped;
+	},
+);
 
-it.each(["flag", "poll"] as const)("U2 a wait that has lost a race still serves a %s", (how) =>
+it.each(["flag", "call", "helper", "poll"] as const)("U2 a wait that has lost a race still serves a %s", (how) =>
 	explored(
 		async () => {
 			const run = await durable().spawnFn(watches, how);

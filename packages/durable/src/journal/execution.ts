@@ -24,7 +24,6 @@ export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | 
 	readonly ending: (hasFailed: boolean, error: unknown) => Promise<unknown> | undefined;
 	/** Resolves when what the function has written outside of steps is stored. */
 	readonly flushOutput: () => Promise<unknown> | undefined;
-	readonly parks: () => void;
 	/** Called when the function is evicted although it has a pending promise of its own. */
 	readonly cutOff: () => void;
 	/** Fires the signals of the steps in flight. */
@@ -207,7 +206,6 @@ export class Execution implements Resident {
 
 	#park(): void {
 		const { task } = this;
-		this.#options.parks();
 		if (this.#idle === 0) {
 			this.#checkWork();
 			this.leave("waits", this.waits.parked());

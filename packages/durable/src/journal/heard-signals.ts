@@ -16,7 +16,8 @@ export interface SignalWait {
 	readonly wait: string;
 	/** Whether nobody would get its result now. */
 	readonly hasLost: () => boolean;
-	readonly isInBranch: () => boolean;
+	/** Called when it is about to get a signal. */
+	readonly takes: () => void;
 }
 
 export class HeardSignals {
@@ -75,19 +76,11 @@ export class HeardSignals {
 		return (this.#queued.get(name)?.[0]?.at ?? Number.POSITIVE_INFINITY) <= time;
 	}
 
-	/** The name of a signal that keeps code in a lost branch from running. A loop, which leaves several waits, will take it. */
-	findHeldBack(): string | undefined {
-		for (const name of this.#queued.keys()) {
-			const waits = this.#waits.get(name);
-			if (waits?.length === 1 && waits[0]!.isInBranch() && waits[0]!.hasLost()) return name;
-		}
-		return undefined;
-	}
-
 	/** Gives `next` to its wait. */
 	take(): NewEntry {
 		const { name, number, bytes } = this.next()!;
-		const [queued, wait] = [this.#queued.get(name)!, this.#takerOf(name)!];
+		const [queued, { wait, takes }] = [this.#queued.get(name)!, this.#takerOf(name)!];
+		takes();
 		queued.shift();
 		if (queued.length === 0) this.#queued.delete(name);
 		this.remove(name, wait);
@@ -103,8 +96,8 @@ export class HeardSignals {
 		return taken;
 	}
 
-	#takerOf(name: string): string | undefined {
-		return this.#waits.get(name)?.findLast(({ hasLost }) => !hasLost())?.wait;
+	#takerOf(name: string): SignalWait | undefined {
+		return this.#waits.get(name)?.findLast(({ hasLost }) => !hasLost());
 	}
 
 	/** Two requests may bring the same signals. */

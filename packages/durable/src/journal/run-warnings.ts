@@ -35,14 +35,11 @@ export class RunWarnings {
 		);
 	}
 
-	/** Called when the function has returned or is suspended. */
-	checkSignals(): void {
-		const { waits, task, run } = this.#execution;
-		const name = waits.signals.findHeldBack();
-		if (name === undefined) return;
+	lostBranchTakes(signal: string): void {
+		const { task, run } = this.#execution;
 		this.#once(
-			"held",
-			`the signal ${JSON.stringify(name)} stays queued in the run ${run} of ${task.function}, because the branch that waits for it has lost a race; if that branch should go on, await it again, or keep it out of the race`,
+			"lost",
+			`the signal ${JSON.stringify(signal)} goes to a branch that has lost a race in the run ${run} of ${task.function}, so no later waitFor() gets it; to leave it queued, pass the promise of waitFor() itself to the race`,
 		);
 	}
 

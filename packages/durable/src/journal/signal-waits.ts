@@ -74,7 +74,7 @@ export class SignalWaits {
 		waits.signals.add(signal, {
 			wait: name,
 			hasLost: () => attempt?.isOver === true || use.hasLost,
-			isInBranch: () => use.isInBranch,
+			takes: () => use.isInLostBranch && this.#warnings.lostBranchTakes(signal),
 		});
 		waits.look();
 		if (time === undefined) return;

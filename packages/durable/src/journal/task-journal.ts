@@ -52,7 +52,6 @@ export class TaskJournal {
 			describe: (id) => this.#describe(id),
 			stored: (entry) => this.#stored(entry),
 			ending: (hasFailed, error) => this.#ending(hasFailed, error),
-			parks: () => this.warnings.checkSignals(),
 			cutOff: () => this.warnings.cutOff(),
 			abortSteps: (reason) => this.#steps.abort(reason),
 			stepSignal: () => this.#steps.takeSignal(),
@@ -210,7 +209,6 @@ export class TaskJournal {
 		else {
 			this.#hasReturned = true;
 			this.#checkEnd();
-			this.warnings.checkSignals();
 		}
 		return this.#flush();
 	}

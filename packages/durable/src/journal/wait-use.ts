@@ -1,21 +1,28 @@
 /**
  * Says whether a function still needs the result of a `waitFor`.
  *
- * U1  a wait has lost if its result only reaches races that are decided: directly, or through `then`, `all` and async functions.
- * U2  what is not known counts as needed. So does a wait whose callback assigns to a variable, and one that the function polls.
+ * U1  a wait has lost if its result only reaches races that are decided: directly, through `all`, or through one `then` without effects.
+ * U2  what is not known counts as needed. So does a wait that the function polls, and one after which other code runs.
  */
 import { nextTurn } from "@skein/kernel";
 import type { FollowedPromise } from "./followed-promise.js";
 import { OwnWork } from "./own-work.js";
 import { OWN_THEN } from "./promise-origin.js";
 
-/** Strings and declarations have a `=` that changes nothing outside of a callback. */
-const HARMLESS = /"[^"\n]*"|'[^'\n]*'|`[^`]*`|\b(?:const|let|var)\b[^=;]*=/g;
-const ASSIGNMENT = /[^=!<>]=[^=>]|\+\+|--/;
+/** The parameters of an arrow function, and strings. */
+const HARMLESS = /^[^=]*=>|"[^"\n]*"|'[^'\n]*'/g;
+/** An assignment, a call, or a keyword that does something. */
+const EFFECT = /[^=!<>]=[^=>]|(?:<<|>>)=|\+\+|--|[\w$.)\]]\s*[(`]|\b(?:delete|new|await)\b/;
+
+const mayHaveEffect = (callback: unknown): boolean =>
+	typeof callback === "function" &&
+	(/^[^=]*function/.test(`${callback}`) || EFFECT.test(`${callback}`.replace(HARMLESS, "")));
 
 export class WaitUse {
 	/** Called when a wait that had lost is used again. */
 	onChange = (): void => undefined;
+	/** The wait, and the results of its `then` with a callback that only makes a value. */
+	readonly #pure = new Set<FollowedPromise | undefined>();
 	#wait: FollowedPromise<OwnWork> | undefined;
 
 	/** @param result the promise that the function gets */
@@ -23,10 +30,12 @@ export class WaitUse {
 		const wait = OwnWork.watch(result);
 		if (wait === undefined) return;
 		this.#wait = wait;
+		const pure = this.#pure.add(wait);
 		const { [OWN_THEN]: value } = {
 			[OWN_THEN](...callbacks: Parameters<typeof result.then>): Promise<unknown> {
-				wait.isNeeded ||= ASSIGNMENT.test(String(callbacks[0]).replace(HARMLESS, ""));
-				return Promise.prototype.then.apply(result, callbacks);
+				const next = Promise.prototype.then.apply(result, callbacks);
+				if (!mayHaveEffect(callbacks[0])) pure.add(wait.users?.at(-1));
+				return next;
 			},
 		};
 		// biome-ignore lint/suspicious/noThenProperty: it is a promise, and the hooks do not show its callbacks
@@ -38,15 +47,17 @@ export class WaitUse {
 		return this.#wait?.owner.isFollowed === true && !this.#wait.isUsed;
 	}
 
-	/** Whether code of the function stands between the wait and its races. */
-	get isInBranch(): boolean {
-		return this.#wait?.users?.some(({ origin }) => origin.kind !== "race") === true;
+	/** Whether its result only reaches races that are decided, whatever code runs on the way. */
+	get isInLostBranch(): boolean {
+		return this.#wait?.findLostBranch() !== undefined;
 	}
 
 	/** It must not be read in a callback of the function's promises. */
 	get hasLost(): boolean {
 		const reached = this.#wait?.findLostBranch();
 		if (reached === undefined) return false;
+		for (const promise of reached)
+			if (!this.#pure.has(promise) && !["all", "race"].includes(promise.origin.kind)) return false;
 		for (const promise of reached) promise.onUse ??= () => nextTurn(() => this.#usedAgain(promise));
 		return true;
 	}
