@@ -2,7 +2,16 @@
  * The connection to the store of the runs, which reconnects after an outage. Requests during an outage wait and
  * are sent again, so it must be safe to send each request twice.
  */
-import { type Clock, errorMessage, isSkeinError, type Random, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
+import {
+	type Clock,
+	errorMessage,
+	isSkeinError,
+	nextTurn,
+	type Random,
+	reconnectBackoff,
+	SkeinError,
+	wait,
+} from "@skein/kernel";
 import { InFlight } from "./in-flight.js";
 import type { RunStore, StoreAccess } from "./run-store.js";
 
@@ -26,6 +35,8 @@ export class StoreConnection implements StoreAccess {
 	/** Functions that are called with each new connection. */
 	readonly #openers: ((store: RunStore) => void)[] = [];
 	#store: Promise<RunStore> | undefined;
+	/** Set a turn after `#store` has resolved, so that no request overtakes those that have waited for it. */
+	#opened: RunStore | undefined;
 	#isClosed = false;
 	#waitsForServer = true;
 	/** Those who wait for an answer. */
@@ -46,26 +57,39 @@ export class StoreConnection implements StoreAccess {
 	 * @throws the errors of `ask` that are not about the connection, SKEIN_TRANSPORT_UNREACHABLE,
 	 * SKEIN_TRANSPORT_DENIED
 	 */
-	async use<T>(
-		ask: (store: RunStore) => Promise<T>,
-		timeout = Number.POSITIVE_INFINITY,
-		signal?: AbortSignal,
-	): Promise<T> {
+	use<T>(ask: (store: RunStore) => Promise<T>, timeout = Number.POSITIVE_INFINITY, signal?: AbortSignal): Promise<T> {
 		const { clock, random } = this.#options;
 		const since = clock.now();
-		for (let failures = 0; ; failures += 1) {
-			try {
-				const response = await this.#untilEnd(this.#open().then(ask));
+		// Each run makes several requests, so one that succeeds creates as few promises as it can.
+		return new Promise((resolve, reject) => {
+			let failures = 0;
+			const key = this.#asking.add(reject);
+			const succeed = (response: T): void => {
+				this.#asking.delete(key);
 				this.#outage = undefined;
-				return response;
-			} catch (error) {
-				if (signal?.aborted || !this.#waitsForServer || !isOutage(error)) throw error;
-				if (clock.now() - since > timeout) throw unreachable(error);
+				resolve(response);
+			};
+			const fail = (error: unknown): void => {
+				const isFinal = signal?.aborted || !this.#waitsForServer || !isOutage(error);
+				if (isFinal || clock.now() - since > timeout) {
+					this.#asking.delete(key);
+					reject(isFinal ? error : unreachable(error));
+					return;
+				}
 				if (clock.now() - since > SILENCE) this.#tell(error);
-			}
-			const pause = reconnectBackoff(failures, MAX_DELAY_MS, random);
-			await wait(clock, pause);
-		}
+				void wait(clock, reconnectBackoff(failures++, MAX_DELAY_MS, random)).then(send);
+			};
+			const send = (): void => {
+				try {
+					const opening = this.#open();
+					if (this.#isEnded) reject(silent());
+					(this.#opened === undefined ? opening.then(ask) : ask(this.#opened)).then(succeed, fail);
+				} catch (error) {
+					fail(error);
+				}
+			};
+			send();
+		});
 	}
 
 	/** Why requests have been failing for some seconds. Undefined once the server responds again. */
@@ -96,8 +120,13 @@ export class StoreConnection implements StoreAccess {
 	}
 
 	/** Resolves when the work has settled, or soon after `stopWaiting`. What is not stored by then is left to the lease. */
-	async untilEnd(work: Promise<unknown>): Promise<void> {
-		await this.#untilEnd(work).catch(() => undefined);
+	untilEnd(work: Promise<unknown>): Promise<void> {
+		return new Promise((resolve) => {
+			const end = (): void => resolve();
+			if (this.#isEnded) end();
+			this.#asking.add(end);
+			work.then(end, end);
+		});
 	}
 
 	/** Reports each outage once, however many requests wait for its end. */
@@ -107,24 +136,6 @@ export class StoreConnection implements StoreAccess {
 		if (this.#isTold) return;
 		this.#isTold = true;
 		process.emitWarning(`workflows are waiting for their server: ${message}`, { type: "SkeinWarning", code });
-	}
-
-	/** The answer, or an error when no answer is waited for any more. */
-	#untilEnd<T>(answer: Promise<T>): Promise<T> {
-		return new Promise((resolve, reject) => {
-			if (this.#isEnded) reject(silent());
-			const key = this.#asking.add(reject);
-			answer.then(
-				(value) => {
-					this.#asking.delete(key);
-					resolve(value);
-				},
-				(error: Error) => {
-					this.#asking.delete(key);
-					reject(error);
-				},
-			);
-		});
 	}
 
 	#open(): Promise<RunStore> {
@@ -138,7 +149,12 @@ export class StoreConnection implements StoreAccess {
 			const store = await this.#options.connect();
 			this.#isTold = false;
 			for (const tell of this.#openers) tell(store);
+			const opening = this.#store;
+			nextTurn(() => {
+				if (this.#store === opening) this.#opened = store;
+			});
 			void store.closed.then(() => {
+				this.#opened = undefined;
 				this.#store = undefined;
 			});
 			return store;

@@ -104,7 +104,7 @@ function connect(file: string, { sync, missing }: SqliteOptions): Database {
 }
 
 /** How often `beginSoon` asks for the lock, and the milliseconds between two tries. */
-const [QUICK_TRIES, QUICK_PAUSE_MS] = [40, 0.05];
+const [QUICK_TRIES, QUICK_PAUSE_MS] = [20, 0.15];
 let neverNotified: Int32Array | undefined;
 
 /** Begins a write transaction. SQLite would sleep for 1, 2 and then 5 ms if another process has the lock, which is longer than most hold it. */

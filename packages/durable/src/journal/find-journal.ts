@@ -2,13 +2,14 @@
 import { SkeinError, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { StepAttempt } from "../step-attempt.js";
+import { createAttached } from "./attached.js";
 import { OwnWork } from "./own-work.js";
 import { takeResident } from "./residents.js";
 import { TaskJournal } from "./task-journal.js";
 
 /** Both by the task that has begun the function. */
-const journals = new WeakMap<RunningTask, TaskJournal>();
-const ownWorks = new WeakMap<RunningTask, OwnWork>();
+const journals = createAttached<RunningTask, TaskJournal>();
+const ownWorks = createAttached<RunningTask, OwnWork>();
 /** By the id of a function: whether it has ever used a journal here. Absent until that is known. Plain jobs are not followed. */
 const usesJournal = new Map<string, boolean>();
 
@@ -26,7 +27,7 @@ waitWatch.attempt = (attempt, body) => {
 	const known = usesJournal.get(task.function);
 	const result = known === false ? body() : follow(task, body, known === undefined);
 	// Only a promise has an end at which the journal can finish its work.
-	return journals.has(task) ? Promise.resolve(result) : result;
+	return journals.get(task) !== undefined ? Promise.resolve(result) : result;
 };
 
 /** The function may begin work of its own before it uses its journal. */

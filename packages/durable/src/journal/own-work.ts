@@ -12,6 +12,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
 import { isSkeinError, nextTurn } from "@skein/kernel";
+import { createAttached } from "./attached.js";
 import { FollowedPromise } from "./followed-promise.js";
 import { captureTrace, isOfLimiter, weightOf } from "./promise-origin.js";
 
@@ -26,7 +27,7 @@ type Followed = FollowedPromise<OwnWork>;
 
 const ownCode = new AsyncLocalStorage<OwnWork | undefined>();
 /** The promises that functions and their journals have made. */
-const known = new WeakMap<AnyPromise, Followed>();
+const known = createAttached<AnyPromise, Followed>();
 let followed = 0;
 let stopHooks = (): void => undefined;
 

@@ -34,12 +34,12 @@ function ending(rows: RunRows, attempt: Attempt): RunRow | undefined {
 
 export const ATTEMPT_WRITES = {
 	/** The result of an attempt whose lease has ended counts, as long as no other attempt has begun. */
-	complete(rows: RunRows, { id, token }: Attempt, result: Uint8Array): void {
+	complete(rows: RunRows, { id, token }: Attempt, result: Uint8Array, functionId: string): void {
 		const row = rows.get(id);
 		rows.stopped(row, token);
 		if (row?.token !== token || row.state > STATE.running) return;
 		rows.end(row, STATE.completed, result);
-		if (result.length <= SHORT) rows.results.push([id, headOf(row).function, Buffer.from(result).toString("base64")]);
+		if (result.length <= SHORT) rows.results.push([id, functionId, Buffer.from(result).toString("base64")]);
 	},
 
 	fail(rows: RunRows, attempt: Attempt, head: RunHead, error: Uint8Array): void {

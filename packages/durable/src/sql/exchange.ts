@@ -15,7 +15,7 @@ export interface Request {
 export interface Answer {
 	readonly number: number;
 	readonly value?: unknown;
-	readonly error?: { readonly code: ErrorCode; readonly message: string };
+	readonly error?: { readonly code: ErrorCode; readonly message: string } | undefined;
 }
 
 /** What a node with threads adds to an exchange. */
@@ -88,6 +88,8 @@ export interface Outcome {
 
 /** The way to a database. It reconnects by itself. Its errors are `SkeinError`s, with SKEIN_TRANSPORT_UNREACHABLE for an outage. */
 export interface SqlLink {
+	/** Set if commits are so cheap that more requests than this in one save little. */
+	readonly batchSize?: number | undefined;
 	/**
 	 * Runs `runExchange` in a transaction. If it rejects, nothing was stored, unless the error has `details.isInDoubt`: then the link has
 	 * tried in vain to find out.
@@ -108,3 +110,7 @@ export interface StoreTimes {
 	/** Milliseconds. */
 	readonly keep: number;
 }
+
+/** A message to another thread would copy all of the memory that the bytes are a part of. */
+export const exact = (bytes: Uint8Array): Uint8Array =>
+	bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);

@@ -13,22 +13,25 @@ interface Pending {
 	readonly reject: (error: unknown) => void;
 }
 
+export interface BatchOptions {
+	/** May delay a batch, so that it grows. */
+	readonly linger?: () => Promise<void> | undefined;
+	/** Of more requests than this, a batch takes only a part. The next thread then works on those while the others are stored. */
+	readonly splitAbove?: number | undefined;
+}
+
 export class RequestBatches {
 	readonly #send: (requests: readonly Request[]) => Promise<readonly Answer[]>;
-	readonly #linger: (() => Promise<void> | undefined) | undefined;
+	readonly #options: BatchOptions;
 	#pending: Pending[] = [];
 	#count = 0;
 	/** Whether a batch is wanted even if it has no requests. */
 	#isWanted = false;
 	#sending: Promise<void> | undefined;
 
-	/** @param linger may delay a batch, so that it grows */
-	constructor(
-		send: (requests: readonly Request[]) => Promise<readonly Answer[]>,
-		linger?: () => Promise<void> | undefined,
-	) {
+	constructor(send: (requests: readonly Request[]) => Promise<readonly Answer[]>, options: BatchOptions = {}) {
 		this.#send = send;
-		this.#linger = linger;
+		this.#options = options;
 	}
 
 	/** How many requests have not been sent. */
@@ -59,7 +62,7 @@ export class RequestBatches {
 		do {
 			// Those who have just got their answers ask again in this turn.
 			await new Promise<void>((resolve) => nextTurn(resolve));
-			const lingering = this.#linger?.();
+			const lingering = this.#options.linger?.();
 			if (lingering !== undefined) await lingering;
 			this.#isWanted = false;
 			await this.#sendBatch(this.#take());
@@ -68,9 +71,10 @@ export class RequestBatches {
 	}
 
 	#take(): readonly Pending[] {
+		const { splitAbove = MAX_REQUESTS } = this.#options;
+		const limit = Math.min(MAX_REQUESTS, this.size, Math.max(splitAbove, this.size / 3));
 		let count = 0;
-		for (let bytes = 0; count < Math.min(MAX_REQUESTS, this.#pending.length) && bytes < MAX_BYTES; count += 1)
-			bytes += this.#pending[count]!.bytes;
+		for (let bytes = 0; count < limit && bytes < MAX_BYTES; count += 1) bytes += this.#pending[count]!.bytes;
 		return this.#pending.splice(0, count);
 	}
 

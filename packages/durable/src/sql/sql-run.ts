@@ -51,7 +51,9 @@ export class SqlRun implements ClaimedRun {
 	}
 
 	complete(result: Uint8Array): Promise<void> {
-		return this.#end((session) => session.keep("complete", [this.#attempt(), result], result.length));
+		return this.#end((session) =>
+			session.keep("complete", [this.#attempt(), result, this.head.function], result.length),
+		);
 	}
 
 	fail(head: RunHead, error: Uint8Array): Promise<void> {

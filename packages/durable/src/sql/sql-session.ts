@@ -31,10 +31,7 @@ export class SqlSession {
 	claimer: Claimer | undefined;
 	readonly #link: SqlLink;
 	readonly #clock: Clock;
-	readonly #writes = new RequestBatches(
-		(requests) => this.#exchange(requests),
-		() => this.#linger(),
-	);
+	readonly #writes: RequestBatches;
 	readonly #reads: RequestBatches;
 	/** Lists and counts can take long, and must not hold up results. */
 	readonly #scans: RequestBatches;
@@ -48,6 +45,8 @@ export class SqlSession {
 	constructor(link: SqlLink, clock: Clock) {
 		this.#link = link;
 		this.#clock = clock;
+		const options = { linger: () => this.#linger(), splitAbove: link.batchSize };
+		this.#writes = new RequestBatches((requests) => this.#exchange(requests), options);
 		this.#reads = new RequestBatches((requests) => link.read(requests));
 		this.#scans = new RequestBatches((requests) => link.read(requests));
 		link.onNews((news) => this.#tell(news));

@@ -5,7 +5,7 @@ import { unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
 import { EndWaits } from "./end-waits.js";
-import type { News, SqlLink } from "./exchange.js";
+import { exact, type News, type SqlLink } from "./exchange.js";
 import { SqlClaims } from "./sql-claims.js";
 import { closed, isInDoubt, SqlSession } from "./sql-session.js";
 
@@ -62,7 +62,7 @@ export class SqlStore implements Contract.RunStore {
 		const { id, head, args } = run;
 		// After an outage the same run may come again, and may have ended meanwhile.
 		if (head.hasOwnKey === true && head.parent === undefined && !this.#hasFailed.has(head)) this.#ends.expect(id);
-		return this.#session.write("add", [{ ...run, args: exact(args) }], args.length).catch((error: unknown) => {
+		return this.#session.write("add", [run], args.length).catch((error: unknown) => {
 			this.#hasFailed.add(head);
 			this.#ends.hear([id]);
 			throw error;
@@ -250,10 +250,6 @@ export class SqlStore implements Contract.RunStore {
 		}
 	}
 }
-
-/** A message to another thread would copy all of the memory that the bytes are a part of. */
-const exact = (bytes: Uint8Array): Uint8Array =>
-	bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
 
 type WithBytes = { readonly bytes: Uint8Array };
 

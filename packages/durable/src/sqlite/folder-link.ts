@@ -4,6 +4,7 @@ import { SkeinError, startSqliteThread, warnOfLostLog } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
 import type { Answer, Exchange, News, Outcome, Request, SqlLink } from "../sql/exchange.js";
 import type { Asked, ThreadData, Told } from "./store-thread.js";
+import { flattenExchange, restoreOutcome } from "./thread-messages.js";
 
 /** @throws SKEIN_DURABLE_FORMAT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_TRANSPORT_UNREACHABLE */
 export async function openFolderLink(options: ThreadData): Promise<SqlLink> {
@@ -18,6 +19,7 @@ interface Pending {
 }
 
 class FolderLink implements SqlLink {
+	readonly batchSize: number | undefined;
 	readonly #options: ThreadData;
 	readonly #pending = new InFlight<Pending>();
 	/** Set while the thread has the file open. */
@@ -28,14 +30,11 @@ class FolderLink implements SqlLink {
 
 	constructor(options: ThreadData) {
 		this.#options = options;
+		this.batchSize = options.sync === "full" ? undefined : 64;
 	}
 
 	async exchange(exchange: Exchange): Promise<Outcome> {
-		const told = await this.#ask<Omit<Outcome, "news"> & { readonly news: string }>({
-			number: ++this.#count,
-			exchange,
-		});
-		return { ...told, news: JSON.parse(told.news) as Outcome["news"] };
+		return restoreOutcome(await this.#ask({ number: ++this.#count, exchange: flattenExchange(exchange) }));
 	}
 
 	read(reads: readonly Request[]): Promise<readonly Answer[]> {

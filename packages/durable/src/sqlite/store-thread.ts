@@ -3,21 +3,19 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import { guardLog, realClock, realDate, receiveRequests } from "@skein/kernel";
-import type { Answer, Exchange, News, Outcome, Request, StoreTimes } from "../sql/exchange.js";
+import type { Answer, News, Outcome, Request, StoreTimes } from "../sql/exchange.js";
 import { type DatabaseOptions, FILE, flushAhead, openBell, openDatabase } from "./open-folder.js";
 import { SqliteHost, storeError } from "./sqlite-host.js";
+import { type FlatExchange, flattenOutcome, restoreExchange } from "./thread-messages.js";
 
 export type ThreadData = DatabaseOptions & StoreTimes;
 
 export type Asked = { readonly number: number } & (
-	| { readonly exchange: Exchange }
+	| { readonly exchange: FlatExchange }
 	| { readonly reads: readonly Request[] }
 );
 
-/**
- * The answer with the number 0 says whether the file could be opened. News are in JSON, as they are stored, and so is the one of an
- * outcome: text passes between threads much faster than many small objects.
- */
+/** The answer with the number 0 says whether the file could be opened. News are in JSON, as they are stored. */
 export type Told = Answer | { readonly news: readonly string[] };
 
 /** In milliseconds. The bell may not be heard. */
@@ -93,10 +91,10 @@ function serve(): void {
 		const { number } = asked;
 		checkLog();
 		if ("reads" in asked) return tell({ number, value: await host.read(asked.reads) });
-		const outcome = await host.exchange(asked.exchange);
+		const outcome = await host.exchange(restoreExchange(asked.exchange));
 		if (outcome.hasWritten) checkLog();
 		if (hasNews(outcome)) bell.ring();
-		tell({ number, value: { ...outcome, news: lastStored } });
+		tell({ number, value: flattenOutcome(outcome, lastStored) });
 		countWrites(outcome.answers.length);
 	}
 
