@@ -367,6 +367,15 @@ it("N1 N2 each signal is sent once if a replay reaches them in another order, or
 		},
 	));
 
+it("a run fails although a step in flight awaits the result of another step", () =>
+	check(
+		() => {
+			const first = step("first", () => pause(500, 1));
+			return Promise.all([step("second", async () => log.push(await first)), step("bad", fail)]);
+		},
+		gives("503", [1]),
+	));
+
 it("patched is true in the retry of a run that threw before it", () =>
 	check(
 		async () => {

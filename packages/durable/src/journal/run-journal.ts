@@ -274,7 +274,9 @@ export class RunJournal {
 		this.#waits.delete(id);
 		this.#starts.delete(id);
 		this.#inner.delete(id);
-		if (!isNeeded && entry.group !== "send") return true;
+		// A failed function waits for its steps (J8), and one of them may await this outcome.
+		const mayBlock = this.hasFailed && this.#working.size > Number(this.#working.has(id));
+		if (!isNeeded && !mayBlock && entry.group !== "send") return true;
 		this.#options.replay?.gets(entry);
 		if (entry.group !== "send") {
 			if (!wait.step) this.progress = advance(this.progress, entry.number, token);
@@ -283,7 +285,7 @@ export class RunJournal {
 		}
 		const value = readOutcome(entry);
 		if (entry.failed === true) {
-			this.errors.gets(entry, value);
+			if (isNeeded || entry.group === "send") this.errors.gets(entry, value);
 			wait.reject(value);
 		} else wait.resolve(value);
 		this.#wait.reset();
