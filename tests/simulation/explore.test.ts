@@ -18,10 +18,9 @@ it("finds a payment that is made twice, and its message repeats the run", async 
 	expect(lines[2]).toMatch(/^Run \d+ of 2,000 failed\.$/);
 	const [, seed = ""] = /^Run it again: SKEIN_TEST_SEED=(\S+) npx vitest -t "finds a payment .*"$/.exec(lines[3]!)!;
 	expect(lines.slice(5).map((line) => line.replace(/node-\d/, "a node"))).toEqual([
-		"  1  a node is killed",
-		"  2  a node restarts",
-		'  3  a node runs step "charge" of sell, which calls bank.charge; its result is not stored',
-		'  4  a node runs step "charge" of sell again, which calls bank.charge again',
+		'  1  a node runs step "charge" of sell, which calls bank.charge',
+		"  2  a node is killed before the result is stored",
+		'  3  a node runs step "charge" of sell again, which calls bank.charge again',
 		`Replay the same faults on real nodes: npx skein cluster chaos --replay ${seed}`,
 	]);
 	vi.stubEnv("SKEIN_TEST_SEED", seed);
