@@ -29,11 +29,12 @@ async function start(address: string): Promise<void> {
 		...(address.startsWith("nats:") ? { transport: address } : { discovery: { static: [ready] } }),
 		limits: { pingInterval: "100ms", idleTimeout: "800ms" },
 	});
-	expect(await program.spawnFn(answer)).toBe(42);
 	// Each side has sent the other the port of its beat thread, after that thread had started.
 	while (!program.nodes().some((node) => (node as { beatPort?: number }).beatPort !== undefined)) await turn();
 	child.send("program");
 	await once(child, "message");
+	// Only now, because starting its first worker thread can block a starved node for longer than the idle timeout.
+	expect(await program.spawnFn(answer)).toBe(42);
 }
 
 afterEach(async () => {
