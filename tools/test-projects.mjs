@@ -14,6 +14,8 @@
 const SLOW = "packages/*/test/{slow,fuzz}/**/*.test.ts";
 /** Tests of the packages that only compute: they load no modules, and have no threads or sockets. */
 const LOGIC = "packages/{mesh,node,scheduler}/test/**/*.test.ts";
+/** Tests of the further parts and of the network transports. `npm test` and Node 24 prove these only end to end, to save time. */
+const FURTHER = "packages/{channels,files,gateway,objects,process,transport-nats,transport-tcp}/test/**/*.test.ts";
 /** Tests of our own tools that start vitest or compilers. */
 const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
 
@@ -25,12 +27,13 @@ export const testProjects = [
 	{
 		name: "packages",
 		include: ["packages/*/test/**/*.test.ts"],
-		exclude: [SLOW, LOGIC],
+		exclude: [SLOW, LOGIC, FURTHER],
 		quick: true,
 		node24: true,
 		last: true,
 	},
 	{ name: "packages-logic", include: [LOGIC], exclude: [SLOW], quick: true, last: true },
+	{ name: "packages-further", include: [FURTHER], exclude: [SLOW], last: true },
 	{ name: "packages-slow", include: [SLOW] },
 	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true },
 	{ name: "house-slow", include: [SLOW_HOUSE] },

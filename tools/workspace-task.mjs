@@ -26,7 +26,13 @@ const tasks = {
 		["node_modules/typescript7/bin/tsc", "-p", writeTypeCheckConfig()],
 	],
 	test: () => [
-		["tools/test.mjs", "--tests-only", "--passWithNoTests", ...projectFlags(({ quick }) => quick), `${workspace}/`],
+		[
+			"tools/test.mjs",
+			"--tests-only",
+			"--passWithNoTests",
+			...projectFlags(({ quick, name }) => quick || name === "packages-further"),
+			`${workspace}/`,
+		],
 	],
 };
 
