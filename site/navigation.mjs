@@ -13,7 +13,7 @@ export const navigation = [
 		pages: [
 			["README.md", "Overview", "what Skein is, how to install it, and a first program"],
 			["docs/FIRST-HOUR.md", "First hour", "a function, three processes, an actor, a workflow and the dashboard"],
-			["docs/CHOOSING.md", "Which part do I need?", "each capability, compared with piscina, BullMQ, Temporal and Ray"],
+			["docs/CHOOSING.md", "Which of these do I need?", "each part, compared with piscina, BullMQ, Temporal and Ray"],
 		],
 	},
 	{
@@ -24,14 +24,15 @@ export const navigation = [
 			["docs/ACTORS.md", "Actors", "stateful objects, supervision, persisted state and reminders"],
 			["docs/DURABLE.md", "Workflows", "durable calls, steps, signals and schedules"],
 			["docs/TESTING.md", "Testing", "test runners, simulated clusters and fault exploration"],
-			["docs/DEBUGGING.md", "Debugging", "watch mode, breakpoints and CPU profiles"],
+			["docs/DEBUGGING.md", "Debugging and profiling", "watch mode, breakpoints and CPU profiles"],
 		],
 		groups: [
 			{
 				title: "How to",
 				pages: [
 					["docs/PROCESS-A-FOLDER.md", "Process a folder", "a batch job that reports failures and can be repeated"],
-					["docs/DEBUG-A-TASK.md", "Debug a task", "what to do when a task throws, waits, hangs or is lost"],
+					["docs/DEBUG-A-TASK.md", "Debug a task", "breakpoints, and tasks that throw, wait, hang or are lost"],
+					["docs/STORE-ACTOR-STATE.md", "Store an actor's state", "a cart in PostgreSQL, and adding a field to it"],
 					["docs/TEST-A-WORKFLOW.md", "Test a workflow", "simulated time, signals and crashes"],
 					["docs/ROLLING-UPDATE.md", "Roll out an update", "checking a change, and replacing nodes one at a time"],
 				],
@@ -44,12 +45,12 @@ export const navigation = [
 					["docs/CONTROL.md", "Commands and dashboard", "inspecting and controlling a running cluster"],
 					["docs/ALERTS.md", "Alerts", "rules for Prometheus"],
 					["docs/NATS.md", "NATS", "connecting nodes through a NATS server"],
-					["docs/POSTGRES.md", "PostgreSQL", "storing workflows in your database and your transactions"],
+					["docs/POSTGRES.md", "Workflows in PostgreSQL", "storing runs in your database and your transactions"],
 					["docs/UPGRADING.md", "Upgrading", "the steps from one release to the next"],
 				],
 			},
 			{
-				title: "Further capabilities",
+				title: "Further parts",
 				pages: [
 					["docs/OBJECTS.md", "Shared objects", "values that each node fetches once"],
 					["docs/TOKIO.md", "Tasks, timers and locks", "tokio's primitives in TypeScript"],
