@@ -3,12 +3,15 @@ import type { Clock, Timer } from "@skein/kernel";
 import type { RunAttempt } from "./run-attempt.js";
 import type { Lane } from "./run-store.js";
 
-/** A prefetched run that has not begun after this time is given back, because another node may be idle. */
-const MAX_WAIT_MS = 250;
+/** Prefetched runs are given back if no slot becomes free for so long, because another node may be idle. */
+const STALL_MS = 250;
+/** The same if the slots do turn over, but one of the runs has not begun after this time. */
+const MAX_WAIT_MS = 1_000;
 
 interface Entry {
 	readonly attempt: RunAttempt;
-	readonly deadline: number;
+	/** Infinite if the run was not prefetched. */
+	readonly prefetchedAt: number;
 }
 
 export class Backlog {
@@ -16,6 +19,7 @@ export class Backlog {
 	readonly #clock: Clock;
 	readonly #onOverdue: (attempts: readonly RunAttempt[]) => void;
 	#timer: Timer | undefined;
+	#freedAt = Number.NEGATIVE_INFINITY;
 
 	/** @param onOverdue gets all plain runs, so that none overtakes the overdue one */
 	constructor(clock: Clock, onOverdue: (attempts: readonly RunAttempt[]) => void) {
@@ -28,15 +32,16 @@ export class Backlog {
 	}
 
 	add(attempt: RunAttempt, isPrefetched: boolean): void {
-		const deadline = isPrefetched ? this.#clock.now() + MAX_WAIT_MS : Number.POSITIVE_INFINITY;
-		this.#lanes[attempt.run.lane].push({ attempt, deadline });
+		const prefetchedAt = isPrefetched ? this.#clock.now() : Number.POSITIVE_INFINITY;
+		this.#lanes[attempt.run.lane].push({ attempt, prefetchedAt });
 		if (this.#timer === undefined) this.#expire();
 	}
 
-	/** Removes the oldest run whose lane has a free slot. */
+	/** Called when a slot was given up. Removes the oldest run whose lane has a free one. */
 	takeNext(slots: { free(lane: Lane): number }): RunAttempt | undefined {
 		// If the process was frozen, the timer has not fired yet, and the lease may have ended.
 		this.#expire();
+		this.#freedAt = this.#clock.now();
 		const plain = slots.free("plain") > 0 ? this.#lanes.plain[0] : undefined;
 		const ranked = slots.free("ranked") > 0 ? this.#lanes.ranked[0] : undefined;
 		const next =
@@ -51,7 +56,8 @@ export class Backlog {
 	#expire(): void {
 		const [first] = this.#lanes.plain;
 		if (first === undefined) return;
-		const left = first.deadline - this.#clock.now();
+		const stallsAt = Math.max(first.prefetchedAt, this.#freedAt) + STALL_MS;
+		const left = Math.min(stallsAt, first.prefetchedAt + MAX_WAIT_MS) - this.#clock.now();
 		if (left <= 0) this.#onOverdue(this.takeAll("plain"));
 		else if (Number.isFinite(left))
 			this.#timer ??= this.#clock.schedule(left, () => {

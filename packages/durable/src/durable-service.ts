@@ -3,7 +3,7 @@ import { backoff, realClock, realRandom, SkeinError, wait } from "@skein/kernel"
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { DirectCalls } from "./direct-calls.js";
-import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
+import { type JournalEntry, leaveNothingOpen, type NewEntry } from "./journal/stored-journal.js";
 import "./look-at-runs.js";
 import { openStore } from "./open-store.js";
 import { QueueCounter } from "./queue-counter.js";
@@ -123,7 +123,7 @@ export class DurableService implements NodeService {
 	): Promise<readonly number[] | undefined> {
 		const write = this.persist((store) => store.addEntries(id, token, entries, last));
 		const attempt = this.#worker?.attemptOf(id);
-		return attempt?.token === token ? attempt.afterWrite(write) : write;
+		return attempt?.token === token && leaveNothingOpen(entries) ? attempt.afterWrite(write) : write;
 	}
 
 	/** Returns false if another node has claimed the run. */

@@ -79,7 +79,7 @@ export class RunAttempt {
 		if (this.#slot !== undefined) this.#host.slots.setNeeded(this.#slot, !rests);
 	}
 
-	/** Settles like a write to the journal, when the function may go on. */
+	/** Settles like a write for which the whole function waits, when it may go on. */
 	afterWrite<T>(write: Promise<T>): Promise<T> {
 		const { slots, shortRuns } = this.#host;
 		if (!this.#mayLend || this.#slot === undefined) return write;
@@ -99,9 +99,10 @@ export class RunAttempt {
 
 	/** Resolves when the outcome is stored, or when the attempt is lost. */
 	async work(): Promise<void> {
-		const { functions, slots } = this.#host;
+		const { functions, slots, shortRuns } = this.#host;
 		const { head } = this.run;
-		this.#slot = slots.take(this.run.lane);
+		const slot = slots.take(this.run.lane);
+		this.#slot = slot;
 		try {
 			if ((head.lost ?? 0) >= MAX_LOSSES) return await this.#failed(lostTooOften(), this.#host.name);
 			const entry = functions.find(head);
@@ -110,6 +111,8 @@ export class RunAttempt {
 			await this.putBack({ problem: entry, needsNode: true });
 		} finally {
 			this.#leaveSlot();
+			if (this.#call !== undefined && this.#host.mayPrefetch(this.run))
+				shortRuns.record(head.function, slots.timesOf(slot));
 		}
 	}
 
@@ -118,8 +121,6 @@ export class RunAttempt {
 		if (slot === undefined) return;
 		this.#slot = undefined;
 		this.#host.slots.setNeeded(slot, false);
-		if (this.#call !== undefined && this.#host.mayPrefetch(this.run))
-			this.#host.shortRuns.record(this.run.head.function, slot.workMs);
 	}
 
 	async #start({ id, fn, options }: RegisteredFunction): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import type { Clock, Timer } from "@skein/kernel";
 import type { Lane } from "./run-store.js";
+import type { RunTimes } from "./short-runs.js";
 
 /** There are more slots than threads, because most tasks wait for something. */
 const RUNS_PER_THREAD = 4;
@@ -12,16 +13,15 @@ const STALL_MS = 250;
 /** No slot is lent for so long after a stall. */
 const AFTER_STALL_MS = 10_000;
 
-export interface Slot {
+export interface Slot extends RunTimes {
 	readonly lane: Lane;
 	/** False while the run waits, and after its end. */
 	isNeeded: boolean;
 	isHeld: boolean;
 	/** Set during a write to the run's journal. */
 	write: "holds" | "lends" | undefined;
-	/** For how long the run has worked before `worksSince`. Waits and writes do not count. */
-	workMs: number;
-	worksSince: number | undefined;
+	isWorking: boolean;
+	updatedAt: number;
 }
 
 export interface RunSlotsOptions {
@@ -63,7 +63,7 @@ export class RunSlots {
 	}
 
 	take(lane: Lane): Slot {
-		const slot: Slot = { lane, isNeeded: true, isHeld: false, write: undefined, workMs: 0, worksSince: undefined };
+		const slot: Slot = { lane, isNeeded: true, isHeld: false, write: undefined, workMs: 0, writeMs: 0, isWorking: false, updatedAt: 0 };
 		this.#update(slot);
 		return slot;
 	}
@@ -79,7 +79,8 @@ export class RunSlots {
 	 */
 	afterWrite<T>(slot: Slot, write: Promise<T>, mayLend: boolean): Promise<T> {
 		if (slot.write !== undefined || !slot.isNeeded) return write;
-		const lends = mayLend && this.#clock.now() >= this.#stalledAt + AFTER_STALL_MS;
+		const since = this.#clock.now();
+		const lends = mayLend && since >= this.#stalledAt + AFTER_STALL_MS;
 		slot.write = lends ? "lends" : "holds";
 		if (lends) this.lenders += 1;
 		this.#update(slot);
@@ -91,6 +92,7 @@ export class RunSlots {
 				resolve(write);
 			};
 			const written = (): void => {
+				slot.writeMs += this.#clock.now() - since;
 				if (lends) this.#queued.push(resume);
 				else resume();
 				this.#resumeLenders();
@@ -99,10 +101,16 @@ export class RunSlots {
 		});
 	}
 
+	/** Called when the end of the run is stored, which has taken the time since it gave up its slot. */
+	timesOf({ workMs, writeMs, updatedAt }: Slot): RunTimes {
+		return { workMs, writeMs: writeMs + this.#clock.now() - updatedAt };
+	}
+
 	#update(slot: Slot): void {
 		const now = this.#clock.now();
-		slot.workMs += now - (slot.worksSince ?? now);
-		slot.worksSince = slot.isNeeded && slot.write === undefined ? now : undefined;
+		if (slot.isWorking) slot.workMs += now - slot.updatedAt;
+		slot.isWorking = slot.isNeeded && slot.write === undefined;
+		slot.updatedAt = now;
 		const isHeld = slot.isNeeded && slot.write !== "lends";
 		if (isHeld === slot.isHeld) return;
 		slot.isHeld = isHeld;

@@ -110,7 +110,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	free(lane?: Lane): number {
 		const { slots } = this;
 		if (lane === undefined && this.#options.concurrency === undefined) return this.free("plain") + this.free("ranked");
-		const beyond = lane === "plain" ? this.shortRuns.prefetch(slots.perLane) - slots.lenders : 0;
+		const beyond = lane === "plain" ? this.shortRuns.prefetch(slots.perLane, slots.lenders) : 0;
 		const free = slots.free(lane) + beyond - this.#backlog.size(lane);
 		return free <= 0 || this.#isKeptFree() ? 0 : free;
 	}

@@ -56,6 +56,10 @@ export interface JournalEntry extends NewEntry {
 	readonly since?: string;
 }
 
+/** Whether these are the outcomes of all that the function has asked for, so that none of its steps is running. */
+export const leaveNothingOpen = (entries: readonly NewEntry[]): boolean =>
+	entries.every(({ beside }) => beside !== undefined && beside < entries.length);
+
 /** What a durable call is for. */
 export interface Purpose {
 	readonly function: string;
