@@ -81,28 +81,81 @@ it("a negative priority waits for prefetched runs", () =>
 
 it("runs that have lent their slots queue for them, so steps that turn slow stay within the limit", () =>
 	afterShortRuns(async (cluster) => {
-		const runs = await start(40, 100);
+		const runs = await start(40, 1_000);
 		await cluster.advance("80ms");
 		expect(begun.length).toBeGreaterThan(SLOTS);
 		await results(runs);
 		expect(mostWorking).toBe(SLOTS);
 	}));
 
+it("prefetched runs stay as long as the slots turn over, for up to a second", () =>
+	afterShortRuns(async (cluster) => {
+		const runs = (await startPlain(40, 200)).slice(-4);
+		await cluster.advance("700ms");
+		expect(await running(runs)).toBe(4);
+		await cluster.advance("500ms");
+		expect(await running(runs)).toBe(0);
+	}));
+
+const twoAtOnce = distributed({ idempotent: true }, async (ms: number) => {
+	const slow = step("slow", () => work(ms));
+	await step("quick", () => undefined);
+	await slow;
+});
+
+const nested = distributed({ idempotent: true }, async (ms: number) => {
+	await step("outer", () => Promise.all([work(ms), step("inner", () => undefined)]));
+});
+
+async function connect(): Promise<void> {
+	mostWorking = Math.max(mostWorking, ++working);
+}
+
+const connected = distributed({ idempotent: true }, async (_ms: number) => {
+	await connect();
+	await step("write", () => undefined);
+	working -= 1;
+});
+
+it.each([
+	["another of its steps is running", twoAtOnce],
+	["the step is inside another", nested],
+	["it has awaited something else, such as a connection", connected],
+])("a run keeps its slot while its step is stored if %s", (_, fn) =>
+	afterShortRuns(async () => {
+		for (const ms of [0, 100]) await results(await durable.many(names(40).map(() => [fn, ms] as const)));
+		expect(mostWorking).toBe(SLOTS);
+	}),
+);
+
 let lock: Promise<unknown> = Promise.resolve();
+let unlock = (): void => undefined;
+
+function takeLock(): Promise<void> {
+	const earlier = lock;
+	return new Promise((taken) => {
+		lock = earlier.then(
+			() =>
+				new Promise<void>((released) => {
+					unlock = released;
+					taken();
+				}),
+		);
+	});
+}
 
 const locked = distributed({ idempotent: true }, async (takesLock: boolean) => {
-	const earlier = lock;
-	let unlock = (): void => undefined;
-	if (takesLock) lock = new Promise<void>((resolve) => (unlock = resolve));
-	await earlier;
-	await step("write", () => undefined);
-	unlock();
-	return "done";
+	await step("first", () => undefined);
+	await step("lock", () => (takesLock ? takeLock() : undefined));
+	await step("unlock", () => unlock());
 });
 
 it("a run that has lent its slot goes on although all slots wait for its lock", () =>
-	afterShortRuns(async () => {
+	afterShortRuns(async (cluster) => {
 		await results(await durable.many(names(40).map(() => [locked, false] as const)));
-		const runs = await durable.many(names(12).map(() => [locked, true] as const));
-		expect(await results(runs)).toEqual(Array(12).fill("done"));
+		const runs = await durable.many(names(20).map(() => [locked, true] as const));
+		await cluster.advance("1s");
+		expect(await running(runs)).toBe(20);
+		await cluster.advance("5s");
+		expect(new Set(await Promise.all(runs.map((run) => run.status())))).toEqual(new Set(["completed"]));
 	}));

@@ -159,8 +159,13 @@ export const durableCalls = {
 	/** Returns the numbers of the entries. Undefined if a later attempt has begun. */
 	addEntries: distributed(
 		{ id: "skein/durable/add-entries", ...origin },
-		(id: string, token: number, entries: readonly NewEntry[], last: number): Promise<readonly number[] | undefined> =>
-			service().addEntries(checkedId(id), token, entries, last),
+		(
+			id: string,
+			token: number,
+			entries: readonly NewEntry[],
+			last: number,
+			mayLend = false,
+		): Promise<readonly number[] | undefined> => service().addEntries(checkedId(id), token, entries, last, mayLend),
 	),
 	/** Says whether the run only waits now, so that its node can take another one. */
 	rest: distributed(

@@ -3,7 +3,7 @@ import { backoff, realClock, realRandom, SkeinError, wait } from "@skein/kernel"
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { DirectCalls } from "./direct-calls.js";
-import { type JournalEntry, leaveNothingOpen, type NewEntry } from "./journal/stored-journal.js";
+import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import "./look-at-runs.js";
 import { openStore } from "./open-store.js";
 import { QueueCounter } from "./queue-counter.js";
@@ -115,15 +115,17 @@ export class DurableService implements NodeService {
 		return this.persist((store) => store.openJournal(id, token, isFirst, after));
 	}
 
+	/** @param mayLend whether the function only waits for this write, so that another run could use its slot */
 	addEntries(
 		id: string,
 		token: number,
 		entries: readonly NewEntry[],
 		last: number,
+		mayLend: boolean,
 	): Promise<readonly number[] | undefined> {
 		const write = this.persist((store) => store.addEntries(id, token, entries, last));
 		const attempt = this.#worker?.attemptOf(id);
-		return attempt?.token === token && leaveNothingOpen(entries) ? attempt.afterWrite(write) : write;
+		return attempt?.token === token && mayLend ? attempt.afterWrite(write) : write;
 	}
 
 	/** Returns false if another node has claimed the run. */

@@ -8,13 +8,15 @@ import type { RunTimes } from "./short-runs.js";
 
 /** There are more slots than threads, because most tasks wait for something. */
 const RUNS_PER_THREAD = 4;
-/** If no lender gets a slot for so long, one goes on without. It may hold a lock for which all working runs wait. */
-const STALL_MS = 250;
+/** If no slot is given up for so long, the oldest lender goes on without. Its step may have taken a lock that all working runs need. */
+const STALL_MS = 2_000;
 /** No slot is lent for so long after a stall. */
-const AFTER_STALL_MS = 10_000;
+const AFTER_STALL_MS = 300_000;
 
 export interface Slot extends RunTimes {
 	readonly lane: Lane;
+	/** Greater for runs that began later. */
+	readonly number: number;
 	/** False while the run waits, and after its end. */
 	isNeeded: boolean;
 	isHeld: boolean;
@@ -39,9 +41,11 @@ export class RunSlots {
 	readonly #clock: Clock;
 	readonly #onFree: () => void;
 	readonly #working: Record<Lane, number> = { plain: 0, ranked: 0 };
-	/** Each gives a slot back to a lender whose step is stored. */
-	readonly #queued: (() => void)[] = [];
-	#resumed = 0;
+	/** The lenders whose steps are stored. */
+	readonly #queued: { readonly slot: Slot; readonly resume: () => void }[] = [];
+	#taken = 0;
+	/** How often a plain slot was given up. */
+	#freed = 0;
 	#stalledAt = Number.NEGATIVE_INFINITY;
 	#timer: Timer | undefined;
 
@@ -63,7 +67,17 @@ export class RunSlots {
 	}
 
 	take(lane: Lane): Slot {
-		const slot: Slot = { lane, isNeeded: true, isHeld: false, write: undefined, workMs: 0, writeMs: 0, isWorking: false, updatedAt: 0 };
+		const slot: Slot = {
+			lane,
+			number: this.#taken++,
+			isNeeded: true,
+			isHeld: false,
+			write: undefined,
+			workMs: 0,
+			writeMs: 0,
+			isWorking: false,
+			updatedAt: 0,
+		};
 		this.#update(slot);
 		return slot;
 	}
@@ -93,7 +107,7 @@ export class RunSlots {
 			};
 			const written = (): void => {
 				slot.writeMs += this.#clock.now() - since;
-				if (lends) this.#queued.push(resume);
+				if (lends) this.#queued.push({ slot, resume });
 				else resume();
 				this.#resumeLenders();
 			};
@@ -116,19 +130,21 @@ export class RunSlots {
 		slot.isHeld = isHeld;
 		this.#working[slot.lane] += isHeld ? 1 : -1;
 		if (isHeld) return;
+		if (slot.lane === "plain") this.#freed += 1;
 		this.#resumeLenders();
 		this.#onFree();
 	}
 
 	#resumeLenders(): void {
-		for (; this.#queued.length > 0 && this.free("plain") > 0; this.#resumed += 1) this.#queued.shift()!();
+		while (this.#queued.length > 0 && this.free("plain") > 0) this.#queued.shift()!.resume();
 		if (this.#queued.length === 0 || this.#timer !== undefined) return;
-		const resumed = this.#resumed;
+		const freed = this.#freed;
 		this.#timer = this.#clock.schedule(STALL_MS, () => {
 			this.#timer = undefined;
-			if (this.#resumed === resumed) {
+			if (this.#freed === freed) {
 				this.#stalledAt = this.#clock.now();
-				this.#queued.shift()!();
+				this.#queued.sort((one, other) => one.slot.number - other.slot.number);
+				this.#queued.shift()!.resume();
 			}
 			this.#resumeLenders();
 		});

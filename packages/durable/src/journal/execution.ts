@@ -17,7 +17,7 @@ import { keepResident, type Resident } from "./residents.js";
 import { cancelledRun, DEFAULT_IDLE_MS, type Parked, type RunFacts, readFacts, suspension } from "./run-facts.js";
 import { type JournalOptions, RunJournal } from "./run-journal.js";
 import { stepWatch } from "./step-watch.js";
-import { idOf, type JournalEntry, type NewEntry, outcomeOf } from "./stored-journal.js";
+import { idOf, type JournalEntry, leaveNothingOpen, type NewEntry, outcomeOf } from "./stored-journal.js";
 
 export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | "findStep" | "describe" | "stored">> {
 	/** Called when the function has ended, and before its journal does. */
@@ -64,7 +64,10 @@ export class Execution implements Resident {
 			stored: options.stored,
 			clock: task.clock,
 			open: () => this.#open(),
-			add: (entries, last) => this.ask(() => spawnBlocking(durableCalls.addEntries, run, this.token, entries, last)),
+			add: (entries, last) => {
+				const mayLend = this.own?.awaitsOnlyJournal === true && leaveNothingOpen(entries);
+				return this.ask(() => spawnBlocking(durableCalls.addEntries, run, this.token, entries, last, mayLend));
+			},
 			rest: () => releaseSlot(this.task),
 			workTime: () => this.task.workTime,
 			// Otherwise nodes that take turns would each cut the work off.

@@ -4,6 +4,7 @@ import { hasSameMaker, type Origin, readOrigin } from "./promise-origin.js";
 export class FollowedPromise<Owner = unknown> {
 	readonly owner: Owner;
 	readonly hasParent: boolean;
+	readonly isOfJournal: boolean;
 	isOpen = true;
 	/** What it adds to the sum of its `OwnWork`, and whether its origin is part of that. */
 	weight = 0;
@@ -32,6 +33,7 @@ export class FollowedPromise<Owner = unknown> {
 	constructor(owner: Owner, trace?: object, hasParent = false) {
 		this.owner = owner;
 		this.#trace = trace;
+		this.isOfJournal = trace === undefined;
 		this.hasParent = hasParent;
 	}
 

@@ -58,6 +58,7 @@ export class OwnWork {
 	/** The open waits for signals. */
 	#watched: Set<Followed> | undefined;
 	#calls = 0;
+	#hasOwnPromises = false;
 	#isUnknown = false;
 	#isClosed = false;
 	#isHooked = false;
@@ -141,6 +142,11 @@ export class OwnWork {
 
 	get isFollowed(): boolean {
 		return !this.#isUnknown;
+	}
+
+	/** Whether the function has only awaited its steps and waits, each by itself. Then it has awaited no lock and no connection. */
+	get awaitsOnlyJournal(): boolean {
+		return !this.#isUnknown && !this.#hasOwnPromises;
 	}
 
 	/** Whether a call that the function has made outside of steps is in flight, and may let it go on. */
@@ -252,6 +258,8 @@ export class OwnWork {
 
 	#add(made: Followed, parent: Followed | undefined): void {
 		const running = this.#running;
+		// The first promise is that of the function itself.
+		if (made.hasParent ? parent?.isOfJournal !== true : this.#open.size > 0) this.#hasOwnPromises = true;
 		made.parent = parent;
 		made.previous = this.#previous;
 		made.running = running;
