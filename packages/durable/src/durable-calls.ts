@@ -5,6 +5,7 @@
 import { callTracing, SkeinError } from "@skein/kernel";
 import { currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { DurableService } from "./durable-service.js";
+import { findClaimer } from "./journal/remote-slot.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import { callableBy, checkedRun, retryFor } from "./run-access.js";
 import { checkedId, lastError, PAGE_SIZE, requireRun } from "./run-lists.js";
@@ -36,6 +37,7 @@ export interface RunNews {
 	readonly ends: readonly EndTime[];
 }
 
+const REST = "skein/durable/rest";
 const origin = { module: import.meta.url, service: "durable" };
 // These calls would outnumber the user's own spans.
 callTracing.untraced = new Set(callTracing.untraced).add(origin.service);
@@ -167,11 +169,20 @@ export const durableCalls = {
 			mayLend = false,
 		): Promise<readonly number[] | undefined> => service().addEntries(checkedId(id), token, entries, last, mayLend),
 	),
-	/** Says whether the run only waits now, so that its node can take another one. */
+	/**
+	 * Says whether the run only waits now, so that its node can take another one. Returns the name of that node, if it was reached.
+	 * @param forwards where to pass it on if this node has not claimed the run: to the node with this name, or to any
+	 */
 	rest: distributed(
-		{ id: "skein/durable/rest", ...origin },
-		(id: string, rests: boolean, forwards = false): Promise<void> | undefined =>
-			!service().rest(id, rests) && forwards ? forwardRest(id, rests) : undefined,
+		{ id: REST, ...origin },
+		(
+			id: string,
+			rests: boolean,
+			forwards: boolean | string = false,
+		): Promise<string | undefined> | string | undefined => {
+			if (service().rest(id, rests)) return currentTask().node;
+			return forwards === false ? undefined : forwardRest(id, rests, forwards);
+		},
 	),
 	/** The signals that are later than `after`. Empty if there are none for a while. */
 	signals: distributed(
@@ -198,15 +209,16 @@ export const durableCalls = {
 	),
 };
 
-/** Only one of the other nodes has claimed the run, and some may not even have this service. */
-async function forwardRest(id: string, rests: boolean): Promise<void> {
+function forwardRest(id: string, rests: boolean, to: true | string): Promise<string | undefined> {
 	const runtime = service().runtime!;
 	const others = runtime
 		.nodes()
 		.slice(1)
-		.filter(({ threads }) => threads > 0);
-	await Promise.allSettled(
-		others.map(({ name }) => runtime.place().onNode(name).withTimeout("10s").spawnFn(durableCalls.rest, id, rests)),
+		.filter(({ name, threads }) => threads > 0 && (to === true || to === name))
+		.filter(({ functions, services }) => functions?.has(REST) ?? services?.includes(origin.service));
+	return findClaimer(
+		others.map(({ name }) => name),
+		(node) => runtime.place().onNode(node).withTimeout("10s").spawnFn(durableCalls.rest, id, rests),
 	);
 }
 

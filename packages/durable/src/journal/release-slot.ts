@@ -1,31 +1,33 @@
 /** Gives back the concurrency slot of a run that waits. The slot is on the node that has claimed the run, which may be another one. */
-import { waitWatch } from "@skein/kernel";
+import { errorMessage, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
+import { createAttached } from "./attached.js";
 import { OwnWork } from "./own-work.js";
+import { RemoteSlot } from "./remote-slot.js";
 import { QUIET } from "./run-wait.js";
 
-/** Most runs are suspended before this time is over, so few have to look for their slots on all nodes. */
-const FORWARD_AFTER_MS = 2 * QUIET;
+const slots = createAttached<RunningTask, RemoteSlot>();
 
 /** Also lets another task begin in this thread. Returns a function to call when the run goes on. */
 export function releaseSlot(task: RunningTask): () => void {
 	const goesOn = task.enter(() => waitWatch.begin?.());
-	let forwards = false;
-	const tell = (rests: boolean): void => {
-		if (task.isOver) return;
-		// If nobody hears it, the run only keeps its slot.
-		task.enter(() => spawnBlocking(durableCalls.rest, task.fence!.run, rests, forwards)).catch(() => undefined);
-	};
-	tell(true);
-	const timer = task.clock.schedule(FORWARD_AFTER_MS, () => {
-		forwards = true;
-		tell(true);
-	});
+	const { run } = task.fence!;
+	const slot =
+		slots.get(task) ??
+		new RemoteSlot(task, {
+			send: (rests, forwards) => task.enter(() => spawnBlocking(durableCalls.rest, run, rests, forwards)),
+			warn: (error) =>
+				process.emitWarning(
+					`workflows: could not update the concurrency slot of the run ${run}, so other runs may have to wait; retrying: ${errorMessage(error)}`,
+					{ type: "SkeinWarning" },
+				),
+		});
+	slots.set(task, slot);
+	slot.countWaits(1);
 	return () => {
-		timer.cancel();
 		goesOn?.();
-		tell(false);
+		slot.countWaits(-1);
 	};
 }
 
