@@ -4,6 +4,7 @@ import { type Duration, KeepAlive, parseDuration, realClock, realDate, SkeinErro
 import { findCurrentTask } from "@skein/runtime/seam";
 import { offerBinding } from "./bind-to-run.js";
 import { findJournal } from "./journal/find-journal.js";
+import { CLOCK_CHECK_MS } from "./journal/open-waits.js";
 import { OwnWork } from "./journal/own-work.js";
 import type { TaskJournal } from "./journal/task-journal.js";
 import { WaitUse } from "./journal/wait-use.js";
@@ -81,7 +82,8 @@ async function sleepTo(time: Date | number): Promise<void> {
 async function waitUntil(until: number): Promise<void> {
 	const alive = new KeepAlive();
 	alive.hold();
-	for (let left = until - realDate(); left > 0; left = until - realDate()) await wait(realClock, left);
+	for (let left = until - realDate(); left > 0; left = until - realDate())
+		await wait(realClock, Math.min(left, CLOCK_CHECK_MS));
 	alive.close();
 }
 

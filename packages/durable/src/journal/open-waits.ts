@@ -23,6 +23,9 @@ const MAX_COMPARED = 100;
 /** In milliseconds. So long, a cancel waits for a function that works outside of steps to come to its next one. */
 const CANCEL_GRACE_MS = 1_000;
 
+/** Timers stand still while the machine is suspended, and ignore a corrected date. So a long one reads the wall clock daily. */
+export const CLOCK_CHECK_MS = 86_400_000;
+
 /** A sleep, the timeout of a wait for a signal, or the pause before a step's retry. */
 export interface OpenTimer extends Named {
 	/** In milliseconds since 1970. */
@@ -300,7 +303,7 @@ export class OpenWaits {
 		// The result of a run that has ended earlier is being read, and its arrival leads here again.
 		if (this.#earliest() === "run") return;
 		this.#alarm?.timer.cancel();
-		const timer = task.clock.schedule(Math.max(1, due - realDate()), () => {
+		const timer = task.clock.schedule(Math.min(Math.max(1, due - realDate()), CLOCK_CHECK_MS), () => {
 			this.#alarm = undefined;
 			this.look();
 		});
