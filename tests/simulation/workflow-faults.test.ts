@@ -60,6 +60,18 @@ it.each([
 	}),
 );
 
+const restless = distributed({ idempotent: true }, async (): Promise<void> => {
+	await step("quote", () => undefined);
+	await step("charge", () => currentStep().attempt > 0 || Promise.reject(new Error("503")), { retries: 1 });
+});
+
+it("a report marks only the attempt of a step whose result was not stored", async () => {
+	const program: Program = async () => (await durable().spawnFn(restless)).result().then(() => expect.fail("twice"));
+	const { message } = await errorOf(explored(program, { nodes: 1, runs: 1, faults: false }));
+	const steps = message.split("\n").filter((line) => line.includes('step "'));
+	expect(steps.map((line) => line.endsWith("; its result is not stored"))).toEqual([false, true, false]);
+});
+
 it("an error in the callback of a deploy fails the run", async () => {
 	const program: Program = (world) => {
 		world.onDeploy(() => expect.fail("no such release"));
@@ -156,10 +168,16 @@ const post = distributed({ idempotent: true }, () => {
 const draw = distributed({ idempotent: true, retries: 9 }, () => pause(3_000, "offer.pdf"));
 const offer = distributed({ idempotent: true }, async (): Promise<unknown> => {
 	const mail = async (): Promise<unknown> => step(`mail ${await spawnFn(draw)}`, () => log.push("mail"));
+	let hasFailed = false;
+	const mailing = mail().catch((error: unknown) => {
+		hasFailed = true;
+		throw error;
+	});
 	try {
-		return (await Promise.all([waitFor("approval"), mail()]))[0];
+		return (await Promise.all([waitFor("approval"), mailing]))[0];
 	} finally {
-		log.push("finally");
+		// A fault may end the call of an attempt that is still running, and that error does reach its function.
+		if (!hasFailed) log.push("finally");
 	}
 });
 
@@ -211,14 +229,16 @@ describe("under deploys, downtime, skipped time and faults of nodes", () => {
 		expect(tries.filter(({ attempt }) => attempt > firsts.length)).toEqual([]);
 	});
 
-	rule("W7 work beside a wait is finished, and a sleeping function that is lost runs no finally", {}, async (world) => {
-		const run = await durable().spawnFn(offer);
-		while ((await run.status()) !== "sleeping" || !log.includes("mail")) await pause(500);
-		log = [];
-		await pause(5_000);
-		// An earlier attempt that was cut off may end only now, with an error of its call.
-		if (world.faults().length === 0) expect(log).not.toContain("finally");
-		await run.signal("approval", "yes");
-		expect([await run.result(), log.includes("finally")]).toEqual(["yes", true]);
-	});
+	rule(
+		"W7 work beside a wait is finished, and a sleeping function that is lost runs no finally",
+		{},
+		async () => {
+			const run = await durable().spawnFn(offer);
+			while ((await run.status()) !== "sleeping" || !log.includes("mail")) await pause(500);
+			await pause(5_000);
+				expect(log).not.toContain("finally");
+			await run.signal("approval", "yes");
+			expect([await run.result(), log.includes("finally")]).toEqual(["yes", true]);
+		},
+	);
 });
