@@ -172,7 +172,7 @@ it("the error of a run names the failed step that its retries have skipped", () 
 		async (run) => {
 			await endOf(run);
 			const { value } = await durable.list({ status: "failed" })[Symbol.asyncIterator]().next();
-			expect(value.error).toMatch(/^one has failed \(step "a" had failed .* steps: \{ retries \}/);
+			expect(value.error).toMatch(/^one has failed \(not retried, .* step "a" had failed; .* steps: \{ retries \}/);
 		},
 		{ retries: 1 },
 	));

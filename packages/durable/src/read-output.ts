@@ -25,7 +25,7 @@ export type StreamItem<V = unknown> =
 			readonly value?: undefined;
 			/** The step whose items it takes back. */
 			readonly step: string;
-			/** An attempt of `step` has failed or was lost. Discard the earlier items of that step from this offset on. */
+			/** An attempt of `step` has failed or was lost, or its items follow again. Discard the earlier items of that step from this offset on. */
 			readonly discardFrom: number;
 	  };
 

@@ -11,7 +11,7 @@ import type { JoinHandle, Runtime } from "@skein/runtime";
 import { inTrace, spawnFenced } from "@skein/runtime/seam";
 import { changedIfUnreadable } from "./journal/changed-code.js";
 import { isCancelOf, type Parked, writeFacts } from "./journal/run-facts.js";
-import { findSkippedStep, idOf } from "./journal/stored-journal.js";
+import { nameFinalError, nameSkippedStep } from "./journal/stored-journal.js";
 import type { RunFunctions } from "./run-functions.js";
 import type { RunHead } from "./run-records.js";
 import type { RunSlots, Slot } from "./run-slots.js";
@@ -220,9 +220,9 @@ export class RunAttempt {
 		const policy = { ...DEFAULT_POLICY, retries: run.head.retries };
 		const pause = pauseAfter(error, (run.head.failures ?? 0) + 1, policy, this.#host.random);
 		if (pause !== undefined && this.usesJournal && (await run.isFinal()))
-			return this.#failed(error, node ?? "", { advice: await this.#whyFinal() });
+			return this.#failed(error, node ?? "", { advice: await this.#whyNotRetried(true) });
 		const wasRetried = pause === undefined && this.usesJournal && (run.head.failures ?? 0) > 0;
-		await this.#failed(error, node ?? "", { pause, advice: wasRetried ? await this.#whatWasSkipped() : "" });
+		await this.#failed(error, node ?? "", { pause, advice: wasRetried ? await this.#whyNotRetried(false) : "" });
 	}
 
 	async #suspended(parked: Parked): Promise<void> {
@@ -235,17 +235,12 @@ export class RunAttempt {
 		return run.park({ ...cleared(run.head), attempts: this.#number, hasJournal: true, ...home }, parked);
 	}
 
-	async #whatWasSkipped(): Promise<string> {
-		const history = await this.#host.connection.use((store) => store.history(this.run.id));
-		const step = findSkippedStep(history?.journal ?? []);
-		return step ? ` (${idOf(step)} had failed and was not retried, because the function went on${STEP_ADVICE})` : "";
-	}
-
-	async #whyFinal(): Promise<string> {
-		const last = (await this.#host.connection.use((store) => store.history(this.run.id)))?.journal.at(-1);
-		const what = last?.group === "final" && last.bytes.length > 0 ? String(valueBytes.toValue(last.bytes)) : "a step";
-		const advice = what.includes("step") ? STEP_ADVICE : "";
-		return ` (not retried, because the function went on after ${what} had failed${advice})`;
+	/** Names the failure that retries skip. @param isFinal whether the function has ended with an error that it had handled */
+	async #whyNotRetried(isFinal: boolean): Promise<string> {
+		const journal = (await this.#host.connection.use((store) => store.history(this.run.id)))?.journal ?? [];
+		const what = isFinal ? nameFinalError(journal) : nameSkippedStep(journal);
+		if (what === undefined) return "";
+		return ` (not retried, because the function went on after ${what} had failed${what.includes("step") ? STEP_ADVICE : ""})`;
 	}
 
 	/** @param pause in milliseconds, until the next attempt. Without it the run has failed */

@@ -194,6 +194,8 @@ export interface OutputHead {
 	readonly position?: WritePosition | undefined;
 	readonly step?: string;
 	readonly discardFrom?: number;
+	/** Set for the marks and copies by which the items of this finished inner step were moved. */
+	readonly movedBy?: string;
 }
 
 export interface OutputItem extends OutputHead {

@@ -41,6 +41,10 @@ export class StepAttempt implements CurrentStep {
 	failure: { readonly error: unknown } | undefined;
 	isAbandoned = false;
 	abortedFor: SkeinError | undefined;
+	/** Set if a call of its body was in flight when it was aborted. */
+	declare hasAbortedCall: true | undefined;
+	/** Called when it has ended, or its task was aborted. Then it may never end. */
+	declare onEnd: (() => void) | undefined;
 	readonly #options: AttemptOptions;
 	readonly #rounds: string;
 	/** The attempts in flight of the steps inside it. */
@@ -72,6 +76,12 @@ export class StepAttempt implements CurrentStep {
 	/** Whether its body, or that of a step around it, has read its signal. */
 	get hasTakenSignal(): boolean {
 		return this.#hasTakenSignal || this.#options.outer?.hasTakenSignal === true;
+	}
+
+	/** The names of the steps around it, the outermost first. */
+	get around(): readonly string[] {
+		const { outer } = this.#options;
+		return outer === undefined ? [] : [...outer.around, outer.name];
 	}
 
 	get key(): string {
@@ -111,6 +121,7 @@ export class StepAttempt implements CurrentStep {
 				this.#unfollow?.();
 				if (outer !== undefined) outer.#inner!.delete(this);
 				ended?.();
+				this.onEnd?.();
 				settle(outcome);
 			};
 			this.#end = (error) => finish(reject, error);
@@ -126,6 +137,7 @@ export class StepAttempt implements CurrentStep {
 
 	abort(reason: unknown): void {
 		this.abortedFor ??= reason as SkeinError;
+		if (this.#calls?.size) this.hasAbortedCall = true;
 		this.#controller?.abort(this.abortedFor);
 		// Calls may finish in the grace period of a node that stops.
 		if (this.abortedFor.code !== "SKEIN_TASK_CANCELLED") for (const abort of this.#calls ?? []) abort();

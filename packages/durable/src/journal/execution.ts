@@ -5,7 +5,7 @@
  * X2  an interruption is no outcome. After the task's signal has fired, no error is stored or delivered, and nothing new begins.
  * X3  only if the run was cancelled does the function get an error, so that its `finally` runs.
  */
-import { isSkeinError } from "@skein/kernel";
+import { isSkeinError, type Timer } from "@skein/kernel";
 import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import { valueBytes } from "../stored-record.js";
@@ -16,6 +16,7 @@ import { releaseSlot } from "./release-slot.js";
 import { keepResident, type Resident } from "./residents.js";
 import { cancelledRun, DEFAULT_IDLE_MS, type Parked, type RunFacts, readFacts, suspension } from "./run-facts.js";
 import { type JournalOptions, RunJournal } from "./run-journal.js";
+import { noteEviction } from "./stall-watch.js";
 import { stepWatch } from "./step-watch.js";
 import { idOf, type JournalEntry, leaveNothingOpen, type NewEntry, outcomeOf } from "./stored-journal.js";
 
@@ -40,6 +41,8 @@ export class Execution implements Resident {
 	task: RunningTask;
 	token: number;
 	facts: RunFacts;
+	/** Cancelled when the function ends or is evicted. */
+	stallWatch: Timer | undefined;
 	readonly #options: ExecutionOptions;
 	/** Settles the call that continues the function. */
 	#settle: ((result: PromiseLike<unknown>) => void) | undefined;
@@ -147,6 +150,8 @@ export class Execution implements Resident {
 		this.#waking?.abort();
 		this.#waking = { abort: () => undefined };
 		task.resume(this.task);
+		// The function may still hold the signal that it read in an earlier call.
+		if (this.task.isSignalTaken) task.isSignalTaken = true;
 		this.task = task;
 		this.#watch(task);
 		return new Promise((settle) => void this.#continue(settle));
@@ -156,8 +161,14 @@ export class Execution implements Resident {
 		if (isNeeded) this.#checkWork();
 		this.journal.writer.isClosed = true;
 		this.#waking?.abort();
-		this.own?.close();
+		this.#stopWatching();
+		noteEviction(this.task);
 		this.task.abort();
+	}
+
+	#stopWatching(): void {
+		this.own?.close();
+		this.stallWatch?.cancel();
 	}
 
 	#checkWork(): void {
@@ -167,14 +178,18 @@ export class Execution implements Resident {
 
 	#watch(task: RunningTask): void {
 		task.ending = (hasFailed, error) => this.#end(hasFailed, error);
-		task.stepSignal = this.#options.stepSignal;
+		task.stepSignal = () => {
+			// The function may have kept the task of an earlier call.
+			this.task.isSignalTaken = true;
+			return this.#options.stepSignal();
+		};
 		task.interrupted = () => {
 			this.#options.abortSteps(task.ownSignal.reason);
 			if (task.aborted) this.lose();
 		};
 		task.ended = () => {
 			this.waits.stop();
-			if (task.isSuspended !== true) this.own?.close();
+			if (task.isSuspended !== true) this.#stopWatching();
 		};
 	}
 

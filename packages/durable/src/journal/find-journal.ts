@@ -1,15 +1,18 @@
 /** Begins or continues the function of each attempt in this thread, and finds the journal of the running code. */
-import { SkeinError, waitWatch } from "@skein/kernel";
+import { SkeinError, type Timer, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { StepAttempt } from "../step-attempt.js";
 import { createAttached } from "./attached.js";
 import { OwnWork } from "./own-work.js";
 import { takeResident } from "./residents.js";
+import { warnOfStall } from "./run-warnings.js";
+import { wasEvicted, watchForStall } from "./stall-watch.js";
 import { TaskJournal } from "./task-journal.js";
 
-/** Both by the task that has begun the function. */
+/** All three by the task that has begun the function. */
 const journals = createAttached<RunningTask, TaskJournal>();
 const ownWorks = createAttached<RunningTask, OwnWork>();
+const stallWatches = createAttached<RunningTask, Timer>();
 /** By the id of a function: whether it has ever used a journal here. Absent until that is known. Plain jobs are not followed. */
 const usesJournal = new Map<string, boolean>();
 
@@ -34,6 +37,15 @@ waitWatch.attempt = (attempt, body) => {
 function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unknown {
 	const own = new OwnWork();
 	ownWorks.set(task, own);
+	if (wasEvicted(task))
+		stallWatches.set(
+			task,
+			watchForStall(task.clock, {
+				own,
+				findExecution: () => journals.get(task)?.execution,
+				stalled: (seconds) => warnOfStall(task, seconds),
+			}),
+		);
 	const stopFollowing = (): void => {
 		if (usesJournal.get(task.function) === true) return;
 		usesJournal.set(task.function, false);
@@ -43,6 +55,7 @@ function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unkn
 	const timer = mayBeJob ? task.clock.schedule(JOB_MS, () => task.workTime ?? stopFollowing()) : undefined;
 	task.ended = () => {
 		timer?.cancel();
+		stallWatches.get(task)?.cancel();
 		stopFollowing();
 		own.close();
 	};
@@ -62,6 +75,7 @@ export function findJournal(): TaskJournal | undefined {
 	}
 	usesJournal.set(task.function, true);
 	const journal = OwnWork.outside(() => new TaskJournal(task, ownWorks.get(task)));
+	journal.execution.stallWatch = stallWatches.get(task);
 	journals.set(task, journal);
 	return journal;
 }

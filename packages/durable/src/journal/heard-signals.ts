@@ -17,7 +17,7 @@ export interface SignalWait {
 	/** Whether nobody would get its result now. */
 	readonly hasLost: () => boolean;
 	/** Called when it is about to get a signal. */
-	readonly takes: () => void;
+	readonly takes: (bytes: Uint8Array) => void;
 }
 
 export class HeardSignals {
@@ -80,7 +80,7 @@ export class HeardSignals {
 	take(): NewEntry {
 		const { name, number, bytes } = this.next()!;
 		const [queued, { wait, takes }] = [this.#queued.get(name)!, this.#takerOf(name)!];
-		takes();
+		takes(bytes);
 		queued.shift();
 		if (queued.length === 0) this.#queued.delete(name);
 		this.remove(name, wait);

@@ -2,7 +2,7 @@
  * What the function of a run waits for. A replay calls the function from the top, and gives it the stored outcomes in their order.
  * `test/run-journal.test.ts` ends it at each point.
  *
- * J1  an outcome, a value or an error, is stored before the function gets it.
+ * J1  an outcome, a value or an error, is stored before the function gets it. Only a step gets its signals earlier (`SignalWaits`).
  * J2  stored outcomes come in the order in which they were stored, one in a turn of the loop. So each race has its winner again.
  * J3  a step whose outcome is stored does not run again. Others run when all stored outcomes are delivered.
  * J4  a run waits if no step runs, a sleep, a signal or another run is open, and the function has no work of its own in flight or

@@ -7,12 +7,15 @@
  * P3  what a step has written is stored before its outcome.
  * P4  outside of steps, a write resolves at once, because a replay could not repeat its timing. It is stored before the next step begins.
  * P5  the marks for earlier attempts come before all new items, because readers of a failed run have got them at those offsets.
+ * P6  a finished inner step does not run again. When a retry comes to it, its items move to the end: marks, and then copies.
  */
 import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import type { Channel, OutputHead, OutputItem, WritePosition } from "../run-store.js";
+import type { StepAttempt } from "../step-attempt.js";
 import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
+import { InnerItems } from "./inner-items.js";
 import { batchSize } from "./journal-writer.js";
 import { stepWatch } from "./step-watch.js";
 import { NOTHING, unfinishedWrites } from "./stored-journal.js";
@@ -20,8 +23,12 @@ import { NOTHING, unfinishedWrites } from "./stored-journal.js";
 /** With so many items queued, a write outside of steps waits for the store, too. */
 const MAX_QUEUED = 10_000;
 
-interface Write extends Pick<OutputHead, "step" | "discardFrom"> {
+interface Write extends Pick<OutputHead, "step" | "discardFrom" | "movedBy"> {
 	readonly bytes: Uint8Array;
+	/** Set for what a step writes itself. */
+	readonly attempt?: StepAttempt;
+	/** Set for a placeholder, which the marks and copies of this step replace. */
+	readonly moves?: string;
 	/** The next two are set outside of steps. */
 	readonly position?: WritePosition;
 	/** See `Progress.token`. */
@@ -33,9 +40,10 @@ type Last = Pick<OutputItem, "offset" | "position" | "step">;
 export class RunOutput {
 	readonly #execution: Execution;
 	readonly #channel: Channel;
-	readonly #queue: { readonly write: Write; readonly done: () => void }[] = [];
+	#queue: { readonly write: Write; readonly done: () => void }[] = [];
 	/** The offset of the first item of each step's latest attempt. */
 	#firstOffsets: Map<string, number> | undefined;
+	#innerItems: InnerItems | undefined;
 	#last: Last | undefined;
 	#position: WritePosition | undefined;
 	#ownWrite: Promise<void> | undefined;
@@ -47,8 +55,8 @@ export class RunOutput {
 	}
 
 	/** Stays pending if the attempt is lost. */
-	write(bytes: Uint8Array, step: string | undefined): Promise<void> {
-		if (step !== undefined) return this.#add({ bytes, step });
+	write(bytes: Uint8Array, attempt: StepAttempt | undefined): Promise<void> {
+		if (attempt !== undefined) return this.#add({ bytes, step: attempt.name, attempt });
 		const { journal, facts, token } = this.#execution;
 		const { outcomes, token: outcomeToken } = journal.progress;
 		const index = outcomes === this.#position?.outcomes ? this.#position.index + 1 : 1;
@@ -73,6 +81,11 @@ export class RunOutput {
 		});
 	}
 
+	/** Moves the items of a finished inner step behind all that was written so far. */
+	move(step: string): void {
+		if (this.#inner().has(step)) void this.#add({ bytes: NOTHING, moves: step });
+	}
+
 	get isWriting(): boolean {
 		return this.#flushing !== undefined;
 	}
@@ -84,6 +97,11 @@ export class RunOutput {
 	#offsets(): Map<string, number> {
 		this.#firstOffsets ??= unfinishedWrites(this.#execution.journal.entries!);
 		return this.#firstOffsets;
+	}
+
+	#inner(): InnerItems {
+		this.#innerItems ??= new InnerItems(this.#execution);
+		return this.#innerItems;
 	}
 
 	#add(write: Write): Promise<void> {
@@ -103,7 +121,10 @@ export class RunOutput {
 			try {
 				if (this.#last === undefined && this.#channel === "stream") this.#markEarlierAttempts();
 				this.#last ??= await this.#readLast();
-				while (this.#queue.length > 0 && !journal.writer.isClosed) await this.#storeBatch();
+				while (this.#queue.length > 0 && !journal.writer.isClosed) {
+					const { moves } = this.#queue[0]!.write;
+					await (moves === undefined ? this.#storeBatch() : this.#expandMove(moves));
+				}
 			} catch (error) {
 				execution.fail(error);
 			}
@@ -129,24 +150,33 @@ export class RunOutput {
 		return { offset: last?.offset ?? -1, position: last?.position, ...(last?.step && { step: last.step }) };
 	}
 
+	async #expandMove(step: string): Promise<void> {
+		const writes = await this.#inner().move(step, this.#last!.offset);
+		this.#queue = [...writes.map((write) => ({ write, done: () => undefined })), ...this.#queue.slice(1)];
+	}
+
+	#noteFirstItem({ name, around }: StepAttempt, offset: number): Promise<void> {
+		this.#offsets().set(name, offset);
+		this.#inner().add(name, offset, around);
+		return this.#execution.journal.store({ group: "wrote", name, bytes: valueBytes.ofResult([offset, ...around]) });
+	}
+
 	async #storeBatch(): Promise<void> {
 		const execution = this.#execution;
-		const { run, token, journal } = execution;
+		const { run, token } = execution;
 		const items: OutputItem[] = [];
 		const notes: Promise<void>[] = [];
-		const taken = batchSize(this.#queue, ({ write }) => write.bytes);
-		for (const queued of this.#queue.slice(0, taken)) {
-			const { outcomeToken = 0, ...write } = queued.write;
+		const size = batchSize(this.#queue, ({ write }) => write.bytes);
+		let taken = 0;
+		for (; taken < size && this.#queue[taken]!.write.moves === undefined; taken += 1) {
+			const { outcomeToken = 0, attempt, ...write } = this.#queue[taken]!.write;
 			const last = items.at(-1) ?? this.#last!;
 			const own = write.position;
 			if (own !== undefined && isStored(own, outcomeToken, last.position) && !this.#correctsState(own, last)) continue;
 			const offset = last.offset + 1;
-			const { step, discardFrom, position = last.position } = write;
-			if (this.#channel === "stream" && step !== undefined && discardFrom === undefined && !this.#offsets().has(step)) {
-				this.#offsets().set(step, offset);
-				notes.push(journal.store({ group: "wrote", name: step, bytes: valueBytes.ofResult(offset) }));
-			}
-			items.push({ ...write, offset, position });
+			if (this.#channel === "stream" && attempt !== undefined && !this.#offsets().has(attempt.name))
+				notes.push(this.#noteFirstItem(attempt, offset));
+			items.push({ ...write, offset, position: own ?? last.position });
 		}
 		await Promise.all(notes);
 		const sent = this.#channel === "state" ? items.slice(-1) : items;

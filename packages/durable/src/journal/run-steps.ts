@@ -13,6 +13,7 @@ import { pauseAfter, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
 import { cancelledRun } from "./run-facts.js";
+import { warnOfLateCall } from "./run-warnings.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, idOf, type Outcome, success } from "./stored-journal.js";
 
@@ -27,6 +28,8 @@ interface Step {
 	readonly outer: StepAttempt | undefined;
 	/** How often the function has got an error from it. */
 	readonly repeats: number;
+	/** Stays false if the journal has its outcome. */
+	hasStarted: boolean;
 }
 
 /** A step that is open or has succeeded. Only one inside another step has these fields. */
@@ -44,6 +47,8 @@ export interface StepsOptions {
 	readonly flushOwnOutput: () => Promise<unknown> | undefined;
 	/** Called before an attempt of the step begins, and when one has failed. */
 	readonly discardOutput: (name: string) => Promise<void> | undefined;
+	/** Called when a step gets the result that an inner step had for an earlier attempt. */
+	readonly moveOutput: (name: string) => void;
 }
 
 export class RunSteps {
@@ -87,15 +92,17 @@ export class RunSteps {
 		if (known !== undefined) {
 			if (outer === undefined || known.outer === outer || known.outer?.name !== outer.name) throw doubleName(name);
 			known.outer = outer;
-			return known.outcome!.then(({ failed, bytes }) =>
-				failed ? Promise.reject(valueBytes.toValue(bytes)) : valueBytes.toValue(bytes),
-			);
+			return known.outcome!.then(({ failed, bytes }) => {
+				if (failed) throw valueBytes.toValue(bytes);
+				if (!outer.isOver) this.#options.moveOutput(name);
+				return valueBytes.toValue(bytes);
+			});
 		}
 		if (this.#belongsToOther(name, outer)) throw doubleName(name);
 		const key = outer?.scope === undefined ? name : `${outer.scope} ${name}`;
-		const step: Step = { name, body, policy, outer, repeats: this.#repeats?.get(key) ?? 0 };
+		const step: Step = { name, body, policy, outer, repeats: this.#repeats?.get(key) ?? 0, hasStarted: false };
 		const result = journal.ask("step", name, () => this.#start(step), outer?.scope);
-		this.#steps.set(name, outer === undefined ? {} : { outer, outcome: result.then(success, failure) });
+		this.#steps.set(name, outer === undefined ? {} : { outer, outcome: this.#innerOutcome(step, result) });
 		return result.catch((error: unknown) => {
 			// The function may try a step again that has failed.
 			this.#steps.delete(name);
@@ -106,7 +113,10 @@ export class RunSteps {
 
 	/** Fires the signals of the attempts in flight. */
 	abort(reason: unknown): void {
-		for (const attempt of this.#attempts) attempt.abort(reason);
+		for (const attempt of this.#attempts) {
+			attempt.abort(reason);
+			if (this.#execution.task.aborted) attempt.onEnd?.();
+		}
 	}
 
 	/** Ends the attempts in flight without outcomes. Resolves when their items are marked, and is undefined without any attempts. */
@@ -115,6 +125,13 @@ export class RunSteps {
 		const attempts = [...this.#attempts];
 		for (const attempt of attempts) attempt.abandon();
 		return Promise.all(attempts.map(({ name }) => this.#options.discardOutput(name)));
+	}
+
+	#innerOutcome(step: Step, result: Promise<unknown>): Promise<Outcome> {
+		return result.then((value) => {
+			if (!step.hasStarted && !step.outer!.isOver) this.#options.moveOutput(step.name);
+			return success(value);
+		}, failure);
 	}
 
 	/** A replay does not run a finished step, and so does not come to the names inside it. */
@@ -127,6 +144,7 @@ export class RunSteps {
 	}
 
 	#start(step: Step): void {
+		step.hasStarted = true;
 		const { entries = [] } = this.#execution.journal;
 		this.#progress ??= new Map(
 			entries.flatMap(({ group, name, bytes }) =>
@@ -192,9 +210,7 @@ export class RunSteps {
 			if (failures > 0 && outer?.failure !== undefined) throw outer.failure.error;
 			if (waits.isCancelling) attempt.abort(cancelledRun(execution.run, execution.task.function));
 			const value = await this.#call(attempt, step, policy.retries - failures);
-			// A step that watches its signal may have returned only a part of its work.
-			if (execution.task.isInterrupted && (attempt.hasTakenSignal || this.#sharesSignal))
-				throw execution.task.ownSignal.reason;
+			this.#throwIfPartial(attempt);
 			outcome = success(value);
 			const flushing = outcome.failed ? this.#options.discardOutput(name) : this.#options.flushOutput();
 			if (flushing !== undefined) await flushing;
@@ -217,6 +233,17 @@ export class RunSteps {
 		if (stepWatch.stored !== undefined && !execution.task.isOver && !journal.writer.isClosed)
 			execution.ask(() => stepWatch.stored?.(name));
 		return undefined;
+	}
+
+	/** A step that could see its abort may have returned only a part of its work. Then it counts as if it had thrown. */
+	#throwIfPartial(attempt: StepAttempt): void {
+		const { task } = this.#execution;
+		const { abortedFor, hasAbortedCall } = attempt;
+		if (abortedFor?.code === "SKEIN_DURABLE_CANCELLED" && (attempt.hasTakenSignal || hasAbortedCall)) throw abortedFor;
+		if (!task.isInterrupted) return;
+		if (attempt.hasTakenSignal || this.#sharesSignal) throw task.ownSignal.reason;
+		// The reply of a call does not say whether its function has read its own signal.
+		if (hasAbortedCall && !task.aborted) warnOfLateCall(task, attempt.name);
 	}
 
 	#call(attempt: StepAttempt, { name, body }: Step, retries: number): Promise<unknown> {

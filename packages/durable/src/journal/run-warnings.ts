@@ -1,4 +1,5 @@
 /** Warns of mistakes that do not stop a run, but may lose its work or let it hang. */
+import type { RunningTask } from "@skein/runtime/seam";
 import type { Execution } from "./execution.js";
 import { isNote } from "./stored-journal.js";
 
@@ -79,7 +80,7 @@ export class RunWarnings {
 		const { task, run } = this.#execution;
 		this.#once(
 			"evicted",
-			`the sleeping run ${run} of ${task.function} leaves memory with a promise of its own pending. If it waits inside a queue or a lock, that stays taken, and its replay may hang there; wait outside of them, and put other work into a step`,
+			`the sleeping run ${run} of ${task.function} leaves memory with a promise of its own pending. If it waits inside a queue or a lock, that stays taken, and its replay may hang there; take the lock inside a step, and put other work into a step, too`,
 		);
 	}
 
@@ -94,10 +95,27 @@ export class RunWarnings {
 	}
 
 	#once(kind: string, message: string): void {
-		const key = `${kind} ${this.#execution.task.function}`;
-		if (!warned.has(key)) warn(message);
-		warned.add(key);
+		warnOnce(kind, this.#execution.task, message);
 	}
+}
+
+/** It comes for each step, because each result may need a repair. */
+export const warnOfLateCall = (task: RunningTask, step: string): void =>
+	warn(
+		`a call of the step ${JSON.stringify(step)} in the run ${task.fence!.run} of ${task.function} was in flight when a shutdown fired the signals, and the step's result counts; if the called function returns early at its signal, that result is partial, so let it call signal.throwIfAborted()`,
+	);
+
+export const warnOfStall = (task: RunningTask, seconds: number): void =>
+	warnOnce(
+		"stall",
+		task,
+		`the run ${task.fence!.run} of ${task.function} has made no progress outside of steps for ${seconds} s. If it waits for a lock or a limiter, a run that was evicted from this thread may still hold that; restart the node ${task.node} to free it, and take the lock inside a step`,
+	);
+
+function warnOnce(kind: string, task: RunningTask, message: string): void {
+	const key = `${kind} ${task.function}`;
+	if (!warned.has(key)) warn(message);
+	warned.add(key);
 }
 
 const warn = (message: string): void =>

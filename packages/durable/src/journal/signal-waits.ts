@@ -56,17 +56,38 @@ export class SignalWaits {
 	}
 
 	ask(wait: Wait): Promise<unknown> {
+		if (wait.attempt !== undefined) return this.#askInStep(wait);
 		const outcome = this.#execution.journal.ask("signal", wait.name, () => this.#open(wait));
 		const note = (value: unknown): void => {
-			if (wait.attempt !== undefined) this.#answered.add(withoutRetry(wait.name));
-			else if (wait.use.isIgnored) this.#unread = [...this.#unread.filter(isUnread), { ...wait, value }];
+			if (wait.use.isIgnored) this.#unread = [...this.#unread.filter(isUnread), { ...wait, value }];
 		};
 		// The caller gets the error.
 		outcome.then(note, () => undefined);
 		return outcome;
 	}
 
-	#open({ signal, name, time, use, attempt }: Wait): void {
+	/**
+	 * A step gets its signal while the entry is being stored, or a plain timer could win its race meanwhile. The entry precedes all
+	 * that the step stores later. If it is lost, the signal is still queued, and the step runs again.
+	 */
+	#askInStep(wait: Wait): Promise<unknown> {
+		return new Promise((resolve, reject) => {
+			const answer = (value: unknown): void => {
+				this.#answered.add(withoutRetry(wait.name));
+				resolve(value);
+			};
+			const taken = (bytes: Uint8Array): void => {
+				try {
+					answer(valueBytes.toValue(bytes));
+				} catch {
+					// The journal decodes the stored entry, too, and ends the attempt with this error.
+				}
+			};
+			this.#execution.journal.ask("signal", wait.name, () => this.#open(wait, taken)).then(answer, reject);
+		});
+	}
+
+	#open({ signal, name, time, use, attempt }: Wait, taken?: (bytes: Uint8Array) => void): void {
 		const { waits } = this.#execution;
 		if (attempt !== undefined && attempt.attempt > 0 && this.#wasAnswered(withoutRetry(name)))
 			this.#warnings.waitsAgain(attempt.name, signal);
@@ -74,7 +95,10 @@ export class SignalWaits {
 		waits.signals.add(signal, {
 			wait: name,
 			hasLost: () => attempt?.isOver === true || use.hasLost,
-			takes: () => use.isInLostBranch && this.#warnings.lostBranchTakes(signal),
+			takes: (bytes) => {
+				if (use.isInLostBranch) this.#warnings.lostBranchTakes(signal);
+				taken?.(bytes);
+			},
 		});
 		waits.look();
 		if (time === undefined) return;

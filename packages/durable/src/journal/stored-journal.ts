@@ -116,21 +116,32 @@ export function staleTimers(entries: readonly JournalEntry[]): readonly JournalE
 	return kept.filter(({ group, name }) => group === "time" && late.has(name));
 }
 
+/** What a `wrote` note has: an offset, or a list of that and the steps around its step, the outermost first. */
+export const readWrote = ({ bytes }: Pick<NewEntry, "bytes">): readonly [number, ...string[]] =>
+	[valueBytes.toValue(bytes)].flat() as [number, ...string[]];
+
 /** The steps that have written to the stream and have no outcome since, with the offsets of their first items. */
 export function unfinishedWrites(entries: readonly JournalEntry[]): Map<string, number> {
 	const offsets = new Map<string, number>();
 	for (const { group, name, bytes } of entries) {
-		if (group === "wrote") offsets.set(String(name), Number(valueBytes.toValue(bytes)));
+		if (group === "wrote") offsets.set(String(name), readWrote({ bytes })[0]);
 		else if (group === "step") offsets.delete(String(name));
 	}
 	return offsets;
 }
 
 /** The last failed step that a retry of the run skips, if that retry would repeat nothing else. */
-export function findSkippedStep(entries: readonly JournalEntry[]): JournalEntry | undefined {
+export function nameSkippedStep(entries: readonly JournalEntry[]): string | undefined {
 	if (entries.some(({ group }) => group === "again")) return undefined;
 	const steps = entries.filter(({ group, isInner, isCancel }) => group === "step" && !isInner && !isCancel);
-	return [...new Map(steps.map((entry) => [entry.name, entry])).values()].findLast(({ failed }) => failed);
+	const skipped = [...new Map(steps.map((entry) => [entry.name, entry])).values()].findLast(({ failed }) => failed);
+	return skipped && idOf(skipped);
+}
+
+/** What had failed, according to the `final` note. Those of earlier releases do not say. */
+export function nameFinalError(entries: readonly JournalEntry[]): string {
+	const last = entries.at(-1);
+	return last?.group === "final" && last.bytes.length > 0 ? String(valueBytes.toValue(last.bytes)) : "a step";
 }
 
 /** One event in the history of a run, as `DurableRun.journal()` returns it. */

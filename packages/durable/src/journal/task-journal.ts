@@ -66,6 +66,7 @@ export class TaskJournal {
 			flushOutput: () => this.#flushOutput(),
 			flushOwnOutput: () => this.#flushOwnOutput(),
 			discardOutput: (name) => this.#output.stream.discard(name),
+			moveOutput: (name) => this.#output.stream.move(name),
 		});
 	}
 
@@ -175,7 +176,7 @@ export class TaskJournal {
 		if (this.execution.task.aborted) throw this.execution.task.ownSignal.reason;
 		// It would follow the mark of its attempt.
 		if (attempt?.failure !== undefined) return Promise.resolve();
-		return this.#output[channel].write(bytes, attempt?.name);
+		return this.#output[channel].write(bytes, attempt);
 	}
 
 	/** Ends the call, and has the run start again with these arguments. */

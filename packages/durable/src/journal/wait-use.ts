@@ -8,6 +8,7 @@ import { nextTurn } from "@skein/kernel";
 import type { FollowedPromise } from "./followed-promise.js";
 import { OwnWork } from "./own-work.js";
 import { OWN_THEN } from "./promise-origin.js";
+import { watchInStep } from "./step-races.js";
 
 /** The parameters of an arrow function, and strings. */
 const HARMLESS = /^[^=]*=>|"[^"\n]*"|'[^'\n]*'/g;
@@ -23,11 +24,11 @@ export class WaitUse {
 	onChange = (): void => undefined;
 	/** The wait, and the results of its `then` with a callback that only makes a value. */
 	readonly #pure = new Set<FollowedPromise | undefined>();
-	#wait: FollowedPromise<OwnWork> | undefined;
+	#wait: FollowedPromise | undefined;
 
 	/** @param result the promise that the function gets */
 	watch(result: Promise<unknown>): void {
-		const wait = OwnWork.watch(result);
+		const wait = OwnWork.watch(result) ?? watchInStep(result);
 		if (wait === undefined) return;
 		this.#wait = wait;
 		const pure = this.#pure.add(wait);
@@ -44,7 +45,7 @@ export class WaitUse {
 
 	/** True if the function is known never to have awaited it. */
 	get isIgnored(): boolean {
-		return this.#wait?.owner.isFollowed === true && !this.#wait.isUsed;
+		return this.#wait?.owner instanceof OwnWork && this.#wait.owner.isFollowed && !this.#wait.isUsed;
 	}
 
 	/** Whether its result only reaches races that are decided, whatever code runs on the way. */

@@ -1,0 +1,212 @@
+// Tests partial results, the streams of inner steps, races inside steps, and waits inside locks. The time is simulated.
+import { setTimeout as pause } from "node:timers/promises";
+import { currentTask, distributed, spawnFn } from "skein";
+import {
+	currentRun,
+	currentStep,
+	type DurableOptions,
+	type DurableRun,
+	durable,
+	type StreamItem,
+	sleep,
+	step,
+	waitFor,
+} from "skein/durable";
+import { explore, type TestCluster } from "skein/testing";
+import { expect, it } from "vitest";
+
+let log: unknown[] = [];
+let warnings = "";
+let body: () => unknown;
+const workflow = distributed({ idempotent: true }, async () => body());
+
+function check(
+	code: () => unknown,
+	test: (run: DurableRun, cluster: TestCluster) => Promise<void>,
+	{ cache = "warm", ...options }: DurableOptions & { readonly cache?: "warm" | "cold" } = {},
+): Promise<void> {
+	return explore(
+		async ({ cluster }) => {
+			[log, warnings, body] = [[], "", code];
+			// The simulator has replaced it, and restores it.
+			process.emitWarning = (message): void => {
+				warnings += message;
+			};
+			await test(await durable({ retries: 0, ...options }).spawnFn(workflow), cluster);
+		},
+		{ faults: false, runs: 1, nodes: 1, workflows: { cache } },
+	);
+}
+
+const endOf = (run: DurableRun): Promise<unknown> =>
+	Promise.race([run.result().catch((error) => error.code ?? error.message), pause(20_000, "hangs")]);
+
+async function logged(what: unknown): Promise<void> {
+	while (!log.includes(what)) await pause(50);
+}
+
+/** The first call takes long, and returns early when the signal fires. */
+const copy = (signal: AbortSignal): Promise<string> =>
+	pause(log.push("copy") === 1 ? 60_000 : 1, "all", { signal }).catch(() => "part");
+const copies = distributed(() => copy(currentTask().signal));
+
+it.each<[string, () => unknown, string]>([
+	["has read its signal", () => copy(currentStep().signal), "SKEIN_DURABLE_CANCELLED"],
+	["has caught the abort of its call", () => spawnFn(copies).catch(() => "part"), "SKEIN_DURABLE_CANCELLED"],
+	["has never read its signal", () => log.push("copy") && pause(2_000, "all"), "all"],
+])("W5 the outcome of a step that returns after a cancel, and %s", (_, work, outcome) =>
+	check(
+		() => step("copy", work),
+		async (run) => {
+			await logged("copy").then(() => run.cancel());
+			expect(await endOf(run)).toBe(outcome);
+		},
+		{ onCancel: "throw" },
+	),
+);
+
+it("W5 a function that has read its signal before a suspension, and returns early in a deploy, runs again", () =>
+	check(
+		async () => {
+			const { signal } = currentTask();
+			await sleep("3s");
+			return copy(signal);
+		},
+		async (run, cluster) => {
+			await logged("copy").then(() => cluster.deploy());
+			expect(await endOf(run)).toBe("all");
+		},
+	));
+
+it("W5 a step that has never read its signal, and finishes after it has fired, is not repeated", () =>
+	check(
+		() => {
+			let finish = (): void => undefined;
+			return Promise.all([
+				step("copy", () => copy(currentStep().signal).finally(() => finish())),
+				step("charge", () => new Promise<void>((resolve) => (finish = resolve)).then(() => void log.push("charge"))),
+			]);
+		},
+		async (run, cluster) => {
+			await logged("copy").then(() => cluster.deploy());
+			expect([await endOf(run), log]).toEqual([
+				["all", undefined],
+				["copy", "charge", "copy"],
+			]);
+		},
+	));
+
+it("a call that ends after the signal of a shutdown causes a warning", () =>
+	check(
+		() => step("copy", () => spawnFn(copies)),
+		async (_, cluster) => {
+			await logged("copy").then(() => cluster.deploy());
+			expect(warnings).toContain("throwIfAborted");
+		},
+	));
+
+/** What a reader has who follows the marks. */
+async function textOf(run: DurableRun): Promise<string> {
+	let items: StreamItem[] = [];
+	for await (const item of run.stream!())
+		if (item.discardFrom === undefined) items.push(item);
+		else items = items.filter((one) => one.step !== item.step || one.offset < item.discardFrom);
+	return items.map(({ value }) => value).join("");
+}
+
+/** A step that writes brackets around `inner`, and fails twice. */
+const bracket = (name: string, inner: () => unknown): Promise<void> =>
+	step(
+		name,
+		async () => {
+			await currentRun().write(name[0]);
+			await inner();
+			await currentRun().write(name[1]);
+			if (currentStep().attempt < 2) throw new Error("503");
+		},
+		{ retries: 2, backoff: { from: "3s", to: "3s" } },
+	);
+const say = (text: string): Promise<unknown> =>
+	step(text, () => log.push(text) && Promise.all([...text].map(currentRun().write)));
+
+it.each(["warm", "cold"] as const)(
+	"P6 the items of inner steps keep their order in retries, with a %s cache",
+	(cache) =>
+		check(
+			() => bracket("<>", () => bracket("()", () => say("ab")).then(() => step("silent", () => say("cd")))),
+			async (run) => expect([await textOf(run), log]).toEqual(["<(ab)cd>", ["ab", "cd"]]),
+			{ cache },
+		),
+);
+
+it("P6 a node that is lost while it moves items loses none of them", () =>
+	check(
+		() => bracket("<>", () => say("x".repeat(510))),
+		async (run, cluster) => {
+			for await (const { step: name, discardFrom } of run.stream!({ from: 510 }))
+				if (discardFrom !== undefined && name !== "<>") break;
+			cluster.restart("node-1");
+			expect(await textOf(run)).toBe(`<${"x".repeat(510)}>`);
+		},
+	));
+
+it.each<[string, () => Promise<unknown>, boolean]>([
+	["a sleep", () => sleep(100), false],
+	["a plain timer", () => pause(100), false],
+	["a plain timer, and is awaited again,", () => pause(100), true],
+])("U1 a wait in a step that has lost against %s loses no signal", (_, rival, keeps) =>
+	check(
+		() =>
+			step("ask", async () => {
+				const first = waitFor("go");
+				await Promise.race([first, rival()]);
+				await Promise.all(Array.from({ length: 1_200 }, async () => 1));
+				await pause(1_000, log.push("lost"));
+				return keeps ? first : waitFor("go");
+			}),
+		async (run) => {
+			await logged("lost").then(() => run.signal("go", 7));
+			expect(await endOf(run)).toBe(7);
+		},
+	),
+);
+
+it("a race in a step loses no signal to a timer that fires while the signal is being stored", () =>
+	check(
+		() =>
+			step("drain", async () => {
+				await waitFor("go");
+				const got: unknown[] = [];
+				for (let round = 0; round < 200 && got.length < 3; round += 1)
+					got.push(...(await Promise.race([waitFor<number[]>("item"), pause(1, [])])));
+				return got;
+			}),
+		async (run) => {
+			for (const item of [1, 2, 3]) await run.signal("item", [item]);
+			await run.signal("go");
+			expect(await endOf(run)).toEqual([1, 2, 3]);
+		},
+	));
+
+/** A lock that nothing in its promises tells from other code. */
+function createLock(): (job: () => unknown) => Promise<unknown> {
+	let last: Promise<unknown> = Promise.resolve();
+	return (job) => (last = last.then(job));
+}
+
+it.each([
+	["inside a step goes on", true, 7, /^$/],
+	["outside of steps is reported when its replay hangs", false, "hangs", /has made no progress.*inside a step/],
+])("a run that waits in an unknown lock %s", (_, isInStep, end, warning) => {
+	const lock = createLock();
+	const locked = (): Promise<unknown> => lock(() => waitFor("go"));
+	return check(
+		() => sleep("2s").then(() => (isInStep ? step("locked", locked) : locked())),
+		async (run) => {
+			await pause(isInStep ? 65_000 : 5_000).then(() => run.signal("go", 7));
+			if (!isInStep) await pause(45_000);
+			expect([await endOf(run), warnings]).toEqual([end, expect.stringMatching(warning)]);
+		},
+		{ cache: "cold" },
+	);
+});
