@@ -229,16 +229,12 @@ describe("under deploys, downtime, skipped time and faults of nodes", () => {
 		expect(tries.filter(({ attempt }) => attempt > firsts.length)).toEqual([]);
 	});
 
-	rule(
-		"W7 work beside a wait is finished, and a sleeping function that is lost runs no finally",
-		{},
-		async () => {
-			const run = await durable().spawnFn(offer);
-			while ((await run.status()) !== "sleeping" || !log.includes("mail")) await pause(500);
-			await pause(5_000);
-				expect(log).not.toContain("finally");
-			await run.signal("approval", "yes");
-			expect([await run.result(), log.includes("finally")]).toEqual(["yes", true]);
-		},
-	);
+	rule("W7 work beside a wait is finished, and a sleeping function that is lost runs no finally", {}, async () => {
+		const run = await durable().spawnFn(offer);
+		while ((await run.status()) !== "sleeping" || !log.includes("mail")) await pause(500);
+		await pause(5_000);
+		expect(log).not.toContain("finally");
+		await run.signal("approval", "yes");
+		expect([await run.result(), log.includes("finally")]).toEqual(["yes", true]);
+	});
 });

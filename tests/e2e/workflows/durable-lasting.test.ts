@@ -7,7 +7,7 @@ import { type DurableRun, durable, durableRun } from "skein/durable";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
-import { books, counts, grows, mailsAside, refunds, sharesLimiter } from "../fixtures/lasting-runs.js";
+import { books, counts, grows, mailsAside, quotes, refunds, sharesLimiter } from "../fixtures/lasting-runs.js";
 import { openStore, STORES, type TestStore } from "./durable-store.js";
 
 let log: string;
@@ -102,6 +102,13 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 				await expect(run.result()).rejects.toMatchObject({ code: "SKEIN_DURABLE_CANCELLED" });
 			}
 			expect(lines()).toEqual(["hotel", "hotel", "undo after SKEIN_DURABLE_CANCELLED"]);
+		}));
+
+	it("an inner step gets its signal after a lost race, and a retry moves its items", () =>
+		runtime.run(async () => {
+			const items: unknown[] = [];
+			for await (const item of (await durable().spawnFn(quotes)).stream!()) items.push(item.value ?? item.discardFrom);
+			expect(items).toEqual(["<", "quote", 0, "<", 1, "quote"]);
 		}));
 
 	it("a run that is not retried because it has handled the error names the step", () =>
