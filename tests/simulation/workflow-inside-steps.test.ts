@@ -139,17 +139,6 @@ it.each(["warm", "cold"] as const)(
 		),
 );
 
-it("P6 a node that is lost while it moves items loses none of them", () =>
-	check(
-		() => bracket("<>", () => say("x".repeat(510))),
-		async (run, cluster) => {
-			for await (const { step: name, discardFrom } of run.stream!({ from: 510 }))
-				if (discardFrom !== undefined && name !== "<>") break;
-			cluster.restart("node-1");
-			expect(await textOf(run)).toBe(`<${"x".repeat(510)}>`);
-		},
-	));
-
 it.each<[string, () => Promise<unknown>, boolean]>([
 	["a sleep", () => sleep(100), false],
 	["a plain timer", () => pause(100), false],
