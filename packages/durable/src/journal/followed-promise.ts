@@ -81,6 +81,17 @@ export class FollowedPromise<Owner = unknown> {
 		return reached;
 	}
 
+	settle(): void {
+		this.isOpen = false;
+		this.users = undefined;
+	}
+
+	link(parent: FollowedPromise | undefined, previous: FollowedPromise | undefined, running?: FollowedPromise): void {
+		this.parent = parent;
+		this.previous = previous;
+		this.running = running;
+	}
+
 	/** Lets go of earlier promises. The targets of all that were made so far must have been found. */
 	unlink(): void {
 		this.parent = this.previous = this.running = undefined;

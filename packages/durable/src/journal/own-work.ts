@@ -246,8 +246,7 @@ export class OwnWork {
 	}
 
 	#settle(made: Followed): void {
-		made.isOpen = false;
-		made.users = undefined;
+		made.settle();
 		if (!this.#open.delete(made)) return;
 		this.#weigh(made, 0);
 		if (made.follower?.isOpen) this.#weigh(made.follower, 1);
@@ -260,9 +259,7 @@ export class OwnWork {
 		const running = this.#running;
 		// The first promise is that of the function itself.
 		if (made.hasParent ? parent?.isOfJournal !== true : this.#open.size > 0) this.#hasOwnPromises = true;
-		made.parent = parent;
-		made.previous = this.#previous;
-		made.running = running;
+		made.link(parent, this.#previous, running);
 		this.#previous = made;
 		this.#open.add(made);
 		if (!this.#isUnknown) this.#unread.push(made);
@@ -289,9 +286,7 @@ export class OwnWork {
 		this.#isLooking = true;
 		if (this.#isHooked) return;
 		this.#isHooked = true;
-		followed += 1;
-		if (followed > 1) return;
-		stopHooks = promiseHooks.createHook(OwnWork.#hooks) as () => void;
+		if (followed++ === 0) stopHooks = promiseHooks.createHook(OwnWork.#hooks) as () => void;
 	}
 
 	readonly #look = (): void => {
@@ -321,8 +316,7 @@ export class OwnWork {
 		}
 		if (!this.#isHooked) return;
 		this.#isHooked = false;
-		followed -= 1;
-		if (followed === 0) stopHooks();
+		if (--followed === 0) stopHooks();
 	}
 
 	#weigh(made: Followed, weight: number): void {

@@ -54,8 +54,7 @@ function init(promise: Promise<unknown>, parent: Promise<unknown> | undefined): 
 	}
 	const made = new FollowedPromise(attempt, captureTrace(init, FRAMES), parent !== undefined);
 	known.set(promise, made);
-	made.parent = used;
-	made.previous = step.previous;
+	made.link(used, step.previous);
 	step.previous = made;
 	step.left -= 1;
 	used?.use(made);
@@ -64,8 +63,7 @@ function init(promise: Promise<unknown>, parent: Promise<unknown> | undefined): 
 function settled(promise: Promise<unknown>): void {
 	const made = known.get(promise);
 	if (made === undefined) return;
-	made.isOpen = false;
-	made.users = undefined;
+	made.settle();
 	forgetWait(made);
 }
 
