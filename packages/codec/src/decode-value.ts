@@ -70,6 +70,24 @@ export function decodeArguments(
 	}
 }
 
+/**
+ * Decodes a count, and then that many values without cycles.
+ * @throws SKEIN_CODEC_MALFORMED, SKEIN_CODEC_LIMIT
+ */
+export function decodeList(bytes: Uint8Array, decodeOne: (decoding: Decoding) => unknown): unknown[] {
+	const decoding = begin({ bytes, start: 0, end: bytes.length, attachments: undefined }, defaultCodecLimits);
+	try {
+		const count = readCount(decoding);
+		decoding.expect(count, 1);
+		const values = new Array<unknown>(count);
+		for (let i = 0; i < count; i++) values[i] = decodeOne(decoding);
+		finish(decoding);
+		return decoding.wasGraph === true ? decoding.fail("a misplaced graph") : values;
+	} catch (error) {
+		throw asSkeinError(error);
+	}
+}
+
 function begin(payload: Payload, limits: CodecLimits): Decoding {
 	const { bytes, start, end } = payload;
 	const decoding = new Decoding(payload, limits);
@@ -100,7 +118,7 @@ function decodeAny(decoding: Decoding): unknown {
 }
 
 /** Decodes the value whose first byte was `tag`. */
-function decodeAfter(decoding: Decoding, tag: number): unknown {
+export function decodeAfter(decoding: Decoding, tag: number): unknown {
 	if (tag < tags.SHORT_TEXT) return tag;
 	if (tag < tags.SHORT_ARRAY) return readLatin1(decoding, tag - tags.SHORT_TEXT);
 	if (tag < tags.KNOWN_OBJECT) return decodeArray(decoding, tag - tags.SHORT_ARRAY);

@@ -52,7 +52,7 @@ export function readShape(decoding: Decoding): Shape {
 			if (isSuspect(key)) {
 				guarded ||= inherited.has(key);
 				highestIndex = Math.max(highestIndex, indexOf(key));
-			} else knownKeys.keep(key);
+			} else key = knownKeys.keep(key);
 		}
 		keys.push(key);
 	}
@@ -111,12 +111,14 @@ class KnownKeys {
 		return key;
 	}
 
-	keep(key: string): void {
+	/** Returns an equal string, which is faster as a key. */
+	keep(key: string): string {
 		const { length } = key;
-		if (length === 0 || length > SHORT_TEXT_MAX) return;
+		if (length === 0 || length > SHORT_TEXT_MAX) return key;
 		const slot = slotFor(length, key.charCodeAt(0), key.charCodeAt(length >> 1), key.charCodeAt(length - 1));
 		// Object.keys returns the very string by which V8 knows the field.
 		this.#keys[slot] = Object.keys({ [key]: 0 })[0]!;
+		return this.#keys[slot];
 	}
 }
 

@@ -1,15 +1,16 @@
 /**
- * Encodes values one after the other into one list, which `decodeArguments` reads. The values share the definitions of
+ * Encodes values one after the other into one list, in the format of arguments. The values share the definitions of
  * their shapes, and each is copied when it is added.
  *
  * It takes only plain data: what is encoded without side effects, and is always decoded at once.
  */
 import { ByteWriter } from "./byte-writer.js";
-import { decodeArguments } from "./decode-value.js";
+import { decodeList } from "./decode-value.js";
 import { encodeAny } from "./encode-any.js";
 import { Encoding } from "./encoding.js";
 import { takeLate } from "./late-values.js";
 import { defaultCodecLimits } from "./limits.js";
+import { readPacked, writeRecord } from "./records.js";
 import { Refusal } from "./refusal.js";
 
 /** The count is written last, so it always takes three bytes. */
@@ -25,6 +26,10 @@ export class ValuePacker {
 	count = 0;
 	readonly #writer = new InlineWriter(1024);
 	readonly #encoding: Encoding;
+	/** The first byte of the last object. */
+	#lastTag = 0;
+	/** True if the object before it had the same one. The next one then probably has that shape, too. */
+	#isRepeating = false;
 
 	/** @param maxBytes less than 2 MiB */
 	constructor(maxBytes: number) {
@@ -47,7 +52,12 @@ export class ValuePacker {
 		const encoding = this.#encoding;
 		const { position } = writer;
 		try {
-			encodeAny(encoding, value);
+			if (typeof value !== "object") encodeAny(encoding, value);
+			else if (!this.#isRepeating || !writeRecord(encoding, value, this.#lastTag)) {
+				encodeAny(encoding, value);
+				this.#isRepeating = writer.bytes[position] === this.#lastTag;
+				this.#lastTag = writer.bytes[position]!;
+			}
 			if (writer.position <= encoding.limits.maxBytes && writer.attachments!.length === 0) {
 				this.count += 1;
 				return true;
@@ -73,7 +83,7 @@ export class ValuePacker {
 /** @throws SKEIN_CODEC_MALFORMED, SKEIN_CODEC_LIMIT */
 export function unpackValues(bytes: Uint8Array): unknown[] {
 	if (bytes.length === 0) return [];
-	const values = decodeArguments(bytes, 0, bytes.length);
+	const values = decodeList(bytes, readPacked);
 	if (takeLate() === undefined) return values;
 	throw new Refusal("SKEIN_CODEC_MALFORMED", "only plain data is allowed here").toError("a packed list");
 }
