@@ -48,6 +48,25 @@ it("does not try larger chunks for a while after items could not share one", () 
 	expect(sizesOf(pacer, 0.001, 40).indexOf(4)).toBe(33);
 });
 
+it("returns to the size that could share a call after one slow chunk", () => {
+	const pacer = pacerOf();
+	pacer.cut(700);
+	pacer.ran(10, 1);
+	expect(sizesOf(pacer, 0.001, 6)).toEqual([10, 40, 160, 640, 700, 700]);
+});
+
+it("sends few chunks of an array while they are much too small", () => {
+	const pacer = pacerOf();
+	const allowsFifth = (left?: number): boolean => pacer.room({ calls: 4, waiting: 0, items: 4 }, left) > 0;
+	sizesOf(pacer, 0.001, 2);
+	expect([allowsFifth(50_000), allowsFifth()]).toEqual([false, true]);
+	sizesOf(pacer, 0.001, 2);
+	expect(allowsFifth(50_000)).toBe(true);
+	sizesOf(pacer, 0.0001, 1);
+	pacer.cut(1);
+	expect(allowsFifth(50_000)).toBe(true);
+});
+
 it("keeps the size that the user chose", () => {
 	expect(sizesOf(pacerOf({ chunk: 50 }), 1, 3)).toEqual([50, 50, 50]);
 });

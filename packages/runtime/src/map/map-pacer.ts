@@ -9,7 +9,7 @@ const BUDGET_OF_FIXED_CHUNK_MS = 100;
 const GROWTH = 4;
 const MAX_SHRINKING = 8;
 const MAX_CHUNK_ITEMS = 4_096;
-/** After a chunk whose items could not share a call, the size stays for this many chunks. */
+/** After a chunk whose items could not share a call, this many chunks are no larger than the part that could. */
 const CHUNKS_BEFORE_GROWTH = 32;
 /** How much work is in flight for each thread, so that it is busy while the caller's event loop is delayed. */
 const WORK_PER_THREAD_MS = 8;
@@ -50,6 +50,9 @@ export class MapPacer {
 	readonly #fixedSize: number | undefined;
 	#size: number;
 	#chunksBeforeGrowth = 0;
+	#cutSize = 1;
+	/** True while the chunks are growing and take only a fraction of their target time. */
+	#isUndersized = false;
 	#callMs: number | undefined;
 	/** How long calls take from their start to their result, including what they wait for. */
 	#latencyMs: number | undefined;
@@ -92,6 +95,8 @@ export class MapPacer {
 		const queued = Math.min(perThread * this.threads, waiting > 0 ? SHARE_OF_REMAINING * left : Infinity);
 		const maxCalls = this.timeout === 0 ? Math.max(this.#minCalls, queued) : withTimeout;
 		if (calls - waiting >= maxCalls) return 0;
+		// Further items wait for larger chunks. An input of unknown length may be too slow to fill those.
+		if (this.#isUndersized && left < Infinity && calls - waiting >= this.#minCalls) return 0;
 		if (this.#concurrency === undefined && waiting >= Math.max(MAX_WAITING_ITEMS, this.#minCalls)) return 0;
 		// The bytes of items that are waiting count only against the default limit, because they may wait for each other.
 		const held = this.#concurrency === undefined ? items : items - waiting;
@@ -114,15 +119,18 @@ export class MapPacer {
 		const isGrowing = mayGrow && this.allowsChunks && this.#fixedSize === undefined;
 		this.usedThread(isGrowing ? Math.max(milliseconds, TARGET_MS) : milliseconds);
 		this.tookTime(milliseconds);
-		const limit = mayGrow ? Math.max(this.#size, GROWTH * items) : this.#size;
+		const limit = Math.min(Math.max(this.#size, GROWTH * items), mayGrow ? Infinity : this.#cutSize);
 		const target = this.#fixedSize === undefined ? TARGET_MS : this.budget;
 		const fitting = Math.floor((target * items) / milliseconds);
 		this.#size = Math.max(1, Math.min(limit, fitting, this.#fixedSize ?? MAX_CHUNK_ITEMS));
+		this.#isUndersized = isGrowing && GROWTH * this.#size <= Math.min(fitting, MAX_CHUNK_ITEMS);
 	}
 
 	/** Called when only this many items could share a call. */
 	cut(items: number): void {
 		this.#size = items;
+		this.#cutSize = items;
+		this.#isUndersized = false;
 		this.#chunksBeforeGrowth = CHUNKS_BEFORE_GROWTH;
 	}
 
