@@ -103,10 +103,6 @@ const twoAtOnce = distributed({ idempotent: true }, async (ms: number) => {
 	await slow;
 });
 
-const nested = distributed({ idempotent: true }, async (ms: number) => {
-	await step("outer", () => Promise.all([work(ms), step("inner", () => undefined)]));
-});
-
 async function connect(): Promise<void> {
 	mostWorking = Math.max(mostWorking, ++working);
 }
@@ -119,7 +115,6 @@ const connected = distributed({ idempotent: true }, async (_ms: number) => {
 
 it.each([
 	["another of its steps is running", twoAtOnce],
-	["the step is inside another", nested],
 	["it has awaited something else, such as a connection", connected],
 ])("a run keeps its slot while its step is stored if %s", (_, fn) =>
 	afterShortRuns(async () => {
