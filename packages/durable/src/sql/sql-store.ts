@@ -62,7 +62,7 @@ export class SqlStore implements Contract.RunStore {
 		const { id, head, args } = run;
 		// After an outage the same run may come again, and may have ended meanwhile.
 		if (head.hasOwnKey === true && head.parent === undefined && !this.#hasFailed.has(head)) this.#ends.expect(id);
-		return this.#session.write("add", [run], args.length).catch((error: unknown) => {
+		return this.#session.write("add", [{ ...run, args: exact(args) }], args.length).catch((error: unknown) => {
 			this.#hasFailed.add(head);
 			this.#ends.hear([id]);
 			throw error;

@@ -4,7 +4,6 @@ import { SkeinError, startSqliteThread, warnOfLostLog } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
 import type { Answer, Exchange, News, Outcome, Request, SqlLink } from "../sql/exchange.js";
 import type { Asked, ThreadData, Told } from "./store-thread.js";
-import { flattenExchange, restoreOutcome } from "./thread-messages.js";
 
 /** @throws SKEIN_DURABLE_FORMAT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_TRANSPORT_UNREACHABLE */
 export async function openFolderLink(options: ThreadData): Promise<SqlLink> {
@@ -33,8 +32,8 @@ class FolderLink implements SqlLink {
 		this.batchSize = options.sync === "full" ? undefined : 64;
 	}
 
-	async exchange(exchange: Exchange): Promise<Outcome> {
-		return restoreOutcome(await this.#ask({ number: ++this.#count, exchange: flattenExchange(exchange) }));
+	exchange(exchange: Exchange): Promise<Outcome> {
+		return this.#ask({ number: ++this.#count, exchange });
 	}
 
 	read(reads: readonly Request[]): Promise<readonly Answer[]> {

@@ -3,15 +3,14 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import { guardLog, realClock, realDate, receiveRequests } from "@skein/kernel";
-import type { Answer, News, Outcome, Request, StoreTimes } from "../sql/exchange.js";
+import type { Answer, Exchange, News, Outcome, Request, StoreTimes } from "../sql/exchange.js";
 import { type DatabaseOptions, FILE, flushAhead, openBell, openDatabase } from "./open-folder.js";
 import { SqliteHost, storeError } from "./sqlite-host.js";
-import { type FlatExchange, flattenOutcome, restoreExchange } from "./thread-messages.js";
 
 export type ThreadData = DatabaseOptions & StoreTimes;
 
 export type Asked = { readonly number: number } & (
-	| { readonly exchange: FlatExchange }
+	| { readonly exchange: Exchange }
 	| { readonly reads: readonly Request[] }
 );
 
@@ -50,13 +49,10 @@ function serve(): void {
 	const lastNews = (): number => host.all<NewsRow>("SELECT coalesce(max(number), 0) AS number FROM news")[0]!.number;
 	let heard = lastNews();
 	let stored = 0;
-	/** The news of the latest exchange. */
-	let lastStored = "";
 
 	function storeNews(outcome: Outcome): void {
-		lastStored = JSON.stringify(outcome.news);
 		if (!hasNews(outcome)) return;
-		host.all("INSERT INTO news (origin, body) VALUES (?, ?)", origin, lastStored);
+		host.all("INSERT INTO news (origin, body) VALUES (?, ?)", origin, JSON.stringify(outcome.news));
 		if (stored++ % 64 === 0) host.all("DELETE FROM news WHERE number < ?", lastNews() - KEPT_NEWS);
 	}
 
@@ -91,10 +87,10 @@ function serve(): void {
 		const { number } = asked;
 		checkLog();
 		if ("reads" in asked) return tell({ number, value: await host.read(asked.reads) });
-		const outcome = await host.exchange(restoreExchange(asked.exchange));
+		const outcome = await host.exchange(asked.exchange);
 		if (outcome.hasWritten) checkLog();
 		if (hasNews(outcome)) bell.ring();
-		tell({ number, value: flattenOutcome(outcome, lastStored) });
+		tell({ number, value: outcome });
 		countWrites(outcome.answers.length);
 	}
 
