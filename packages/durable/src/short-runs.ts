@@ -14,7 +14,7 @@ const MAX_SAMPLE_MS = 500;
 /** So many runs are measured first. */
 const MIN_SAMPLES = 32;
 /** A node prefetches as many runs as its slots finish in this time. */
-const PREFETCH_MS = 100;
+const PREFETCH_MS = 250;
 /** Of prefetched runs and lenders together. */
 const MAX_EXTRA_RUNS = 256;
 

@@ -22,5 +22,5 @@ it("runs whose commits take a small part of their time are long, also after an o
 
 it("lenders reduce the prefetch only at the limit for both", () => {
 	const runs = after({ workMs: 8, writeMs: 8 });
-	expect([0, 100, 250, 260].map((lenders) => runs.prefetch(4, lenders))).toEqual([50, 50, 6, -4]);
+	expect([0, 100, 250, 260].map((lenders) => runs.prefetch(4, lenders))).toEqual([125, 125, 6, -4]);
 });

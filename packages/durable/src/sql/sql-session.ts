@@ -10,7 +10,7 @@ import type { WRITES } from "./run-exchange.js";
 export const LARGEST = 250_000_000;
 /** Milliseconds between tries while the disk is full. */
 const FULL_RETRY = 1_000;
-const MAX_LINGER_MS = 25;
+const MAX_LINGER_MS = 60;
 
 type Values<F> = F extends (first: never, ...values: infer V) => unknown ? V : never;
 type Result<F> = F extends (...values: never) => infer R ? Awaited<R> : never;
