@@ -123,6 +123,13 @@ it.each([
 	}),
 );
 
+it("the step of a run that keeps its slot is stored without waiting for the prefetched runs", () =>
+	afterShortRuns(async (cluster) => {
+		const runs = await durable.many(names(40).map(() => [connected, 0] as const));
+		await cluster.advance("200ms");
+		expect(await runs.at(-1)!.status()).toBe("completed");
+	}));
+
 let lock: Promise<unknown> = Promise.resolve();
 let unlock = (): void => undefined;
 

@@ -125,7 +125,7 @@ export class DurableService implements NodeService {
 	): Promise<readonly number[] | undefined> {
 		const write = this.persist((store) => store.addEntries(id, token, entries, last));
 		const attempt = this.#worker?.attemptOf(id);
-		return attempt?.token === token && mayLend ? attempt.afterWrite(write) : write;
+		return this.#worker?.afterWrite(attempt?.token === token && mayLend ? attempt : undefined, write) ?? write;
 	}
 
 	/** Returns false if another node has claimed the run. */

@@ -86,6 +86,10 @@ export class RunAttempt {
 		return slots.afterWrite(this.#slot, write, shortRuns.isShort(this.run.head.function));
 	}
 
+	get isLending(): boolean {
+		return this.#slot?.write === "lends";
+	}
+
 	abort(): void {
 		this.#isAborted = true;
 		this.#call?.abort();

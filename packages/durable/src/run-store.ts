@@ -282,6 +282,8 @@ export interface RunConsumer {
 export interface Claims {
 	/** Called when `free` may have grown. It may be called often. */
 	poll(): void;
+	/** Called when a run waits for a write in its slot, so that the write must not be delayed. */
+	hurry?(): void;
 	/** Claims nothing more. Resolves when no run can reach `take` any more. Leases are renewed until their runs are released. */
 	stop(): Promise<void>;
 }

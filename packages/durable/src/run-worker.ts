@@ -107,6 +107,16 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		return this.#byId.get(id);
 	}
 
+	/**
+	 * Settles like a write to the journal of a run, when its function may go on.
+	 * @param attempt undefined if the run cannot lend a slot of this node
+	 */
+	afterWrite<T>(attempt: RunAttempt | undefined, write: Promise<T>): Promise<T> {
+		const written = attempt?.afterWrite(write) ?? write;
+		if (attempt?.isLending !== true) this.#claims?.hurry?.();
+		return written;
+	}
+
 	free(lane?: Lane): number {
 		const { slots } = this;
 		if (lane === undefined && this.#options.concurrency === undefined) return this.free("plain") + this.free("ranked");

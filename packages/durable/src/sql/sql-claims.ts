@@ -63,6 +63,10 @@ export class SqlClaims implements Claims, Claimer {
 			session.exchangeSoon();
 	}
 
+	hurry(): void {
+		this.#options.session.hurry();
+	}
+
 	async stop(): Promise<void> {
 		this.#isStopped = true;
 		if (this.#newsInFlight === undefined) return;

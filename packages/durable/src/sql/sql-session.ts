@@ -39,6 +39,7 @@ export class SqlSession {
 	#owner = randomUUID();
 	#exchanges = 0;
 	#endLinger: (() => void) | undefined;
+	#isUrgent = false;
 	#isFull = false;
 	#isClosed = false;
 
@@ -55,7 +56,8 @@ export class SqlSession {
 	/** @param bytes the size of the values, roughly */
 	write<K extends keyof Writes>(operation: K, values: Values<Writes[K]>, bytes = 0): Promise<Result<Writes[K]>> {
 		if (this.#isClosed) return Promise.reject(closed());
-		if (this.#endLinger !== undefined && !this.#expectsMore()) this.#endLinger();
+		if (operation !== "complete" && operation !== "addEntries") this.hurry();
+		else if (this.#endLinger !== undefined && !this.#expectsMore()) this.#endLinger();
 		return bytes > LARGEST ? Promise.reject(tooLarge(bytes)) : this.#writes.ask(operation, values, bytes);
 	}
 
@@ -87,6 +89,12 @@ export class SqlSession {
 		return (operation === "list" || operation === "count" ? this.#scans : this.#reads).ask(operation, values);
 	}
 
+	/** Lets the next exchange begin without waiting for more writes, because a run may wait for it in its slot. */
+	hurry(): void {
+		this.#isUrgent = true;
+		this.#endLinger?.();
+	}
+
 	/** Makes an exchange, even if nothing is to be written. */
 	exchangeSoon(): void {
 		if (!this.#isClosed) this.#writes.sendSoon();
@@ -106,7 +114,7 @@ export class SqlSession {
 
 	/** A node with prefetched runs commits one half of them while it works on the other. Smaller commits would only cost more. */
 	#expectsMore(): boolean {
-		return (this.claimer?.backlog ?? 0) > this.#writes.size + 1 && !this.#isClosed;
+		return (this.claimer?.backlog ?? 0) > this.#writes.size + 1 && !this.#isUrgent && !this.#isClosed;
 	}
 
 	#linger(): Promise<void> | undefined {
@@ -123,6 +131,7 @@ export class SqlSession {
 
 	async #exchange(requests: readonly Request[]): Promise<readonly Answer[]> {
 		this.#exchanges += 1;
+		this.#isUrgent &&= this.#writes.size > 0;
 		const exchange = { owner: this.#owner, number: this.#exchanges, requests, ...this.claimer?.plan() };
 		let outcome: Outcome;
 		try {
