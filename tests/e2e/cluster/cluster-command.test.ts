@@ -55,6 +55,9 @@ describe("skein cluster", () => {
 			stderr: expect.stringContaining("a cluster of 4 nodes is already running"),
 		});
 
+		const notText = `skein: ${join("some texts", "picture.png")} is not a text file, so its words are not counted\n`;
+		expect(cluster("inject", "word-count", join("some texts", "picture.png"))).toMatchObject({ stderr: notText });
+
 		const faults = ["--kill", "50%", "--freeze", "1", "--slow", "1", "--for", "1s"];
 		const chaos = spawn(process.execPath, [CLI, "cluster", "chaos", ...faults], { cwd: folder });
 		let killed = "";
@@ -65,7 +68,8 @@ describe("skein cluster", () => {
 		while (chaos.exitCode === null) {
 			const { status, stdout, stderr } = cluster("inject", "word-count", "some texts", "--json");
 			expect(status, stderr).toBe(0);
-			expect(stderr).toMatch(/^skein: .*picture\.png is not a text file, so its words are not counted\n$/);
+			// If a killed node is slow to come back, there is also a warning about it.
+			expect(stderr).toContain(notText);
 			expect(JSON.parse(stdout)).toEqual(counts);
 			await new Promise((next) => setImmediate(next));
 		}
