@@ -16,10 +16,10 @@ let isAsking = false;
 
 /** Queries all nodes and programs, and shows the number of problems in the header. */
 export async function countProblems() {
-	const response = await fetch("/problems").catch(() => undefined);
+	const response = await fetch("/troubles").catch(() => undefined);
 	if (!response?.ok) return;
 	said = await response.json();
-	const count = said.problems.length;
+	const count = said.troubles.length;
 	const words = count === 1 ? "1 problem" : `${whole(count)} problems`;
 	update(byId("health"), count > 0 && html("a", { href: "#overview", class: "degraded" }, glyph("degraded"), words));
 }
@@ -44,7 +44,7 @@ function redraw() {
 	else void drawSubject(said);
 }
 
-function drawList({ problems, changes, functions, failures, maps, calm, silent, denials }) {
+function drawList({ troubles: problems, changes, functions, failures, maps, calm, silent, denials }) {
 	update(
 		byId("calm"),
 		problems.length === 0 ? [html("span", { class: "live" }, glyph("ok")), calm] : "Current problems",

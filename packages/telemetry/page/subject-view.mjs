@@ -80,7 +80,7 @@ const skeleton = ({ function: name, node }) => [
 	html("div", { id: "its-calls" }),
 ];
 
-function draw(subject, { problems, failures, maps }) {
+function draw(subject, { troubles: problems, failures, maps }) {
 	const isIts = (one) =>
 		subject.function === undefined ? one.node === subject.node : one.function === subject.function;
 	keep(byId("its-problems"), problems.filter(isIts), keyOf, (one) => problemRow(one, true));

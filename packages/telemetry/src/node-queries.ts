@@ -30,7 +30,7 @@ export function nodeQueries(runtime: Runtime, lists: Readonly<Record<string, Nod
 		]),
 		["/objects", () => askAll(runtime, "$skein/objects")],
 		["/files", () => askAll(runtime, "$skein/files")],
-		["/problems", () => describeProblems(runtime)],
+		["/troubles", () => describeProblems(runtime)],
 		["/function", (asked) => describeFunction(runtime, asked.get("id") ?? "")],
 		["/day", (asked) => describeDay(runtime, asked.get("id") ?? "")],
 		[
@@ -49,7 +49,7 @@ async function describeProblems(runtime: Runtime): Promise<object> {
 	const { answers, silent, denials } = await askAll<Report>(runtime, "$skein/report");
 	const functions = sumFunctions(answers).slice(0, MAX_ROWS);
 	const failures = mergeFailures(answers);
-	const sentences = { problems: findProblems(answers), changes: findChanges(answers), calm: describeHealthy(answers) };
+	const sentences = { troubles: findProblems(answers), changes: findChanges(answers), calm: describeHealthy(answers) };
 	return { ...sentences, functions, failures, maps: mergeMaps(answers), silent, denials };
 }
 
