@@ -3,18 +3,19 @@
  * The vitest projects of this repository, and which command runs each. The directory of a test file decides its project.
  *
  * - `quick`: `npm test` runs it. `npm run test:all` runs every project.
- * - `node24`: `npm run test:all` runs it again on Node 24. Node's versions differ in how they load modules, and in
- *   threads, memory, sockets, streams and SQLite, so the projects about these have the mark.
+ * - `node`: where `npm run test:all` runs it: on the Node that started the command ("own", which is 20 in CI), or on
+ *   "both". The default is Node 24, whose processes start fastest. Node's versions differ most in how they load
+ *   modules and in SQLite, so the projects about these also run on the own Node.
  * - `last`: its files start after those of other projects. They are many and short, so no worker is idle at the end.
  *
- * @typedef {{ name: string, include: string[], exclude?: string[], quick?: true, node24?: true, last?: true }} TestProject
+ * @typedef {{ name: string, include: string[], exclude?: string[], quick?: true, node?: "own" | "both", last?: true }} TestProject
  */
 
 /** Tests of one package that start servers or compilers, or try thousands of orders or inputs. */
 const SLOW = "packages/*/test/{slow,fuzz}/**/*.test.ts";
 /** Tests of the packages that only compute: they load no modules, and have no threads or sockets. */
 const LOGIC = "packages/{mesh,node,scheduler}/test/**/*.test.ts";
-/** Tests of the further parts and of the network transports. `npm test` and Node 24 prove these only end to end, to save time. */
+/** Tests of the further parts and of the network transports. `npm test` proves these only end to end, to save time. */
 const FURTHER = "packages/{channels,files,gateway,objects,process,transport-nats,transport-tcp}/test/**/*.test.ts";
 /** Tests of our own tools that start vitest or compilers. */
 const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
@@ -29,21 +30,20 @@ export const testProjects = [
 		include: ["packages/*/test/**/*.test.ts"],
 		exclude: [SLOW, LOGIC, FURTHER],
 		quick: true,
-		node24: true,
+		node: "both",
 		last: true,
 	},
-	{ name: "packages-logic", include: [LOGIC], exclude: [SLOW], quick: true, last: true },
+	{ name: "packages-logic", include: [LOGIC], exclude: [SLOW], quick: true, node: "own", last: true },
 	{ name: "packages-further", include: [FURTHER], exclude: [SLOW], last: true },
 	{ name: "packages-slow", include: [SLOW] },
-	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true },
+	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true, node: "own" },
 	{ name: "house-slow", include: [SLOW_HOUSE] },
-	{ ...under("e2e/smoke"), quick: true, node24: true },
-	{ ...under("e2e/actors"), node24: true, last: true },
-	{ ...under("e2e/calls"), node24: true },
-	{ ...under("e2e/processes"), node24: true },
-	{ ...under("e2e/programs"), node24: true },
-	{ ...under("e2e/testing"), node24: true },
-	{ ...under("e2e/workflows"), node24: true },
+	{ ...under("e2e/smoke"), quick: true, node: "both" },
+	{ ...under("e2e/actors"), last: true },
+	{ ...under("e2e/programs"), node: "both" },
+	{ ...under("e2e/testing"), node: "both" },
+	{ ...under("e2e/workflows"), node: "own" },
+	under("e2e/calls"),
 	under("e2e/channels"),
 	under("e2e/cluster"),
 	under("e2e/extensions"),
@@ -53,6 +53,7 @@ export const testProjects = [
 	under("e2e/mesh"),
 	under("e2e/objects"),
 	under("e2e/operations"),
+	under("e2e/processes"),
 	under("bundlers"),
 	under("chaos"),
 	under("compiler"),

@@ -4,7 +4,7 @@
  * test-projects.mjs. No step starts after one has failed. The last line is always `N passed, N failed, N skipped`. A failed
  * step counts as one failure. No test is run again to get a pass.
  *
- * - `--all` (`npm run test:all`) then runs the other projects, and some projects again on Node 24.
+ * - `--all` (`npm run test:all`) then runs the other projects, most of them on Node 24.
  * - `--others` leaves out what `npm test` runs.
  * - `--tests-only` is for code that is already built and checked.
  * - `--strict` counts each skip as a failure unless allowed-skips.mjs lists it. CI uses it.
@@ -46,7 +46,7 @@ async function runSteps() {
 	}
 	if (filters.length > 0) return runTests("tests", filters);
 	const quick = projectFlags(({ quick }) => quick);
-	const others = projectFlags(({ quick }) => !quick);
+	const others = projectFlags(({ quick, node }) => !quick && node !== undefined);
 	const runs = has("--others") ? [] : [await runTests("tests", quick)];
 	if (has("--all")) runs.push(await runTests("other tests", others), await runOnNode24());
 	return {
@@ -91,7 +91,7 @@ async function runOnNode24() {
 	const cache = join(directory, "compile-cache");
 	rmSync(cache, { recursive: true, force: true });
 	process.env.NODE_COMPILE_CACHE = cache;
-	const projects = projectFlags(({ node24 }) => node24);
+	const projects = projectFlags(({ node }) => node !== "own");
 	return runTests("tests on Node 24", projects, join(bin, "node"));
 }
 

@@ -10,6 +10,7 @@ import {
 	fewAtOnce,
 	holdMuch,
 	idleTime,
+	countTicks,
 	keepBusy,
 	manyAtOnce,
 	meet,
@@ -131,8 +132,10 @@ describe("a thread starts only as many tasks as keep it busy", () => {
 	it("but all that poll for each other, beside a timer that keeps it busy", async () => {
 		runtime = await createRuntime({ pool: { threads: 1 } });
 		await runtime.spawnFn(keepBusy);
-		const calls = Array.from({ length: 1_000 }, () => runtime.place().withTimeout("25s").spawnFn(pollForAll, 1_000));
+		const calls = Array.from({ length: 1_000 }, () => runtime.spawnFn(pollForAll, 1_000));
 		expect(await Promise.all(calls)).toEqual(calls.map(() => 1_000));
+		// A slow machine only makes fewer ticks.
+		expect(await runtime.spawnFn(countTicks)).toBeLessThan(12_500);
 	});
 });
 
