@@ -39,3 +39,13 @@ it("accepts the optional parameter of the rolling update", async () => {
 	writeFileSync(join(project.folder, "jobs.ts"), updated);
 	expect(await project.skein("check")).toMatchObject({ code: 0 });
 });
+
+it("keeps the cart through a restart, and migrates it", async () => {
+	const [cart = "", shop = "", , migrated = ""] = examplesOf("STORE-ACTOR-STATE");
+	using project = userProject({ "cart.ts": cart, "shop.ts": shop });
+	expect(await project.skein("run", "shop.ts")).toMatchObject({ code: 0, stdout: "[ 'pear' ]\n" });
+	const updated = cart.replace(/readonly cart = .*/, migrated).replace("this.cart.value.items", "this.cart.value");
+	writeFileSync(join(project.folder, "cart.ts"), updated.replace(": Promise<string[]>", ""));
+	const stdout = "{ items: [ 'pear', 'pear' ], coupons: [] }\n";
+	expect(await project.skein("run", "shop.ts")).toMatchObject({ code: 0, stdout });
+});
