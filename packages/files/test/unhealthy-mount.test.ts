@@ -7,7 +7,6 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { createSeededRandom } from "@skein/testkit";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
 import { startObjectStore } from "./object-store.js";
 import type { WebServer } from "./web-server.js";
@@ -64,8 +63,6 @@ async function run(command: string, way = "fetch"): Promise<{ said: string; code
 it.each(["fetch", "node:http"])(
 	"with %s, a checksum is right while the store answers 429, 500 and 503, and resets connections",
 	async (way) => {
-		const seed = Date.now() % 2 ** 31;
-		const random = createSeededRandom(seed);
 		const count = { busy: 0, reset: 0, cut: 0 };
 		const answer = (response: ServerResponse, status: number, headers = {}): true => {
 			count.busy += 1;
@@ -91,11 +88,13 @@ it.each(["fetch", "node:http"])(
 				return false;
 			},
 		];
+		// Every third request fails, in each way in turn. Each file takes at least two requests, so all ways occur.
+		let requests = 0;
 		trouble = (request, response) => {
-			const way = ways[Math.floor(random.next() * 3 * ways.length)];
-			return way?.(request, response) ?? false;
+			requests += 1;
+			return requests % 3 === 0 && ways[(requests / 3) % ways.length]!(request, response);
 		};
-		expect(await run("sha256sum *", way), `seed ${seed}`).toEqual({ said: `${sums.join("")}closed\n`, code: 0 });
+		expect(await run("sha256sum *", way)).toEqual({ said: `${sums.join("")}closed\n`, code: 0 });
 		for (const times of Object.values(count)) expect(times).toBeGreaterThan(0);
 	},
 );
