@@ -70,7 +70,7 @@ function startTracking(address: string): Use {
 }
 
 /** @param address one address, or several separated by commas */
-const withoutSecrets = (address: string): string =>
+export const withoutSecrets = (address: string): string =>
 	address.replace(/\/\/[^/\s]*@/g, "//").replace(/(https?:\/\/[^?#]*?)[?#].*?(?=, \w+:|$)/gi, "$1");
 
 function report(): void {

@@ -7,6 +7,7 @@ export { FilesService } from "./offer-files.js";
 export { type OpenFileOptions, openFile } from "./open-file.js";
 export { splitFile } from "./parts/split-file.js";
 export type { OpenedFile } from "./read/opened-file.js";
+export { findCompression, type LinesOptions, readLineBatches, readText, type TextOptions } from "./read/read-lines.js";
 export type { OpenOptions } from "./read/read-settings.js";
 export { askForRangesDirectly } from "./source/web-request.js";
 export { copyFiles } from "./write/copy-files.js";

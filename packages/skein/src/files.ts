@@ -1,4 +1,5 @@
 export {
+	type LinesOptions,
 	type Mount,
 	type MountOptions,
 	mount,

@@ -3,10 +3,11 @@ import { ReadableStream } from "node:stream/web";
 import { type Clock, callTracing, type FileSource, type FileState } from "@skein/kernel";
 import type { BlockCache } from "../cache/block-cache.js";
 import { fileError, nameBelow } from "../file-error.js";
-import { recordUse } from "../files-in-use.js";
+import { recordUse, withoutSecrets } from "../files-in-use.js";
+import { warnOfUnknownOptions } from "../unknown-options.js";
 import { withRetries } from "../with-retries.js";
 import { type Bandwidth, ReadAhead } from "./read-ahead.js";
-import { readLines } from "./read-lines.js";
+import { type LinesOptions, readLineBatches } from "./read-lines.js";
 
 export interface OpenedFileOptions {
 	readonly source: FileSource;
@@ -34,6 +35,8 @@ interface Range {
 	readonly length: number;
 	/** Whether the result may share memory with the cache. */
 	readonly isShared?: boolean;
+	/** The offset at which the read-ahead stops. Default: the end of the file. */
+	readonly aheadEnd?: number;
 }
 
 /** The limit for one read. */
@@ -88,22 +91,34 @@ export class OpenedFile implements AsyncDisposable {
 	 * Returns the bytes from `start` (default: 0) to the end as a web stream.
 	 * @param options.once bypasses the cache, which is faster for bytes that are read only once
 	 */
-	stream({
-		start = 0,
-		once = false,
-	}: {
-		readonly start?: number;
-		readonly once?: boolean;
-	} = {}): ReadableStream<Uint8Array> {
-		return ReadableStream.from(once ? this.#uncachedChunks(start) : this.#chunks(start)) as ReadableStream<Uint8Array>;
+	stream(options: { readonly start?: number; readonly once?: boolean } = {}): ReadableStream<Uint8Array> {
+		warnOfUnknownOptions("stream", options, ["start", "once"]);
+		const { start = 0, once = false } = options;
+		const chunks = once ? this.#uncachedChunks(start, this.size) : this.#cachedChunks(start, this.size, false);
+		return ReadableStream.from(chunks) as ReadableStream<Uint8Array>;
 	}
 
 	/**
-	 * Yields the lines without their line endings. UTF-8, UTF-16 and Windows-1252 are detected.
-	 * @param options.encoding the encoding of other files, such as `"shift_jis"`
+	 * Yields the lines without their line endings. UTF-8, UTF-16 and Windows-1252 are detected, and gzip and zstd are
+	 * decompressed. With `start` and `end`, it yields the whole lines that begin in this byte range, so that adjoining
+	 * ranges yield each line once. All lines of a compressed file belong to the range that contains byte 0.
+	 * @throws SKEIN_FILES_INVALID for other compressed formats, SKEIN_FILES_SOURCE for damaged compressed data
 	 */
-	lines({ encoding }: { readonly encoding?: string } = {}): AsyncGenerator<string, void, undefined> {
-		return readLines(this.#chunks(0), encoding);
+	async *lines(options: LinesOptions = {}): AsyncGenerator<string, void, undefined> {
+		warnOfUnknownOptions("lines", options, ["encoding", "start", "end"]);
+		const { encoding, start, end } = options;
+		for await (const lines of readLineBatches(this, { encoding, start, end })) for (const line of lines) yield line;
+	}
+
+	/** @internal The address for messages, without passwords and signatures. */
+	get name(): string {
+		return withoutSecrets(this.#name);
+	}
+
+	/** @internal Yields the bytes of a range. Unless `once` bypasses the cache, they must not be modified. */
+	chunks(start: number, end: number, once: boolean): AsyncIterable<Uint8Array> {
+		const last = Math.min(end, this.size);
+		return once ? this.#uncachedChunks(start, last) : this.#cachedChunks(start, last, true);
 	}
 
 	/** Releases what the source holds. Idempotent. */
@@ -116,35 +131,36 @@ export class OpenedFile implements AsyncDisposable {
 		return this.close();
 	}
 
-	async *#chunks(start: number): AsyncGenerator<Uint8Array, void, undefined> {
+	async *#cachedChunks(start: number, end: number, isShared: boolean): AsyncGenerator<Uint8Array, void, undefined> {
 		const { block } = this.#options;
 		const ahead = new ReadAhead(block);
 		ahead.after(start, 0);
-		for (let offset = start; offset < this.size; ) {
-			const chunk = await this.#read({ offset, length: block - (offset % block) }, ahead);
-			yield chunk;
-			offset += chunk.length;
+		for (let offset = start; offset < end; ) {
+			const length = Math.min(end - offset, block - (offset % block));
+			yield await this.#read({ offset, length, isShared, aheadEnd: end }, ahead);
+			offset += length;
 		}
 	}
 
 	/** Ranges grow as long as they arrive quickly, and several are in flight. None is copied. */
-	async *#uncachedChunks(start: number): AsyncGenerator<Uint8Array, void, undefined> {
+	async *#uncachedChunks(start: number, end: number): AsyncGenerator<Uint8Array, void, undefined> {
 		const { block, isChecked = false } = this.#options;
 		this.#checkOffsets(start);
 		const ahead = new ReadAhead(block);
 		const pending: Promise<Uint8Array>[] = [];
-		let [offset, next] = [start, start - (start % block)];
-		while (offset < this.size) {
+		const alignment = isChecked ? block : 1;
+		let [offset, next] = [start, start - (start % alignment)];
+		while (offset < end) {
 			const count = 1 + Math.min(ahead.next(), MAX_RANGES_AHEAD);
-			while (pending.length < count && next < this.size) {
-				const length = isChecked ? block : ahead.range;
-				const range = this.#timed(next / block, length / block, ahead);
+			while (pending.length < count && next < end) {
+				const length = isChecked ? block : Math.min(ahead.range, end - next);
+				const range = this.#timed(next, length, ahead);
 				// The reader gets the error when it reaches this range.
 				range.catch(() => undefined);
 				pending.push(range);
 				next += length;
 			}
-			const chunk = (await pending.shift()!).subarray(offset % block);
+			const chunk = (await pending.shift()!).subarray(offset % alignment).subarray(0, end - offset);
 			recordUse(this.#name, "read", chunk.length);
 			offset += chunk.length;
 			yield chunk;
@@ -161,7 +177,10 @@ export class OpenedFile implements AsyncDisposable {
 		}
 	}
 
-	async #read({ offset, length, isShared = false }: Range, ahead: ReadAhead): Promise<Uint8Array> {
+	async #read(
+		{ offset, length, isShared = false, aheadEnd = this.size }: Range,
+		ahead: ReadAhead,
+	): Promise<Uint8Array> {
 		this.#checkOffsets(offset, length);
 		const end = Math.min(this.size, offset + length);
 		if (end <= offset) return new Uint8Array();
@@ -169,10 +188,10 @@ export class OpenedFile implements AsyncDisposable {
 		recordUse(this.#name, "read", end - offset);
 		const first = Math.floor(offset / block);
 		const last = Math.floor((end - 1) / block);
-		const aheadCount = ahead.after(offset, end - offset);
+		const window = { count: ahead.after(offset, end - offset), blocks: Math.ceil(aheadEnd / block) };
 		if (first === last) {
 			const pending = this.#block(first, ahead);
-			this.#fetchAhead(last, aheadCount, ahead);
+			this.#fetchAhead(last, window, ahead);
 			const part = (await pending).subarray(offset - first * block, end - first * block);
 			return isShared ? part : part.slice();
 		}
@@ -180,7 +199,7 @@ export class OpenedFile implements AsyncDisposable {
 		for (let next = first; next <= last; next += MAX_PARALLEL_BLOCKS) {
 			const count = Math.min(MAX_PARALLEL_BLOCKS, last + 1 - next);
 			const blocks = Promise.all(Array.from({ length: count }, (_, i) => this.#block(next + i, ahead)));
-			if (next + count > last) this.#fetchAhead(last, aheadCount, ahead);
+			if (next + count > last) this.#fetchAhead(last, window, ahead);
 			for (const [i, one] of (await blocks).entries()) {
 				const from = (next + i) * block;
 				const part = one.subarray(Math.max(0, offset - from), end - from);
@@ -191,13 +210,12 @@ export class OpenedFile implements AsyncDisposable {
 	}
 
 	/** While blocks arrive quickly, one request fetches several, and the read-ahead doubles. */
-	#fetchAhead(last: number, count: number, ahead: ReadAhead): void {
+	#fetchAhead(last: number, { count, blocks }: { count: number; blocks: number }, ahead: ReadAhead): void {
 		const { block, cache, source, isChecked = false } = this.#options;
 		const maxRange = isChecked ? 1 : Math.min(count, ahead.range / block);
 		// Too many prefetched blocks would evict each other before they are read.
 		const maxAhead = Math.min(maxRange > 1 ? 2 * count : count, Math.floor(cache.limit / block / 4));
 		const rangeBlocks = Math.max(1, Math.min(maxRange, Math.floor(maxAhead / 2)));
-		const blocks = Math.ceil(this.size / block);
 		const end = Math.min(last + 1 + maxAhead, blocks);
 		for (let first = last + 1; first < end; ) {
 			const keys: string[] = [];
@@ -208,20 +226,24 @@ export class OpenedFile implements AsyncDisposable {
 			const index = first;
 			// A later read fetches the block again, and gets the error.
 			if (keys.length <= 1) this.#block(index, ahead).catch(() => undefined);
-			else cache.getRange(keys, () => this.#timed(index, keys.length, ahead), { block, isHere: source.isHere });
+			else
+				cache.getRange(keys, () => this.#timed(index * block, keys.length * block, ahead), {
+					block,
+					isHere: source.isHere,
+				});
 			first += Math.max(1, keys.length);
 		}
 	}
 
 	#block(index: number, ahead: ReadAhead): Promise<Uint8Array> {
-		const { cache, source } = this.#options;
-		return cache.get(this.#keyOf(index), () => this.#timed(index, 1, ahead), { isHere: source.isHere });
+		const { block, cache, source } = this.#options;
+		return cache.get(this.#keyOf(index), () => this.#timed(index * block, block, ahead), { isHere: source.isHere });
 	}
 
-	async #timed(index: number, count: number, ahead: ReadAhead): Promise<Uint8Array> {
-		const { block, clock } = this.#options;
+	async #timed(offset: number, length: number, ahead: ReadAhead): Promise<Uint8Array> {
+		const { clock } = this.#options;
 		const start = clock.now();
-		const bytes = await this.#traced(index * block, count * block);
+		const bytes = await this.#traced(offset, length);
 		ahead.recordLatency(clock.now() - start);
 		return bytes;
 	}

@@ -1,38 +1,145 @@
 /**
- * Splits text files into lines: UTF-8, UTF-16 or Windows-1252, with or without a byte-order mark, and with any line
- * endings.
+ * Reads the lines of a text file, or of a byte range of it.
+ *
+ * T1  a line belongs to the range that contains its first byte. All lines of a compressed file belong to byte 0.
+ * T2  a line is decoded in the same way in every range: only its own bytes and the head of the file decide.
  */
-import { TextPieces } from "@skein/kernel";
 import { fileError } from "../file-error.js";
+import { type Compression, compressionOf, decompress } from "./decompress.js";
+import { detectEncoding, type TextEncoding } from "./text-encoding.js";
+import { lineTooLong, wholeLines } from "./whole-lines.js";
 
-/** In characters. A file with longer lines is unlikely to be text, and would fill the memory. */
+/** The options of `lines()`. */
+export interface LinesOptions {
+	/** The encoding of a file without a byte-order mark, such as `"shift_jis"`. By default, it is detected. */
+	readonly encoding?: string | undefined;
+	/** Lines that begin before this byte offset are left out. Default: 0. */
+	readonly start?: number | undefined;
+	/** Lines that begin at or after this byte offset are left out. Default: the end of the file. */
+	readonly end?: number | undefined;
+}
+
+/** The options of `readText` and `readLineBatches`. */
+export interface TextOptions extends LinesOptions {
+	/** In characters, without the line ending. A longer line is an error with `details.maxLineLength`. Default: 64 Mi. */
+	readonly maxLineLength?: number | undefined;
+	/** Bypasses the cache, which is faster for bytes that are read only once. Default: false. */
+	readonly once?: boolean | undefined;
+}
+
+/** The part of `OpenedFile` that text is read through. */
+export interface TextFile {
+	readonly name: string;
+	readonly size: number;
+	chunks(start: number, end: number, once: boolean): AsyncIterable<Uint8Array>;
+}
+
+/** Bytes that include the lines of a range. */
+interface EncodedText {
+	readonly chunks: AsyncIterable<Uint8Array>;
+	readonly encoding: TextEncoding;
+	readonly start: number;
+	readonly end: number;
+}
+
+/** A file with longer lines is unlikely to be text, and would fill the memory. */
 const MAX_LINE_LENGTH = 64 * 1024 * 1024;
+/** The encoding is detected in this many bytes. No block is smaller, so they arrive in one request. */
+const HEAD_BYTES = 64 * 1024;
+/** This many bytes after a range are fetched with it, because its last line usually ends there. */
+const TAIL_BYTES = 64 * 1024;
 
-/** Searching for a fixed string is many times faster than searching for a pattern. */
-const split = (text: string): string[] =>
-	(text.includes("\r") ? text.replaceAll("\r\n", "\n").replaceAll("\r", "\n") : text).split("\n");
+/** Like `readText`, but yields non-empty arrays of lines without their endings. */
+export async function* readLineBatches(file: TextFile, options?: TextOptions): AsyncGenerator<string[], void> {
+	for await (const text of readText(file, options)) yield splitLines(text);
+}
 
-/** @param encoding a name that `TextDecoder` accepts; detected by default */
-export async function* readLines(
-	chunks: AsyncIterable<Uint8Array>,
-	encoding?: string,
-): AsyncGenerator<string, void, undefined> {
-	const decoder = new TextPieces(encoding);
-	let rest = "";
-	/** A CR at the end of a chunk, whose LF may still follow. */
-	let pendingCr = "";
-	for await (const chunk of chunks) {
-		const text = pendingCr + decoder.decode(chunk);
-		pendingCr = text.endsWith("\r") ? "\r" : "";
-		const lines = split(text.slice(0, text.length - pendingCr.length));
-		lines[0] = rest + lines[0];
-		rest = lines.pop() as string;
-		yield* lines;
-		if (rest.length > MAX_LINE_LENGTH)
-			throw fileError("EINVAL", `a line has more than ${MAX_LINE_LENGTH} characters; is this a text file?`);
+/**
+ * Yields the text of a range in strings of about 64 KiB. Each has whole lines with their original endings. The strings
+ * of adjoining ranges add up to the text of the file, decompressed and without its byte-order mark.
+ * @throws EINVAL for invalid options, a line that is too long, or an unsupported format; EIO for damaged compressed data
+ */
+export async function* readText(file: TextFile, options: TextOptions = {}): AsyncGenerator<string, void> {
+	const { name } = file;
+	const { maxLineLength = MAX_LINE_LENGTH } = options;
+	const found = await findText(file, options);
+	if (found === undefined) return;
+	const { chunks, encoding, start, end } = found;
+	let markBytes = start === 0 ? encoding.markBytes : 0;
+	for await (const bytes of wholeLines(chunks, { name, encoding, start, end, maxLineLength })) {
+		const text = encoding.decode(bytes.subarray(markBytes));
+		markBytes = 0;
+		if (text.length > maxLineLength && splitLines(text).some((line) => line.length > maxLineLength))
+			throw lineTooLong(name, maxLineLength);
+		if (bytes.length % encoding.unitBytes !== 0)
+			process.emitWarning(
+				`${name} is UTF-16 but has an odd number of bytes; the text after a lost or added byte is misread`,
+				"SkeinWarning",
+			);
+		if (text !== "") yield text;
 	}
-	const lines = split(rest + pendingCr + decoder.end());
+}
+
+/**
+ * Returns how a file is compressed, or undefined if it is not, so that its ranges can be read in parallel.
+ * @throws EINVAL for an unsupported format
+ */
+export async function findCompression(file: TextFile): Promise<Compression | undefined> {
+	return compressionOf(await headOf(file.chunks(0, HEAD_BYTES, true)), file.name);
+}
+
+/** Undefined if no line can begin in the range. */
+async function findText(file: TextFile, options: TextOptions): Promise<EncodedText | undefined> {
+	const { name, size } = file;
+	const { start = 0, end = Number.POSITIVE_INFINITY, once = false } = options;
+	checkRange(name, start, end);
+	if (start >= Math.min(end, size)) return undefined;
+	const head = await headOf(file.chunks(0, HEAD_BYTES, once));
+	/** Reads ahead up to `expectedEnd`, and beyond it in growing steps for as long as the caller goes on. */
+	async function* read(offset: number, expectedEnd = size): AsyncGenerator<Uint8Array> {
+		if (offset < head.length) yield head.subarray(offset);
+		for (let [from, step] = [Math.max(offset, head.length), TAIL_BYTES]; from < size; step *= 4) {
+			const to = Math.min(size, Math.max(from, expectedEnd) + step);
+			yield* file.chunks(from, to, once);
+			from = to;
+		}
+	}
+	const compression = compressionOf(head, name);
+	if (compression !== undefined) {
+		if (start > 0) return undefined;
+		const inner = await headOf(decompress((offset) => read(offset, 0), compression, name));
+		if (compressionOf(inner, name) !== undefined)
+			throw fileError("EINVAL", `${name} is compressed twice; decompress it first`);
+		const encoding = detectEncoding(inner, name, options.encoding);
+		return { chunks: decompress(read, compression, name), encoding, start, end: Number.POSITIVE_INFINITY };
+	}
+	const encoding = detectEncoding(head, name, options.encoding);
+	const { unitBytes } = encoding;
+	const [first, last] = [Math.ceil(start / unitBytes) * unitBytes, Math.ceil(end / unitBytes) * unitBytes];
+	return { chunks: read(Math.max(0, first - unitBytes), last), encoding, start: first, end: last };
+}
+
+function checkRange(name: string, start: number, end: number): void {
+	const isEnd = Number.isSafeInteger(end) || end === Number.POSITIVE_INFINITY;
+	if (Number.isSafeInteger(start) && isEnd && start >= 0 && end >= 0) return;
+	throw fileError("EINVAL", `${name}: start and end must be whole numbers of 0 or more, not ${start} and ${end}`);
+}
+
+async function headOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
+	const parts: Uint8Array[] = [];
+	let length = 0;
+	for await (const chunk of chunks) {
+		parts.push(chunk);
+		length += chunk.length;
+		if (length >= HEAD_BYTES) break;
+	}
+	return Buffer.concat(parts, Math.min(length, HEAD_BYTES));
+}
+
+function splitLines(text: string): string[] {
+	// Searching for a fixed string is many times faster than searching for a pattern.
+	const lines = (text.includes("\r") ? text.replaceAll("\r\n", "\n").replaceAll("\r", "\n") : text).split("\n");
 	// Text after the last line ending is a line only if it is not empty.
 	if (lines.at(-1) === "") lines.pop();
-	yield* lines;
+	return lines;
 }
