@@ -61,7 +61,7 @@ function storeAddress(address: string, rest: string): FileAddress {
 }
 
 /** Escapes that are not valid UTF-8 are left as written. */
-const decodeNames = (text: string): string =>
+export const decodeNames = (text: string): string =>
 	text.replace(/(?:%[0-9a-f]{2})+/gi, (bytes) => {
 		try {
 			return decodeURIComponent(bytes);
@@ -76,8 +76,9 @@ const decodeNames = (text: string): string =>
  */
 export function addressBelow(folder: string, path: string): string {
 	const { scheme } = parseFileAddress(folder);
-	const parts = path.split("/");
-	const names = scheme === "s3" ? parts : parts.map(scheme === "web" ? encodeURIComponent : escapeName);
+	// In a key, every slash counts.
+	if (scheme === "s3") return `${folder.replace(/\/$/, "")}/${path}`;
+	const names = path.split("/").map(scheme === "web" ? encodeURIComponent : escapeName);
 	return `${folder.replace(/\/+$/, "")}/${names.join("/")}`;
 }
 

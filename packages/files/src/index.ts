@@ -1,5 +1,6 @@
 export { type WarmProgress, warmCache } from "./cache/warm-cache.js";
 export { FileUseService } from "./files-in-use.js";
+export { type ListedFile, type ListFilesOptions, listFiles } from "./list/list-files.js";
 export { type ListedEntry, listFolder } from "./list-folder.js";
 export { makeManifest } from "./manifest/make-manifest.js";
 export { type Mount, type MountOptions, mount } from "./mount/mount.js";
@@ -11,5 +12,6 @@ export { findCompression, type LinesOptions, readLineBatches, readText, type Tex
 export type { OpenOptions } from "./read/read-settings.js";
 export { askForRangesDirectly } from "./source/web-request.js";
 export { copyFiles } from "./write/copy-files.js";
+export { type RemoveFileOptions, removeFile } from "./write/remove-file.js";
 export { type WriteFileOptions, type WriteOptions, writeFile } from "./write/write-file.js";
 export type { WrittenFile } from "./write/written-file.js";

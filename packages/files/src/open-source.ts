@@ -128,8 +128,8 @@ function writingOf(
 		remove: (path, kind, idleTimer) => withFileErrors(path, () => writing.remove(path, kind, idleTimer)),
 		rename: (path, to, idleTimer) => withFileErrors(path, () => writing.rename(path, to, idleTimer)),
 		hasLink: (path, idleTimer) => withFileErrors(path, async () => (await writing.hasLink?.(path, idleTimer)) === true),
-		async begin(path, replaces, idleTimer) {
-			const draft = await withFileErrors(path, () => writing.begin(path, replaces, idleTimer));
+		async begin(path, ...rest) {
+			const draft = await withFileErrors(path, () => writing.begin(path, ...rest));
 			return {
 				partLength: (index) => draft.partLength(index),
 				write: (part, idleTimer) => withFileErrors(path, () => draft.write(part, idleTimer)),

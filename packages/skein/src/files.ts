@@ -1,5 +1,9 @@
 export {
+	copyFiles,
 	type LinesOptions,
+	type ListedFile,
+	type ListFilesOptions,
+	listFiles,
 	type Mount,
 	type MountOptions,
 	mount,
@@ -7,6 +11,8 @@ export {
 	type OpenFileOptions,
 	type OpenOptions,
 	openFile,
+	type RemoveFileOptions,
+	removeFile,
 	type WriteFileOptions,
 	type WriteOptions,
 	type WrittenFile,

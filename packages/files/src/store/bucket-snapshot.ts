@@ -3,7 +3,7 @@ import type { FolderEntry, IdleTimer } from "@skein/kernel";
 import { fileError, httpFailureOf } from "../file-error.js";
 import { withHttpErrors } from "../source/web-source.js";
 import { fileInStore, type StoreRequest } from "./file-in-store.js";
-import { elementsOf, FOLDER, type FoundKeys, isName, nameReader, stateOf, textIn } from "./list-bucket.js";
+import { elementsOf, FOLDER, type FoundKeys, nameReader, stateOf, textIn, withoutMarkers } from "./list-bucket.js";
 
 /** The version that a key had at that time. */
 interface Version {
@@ -57,19 +57,18 @@ export class BucketSnapshot {
 				exists = true;
 				const name = found.key.slice(prefix.length);
 				this.#cacheId(found);
-				if (isName(name)) entries.set(name, { name, ...stateOf(found.text) });
+				entries.set(name, { name, ...stateOf(found.text) });
 			}
 		}
 		const queue = folders.values();
 		const worker = async (): Promise<void> => {
 			for (const folder of queue) {
 				const name = folder.slice(prefix.length, -1);
-				if (isName(name) && !entries.has(name) && (await this.has(folder, idleTimer)))
-					entries.set(name, { name, ...FOLDER });
+				if (await this.has(folder, idleTimer)) entries.set(`${name}/`, { name, ...FOLDER });
 			}
 		};
 		await Promise.all(Array.from({ length: CONCURRENCY }, worker));
-		return { exists: exists || entries.size > 0, entries: [...entries.values()] };
+		return { exists: exists || entries.size > 0, entries: withoutMarkers(entries) };
 	}
 
 	/**

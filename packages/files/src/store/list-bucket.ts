@@ -14,6 +14,7 @@ export interface BucketPrefix {
 export interface FoundKeys {
 	/** Whether the bucket has any key with this prefix. A directory marker, which some programs create, counts. */
 	readonly exists: boolean;
+	/** Includes names that no path can have, and a file and a directory may have the same name. */
 	readonly entries: FolderEntry[];
 }
 
@@ -35,20 +36,28 @@ export async function listBucket(
 		for (const folder of elementsOf(text, "CommonPrefixes")) {
 			exists = true;
 			const name = nameIn(folder, "Prefix").slice(0, -1);
-			if (isName(name) && !entries.has(name)) entries.set(name, { name, ...FOLDER });
+			entries.set(`${name}/`, { name, ...FOLDER });
 		}
 		for (const file of elementsOf(text, "Contents")) {
 			exists = true;
 			const name = nameIn(file, "Key");
-			// A mount cannot show a file and a directory with the same name. The file wins, as it does in `stat`.
-			if (isName(name)) entries.set(name, { name, ...stateOf(file) });
+			entries.set(name, { name, ...stateOf(file) });
 		}
 		next = maxKeys === undefined ? textIn(text, "NextContinuationToken") : undefined;
 	} while (next !== undefined);
-	return { exists, entries: [...entries.values()] };
+	return { exists, entries: withoutMarkers(entries) };
 }
 
 export const FOLDER = { kind: "folder", size: 0, modified: 0, version: "" } as const;
+
+/**
+ * Programs mark a directory with an empty object, whose key is that of the directory with or without its slash.
+ * @param entries by name, with a slash after that of a directory
+ */
+export const withoutMarkers = (entries: ReadonlyMap<string, FolderEntry>): FolderEntry[] =>
+	[...entries.values()].filter(
+		({ kind, size, name }) => kind === "folder" || size > 0 || (name !== "" && !entries.has(`${name}/`)),
+	);
 
 /** Keys may have segments that no path can have. */
 export const isName = (name: string): boolean => !/^\.{0,2}$/.test(name);

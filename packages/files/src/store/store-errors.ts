@@ -2,7 +2,7 @@
  * Explains an object store's error responses, and what the user can change. The store's own message is not shown,
  * because it echoes the request.
  */
-import { type FileErrno, fileError, type Transient } from "../file-error.js";
+import { type FileErrno, fileError, httpFailureOf, type Transient } from "../file-error.js";
 import type { WebResponse } from "../source/web-request.js";
 import { transientStatus } from "../source/web-source.js";
 import type { CredentialsResult } from "./store-settings.js";
@@ -40,6 +40,12 @@ export const ARCHIVED = "InvalidObjectState";
 
 export const isAuthError = ({ status, code }: StoreError): boolean =>
 	code !== ARCHIVED && (status === 401 || status === 403 || /^(?:ExpiredToken|InvalidToken)$/.test(code));
+
+/** A handler for `catch` after a listing, which not all credentials allow. */
+export function falseIfDenied(error: unknown): false {
+	if (httpFailureOf(error).refusal === "AccessDenied") return false;
+	throw error;
+}
 
 export function toFileError(refusal: StoreError, request: RequestInfo): Error {
 	const { status, code, transient } = refusal;

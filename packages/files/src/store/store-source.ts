@@ -5,8 +5,8 @@ import type { WebResponse } from "../source/web-request.js";
 import { WebSource, type WebSourceOptions, withHttpErrors } from "../source/web-source.js";
 import { BucketSnapshot } from "./bucket-snapshot.js";
 import { fileInStore, type StoreAddress, type StoreRequest } from "./file-in-store.js";
-import { FOLDER, listBucket, stateOfObject } from "./list-bucket.js";
-import { ARCHIVED } from "./store-errors.js";
+import { FOLDER, type FoundKeys, isName, listBucket, stateOfObject } from "./list-bucket.js";
+import { ARCHIVED, falseIfDenied } from "./store-errors.js";
 import { StoreWriting } from "./store-writing.js";
 
 export interface StoreSourceOptions extends WebSourceOptions {
@@ -23,6 +23,7 @@ export class StoreSource implements FileSource {
 	readonly #snapshot: BucketSnapshot | undefined;
 	/** The opened file, if the address is that of a file. It may have been downloaded whole. */
 	#opened: WebSource | undefined;
+	#hasWarned = false;
 
 	constructor(address: StoreAddress, options: StoreSourceOptions) {
 		this.#address = address;
@@ -48,7 +49,9 @@ export class StoreSource implements FileSource {
 			throw fileError("ENOENT", `s3://${bucket}/${key}: no key has this prefix`);
 		}
 		try {
-			return await this.#use(path, idleTimer, (file) => file.stat("", idleTimer));
+			const state = await this.#use(path, idleTimer, (file) => file.stat("", idleTimer));
+			// An empty object with keys below it is a directory marker.
+			return state.size === 0 && !this.#isOpened(path) && (await isFolder().catch(falseIfDenied)) ? FOLDER : state;
 		} catch (error) {
 			if (errnoOf(error) === "ENOENT" && (await isFolder())) return FOLDER;
 			if (httpFailureOf(error).refusal !== ARCHIVED) throw error;
@@ -61,11 +64,18 @@ export class StoreSource implements FileSource {
 	async list(path: string, idleTimer: IdleTimer): Promise<FolderEntry[]> {
 		const { bucket, key } = this.#at(path);
 		const prefix = prefixOf(key);
-		const { exists, entries } = await (this.#snapshot?.list(prefix, idleTimer) ??
-			listBucket({ bucket, prefix }, idleTimer));
-		if (exists || key === "") return entries;
+		const { exists, entries } = await this.#list(prefix, idleTimer);
+		if (exists || key === "") return this.#validPaths(entries, `s3://${bucket}/${prefix}`);
 		await this.stat(path, idleTimer);
 		throw fileError("ENOTDIR", `s3://${bucket}/${key} is a file`);
+	}
+
+	/**
+	 * Like `list`, but includes the keys that are not valid paths.
+	 * @param below empty, or ends with a slash
+	 */
+	async listKeys(below: string, idleTimer: IdleTimer): Promise<FolderEntry[]> {
+		return (await this.#list(prefixOf(this.#address.key) + below, idleTimer)).entries;
 	}
 
 	async read(path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
@@ -78,6 +88,26 @@ export class StoreSource implements FileSource {
 
 	async close(): Promise<void> {
 		await this.#opened?.close();
+	}
+
+	#list(prefix: string, idleTimer: IdleTimer): Promise<FoundKeys> {
+		return this.#snapshot?.list(prefix, idleTimer) ?? listBucket({ bucket: this.#address.bucket, prefix }, idleTimer);
+	}
+
+	/** A mount cannot show a file and a directory with the same name. The file wins, as it does in `stat`. */
+	#validPaths(entries: readonly FolderEntry[], folder: string): FolderEntry[] {
+		const files = new Set(entries.filter(({ kind }) => kind === "file").map(({ name }) => name));
+		const isValid = ({ name, kind }: FolderEntry): boolean => isName(name) && (kind === "file" || !files.has(name));
+		const hidden = entries.find((entry) => !isValid(entry));
+		if (hidden !== undefined && !this.#hasWarned) {
+			this.#hasWarned = true;
+			const example = JSON.stringify(folder + hidden.name + (hidden.kind === "folder" ? "/" : ""));
+			process.emitWarning(
+				`keys that are not valid paths are not shown, such as ${example}; listFiles finds them`,
+				"SkeinWarning",
+			);
+		}
+		return entries.filter(isValid);
 	}
 
 	async #hasKeys(prefix: string, idleTimer: IdleTimer): Promise<boolean> {

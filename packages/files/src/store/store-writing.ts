@@ -30,7 +30,13 @@ export class StoreWriting implements FileWriting {
 	/** Write permission can be checked only by writing. */
 	async check(): Promise<void> {}
 
-	async begin(path: string, replaces: string | null | undefined, idleTimer: IdleTimer): Promise<FileDraft> {
+	async begin(
+		path: string,
+		replaces: string | null | undefined,
+		idleTimer: IdleTimer,
+		_mode?: number,
+		content: Parameters<FileWriting["begin"]>[4] = {},
+	): Promise<FileDraft> {
 		const address = this.#at(path);
 		if (/(?:^|\/)$/.test(address.key))
 			throw fileError("EISDIR", `${nameOf(address)} is a directory; name a file in it`);
@@ -38,7 +44,7 @@ export class StoreWriting implements FileWriting {
 		if (replaces !== undefined && replaces !== (current?.state.version ?? null)) throw writeConflict(nameOf(address));
 		if (current === undefined && (await hasKeysBelow(address, idleTimer)))
 			throw fileError("EISDIR", `${nameOf(address)} is a directory; name a file in it`);
-		return new StoreDraft(address, current?.tag);
+		return new StoreDraft(address, current?.tag, content.headers);
 	}
 
 	async makeFolder(path: string, idleTimer: IdleTimer): Promise<void> {
@@ -56,7 +62,8 @@ export class StoreWriting implements FileWriting {
 			if (!exists) throw fileError("ENOENT", `${nameOf(address)}: no such directory`);
 		}
 		await send(kind === "folder" ? folderKey(address) : address, { method: "DELETE" }, idleTimer);
-		// A directory without a marker key would disappear with its last entry.
+		if (path === "") return;
+		// In a mount, a directory without a marker key would disappear with its last entry.
 		const parent = { ...address, key: address.key.replace(/\/?[^/]*$/, "") };
 		if (parent.key !== "" && !(await hasKeysBelow(parent, idleTimer)))
 			await send(folderKey(parent), EMPTY_FILE, idleTimer);
@@ -79,13 +86,15 @@ export class StoreWriting implements FileWriting {
 class StoreDraft implements FileDraft {
 	readonly #address: StoreAddress;
 	readonly #condition: Readonly<Record<string, string>>;
+	readonly #headers: Readonly<Record<string, string>>;
 	readonly #writeId = randomUUID();
 	/** The id of the multipart upload, if there is one. */
 	#upload: Promise<string> | undefined;
 	readonly #tags: string[] = [];
 
 	/** @param replaces the ETag of the existing object */
-	constructor(address: StoreAddress, replaces: string | undefined) {
+	constructor(address: StoreAddress, replaces: string | undefined, headers = {}) {
+		this.#headers = headers;
 		this.#address = address;
 		this.#condition = replaces === undefined ? { "if-none-match": "*" } : { "if-match": replaces };
 	}
@@ -128,7 +137,7 @@ class StoreDraft implements FileDraft {
 
 	async #beginUpload(idleTimer: IdleTimer): Promise<string> {
 		try {
-			const options = { method: "POST", headers: { [WRITE_ID_HEADER]: this.#writeId } } as const;
+			const options = { method: "POST", headers: { ...this.#headers, [WRITE_ID_HEADER]: this.#writeId } } as const;
 			const { text } = await send({ ...this.#address, query: { uploads: "" } }, options, idleTimer);
 			return textIn(text, "UploadId") ?? "";
 		} catch (error) {
@@ -140,7 +149,7 @@ class StoreDraft implements FileDraft {
 	async #put({ bytes }: DraftPart, idleTimer: IdleTimer): Promise<Stored> {
 		const options = {
 			method: "PUT",
-			headers: { ...this.#condition, [WRITE_ID_HEADER]: this.#writeId },
+			headers: { ...this.#headers, ...this.#condition, [WRITE_ID_HEADER]: this.#writeId },
 			body: bytes,
 		} as const;
 		const { headers } = await send(this.#address, options, idleTimer);

@@ -10,8 +10,9 @@ import { writingOf } from "./written-file.js";
 
 /** `at` and `restore` apply to the files that are read. */
 export interface CopyOptions extends StoreOptions {
-	/** Whether directories are copied with their contents. Default: false. */
+	/** Whether directories are copied with their contents. Default: true. */
 	readonly recursive?: boolean;
+	/** The copy fails after this long without a response. Default: 30 s. */
 	readonly timeout?: Duration;
 	/** Aborts the copy. Incomplete files are not stored. */
 	readonly signal?: AbortSignal;
@@ -27,9 +28,14 @@ type SourceLimit = WaitLimit & { readonly options?: StoreOptions };
 /** How many files are copied at the same time. */
 const CONCURRENCY = 8;
 
-/** @param to the new name, or the destination directory: one that exists, or one with a trailing `/` */
-export async function copyFiles(from: readonly string[], to: string, options: CopyOptions = {}): Promise<void> {
-	const { timeout = "30s", recursive = false, signal } = options;
+/** Copies files and directories. @param to the new name, or the destination directory: one that exists, or one with a trailing `/` */
+export async function copyFiles(
+	sources: string | readonly string[],
+	to: string,
+	options: CopyOptions = {},
+): Promise<void> {
+	const from = [sources].flat();
+	const { timeout = "30s", recursive = true, signal } = options;
 	await loadSources([...from, to]);
 	const limit = { clock: realClock, timeout: parseDuration(timeout, "timeout"), address: to };
 	const reading = { ...limit, options };

@@ -9,6 +9,8 @@ import { WrittenFile, writingOf } from "./written-file.js";
 export interface WriteOptions {
 	/** Writing fails after this long without a response. Default: 30 s. */
 	readonly timeout?: Duration;
+	/** The media type of an object in a bucket, such as `"text/csv"`. Disks store none. Default: by the name's extension. */
+	readonly contentType?: string;
 }
 
 /** The options of `writeFile`. */
@@ -39,11 +41,20 @@ export async function writeFile(
 	options: WriteFileOptions | BufferEncoding = {},
 ): Promise<void> {
 	const all: WriteFileOptions = typeof options === "string" ? { encoding: options } : options;
-	rejectUnknown(all, ["encoding", "flag", "signal", "timeout"]);
-	const { flag = "w", signal, encoding, ...rest } = all;
+	rejectUnknown(all, ["contentType", "encoding", "flag", "signal", "timeout"]);
+	const { flag = "w", signal: _, encoding, ...rest } = all;
 	if (!Buffer.isEncoding(encoding ?? "utf8"))
 		throw fileError("EINVAL", `"${encoding}" is not a valid encoding, such as "utf8", "latin1" or "base64"`);
-	const file = await openForWriting(address, flag, rest);
+	const size = ArrayBuffer.isView(data) || data instanceof ArrayBuffer ? data.byteLength : undefined;
+	await writeAll(await openForWriting(address, flag, rest, { size }), data, all);
+}
+
+/** Stores the data as the file's content, or discards the file. */
+export async function writeAll(
+	file: WrittenFile,
+	data: Piece | Iterable<Piece> | AsyncIterable<Piece>,
+	{ signal, encoding }: WriteFileOptions,
+): Promise<void> {
 	const stop = (): void => void file.discard();
 	signal?.addEventListener("abort", stop);
 	try {
@@ -70,14 +81,34 @@ function rejectUnknown(options: object, known: readonly string[]): void {
 	if (name !== undefined) throw fileError("EINVAL", `unknown option "${name}"; this call takes ${known.join(", ")}`);
 }
 
-export async function openForWriting(address: string, flag: string, options: WriteOptions): Promise<WrittenFile> {
+function headersOf({ contentType }: WriteOptions): FileAttributes["headers"] {
+	if (contentType === undefined) return undefined;
+	if (typeof contentType === "string" && /^[\w.+-]+\/[!-~][ -~]*$/.test(contentType))
+		return { "content-type": contentType };
+	throw fileError("EINVAL", `contentType must be a media type such as "text/csv", not "${String(contentType)}"`);
+}
+
+/** What is known about a file before its bytes are written. */
+export interface FileAttributes {
+	readonly mode?: number | undefined;
+	readonly size?: number | undefined;
+	readonly headers?: Readonly<Record<string, string>> | undefined;
+}
+
+export async function openForWriting(
+	address: string,
+	flag: string,
+	options: WriteOptions,
+	attributes: FileAttributes = {},
+): Promise<WrittenFile> {
 	if (typeof address !== "string") throw fileError("EINVAL", "a file can be written to only one address");
 	if (flag !== "w" && flag !== "wx")
 		throw fileError(
 			"EINVAL",
 			`a file is always written as a whole; use the flag "w", or "wx" if it must be new, not "${flag}"`,
 		);
-	rejectUnknown(options, ["timeout"]);
+	rejectUnknown(options, ["contentType", "timeout"]);
+	const { mode, size, headers = headersOf(options) } = attributes;
 	if (address.endsWith("/")) throw fileError("EISDIR", `${address} is a directory; name a file in it`);
 	const timeout = parseDuration(options.timeout ?? "30s", "timeout");
 	await loadSources([address]);
@@ -87,7 +118,7 @@ export async function openForWriting(address: string, flag: string, options: Wri
 		// A password in a URL must not appear in errors.
 		const writing = writingOf(source, source.nameOf(""));
 		const draft = await withRetries(limit, (idleTimer) =>
-			writing.begin("", flag === "wx" ? null : undefined, idleTimer),
+			writing.begin("", flag === "wx" ? null : undefined, idleTimer, mode, { size, headers }),
 		);
 		return new WrittenFile({ draft, limit, onEnd: () => source.close() });
 	} catch (error) {

@@ -84,8 +84,15 @@ export interface FileWriting {
 	 * @param replaces the version that the file must still have when it is stored, or null if it must not exist. Default:
 	 * its current version
 	 * @param mode the permission bits, if the source has any. Default: the file's current ones
+	 * @param content the expected size in bytes, and HTTP headers such as `content-type` for a source that stores them
 	 */
-	begin(path: string, replaces: string | null | undefined, idleTimer: IdleTimer, mode?: number): Promise<FileDraft>;
+	begin(
+		path: string,
+		replaces: string | null | undefined,
+		idleTimer: IdleTimer,
+		mode?: number,
+		content?: { readonly size?: number | undefined; readonly headers?: Readonly<Record<string, string>> | undefined },
+	): Promise<FileDraft>;
 	/** Creates a directory. Fails with EEXIST if the path exists. */
 	makeFolder(path: string, idleTimer: IdleTimer, mode?: number): Promise<void>;
 	/** Sets the permission bits. Implement it if the source has permissions. */

@@ -1,0 +1,67 @@
+/** Splits an address into the directory where a search starts, and a glob for the paths below it. */
+import picomatch from "picomatch";
+import { decodeNames, parseFileAddress } from "../file-address.js";
+
+export interface Glob {
+	/** The address of the directory to which paths are relative. */
+	readonly folder: string;
+	matches(path: string): boolean;
+	/** False if nothing below this directory can match. */
+	enters(path: string): boolean;
+}
+
+const SPECIAL = /[*?[{]/;
+
+/**
+ * Returns undefined if the address names one file or directory. A leading segment without `*` is literal if something
+ * has exactly that name, so `photos [2026]` needs no escapes.
+ */
+export async function findGlob(
+	address: string,
+	exists: (address: string) => Promise<boolean>,
+): Promise<Glob | undefined> {
+	const { scheme } = parseFileAddress(address);
+	if (scheme === "web") return undefined;
+	const written = scheme === "file" && process.platform === "win32" ? address.replaceAll("\\", "/") : address;
+	const [root = ""] = /^[^:]+:(?:\/\/[^/]*)?/.exec(written) ?? [];
+	const segments = written.slice(root.length).split("/");
+	for (const [index, segment] of segments.entries()) {
+		if (!SPECIAL.test(segment)) continue;
+		const parent = root + [...segments.slice(0, index), ""].join("/");
+		if (!segment.includes("*") && (await exists(parent + segment))) continue;
+		const pattern = segments.slice(index).join("/").replace(/\/+/g, "/").replace(/\/$/, "/**/*");
+		return { folder: index === 0 ? `${root}./` : parent, ...compile(scheme === "s3" ? pattern : decoded(pattern)) };
+	}
+	return undefined;
+}
+
+/** A character that is written with `%` is literal. */
+const decoded = (pattern: string): string =>
+	pattern.replace(/(?:%[0-9a-f]{2})+/gi, (bytes) => decodeNames(bytes).replace(/[*?[\]{},\\]/g, "\\$&"));
+
+function compile(pattern: string): Omit<Glob, "folder"> {
+	const segments = pattern.split("/");
+	// After `**`, or braces that contain a slash, segments of the pattern no longer line up with those of a path.
+	const open = segments.findIndex((one) => one.includes("**") || one.split("{").length > one.split("}").length);
+	const leading = segments.slice(0, open).map(matcherOf);
+	const namesHidden = /(?:^|[/{,[])\\?\./.test(pattern);
+	const matches = matcherOf(pattern);
+	return {
+		// Wildcards never match the empty segment of a key such as `logs//monday.txt`.
+		matches: (path) => matches(path.replace(/(?<=^|\/)\//g, "")),
+		enters: (path) =>
+			path
+				.split("/")
+				.filter((name) => name !== "")
+				.every((name, depth) => leading[depth]?.(name) ?? (open >= 0 && (namesHidden || !name.startsWith(".")))),
+	};
+}
+
+const OPTIONS = { nonegate: true, noextglob: true, posix: true, windows: false, fastpaths: false, flags: "s" };
+
+function matcherOf(pattern: string): (path: string) => boolean {
+	// picomatch would give these characters their meaning in regular expressions, but names such as `a (1).csv` are common.
+	const literal = pattern.replace(/\\.|[()|+"]/gs, (found) => (found.length === 1 ? `\\${found}` : found));
+	const matches = picomatch(literal, OPTIONS);
+	return (path) => matches(path);
+}

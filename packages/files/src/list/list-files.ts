@@ -1,0 +1,78 @@
+/** `listFiles` finds the files that an address or a glob names. */
+import { parseFileAddress } from "../file-address.js";
+import { fileError } from "../file-error.js";
+import { openFile } from "../open-file.js";
+import { loadSources, type StoreOptions } from "../open-source.js";
+import { refuseUnknownOptions } from "../unknown-options.js";
+import { absentOn, existsAt, type RequestOptions, statAt } from "../with-source.js";
+import { findGlob, type Glob } from "./glob.js";
+import { NOT_A_FILE, walkFolder } from "./walk-folder.js";
+
+/** A file that `listFiles` has found. */
+export interface ListedFile {
+	/** Its address, as `openFile`, `copyFiles` and `removeFile` take it. */
+	readonly address: string;
+	/** The size in bytes. For an object in a bucket, this is the stored size, even if it has a `Content-Encoding`. */
+	readonly size: number;
+	/** The modification time, in milliseconds since 1970. 0 if the source does not report it. */
+	readonly modified: number;
+}
+
+/** The options of `listFiles`. */
+export interface ListFilesOptions extends RequestOptions, Pick<StoreOptions, "at"> {}
+
+/**
+ * Yields one file, all files below a directory, or the files that match a glob, sorted by path. A glob can have `*`,
+ * `**`, `?`, `[a-z]` and `{a,b}`. Wildcards do not match a leading dot. An HTTP URL is always one file.
+ *
+ * @throws SKEIN_FILES_MISSING if the directory does not exist, or if an address without `*` matches nothing;
+ * SKEIN_FILES_INVALID for an unknown option; and the errors of `openFile`
+ * @example for await (const { address, size } of listFiles("s3://logs/2026/*.csv")) console.log(address, size);
+ */
+export async function* listFiles(
+	addressOrGlob: string,
+	options: ListFilesOptions = {},
+): AsyncGenerator<ListedFile, void, undefined> {
+	refuseUnknownOptions("listFiles", options, ["at", "signal", "timeout"]);
+	if (typeof addressOrGlob !== "string") throw fileError("EINVAL", "listFiles takes one address or glob, as a string");
+	await loadSources([addressOrGlob]);
+	const glob = await findGlob(addressOrGlob, (address) => existsAt(address, options));
+	if (glob === undefined) return yield* filesAt(addressOrGlob, options);
+	let isMissing = !addressOrGlob.includes("*");
+	for await (const file of filesMatching(glob, options)) {
+		isMissing = false;
+		yield file;
+	}
+	if (isMissing) throw fileError("ENOENT", `${addressOrGlob}: no file has this name or matches it`);
+}
+
+async function* filesAt(address: string, options: ListFilesOptions): AsyncGenerator<ListedFile, void, undefined> {
+	if (parseFileAddress(address).scheme === "web") return yield await webFile(address, options);
+	const { kind, size, modified } = await statAt(address, options);
+	if (kind === "other") throw fileError("EINVAL", `${address} is a device, not a regular file`);
+	if (kind === "file") yield { address, size, modified };
+	else yield* filesMatching({ folder: address, matches: () => true, enters: () => true }, options);
+}
+
+/** If the server does not support ranges, only a download reveals the size. */
+async function webFile(address: string, { signal, ...options }: ListFilesOptions): Promise<ListedFile> {
+	signal?.throwIfAborted();
+	await using file = await openFile(address, options);
+	return { address, size: file.size, modified: file.modified };
+}
+
+async function* filesMatching(
+	{ folder, matches, enters }: Glob,
+	options: ListFilesOptions,
+): AsyncGenerator<ListedFile> {
+	for await (const { path, address, state, error } of walkFolder(folder, options, enters)) {
+		if (error !== undefined) throw error;
+		if (state.kind === "folder") continue;
+		// On this machine, a link to a file outside the directory can be opened by its own address.
+		const found =
+			state.kind === "file" ? state : await statAt(address, options).catch(absentOn("ENOENT", "ENOTDIR", "EACCES"));
+		if (!(found?.kind === "folder" ? enters(path) : matches(path))) continue;
+		if (found?.kind === "file") yield { address, size: found.size, modified: found.modified };
+		else process.emitWarning(`listFiles skips ${address}, which is ${NOT_A_FILE}`, "SkeinWarning");
+	}
+}
