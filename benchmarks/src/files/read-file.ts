@@ -10,7 +10,7 @@ import { stat } from "node:fs/promises";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { OpenContestant } from "../harness/contestant.js";
@@ -20,11 +20,14 @@ export type Way = "curl" | "rcloneCat" | "catWeb" | "catNode" | "mount" | "rclon
 
 const FILES = 1_000;
 const MODIFIED = new Date(0);
-const SKEIN = [process.execPath, fileURLToPath(new URL("../../../node_modules/skein/bin/skein.js", import.meta.url))];
+const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
+/** The options are `way`, `size` in bytes, and `project`: a directory in which another release of Skein is installed. */
 export const open: OpenContestant = async (options) => {
 	const way = options.way as Way;
-	const bytes = Buffer.alloc(SIZE, randomBytes(2 ** 20));
+	const size = Number(options.size ?? SIZE);
+	const skein = [process.execPath, resolve(String(options.project ?? ROOT), "node_modules/skein/bin/skein.js")];
+	const bytes = Buffer.alloc(size, randomBytes(2 ** 20));
 	const server = createServer(bucketWith(bytes)).listen(0, "127.0.0.1");
 	await once(server, "listening");
 	const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -40,13 +43,13 @@ export const open: OpenContestant = async (options) => {
 	if (way === "catNode") {
 		writeFileSync(join(at, "file"), bytes);
 		writeFileSync(join(folder, "skein.config.json"), JSON.stringify({ files: { at } }));
-		serving = start([...SKEIN, "node", "--name", "far", "--transport", node, "--threads", "0"], "pipe");
+		serving = start([...skein, "node", "--name", "far", "--transport", node, "--threads", "0"], "pipe");
 		await once(serving.stdout!.resume(), "data");
 	} else if (way === "mount" || way === "rcloneMount" || way === "rcloneCached") {
 		const cache = way === "rcloneCached" ? ["--vfs-cache-mode", "full", "--vfs-cache-max-size", "1Gi"] : [];
 		serving = start(
 			way === "mount"
-				? [...SKEIN, "mount", "s3://bucket", at, "--limit", "1Gi"]
+				? [...skein, "mount", "s3://bucket", at, "--limit", "1Gi"]
 				: [...rclone, "mount", ":s3:bucket", at, "--vfs-cache-poll-interval", "1s", ...cache],
 		);
 		while (serving.exitCode === null && (await stat(at)).dev === statSync(folder).dev) await setTimeout(50);
@@ -54,8 +57,8 @@ export const open: OpenContestant = async (options) => {
 	const commandFor = (file: number): string[] => {
 		if (way === "curl") return ["curl", "--silent", "--fail", `${origin}/bucket/${file}`];
 		if (way === "rcloneCat") return [...rclone, "cat", `:s3:bucket/${file}`];
-		if (way === "catWeb") return [...SKEIN, "cat", `${origin}/bucket/${file}`];
-		if (way === "catNode") return [...SKEIN, "cat", "skein://far/at/file", "--seed", node];
+		if (way === "catWeb") return [...skein, "cat", `${origin}/bucket/${file}`];
+		if (way === "catNode") return [...skein, "cat", "skein://far/at/file", "--seed", node];
 		return ["cp", join(at, String(file)), copy];
 	};
 	let calls = 0;
@@ -68,11 +71,11 @@ export const open: OpenContestant = async (options) => {
 			let printed = 0;
 			child.stdout?.on("data", ({ length }: Buffer) => (printed += length));
 			const [code] = await once(child, "close");
-			const arrived = words[0] === "cp" ? statSync(copy).size : child.stdout === null ? SIZE : printed;
+			const arrived = words[0] === "cp" ? statSync(copy).size : child.stdout === null ? size : printed;
 			rmSync(copy, { force: true });
 			return code === 0 && arrived;
 		},
-		accepts: (arrived) => arrived === SIZE,
+		accepts: (arrived) => arrived === size,
 		async close() {
 			if (serving?.kill() === true) await once(serving, "exit");
 			server.close().closeAllConnections();
@@ -82,7 +85,8 @@ export const open: OpenContestant = async (options) => {
 };
 
 function bucketWith(bytes: Buffer): RequestListener {
-	const about = `<LastModified>${MODIFIED.toISOString()}</LastModified><ETag>"1"</ETag><Size>${SIZE}</Size>`;
+	const size = bytes.length;
+	const about = `<LastModified>${MODIFIED.toISOString()}</LastModified><ETag>"1"</ETag><Size>${size}</Size>`;
 	const files = Array.from({ length: FILES }, (_, file) => `<Contents><Key>${file}</Key>${about}</Contents>`);
 	return ({ url = "", headers }, response) => {
 		if (!/^\/bucket\/\d+(?:\?|$)/.test(url))
@@ -90,12 +94,12 @@ function bucketWith(bytes: Buffer): RequestListener {
 				`<ListBucketResult><IsTruncated>false</IsTruncated>${files.join("")}</ListBucketResult>`,
 			);
 		const [, first, last] = /^bytes=(\d+)-(\d*)$/.exec(headers.range ?? "") ?? [];
-		const [start, end] = [Number(first ?? 0), Math.min(Number(last || SIZE), SIZE - 1)];
+		const [start, end] = [Number(first ?? 0), Math.min(Number(last || size), size - 1)];
 		response.writeHead(first === undefined ? 200 : 206, {
 			etag: '"1"',
 			"last-modified": MODIFIED.toUTCString(),
 			"content-length": end + 1 - start,
-			...(first !== undefined && { "content-range": `bytes ${start}-${end}/${SIZE}` }),
+			...(first !== undefined && { "content-range": `bytes ${start}-${end}/${size}` }),
 		});
 		response.end(bytes.subarray(start, end + 1));
 	};

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import type { Entrant, Subject } from "../harness/subject.js";
 import { SIZE, type Way } from "./read-file.js";
 
-const lacks = (program: string): string | undefined =>
+export const lacks = (program: string): string | undefined =>
 	spawnSync(program, ["--version"]).error === undefined ? undefined : `${program} is not installed`;
 
 const entrant = (name: string, way: Way): Entrant => ({ name, module: "files/read-file.js", options: { way } });
