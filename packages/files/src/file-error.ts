@@ -71,10 +71,17 @@ export function errnoOf(error: unknown): FileErrno | undefined {
 
 export const isErrno = (code: unknown): code is FileErrno => typeof code === "string" && Object.hasOwn(CODES, code);
 
+/** This is transient, because other calls close their files. */
+export const isOutOfDescriptors = (error: unknown): boolean => /^E[MN]FILE$/.test(Object(error).code);
+
 /** Converts a file system error to a `SkeinError`. The message does not reveal the file's real path. */
 export function asFileError(error: unknown, where: string, hint = ""): SkeinError {
 	if (errnoOf(error) !== undefined) return error as SkeinError;
 	const code = String((error as NodeJS.ErrnoException).code ?? error);
+	if (isOutOfDescriptors(error))
+		return fileError("EIO", `${where}: too many open files; raise the limit with \`ulimit -n\``, undefined, {
+			retryIn: 0,
+		});
 	const [errno, what] = READ_MESSAGES[code] ?? ["EIO", `the file system returned ${code}`];
 	return fileError(errno, `${where}: ${what}${errno === "ENOENT" ? hint : ""}`);
 }

@@ -13,6 +13,7 @@ import {
 	serviceFunctions,
 	transfer,
 } from "@skein/runtime/seam";
+import { diskSlots } from "./descriptor-slots.js";
 import { fileError } from "./file-error.js";
 import { sha256 } from "./manifest/manifest.js";
 import type { DraftTicket } from "./source/local-drafts.js";
@@ -135,7 +136,7 @@ export const beginOffered = distributed(
 	{ id: "skein/files/begin", ...origin },
 	async (path: string, replaces: string | null | undefined, mode?: number): Promise<DraftTicket> => {
 		const [folder, inner] = writable(path);
-		return folder.beginDraft(inner, replaces, mode);
+		return diskSlots.use(() => folder.beginDraft(inner, replaces, mode));
 	},
 );
 
@@ -143,7 +144,7 @@ export const writeOffered = distributed(
 	{ id: "skein/files/write", ...origin },
 	async (path: string, ticket: DraftTicket, part: DraftPart): Promise<void> => {
 		const [folder, inner] = writable(path);
-		return folder.writeDraft(inner, ticket, checked(part));
+		return diskSlots.use(() => folder.writeDraft(inner, ticket, checked(part)));
 	},
 );
 
@@ -151,7 +152,7 @@ export const storeOffered = distributed(
 	{ id: "skein/files/store", ...origin },
 	async (path: string, ticket: DraftTicket, last: DraftPart): Promise<FileState> => {
 		const [folder, inner] = writable(path);
-		return folder.storeDraft(inner, ticket, checked(last));
+		return diskSlots.use(() => folder.storeDraft(inner, ticket, checked(last)));
 	},
 );
 

@@ -242,3 +242,22 @@ describe("an opened file", () => {
 		expect(Buffer.compare(Buffer.concat(pieces), bytesOf(BLOCK + 7, size - BLOCK - 7))).toBe(0);
 	});
 });
+
+it("`look` does not copy across blocks that arrived in one range", async () => {
+	const { file } = open({ blocks: 30 });
+	let views = 0;
+	for (let offset = 7; offset < 28 * BLOCK; offset += BLOCK) {
+		const bytes = await file.look(offset, BLOCK);
+		expect(Buffer.compare(bytes, bytesOf(offset, BLOCK))).toBe(0);
+		if (bytes.buffer.byteLength > BLOCK) views += 1;
+	}
+	expect(views).toBeGreaterThan(10);
+});
+
+it("the lines of a range fetch only the head of the file and the blocks around the range", async () => {
+	const answer = async ({ length }: ReadOrder) => new Uint8Array(Buffer.alloc(length, `${"a".repeat(1_023)}\n`));
+	const { file, asked } = open({ blocks: 60, answer });
+	let count = 0;
+	for await (const _ of file.lines({ start: 20 * BLOCK + 5, end: 22 * BLOCK + 5 })) count += 1;
+	expect([count, asked]).toEqual([128, [0, 20, 21, 22, 23]]);
+});

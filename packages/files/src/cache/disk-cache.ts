@@ -8,11 +8,12 @@
  */
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
-import { chmod, mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { chmod, mkdir, open, readdir, readFile, rename, rm, stat, unlink, utimes } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { crc32 } from "node:zlib";
-import { fileError } from "../file-error.js";
+import { diskSlots } from "../descriptor-slots.js";
+import { fileError, isOutOfDescriptors } from "../file-error.js";
 
 /**
  * The version of the storage format. Each version has its own directory, so that programs of different releases can
@@ -74,7 +75,7 @@ export class DiskCache implements BlockFolder {
 	async find(key: string): Promise<Uint8Array | undefined> {
 		const name = nameOf(key);
 		if (!this.has(key)) return undefined;
-		const file = await readFile(join(this.#folder, name)).catch(() => undefined);
+		const file = await diskSlots.use(() => readFile(join(this.#folder, name))).catch(() => undefined);
 		const block = file === undefined ? undefined : contentOf(file);
 		if (block === undefined) {
 			await this.remove(name);
@@ -91,7 +92,7 @@ export class DiskCache implements BlockFolder {
 		const name = nameOf(key);
 		const part = join(this.#folder, `${randomUUID()}.part`);
 		try {
-			await writeFile(part, [headerOf(block), block], { mode: 0o600 });
+			await diskSlots.use(() => writeBlock(part, block));
 			await rename(part, join(this.#folder, name));
 			this.#add(name, block.length + HEADER_BYTES);
 			this.#writtenSinceScan += block.length;
@@ -99,7 +100,7 @@ export class DiskCache implements BlockFolder {
 			await this.#evict();
 		} catch (error) {
 			// Another program may have evicted the file.
-			if ((error as NodeJS.ErrnoException).code === "ENOENT") return;
+			if ((error as NodeJS.ErrnoException).code === "ENOENT" || isOutOfDescriptors(error)) return;
 			this.#isBroken = true;
 			await rm(part, { force: true }).catch(() => undefined);
 			process.emitWarning(
@@ -124,8 +125,12 @@ export class DiskCache implements BlockFolder {
 
 	async #scan(): Promise<void> {
 		this.#writtenSinceScan = 0;
+		const names = await readdir(this.#folder);
+		// The times of last use matter only if blocks may be evicted before the next scan.
+		const hasSpace = this.#bytes + this.limit / 8 < this.limit;
+		if (hasSpace && this.#bytes > 0 && names.every((name) => this.#sizes.has(name) || name.endsWith(".part"))) return;
 		const found = await Promise.all(
-			(await readdir(this.#folder)).map(async (name) => {
+			names.map(async (name) => {
 				const state = await stat(join(this.#folder, name)).catch(() => undefined);
 				return { name, size: state?.size ?? 0, used: state?.mtimeMs ?? 0 };
 			}),
@@ -152,11 +157,18 @@ export class DiskCache implements BlockFolder {
 	async remove(name: string): Promise<void> {
 		this.#bytes -= this.#sizes.get(name) ?? 0;
 		this.#sizes.delete(name);
-		await rm(join(this.#folder, name), { force: true }).catch(() => undefined);
+		await unlink(join(this.#folder, name)).catch(() => undefined);
 	}
 }
 
 export const nameOf = (key: string): string => createHash("sha256").update(key).digest("hex");
+
+/** One system call writes it all. `writeFile` would take a round trip to the thread pool for each 512 KiB. */
+async function writeBlock(path: string, block: Uint8Array): Promise<void> {
+	await using file = await open(path, "w", 0o600);
+	const { bytesWritten } = await file.writev([headerOf(block), block]);
+	if (bytesWritten < HEADER_BYTES + block.length) throw new Error("the disk is full");
+}
 
 function headerOf(block: Uint8Array): Uint8Array {
 	return new Uint8Array(Uint32Array.of(MAGIC, VERSION, crc32(block), block.length).buffer);

@@ -2,6 +2,7 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { diskSlots } from "../descriptor-slots.js";
 import { asFileError, fileError } from "../file-error.js";
 import { type BlockFolder, type DiskCache, HEADER_BYTES, nameOf } from "./disk-cache.js";
 
@@ -50,10 +51,12 @@ export async function openShare(disk: DiskCache, reader: string, limit: number):
 		},
 		async put(key, block) {
 			// A block without a marker would not count against any quota. Skipping it only makes reading slower.
-			const hasMarker = await writeFile(join(markers, nameOf(key)), "").then(
-				() => true,
-				() => false,
-			);
+			const hasMarker = await diskSlots
+				.use(() => writeFile(join(markers, nameOf(key)), ""))
+				.then(
+					() => true,
+					() => false,
+				);
 			if (!hasMarker) return;
 			await disk.put(key, block);
 			track(nameOf(key), block.length + HEADER_BYTES);
@@ -68,9 +71,9 @@ const [NONCE_BYTES, TAG_BYTES] = [12, 16];
 
 /** @throws EINVAL if the key is too short, and file errors */
 export async function readCacheKey(file: string): Promise<Buffer> {
-	const content = await readFile(file).catch((error) =>
-		Promise.reject(asFileError(error, `the cache key file ${file}`)),
-	);
+	const content = await diskSlots
+		.use(() => readFile(file))
+		.catch((error) => Promise.reject(asFileError(error, `the cache key file ${file}`)));
 	// Tools may add or strip a trailing newline.
 	const secret = Buffer.from(content.toString("latin1").replace(/\r?\n$/, ""), "latin1");
 	if (content.length >= 32) return secret;

@@ -8,6 +8,7 @@ import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 
 import { readFile } from "node:fs/promises";
 import { decodeText } from "@skein/kernel";
 import { isBlockSize } from "../cache/block-cache.js";
+import { diskSlots } from "../descriptor-slots.js";
 import { fileError } from "../file-error.js";
 import type { OpenedFile } from "../read/opened-file.js";
 import { type FolderManifest, isFolderManifest, isPartCount, type Manifest } from "./manifest.js";
@@ -133,7 +134,7 @@ const readPublicKey = (path: string): Promise<KeyObject> => readKey(path, "publi
 
 async function readKey(path: string, kind: string, parse: (pem: string) => KeyObject): Promise<KeyObject> {
 	try {
-		return parse(decodeText(await readFile(path)));
+		return parse(decodeText(await diskSlots.use(() => readFile(path))));
 	} catch (error) {
 		throw fileError("EINVAL", `cannot read a ${kind} from ${path}: ${(error as Error).message}`);
 	}

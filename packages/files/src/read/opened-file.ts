@@ -195,23 +195,28 @@ export class OpenedFile implements AsyncDisposable {
 			const part = (await pending).subarray(offset - first * block, end - first * block);
 			return isShared ? part : part.slice();
 		}
-		const bytes = new Uint8Array(end - offset);
+		let bytes: Uint8Array | undefined;
 		for (let next = first; next <= last; next += MAX_PARALLEL_BLOCKS) {
 			const count = Math.min(MAX_PARALLEL_BLOCKS, last + 1 - next);
 			const blocks = Promise.all(Array.from({ length: count }, (_, i) => this.#block(next + i, ahead)));
 			if (next + count > last) this.#fetchAhead(last, window, ahead);
-			for (const [i, one] of (await blocks).entries()) {
+			const arrived = await blocks;
+			if (isShared && count === last + 1 - first && areAdjacent(arrived))
+				return new Uint8Array(arrived[0]!.buffer, arrived[0]!.byteOffset + (offset % block), end - offset);
+			bytes ??= new Uint8Array(end - offset);
+			for (const [i, one] of arrived.entries()) {
 				const from = (next + i) * block;
 				const part = one.subarray(Math.max(0, offset - from), end - from);
 				bytes.set(part, Math.max(0, from - offset));
 			}
 		}
-		return bytes;
+		return bytes!;
 	}
 
 	/** While blocks arrive quickly, one request fetches several, and the read-ahead doubles. */
 	#fetchAhead(last: number, { count, blocks }: { count: number; blocks: number }, ahead: ReadAhead): void {
 		const { block, cache, source, isChecked = false } = this.#options;
+		if (!ahead.moveWindow(last, count)) return;
 		const maxRange = isChecked ? 1 : Math.min(count, ahead.range / block);
 		// Too many prefetched blocks would evict each other before they are read.
 		const maxAhead = Math.min(maxRange > 1 ? 2 * count : count, Math.floor(cache.limit / block / 4));
@@ -281,3 +286,10 @@ export class OpenedFile implements AsyncDisposable {
 		});
 	}
 }
+
+/** Blocks that arrived in one range follow each other in its memory. */
+const areAdjacent = (blocks: readonly Uint8Array[]): boolean =>
+	blocks.slice(1).every(({ buffer, byteOffset }, i) => {
+		const previous = blocks[i]!;
+		return buffer === previous.buffer && byteOffset === previous.byteOffset + previous.length;
+	});

@@ -19,6 +19,7 @@ export class ReadAhead {
 	range: number;
 	#next = -1;
 	#sequentialReads = 0;
+	#window = { block: -1, count: 0 };
 	#latency = READ_AHEAD_MS;
 
 	/**
@@ -44,6 +45,13 @@ export class ReadAhead {
 		if (isSequential) return this.next();
 		this.#sequentialReads = 0;
 		return 0;
+	}
+
+	/** Returns false if the previous read had the same blocks prefetched, as most reads of a mount do. */
+	moveWindow(block: number, count: number): boolean {
+		if (block === this.#window.block && count === this.#window.count) return false;
+		this.#window = { block, count };
+		return true;
 	}
 
 	/** Like `after`, for a read that is known to be sequential. */

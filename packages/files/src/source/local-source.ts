@@ -8,7 +8,15 @@
 import { constants } from "node:fs";
 import { type FileHandle, lstat, open, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { type FileSource, type FileState, type FolderEntry, nearestFileHint, type ReadOrder } from "@skein/kernel";
+import {
+	type FileSource,
+	type FileState,
+	type FolderEntry,
+	type IdleTimer,
+	nearestFileHint,
+	type ReadOrder,
+} from "@skein/kernel";
+import { diskSlots } from "../descriptor-slots.js";
 import { asFileError, fileError, nameBelow } from "../file-error.js";
 import { type MountedPath, shownEntries, shownState } from "../links.js";
 import { checkNames, isDraft, locate, type Stats, stateOf, statOf, versionOf } from "./local-paths.js";
@@ -62,12 +70,16 @@ export class LocalSource implements FileSource {
 			stat: (path: string) => this.#withFileErrors(path, () => shownState(at(path))),
 			list: (path: string) =>
 				this.#withFileErrors(path, async () => entriesOf(await this.#locate(path), await shownEntries(at(path)))),
-			read: (path, order) => this.read(path, order),
+			read: (path, order, idleTimer) => this.read(path, order, idleTimer),
 			close: () => this.close(),
 		};
 	}
 
-	read(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
+	read(path: string, order: ReadOrder, idleTimer?: IdleTimer): Promise<Uint8Array> {
+		return diskSlots.use(() => this.#read(path, order), idleTimer);
+	}
+
+	#read(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
 		return this.#withFileErrors(path, async () => {
 			const real = await this.#locate(path);
 			if (!(await statOf(real)).isFile())

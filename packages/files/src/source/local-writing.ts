@@ -17,6 +17,7 @@ import {
 	type IdleTimer,
 	syncDirectory,
 } from "@skein/kernel";
+import { diskSlots } from "../descriptor-slots.js";
 import { asWriteError, fileError, nameBelow, writeConflict } from "../file-error.js";
 import {
 	commitDraft,
@@ -63,12 +64,12 @@ export class LocalWriting implements FileWriting {
 		);
 	}
 
-	async begin(path: string, replaces: string | null | undefined, _?: IdleTimer, mode?: number): Promise<FileDraft> {
-		const ticket = await this.beginDraft(path, replaces, mode);
+	async begin(path: string, replaces: string | null | undefined, timer?: IdleTimer, mode?: number): Promise<FileDraft> {
+		const ticket = await diskSlots.use(() => this.beginDraft(path, replaces, mode), timer);
 		return {
 			partLength: () => PART_BYTES,
-			write: (part) => this.writeDraft(path, ticket, part),
-			store: (last) => this.storeDraft(path, ticket, last),
+			write: (part, timer) => diskSlots.use(() => this.writeDraft(path, ticket, part), timer),
+			store: (last, timer) => diskSlots.use(() => this.storeDraft(path, ticket, last), timer),
 			discard: () => this.discardDraft(path, ticket),
 		};
 	}

@@ -7,11 +7,14 @@ import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
+import { requestRange } from "./range-connection.js";
 
 /** The subset of `Response` that is used. */
 export interface WebResponse extends Pick<Response, "ok" | "status" | "statusText" | "redirected" | "url" | "text"> {
 	readonly headers: Pick<Headers, "get" | "has">;
 	readonly body: Response["body"] | Readable;
+	/** If present, the chunks of the body are consecutive views of it, so the reader need not copy them. */
+	readonly memory?: Uint8Array;
 }
 
 export interface WebRequest extends Omit<RequestInit, "headers" | "signal"> {
@@ -20,6 +23,8 @@ export interface WebRequest extends Omit<RequestInit, "headers" | "signal"> {
 }
 
 const MAX_REDIRECTS = 20;
+/** Only sequential reads grow to this size. For others, one more connection would cost more than it saves. */
+const LARGE_RANGE_BYTES = 2 * 1024 * 1024;
 
 let isDirect = false;
 
@@ -50,23 +55,29 @@ export async function sendRequest(url: string, request: WebRequest): Promise<Web
 }
 
 /** Neither follows redirects nor decompresses. `fetch` cannot be configured to skip decompression. */
-export async function getRaw(url: string, { headers, signal }: WebRequest): Promise<WebResponse> {
+export async function getRaw(url: string, { headers: given, signal }: WebRequest): Promise<WebResponse> {
+	const headers = { accept: "*/*", "user-agent": "node", ...given };
+	const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(given.range ?? "") ?? [];
+	const length = Number(last) + 1 - Number(first);
+	const range = length >= LARGE_RANGE_BYTES ? await requestRange(new URL(url), { headers, signal, length }) : undefined;
+	const { fields, ...response } = range ?? (await getWithNode(url, { headers, signal }));
+	return {
+		...response,
+		url,
+		ok: response.status >= 200 && response.status < 300,
+		redirected: false,
+		headers: { get: (name) => fields[name]?.toString() ?? null, has: (name) => name in fields },
+		text: () => text(response.body),
+	};
+}
+
+async function getWithNode(url: string, { headers, signal }: WebRequest) {
 	const { get } = await (url.startsWith("https:") ? import("node:https") : import("node:http"));
-	const request = get(url, { headers: { accept: "*/*", "user-agent": "node", ...headers }, signal });
+	const request = get(url, { headers, signal });
 	const [body] = (await once(request, "response")) as [IncomingMessage];
 	// From now on, the reader of the body gets the errors.
 	request.on("error", () => undefined);
-	const { statusCode: status = 500, statusMessage: statusText = "" } = body;
-	return {
-		url,
-		status,
-		statusText,
-		body,
-		ok: status >= 200 && status < 300,
-		redirected: false,
-		headers: { get: (name) => body.headers[name]?.toString() ?? null, has: (name) => name in body.headers },
-		text: () => text(body),
-	};
+	return { status: body.statusCode ?? 500, statusText: body.statusMessage ?? "", fields: body.headers, body };
 }
 
 /** Passes the chunks of the body to `take` as they arrive, until it returns false. */

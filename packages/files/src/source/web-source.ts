@@ -5,6 +5,7 @@
  * a temporary file.
  */
 import type { FileSource, FileState, FolderEntry, IdleTimer, ReadOrder } from "@skein/kernel";
+import { withConnectionSlot } from "../descriptor-slots.js";
 import { errnoOf, fileError, type Transient } from "../file-error.js";
 import { type SpooledFile, spoolFile } from "./spool-file.js";
 import { dropBody, forEachChunk, isCompressed, sendRequest, type WebResponse } from "./web-request.js";
@@ -46,7 +47,7 @@ export class WebSource implements FileSource {
 	}
 
 	stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
-		return withHttpErrors(this.#url, () => this.#stat(path, idleTimer));
+		return withConnection(this.#url, idleTimer, (idleTimer) => this.#stat(path, idleTimer));
 	}
 
 	async list(): Promise<FolderEntry[]> {
@@ -54,7 +55,7 @@ export class WebSource implements FileSource {
 	}
 
 	read(_path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
-		return withHttpErrors(this.#url, () => this.#read(order, idleTimer));
+		return withConnection(this.#url, idleTimer, (idleTimer) => this.#read(order, idleTimer));
 	}
 
 	async close(): Promise<void> {
@@ -82,20 +83,23 @@ export class WebSource implements FileSource {
 	/** If a response ends early, only the rest is requested again. */
 	async #read({ version, offset, length }: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		if (this.#spooled !== undefined) return this.#spooled.read(offset, length);
-		// Only the filled part is returned, so the memory need not be zeroed.
-		const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+		let bytes: Uint8Array = new Uint8Array();
 		let filled = 0;
 		while (filled < length) {
 			const from = offset + filled;
 			const response = await this.#request(idleTimer, { range: `bytes=${from}-${offset + length - 1}` });
 			const { start, size } = await this.#validateRange(response, version, from);
 			const before = filled;
+			const { memory } = response;
+			const isInPlace = filled === 0 && start === offset && memory?.length === length;
+			// Only the filled part is returned, so the memory need not be zeroed.
+			if (filled === 0) bytes = isInPlace ? memory : new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
 			try {
 				let at = start;
 				await forEachChunk(response, (chunk) => {
 					idleTimer.heard();
 					const wanted = chunk.subarray(Math.max(0, from - at), Math.max(0, offset + length - at));
-					bytes.set(wanted, filled);
+					if (!isInPlace) bytes.set(wanted, filled);
 					filled += wanted.length;
 					at += chunk.length;
 					// Reading a response to its end lets the next request reuse the connection.
@@ -212,8 +216,8 @@ const ERRORS: Readonly<Record<number, "EACCES" | "ENOENT">> = {
 };
 
 const UNREACHABLE = /^(?:ECONNREFUSED|ENOTFOUND|EHOSTUNREACH|EHOSTDOWN|ENETUNREACH)$/;
-/** The connection was closed, or timed out. */
-const INTERRUPTED = /^(?:ECONNRESET|ECONNABORTED|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_(?:SOCKET|\w+_TIMEOUT))$/;
+/** The connection was closed or timed out, or no file descriptor was free for it. */
+const INTERRUPTED = /^(?:ECONNRESET|ECONNABORTED|EPIPE|ETIMEDOUT|EAI_AGAIN|E[MN]FILE|UND_ERR_(?:SOCKET|\w+_TIMEOUT))$/;
 
 /**
  * Converts the errors of HTTP requests to file errors, and marks the transient ones.
@@ -234,6 +238,10 @@ export async function withHttpErrors<T>(url: string, work: () => Promise<T>): Pr
 		);
 	}
 }
+
+/** Like `withHttpErrors`, but waits while the server has too many requests in flight. */
+export const withConnection: typeof withConnectionSlot = (url, idleTimer, work) =>
+	withHttpErrors(url, () => withConnectionSlot(url, idleTimer, work));
 
 function transientError({ message, cause, code: own }: NodeJS.ErrnoException): Transient | undefined {
 	const code = String((cause as NodeJS.ErrnoException | undefined)?.code ?? own ?? "");

@@ -97,6 +97,10 @@ async function sendWithFallbacks(
 
 const isAccepted = ({ ok, status }: WebResponse): boolean => ok || status === 416;
 
+/** A key is valid for one secret, region and day. Deriving it takes twice as long as signing with it. */
+const signingKeys = new Map<string, ArrayBuffer>();
+const MAX_SIGNING_KEYS = 64;
+
 async function sendOnce(
 	request: StoreRequest & { readonly region: string; readonly credentials: Credentials | undefined },
 	{ method, headers: requested = {}, body }: SendOptions,
@@ -106,9 +110,18 @@ async function sendOnce(
 	const url = urlOf(request, region);
 	// S3 requires its own headers to be signed.
 	const amzHeaders = Object.fromEntries(Object.entries(requested).filter(([name]) => name.startsWith("x-amz-")));
+	if (signingKeys.size > MAX_SIGNING_KEYS) signingKeys.clear();
 	const signed =
 		credentials &&
-		(await new AwsV4Signer({ url, method, headers: amzHeaders, region, service: "s3", ...credentials }).sign());
+		(await new AwsV4Signer({
+			url,
+			method,
+			headers: amzHeaders,
+			region,
+			service: "s3",
+			cache: signingKeys,
+			...credentials,
+		}).sign());
 	const headers = { ...Object.fromEntries(signed?.headers ?? []), ...requested, ...(body && headersOf(body)) };
 	const sent = body?.length ? ({ body: inChunks(body, heard), duplex: "half" } as const) : {};
 	// A redirect is not followed: the signature is for this store alone, and the session token is a secret.

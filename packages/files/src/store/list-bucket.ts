@@ -2,7 +2,7 @@
 import type { FileState, FolderEntry, IdleTimer } from "@skein/kernel";
 import { EMPTY_VERSION } from "../source/spool-file.js";
 import type { WebResponse } from "../source/web-request.js";
-import { withHttpErrors } from "../source/web-source.js";
+import { withConnection } from "../source/web-source.js";
 import { fileInStore } from "./file-in-store.js";
 
 export interface BucketPrefix {
@@ -30,7 +30,9 @@ export async function listBucket(
 	do {
 		const query = { "continuation-token": next, delimiter: "/", "encoding-type": "url", "list-type": 2 };
 		const page = fileInStore({ bucket, key: "", query: { ...query, "max-keys": maxKeys, prefix } });
-		const text = await withHttpErrors(`s3://${bucket}/${prefix}`, async () => (await page.request({}, signal)).text());
+		const text = await withConnection(`s3://${bucket}/${prefix}`, { signal, heard }, async () =>
+			(await page.request({}, signal)).text(),
+		);
 		heard();
 		const nameIn = nameReader(text, prefix);
 		for (const folder of elementsOf(text, "CommonPrefixes")) {

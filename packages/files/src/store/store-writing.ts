@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import type { DraftPart, FileDraft, FileSource, FileState, FileWriting, IdleTimer } from "@skein/kernel";
 import { errnoOf, fileError, httpFailureOf, writeConflict } from "../file-error.js";
 import type { WebResponse } from "../source/web-request.js";
-import { withHttpErrors } from "../source/web-source.js";
+import { withConnection } from "../source/web-source.js";
 import { escaped, fileInStore, type SendOptions, type StoreAddress, type StoreRequest } from "./file-in-store.js";
 import { listBucket, stateOfObject, textIn, versionOf } from "./list-bucket.js";
 
@@ -177,7 +177,7 @@ function send(
 	options: SendOptions,
 	idleTimer: IdleTimer,
 ): Promise<{ text: string; headers: WebResponse["headers"] }> {
-	return withHttpErrors(nameOf(request), async () => {
+	return withConnection(nameOf(request), idleTimer, async (idleTimer) => {
 		const { body, headers } = await fileInStore(request).send(options, idleTimer);
 		const chunks: Uint8Array[] = [];
 		for await (const chunk of body ?? []) {
