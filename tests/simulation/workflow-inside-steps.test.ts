@@ -1,6 +1,6 @@
 // Tests partial results, the streams of inner steps, races inside steps, and waits inside locks. The time is simulated.
 import { setTimeout as pause } from "node:timers/promises";
-import { currentTask, distributed, spawnFn } from "skein";
+import { currentTask, distributed, place, spawnFn, spawnStream } from "skein";
 import {
 	currentRun,
 	currentStep,
@@ -23,7 +23,11 @@ const workflow = distributed({ idempotent: true }, async () => body());
 function check(
 	code: () => unknown,
 	test: (run: DurableRun, cluster: TestCluster) => Promise<void>,
-	{ cache = "warm", ...options }: DurableOptions & { readonly cache?: "warm" | "cold" } = {},
+	{
+		cache = "warm",
+		nodes = 1,
+		...options
+	}: DurableOptions & { readonly cache?: "warm" | "cold"; readonly nodes?: number } = {},
 ): Promise<void> {
 	return explore(
 		async ({ cluster }) => {
@@ -34,7 +38,7 @@ function check(
 			};
 			await test(await durable({ retries: 0, ...options }).spawnFn(workflow), cluster);
 		},
-		{ faults: false, runs: 1, nodes: 1, workflows: { cache } },
+		{ faults: false, runs: 1, nodes, workflows: { cache } },
 	);
 }
 
@@ -96,9 +100,61 @@ it("W5 a step that has never read its signal, and finishes after it has fired, i
 		},
 	));
 
-it("a call that ends after the signal of a shutdown causes a warning", () =>
+const delegates = distributed(() => spawnFn(copies).catch(() => "caught"));
+const undo = (): Promise<unknown> => sleep(1).then(() => step("undo", () => log.push("undo")));
+
+it.each<[string, () => unknown]>([
+	["in a step", () => step("copy", () => spawnFn(copies))],
+	["in a step that catches errors", () => step("copy", () => spawnFn(copies).catch(() => "caught"))],
+	["through another call", () => step("copy", () => spawnFn(delegates))],
+	["in a job", () => spawnFn(copies)],
+	["before the first step", () => spawnFn(copies).catch(undo)],
+	["after a step", () => step("first", () => 1).then(() => spawnFn(copies).catch(() => log.push("caught")))],
+])("K3 a function that is called %s, and returns early in a deploy, runs again", (_, code) =>
+	check(code, async (run, cluster) => {
+		await logged("copy").then(() => cluster.deploy());
+		expect([await endOf(run), log, warnings]).toEqual(["all", ["copy", "copy"], ""]);
+	}),
+);
+
+const elsewhere = () =>
+	place().withAffinity({
+		required: {
+			terms: [{ expressions: [{ key: "kubernetes.io/hostname", operator: "NotIn", values: [currentTask().node] }] }],
+		},
+	});
+
+let callee = "";
+const copiesThere = distributed((watches: boolean) => {
+	callee = currentTask().node;
+	return copy((watches ? currentTask() : new AbortController()).signal);
+});
+
+it.each([
+	["returns early runs again", true, 100, "all", 2],
+	["ignores its signal and finishes is not repeated", false, 70_000, "all", 1],
+	["does not stop is lost", false, 100, "SKEIN_TASK_LOST", 1],
+])("K3 when only the node of a call stops, a function that %s", (_, watches, grace, end, calls) =>
 	check(
-		() => step("copy", () => spawnFn(copies)),
+		() => step("copy", () => elsewhere().spawnFn(copiesThere, watches)),
+		async (run, cluster) => {
+			await logged("copy").then(() => cluster.runtimeOf(callee)!.shutdown({ grace }));
+			expect([await endOf(run), log.length]).toEqual([end, calls]);
+		},
+		{ nodes: 3 },
+	),
+);
+
+const streams = distributed(async function* () {
+	yield await copy(currentTask().signal);
+});
+
+it("a stream that ends after the signal of a shutdown causes a warning", () =>
+	check(
+		() =>
+			step("copy", async () => {
+				for await (const part of spawnStream(streams)) log.push(part);
+			}),
 		async (_, cluster) => {
 			await logged("copy").then(() => cluster.deploy());
 			expect(warnings).toContain("throwIfAborted");
@@ -176,6 +232,34 @@ it("a race in a step loses no signal to a timer that fires while the signal is b
 			expect(await endOf(run)).toEqual([1, 2, 3]);
 		},
 	));
+
+it.each([
+	["U3 in a step, the next poll sees a signal", true, [false, 1]],
+	["outside of steps, the second poll after a signal sees it", false, [false, false, 1]],
+])("%s, and so does a replay", (_, isInStep, polls) => {
+	const poll = async (): Promise<unknown[]> => {
+		const wait = waitFor("go");
+		const seen: unknown[] = [];
+		for (const round of polls.keys()) {
+			seen.push(await Promise.race([wait, false]));
+			await step(`work ${round}`, () => pause(500, log.push("work")));
+		}
+		return seen;
+	};
+	return check(
+		async () => {
+			log.push(await (isInStep ? step("poll", poll) : poll()));
+			await sleep("5s");
+			return waitFor("go");
+		},
+		async (run) => {
+			await logged("work");
+			for (const value of [1, 2]) await run.signal("go", value);
+			expect([await endOf(run), log.filter(Array.isArray), warnings]).toEqual([2, [polls, polls], ""]);
+		},
+		{ cache: "cold" },
+	);
+});
 
 /** A lock that nothing in its promises tells from other code. */
 function createLock(): (job: () => unknown) => Promise<unknown> {

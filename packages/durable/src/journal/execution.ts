@@ -183,6 +183,12 @@ export class Execution implements Resident {
 			this.task.isSignalTaken = true;
 			return this.#options.stepSignal();
 		};
+		task.hidesInterruption = () => {
+			if (this.#options.findStep() === undefined) return this.stopsIfInterrupted();
+			// The step sees the signal through the error of its call, so its result does not count.
+			this.#options.stepSignal();
+			return false;
+		};
 		task.interrupted = () => {
 			this.#options.abortSteps(task.ownSignal.reason);
 			if (task.aborted) this.lose();

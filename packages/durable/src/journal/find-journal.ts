@@ -69,6 +69,8 @@ export function findJournal(): TaskJournal | undefined {
 	const task = current.first ?? current;
 	const known = journals.get(task);
 	if (known !== undefined) return known;
+	// The function has got an error that its replay will not get, so nothing that follows may be recorded.
+	if (current.hasInterruptedCall) throw current.ownSignal.reason;
 	if (current.fence.run === "") {
 		const message = "the node that took this run has an older release that does not support steps; update it";
 		throw new SkeinError("SKEIN_DURABLE_FORMAT", message);

@@ -76,6 +76,12 @@ export class HeardSignals {
 		return (this.#queued.get(name)?.[0]?.at ?? Number.POSITIVE_INFINITY) <= time;
 	}
 
+	/** Whether a signal is queued for this wait, and for no other open one. */
+	isOnlyFor(wait: string): boolean {
+		const served = [...this.#queued.keys()].flatMap((queued) => this.#waits.get(queued) ?? []);
+		return served.length === 1 && served[0]!.wait === wait;
+	}
+
 	/** Gives `next` to its wait. */
 	take(): NewEntry {
 		const { name, number, bytes } = this.next()!;

@@ -99,6 +99,11 @@ export class OpenWaits {
 		if (!this.#isStoring) void this.#storeEvents();
 	}
 
+	/** Gives a wait in a step its signal without delay, unless another event may have come first. */
+	takeNow(wait: string): void {
+		if (!this.isCancelling && this.#runs.size === 0 && this.signals.isOnlyFor(wait)) void this.#takeSignal();
+	}
+
 	/** Ends the requests and the timer, which would outlive the call. */
 	stop(): void {
 		this.#alarm?.timer.cancel();

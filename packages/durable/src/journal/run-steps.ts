@@ -242,8 +242,8 @@ export class RunSteps {
 		if (abortedFor?.code === "SKEIN_DURABLE_CANCELLED" && (attempt.hasTakenSignal || hasAbortedCall)) throw abortedFor;
 		if (!task.isInterrupted) return;
 		if (attempt.hasTakenSignal || this.#sharesSignal) throw task.ownSignal.reason;
-		// The reply of a call does not say whether its function has read its own signal.
-		if (hasAbortedCall && !task.aborted) warnOfLateCall(task, attempt.name);
+		// The reply of an actor or a stream does not say whether its function has read its own signal.
+		if (hasAbortedCall && task.hasUncheckedCall && !task.aborted) warnOfLateCall(task, attempt.name);
 	}
 
 	#call(attempt: StepAttempt, { name, body }: Step, retries: number): Promise<unknown> {

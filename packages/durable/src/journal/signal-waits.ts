@@ -36,6 +36,8 @@ export class SignalWaits {
 	readonly #warnings: RunWarnings;
 	/** The waits in steps that have got a signal in this execution. */
 	readonly #answered = new Set<string>();
+	/** The name of the wait that a step is using again at this moment. */
+	#polled: string | undefined;
 	#unread: readonly Taken[] = [];
 
 	constructor(execution: Execution, times: StoredTimes, warnings: RunWarnings) {
@@ -72,7 +74,15 @@ export class SignalWaits {
 	 */
 	#askInStep(wait: Wait): Promise<unknown> {
 		return new Promise((resolve, reject) => {
+			let answered: Promise<unknown> | undefined;
+			wait.use.takeNow = () => {
+				this.#polled = wait.name;
+				this.#execution.waits.takeNow(wait.name);
+				this.#polled = undefined;
+				return answered;
+			};
 			const answer = (value: unknown): void => {
+				answered ??= Promise.resolve(value);
 				this.#answered.add(withoutRetry(wait.name));
 				resolve(value);
 			};
@@ -94,9 +104,9 @@ export class SignalWaits {
 		use.onChange = () => waits.look();
 		waits.signals.add(signal, {
 			wait: name,
-			hasLost: () => attempt?.isOver === true || use.hasLost,
+			hasLost: () => attempt?.isOver === true || (this.#polled !== name && use.hasLost),
 			takes: (bytes) => {
-				if (use.isInLostBranch) this.#warnings.lostBranchTakes(signal);
+				if (this.#polled !== name && use.isInLostBranch) this.#warnings.lostBranchTakes(signal);
 				taken?.(bytes);
 			},
 		});

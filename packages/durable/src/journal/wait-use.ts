@@ -3,6 +3,7 @@
  *
  * U1  a wait has lost if its result only reaches races that are decided: directly, through `all`, or through one `then` without effects.
  * U2  what is not known counts as needed. So does a wait that the function polls, and one after which other code runs.
+ * U3  a step that races a lost wait again gets a queued signal at once. It may be polling for the last time.
  */
 import { nextTurn } from "@skein/kernel";
 import type { FollowedPromise } from "./followed-promise.js";
@@ -22,6 +23,10 @@ const mayHaveEffect = (callback: unknown): boolean =>
 export class WaitUse {
 	/** Called when a wait that had lost is used again. */
 	onChange = (): void => undefined;
+	/** Set for a wait in a step. Takes a queued signal, if that is possible now, and returns a settled promise of its value. */
+	takeNow: (() => Promise<unknown> | undefined) | undefined;
+	#taken: Promise<unknown> | undefined;
+	#hasMissedSignal = false;
 	/** The wait, and the results of its `then` with a callback that only makes a value. */
 	readonly #pure = new Set<FollowedPromise | undefined>();
 	#wait: FollowedPromise | undefined;
@@ -32,9 +37,13 @@ export class WaitUse {
 		if (wait === undefined) return;
 		this.#wait = wait;
 		const pure = this.#pure.add(wait);
+		const poll = (): Promise<unknown> | undefined => {
+			if (this.#hasMissedSignal) this.#taken ??= this.takeNow?.();
+			return this.#taken;
+		};
 		const { [OWN_THEN]: value } = {
 			[OWN_THEN](...callbacks: Parameters<typeof result.then>): Promise<unknown> {
-				const next = Promise.prototype.then.apply(result, callbacks);
+				const next = Promise.prototype.then.apply(poll() ?? result, callbacks);
 				if (!mayHaveEffect(callbacks[0])) pure.add(wait.users?.at(-1));
 				return next;
 			},
@@ -60,6 +69,7 @@ export class WaitUse {
 		for (const promise of reached)
 			if (!this.#pure.has(promise) && !["all", "race"].includes(promise.origin.kind)) return false;
 		for (const promise of reached) promise.onUse ??= () => nextTurn(() => this.#usedAgain(promise));
+		this.#hasMissedSignal = true;
 		return true;
 	}
 

@@ -67,6 +67,7 @@ export function invokeWithExtras(task: RunningTask, entry: RegisteredFunction, f
 		redirectOutput();
 		task.openLogs();
 	}
+	if (task.fence === undefined && findSection(bytes, view, start, SectionTag.runFacts)) task.isForRun = true;
 	const runTimeout = findRunTimeout(bytes, view, start);
 	if (runTimeout > 0) {
 		task.runTimer = new RunTimer(task, runTimeout, end.send);

@@ -22,8 +22,7 @@ import {
 	TaskEvent,
 } from "@skein/kernel";
 import { itemsFrame } from "../stream/lossy-sender.js";
-import type { Output } from "../stream/task-logs.js";
-import { TaskReporter } from "../stream/task-logs.js";
+import { type Output, TaskReporter } from "../stream/task-logs.js";
 import { hasContext, inContext } from "./call-context.js";
 import type { LocalValues } from "./local-values.js";
 import { followExitCodeReset, reportExitCode, reportedExitCode } from "./program-state.js";
@@ -90,7 +89,15 @@ export class RunningTask implements CurrentTask {
 	declare interrupted: (() => void) | undefined;
 	/** Returns the signal of the running step, if that has one of its own. */
 	declare stepSignal: (() => AbortSignal | undefined) | undefined;
-	/** Set when the function of an attempt has read `signal`. */
+	/** Set if a durable run needs the whole result of this call. */
+	declare isForRun: true | undefined;
+	/** Set if a shutdown has interrupted such a call of this task. Then its own outcome does not count either. */
+	declare hasInterruptedCall: true | undefined;
+	/** Called in the async context that has made that call. Returns true if the code there must not get the error. */
+	declare hidesInterruption: (() => boolean) | undefined;
+	/** Set if an attempt has made a call whose result counts even if it is partial. */
+	declare hasUncheckedCall: true | undefined;
+	/** Set when the function of an attempt, or of a call for a run, has read `signal`. */
 	declare isSignalTaken: true | undefined;
 	/** Set only if the call has a `runTimeout`. */
 	declare runTimer: RunTimer | undefined;
@@ -182,7 +189,7 @@ export class RunningTask implements CurrentTask {
 	}
 
 	get signal(): AbortSignal {
-		if (this.fence !== undefined) this.isSignalTaken = true;
+		if (this.fence !== undefined || this.isForRun) this.isSignalTaken = true;
 		return this.stepSignal?.() ?? this.ownSignal;
 	}
 

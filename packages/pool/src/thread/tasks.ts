@@ -3,6 +3,7 @@
  *
  * K1  an aborted task is answered as cancelled, once it has stopped, or when its node abandons it.
  * K2  a reply does not wait for a task that may take long (`ReplyHold`).
+ * K3  a durable run gets no result that a shutdown may have cut short. Such a call is answered as cancelled.
  */
 
 import { genericCodec } from "@skein/codec/typed";
@@ -94,7 +95,11 @@ export class Tasks {
 		this.#onLeft = rest.onLeft;
 		this.#tasks = rest.tasks;
 		this.#functions = rest.functions ?? {};
-		const send = (frame: Frame): void => this.#sendNow(frame);
+		// Each frame of a stream wakes its reader, because the task may take long afterwards.
+		const send = (frame: Frame): void => {
+			sender.send(frame);
+			sender.flush();
+		};
 		const fail = (task: RunningTask, error: unknown): void => this.#fail(task, error);
 		const countLeft = (change: 1 | -1): void => this.#countLeft(change);
 		const suspend = (task: RunningTask, reason: unknown): void => this.#suspend(task, reason);
@@ -185,7 +190,7 @@ export class Tasks {
 		return true;
 	}
 
-	/** Fires the signal of a task because its node is about to end. What the task then returns counts. */
+	/** Fires the signal of a task because its node is about to end. What the task then returns counts, except for K3. */
 	hurry(call: number): void {
 		this.#running.get(call)?.hurry();
 	}
@@ -213,12 +218,6 @@ export class Tasks {
 	/** Called when the call that was started last has something to report. */
 	#ended(): void {
 		if (this.#hold.ends(this.now)) this.#flush();
-	}
-
-	/** Sends values of a stream. Each frame wakes its reader, because the task may take long afterwards. */
-	#sendNow(frame: Frame): void {
-		this.#sender.send(frame);
-		this.#sender.flush();
 	}
 
 	/** In microseconds, at least 1. */
@@ -255,16 +254,18 @@ export class Tasks {
 	#settle(task: RunningTask, result: PromiseLike<unknown>, codec: ReplyCodec, microseconds: number): void {
 		result.then(
 			(value) => {
-				if (!task.isOver && !task.aborted && this.kept.take(task.call, value)) {
+				const mayBePartial = task.hasInterruptedCall || (task.isForRun && task.isSignalTaken && task.isInterrupted);
+				if (!mayBePartial && !task.isOver && !task.aborted && this.kept.take(task.call, value)) {
 					this.#settle(task, this.kept.keep(task, value), codec, microseconds);
 				} else if (!this.#finish(task, microseconds)) return;
 				else if (value === TAKEN) this.#replies.taken(task.call, microseconds);
+				else if (mayBePartial) this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
 				else this.#replies.ok(task.call, value, codec, microseconds);
 			},
 			(error: unknown) => {
 				if (!this.#finish(task, microseconds)) return;
-				if (task.wasHurried(error)) this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
-				else this.#replies.threw(task.call, error, microseconds);
+				if (!task.hasInterruptedCall && !task.wasHurried(error)) this.#replies.threw(task.call, error, microseconds);
+				else this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
 			},
 		);
 	}

@@ -2,11 +2,13 @@
 import { ByteWriter } from "@skein/codec";
 import {
 	type Attachment,
+	encodeSection,
 	type Frame,
 	FrameKind,
 	frameIn,
 	frameSections,
 	HEADER_BYTES,
+	SectionTag,
 	setCallTyped,
 	setFrameLength,
 	setFrameSections,
@@ -84,15 +86,26 @@ function attaching(writer: ByteWriter): ByteWriter {
 	return writer;
 }
 
+/** Run facts without a fencing token say that a durable run needs the whole result of the call. */
+export const FOR_RUN: Uint8Array = encodeSection(SectionTag.runFacts, new Uint8Array());
+
 /** The sections of a call that the node with this name has placed or forwards. */
 export const sectionsOf = (call: OutgoingCall, node: string): Uint8Array | undefined =>
 	joinSections(call.plan.sections, ownSections(call, node));
 
 /** Those that other calls with the same plan may not have. */
-export function ownSections({ to, extras: { span, context } }: OutgoingCall, node: string): Uint8Array | undefined {
+export function ownSections(
+	{ to, extras: { span, context, isForRun } }: OutgoingCall,
+	node: string,
+): Uint8Array | undefined {
 	const address = to?.sectionFrom(node);
-	if (span === undefined && context === undefined) return address;
-	return joinSections(address, span && traceSection(span.trace), contextSection(context));
+	if (span === undefined && context === undefined && !isForRun) return address;
+	return joinSections(
+		address,
+		span && traceSection(span.trace),
+		contextSection(context),
+		isForRun ? FOR_RUN : undefined,
+	);
 }
 
 /** Writes the frame of a call with new sections, because its plan has changed since the frame was made. */

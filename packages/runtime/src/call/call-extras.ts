@@ -22,6 +22,8 @@ export class CallExtras<Call> {
 	detached = false;
 	/** True if the result is to stay on the node that runs the call. */
 	isKept = false;
+	/** True if a durable run needs its whole result, so that it runs again if it stops at the signal of a shutdown. */
+	isForRun = false;
 	/** True if the current attempt has sent a report, a log line or a stream value, so it has started. */
 	hasSpoken = false;
 	/** True if the call has been in the pending queue. */

@@ -4,7 +4,8 @@
  * D1  a call that no node can take now waits, in order, until a change of the view helps it. At most `maxPending` calls
  *     wait.
  * D2  a call that no node could ever take fails at once, unless the address of a further node is still being dialled.
- * D3  a lost call is retried only if its function allows it, and on another node if there is one.
+ * D3  a lost call is retried only if its function allows it, and on another node if there is one. So is a call for a
+ *     durable run that has stopped at the signal of a shutdown.
  * D4  a reply counts only if it comes over the link of the current attempt.
  * D5  a link carries at most `window` calls in flight. Further calls wait in order, at most `maxPending` in
  *     all.
@@ -256,8 +257,9 @@ export class Dispatcher implements ReplySink {
 		const from = call.node!;
 		this.links.leave(call);
 		const evicted = isSkeinError(error, "SKEIN_TASK_EVICTED");
+		const isInterrupted = evicted && call.extras.isForRun && !call.extras.detached && error.details.hasStopped === true;
 		// An attempt at a durable run must not start twice with one fencing token. Its queue makes the next attempt.
-		const mayRepeat = call.plan.idempotent && call.plan.overrides?.fence === undefined;
+		const mayRepeat = (call.plan.idempotent || isInterrupted) && call.plan.overrides?.fence === undefined;
 		const again = evicted ? mayRepeat || !mayHaveRun : call.attempt - call.extras.evictions < call.plan.retries;
 		const frame = again && call.to === undefined ? this.#kept.get(call.call) : undefined;
 		if (evicted) call.ownExtras().evictions += 1;

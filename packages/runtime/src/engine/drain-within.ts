@@ -2,7 +2,7 @@
  * Gives the tasks of a node time to finish before the node ends.
  *
  * G1  a task that still runs when a quarter of the time is left sees its signal fire, so that its `finally` blocks run. What it
- *     then returns counts.
+ *     then returns counts, unless a durable run would store it.
  * G2  a call of another node that does not finish anyway says so, and the node warns of it.
  * G3  without a grace period, services still release their idle resources. Calls end at once.
  * G4  the log of the node names the calls that were cut off, also when there is no grace period.
@@ -54,10 +54,13 @@ async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise
 	await waitPart(BEFORE_SIGNALS);
 	if (isDrained) return true;
 	const message = `node ${name} is shutting down, and the task did not finish within the grace period of ${grace} ms`;
-	const error = new SkeinError("SKEIN_TASK_EVICTED", message);
+	const details = { hasStopped: true };
+	const error = new SkeinError("SKEIN_TASK_EVICTED", message, { details });
 	engine.hurry(error);
 	await waitPart(1 - BEFORE_SIGNALS);
 	if (isDrained) return true;
+	// The remaining calls already hold this error, and their tasks have not stopped at the signal.
+	details.hasStopped = false;
 	const late = engine.node.calls();
 	// A service may still be needed although no call runs.
 	if (late.length === 0) return false;

@@ -129,7 +129,8 @@ export class Upcalls {
 			return;
 		}
 		setFrameOrigin(view, start, origin.origin);
-		const placement = placed(frame) ? findSection(bytes, view, start, SectionTag.placement) : undefined;
+		const hasSections = placed(frame);
+		const placement = hasSections ? findSection(bytes, view, start, SectionTag.placement) : undefined;
 		const said = placement && (JSON.parse(Buffer.from(placement).toString("utf8")) as RelayOptions);
 		const { member, copies, ...requested } = said ?? {};
 		const gang = member && this.#gangs.of(origin, member);
@@ -140,9 +141,10 @@ export class Upcalls {
 			const within = findTrace(frame);
 			// The memory of the frame will be reused, so the bytes are copied.
 			if (within !== undefined) traceCall(call, copyBytes(within));
-			const context = placed(frame) ? findSection(bytes, view, start, SectionTag.context) : undefined;
+			const context = hasSections ? findSection(bytes, view, start, SectionTag.context) : undefined;
 			if (context !== undefined) call.ownExtras().context = encodeSection(SectionTag.context, context);
-			const to = placed(frame) ? findAddress(frame) : undefined;
+			if (hasSections && findSection(bytes, view, start, SectionTag.runFacts)) call.ownExtras().isForRun = true;
+			const to = hasSections ? findAddress(frame) : undefined;
 			if (to !== undefined) call.to = new Address(to);
 			// The thread knows how much time its task has left, and uses the same options as this node.
 			call.timeout = frameRemaining(view, start);

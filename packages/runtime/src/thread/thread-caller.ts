@@ -36,7 +36,7 @@ import {
 	sharedInResults,
 } from "@skein/pool/thread";
 import { type RegisteredFunction, realmFunctions } from "@skein/registry";
-import { CallEncoder } from "../call/call-encoder.js";
+import { CallEncoder, FOR_RUN } from "../call/call-encoder.js";
 import { joinSections } from "../call/call-plan.js";
 import type { Gang, GangMember } from "../call/gang.js";
 import type { HandleOwner, OutgoingCall } from "../call/outgoing-call.js";
@@ -47,6 +47,7 @@ import type { Caller } from "../caller.js";
 import { fetchToSend, holdInside } from "../kept/fetch-inside.js";
 import { MapReports } from "../map/progress-reports.js";
 import { isTraced, traceSection } from "../trace/open-tracing.js";
+import { RunCall } from "./run-call.js";
 
 export class ThreadCaller implements Caller, NestedCalls {
 	readonly clock: Clock;
@@ -62,8 +63,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 	readonly #defined = new Set<number>();
 	/** What to call when a call has ended for which its task waits. */
 	readonly #waits = new Map<OutgoingCall, () => void>();
-	/** The same for calls that keep a durable run from being suspended. */
-	readonly #ofRuns = new Map<OutgoingCall, () => void>();
+	readonly #ofRuns = new Map<OutgoingCall, RunCall>();
 	#server: LaneServer | undefined;
 	#sequence = 0;
 
@@ -93,7 +93,8 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#pending.add(call);
 		const goesOn = waitWatch.begin?.();
 		if (goesOn !== undefined) this.#waits.set(call, goesOn);
-		if (parent?.fence !== undefined && call.entry.service === undefined) this.#holdRun(call);
+		if ((parent?.fence !== undefined || parent?.isForRun) && call.entry.service === undefined)
+			this.#holdRun(call, parent);
 		try {
 			const within = callTracing.tracer?.current() ?? parent?.trace;
 			const trace = within !== undefined && isTraced(call) ? within : undefined;
@@ -125,8 +126,11 @@ export class ThreadCaller implements Caller, NestedCalls {
 			call.onStream(frame);
 			return;
 		}
+		const isHidden = this.#ofRuns.size > 0 && this.#ofRuns.get(call)?.onReply(kind) === false;
 		this.#remove(call);
-		if (kind !== FrameKind.lost) call.settleReply(frame);
+		// A later abort of the pending handle must not reach the node.
+		if (isHidden) call.abortAsked = true;
+		else if (kind !== FrameKind.lost) call.settleReply(frame);
 		else call.settleFailure({ kind: "lost", mayHaveRun: mayHaveRun(frame), error: decodeFailure(frame) });
 	}
 
@@ -197,13 +201,12 @@ export class ThreadCaller implements Caller, NestedCalls {
 		if (this.#ofRuns.size > 0) this.#releaseRun(call);
 	}
 
-	#holdRun(call: OutgoingCall): void {
-		const ends = waitWatch.call?.(() => call.abortAsked || this.abort(call));
-		if (ends !== undefined) this.#ofRuns.set(call, ends);
+	#holdRun(call: OutgoingCall, parent: RunningTask): void {
+		this.#ofRuns.set(call, new RunCall(call, parent, () => call.abortAsked || this.abort(call)));
 	}
 
 	#releaseRun(call: OutgoingCall): void {
-		this.#ofRuns.get(call)?.();
+		this.#ofRuns.get(call)?.release?.();
 		this.#ofRuns.delete(call);
 	}
 
@@ -227,9 +230,9 @@ function sectionsOf(
 	copies: Copies | undefined,
 ): Uint8Array | undefined {
 	const requested = relaySectionOf(call, copies);
-	const { context } = call.extras;
-	if (trace === undefined && context === undefined) return requested;
-	return joinSections(requested, trace && traceSection(trace), contextSection(context));
+	const { context, isForRun } = call.extras;
+	if (trace === undefined && context === undefined && !isForRun) return requested;
+	return joinSections(requested, trace && traceSection(trace), contextSection(context), isForRun ? FOR_RUN : undefined);
 }
 
 /** What the node must know about the call, besides its function's options. Undefined if nothing. */
