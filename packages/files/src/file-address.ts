@@ -55,10 +55,13 @@ function nodeAddress(address: string, rest: string): FileAddress {
 function storeAddress(address: string, rest: string): FileAddress {
 	const [, bucket, key = ""] = /^\/\/(\w[\w.-]*)(?:\/(.*))?$/s.exec(rest) ?? [];
 	if (bucket === undefined) throw fileError("EINVAL", `"${address}" names no bucket; write s3://bucket/key`);
-	if (/(?:^|\/)\.\.?(?:\/|$)/.test(key))
+	if (hasDotSegment(key))
 		throw fileError("EINVAL", `"${address}": a key with a "." or ".." segment cannot be requested over HTTP`);
 	return { scheme: "s3", bucket, key };
 }
+
+/** A URL would resolve such a segment, and so name another key. */
+export const hasDotSegment = (key: string): boolean => /(?:^|\/)\.\.?(?:\/|$)/.test(key);
 
 /** Escapes that are not valid UTF-8 are left as written. */
 export const decodeNames = (text: string): string =>

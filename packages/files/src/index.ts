@@ -11,7 +11,7 @@ export type { OpenedFile } from "./read/opened-file.js";
 export { findCompression, type LinesOptions, readLineBatches, readText, type TextOptions } from "./read/read-lines.js";
 export type { OpenOptions } from "./read/read-settings.js";
 export { askForRangesDirectly } from "./source/web-request.js";
-export { copyFiles } from "./write/copy-files.js";
+export { type CopyFilesOptions, type CopyProgress, copyFiles, MAX_NAMED_FAILURES } from "./write/copy-files.js";
 export { type RemoveFileOptions, removeFile } from "./write/remove-file.js";
 export { type WriteFileOptions, type WriteOptions, writeFile } from "./write/write-file.js";
 export type { WrittenFile } from "./write/written-file.js";

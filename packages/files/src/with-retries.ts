@@ -57,11 +57,11 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTim
 }
 
 /** Retries with exponential backoff. Data from a failed attempt does not extend the total time for retries. */
-async function retry<T>(
+export async function retry<T>(
 	{ clock, timeout, isKnown = false, inBackground = false }: WaitLimit,
 	idleTimer: IdleTimer,
 	work: (idleTimer: IdleTimer) => Promise<T>,
-	onRetry: (error: Error) => void,
+	onRetry?: (error: Error) => void,
 ): Promise<T> {
 	let firstFailureAt: number | undefined;
 	for (let failures = 1; ; failures += 1) {
@@ -70,7 +70,7 @@ async function retry<T>(
 		} catch (error) {
 			const transient = transientOf(error);
 			if (transient === undefined || (transient.isAway === true && !isKnown) || idleTimer.signal.aborted) throw error;
-			onRetry(error as Error);
+			onRetry?.(error as Error);
 			firstFailureAt ??= clock.now();
 			const backoff = Math.max(transient.retryIn, reconnectBackoff(failures, MAX_DELAY_MS, realRandom));
 			if (clock.now() + backoff - firstFailureAt >= timeout) throw error;

@@ -1,4 +1,6 @@
 export {
+	type CopyFilesOptions,
+	type CopyProgress,
 	copyFiles,
 	type LinesOptions,
 	type ListedFile,

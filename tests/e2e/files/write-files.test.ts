@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { type RealStore, startRealStore } from "@skein/testkit";
 import { createRuntime, type Runtime } from "skein";
-import { openFile, writeFile } from "skein/files";
+import { copyFiles, listFiles, openFile, removeFile, writeFile } from "skein/files";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, type NodeProcess, startNode } from "../../support/start-node.js";
@@ -75,6 +75,17 @@ describe.each([
 			"only strings and bytes can be written, not object",
 		);
 	});
+
+	it("is copied, found by a glob, and removed", () =>
+		program.run(async () => {
+			for (const name of ["a.csv", "b.txt", "c/d.csv"]) await writeFile(`${folder}/listed/${name}`, name);
+			await copyFiles(`${folder}/listed`, `${folder}/copy [1]`);
+			await removeFile(`${folder}/copy [1]/a.csv`);
+			await expect(removeFile(`${folder}/copy [1]/c`)).rejects.toMatchObject({ code: "SKEIN_FILES_KIND" });
+			const found = [];
+			for await (const file of listFiles(`${folder}/copy [1]/**/*.csv`)) found.push(file);
+			expect(found).toEqual([{ address: `${folder}/copy [1]/c/d.csv`, size: 7, modified: expect.any(Number) }]);
+		}));
 
 	it("is the earlier one until it is closed, and stays so if its writer fails", async () => {
 		const address = `${folder}/whole`;
@@ -224,13 +235,13 @@ it("`skein cp` copies files, folders and its input between this machine, a node 
 		`cd '${place}'; export ${Object.entries(store.env)
 			.map(([name, value]) => `${name}=${value}`)
 			.join(" ")}`,
-		"mkdir -p set/inner set/none/at-all back; seq 99999 > set/inner/a; touch 'set/50%20 b'",
+		"mkdir -p set/inner set/none/at-all back; seq 99999 > set/inner/a; touch 'set/50%20 b'; chmod 750 set/inner/a",
 		cp("set skein://far/data"),
 		cp("-r set skein://far/data"),
 		cp("-r skein://far/data/set s3://bucket/copy"),
 		`echo piped | tee set/input | ${cp("- s3://bucket/copy/input")}`,
 		cp("-r s3://bucket/copy set/input back"),
-		"diff -r set back/copy && cat back/input",
+		"diff -r set back/copy && test -x back/copy/inner/a && cat back/input",
 	];
 	const { stdout, stderr } = await runCommand("sh", ["-c", lines.join("\n")]);
 	expect([stdout, stderr]).toEqual([

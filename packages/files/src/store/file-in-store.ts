@@ -124,8 +124,10 @@ async function sendOnce(
 		}).sign());
 	const headers = { ...Object.fromEntries(signed?.headers ?? []), ...requested, ...(body && headersOf(body)) };
 	const sent = body?.length ? ({ body: inChunks(body, heard), duplex: "half" } as const) : {};
+	// In its default mode, `fetch` adds `Cache-Control: no-cache` to a conditional request, and the object would keep it.
+	const mode = method === "PUT" ? ({ cache: "force-cache" } as const) : {};
 	// A redirect is not followed: the signature is for this store alone, and the session token is a secret.
-	const response = await sendRequest(url, { method, headers, ...sent, redirect: "manual", signal });
+	const response = await sendRequest(url, { method, headers, ...sent, ...mode, redirect: "manual", signal });
 	heard();
 	if (request.staysCompressed !== true || method !== "GET" || !response.ok || !isCompressed(response)) return response;
 	await dropBody(response);

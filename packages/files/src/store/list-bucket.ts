@@ -21,19 +21,12 @@ export interface FoundKeys {
 /** @param maxKeys default: all */
 export async function listBucket(
 	{ bucket, prefix }: BucketPrefix,
-	{ signal, heard }: IdleTimer,
+	idleTimer: IdleTimer,
 	maxKeys?: number,
 ): Promise<FoundKeys> {
 	const entries = new Map<string, FolderEntry>();
 	let exists = false;
-	let next: string | undefined;
-	do {
-		const query = { "continuation-token": next, delimiter: "/", "encoding-type": "url", "list-type": 2 };
-		const page = fileInStore({ bucket, key: "", query: { ...query, "max-keys": maxKeys, prefix } });
-		const text = await withConnection(`s3://${bucket}/${prefix}`, { signal, heard }, async () =>
-			(await page.request({}, signal)).text(),
-		);
-		heard();
+	for await (const text of pagesOf({ bucket, prefix }, { delimiter: "/", maxKeys }, idleTimer)) {
 		const nameIn = nameReader(text, prefix);
 		for (const folder of elementsOf(text, "CommonPrefixes")) {
 			exists = true;
@@ -45,9 +38,36 @@ export async function listBucket(
 			const name = nameIn(file, "Key");
 			entries.set(name, { name, ...stateOf(file) });
 		}
-		next = maxKeys === undefined ? textIn(text, "NextContinuationToken") : undefined;
-	} while (next !== undefined);
+	}
 	return { exists, entries: withoutMarkers(entries) };
+}
+
+/** All keys with a prefix, at any depth, including directory markers. */
+export async function keysBelow(where: BucketPrefix, idleTimer: IdleTimer): Promise<{ key: string; size: number }[]> {
+	const keys: { key: string; size: number }[] = [];
+	for await (const text of pagesOf(where, {}, idleTimer)) {
+		const keyIn = nameReader(text, "");
+		for (const file of elementsOf(text, "Contents")) keys.push({ key: keyIn(file, "Key"), size: stateOf(file).size });
+	}
+	return keys;
+}
+
+async function* pagesOf(
+	{ bucket, prefix }: BucketPrefix,
+	{ delimiter, maxKeys }: { readonly delimiter?: string; readonly maxKeys?: number | undefined },
+	{ signal, heard }: IdleTimer,
+): AsyncGenerator<string> {
+	let next: string | undefined;
+	do {
+		const query = { "continuation-token": next, delimiter, "encoding-type": "url", "list-type": 2 };
+		const page = fileInStore({ bucket, key: "", query: { ...query, "max-keys": maxKeys, prefix } });
+		const text = await withConnection(`s3://${bucket}/${prefix}`, { signal, heard }, async () =>
+			(await page.request({}, signal)).text(),
+		);
+		heard();
+		yield text;
+		next = maxKeys === undefined ? textIn(text, "NextContinuationToken") || undefined : undefined;
+	} while (next !== undefined);
 }
 
 export const FOLDER = { kind: "folder", size: 0, modified: 0, version: "" } as const;

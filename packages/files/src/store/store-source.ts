@@ -6,6 +6,7 @@ import { WebSource, type WebSourceOptions, withHttpErrors } from "../source/web-
 import { BucketSnapshot } from "./bucket-snapshot.js";
 import { fileInStore, type StoreAddress, type StoreRequest } from "./file-in-store.js";
 import { FOLDER, type FoundKeys, isName, listBucket, stateOfObject } from "./list-bucket.js";
+import { findObject, type StoredObject } from "./object-requests.js";
 import { ARCHIVED, falseIfDenied } from "./store-errors.js";
 import { StoreWriting } from "./store-writing.js";
 
@@ -76,6 +77,11 @@ export class StoreSource implements FileSource {
 	 */
 	async listKeys(below: string, idleTimer: IdleTimer): Promise<FolderEntry[]> {
 		return (await this.#list(prefixOf(this.#address.key) + below, idleTimer)).entries;
+	}
+
+	/** The object at the address itself, with its headers. Undefined if it is missing or may not be read. */
+	async findObject(idleTimer: IdleTimer): Promise<StoredObject | undefined> {
+		return findObject(await this.#request("", idleTimer), idleTimer);
 	}
 
 	async read(path: string, order: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {

@@ -1,139 +1,142 @@
-/** Copies files and directories between any addresses, as `cp` does. Each file is written atomically. */
-import { type Duration, type FileSource, type FileState, parseDuration, realClock } from "@skein/kernel";
-import { addressBelow, pathOf } from "../file-address.js";
+/**
+ * Copies files and directories between any addresses, as `cp` does.
+ *
+ * C1  a copy succeeds only if it is complete. Otherwise its error names everything that is missing.
+ * C2  a file that cannot be copied does not keep the others from being copied.
+ */
+import { isSkeinError, SkeinError } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
-import { openFile } from "../open-file.js";
-import { loadSources, openSource, type StoreOptions, sourceOptions } from "../open-source.js";
-import { type WaitLimit, withRetries } from "../with-retries.js";
-import { writeFile } from "./write-file.js";
-import { writingOf } from "./written-file.js";
+import { forEachConcurrently } from "../for-each-concurrently.js";
+import { loadSources, type StoreOptions } from "../open-source.js";
+import { refuseUnknownOptions } from "../unknown-options.js";
+import type { RequestOptions } from "../with-source.js";
+import { copyFile, copyFolder, setMode } from "./copy-entry.js";
+import { type CopyPlan, type CopySettings, type Failure, planCopy, withoutPassword } from "./plan-copy.js";
 
-/** `at` and `restore` apply to the files that are read. */
-export interface CopyOptions extends StoreOptions {
-	/** Whether directories are copied with their contents. Default: true. */
+/** The options of `copyFiles`. `at` and `restore` apply to the files that are read. */
+export interface CopyFilesOptions extends RequestOptions, StoreOptions {
+	/** Whether directories are copied with their contents. If not, a directory is an error. Default: true. */
 	readonly recursive?: boolean;
-	/** The copy fails after this long without a response. Default: 30 s. */
-	readonly timeout?: Duration;
-	/** Aborts the copy. Incomplete files are not stored. */
-	readonly signal?: AbortSignal;
+	/** Called once the files are listed, and after each chunk and each file. */
+	readonly onProgress?: (progress: CopyProgress) => void;
 }
 
-interface Copy {
-	readonly from: string;
-	readonly to: string;
+/** How far a copy is. */
+export interface CopyProgress {
+	/** How many files are stored. */
+	readonly files: number;
+	/** How many files are to be copied. */
+	readonly totalFiles: number;
+	/** How many bytes are written. */
+	readonly bytes: number;
+	/** The size of all files. It is corrected when a file on a web server, or a compressed object, is opened. */
+	readonly totalBytes: number;
 }
-
-type SourceLimit = WaitLimit & { readonly options?: StoreOptions };
 
 /** How many files are copied at the same time. */
 const CONCURRENCY = 8;
-
-/** Copies files and directories. @param to the new name, or the destination directory: one that exists, or one with a trailing `/` */
-export async function copyFiles(
-	sources: string | readonly string[],
-	to: string,
-	options: CopyOptions = {},
-): Promise<void> {
-	const from = [sources].flat();
-	const { timeout = "30s", recursive = true, signal } = options;
-	await loadSources([...from, to]);
-	const limit = { clock: realClock, timeout: parseDuration(timeout, "timeout"), address: to };
-	const reading = { ...limit, options };
-	// Write-only credentials cannot check what exists.
-	const isInto = to.endsWith("/") || (await findState(to, limit, ["ENOENT", "EACCES"]))?.kind === "folder";
-	if (!isInto && from.length > 1)
-		throw fileError("ENOTDIR", `${to} is not a directory; add a trailing slash to create it`);
-	const copies: Copy[] = [];
-	for (const address of from) {
-		const name = pathOf(address).replace(/\/+$/, "").split("/").at(-1) ?? "";
-		const isContent = name === "" || /[:/]\.$/.test(address);
-		const copy = { from: address, to: isInto && !isContent ? addressBelow(to, name) : to.replace(/\/+$/, "") };
-		// A web server has no directories, and one without ranges would send the whole file for a `stat`.
-		if (/^https?:/i.test(address) || (await findState(address, reading))?.kind !== "folder") copies.push(copy);
-		else if (recursive) await addFolder(copy, copies, reading);
-		else throw fileError("EISDIR", `${address} is a directory; use --recursive to copy its contents`);
-	}
-	const queue = copies.values();
-	const failed = new AbortController();
-	const stop = AbortSignal.any([failed.signal, ...(signal === undefined ? [] : [signal])]);
-	let archived: unknown;
-	const worker = async (): Promise<void> => {
-		for (const copy of queue) {
-			if (stop.aborted) return;
-			await copyFile(copy, { ...options, signal: stop }).catch((error) => {
-				// Continue, so that all archived files are restored in parallel, because each takes hours.
-				if (options.restore === true && errnoOf(error) === "ENODATA") archived ??= error;
-				else failed.abort(error);
-			});
-		}
-	};
-	await Promise.all(Array.from({ length: CONCURRENCY }, worker));
-	stop.throwIfAborted();
-	if (archived !== undefined) throw archived;
-}
-
-async function copyFile({ from, to }: Copy, options: CopyOptions): Promise<void> {
-	await using file = await openFile(from, options);
-	const { timeout = "30s", signal } = options;
-	await writeFile(to, file.stream({ once: true }), { timeout, ...(signal && { signal }) });
-}
+/** After this many failures of a source or destination in a row, the other files would only wait for their timeouts. */
+const MAX_OUTAGES = 8;
+const OUTAGE = /^(?:EIO|ENOSPC|EROFS|ETIMEDOUT)$/;
+/** How many missing files the message of an error names. */
+export const MAX_NAMED_FAILURES = 20;
 
 /**
- * Collects the files in a directory, and creates the empty directories. A cycle of links ends when its path is too
- * long.
+ * Copies files, directories or the matches of globs, like `cp -r`. Each file is written atomically. New files get the
+ * mode of the original, and objects keep their content type, encoding and metadata between buckets.
+ *
+ * @param to the new name, or the destination directory: one that exists, or one with a trailing `/`. Matches of a glob
+ * keep their paths from its first wildcard on, below `to`
+ * @throws the errors of `openFile` and `writeFile`. If only some files fail, the others are copied, the error has the
+ * code of the first failure, and `details.missing` lists `{ address, reason }` for each
+ * @example await copyFiles("skein://node-a/data/results", "s3://bucket/backup/");
  */
-async function addFolder({ from, to }: Copy, copies: Copy[], limit: SourceLimit): Promise<void> {
-	const entries = await withSource(from, limit, (source) =>
-		withRetries({ ...limit, address: from }, (idleTimer) => source.list("", idleTimer)),
-	);
-	if (entries.length === 0) await createDirectories(to, { ...limit, options: {} });
-	for (const { name, kind } of entries) {
-		const inner = { from: addressBelow(from, name), to: addressBelow(to, name) };
-		if (kind === "folder") await addFolder(inner, copies, limit);
-		else if (kind === "file") copies.push(inner);
-		else
-			throw fileError(
-				"EINVAL",
-				`${inner.from} is a device, or a symbolic link that is broken or points outside the directory; it cannot be copied`,
-			);
-	}
+export async function copyFiles(
+	from: string | readonly string[],
+	to: string,
+	options: CopyFilesOptions = {},
+): Promise<void> {
+	refuseUnknownOptions("copyFiles", options, ["at", "onProgress", "recursive", "restore", "signal", "timeout"]);
+	const sources = [from].flat();
+	if (![...sources, to].every((address) => typeof address === "string"))
+		throw fileError("EINVAL", "copyFiles takes an address or an array of addresses, and a destination, as strings");
+	const { recursive = true, onProgress, ...reading } = options;
+	const { timeout = "30s", signal } = options;
+	const settings = { recursive, reading, writing: { timeout, ...(signal && { signal }) } };
+	await loadSources([...sources, to]);
+	const plan = await planCopy(sources, to, settings);
+	const isOneFile = plan.files.size === 1 && plan.folders.length + plan.failures.length === 0;
+	await runPlan(plan, settings, onProgress);
+	if (plan.failures.length > 0) throw incomplete(plan.failures, isOneFile);
 }
 
-async function createDirectories(address: string, limit: SourceLimit): Promise<void> {
-	if ((await findState(address, limit, ["ENOENT"]))?.kind === "folder") return;
-	const parent = address.replace(/\/[^/]*$/, "");
-	if (parent !== address && pathOf(address).includes("/")) await createDirectories(parent, limit);
-	await withSource(address, limit, (source) =>
-		withRetries(limit, (idleTimer) => writingOf(source, address).makeFolder("", idleTimer)),
+/** Adds what fails to the plan's failures. */
+async function runPlan(
+	plan: CopyPlan,
+	settings: CopySettings,
+	onProgress: CopyFilesOptions["onProgress"],
+): Promise<void> {
+	const attempt = recordingFailures(plan.failures, settings.reading.signal);
+	const files = [...plan.files.values()];
+	const progress = {
+		files: 0,
+		totalFiles: files.length,
+		bytes: 0,
+		totalBytes: files.reduce((sum, { size }) => sum + size, 0),
+	};
+	onProgress?.({ ...progress });
+	const finalModes: (() => Promise<void>)[] = [];
+	for (const folder of plan.folders)
+		await attempt(folder.from, async () => {
+			const mode = await copyFolder(folder, settings);
+			if (mode !== undefined)
+				finalModes.push(() => attempt(folder.from, () => setMode(folder.to, mode, settings.writing)));
+		});
+	await forEachConcurrently(files, CONCURRENCY, (file) =>
+		attempt(file.from, async () => {
+			let expected = file.size;
+			await copyFile(file, settings, (length, size) => {
+				progress.bytes += length;
+				progress.totalBytes += size - expected;
+				expected = size;
+				onProgress?.({ ...progress });
+			});
+			progress.files += 1;
+			onProgress?.({ ...progress });
+		}),
 	);
+	for (const setFinalMode of finalModes.reverse()) await setFinalMode();
 }
 
-/** @param absent the errors that mean that nothing exists there */
-function findState(
-	address: string,
-	limit: SourceLimit,
-	absent: readonly string[] = [],
-): Promise<FileState | undefined> {
-	return withSource(address, limit, async (source) => {
+/** Returns a function that runs one step of a copy. It throws only after an abort, or for an error that is not Skein's. */
+function recordingFailures(failures: Failure[], signal: AbortSignal | undefined) {
+	const skipped = fileError("EIO", `not attempted after ${MAX_OUTAGES} failures in a row`);
+	let outages = 0;
+	return async (address: string, work: () => Promise<void>): Promise<void> => {
 		try {
-			if (absent.length > 0) writingOf(source, source.nameOf(""));
-			return await withRetries({ ...limit, address }, (idleTimer) => source.stat("", idleTimer));
+			signal?.throwIfAborted();
+			if (outages >= MAX_OUTAGES) throw skipped;
+			await work();
+			outages = 0;
 		} catch (error) {
-			if (absent.includes(errnoOf(error) ?? "")) return undefined;
-			throw error;
+			signal?.throwIfAborted();
+			if (!isSkeinError(error)) throw error;
+			if (OUTAGE.test(errnoOf(error) ?? "")) outages += 1;
+			failures.push({ address: withoutPassword(address), error });
 		}
-	});
+	};
 }
 
-async function withSource<T>(
-	address: string,
-	{ options = {} }: SourceLimit,
-	work: (source: FileSource) => Promise<T>,
-): Promise<T> {
-	const source = openSource(address, sourceOptions(options));
-	try {
-		return await work(source);
-	} finally {
-		await source.close();
-	}
+function incomplete(failures: readonly Failure[], isOneFile: boolean): Error {
+	const { error: cause } = failures[0]!;
+	if (!isSkeinError(cause)) return cause;
+	const missing = failures.map(({ address, error: { message } }) => ({
+		address,
+		reason: message.includes(address) ? message : `${address}: ${message}`,
+	}));
+	const lines = missing.slice(0, MAX_NAMED_FAILURES).map(({ reason }) => reason);
+	if (missing.length > lines.length) lines.push(`and ${missing.length - lines.length} more`);
+	const summary = `the copy is incomplete; ${missing.length === 1 ? "1 entry is" : `${missing.length} entries are`} missing:`;
+	const message = isOneFile ? cause.message : [summary, ...lines].join("\n  ");
+	return new SkeinError(cause.code, message, { details: { ...cause.details, missing }, cause });
 }

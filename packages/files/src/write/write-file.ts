@@ -45,7 +45,8 @@ export async function writeFile(
 	const { flag = "w", signal: _, encoding, ...rest } = all;
 	if (!Buffer.isEncoding(encoding ?? "utf8"))
 		throw fileError("EINVAL", `"${encoding}" is not a valid encoding, such as "utf8", "latin1" or "base64"`);
-	const size = ArrayBuffer.isView(data) || data instanceof ArrayBuffer ? data.byteLength : undefined;
+	const isOne = typeof data === "string" || ArrayBuffer.isView(data) || data instanceof ArrayBuffer;
+	const size = isOne ? Buffer.byteLength(data as string | ArrayBuffer, encoding) : undefined;
 	await writeAll(await openForWriting(address, flag, rest, { size }), data, all);
 }
 

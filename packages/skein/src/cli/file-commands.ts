@@ -1,10 +1,7 @@
-/** `skein ls`, `cat`, `cp`, `manifest` and `split` work with files of nodes, stores and web servers. */
-import { resolve } from "node:path";
-import { addAbortSignal } from "node:stream";
+/** `skein ls`, `cat`, `manifest` and `split` work with files of nodes, stores and web servers. */
 import { promisify } from "node:util";
 import { MessageChannel } from "node:worker_threads";
-import { copyFiles, listFolder, makeManifest, openFile, splitFile, writeFile } from "@skein/files";
-import type { Duration } from "@skein/kernel";
+import { listFolder, makeManifest, openFile, splitFile } from "@skein/files";
 import { CLUSTER_FLAGS, JOIN_FLAGS } from "./ask-cluster.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
 import { onlyOne, parseFlags, UsageError } from "./parse-flags.js";
@@ -93,66 +90,6 @@ async function writeToStdout(pieces: AsyncIterable<Uint8Array>, isOwn: boolean):
 		if ((error as NodeJS.ErrnoException).code === "EPIPE") return false;
 		throw error;
 	}
-}
-
-const COPY_FLAGS = {
-	...JOIN_FLAGS,
-	recursive: { type: "boolean", help: "copy directories recursively; also -r" },
-	timeout: { type: "string", help: "fail after this long without a response; default 30s" },
-	...STORE_FLAGS,
-} as const;
-
-const COPY_USAGE =
-	"usage: skein cp from … to [options]      each is a path or an address; from may be - for standard input";
-
-/** `skein cp` copies files between this machine, nodes, stores and web servers. */
-export async function copyCommand(args: string[]): Promise<number> {
-	const words = args.map((word) => (word === "-r" || word === "-R" ? "--recursive" : word));
-	const { flags, positionals, help } = parseFlags(words, COPY_FLAGS, COPY_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
-	const from = positionals.slice(0, -1);
-	const to = positionals.at(-1);
-	if (to === undefined || from.length === 0)
-		throw new UsageError(`${to === undefined ? "missing source" : "missing destination"}\n${COPY_USAGE}`);
-	if (to === "-") throw new UsageError("to print a file, use `skein cat`");
-	if (from.length > 1 && from.includes("-"))
-		throw new UsageError(`standard input cannot be combined with other sources\n${COPY_USAGE}`);
-	// After the first signal, the parts of unfinished files are removed. A second one ends the command at once.
-	const told = new AbortController();
-	for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => told.abort(signal));
-	const options = { timeout: (flags.timeout ?? "30s") as Duration, signal: told.signal };
-	const copy = (): Promise<void> =>
-		from[0] === "-"
-			? writeFile(
-					addressOf(to),
-					addAbortSignal(
-						told.signal,
-						process.stdin.on("error", () => undefined),
-					),
-					options,
-				)
-			: copyFiles(from.map(addressOf), addressOf(to), {
-					...options,
-					...storeOptions(flags),
-					recursive: flags.recursive === true,
-				});
-	try {
-		await withFiles(flags, positionals.map(addressOf), copy);
-		return 0;
-	} catch (error) {
-		if (error !== told.signal.reason) throw error;
-		return error === "SIGINT" ? 130 : 143;
-	}
-}
-
-/** Anything that does not start like an address is a local path. A trailing slash says whether a directory or its content is meant. */
-function addressOf(word: string): string {
-	if (/^(?:file:|[a-z][a-z0-9+.-]+:\/\/)/i.test(word)) return word;
-	const end = /(?:^|\/)\.\.?\/*$/.test(word) ? "/." : word.endsWith("/") ? "/" : "";
-	return `file:${resolve(word).replaceAll("%", "%25")}${end}`;
 }
 
 const HASHING_FLAGS = {

@@ -137,7 +137,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Command>>>> = {
 			help: ["skein://node/dir/file", "print a file"],
 		},
 		cp: {
-			run: async (args) => (await import("./file-commands.js")).copyCommand(args),
+			run: async (args) => (await import("./copy-command.js")).copyCommand(args),
 			help: ["[-r] <from>… <to>", "copy files to and from nodes and object stores"],
 		},
 		mount: {

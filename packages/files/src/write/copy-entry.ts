@@ -1,0 +1,97 @@
+/** Copies one file, or creates the copy of one directory, with the attributes that the destination can store. */
+import { type FileState, realClock } from "@skein/kernel";
+import { parseFileAddress, pathOf } from "../file-address.js";
+import { fileError } from "../file-error.js";
+import { openFile } from "../open-file.js";
+import { openSource, sourceOptions } from "../open-source.js";
+import { OpenedFile } from "../read/opened-file.js";
+import { readSettings } from "../read/read-settings.js";
+import { headersForMode, modeIn } from "../store/object-headers.js";
+import type { StoredObject } from "../store/object-requests.js";
+import { StoreSource } from "../store/store-source.js";
+import { type Access, absentOn, type RequestOptions, statAt, withSource } from "../with-source.js";
+import { type Copy, type CopySettings, isInStore } from "./plan-copy.js";
+import { openForWriting, writeAll } from "./write-file.js";
+import { writingOf } from "./written-file.js";
+
+/** @param onBytes receives the length of each chunk that is written, and the size of the file */
+export async function copyFile(
+	{ from, to }: Copy,
+	{ reading, writing }: CopySettings,
+	onBytes: (length: number, size: number) => void,
+): Promise<void> {
+	const object = await withSource(from, reading, async (source, idleTimer) =>
+		source instanceof StoreSource ? source.findObject(idleTimer) : undefined,
+	);
+	const mode = object === undefined ? await findMode(from, reading) : modeIn(object.headers);
+	await using file = await open(from, reading, isInStore(to) ? object : undefined);
+	const attributes = isInStore(to)
+		? { headers: object?.headers ?? headersForMode(mode) }
+		: { mode: await modeFor(to, mode, writing) };
+	async function* chunks(): AsyncGenerator<Uint8Array> {
+		for await (const chunk of file.stream({ once: true })) {
+			const { length } = chunk;
+			yield chunk;
+			onBytes(length, file.size);
+		}
+	}
+	const { signal: _, ...options } = writing;
+	await writeAll(await openForWriting(to, "w", options, { ...attributes, size: file.size }), chunks(), writing);
+}
+
+/** @param object if given, exactly that version is read, as it is stored, so that its headers fit the bytes */
+async function open(address: string, { signal: _, ...options }: Access, object?: StoredObject): Promise<OpenedFile> {
+	if (object === undefined) return openFile(address, options);
+	const settings = await readSettings(options);
+	const source = openSource(address, sourceOptions(options));
+	return new OpenedFile({ ...settings, source, address, path: "", state: object.state, clock: realClock });
+}
+
+const isOnDisk = (address: string): boolean => /^(?:file|skein)$/.test(parseFileAddress(address).scheme);
+
+const findMode = async (address: string, access: Access): Promise<number | undefined> =>
+	isOnDisk(address) ? (await statAt(address, access)).mode : undefined;
+
+/** As with `cp`, an existing file keeps its mode. Naming that mode lets a copy replace its earlier, read-only result. */
+async function modeFor(to: string, mode: number | undefined, writing: RequestOptions): Promise<number | undefined> {
+	if (mode === undefined) return undefined;
+	const current = await findMode(to, writing).catch(absentOn("ENOENT"));
+	return (current ?? mode) === mode ? mode : undefined;
+}
+
+/** What the owner of a directory needs to fill it. */
+const OWNER_BITS = 0o700;
+
+/** Returns the mode that the directory must get once it is filled, if that mode would prevent filling it. */
+export async function copyFolder(
+	{ from, to, isEmpty }: Copy & { readonly isEmpty: boolean },
+	{ reading, writing }: CopySettings,
+): Promise<number | undefined> {
+	const mode = isOnDisk(to) ? await findMode(from, reading) : undefined;
+	// Writing a file creates its directories.
+	if (mode === undefined && !isEmpty) return undefined;
+	const current = await ensureFolder(to, writing, mode === undefined ? undefined : mode | OWNER_BITS);
+	if (mode === undefined || (mode & OWNER_BITS) === OWNER_BITS) return undefined;
+	if (current === undefined) return mode;
+	if (current.mode !== mode) return undefined;
+	await setMode(to, mode | OWNER_BITS, writing);
+	return mode;
+}
+
+export const setMode = (address: string, mode: number, writing: RequestOptions): Promise<void> =>
+	withSource(address, writing, async (source, idleTimer) => writingOf(source, address).setMode?.("", mode, idleTimer));
+
+/** Returns the state of the directory if it already exists. */
+async function ensureFolder(folder: string, writing: RequestOptions, mode?: number): Promise<FileState | undefined> {
+	const current = await statAt(folder, writing).catch(absentOn("ENOENT"));
+	if (current?.kind === "folder") return current;
+	if (current !== undefined) throw fileError("ENOTDIR", `${folder} exists and is not a directory`);
+	const address = folder.replace(/(?:\/\.?)+$/, "");
+	const parent = address.replace(/[^/]*$/, "");
+	if (parent !== "" && !isInStore(address) && pathOf(address).includes("/")) await ensureFolder(parent, writing);
+	// Another copy may be creating the same directory.
+	await withSource(address, writing, (source, idleTimer) =>
+		writingOf(source, address).makeFolder("", idleTimer, mode),
+	).catch(absentOn("EEXIST"));
+	return undefined;
+}

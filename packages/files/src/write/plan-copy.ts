@@ -1,0 +1,150 @@
+/** Finds what a copy consists of: its files, its directories, and what cannot be copied. It changes nothing. */
+import { sep } from "node:path";
+import type { FileState } from "@skein/kernel";
+import { addressBelow, hasDotSegment, parseFileAddress, pathOf } from "../file-address.js";
+import { errnoOf, fileError } from "../file-error.js";
+import { findGlob, type Glob } from "../list/glob.js";
+import { NOT_A_FILE, type WalkedEntry, walkFolder } from "../list/walk-folder.js";
+import { type Access, absentOn, existsAt, type RequestOptions, statAt, withSource } from "../with-source.js";
+import { writingOf } from "./written-file.js";
+
+export interface Copy {
+	readonly from: string;
+	readonly to: string;
+}
+
+export interface Failure {
+	readonly address: string;
+	readonly error: Error;
+}
+
+export interface CopyPlan {
+	/** By destination. The size of a file on a web server is 0 here. */
+	readonly files: Map<string, Copy & { readonly size: number }>;
+	/** Parents come first. */
+	readonly folders: (Copy & { readonly isEmpty: boolean })[];
+	readonly failures: Failure[];
+}
+
+export interface CopySettings {
+	readonly reading: Access;
+	readonly writing: RequestOptions;
+	readonly recursive: boolean;
+}
+
+/** @throws if the destination, or one of the sources themselves, cannot be used */
+export async function planCopy(sources: readonly string[], to: string, settings: CopySettings): Promise<CopyPlan> {
+	const { reading, writing, recursive } = settings;
+	await withSource(to, writing, async (source) => writingOf(source, source.nameOf("")));
+	// Write-only credentials cannot check what exists.
+	const isInto = to.endsWith("/") || (await statAt(to, writing).catch(absentOn("ENOENT", "EACCES")))?.kind === "folder";
+	if (!isInto && sources.length > 1)
+		throw fileError("ENOTDIR", `${to} is not a directory; add a trailing slash to create it`);
+	const plan: CopyPlan = { files: new Map(), folders: [], failures: [] };
+	for (const from of sources) {
+		const found = await resolve(from, reading);
+		const name = nameIn(from);
+		const copy = { from, to: isInto && name !== "" ? addressBelow(to, name) : to };
+		if ("matches" in found) await addMatches(plan, { from, to, glob: found }, reading);
+		else if (found.kind !== "folder") {
+			addFile(plan, copy, found.size);
+			if (recursive && isInStore(from) && (await existsAt(`${from}/`, reading)))
+				refuse(plan, `${from}/`, "has the same name as a file; copy it separately, with its trailing slash");
+		} else if (recursive) await addFolder(plan, copy, reading);
+		else throw fileError("EISDIR", `${from} is a directory; use --recursive to copy its contents`);
+	}
+	return plan;
+}
+
+export const isInStore = (address: string): boolean => parseFileAddress(address).scheme === "s3";
+
+/** Empty if the address means the contents of a directory. */
+function nameIn(address: string): string {
+	const path = parseFileAddress(address).scheme === "file" ? pathOf(address).replaceAll(sep, "/") : pathOf(address);
+	return /[:/]\.$/.test(address) ? "" : (path.replace(/\/+$/, "").split("/").at(-1) ?? "");
+}
+
+/** A name that exists is never a glob, because a shell may already have expanded it. */
+async function resolve(address: string, reading: Access): Promise<Pick<FileState, "kind" | "size"> | Glob> {
+	// A web server has no directories, and one without ranges would send the whole file for a `stat`.
+	if (parseFileAddress(address).scheme === "web") return { kind: "file", size: 0 };
+	try {
+		return await statAt(address, reading);
+	} catch (error) {
+		const isAbsent = errnoOf(error) === "ENOENT" || errnoOf(error) === "EACCES";
+		const glob = isAbsent ? await findGlob(address, (part) => existsAt(part, reading)) : undefined;
+		if (glob === undefined) throw error;
+		return glob;
+	}
+}
+
+async function addFolder(plan: CopyPlan, copy: Copy, reading: Access): Promise<void> {
+	const top = { ...copy, isEmpty: true };
+	plan.folders.push(top);
+	for await (const entry of walkFolder(copy.from, reading)) {
+		top.isEmpty = false;
+		addEntry(plan, entry, copy.to);
+	}
+}
+
+async function addMatches(
+	plan: CopyPlan,
+	{ from, to, glob }: Copy & { readonly glob: Glob },
+	reading: Access,
+): Promise<void> {
+	let hasMatch = false;
+	for await (const entry of walkFolder(glob.folder, reading, glob.enters)) {
+		if (!(await isSelected(entry, glob, reading))) continue;
+		hasMatch = true;
+		addEntry(plan, entry, to);
+	}
+	if (!hasMatch) throw fileError("ENOENT", `${from}: no file has this name or matches it`);
+}
+
+/** A directory counts only if it cannot be searched, because matches may then be missing. */
+async function isSelected({ address, path, state, error }: WalkedEntry, glob: Glob, reading: Access): Promise<boolean> {
+	if (state.kind === "folder") return error !== undefined;
+	if (glob.matches(path)) return true;
+	if (state.kind === "file" || !glob.enters(path)) return false;
+	return (await statAt(address, reading).catch(absentOn("ENOENT", "ENOTDIR", "EACCES")))?.kind === "folder";
+}
+
+function addEntry(plan: CopyPlan, entry: WalkedEntry, folder: string): void {
+	const { address, path, state, error, isEmpty = false } = entry;
+	const copy = { from: address, to: addressBelow(folder, path) };
+	const obstacle = findObstacle(entry, folder);
+	if (error !== undefined) plan.failures.push({ address, error });
+	else if (obstacle !== undefined) {
+		// The files of a directory are reported one by one.
+		if (state.kind !== "folder" || isEmpty) refuse(plan, address, obstacle);
+	} else if (state.kind === "file") addFile(plan, copy, state.size);
+	else {
+		const file = plan.files.get(copy.to);
+		if (file !== undefined) refuse(plan, file.from, "has the same name as a directory; copy it separately");
+		plan.files.delete(copy.to);
+		plan.folders.push({ ...copy, isEmpty });
+	}
+}
+
+function findObstacle({ path, state }: WalkedEntry, folder: string): string | undefined {
+	const names = path.split("/");
+	if (state.kind === "other") return `is ${NOT_A_FILE}`;
+	if (hasDotSegment(path)) return 'has a "." or ".." segment, which cannot be requested over HTTP';
+	if (names.at(-1) === "") return "ends with an empty name, which no file or directory can have";
+	if (isInStore(folder)) return undefined;
+	if (names.includes("")) return "has an empty segment, which only a bucket can store; copy it separately";
+	const isWindows = sep === "\\" && parseFileAddress(folder).scheme === "file";
+	return isWindows && /[\\:]/.test(path) ? "has a character that names on Windows cannot have" : undefined;
+}
+
+function addFile(plan: CopyPlan, copy: Copy, size: number): void {
+	const other = plan.files.get(copy.to)?.from ?? copy.from;
+	if (other === copy.from) plan.files.set(copy.to, { ...copy, size });
+	else refuse(plan, withoutPassword(copy.from), `has the same destination as ${withoutPassword(other)}`);
+}
+
+function refuse({ failures }: CopyPlan, address: string, reason: string): void {
+	failures.push({ address, error: fileError("EINVAL", `${address} ${reason}`) });
+}
+
+export const withoutPassword = (address: string): string => address.replace(/^(https?:\/\/)[^/]*@/i, "$1");

@@ -1,0 +1,108 @@
+// Tests that a copy is complete, or names what is missing.
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { gzipSync } from "node:zlib";
+import type { SkeinError } from "@skein/kernel";
+import { beforeEach, expect, it } from "vitest";
+import { type CopyProgress, copyFiles } from "../src/write/copy-files.js";
+import { startMemoryBucket } from "./memory-bucket.js";
+
+let folder: string;
+beforeEach(() => {
+	folder = fs.mkdtempSync(`${tmpdir()}/skein-copy-`);
+	return () => fs.rmSync(folder, { recursive: true });
+});
+
+const namesIn = (path: string) => fs.readdirSync(`${folder}/${path}`, { recursive: true }).sort();
+const modeOf = (path: string): number => fs.statSync(`${folder}/${path}`).mode & 0o777;
+const missingAfter = (copy: Promise<void>) =>
+	copy.then(
+		() => [],
+		({ details }: SkeinError) => (details.missing as { address: string }[]).map(({ address }) => address),
+	);
+
+it("copies the keys that the destination can store, and names all others (C1)", async () => {
+	const keys = ["../up", "both", "both/in", "data/", "logs//monday", "photos/cat"];
+	const bucket = await startMemoryBucket({
+		...Object.fromEntries(keys.map((key) => [`a/${key}`, key])),
+		"a/photos": "",
+		"a/none/": "",
+	});
+	const never = ["s3://b/a/../up", "s3://b/a/both", "s3://b/a/data/"];
+	expect(await missingAfter(copyFiles("s3://b/a", `file:${folder}/c`))).toEqual([...never, "s3://b/a/logs//monday"]);
+	expect(namesIn("")).toEqual(["c", "c/both", "c/both/in", "c/none", "c/photos", "c/photos/cat"]);
+	expect(await missingAfter(copyFiles("s3://b/a", "s3://b/c"))).toEqual(never);
+	expect(bucket.keys("c")).toEqual(["c/both/in", "c/logs//monday", "c/none/", "c/photos/cat"]);
+	expect(await missingAfter(copyFiles(["s3://b/a/both", "s3://b/a/photos"], "s3://b/d/"))).toEqual(["s3://b/a/both/"]);
+	expect(bucket.keys("d")).toEqual(["d/both", "d/photos/cat"]);
+});
+
+it("continues after a file or a directory that it may not read (C2)", async () => {
+	const bucket = await startMemoryBucket({ secret: "x", "secrets/a": "x", z: "x" });
+	bucket.refuse = ({ url }) => (url!.includes("secret") ? 403 : undefined);
+	expect(await missingAfter(copyFiles("s3://b", `file:${folder}`))).toEqual(["s3://b/secrets", "s3://b/secret"]);
+	expect(namesIn("")).toEqual(["z"]);
+});
+
+it("stops trying when everything fails, and still names each file", async () => {
+	const bucket = await startMemoryBucket(Object.fromEntries(Array.from({ length: 22 }, (_, i) => [i, "x"])));
+	bucket.refuse = ({ method }) => (method === "HEAD" ? 400 : undefined);
+	const copy = copyFiles("s3://b", `file:${folder}`);
+	await expect(copy).rejects.toThrow(/22 entries are missing.*not attempted.*and 2 more$/s);
+	expect(await missingAfter(copy)).toHaveLength(22);
+});
+
+it("keeps the headers and the bytes of an object in a bucket, and decompresses it for a disk", async () => {
+	const bucket = await startMemoryBucket();
+	const headers = {
+		"content-type": "text/x-own",
+		"content-encoding": "gzip",
+		"cache-control": "no-cache",
+		"x-amz-meta-by": "Ann",
+	};
+	bucket.put("a.txt", gzipSync("text"), headers);
+	await copyFiles("s3://b/a.txt", "s3://b/b.txt");
+	expect([bucket.headersOf("b.txt"), bucket.objects.get("b.txt")?.body]).toEqual([headers, gzipSync("text")]);
+	const seen: CopyProgress[] = [];
+	await copyFiles("s3://b/b.txt", `file:${folder}`, { onProgress: (progress) => seen.push(progress) });
+	expect(fs.readFileSync(`${folder}/b.txt`, "utf8")).toBe("text");
+	expect(seen.at(-1)).toEqual({ files: 1, totalFiles: 1, bytes: 4, totalBytes: 4 });
+});
+
+it("gives new files and directories the original's mode, and files also through a bucket", async () => {
+	await startMemoryBucket();
+	fs.mkdirSync(`${folder}/a`, 0o700);
+	fs.mkdirSync(`${folder}/a/fixed`, 0o500);
+	fs.writeFileSync(`${folder}/a/run`, "x", { mode: 0o500 });
+	fs.writeFileSync(`${folder}/old`, "x", { mode: 0o600 });
+	for (const to of [`file:${folder}/b/`, `file:${folder}/b/`, "s3://b"]) await copyFiles(`file:${folder}/a`, to);
+	for (const name of ["new", "old"]) await copyFiles("s3://b/a/run", `file:${folder}/${name}`);
+	expect(["b/a", "b/a/fixed", "b/a/run", "new", "old"].map(modeOf)).toEqual([0o700, 0o500, 0o500, 0o500, 0o600]);
+});
+
+it("copies the matches of a glob with their paths, and never two files to one name", async () => {
+	await startMemoryBucket({ "a/1/x.csv": "1", "a/2/x.csv": "2", "a/2/x.txt": "3" });
+	await copyFiles("s3://b/a/*/*.csv", `file:${folder}/c`);
+	expect(namesIn("c")).toEqual(["1", "1/x.csv", "2", "2/x.csv"]);
+	expect(await missingAfter(copyFiles(["s3://b/a/1/*", "s3://b/a/2/*"], "s3://b/c/"))).toEqual(["s3://b/a/2/x.csv"]);
+	await expect(copyFiles("s3://b/*.none", "s3://b/c/")).rejects.toMatchObject({ code: "SKEIN_FILES_MISSING" });
+	await expect(copyFiles("s3://b/a", "s3://b/c", { force: true } as never)).rejects.toThrow('unknown option "force"');
+});
+
+it("names a linked directory that a glob cannot search (C1)", async () => {
+	fs.mkdirSync(`${folder}/a`);
+	fs.symlinkSync("..", `${folder}/a/out`);
+	expect(await missingAfter(copyFiles(`file:${folder}/a/**/*.csv`, `file:${folder}/b`))).toEqual([
+		`file:${folder}/a/out`,
+	]);
+});
+
+it("stores no unfinished file after an abort", async () => {
+	fs.writeFileSync(`${folder}/a`, "x");
+	const stop = new AbortController();
+	const onProgress = ({ bytes }: CopyProgress) => bytes > 0 && stop.abort("stop");
+	await expect(copyFiles(`file:${folder}/a`, `file:${folder}/b`, { signal: stop.signal, onProgress })).rejects.toBe(
+		"stop",
+	);
+	expect(namesIn("")).toEqual(["a"]);
+});

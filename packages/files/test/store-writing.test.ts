@@ -1,0 +1,132 @@
+// Tests what writes, edits, renames and removals do to the objects of a bucket.
+import { gzipSync } from "node:zlib";
+import { noTimeout } from "@skein/testkit";
+import { expect, it, vi } from "vitest";
+import { openFile } from "../src/open-file.js";
+import { partLength } from "../src/store/store-draft.js";
+import { StoreSource } from "../src/store/store-source.js";
+import { removeFile } from "../src/write/remove-file.js";
+import { writeFile } from "../src/write/write-file.js";
+import { startMemoryBucket } from "./memory-bucket.js";
+
+const PLAIN = { "content-type": "text/x-own", "x-amz-meta-by": "Ann" };
+const ENCODED = { ...PLAIN, "content-encoding": "gzip" };
+
+/** Makes the calls that a mount makes. */
+function asMount() {
+	const source = new StoreSource({ bucket: "b", key: "" }, { maxBytes: 0 });
+	return {
+		source,
+		rename: (from: string, to: string) => source.writing!.rename(from, to, noTimeout),
+		async save(path: string, bytes: Buffer) {
+			const current = (await source.list("", noTimeout)).find(({ name }) => name === path);
+			const draft = await source.writing!.begin(path, current?.version ?? null, noTimeout);
+			await draft.store({ index: 0, offset: 0, bytes }, noTimeout);
+		},
+	};
+}
+
+it("a new object gets the content type of the option, or of its name", async () => {
+	const bucket = await startMemoryBucket();
+	await writeFile("s3://b/a.csv", "x", { contentType: "text/plain; charset=utf-8" });
+	for (const key of ["b.CSV", "c.constructor", "json"]) await writeFile(`s3://b/${key}`, "x");
+	expect(bucket.keys().map((key) => bucket.headersOf(key))).toEqual([
+		{ "content-type": "text/plain; charset=utf-8" },
+		{ "content-type": "text/csv" },
+		{},
+		{},
+	]);
+	await expect(writeFile("s3://b/a", "x", { contentType: "csv" })).rejects.toThrow("must be a media type");
+});
+
+it.each(["in place", "after truncating", "through a temporary file", "with a backup"])(
+	"an edit %s keeps the headers, and the encoding only if the content has it",
+	async (how) => {
+		const [bucket, { save, rename }] = [await startMemoryBucket(), asMount()];
+		bucket.put("a.txt", gzipSync("old"), ENCODED);
+		for (const [bytes, headers] of [
+			[gzipSync("new"), ENCODED],
+			[Buffer.from("new"), PLAIN],
+		] as const) {
+			if (how === "after truncating") await save("a.txt", Buffer.alloc(0));
+			if (how === "with a backup") await rename("a.txt", "a.txt~");
+			if (how === "through a temporary file") await save("tmp", bytes).then(() => rename("tmp", "a.txt"));
+			else await save("a.txt", bytes);
+			expect(bucket.headersOf("a.txt")).toEqual(headers);
+		}
+	},
+);
+
+it("a renamed object keeps its own headers, and one without any gets the type of its new name", async () => {
+	const [bucket, { save, rename }] = [await startMemoryBucket(), asMount()];
+	await save("a.part", Buffer.from("x"));
+	await rename("a.part", "a.html");
+	expect(bucket.headersOf("a.html")).toEqual({ "content-type": "text/html" });
+	await writeFile("s3://b/own", "x", { contentType: "text/x-own" });
+	await rename("own", "a.html");
+	expect(bucket.headersOf("a.html")).toEqual({ "content-type": "text/x-own" });
+});
+
+it("a renamed directory keeps all keys and headers, and loses nothing if a copy fails (R1)", async () => {
+	const [bucket, { rename }] = [
+		await startMemoryBucket({ a: "", "a//odd": "x", "a/none/": "", "ab/x": "x" }),
+		asMount(),
+	];
+	bucket.put("a/huge", "x", ENCODED);
+	bucket.sizes.set("a/huge", 5 * 2 ** 30 + 1);
+	await expect(rename("a", "ab")).rejects.toThrow("ENOTEMPTY");
+	await rename("a", "c");
+	const moved = ["c", "c//odd", "c/huge", "c/none/"];
+	expect([bucket.keys(), bucket.headersOf("c/huge")]).toEqual([["ab/x", ...moved], ENCODED]);
+	expect(String(bucket.objects.get("c/huge")?.body)).toMatch(
+		/^bytes=0-1073741823 (\S+ ){4}bytes=5368709120-5368709120 $/,
+	);
+	bucket.refuse = ({ url }) => (url!.endsWith("d/huge") ? 403 : undefined);
+	await expect(rename("c", "d")).rejects.toThrow("s3://b/c was not renamed");
+	expect(bucket.keys("c")).toEqual(moved);
+});
+
+it("a directory with keys that a mount cannot show causes a warning, and is not removed", async () => {
+	await startMemoryBucket({ "a//odd": "x" });
+	const { source } = asMount();
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	expect(await source.list("a", noTimeout)).toEqual([]);
+	expect(warn.mock.calls).toEqual([[expect.stringContaining("s3://b/a//"), "SkeinWarning"]]);
+	await expect(source.writing!.remove("a", "folder", noTimeout)).rejects.toThrow("ENOTEMPTY");
+});
+
+it.each([1, 8 * 2 ** 20 + 1])("a store that rejects conditions takes %i bytes, with one warning", async (size) => {
+	const bucket = await startMemoryBucket();
+	bucket.refuse = ({ headers }) => ((headers["if-match"] ?? headers["if-none-match"]) ? 501 : undefined);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await writeFile("s3://b/a.csv", new Uint8Array(size));
+	expect([bucket.objects.get("a.csv")?.body.length, bucket.headersOf("a.csv")]).toEqual([
+		size,
+		{ "content-type": "text/csv" },
+	]);
+	await writeFile("s3://b/a.csv", "again");
+	expect(warn.mock.calls).toEqual([[expect.stringContaining("conditional writes"), "SkeinWarning"]]);
+});
+
+it("the later of two writers fails even if the store ignores conditions", async () => {
+	await startMemoryBucket();
+	const late = await openFile("s3://b/a", "w");
+	await writeFile("s3://b/a", "first");
+	await expect(late.close()).rejects.toMatchObject({ code: "SKEIN_FILES_CHANGED" });
+});
+
+it("parts have one size if the file's size is known or the store is R2, and otherwise reach 2.4 TiB", () => {
+	const parts = (size?: number, url = "") => Array.from({ length: 10_000 }, (_, index) => partLength(index, size, url));
+	expect(new Set(parts(2 ** 40))).toEqual(new Set([105 * 2 ** 20]));
+	expect(new Set(parts(undefined, "https://id.r2.cloudflarestorage.com/b/")).size).toBe(1);
+	expect(parts().reduce((sum, length) => sum + length)).toBeGreaterThan(2.4 * 2 ** 40);
+});
+
+it("removeFile leaves no marker, and fails for a directory or a missing key", async () => {
+	const bucket = await startMemoryBucket({ "a/x": "x" });
+	await expect(removeFile("s3://b/a")).rejects.toMatchObject({ code: "SKEIN_FILES_KIND" });
+	await removeFile("s3://b/a/x");
+	expect(bucket.keys()).toEqual([]);
+	await expect(removeFile("s3://b/a/x")).rejects.toMatchObject({ code: "SKEIN_FILES_MISSING" });
+	await removeFile("s3://b/a/x", { force: true });
+});

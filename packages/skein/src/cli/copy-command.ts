@@ -1,0 +1,79 @@
+/** `skein cp` copies files between this machine, nodes, stores and web servers. */
+import { resolve } from "node:path";
+import { addAbortSignal } from "node:stream";
+import { type CopyProgress, copyFiles, MAX_NAMED_FAILURES, writeFile } from "@skein/files";
+import { type Duration, isSkeinError, realClock } from "@skein/kernel";
+import { JOIN_FLAGS } from "./ask-cluster.js";
+import { createProgressLine } from "./copy-progress.js";
+import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
+import { parseFlags, UsageError } from "./parse-flags.js";
+import { plainText, print, printError } from "./terminal.js";
+
+const COPY_FLAGS = {
+	...JOIN_FLAGS,
+	recursive: { type: "boolean", help: "copy directories recursively; also -r" },
+	timeout: { type: "string", help: "fail after this long without a response; default 30s" },
+	...STORE_FLAGS,
+} as const;
+
+const COPY_USAGE =
+	"usage: skein cp from … to [options]      each is a path or an address; from may be - for standard input";
+
+export async function copyCommand(args: string[]): Promise<number> {
+	const words = args.map((word) => (word === "-r" || word === "-R" ? "--recursive" : word));
+	const { flags, positionals, help } = parseFlags(words, COPY_FLAGS, COPY_USAGE);
+	if (help !== undefined) {
+		print(help);
+		return 0;
+	}
+	const from = positionals.slice(0, -1);
+	const to = positionals.at(-1);
+	if (to === undefined || from.length === 0)
+		throw new UsageError(`${to === undefined ? "missing source" : "missing destination"}\n${COPY_USAGE}`);
+	if (to === "-") throw new UsageError("to print a file, use `skein cat`");
+	if (from.length > 1 && from.includes("-"))
+		throw new UsageError(`standard input cannot be combined with other sources\n${COPY_USAGE}`);
+	// After the first signal, the parts of unfinished files are removed. A second one ends the command at once.
+	const told = new AbortController();
+	for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => told.abort(signal));
+	const options = { timeout: (flags.timeout ?? "30s") as Duration, signal: told.signal };
+	const line =
+		process.stderr.isTTY && process.env.TERM !== "dumb" ? createProgressLine(process.stderr, realClock) : undefined;
+	const onProgress = (progress: CopyProgress): void => line?.update(progress);
+	const copy = (): Promise<void> =>
+		from[0] === "-"
+			? writeFile(addressOf(to), readInput(told.signal, onProgress), options)
+			: copyFiles(from.map(addressOf), addressOf(to), {
+					...options,
+					...storeOptions(flags),
+					recursive: flags.recursive === true,
+					onProgress,
+				});
+	try {
+		await withFiles(flags, positionals.map(addressOf), copy).finally(() => line?.erase());
+		return 0;
+	} catch (error) {
+		if (error === told.signal.reason) return error === "SIGINT" ? 130 : 143;
+		// The message of the error names only the first ones.
+		const missing = isSkeinError(error) && Array.isArray(error.details.missing) ? error.details.missing : [];
+		for (const { reason } of missing.slice(MAX_NAMED_FAILURES)) printError(`skein: not copied: ${plainText(reason)}`);
+		throw error;
+	}
+}
+
+async function* readInput(signal: AbortSignal, onProgress: (progress: CopyProgress) => void): AsyncGenerator<Buffer> {
+	let bytes = 0;
+	for await (const chunk of addAbortSignal(signal, process.stdin)) {
+		yield chunk;
+		bytes += chunk.length;
+		// The line would overwrite what the user types.
+		if (!process.stdin.isTTY) onProgress({ files: 0, totalFiles: 1, bytes, totalBytes: 0 });
+	}
+}
+
+/** Anything that does not start like an address is a local path. A trailing slash says whether a directory or its content is meant. */
+function addressOf(word: string): string {
+	if (/^(?:file:|[a-z][a-z0-9+.-]+:\/\/)/i.test(word)) return word;
+	const end = /(?:^|\/)\.\.?\/*$/.test(word) ? "/." : word.endsWith("/") ? "/" : "";
+	return `file:${resolve(word).replaceAll("%", "%25")}${end}`;
+}
