@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import type { Caller } from "../harness/contestant.js";
 import { buildFolder, EARLIER_COMMIT } from "../harness/earlier-commit.js";
+import { formatRatio, formatSpread } from "../harness/format-figure.js";
 import { median } from "../harness/median.js";
 import { readPartFlags } from "../harness/read-part-flags.js";
 import { open, type Way } from "./read-file.js";
@@ -54,9 +55,8 @@ async function compare({ title, way, rclone }: Part): Promise<void> {
 	const ours = sides[0]!.rates;
 	const figure = (rates: number[]): string => `${Math.floor(median(rates).median)} MB/s`;
 	for (const { name, rates } of sides.slice(1)) {
-		const ratios = rates.map((rate, round) => ours[round]! / rate);
-		const spread = `${Math.min(...ratios).toFixed(2)}–${Math.max(...ratios).toFixed(2)}`;
-		const ratio = `**${median(ratios).median.toFixed(2)}×** (${spread})`;
+		const spread = median(rates.map((rate, round) => ours[round]! / rate));
+		const ratio = `**${formatRatio(spread.median)}** ${formatSpread(spread)}`;
 		console.log(`| ${title} | ${figure(ours)} | ${name} | ${figure(rates)} | ${ratio} |`);
 	}
 }

@@ -1,4 +1,5 @@
 /** `skein mount` and `skein warm` bring a directory of a node to this machine: as a mount, or into the cache of mounts. */
+import { setFlagsFromString } from "node:v8";
 import { askForRangesDirectly, type Mount, type MountOptions, mount, type WarmProgress, warmCache } from "@skein/files";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import {
@@ -63,6 +64,9 @@ export async function mountCommand(args: string[]): Promise<number> {
 			try {
 				await using mounted = await mount(addresses, folder, options);
 				view = mounted;
+				// The heap is small and blocks count against its limit, so V8 would run a full collection for each 16 MiB
+				// that is read. A changed flag invalidates Node's code cache, so it is set after the start.
+				setFlagsFromString("--heap-growing-percent=300");
 				print(`${addresses[0]} is at ${mounted.folder}${health ? `\nhealth: ${health.origin}` : ""}`);
 				await Promise.race([told, mounted.ended]);
 			} finally {
