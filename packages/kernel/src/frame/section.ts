@@ -45,7 +45,10 @@ export const SectionTag = {
 	runTimeout: 22,
 	/** The call belongs to a map, see `chunks.ts`. Mandatory if it has further items or captured variables. */
 	chunk: 23,
-	/** JSON: what an attempt must know about its durable run. Mandatory if the run would go wrong without it. */
+	/**
+	 * JSON: what an attempt must know about its durable run. Mandatory if the run would go wrong without it. Empty in a call
+	 * whose whole result a run needs.
+	 */
 	runFacts: 24,
 	/** u32: the origin of the thread that should run the call, if that thread is free. */
 	preferredThread: 25,
