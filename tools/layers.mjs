@@ -29,9 +29,21 @@ export const layers = {
 	...Object.fromEntries(capabilities.map((name) => [name, [...words, "runtime"]])),
 	// The types that the macros read say which JSON is valid.
 	gateway: [...words, "runtime", "macros"],
+	data: [...words, "runtime", "files"],
 	"sync-nodes": [...words, "runtime", "sync"],
 	simulator: ["kernel", "sync", "transport", "pool", "runtime", "actors", "durable", "testkit"],
-	skein: [...words, "sync", ...stations, "macros", "runtime", ...capabilities, "sync-nodes", "simulator", "testkit"],
+	skein: [
+		...words,
+		"sync",
+		...stations,
+		"macros",
+		"runtime",
+		...capabilities,
+		"data",
+		"sync-nodes",
+		"simulator",
+		"testkit",
+	],
 };
 
 /** The tests of every package may import these, too. */
