@@ -198,8 +198,9 @@ export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
 export { lazyImport, lazyImports } from "./lazy-import.js";
 export { LinkedQueue, type QueueNode } from "./linked-queue.js";
+export { allowThreadOutput, listenForAbort, onProcessEvent } from "./listeners.js";
 export { isBelow, LOG_CHANNEL, LOG_LEVELS, type LogLevel, type LogLine } from "./log-line.js";
-export { beginSoon, type Database, inOneCommit, networkOf, openSqlite, openSqliteInMemory } from "./open-sqlite.js";
+export { beginSoon, type Database, inOneCommit, openSqlite, openSqliteInMemory } from "./open-sqlite.js";
 export { checkOptions, checkOptionValues } from "./option/check-options.js";
 export type { DistributedOptions, Duration } from "./option/distributed-options.js";
 export { nearestFileHint, nearestName } from "./option/nearest-name.js";
@@ -227,6 +228,7 @@ export { formatRequirement } from "./option/placement.js";
 export { KeepAlive, keepAliveUntil, realClock, realDate, realRandom } from "./real-world.js";
 export { SchemeTable } from "./scheme-table.js";
 export { createLoopProbe, startServiceThread } from "./service-thread.js";
+export { networkOf } from "./shared-file-systems.js";
 export {
 	errorMessage,
 	isSkeinError,

@@ -1,6 +1,8 @@
 /** Opens SQLite files. Node's own SQLite is used where it can be imported without a flag, and the package `libsql` elsewhere. Both use the same files. */
-import { statfsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { createRequire } from "node:module";
+import { realClock } from "./real-world.js";
+import { warnIfShared } from "./shared-file-systems.js";
 import { BUSY_TIMEOUT_MS, guardCall } from "./sqlite-exit.js";
 
 /** What both have. Values come back as numbers, strings, bytes and null. */
@@ -19,17 +21,6 @@ export interface Database {
 	close(): void;
 }
 
-/** Network file systems, by the numbers that Linux gives them. Their locks and shared memory do not hold between machines. */
-const REMOTE = new Map([
-	[0x6969, "NFS"],
-	[0x517b, "SMB"],
-	[0xff534d42, "CIFS"],
-	[0xfe534d42, "SMB"],
-	[0x5346414f, "AFS"],
-	[0x00c36400, "Ceph"],
-	[0x0bd00bd0, "Lustre"],
-]);
-
 /** About the size at which SQLite itself runs a checkpoint. */
 const MAX_WAL_BYTES = 4 * 1024 * 1024;
 /** 3.51.3 is the first version without the WAL-reset bug. */
@@ -45,22 +36,14 @@ export interface SqliteOptions {
 /** Opens a file that several processes use. Write to it with `inOneCommit`. @throws what `missing` returns */
 export function openSqlite(file: string, options: SqliteOptions): Database {
 	const database = connect(file, options);
+	warnIfShared(file);
 	const [{ version }] = database.prepare("SELECT sqlite_version() AS version").all() as [{ readonly version: string }];
 	const number = version.split(".", 3).reduce((sum, part) => sum * 1_000 + Number(part), 0);
 	return number >= REPAIRED_VERSION ? database : withLockedCheckpoints(database, options);
 }
 
 /** Opens a database in the memory of this thread. @throws what `missing` returns */
-export function openSqliteInMemory(missing: SqliteOptions["missing"]): Database {
-	const { emitWarning } = process;
-	// Node 22 warns that its SQLite is experimental, although the program has not chosen it.
-	process.emitWarning = () => undefined;
-	try {
-		return open(":memory:", missing);
-	} finally {
-		process.emitWarning = emitWarning;
-	}
-}
+export const openSqliteInMemory = (missing: SqliteOptions["missing"]): Database => open(":memory:", missing);
 
 /**
  * In older versions of SQLite, such as that of `libsql`, a checkpoint can lose commits if another process resets the write-ahead log at the same
@@ -98,14 +81,36 @@ function withLockedCheckpoints(database: Database, options: SqliteOptions): Data
 function connect(file: string, { sync, missing }: SqliteOptions): Database {
 	const database = open(file, missing);
 	database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
-	database.exec("PRAGMA journal_mode = WAL");
+	enableWal(database);
 	database.exec(`PRAGMA synchronous = ${sync === "full" ? "FULL" : "NORMAL"}`);
 	return database;
 }
 
+const WAL_RETRY_MS = 5;
+
+/** SQLite ignores `busy_timeout` here if another process creates the file at the same moment, because waiting could deadlock. */
+function enableWal(database: Database): void {
+	const deadline = realClock.now() + BUSY_TIMEOUT_MS;
+	for (;;) {
+		try {
+			database.exec("PRAGMA journal_mode = WAL");
+			return;
+		} catch (error) {
+			if (!String(error).includes("database is locked") || realClock.now() >= deadline) throw error;
+			sleep(WAL_RETRY_MS);
+		}
+	}
+}
+
+let neverNotified: Int32Array | undefined;
+
+function sleep(milliseconds: number): void {
+	neverNotified ??= new Int32Array(new SharedArrayBuffer(4));
+	Atomics.wait(neverNotified, 0, 0, milliseconds);
+}
+
 /** How often `beginSoon` asks for the lock, and the milliseconds between two tries. */
 const [QUICK_TRIES, QUICK_PAUSE_MS] = [20, 0.15];
-let neverNotified: Int32Array | undefined;
 
 /** Begins a write transaction. SQLite would sleep for 1, 2 and then 5 ms if another process has the lock, which is longer than most hold it. */
 export function beginSoon(database: Pick<Database, "exec">): void {
@@ -117,8 +122,7 @@ export function beginSoon(database: Pick<Database, "exec">): void {
 				return;
 			} catch {
 				// The last try reports the error.
-				neverNotified ??= new Int32Array(new SharedArrayBuffer(4));
-				Atomics.wait(neverNotified, 0, 0, QUICK_PAUSE_MS);
+				sleep(QUICK_PAUSE_MS);
 			}
 		}
 	} finally {
@@ -145,9 +149,7 @@ export function inOneCommit<T>(database: Pick<Database, "exec" | "checkpoint">, 
 }
 
 function open(file: string, missing: SqliteOptions["missing"]): Database {
-	const native = process.getBuiltinModule?.("node:sqlite") as
-		| { DatabaseSync: new (file: string) => Database }
-		| undefined;
+	const native = findNativeSqlite();
 	// Its other calls need no guard. This one tells the parent that the thread is running.
 	if (native !== undefined) return guardCall(() => new native.DatabaseSync(file));
 	let Libsql: new (file: string) => Database;
@@ -173,6 +175,13 @@ const guardCalls = (database: Database): Database => ({
 	close: () => guardCall(() => database.close()),
 });
 
-/** Returns the name of the network file system on which the directory is, or undefined. */
-export const networkOf = (folder: string): string | undefined =>
-	process.platform === "linux" ? REMOTE.get(statfsSync(folder).type >>> 0) : undefined;
+function findNativeSqlite(): { DatabaseSync: new (file: string) => Database } | undefined {
+	const { emitWarning } = process;
+	// Node 22 warns that its SQLite is experimental, although the program has not chosen it.
+	process.emitWarning = () => undefined;
+	try {
+		return process.getBuiltinModule?.("node:sqlite") as ReturnType<typeof findNativeSqlite>;
+	} finally {
+		process.emitWarning = emitWarning;
+	}
+}

@@ -1,10 +1,25 @@
 /** Threads that run Skein's own code beside the main thread, such as a store or the heartbeat. They never run tasks. */
 import { type MessagePort, Worker } from "node:worker_threads";
+import { allowThreadOutput } from "./listeners.js";
 import { realClock } from "./real-world.js";
 
-/** Starts a thread without the program's loaders, flags and environment variables. Debuggers show its `name`. */
-export const startServiceThread = (module: URL, name: string, workerData: unknown): Worker =>
-	new Worker(module, { workerData, execArgv: [], env: {}, name });
+/**
+ * Starts a thread without the program's loaders, flags and environment variables, except those that silence warnings.
+ * Debuggers show its `name`.
+ */
+export function startServiceThread(module: URL, name: string, workerData: unknown): Worker {
+	const worker = new Worker(module, { workerData, execArgv: warningFlags(), env: {}, name });
+	return worker.once("exit", allowThreadOutput());
+}
+
+const WARNING_FLAG = /(?<=^| )--(?:no[-_]warnings|no[-_]deprecation|disable[-_]warning[= ]\w+)\b/g;
+
+function warningFlags(): string[] {
+	const { NODE_NO_WARNINGS, NODE_OPTIONS } = process.env;
+	if (NODE_NO_WARNINGS === "1") return ["--no-warnings"];
+	const flags = [NODE_OPTIONS, ...process.execArgv].join(" ").replaceAll('"', "").match(WARNING_FLAG) ?? [];
+	return flags.map((flag) => flag.replace(" ", "="));
+}
 
 /** The milliseconds within which a main loop answers if it is not busy. */
 const LOOP_TIMEOUT_MS = 250;

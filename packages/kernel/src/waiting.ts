@@ -1,5 +1,6 @@
 /** These functions wait for some time or for a signal. */
 import type { Clock } from "./contract/clock.js";
+import { listenForAbort } from "./listeners.js";
 
 /** Resolves after this many milliseconds of the clock. */
 export const wait = (clock: Clock, milliseconds: number): Promise<void> =>
@@ -9,5 +10,5 @@ export const wait = (clock: Clock, milliseconds: number): Promise<void> =>
 export const untilAborted = (signal: AbortSignal): Promise<void> =>
 	new Promise((resolve) => {
 		if (signal.aborted) resolve();
-		else signal.addEventListener("abort", () => resolve(), { once: true });
+		else listenForAbort(signal, () => resolve());
 	});

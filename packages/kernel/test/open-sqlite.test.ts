@@ -1,10 +1,11 @@
-// Tests the checkpoints of an SQLite that has the WAL-reset bug: that of libsql.
+// Tests how files are opened, and the checkpoints of an SQLite that has the WAL-reset bug: that of libsql.
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type Database, inOneCommit, openSqlite } from "../src/open-sqlite.js";
+import { sharedTypeIn } from "../src/shared-file-systems.js";
 
 const MB = 1024 * 1024;
 
@@ -43,4 +44,34 @@ it("with libsql, no other connection can write during a checkpoint, and the log 
 	expect(database.prepare("PRAGMA wal_autocheckpoint").all()).toEqual([{ wal_autocheckpoint: 0 }]);
 	expect([checkpoints, writes]).toEqual([3, Array(3).fill("database is locked")]);
 	expect(other.prepare("SELECT count(*) AS count FROM blobs").all()).toEqual([{ count: 14 }]);
+});
+
+it("waits for another connection that is creating the file", () => {
+	const folder = mkdtempSync(join(tmpdir(), "skein-sqlite-"));
+	onTestFinished(() => rmSync(folder, { recursive: true }));
+	const open = () => openSqlite(join(folder, "test.sqlite"), { sync: "normal", missing: () => new Error("missing") });
+	const other = open();
+	other.exec("PRAGMA journal_mode = DELETE; BEGIN IMMEDIATE");
+	using _sleep = vi.spyOn(Atomics, "wait").mockImplementationOnce(() => {
+		other.exec("COMMIT");
+		return "timed-out";
+	});
+	const database = open();
+	expect(database.prepare("PRAGMA journal_mode").all()).toEqual([{ journal_mode: "wal" }]);
+	for (const one of [database, other]) one.close();
+});
+
+it.each([
+	["/mnt/c/runs", "9p"],
+	["/mnt/c/disk/runs", undefined],
+	["/mnt/cd/runs", undefined],
+	["/my files/runs", "fuse.sshfs"],
+	["/Volumes/a b/runs", "smbfs"],
+])("the shared file system of %s is %s", (path, type) => {
+	const table = String.raw`none / 9p rw 0 0
+drvfs /mnt/c 9p rw 0 0
+/dev/sdb /mnt/c/disk ext4 rw 0 0
+me@host: /my\040files fuse.sshfs rw 0 0
+//me@host/share on /Volumes/a b (smbfs, nodev)`;
+	expect(sharedTypeIn(table, path)).toBe(type);
 });

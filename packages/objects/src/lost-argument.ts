@@ -5,7 +5,7 @@
  * A1  a caller answers each request at once and in order. If it does not, it may have ended, and the task fails.
  */
 import { ByteWriter, completeValue, decodeValue, encodeValue, readingFor, takeLate } from "@skein/codec";
-import { copyBytes, type Frame, findPayload, isSkeinError, wait } from "@skein/kernel";
+import { copyBytes, type Frame, findPayload, isSkeinError, listenForAbort, wait } from "@skein/kernel";
 import { findCurrentTask, type KeptOffer, type LostAnswer, type RunningTask } from "@skein/runtime/seam";
 import type { ObjectAddress } from "./object-address.js";
 import { readObject } from "./read-object.js";
@@ -47,7 +47,7 @@ function ask(task: RunningTask, id: string): Promise<LostAnswer> {
 	return new Promise((resolve, reject) => {
 		const fail = (): void => resolve(["fail"]);
 		const timer = task.clock.schedule(RESPONSE_TIMEOUT_MS, fail);
-		task.signal.addEventListener("abort", fail);
+		listenForAbort(task.signal, fail);
 		open.push((frame) => {
 			timer.cancel();
 			task.signal.removeEventListener("abort", fail);

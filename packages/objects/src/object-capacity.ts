@@ -1,5 +1,5 @@
 /** How much memory and disk space a node has for objects, and for memory that outlives its program. */
-import { findMachine, realClock, SkeinError } from "@skein/kernel";
+import { findMachine, listenForAbort, realClock, SkeinError } from "@skein/kernel";
 import type { ServiceSettings } from "@skein/runtime/seam";
 import { DiskSpace } from "./disk-space.js";
 import { MemoryBudget, type Reservation } from "./memory-budget.js";
@@ -90,7 +90,7 @@ export class ObjectCapacity {
 			const wake = (): void => end(true);
 			const timer = realClock.schedule(left, () => end(false));
 			this.#waiting.add(wake);
-			signal.addEventListener("abort", wake);
+			listenForAbort(signal, wake);
 		});
 	}
 

@@ -1,6 +1,6 @@
 /** Gets permits of a semaphore that belongs to the whole cluster. */
 import { randomUUID } from "node:crypto";
-import { isSkeinError, KeepAlive, realClock, SkeinError, wait } from "@skein/kernel";
+import { isSkeinError, KeepAlive, listenForAbort, realClock, SkeinError, wait } from "@skein/kernel";
 import type { JoinHandle } from "@skein/runtime";
 import { callAt, callHere } from "@skein/runtime/seam";
 import type { ClusterPermits, HeldPermits } from "@skein/sync";
@@ -41,7 +41,7 @@ async function askFor(
 		if ((await there.spawnFn(releasePermits, ticket).outcome()).status !== "ok") call.abort();
 	};
 	const abort = (): void => call.abort();
-	signal?.addEventListener("abort", abort, { once: true });
+	listenForAbort(signal, abort);
 	try {
 		const { done } = await call.progress.next();
 		if (done !== true) return heldBy(call, name, release);

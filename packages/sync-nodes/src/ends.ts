@@ -1,5 +1,5 @@
 /** The ends of channels as sources and sinks: what stays in the thread that gives an end away, and what the function gets. */
-import { errorMessage, SkeinError } from "@skein/kernel";
+import { errorMessage, listenForAbort, SkeinError } from "@skein/kernel";
 import {
 	CancellationToken,
 	type EndKind,
@@ -134,7 +134,7 @@ function tokenSource({ signal }: CancellationToken): Source {
 		sender.close();
 	};
 	if (signal.aborted) tell();
-	else signal.addEventListener("abort", tell, { once: true });
+	else listenForAbort(signal, tell);
 	return {
 		...receiverSource(receiver),
 		close() {

@@ -2,7 +2,7 @@
  * Callers that wait for their turn, served in the order in which they arrived. Everything in this package that waits
  * uses this queue, so that an abort leaves nothing behind: a caller that gives up is removed at once.
  */
-import { LinkedQueue, waitWatch } from "@skein/kernel";
+import { LinkedQueue, listenForAbort, waitWatch } from "@skein/kernel";
 
 /** Makes a wait cancellable. */
 export interface Waiting {
@@ -72,7 +72,7 @@ export class WaitQueue<T = void, N = void> {
 					goesOn?.();
 				},
 			};
-			signal?.addEventListener("abort", abort, { once: true });
+			listenForAbort(signal, abort);
 			const place = this.#waiters.push(waiter);
 		});
 	}

@@ -1,4 +1,5 @@
 // These tests check facts about tokio's CancellationToken and select!. README.md explains their numbers.
+import { getEventListeners } from "node:events";
 import { describe, expect, it } from "vitest";
 import { CancellationToken, LocalTask, mpsc, noMatch, oneshot, select, yieldNow } from "./words.js";
 
@@ -114,4 +115,11 @@ describe("select", () => {
 		sender.send(3);
 		expect(await task).toBe(3);
 	});
+});
+
+it("select leaves no listener on its signal", async () => {
+	const { signal } = new AbortController();
+	await select({ one: async () => 1 }, { signal });
+	await expect(select({ one: () => Promise.reject(new Error("failed")) }, { signal })).rejects.toThrow("failed");
+	expect(getEventListeners(signal, "abort")).toEqual([]);
 });

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { splitLines } from "@skein/kernel";
+import { onProcessEvent, splitLines } from "@skein/kernel";
 import { nearestPackage, type PackageCache } from "../project/nearest-package.js";
 
 /** The part of vite's server that is used here. Versions before 6 have no environments. */
@@ -112,7 +112,7 @@ function fileOf(url: string, root: string): string {
 /** Only this user can open the sockets in it. */
 function makeFolder(): string {
 	const made = mkdtempSync(join(tmpdir(), "skein-vite-"));
-	process.once("exit", () => rmSync(made, { recursive: true, force: true }));
+	onProcessEvent("exit", () => rmSync(made, { recursive: true, force: true }));
 	return made;
 }
 

@@ -15,7 +15,7 @@
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
-import { realClock, wait } from "@skein/kernel";
+import { allowThreadOutput, realClock, wait } from "@skein/kernel";
 import type { Piscina } from "piscina";
 import { type LaneEnds, type LaneOpening, LEAVES, type OpenHere, type ProgramEnd } from "../lane-messages.js";
 import type { RequireGuard } from "../require-guard.js";
@@ -160,7 +160,9 @@ function startThreads<L extends HostedLane>(
 		disposals.set(lane, disposal);
 		// This comes second, so that at the exit of the process a thread disposes of its values before it is stopped.
 		lane.guard.open();
+		const releaseOutput = allowThreadOutput();
 		const ended = (cause: Error): void => {
+			releaseOutput();
 			disposal.close();
 			disposals.delete(lane);
 			lane.guard.close();

@@ -1,6 +1,6 @@
 /** Tells many tasks to stop. Tokens form a tree: cancelling one also cancels the tokens below it, and no others. */
 import { setMaxListeners } from "node:events";
-import { errorMessage, type valueKind } from "@skein/kernel";
+import { errorMessage, listenForAbort, type valueKind } from "@skein/kernel";
 import { type GivenEnd, giveEnd } from "../channel/give-end.js";
 import type { Waiting } from "../wait-queue.js";
 import { LocalTask, type Work } from "./local-task.js";
@@ -43,8 +43,8 @@ export class CancellationToken {
 				this.signal.removeEventListener("abort", cancelled);
 				reject(signal?.reason);
 			};
-			this.signal.addEventListener("abort", cancelled, { once: true });
-			signal?.addEventListener("abort", abort, { once: true });
+			listenForAbort(this.signal, cancelled);
+			listenForAbort(signal, abort);
 		});
 	}
 
@@ -68,7 +68,7 @@ export class CancellationToken {
 				task.abort(this.signal.reason);
 				resolve(undefined);
 			};
-			this.signal.addEventListener("abort", stop, { once: true });
+			listenForAbort(this.signal, stop);
 			task.then(resolve, reject).then(() => this.signal.removeEventListener("abort", stop));
 		});
 	}

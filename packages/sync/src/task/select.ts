@@ -2,7 +2,7 @@
  * These functions wait for several branches: for the first one, or for all. Each branch is a function that gets a
  * signal, because a promise cannot be cancelled.
  */
-import { realRandom, SkeinError } from "@skein/kernel";
+import { listenForAbort, realRandom, SkeinError } from "@skein/kernel";
 import type { Waiting } from "../wait-queue.js";
 import { undoReceive } from "../wait-queue.js";
 import { LocalTask, type Work } from "./local-task.js";
@@ -74,7 +74,17 @@ export async function select<const B extends Branches>(branches: B, options: Sel
 }
 
 function first(tasks: ReadonlyMap<string, LocalTask<unknown>>, signal?: AbortSignal): Promise<[string, unknown]> {
-	return new Promise((resolve, reject) => {
+	return new Promise((onValue, onError) => {
+		const abort = (): void => onError(signal?.reason);
+		const resolve = (winner: [string, unknown]): void => {
+			signal?.removeEventListener("abort", abort);
+			onValue(winner);
+		};
+		const reject = (error: unknown): void => {
+			signal?.removeEventListener("abort", abort);
+			onError(error);
+		};
+		listenForAbort(signal, abort);
 		let left = tasks.size;
 		const none = (): void => reject(new SkeinError("SKEIN_SYNC_EMPTY", "no branch of select is left to wait for"));
 		if (left === 0) none();
@@ -84,7 +94,6 @@ function first(tasks: ReadonlyMap<string, LocalTask<unknown>>, signal?: AbortSig
 				left -= 1;
 				if (left === 0) none();
 			}, reject);
-		signal?.addEventListener("abort", () => reject(signal.reason), { once: true });
 	});
 }
 

@@ -6,7 +6,7 @@
  * S2 No error is lost: if nobody awaited a failed task, the scope rejects with its error, unless the block itself has
  *    thrown.
  */
-import { isSkeinError, SkeinError } from "@skein/kernel";
+import { isSkeinError, listenForAbort, SkeinError } from "@skein/kernel";
 import { type Waiting, WaitQueue } from "../wait-queue.js";
 import { CancellationToken } from "./cancellation-token.js";
 import { LocalTask, type Work } from "./local-task.js";
@@ -44,7 +44,7 @@ export class TaskScope implements AsyncDisposable {
 		const task = new LocalTask(work);
 		const abort = (): void => task.abort(this.signal.reason);
 		if (this.signal.aborted) abort();
-		else this.signal.addEventListener("abort", abort, { once: true });
+		else listenForAbort(this.signal, abort);
 		this.#tasks.add(task);
 		void task.settled().then((end) => {
 			this.#tasks.delete(task);

@@ -1,5 +1,5 @@
 /** These functions wait for time to pass: once, again and again, or as a limit for other work. */
-import { type Duration, parseDuration, SkeinError, type Timer, waitWatch } from "@skein/kernel";
+import { type Duration, listenForAbort, parseDuration, SkeinError, type Timer, waitWatch } from "@skein/kernel";
 import { LocalTask, type Work } from "../task/local-task.js";
 import { rememberUndo, undoReceive, type Waiting, WaitQueue, within } from "../wait-queue.js";
 import { timeSource } from "./time-source.js";
@@ -32,7 +32,7 @@ export function sleepUntil(instant: number, { signal }: Waiting = {}): Promise<v
 			goesOn?.();
 			resolve();
 		});
-		signal?.addEventListener("abort", abort, { once: true });
+		listenForAbort(signal, abort);
 	});
 }
 
@@ -88,7 +88,7 @@ async function runUntil<T>(
 		end(signal?.reason);
 		task.abort(signal?.reason);
 	};
-	signal?.addEventListener("abort", abort, { once: true });
+	listenForAbort(signal, abort);
 	try {
 		return await Promise.race([task, ended]);
 	} catch (error) {

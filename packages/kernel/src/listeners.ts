@@ -1,0 +1,42 @@
+/**
+ * Adds listeners to objects that Skein shares with the program. Node.js warns of a leak from the eleventh listener on, but
+ * any number of waits may share a signal, and any number of nodes, threads or mounts a process.
+ */
+import { type EventEmitter, setMaxListeners } from "node:events";
+
+/** Calls `listener` when the signal fires. Remove it with `removeEventListener`. As in Node 24, the signal has no limit. */
+export function listenForAbort(signal: AbortSignal | undefined, listener: () => void): void {
+	if (signal instanceof EventTarget) setMaxListeners(0, signal);
+	signal?.addEventListener("abort", listener, { once: true });
+}
+
+/** Adds a listener that does not count against the limit of `process`. Returns an idempotent function that removes it. */
+export function onProcessEvent<T>(event: string, listener: (value: T) => void): () => void {
+	const restore = allowListener(process);
+	process.on(event, listener);
+	return () => {
+		process.off(event, listener);
+		restore();
+	};
+}
+
+/**
+ * Node.js pipes the output of each thread into that of the process, so the program's own `pipe` would get the warning.
+ * Call this for each thread, and its result when the thread has ended.
+ */
+export function allowThreadOutput(): () => void {
+	const restores = [process.stdout, process.stderr].map(allowListener);
+	return () => {
+		for (const restore of restores) restore();
+	};
+}
+
+/** Raises the limit by one, until the result is called. A limit of 0 means none. */
+function allowListener(emitter: EventEmitter): () => void {
+	let isRaised = emitter.getMaxListeners() > 0;
+	if (isRaised) emitter.setMaxListeners(emitter.getMaxListeners() + 1);
+	return () => {
+		if (isRaised && emitter.getMaxListeners() > 1) emitter.setMaxListeners(emitter.getMaxListeners() - 1);
+		isRaised = false;
+	};
+}
