@@ -1,46 +1,167 @@
-/** Writes the log of a node into a file, with pino's writer, and rotates the file when it reaches its maximum size. */
-import { basename, dirname } from "node:path";
+/**
+ * Writes the log of a node into a file, and rotates the file when it reaches its maximum size.
+ *
+ * F1  lines that cannot be written, as on a full disk, are buffered up to a limit and retried.
+ * F2  closing and exiting make one more attempt, and never wait for space. Pino's writer would retry without end.
+ */
+import { closeSync, constants, existsSync, openSync, writeFileSync } from "node:fs";
+import { type FileHandle, mkdir, open, rename } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { type Clock, errorMessage, onProcessEvent, realClock, type Timer } from "@skein/kernel";
 import type { LogSettings } from "@skein/runtime";
 
-export interface LogFile {
+/** Further lines are dropped. A disk that works gets time to catch up with a burst. */
+const MAX_BUFFERED_BYTES = { failing: 16 * 2 ** 20, working: 256 * 2 ** 20 };
+const MAX_WRITE_BYTES = 4 * 2 ** 20;
+const RETRY_MS = 250;
+
+export class LogFile {
+	readonly #path: string;
+	readonly #rotate: LogSettings["rotate"];
+	readonly #clock: Clock;
+	readonly #removeExitListener = onProcessEvent("exit", () => this.#flushAtExit());
+	readonly #lines: Buffer[] = [];
+	#bufferedBytes = 0;
+	/** How many bytes of the first line are in the file, and how many bytes after those are being written. */
+	#offset = 0;
+	#inFlight = 0;
+	#dropped = 0;
+	#handle: FileHandle | undefined;
+	/** How many bytes the file takes before it is rotated. */
+	#capacity = 0;
+	#flushing: Promise<void> | undefined;
+	#retry: Timer | undefined;
+	#mustOpen = true;
+	#isFailing = false;
+	#isClosed = false;
+
+	constructor(path: string, rotate?: LogSettings["rotate"], clock: Clock = realClock) {
+		this.#path = resolve(path);
+		this.#rotate = rotate;
+		this.#clock = clock;
+		this.#wake();
+	}
+
 	/** @param line without a line feed */
-	write(line: string): void;
+	write(line: string): void {
+		if (this.#isClosed) return;
+		if (this.#bufferedBytes >= MAX_BUFFERED_BYTES[this.#isFailing ? "failing" : "working"]) {
+			this.#dropped += 1;
+			return;
+		}
+		const bytes = Buffer.from(`${line}\n`);
+		this.#lines.push(bytes);
+		this.#bufferedBytes += bytes.length;
+		this.#wake();
+	}
+
 	/** Opens the file again, because another program has moved it away. */
-	reopen(): void;
-	close(): void;
+	reopen(): void {
+		this.#mustOpen = true;
+		this.#wake();
+	}
+
+	async close(): Promise<void> {
+		if (this.#isClosed) return;
+		this.#isClosed = true;
+		await this.#flushing;
+		this.#retry?.cancel();
+		await this.#flush();
+		this.#removeExitListener();
+		await this.#handle?.close().catch((error: unknown) => this.#fail(error));
+	}
+
+	/** Starts in a microtask, so that lines which are logged together share a write. */
+	#wake(): void {
+		if (this.#retry === undefined && !this.#isClosed) this.#flushing ??= Promise.resolve().then(() => this.#flush());
+	}
+
+	async #flush(): Promise<void> {
+		try {
+			while (this.#mustOpen || this.#lines.length > 0) {
+				if (this.#mustOpen) await this.#open();
+				else if (this.#capacity > 0 || this.#offset > 0) await this.#writeBatch();
+				else {
+					await rotateFiles(this.#path, this.#rotate!.keep);
+					this.#mustOpen = true;
+				}
+			}
+			if (this.#dropped > 0) warn(`the log file ${this.#path} lacks ${this.#dropped} lines that could not be buffered`);
+			this.#dropped = 0;
+			this.#isFailing = false;
+		} catch (error) {
+			this.#fail(error);
+		}
+		this.#flushing = undefined;
+	}
+
+	async #open(): Promise<void> {
+		this.#mustOpen = false;
+		await this.#handle?.close();
+		await mkdir(dirname(this.#path), { recursive: true });
+		this.#handle = await open(this.#path, "a");
+		const stats = await this.#handle.stat();
+		const isRotated = this.#rotate !== undefined && stats.isFile();
+		this.#capacity = isRotated ? Math.max(1, this.#rotate.size) - stats.size : Number.POSITIVE_INFINITY;
+		// The start of a partly written line has gone with the earlier content.
+		if (stats.size === 0) this.#offset = 0;
+	}
+
+	async #writeBatch(): Promise<void> {
+		const lines = this.#lines;
+		const limit = Math.min(this.#capacity, MAX_WRITE_BYTES);
+		let count = 1;
+		for (let bytes = lines[0]!.length; count < lines.length && bytes < limit; count += 1) bytes += lines[count]!.length;
+		const batch = Buffer.concat(lines.slice(0, count)).subarray(this.#offset);
+		this.#inFlight = batch.length;
+		const { bytesWritten } = await this.#handle!.write(batch);
+		this.#inFlight = 0;
+		this.#capacity -= bytesWritten;
+		this.#offset += bytesWritten;
+		let whole = 0;
+		for (; whole < count && this.#offset >= lines[whole]!.length; whole += 1) this.#offset -= lines[whole]!.length;
+		for (const { length } of lines.splice(0, whole)) this.#bufferedBytes -= length;
+	}
+
+	#fail(error: unknown): void {
+		if (!this.#isFailing) warn(`cannot write the log file ${this.#path}: ${errorMessage(error)}`);
+		this.#isFailing = true;
+		this.#inFlight = 0;
+		// If somebody deletes the file to free space, that takes effect only once it is closed.
+		this.#mustOpen = true;
+		if (this.#isClosed) return;
+		this.#retry = this.#clock.schedule(RETRY_MS, () => {
+			this.#retry = undefined;
+			this.#wake();
+		});
+	}
+
+	/** Node.js completes a write that is in flight. */
+	#flushAtExit(): void {
+		const rest = Buffer.concat(this.#lines).subarray(this.#offset + this.#inFlight);
+		if (rest.length === 0) return;
+		const { O_WRONLY, O_APPEND, O_CREAT, O_NONBLOCK } = constants;
+		try {
+			const descriptor = openSync(this.#path, O_WRONLY | O_APPEND | O_CREAT | O_NONBLOCK);
+			writeFileSync(descriptor, rest);
+			closeSync(descriptor);
+		} catch (error) {
+			// `emitWarning` would wait for a tick that never comes.
+			const warning = new Error(`cannot write the log file ${this.#path}: ${errorMessage(error)}`);
+			if (!this.#isFailing) process.emit("warning", Object.assign(warning, { name: "SkeinWarning" }));
+		}
+	}
 }
 
-/** @param settings with a `file` */
-export async function openLogFile({ file = "", rotate }: Omit<LogSettings, "level">): Promise<LogFile> {
-	const plain = rotate === undefined ? await openPlain(file) : undefined;
-	const stream: Destination = plain ?? (await openRotating(file, rotate!));
-	let hasWarned = false;
-	stream.on("error", ({ message }: Error) => {
-		// The disk may be full. The node goes on, and its next lines are tried again.
-		if (!hasWarned) process.emitWarning(`cannot write the log file ${file}: ${message}`, { type: "SkeinWarning" });
-		hasWarned = true;
-	});
-	return {
-		write: (line) => void stream.write(`${line}\n`),
-		reopen: () => plain?.reopen(),
-		close: () => void stream.end(),
-	};
+/**
+ * The earlier files have the names that `logrotate` gives: `skein.log.1` is the latest of them. Only those below the first
+ * gap move, so that retries do not push out one file after another.
+ */
+async function rotateFiles(path: string, keep: number): Promise<void> {
+	let last = 1;
+	while (last < keep && existsSync(`${path}.${last}`)) last += 1;
+	for (; last > 1; last -= 1) await rename(`${path}.${last - 1}`, `${path}.${last}`);
+	await rename(path, `${path}.1`);
 }
 
-interface Destination {
-	write(text: string): unknown;
-	on(event: "error", listener: (error: Error) => void): unknown;
-	end(): unknown;
-}
-
-async function openPlain(file: string): Promise<Destination & { reopen(): void }> {
-	const { default: pino } = await import("pino");
-	return pino.destination({ dest: file, mkdir: true, sync: false });
-}
-
-async function openRotating(file: string, { size, keep }: NonNullable<LogSettings["rotate"]>): Promise<Destination> {
-	const { createStream } = await import("rotating-file-stream");
-	const kilobytes = Math.max(1, Math.round(size / 1024));
-	// The earlier files have the names that `logrotate` gives: `skein.log.1` is the latest of them.
-	return createStream(basename(file), { path: dirname(file), size: `${kilobytes}K`, rotate: keep });
-}
+const warn = (message: string): void => process.emitWarning(message, { type: "SkeinWarning" });

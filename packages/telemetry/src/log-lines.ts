@@ -3,7 +3,7 @@
  * because loading pino in each of them would take longer than to start it.
  */
 import { receiveMessageOnPort } from "node:worker_threads";
-import { isClusterNode, LOG_CHANNEL, type LogLevel, type LogLine } from "@skein/kernel";
+import { isClusterNode, LOG_CHANNEL, type LogLevel, type LogLine, onProcessEvent } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { subscribeToNodeLog } from "@skein/runtime/seam";
 
@@ -92,9 +92,9 @@ export function logNodeMessages(node: string, say: Say, withWarnings: boolean): 
 	const warn = ({ name, message, code }: Error & { code?: string }): void => {
 		if (name === "SkeinWarning") say("warn", message, code === undefined ? {} : { code });
 	};
-	if (withWarnings) process.on("warning", warn);
+	const stopWarnings = withWarnings ? onProcessEvent("warning", warn) : undefined;
 	return () => {
 		forget();
-		process.off("warning", warn);
+		stopWarnings?.();
 	};
 }

@@ -1,5 +1,5 @@
 /** Lets other nodes read what the tasks of this node log. */
-import { type LogLine, SkeinError } from "@skein/kernel";
+import { type LogLine, onProcessEvent, SkeinError } from "@skein/kernel";
 import type { LogSettings, Runtime } from "@skein/runtime";
 import { currentService, currentTask, distributed, type NodeService, serviceFunctions } from "@skein/runtime/seam";
 import { forwardThreadLogs, logEvents, logNodeMessages, openLines } from "./log-lines.js";
@@ -43,11 +43,12 @@ export class LogService implements NodeService {
 
 	async #openFile(kept: LogBuffer): Promise<void> {
 		if (this.#settings.file === undefined) return;
-		const file = await (await import("./log-file.js")).openLogFile(this.#settings);
-		kept.follow(file.write);
+		const { LogFile } = await import("./log-file.js");
+		const file = new LogFile(this.#settings.file, this.#settings.rotate);
+		kept.follow((line) => file.write(line));
 		// Without another listener, the signal ends the process, and it still has to.
-		if (process.listenerCount("SIGHUP") > 0) process.on("SIGHUP", file.reopen);
-		this.#ends.unshift(file.close, () => process.off("SIGHUP", file.reopen));
+		if (process.listenerCount("SIGHUP") > 0) this.#ends.unshift(onProcessEvent("SIGHUP", () => file.reopen()));
+		this.#ends.unshift(() => file.close());
 	}
 
 	async drain(): Promise<void> {}

@@ -1,8 +1,9 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
-import { openLogFile } from "../src/log-file.js";
+import { createVirtualClock } from "@skein/testkit";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { LogFile } from "../src/log-file.js";
 
 function folder(): string {
 	const made = mkdtempSync(join(tmpdir(), "skein-log-"));
@@ -14,7 +15,7 @@ const read = (file: string): string => (existsSync(file) ? readFileSync(file, "u
 
 it("keeps lines as they were written, and opens the file again", async () => {
 	const file = join(folder(), "deep", "skein.log");
-	const log = await openLogFile({ file });
+	const log = new LogFile(file);
 	for (const line of ['{"message":"first"}', '{"message":"second"}']) log.write(line);
 	await expect.poll(() => read(file)).toBe('{"message":"first"}\n{"message":"second"}\n');
 	renameSync(file, `${file}.old`);
@@ -22,16 +23,47 @@ it("keeps lines as they were written, and opens the file again", async () => {
 	await expect.poll(() => existsSync(file)).toBe(true);
 	log.write("third");
 	await expect.poll(() => read(file)).toBe("third\n");
-	log.close();
+	await log.close();
 });
 
 it("rotates a full file, and retains the configured number of earlier ones", async () => {
 	const made = folder();
-	const log = await openLogFile({ file: join(made, "skein.log"), rotate: { size: 4_096, keep: 2 } });
-	for (let at = 0; at < 12; at += 1) {
-		log.write(`${at} ${"long ".repeat(500)}`);
-		await expect.poll(() => readdirSync(made).some((name) => read(join(made, name)).includes(`${at} long`))).toBe(true);
-	}
-	await expect.poll(() => readdirSync(made).toSorted()).toEqual(["skein.log", "skein.log.1", "skein.log.2"]);
-	log.close();
+	const log = new LogFile(join(made, "skein.log"), { size: 4, keep: 2 });
+	for (const line of "123456789") log.write(line);
+	await log.close();
+	const files = Object.fromEntries(readdirSync(made).map((name) => [name, read(join(made, name))]));
+	expect(files).toEqual({ "skein.log": "9\n", "skein.log.1": "7\n8\n", "skein.log.2": "5\n6\n" });
+});
+
+it.for([undefined, { size: 2 ** 30, keep: 2 }])(
+	"goes on after a full disk (F1), with rotation %j",
+	async (rotate, { skip }) => {
+		if (!existsSync("/dev/full")) skip("missing /dev/full");
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const [file, clock] = [join(folder(), "skein.log"), createVirtualClock()];
+		symlinkSync("/dev/full", file);
+		const log = new LogFile(file, rotate, clock);
+		log.write("first");
+		await expect.poll(() => warn.mock.lastCall?.[0]).toMatch(/ENOSPC/);
+		for (const line of [" ".repeat(2 ** 24), "dropped"]) log.write(line);
+		rmSync(file);
+		clock.advance(250);
+		await expect.poll(() => warn.mock.lastCall?.[0]).toMatch(/lacks 1 lines/);
+		log.write("last");
+		await log.close();
+		expect(
+			read(file)
+				.split("\n")
+				.map((line) => line.trim()),
+		).toEqual(["first", "", "last", ""]);
+	},
+);
+
+it("closes on a full disk, with one warning (F2)", async ({ skip }) => {
+	if (!existsSync("/dev/full")) skip("missing /dev/full");
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const log = new LogFile("/dev/full");
+	log.write("lost");
+	await log.close();
+	expect(warn).toHaveBeenCalledOnce();
 });

@@ -1,6 +1,6 @@
 /** Lets a command take a CPU profile of all threads of this node's process. Nothing is prepared before it asks. */
 import { on } from "node:events";
-import { SkeinError, startServiceThread } from "@skein/kernel";
+import { onProcessEvent, SkeinError, startServiceThread } from "@skein/kernel";
 import { currentTask, distributed, type NodeService, serviceFunctions } from "@skein/runtime/seam";
 import type { ProfilerOptions, ThreadReport } from "./profiler-thread.js";
 
@@ -53,8 +53,7 @@ async function* runProfiler(durationMs: number, signal: AbortSignal): AsyncGener
 		worker.postMessage("cancel");
 		Atomics.wait(isConnected, 0, 1, EXIT_TIMEOUT_MS);
 	};
-	process.on("exit", disconnect);
-	worker.once("exit", () => process.off("exit", disconnect));
+	worker.once("exit", onProcessEvent("exit", disconnect));
 	try {
 		for await (const [report] of on(worker, "message", { signal })) {
 			if (report === null) return;
