@@ -23,6 +23,7 @@ import { ProgramLimits } from "./program-limits.js";
 import { Reaper } from "./reaper.js";
 import { RunningProgram } from "./running-program.js";
 import { startProgram } from "./start-program.js";
+import { StdioPipes } from "./stdio-pipes.js";
 
 export class ProcessService implements NodeService {
 	readonly name = "process";
@@ -34,6 +35,7 @@ export class ProcessService implements NodeService {
 	/** The programs by the ids that their callers have chosen. */
 	readonly programs = new Map<string, RunningProgram>();
 	readonly reaper = new Reaper();
+	readonly pipes = new StdioPipes();
 	/** Where the node may create control groups. */
 	readonly cgroups: Cgroups = ownCgroups();
 
@@ -48,6 +50,7 @@ export class ProcessService implements NodeService {
 	}
 
 	async close(): Promise<void> {
+		await this.pipes.close();
 		for (const program of this.programs.values()) program.end();
 		await this.drain();
 		await this.reaper.close();
@@ -60,11 +63,11 @@ export const runProgram = distributed(
 	{ id: "skein/process/run", ...origin },
 	async function* (order: ProgramOrder, input?: ProgramInput): AsyncGenerator<ProgramNews, ProcessEnd> {
 		const { node, gpus, signal } = currentTask();
-		const { allow, cgroups, programs, reaper } = currentService<ProcessService>();
+		const { allow, cgroups, pipes, programs, reaper } = currentService<ProcessService>();
 		// This is not the caller's id, because that may be any text.
 		const name = randomUUID();
 		const limits = new ProgramLimits(cgroups, name, currentAmounts());
-		const start = { node, allow, gpus, mark: reaper.open(name), limits, hasInput: input !== undefined };
+		const start = { node, allow, gpus, mark: reaper.open(name), limits, pipes, hasInput: input !== undefined };
 		const child = await startProgram(order, start).catch((error: unknown) => {
 			limits.discard();
 			throw error;
@@ -84,8 +87,8 @@ export const runProgram = distributed(
 		} finally {
 			letGo();
 			// Nobody reads the output of a detached program any more.
-			child.stdout!.resume();
-			child.stderr!.resume();
+			for (const output of [child.stdout!, child.stderr!])
+				output.removeAllListeners("readable").on("data", () => undefined);
 			await program.ended.catch(() => undefined);
 			programs.delete(order.id);
 		}

@@ -59,11 +59,15 @@ export class RunningProgram {
 	/** Sends the program its standard input, as fast as it reads. A program need not read all of it. */
 	async feed(input: ProgramInput): Promise<void> {
 		const stdin = this.#child.stdin!;
-		stdin.on("error", () => undefined);
+		let resume = (): void => undefined;
+		for (const event of ["drain", "close", "error"]) stdin.on(event, () => resume());
 		try {
 			for await (const piece of input) {
 				if (stdin.destroyed) return;
-				if (!stdin.write(piece)) await new Promise<void>((go) => stdin.once("drain", go).once("close", go));
+				if (!stdin.write(piece))
+					await new Promise<void>((resolve) => {
+						resume = resolve;
+					});
 			}
 			stdin.end();
 		} catch (error) {

@@ -1,6 +1,5 @@
 /** Starts a program on this node, or says why it cannot start. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { SkeinError } from "@skein/kernel";
@@ -9,6 +8,7 @@ import { programGpus } from "./gpu/read-gpus.js";
 import type { ProgramOrder } from "./process-run.js";
 import type { ProgramLimits } from "./program-limits.js";
 import { MARK } from "./reaper.js";
+import type { StdioPipes } from "./stdio-pipes.js";
 
 export interface StartOptions {
 	/** The name of this node. */
@@ -20,6 +20,7 @@ export interface StartOptions {
 	/** The mark by which `Reaper` finds its processes. */
 	readonly mark: string;
 	readonly limits: ProgramLimits;
+	readonly pipes: StdioPipes;
 	readonly hasInput: boolean;
 }
 
@@ -29,7 +30,7 @@ export interface StartOptions {
  */
 export async function startProgram(order: ProgramOrder, options: StartOptions): Promise<ChildProcess> {
 	const { program, args, env } = order;
-	const { node, allow, gpus, mark, limits, hasInput } = options;
+	const { node, allow, gpus, mark, limits, pipes, hasInput } = options;
 	const cwd = resolve(order.cwd ?? ".");
 	const file = findProgram(program, cwd);
 	// A caller who may not start a program must not learn whether it exists.
@@ -42,18 +43,18 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 	const inner = order.sandbox === true ? sandboxCommand([file, args], sandbox) : ([file, args] as const);
 	const [started, given] = limits.command(...inner);
 	try {
-		const child = spawn(started, given, {
-			...(started === file ? { argv0: program } : {}),
-			cwd,
-			env: {
-				...programEnvironment(env, order.sandbox === true ? own.visibleAlone : own.visible),
-				[MARK]: mark,
-			},
-			detached: true,
-			stdio: [hasInput ? "pipe" : "ignore", "pipe", "pipe"],
-		});
-		await once(child, "spawn");
-		return child;
+		return await pipes.spawn(hasInput, (stdio) =>
+			spawn(started, given, {
+				...(started === file ? { argv0: program } : {}),
+				cwd,
+				env: {
+					...programEnvironment(env, order.sandbox === true ? own.visibleAlone : own.visible),
+					[MARK]: mark,
+				},
+				detached: true,
+				stdio,
+			}),
+		);
 	} catch (cause) {
 		throw failed(program, node, (cause as Error).message, cause);
 	}
