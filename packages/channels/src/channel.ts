@@ -129,7 +129,8 @@ export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIt
 	 * Idempotent.
 	 *
 	 * Resolves when the other programs have received everything that this one sent. If this program hosts the ring
-	 * buffer, it waits up to 5 s for a reader to connect.
+	 * buffer, it waits up to 5 s for a reader to connect. It stops waiting for an end in this program after half a second
+	 * without progress; that end can still read the rest.
 	 *
 	 * @throws SKEIN_CHANNEL_LOST, only if it is awaited, when messages were lost with the other program
 	 */

@@ -78,6 +78,30 @@ export async function linger(isInFlight: () => boolean): Promise<void> {
 	while (isInFlight() && realClock.now() < end) await wait(realClock, POLL_MS);
 }
 
+/** Half a second. Polls are counted, so that a blocked event loop does not use up the time. */
+const STALL_POLLS = 100;
+
+/**
+ * Waits for a transfer, unless it stalls on an end in this program. That end may be read only after the wait.
+ * @param progress returns a count of messages, or undefined while the transfer waits for another program
+ * @returns false if it has stalled
+ */
+export async function unlessStalled(transfer: Promise<unknown>, progress: () => number | undefined): Promise<boolean> {
+	let isOver = false;
+	const stalled = async (): Promise<void> => {
+		for (let polls = 0; polls < STALL_POLLS && !isOver; ) {
+			const before = progress();
+			await wait(realClock, POLL_MS);
+			polls = before !== undefined && before === progress() ? polls + 1 : 0;
+		}
+	};
+	try {
+		return await Promise.race([transfer.then(() => true), stalled().then(() => false)]);
+	} finally {
+		isOver = true;
+	}
+}
+
 /** For each end of a channel, whether the other side still lacks some of its messages. */
 const senders = new Set<() => boolean>();
 let isEnding = false;

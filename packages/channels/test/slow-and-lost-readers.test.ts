@@ -147,6 +147,21 @@ it("`close()` of the program that has the ring resolves when its reader has all 
 	expect(Array.from({ length: 10 }, () => reader.tryReceive()?.[0])).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
 });
 
+it.each(["hosts", "connects"])(
+	"`close()` of the end that %s does not wait for an unread end of its program",
+	async (role) => {
+		const host = await open("tcp://127.0.0.1:0", { slots: 2 });
+		const { numbers: other, read } = await connect(host.address);
+		const [writer, reader] = role === "hosts" ? [host, other] : [other, host];
+		if (reader === other) read();
+		for (let i = 0; i < 4; i += 1) await writer.send([i]);
+		await writer.close();
+		const rest: unknown[] = [];
+		for await (const [number] of reader.values()) rest.push(number);
+		expect(rest).toEqual([0, 1, 2, 3]);
+	},
+);
+
 it("`close()` fails if the other program has ended before it had all messages", async () => {
 	const server = createServer((socket) => {
 		sendHandshake(socket, { slots: 4, offers: ["confirm"] });

@@ -4,7 +4,16 @@ import { type Clock, type Random, realClock, realRandom, reconnectBackoff, Skein
 import type { MappedFile } from "../mapped/map-file.js";
 import type { MessageType } from "../message/message-type.js";
 import { MAX_SLOTS } from "../ring/ring-memory.js";
-import { ByteSource, type Handshake, NEWEST, readHandshake, refusedWith, sendHandshake, VERSION } from "./handshake.js";
+import {
+	ByteSource,
+	type Handshake,
+	INSTANCE,
+	NEWEST,
+	readHandshake,
+	refusedWith,
+	sendHandshake,
+	VERSION,
+} from "./handshake.js";
 import { guardDialled, PROGRAM } from "./keep-alive.js";
 import { Multiplexer } from "./multiplexer.js";
 import { type Dialled, dialSocket, isUnreachable, withoutDelay } from "./open-sockets.js";
@@ -19,6 +28,8 @@ export interface Connection {
 	readonly isPacked: boolean;
 	/** Whether the other end acknowledges on request that it has all messages. */
 	readonly confirms: boolean;
+	/** Whether the other end is in this process. */
+	readonly isOwn: boolean;
 }
 
 export interface PeerOptions extends Dialled {
@@ -50,6 +61,7 @@ export async function handshake(
 		mayHost,
 		knows: NEWEST,
 		process: process.pid,
+		instance: INSTANCE,
 		...(isFar && { program: PROGRAM }),
 		...(name !== undefined && { name, slots: wanted }),
 		...(features && { wishes: features }),
@@ -63,7 +75,8 @@ export async function handshake(
 			socket.unref();
 			if (isLocal && does === "write" && "host" in target && isWildcard(target.host)) warnLocal(address);
 			if (isFar && knows >= 2) guardDialled(dialled, socket);
-			return { socket, source, slots, file, isPacked, confirms: offers.includes("confirm") };
+			const isOwn = response?.instance === INSTANCE;
+			return { socket, source, slots, file, isPacked, isOwn, confirms: offers.includes("confirm") };
 		}
 		socket.destroy();
 		const reason = `the program that hosts it was started without this option, or runs an earlier release of Skein`;

@@ -1,5 +1,6 @@
 /** The handshake: each end first sends a 4-byte length and JSON. Everything after that is messages of the channel. */
 import type { Socket } from "node:net";
+import { performance } from "node:perf_hooks";
 import { type ErrorCode, errorCodes, SkeinError } from "@skein/kernel";
 import type { MappedFile } from "../mapped/map-file.js";
 import type { MessageDescription } from "../message/message-type.js";
@@ -13,6 +14,9 @@ export const VERSION = 1;
 /** Version 2 adds control frames between the messages, and reader options. See `outgoing-messages.ts`. */
 export const NEWEST = 2;
 const LIMIT = 64 * 1024;
+
+/** The same in all threads of this process. Its id alone would not do, because programs in containers often share one. */
+export const INSTANCE: string = `${process.pid}@${performance.timeOrigin}`;
 
 /**
  * Sent by the connecting end. It will write messages, read them, map the ring's memory, multiplex several such connections over this one,
@@ -33,6 +37,8 @@ export interface Handshake {
 	readonly program?: string;
 	/** The id of the process of this end. */
 	readonly process?: number;
+	/** The `INSTANCE` of this end. */
+	readonly instance?: string;
 	/** Which of the channels at this port. Default: the one without a name. */
 	readonly name?: string;
 	/** How many slots the channel gets if it is new. */
@@ -43,6 +49,8 @@ export interface Handshake {
 
 interface HandshakeAccepted {
 	readonly slots: number;
+	/** The `INSTANCE` of this end. */
+	readonly instance?: string;
 	readonly of?: MessageDescription;
 	/** The bytes of the longest message, for programs that do not understand `of`. */
 	readonly longest?: number;

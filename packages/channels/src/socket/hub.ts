@@ -10,10 +10,11 @@
  *     reads what is left. A program that opens a new channel at the address gets it at once.
  * H4  A program that has sent messages stays for up to 5 seconds, until a reader has them. If nobody has read from a channel
  *     that is closed, another program that opens it in this time gets these messages, and not a new channel.
+ * H5  Neither `close` nor the exit waits for a reader in this process that has stopped reading.
  */
 import type { Socket } from "node:net";
 import { realClock } from "@skein/kernel";
-import { holdLoop, isLingering, LINGER_MS, linger, lingerAtEnd } from "../event-loop.js";
+import { holdLoop, isLingering, LINGER_MS, linger, lingerAtEnd, unlessStalled } from "../event-loop.js";
 import type { Sharers } from "../mapped/sharers.js";
 import type { MessageDescription, MessageType } from "../message/message-type.js";
 import { enterWriter, REFUSED } from "../occupied.js";
@@ -21,7 +22,7 @@ import { NONE, OCCUPIED } from "../ring/ring.js";
 import { RingSide } from "../ring/ring-side.js";
 import type { Delivering } from "./delivery.js";
 import type { ByteSource } from "./handshake.js";
-import { type Handshake, NEWEST, rejectHandshake, sendHandshake } from "./handshake.js";
+import { type Handshake, INSTANCE, NEWEST, rejectHandshake, sendHandshake } from "./handshake.js";
 import { IncomingMessages } from "./incoming-messages.js";
 import { CLOSE, CONFIRMED } from "./outgoing-messages.js";
 import { type Sending, serveReader } from "./serve-reader.js";
@@ -89,15 +90,29 @@ export class Hub {
 	/** Resolves after `close` when the readers have everything. */
 	async arrived(): Promise<void> {
 		await linger(() => this.#isInFlight && this.#sendings.size === 0);
-		await Promise.all([...this.#sendings].map(({ sent }) => sent));
+		const isSent = await this.#sent();
 		// A reader disconnects when it has received the end of the stream.
-		await linger(() => this.#sendings.size > 0);
+		if (isSent) await linger(() => this.#sendings.size > 0);
+	}
+
+	/** Resolves with false if a reader in this process has stopped reading (H5). */
+	#sent(): Promise<boolean> {
+		const sendings = [...this.#sendings];
+		const transfer = Promise.all(sendings.map(({ sent }) => sent)).then(() => true);
+		return sendings.some(({ isOwn }) => isOwn) ? unlessStalled(transfer, () => this.#progress) : transfer;
+	}
+
+	/** Undefined while a reader in another process is busy. */
+	get #progress(): number | undefined {
+		const sendings = [...this.#sendings];
+		if (sendings.some(({ isOwn, window }) => !isOwn && window.away > 0)) return undefined;
+		return sendings.reduce((sum, { window }) => sum + window.released, 0);
 	}
 
 	get #isInFlight(): boolean {
-		const sendings = [...this.#sendings];
-		if (sendings.some(({ window }) => window.away > 0)) return true;
-		return this.#ring.hasMessages && (!this.#isReadHere || sendings.length > 0);
+		const others = [...this.#sendings].filter(({ isOwn }) => !isOwn);
+		if (others.some(({ window }) => window.away > 0)) return true;
+		return this.#ring.hasMessages && (others.length > 0 || (!this.#isReadHere && this.#sendings.size === 0));
 	}
 
 	/** Whether this closed channel still waits for the program that has sent the handshake (H4). */
@@ -112,7 +127,7 @@ export class Hub {
 		this.#closedAt = realClock.now();
 		for (const writer of this.#writers) writer.write(Buffer.of(1));
 		// The process must not end before its readers have everything that is in the ring.
-		for (const { sent } of this.#sendings) void holdLoop(sent);
+		void holdLoop(this.#sent());
 		if (this.#sharers !== undefined) void holdLoop(this.#sharers.close());
 		this.#closeRing();
 	}
@@ -165,6 +180,7 @@ export class Hub {
 			longest,
 			file: this.#sharers?.file,
 			knows: NEWEST,
+			instance: INSTANCE,
 			offers,
 			isPacked,
 			isLocal,
@@ -187,6 +203,7 @@ export class Hub {
 				acknowledges,
 				onSending,
 				process: hello.process,
+				isOwn: hello.instance === INSTANCE,
 			};
 			await serveReader({ ...reader, ring: this.#ring.forReader(), socket, source }).finally(() =>
 				this.#sendings.delete(sending!),

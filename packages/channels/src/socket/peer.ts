@@ -4,7 +4,7 @@
  * slots.
  */
 import { SkeinError } from "@skein/kernel";
-import { lingerAtEnd } from "../event-loop.js";
+import { lingerAtEnd, unlessStalled } from "../event-loop.js";
 import { occupied, REFUSED } from "../occupied.js";
 import { createRing } from "../ring/create-ring.js";
 import { NONE, OVER, type Ring } from "../ring/ring.js";
@@ -19,6 +19,7 @@ export class Peer {
 	/** Why the channel ended without being closed. */
 	lost: SkeinError | undefined;
 	readonly #options: PeerOptions;
+	readonly #isHubOwn: boolean;
 	readonly #written: Promise<boolean>;
 	/** Gaps in the sequence numbers: how many messages had arrived before each, and the next sequence number. */
 	#runs: { readonly arrived: number; readonly number: number }[] = [];
@@ -34,6 +35,7 @@ export class Peer {
 		this.#options = options;
 		this.to = createRing(shape);
 		this.from = createRing({ ...shape, consumers: options.features?.all === undefined ? "many" : "all" });
+		this.#isHubOwn = connection.isOwn;
 		this.#written = this.#write(connection);
 	}
 
@@ -71,7 +73,10 @@ export class Peer {
 
 	/** Resolves after `close` when the hub has everything. @throws SKEIN_CHANNEL_LOST if it will never have it */
 	async arrived(): Promise<void> {
-		if (!(await this.#written)) throw this.lost;
+		const transfer = this.#written.then((isWhole) => {
+			if (!isWhole) throw this.lost;
+		});
+		await (this.#isHubOwn ? unlessStalled(transfer, () => this.to.taken) : transfer);
 	}
 
 	/** Returns when the connection has ended, and says whether the hub has got all messages. */

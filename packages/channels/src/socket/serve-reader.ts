@@ -24,6 +24,8 @@ export interface ReaderOptions extends Reader {
 	readonly counts: boolean;
 	readonly isPacked: boolean;
 	readonly process: number | undefined;
+	/** Whether the reader is in this process. */
+	readonly isOwn: boolean;
 	readonly onSending: (sending: Sending) => void;
 }
 
@@ -31,6 +33,7 @@ export interface Sending {
 	/** Resolves at the end of the transfer. */
 	readonly sent: Promise<unknown>;
 	readonly window: ReaderWindow;
+	readonly isOwn: boolean;
 }
 
 /** A message from the history is in no slot. */
@@ -98,7 +101,7 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 		if (!socket.destroyed) await outgoing.mark(END);
 		socket.end();
 	};
-	reader.onSending({ sent: send().catch(() => socket.destroy()), window });
+	reader.onSending({ sent: send().catch(() => socket.destroy()), window, isOwn: reader.isOwn });
 	try {
 		for (let four = await source.exactly(4); four !== undefined; four = await source.exactly(4)) {
 			const granted = four.readUInt32LE();
@@ -154,6 +157,10 @@ export class ReaderWindow {
 	/** How many messages the reader has got and not released. */
 	get away(): number {
 		return this.#given - this.#released;
+	}
+
+	get released(): number {
+		return this.#released;
 	}
 
 	give(): void {
