@@ -5,4 +5,4 @@ export type { StoredRuns } from "./http/handle-signal.js";
 export { type FunctionHandler, openFunctionHandler } from "./http/open-function-handler.js";
 export { type HttpGateway, serveHttp } from "./http/serve-http.js";
 export { readArguments } from "./json/read-arguments.js";
-export { serveAgent } from "./mcp/mcp-server.js";
+export { closeAgentOutput, openAgentOutput, serveAgent } from "./mcp/serve-agent.js";

@@ -138,7 +138,8 @@ function argumentsOf(
 ): RawArguments {
 	const buffers: Uint8Array[] = [];
 	const list = readFields(request, bytes, { buffers, absent });
-	return { list: parameters.rest === undefined ? list : spreadLast(list, buffers), length: bytes.length, buffers };
+	const all = parameters.rest === undefined ? list : spreadLast(list, buffers);
+	return { list: all.slice(0, all.findLastIndex((one) => one !== undefined) + 1), length: bytes.length, buffers };
 }
 
 /** The last field holds the rest parameter. */

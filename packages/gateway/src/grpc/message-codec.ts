@@ -17,9 +17,10 @@ export interface DecodeContext {
 	absent(field: MessageField): unknown;
 }
 
-/** Returns the values of the fields in their order. */
+/** Returns the values of the fields in their order, with undefined for those that are absent. */
 export function readFields({ fields }: MessageType, bytes: Uint8Array, context: DecodeContext): unknown[] {
 	const found = new Map(fields.map(({ number }): [number, Uint8Array[]] => [number, []]));
+	for (const { markers = [] } of fields) for (const { number } of markers) found.set(number, []);
 	const reader = new BinaryReader(bytes);
 	while (reader.pos < reader.len) {
 		const [number, kind] = reader.tag();
@@ -32,12 +33,20 @@ export function readFields({ fields }: MessageType, bytes: Uint8Array, context: 
 			found.get(number)?.push(bytes.subarray(start, reader.pos));
 		}
 	}
-	return fields.map((field) => readField(field, found.get(field.number)!, context));
+	return fields.map((field) => {
+		const parts = found.get(field.number)!;
+		const [marker, second] = field.markers?.filter(({ number }) => found.get(number)!.at(-1)?.[0]) ?? [];
+		if (marker === undefined) return readField(field, parts, context);
+		if (second !== undefined || parts.length > 0)
+			throw new Error(`set either ${(second ?? field).name} or ${marker.name}, not both`);
+		return marker.means === "null" ? null : [];
+	});
 }
 
 function readField(field: MessageField, parts: readonly Uint8Array[], context: DecodeContext): unknown {
 	const { type, isList, view, isOptional } = field;
 	if (parts.length === 0) {
+		if (field.allowsUndefined === true) return undefined;
 		if (isOptional === true) return null;
 		if (field.isRequired === true) return context.absent(field);
 		if (!isList) return typeof type === "string" ? DEFAULTS[type] : null;

@@ -4,6 +4,7 @@
  */
 import { crc32 } from "node:zlib";
 import type { MemberModel, TypeModel } from "@skein/macros/types";
+import { allows } from "../json/compile-reader.js";
 import type { bufferTypes } from "../json/write-json.js";
 
 export interface MessageType {
@@ -18,6 +19,17 @@ export interface MessageField extends FieldType {
 	readonly member: string;
 	/** True for a required number. The definition marks it `optional`, so that clients send it even if it is 0. */
 	readonly isRequired?: boolean;
+	readonly allowsUndefined?: boolean;
+	readonly allowsNull?: boolean;
+	/** Only in requests. */
+	readonly markers?: readonly Marker[];
+}
+
+/** An added `bool` field for a value that Protobuf cannot tell from an omitted field, such as `phone_is_null`. */
+export interface Marker {
+	readonly means: keyof typeof MARKER_OFFSETS;
+	readonly name: string;
+	readonly number: number;
 }
 
 export const VALUE = "google.protobuf.Value";
@@ -61,6 +73,8 @@ const BY_LITERAL = { string: "string", number: "double", boolean: "bool", bigint
 /** Hashed field numbers start above Protobuf's reserved range, 19,000 to 19,999. */
 const FIRST_HASHED_NUMBER = 20_000;
 const HASHED_NUMBERS = 2 ** 21;
+/** A marker has its field's number plus this, which no other field can have. */
+const MARKER_OFFSETS = { null: 10_000_000, empty: 20_000_000 } as const;
 
 /**
  * @param name the message's name, which is also the prefix of its nested messages
@@ -78,7 +92,9 @@ export function messageType(name: string, members: readonly MemberModel[], isOrd
 		let number = isOrdered ? at + 1 : FIRST_HASHED_NUMBER + (crc32(member.name) % HASHED_NUMBERS);
 		while (taken.has(number)) number += 1;
 		taken.add(number);
-		return { ...fieldType, isOptional, name: field, number, member: member.name };
+		const allowsUndefined = member.optional || allows(member.type, "undefined");
+		const allowsNull = allows(member.type, "null");
+		return { ...fieldType, isOptional, allowsUndefined, allowsNull, name: field, number, member: member.name };
 	});
 	return { name, fields };
 }
@@ -122,15 +138,39 @@ function fieldTypeOfUnion(of: readonly TypeModel[], name: string): FieldType {
 	return others.length === 0 || areAlike ? { ...first, isOptional: present.length < of.length } : ANY;
 }
 
-/** Marks the required numbers of a request, at any depth. */
+/** Marks the required numbers of a request and adds its markers, at any depth. */
 export const asRequest = ({ name, fields }: MessageType): MessageType => ({
 	name,
 	fields: fields.map((field) => {
 		const { type, isList, isOptional } = field;
-		if (typeof type !== "string") return { ...field, type: asRequest(type) };
-		return { ...field, isRequired: type === "double" && !isList && isOptional !== true };
+		const markers = markersOf(field, fields);
+		if (typeof type !== "string") return { ...field, markers, type: asRequest(type) };
+		return { ...field, markers, isRequired: type === "double" && !isList && isOptional !== true };
 	}),
 });
+
+function markersOf(field: MessageField, siblings: readonly MessageField[]): Marker[] {
+	const { type, isList, isOptional, allowsNull, allowsUndefined } = field;
+	const marker = (means: Marker["means"]): Marker => {
+		const [name, number] = [`${field.name}_is_${means}`, field.number + MARKER_OFFSETS[means]];
+		const isTaken = siblings.some((one) => folded(one.name) === folded(name));
+		return { means, name: isTaken ? `${name}_${number}` : name, number };
+	};
+	// A single `Value` has a null of its own.
+	const needsNull = allowsNull && allowsUndefined && (isList || type !== VALUE);
+	return [...(needsNull ? [marker("null")] : []), ...(isList && isOptional ? [marker("empty")] : [])];
+}
+
+/** `protoc` refuses names that differ only in case and underscores. */
+const folded = (name: string): string => name.replaceAll("_", "").toLowerCase();
+
+/** The fields of a message's definition. Markers come last, because some generated constructors are positional. */
+export const declaredFields = ({ fields }: MessageType): MessageField[] => [
+	...fields,
+	...fields.flatMap(({ markers = [] }) =>
+		markers.map(({ name, number }) => ({ ...one("bool"), name, number, member: name })),
+	),
+];
 
 /** Whether a field gets the label `optional`. Repeated fields cannot have it, and messages always track presence. */
 export const isMarkedOptional = ({ type, isList, isOptional, isRequired }: MessageField): boolean =>

@@ -8,11 +8,13 @@ interface ProtoFile {
 	readonly bytes: Uint8Array;
 	/** The full names of the file's messages and services. */
 	readonly symbols: readonly string[];
+	readonly imports: readonly string[];
 }
 
 /** Field numbers of google.protobuf.FileDescriptorProto. */
 const NAME = 1;
 const PACKAGE = 2;
+const DEPENDENCY = 3;
 const MESSAGE = 4;
 const SERVICE = 6;
 const NOT_FOUND = 5;
@@ -48,7 +50,11 @@ export class ReflectionService {
 		});
 		if (found === undefined)
 			return { $case: "errorResponse", value: { errorCode: NOT_FOUND, errorMessage: "symbol or file not found" } };
-		return { $case: "fileDescriptorResponse", value: { fileDescriptorProto: [Buffer.from(found.bytes)] } };
+		// The response includes transitive imports. The loop also visits the files that it adds.
+		const files = new Set([found]);
+		for (const { imports } of files) for (const file of this.#files) if (imports.includes(file.name)) files.add(file);
+		const fileDescriptorProto = [...files].map(({ bytes }) => Buffer.from(bytes));
+		return { $case: "fileDescriptorResponse", value: { fileDescriptorProto } };
 	}
 }
 
@@ -60,7 +66,8 @@ function describe(bytes: Uint8Array): ProtoFile {
 	const symbols = fields
 		.filter(({ number }) => number === MESSAGE || number === SERVICE)
 		.map((field) => `${packageName}.${stringField(NAME, fieldsOf(field.bytes))}`);
-	return { name: stringField(NAME), bytes, symbols };
+	const imports = fields.filter(({ number }) => number === DEPENDENCY).map((one) => Buffer.from(one.bytes).toString());
+	return { name: stringField(NAME), bytes, symbols, imports };
 }
 
 /** The fields of a message that contain bytes. */

@@ -2,7 +2,14 @@
 
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { type FunctionService, isStream } from "./function-services.js";
-import { isMarkedOptional, type MessageField, type MessageType, messagesOf, VALUE } from "./message-type.js";
+import {
+	declaredFields,
+	isMarkedOptional,
+	type MessageField,
+	type MessageType,
+	messagesOf,
+	VALUE,
+} from "./message-type.js";
 
 export function protoText({ name, strictName, methods }: FunctionService): string {
 	const [packageName, lenient] = name.split(".");
@@ -22,8 +29,8 @@ export function protoText({ name, strictName, methods }: FunctionService): strin
 	return `${head}\nservice ${strict} ${body}\n${note}\nservice ${lenient} ${body}${messages}`;
 }
 
-const messageText = ({ name, fields }: MessageType): string =>
-	`\nmessage ${name} {${fields.map(fieldText).join("")}${fields.length === 0 ? "" : "\n"}}\n`;
+const messageText = (message: MessageType): string =>
+	`\nmessage ${message.name} {${declaredFields(message).map(fieldText).join("")}${message.fields.length === 0 ? "" : "\n"}}\n`;
 
 function fieldText(field: MessageField): string {
 	const { name, number, member, type, isList } = field;
@@ -63,8 +70,9 @@ export function fileDescriptor({ name, strictName, file, methods }: FunctionServ
 	return text(12, "proto3").finish();
 }
 
-function writeMessage({ name, fields }: MessageType, packageName: string, writer: BinaryWriter): BinaryWriter {
-	writer.tag(1, 2).string(name);
+function writeMessage(message: MessageType, packageName: string, writer: BinaryWriter): BinaryWriter {
+	const fields = declaredFields(message);
+	writer.tag(1, 2).string(message.name);
 	const optional = fields.filter(isMarkedOptional);
 	for (const field of fields)
 		writeField(field, { packageName, optional: optional.indexOf(field) }, writer.tag(2, 2).fork()).join();

@@ -1,8 +1,11 @@
 /**
  * `POST /mcp` takes one MCP message and sends its response. If there is progress first, it sends server-sent events.
  */
+
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { realClock, type Timer } from "@skein/kernel";
+import type { GatewaySettings } from "@skein/runtime/config";
 import { MAX_UNREAD_BYTES, type McpServer } from "../mcp/mcp-server.js";
 import { SESSION_VERSIONS } from "../mcp/versions.js";
 import type { CallLimits } from "./call-limits.js";
@@ -13,7 +16,7 @@ export interface McpHttpRequest {
 	readonly client: string;
 	readonly server: McpServer;
 	readonly limits: CallLimits;
-	readonly maxBody: number;
+	readonly settings: Pick<GatewaySettings, "maxBody" | "timeout">;
 	readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -21,15 +24,21 @@ export interface McpHttpRequest {
 export async function handleMcp(
 	request: IncomingMessage,
 	response: ServerResponse,
-	{ client, server, limits, maxBody, headers }: McpHttpRequest,
+	{ client, server, limits, settings, headers }: McpHttpRequest,
 ): Promise<void> {
 	limits.enter(client || (request.socket.remoteAddress ?? ""));
+	let abandoned: Timer | undefined;
 	try {
-		const text = decodeText(await readBody(request, maxBody), request.headers["content-type"]);
-		const disconnected = new AbortController();
-		response.once("close", () => disconnected.abort());
+		const text = decodeText(await readBody(request, settings.maxBody), request.headers["content-type"]);
 		const { accept = "", "mcp-protocol-version": version = SESSION_VERSIONS[0] } = request.headers;
 		const hasSession = SESSION_VERSIONS.includes(version);
+		const disconnected = new AbortController();
+		response.once("close", () => {
+			// In versions with sessions, a closed connection does not cancel. The timer is for streams, which have no timeout.
+			if (hasSession && !response.writableEnded)
+				abandoned = realClock.schedule(settings.timeout, () => disconnected.abort());
+			else disconnected.abort();
+		});
 		// The session id only tells agents apart, so a request without one is served too.
 		const name = String((hasSession && request.headers["mcp-session-id"]) || randomUUID());
 		const responseHeaders = hasSession ? { ...headers, "mcp-session-id": name } : headers;
@@ -45,6 +54,7 @@ export async function handleMcp(
 		else if (reply === undefined) response.writeHead(202, responseHeaders).end();
 		else response.writeHead(reply.status, { ...responseHeaders, "content-type": "application/json" }).end(reply.text);
 	} finally {
+		abandoned?.cancel();
 		limits.leave();
 	}
 }

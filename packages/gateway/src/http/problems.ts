@@ -1,6 +1,6 @@
 /** Converts errors to problem details (RFC 9457) with a matching HTTP status, and sends them. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
-import { type ErrorCode, errorCodes, isSkeinError, SkeinError } from "@skein/kernel";
+import { type ErrorCode, errorCodes, isSkeinError, realClock, SkeinError } from "@skein/kernel";
 
 export interface HttpResponse {
 	readonly status: number;
@@ -29,9 +29,26 @@ export function sendProblem(
 		return;
 	}
 	const { status, headers: problemHeaders, body } = problemResponse(error);
-	// The rest of the body will not be read, so the connection cannot be reused.
-	const connection = request.complete ? {} : { connection: "close" };
-	response.writeHead(status, { ...headers, ...problemHeaders, ...connection }).end(body);
+	const all = { ...headers, ...problemHeaders, "content-length": Buffer.byteLength(body) };
+	if (request.complete) {
+		response.writeHead(status, all).end(body);
+		return;
+	}
+	response.writeHead(status, { ...all, connection: "close" }).write(body);
+	endAfterBody(request, response);
+}
+
+/** How long the rest of a rejected body may take, and how long it may stall. */
+const [LINGER_MS, LINGER_IDLE_MS] = [30_000, 5_000];
+
+/**
+ * A lingering close: discards the rest of the body first. Closing a socket with unread data resets the connection, and a
+ * client that sends its whole body before it reads would never see the response.
+ */
+function endAfterBody(request: IncomingMessage, response: ServerResponse): void {
+	const timer = realClock.schedule(LINGER_MS, () => response.destroy());
+	response.setTimeout(LINGER_IDLE_MS, () => response.destroy()).once("close", () => timer.cancel());
+	request.once("end", () => response.end()).resume();
 }
 
 export function problemResponse(error: unknown): HttpResponse {

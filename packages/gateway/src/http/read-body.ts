@@ -22,7 +22,11 @@ function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer[]> 
 		request.on("data", (chunk: Buffer) => {
 			length += chunk.length;
 			if (length <= maxBytes) chunks.push(chunk);
-			else reject(tooLarge(maxBytes));
+			else {
+				request.removeAllListeners("data");
+				chunks.length = 0;
+				reject(tooLarge(maxBytes));
+			}
 		});
 		request.on("end", () => resolve(chunks));
 		request.on("error", reject);

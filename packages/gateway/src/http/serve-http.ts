@@ -4,7 +4,8 @@
  *
  * H1  a cross-site request gets 403 before anything else is checked, whatever its method.
  * H2  every rejection has problem details that say what to do.
- * H3  a call is aborted when its connection closes, unless its request has an idempotency key.
+ * H3  a call is aborted when its connection closes, unless its request has an idempotency key or an MCP version with
+ *     sessions.
  */
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -85,13 +86,7 @@ export async function serveHttp(
 			const client = clients.find(request.headers.authorization);
 			const mcpServer = mcpServers.get(client) ?? new McpServer(client);
 			mcpServers.set(client, mcpServer);
-			await handleMcp(request, response, {
-				client: client.name,
-				server: mcpServer,
-				limits,
-				maxBody: settings.maxBody,
-				headers,
-			});
+			await handleMcp(request, response, { client: client.name, server: mcpServer, limits, settings, headers });
 		} else {
 			requireMethod(request, "GET", "HEAD");
 			const { type, text } = await documentAt(path, request.headers.authorization);

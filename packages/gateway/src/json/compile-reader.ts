@@ -163,12 +163,16 @@ const isObject = (json: unknown): json is Readonly<Record<string, unknown>> =>
 
 /** If undefined is allowed and null is not, null is read as undefined. */
 function optionally(read: Reader, type: TypeModel, optional: boolean): Reader {
-	if (!optional || takesNull(type)) return read;
-	return (json, state) => (json === null || json === undefined ? undefined : read(json, state));
+	if (!optional) return read;
+	const keepsNull = allows(type, "null");
+	return (json, state) => (json === undefined || (json === null && !keepsNull) ? undefined : read(json, state));
 }
 
-const takesNull = (type: TypeModel): boolean =>
-	type.kind === "null" || type.kind === "any" || (type.kind === "union" && type.of.some(takesNull));
+/** Whether the value is one of the type. */
+export function allows(type: TypeModel, value: "null" | "undefined"): boolean {
+	if (type.kind === "union") return type.of.some((one) => allows(one, value));
+	return type.kind === "recursive" ? allows(type.of, value) : type.kind === value || type.kind === "any";
+}
 
 function readObject({ members, index }: ObjectModel, enclosing: Enclosing, name: string): Reader {
 	const readers = new Map(

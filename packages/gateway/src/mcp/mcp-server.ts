@@ -3,8 +3,7 @@
  * or over standard input.
  */
 
-import type { Readable, Writable } from "node:stream";
-import { SKEIN_VERSION, splitLines } from "@skein/kernel";
+import { SKEIN_VERSION } from "@skein/kernel";
 import { type RequestHeaders, readCallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
 import { parseJson } from "../json/parse-json.js";
@@ -30,7 +29,7 @@ export const MAX_UNREAD_BYTES = 2 ** 20;
 export interface Agent {
 	/** Distinguishes agents that use the same request ids. */
 	readonly name: string;
-	/** Aborts when the agent disconnects. */
+	/** Aborts the agent's calls. */
 	readonly signal: AbortSignal;
 	/** Undefined over standard input. */
 	readonly headers: RequestHeaders | undefined;
@@ -153,29 +152,4 @@ function failure(id: unknown, error: unknown): McpResponse {
 	const { code, message, data, status } =
 		error instanceof InvalidRequest ? error : new InvalidRequest(CODES.internal, (error as Error).message);
 	return { text: JSON.stringify({ jsonrpc: "2.0", id, error: { code, message, data } }), status };
-}
-
-/**
- * Serves one agent over a pair of streams, with one message per line. Resolves when the agent has closed the input and
- * all its requests have been handled.
- */
-export async function serveAgent(client: Client, input: Readable, output: Writable): Promise<void> {
-	const server = new McpServer(client);
-	const disconnected = new AbortController();
-	const notify = (text: string): void => {
-		if (output.writableLength < MAX_UNREAD_BYTES) output.write(`${text}\n`);
-	};
-	const agent = { name: "", signal: disconnected.signal, headers: undefined, notify };
-	// A write error means that the agent has disconnected.
-	output.on("error", () => disconnected.abort());
-	const responses = new Set<Promise<void>>();
-	for await (const line of splitLines(input)) {
-		if (line.trim() === "") continue;
-		const responded = server.handle(line, agent).then((response) => {
-			if (response !== undefined) output.write(`${response.text}\n`);
-			responses.delete(responded);
-		});
-		responses.add(responded);
-	}
-	await Promise.all(responses);
 }

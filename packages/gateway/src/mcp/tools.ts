@@ -32,11 +32,7 @@ export function toolsOf(functions: readonly ExposedFunction[]): ReadonlyMap<stri
 	const tools = new Map<string, Tool>();
 	for (const fn of functions) {
 		const plain = fn.id.replace(/[^A-Za-z0-9_-]+/g, "_").replace(/^[_-]+/, "");
-		let name = plain.slice(-MAX_NAME_LENGTH);
-		for (let number = 2; tools.has(name); number += 1) {
-			const end = `_${number}`;
-			name = plain.slice(-(MAX_NAME_LENGTH - end.length)) + end;
-		}
+		const name = uniqueName(plain, tools);
 		tools.set(name, toolOf(fn, name));
 	}
 	return tools;
@@ -45,13 +41,12 @@ export function toolsOf(functions: readonly ExposedFunction[]): ReadonlyMap<stri
 function toolOf(fn: ExposedFunction, name: string): Tool {
 	const { id, parameters, documentation, type } = fn;
 	const { items, rest } = parameters;
-	const names = items.map((_, at) => nameOf(fn.names[at], at));
-	const restName = rest === undefined ? undefined : nameOf(fn.names[items.length], items.length);
 	const types = [
 		...items.map((one) => one.type),
 		...(rest === undefined ? [] : [{ kind: "array", item: rest } as const]),
 	];
-	const all = [...names, ...(restName === undefined ? [] : [restName])];
+	const declared = types.map((_, at) => nameOf(fn.names[at], at));
+	const all = portableNames(declared);
 	const properties = all.map((one, at) => [one, jsonSchema(types[at]!, { at: `#/properties/${one}`, isExact: true })]);
 	return {
 		fn,
@@ -62,20 +57,20 @@ function toolOf(fn: ExposedFunction, name: string): Tool {
 			inputSchema: {
 				type: "object",
 				properties: Object.fromEntries(properties),
-				required: names.filter((_, at) => !items[at]!.optional),
+				required: all.filter((_, at) => at < items.length && !items[at]!.optional),
 				additionalProperties: false,
 			},
 		},
 		toArguments(input = {}) {
-			const unknown = Object.keys(input as object).find((one) => !all.includes(one));
+			const unknown = Object.keys(input as object).find((one) => !all.includes(one) && !declared.includes(one));
 			if (unknown !== undefined)
 				throw new SkeinError(
 					"SKEIN_CONTRACT_VIOLATION",
 					`${id}: unknown argument "${unknown}"; the arguments are ${all.join(", ")}`,
 				);
-			const values = input as Readonly<Record<string, unknown>>;
-			const ordered = names.map((one) => values[one]);
-			const others = restName === undefined ? undefined : values[restName];
+			const values = new Map(Object.entries(input as object));
+			const given = all.map((one, at) => values.get(values.has(one) ? one : declared[at]!));
+			const [ordered, others] = [given.slice(0, items.length), given[items.length]];
 			if (Array.isArray(others)) return [...ordered, ...others];
 			return ordered.slice(0, ordered.findLastIndex((one) => one !== undefined) + 1);
 		},
@@ -85,6 +80,23 @@ function toolOf(fn: ExposedFunction, name: string): Tool {
 /** Some parameters have a destructuring pattern in place of a name. */
 const nameOf = (name: string | undefined, at: number): string =>
 	name === undefined || !/^[A-Za-z$][\w$]*$/.test(name) ? `argument${at + 1}` : name;
+
+/** Some model APIs reject a whole request if the name of an argument has a `$` or is too long. */
+function portableNames(declared: readonly string[]): string[] {
+	const taken = new Set(declared);
+	return declared.map((one) => {
+		const plain = one.replaceAll("$", "_").slice(0, MAX_NAME_LENGTH);
+		const name = plain === one ? one : uniqueName(plain, taken);
+		taken.add(name);
+		return name;
+	});
+}
+
+function uniqueName(plain: string, taken: Pick<ReadonlySet<string>, "has">): string {
+	let name = plain.slice(-MAX_NAME_LENGTH);
+	for (let number = 2; taken.has(name); number += 1) name = `${plain}_${number}`.slice(-MAX_NAME_LENGTH);
+	return name;
+}
 
 /** A longer stream is truncated. */
 const MAX_STREAM_VALUES = 1_000;

@@ -3,7 +3,6 @@ import "../internal/services.js";
 import "../internal/control.js";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createWriteStream } from "node:fs";
 import { constants } from "node:os";
 import type * as Grpc from "@grpc/grpc-js";
 import { KeepAlive, parseDuration, SkeinError } from "@skein/kernel";
@@ -29,6 +28,9 @@ const FLAGS = {
 	grace: { type: "string", help: "grace period for running calls at shutdown; default 10s" },
 } as const;
 
+/** The grace period for the aborted calls of an agent that has left. */
+const CLEANUP_MS = 1_000;
+
 export async function gatewayCommand(args: string[]): Promise<number> {
 	const { flags, help } = parseFlags(args, FLAGS, "usage: skein gateway --entry ./jobs.ts [options]");
 	if (help !== undefined) {
@@ -50,7 +52,11 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const rpcAddress = flags.grpc === undefined ? undefined : addressOf("--grpc", flags.grpc as string, config);
 	const { files, functions } = offerEntries(config.entry);
 	warnOfProgramReads(config.node.name, { files, functions });
-	const { Clients, findTypes, serveAgent, serveGrpc, serveHttp } = await import("@skein/gateway");
+	const { Clients, closeAgentOutput, findTypes, openAgentOutput, serveAgent, serveGrpc, serveHttp } = await import(
+		"@skein/gateway"
+	);
+	const answers = wholeNumber(flags["answers-to"], "answers-to");
+	const output = answers === undefined ? undefined : openAgentOutput(answers);
 	const settings = config.gateway!;
 	// The nodes of Python processes are in this process, and dial this one.
 	const listen = config.listen ?? (settings.serve.length > 0 ? "memory://" : undefined);
@@ -61,11 +67,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const clients = new Clients({ runtime, known, types, settings });
 	const offered = clients.unrestricted.functions;
 	try {
-		const answers = wholeNumber(flags["answers-to"], "answers-to");
-		const agent =
-			answers === undefined
-				? undefined
-				: serveAgent(clients.unrestricted, process.stdin, createWriteStream("", { fd: answers, autoClose: false }));
+		const agent = output && serveAgent(clients.unrestricted, { input: process.stdin, output });
 		const server =
 			httpAddress === undefined ? undefined : await serveHttp(clients, settings, httpAddress, storedRuns(runtime));
 		const rpc =
@@ -86,7 +88,8 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		process.send?.({ ready: server?.origin, grpc: rpc?.address, node: runtime.address });
 		alive.hold();
 		const told = await Promise.race([stop, ...(agent === undefined ? [] : [agent])]);
-		const grace = told === "disconnect" ? 0 : graceMs;
+		const areAllAborted = told === "aborted" && server === undefined && rpc === undefined;
+		const grace = told === "disconnect" ? 0 : areAllAborted ? Math.min(graceMs, CLEANUP_MS) : graceMs;
 		await Promise.all([server?.close(), rpc?.close(grace), runtime.shutdown({ grace })]);
 		return 0;
 	} finally {
@@ -94,6 +97,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		if (flags.mcp === true) process.stdin.destroy();
 		alive.close();
 		await runtime.shutdown();
+		if (output !== undefined) await closeAgentOutput(output);
 	}
 }
 

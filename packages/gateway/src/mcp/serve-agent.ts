@@ -1,0 +1,78 @@
+/**
+ * Serves one agent over a pair of streams, with one message per line.
+ *
+ * A1  responses are buffered while the agent does not read. Its requests are still read then, because an agent may write
+ *     all of them first.
+ * A2  after the input has closed, calls in flight have 8 s to respond. The rest are aborted.
+ */
+import { createWriteStream, fstatSync } from "node:fs";
+import { Socket } from "node:net";
+import type { Readable, Writable } from "node:stream";
+import { type Clock, realClock, splitLines, untilAborted } from "@skein/kernel";
+import type { Client } from "../clients.js";
+import { MAX_UNREAD_BYTES, McpServer } from "./mcp-server.js";
+
+const DRAIN_TIMEOUT_MS = 8_000;
+/** How long the agent has to read the last responses once the gateway has stopped. */
+const FLUSH_TIMEOUT_MS = 1_000;
+
+export interface AgentStreams {
+	readonly input: Readable;
+	readonly output: Writable;
+}
+
+/** Resolves after the agent has closed either stream: with "answered" if it has got all responses. */
+export async function serveAgent(
+	client: Client,
+	{ input, output }: AgentStreams,
+	clock: Clock = realClock,
+): Promise<"answered" | "aborted"> {
+	const server = new McpServer(client);
+	const ended = new AbortController();
+	const notify = (text: string): void => {
+		if (output.writableLength < MAX_UNREAD_BYTES) output.write(`${text}\n`);
+	};
+	const agent = { name: "", signal: ended.signal, headers: undefined, notify };
+	// A write error means that the agent has disconnected.
+	output.on("error", () => ended.abort());
+	const responses = new Set<Promise<void>>();
+	const serve = async (): Promise<void> => {
+		for await (const line of splitLines(input)) {
+			if (line.trim() === "") continue;
+			const responded = server.handle(line, agent).then(async (response) => {
+				if (response !== undefined) await write(output, `${response.text}\n`);
+				responses.delete(responded);
+			});
+			responses.add(responded);
+		}
+		const answered = Promise.all(responses);
+		// No call starts before the types are known, which can take longer than the timeout in a large project.
+		await Promise.race([answered, Promise.allSettled([client.functions.all()])]);
+		const timer = clock.schedule(DRAIN_TIMEOUT_MS, () => ended.abort());
+		await answered;
+		timer.cancel();
+	};
+	await Promise.race([serve(), untilAborted(ended.signal)]);
+	return ended.signal.aborted ? "aborted" : "answered";
+}
+
+/** Opens a file descriptor for responses. A file stream would fail with EAGAIN when a pipe is full (A1). */
+export function openAgentOutput(fd: number): Writable {
+	const stats = fstatSync(fd);
+	const isPipe = process.platform !== "win32" && (stats.isFIFO() || stats.isSocket());
+	return isPipe ? new Socket({ fd, readable: false }) : createWriteStream("", { fd, autoClose: false });
+}
+
+/** Drops, with a warning, what the agent does not read in time. It would keep the process alive. */
+export async function closeAgentOutput(output: Writable, clock: Clock = realClock): Promise<void> {
+	if (output.writableLength === 0 || !output.writable) return;
+	const timer = clock.schedule(FLUSH_TIMEOUT_MS, () => {
+		process.emitWarning("the gateway ends before the agent has read all responses", { type: "SkeinWarning" });
+		output.destroy();
+	});
+	await write(output, "");
+	timer.cancel();
+}
+
+/** Resolves when the text is written, or when the stream has failed, which it reports as an event. */
+const write = (output: Writable, text: string): Promise<unknown> => new Promise((done) => output.write(text, done));

@@ -1,0 +1,108 @@
+// Tests clients that read late or leave early, with a function whose calls the test ends.
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { constants, mkdtempSync, openSync, rmSync } from "node:fs";
+import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
+import { type AddressInfo, connect, Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { PassThrough } from "node:stream";
+import { text } from "node:stream/consumers";
+import { setImmediate } from "node:timers/promises";
+import { createVirtualClock } from "@skein/testkit";
+import { expect, it, onTestFinished, vi } from "vitest";
+import type { Client } from "../src/clients.js";
+import { CallLimits } from "../src/http/call-limits.js";
+import { handleMcp } from "../src/http/handle-mcp.js";
+import { sendProblem } from "../src/http/problems.js";
+import { McpServer } from "../src/mcp/mcp-server.js";
+import { closeAgentOutput, openAgentOutput, serveAgent } from "../src/mcp/serve-agent.js";
+import { toolsOf } from "../src/mcp/tools.js";
+import { fakeFunction } from "./fake-function.js";
+
+function fakeClient() {
+	const calls: { end(result: string): void; abort(): void }[] = [];
+	const fn = fakeFunction([], "[]", () => {
+		const abort = vi.fn();
+		return Object.assign(new Promise((end) => calls.push({ end, abort })), { abort });
+	});
+	return { calls, client: { functions: { all: async () => [fn] } } as unknown as Client };
+}
+
+const callOf = (id: number): string => `${JSON.stringify({ id, method: "tools/call", params: { name: "app_f" } })}\n`;
+
+async function listen(client: Client) {
+	const limits = new CallLimits({ maxCalls: 10, callsPerSecond: 0 });
+	const options = {
+		client: "",
+		server: new McpServer(client),
+		limits,
+		settings: { maxBody: 100, timeout: 600_000 },
+		headers: {},
+	};
+	const server = createServer((incoming, response) => {
+		handleMcp(incoming, response, options).catch((error) => sendProblem(error, incoming, response, {}));
+	});
+	onTestFinished(() => void server.close());
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	return { server, address: { host: "127.0.0.1", port: (server.address() as AddressInfo).port } };
+}
+
+it("output waits for a full pipe (A1), but not once the gateway has stopped", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const folder = mkdtempSync(join(tmpdir(), "skein-agent-"));
+	onTestFinished(() => rmSync(folder, { recursive: true }));
+	execFileSync("mkfifo", [join(folder, "pipe")]);
+	const open = (mode: number): number => openSync(join(folder, "pipe"), mode | constants.O_NONBLOCK);
+	const agent = new Socket({ fd: open(constants.O_RDONLY), writable: false });
+	const [output, clock] = [openAgentOutput(open(constants.O_WRONLY)), createVirtualClock()];
+	const read = text(agent);
+	await new Promise((written) => output.write("a".repeat(2 ** 21), written));
+	output.write("b".repeat(2 ** 21));
+	const closed = closeAgentOutput(output, clock);
+	clock.advance(1_000);
+	await closed;
+	expect((await read).lastIndexOf("a")).toBe(2 ** 21 - 1);
+	expect(warn).toHaveBeenCalledOnce();
+});
+
+it("answers for 8 s after the input has closed, and aborts the rest (A2)", async () => {
+	const { client, calls } = fakeClient();
+	const [input, output, clock] = [new PassThrough(), new PassThrough(), createVirtualClock()];
+	const served = serveAgent(client, { input: input.end(callOf(1) + callOf(2)), output }, clock);
+	await setImmediate();
+	clock.advance(7_999);
+	calls[0]!.end("in time");
+	expect(String(await once(output, "data"))).toContain("in time");
+	expect(calls[1]!.abort).not.toHaveBeenCalled();
+	clock.advance(1);
+	expect(await served).toBe("aborted");
+	expect(calls[1]!.abort).toHaveBeenCalled();
+});
+
+it("a closed connection does not cancel the call of an agent of 2025", async () => {
+	const { client, calls } = fakeClient();
+	const { server, address } = await listen(client);
+	const sent = request({ ...address, method: "POST" }).end(callOf(1));
+	const [, response] = (await once(server, "request")) as [IncomingMessage, ServerResponse];
+	await expect.poll(() => calls).toHaveLength(1);
+	await Promise.all([once(sent.destroy(), "error"), once(response, "close")]);
+	expect(calls[0]!.abort).not.toHaveBeenCalled();
+	calls[0]!.end("");
+});
+
+it.each([
+	[`content-length: ${2 ** 24}\r\n\r\n`, ""],
+	["transfer-encoding: chunked\r\n\r\n1000000\r\n", "\r\n0\r\n\r\n"],
+])("a client that sends its whole body before it reads gets 413 (%#)", async (before, after) => {
+	const socket = connect((await listen(fakeClient().client)).address).pause();
+	socket.write(`POST / HTTP/1.1\r\nhost: localhost\r\n${before}${" ".repeat(2 ** 24)}${after}`);
+	await once(socket, "drain");
+	expect(await text(socket)).toMatch(/^HTTP\/1.1 413 .*SKEIN_GATEWAY_SIZE/s);
+});
+
+it("lists arguments without `$`, and accepts both names", () => {
+	const tool = toolsOf([fakeFunction(["a$", "a_", "$"], "[number, number, number]")]).get("app_f")!;
+	expect(tool.description.inputSchema).toMatchObject({ required: ["a__2", "a_", "_"] });
+	expect(tool.toArguments({ a__2: 1, a_: 2, $: 3 })).toEqual([1, 2, 3]);
+});

@@ -1,0 +1,49 @@
+import { expect, it } from "vitest";
+import { functionServices } from "../src/grpc/function-services.js";
+import { readFields, writeFields } from "../src/grpc/message-codec.js";
+import { declaredFields } from "../src/grpc/message-type.js";
+import { ReflectionService } from "../src/grpc/reflection-service.js";
+import { fileDescriptor, protoText } from "../src/grpc/service-definitions.js";
+import { fakeFunction } from "./fake-function.js";
+
+/** What a function with the parameter `x` gets for a request with these fields. */
+function received(type: string, fields: Record<string, unknown>): unknown {
+	const fn = fakeFunction(["x"], `[${type}]`);
+	const { request } = functionServices([fn])[0]!.methods[0]!;
+	const bytes = writeFields({ ...request, fields: declaredFields(request) }, fields).finish();
+	const buffers: Uint8Array[] = [];
+	return fn.read(readFields(request, bytes, { buffers, absent: () => undefined }), 100, buffers)[0];
+}
+
+it.each([
+	["{ a?: string | null; b?: Array<string> | null; c?: unknown; d?: string | number | null }", { x: {} }, {}],
+	["{ a: string | null; b: Array<string>; c: string }", { x: {} }, { a: null, b: [], c: "" }],
+	["string | null | undefined", {}, undefined],
+	["string | null | undefined", { x_is_null: true }, null],
+	["string | null | undefined", { x: "", x_is_null: false }, ""],
+	["Array<string> | null", { x_is_empty: true }, []],
+	["Float32Array | undefined", { x_is_empty: true }, new Float32Array()],
+])("%s reads %j as %j", (type, fields, value) => expect(received(type, fields)).toStrictEqual(value));
+
+it("rejects a field together with its marker", () => {
+	expect(() => received("Array<string> | null", { x: ["a"], x_is_empty: true })).toThrow("set either x or x_is_empty");
+});
+
+const [service] = functionServices([fakeFunction(["x", "xIsNull"], "[Array<string> | null | undefined, boolean]")]);
+
+it("markers leave the names and numbers of other fields alone", () => {
+	expect(protoText(service!)).toContain(
+		"repeated string x = 1;\n  bool xIsNull = 2;\n  bool x_is_null_10000001 = 10000001",
+	);
+});
+
+it("reflection sends a file with its imports", () => {
+	const { messageResponse } = new ReflectionService([fileDescriptor(service!)], []).respond({
+		host: "",
+		messageRequest: { $case: "fileContainingSymbol", value: "app.FunctionsV2" },
+	});
+	const { fileDescriptorProto } = messageResponse!.value as { fileDescriptorProto: Buffer[] };
+	expect(fileDescriptorProto.map(String)).toEqual(
+		["x_is_empty", "ListValue"].map((name) => expect.stringContaining(name)),
+	);
+});
