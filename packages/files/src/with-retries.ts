@@ -2,7 +2,16 @@
  * Runs a request to a source with an idle timeout, and retries it after transient errors. It fails when no data has
  * arrived for too long, even if the source ignores the abort.
  */
-import { type Clock, type IdleTimer, KeepAlive, realRandom, reconnectBackoff, type Timer, wait } from "@skein/kernel";
+import {
+	type Clock,
+	type IdleTimer,
+	KeepAlive,
+	listenForAbort,
+	realRandom,
+	reconnectBackoff,
+	type Timer,
+	wait,
+} from "@skein/kernel";
 import { fileError, transientOf } from "./file-error.js";
 
 export interface WaitLimit {
@@ -43,7 +52,7 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTim
 		);
 	};
 	const close = (): void => end(fileError("EIO", `${address} was closed`));
-	signal?.addEventListener("abort", close, { once: true });
+	listenForAbort(signal, close);
 	resetTimer();
 	const onRetry = (error: Error): void => {
 		lastError = error;

@@ -4,8 +4,7 @@ import { once } from "node:events";
 import { closeSync, openSync, statfsSync, writevSync } from "node:fs";
 import { stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import { Worker } from "node:worker_threads";
-import { findSystemCalls } from "@skein/kernel";
+import { findSystemCalls, onProcessEvent, startServiceThread } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 
 export interface KernelMountOptions extends MountRequest {
@@ -29,11 +28,7 @@ export async function openKernelMount({ receive, ...request }: KernelMountOption
 	await prepareMountPoint(folder);
 	const device = await mountDevice(request);
 	const ending = new Int32Array(new SharedArrayBuffer(4));
-	// The thread needs none of the program's flags, and some of them would make it fail.
-	const reader = new Worker(new URL("./read-requests.js", import.meta.url), {
-		workerData: { device, ending },
-		execArgv: [],
-	});
+	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", { device, ending });
 	reader.on("message", receive);
 	let isOpen = true;
 	const closeDevice = (): void => {
@@ -58,13 +53,13 @@ export async function openKernelMount({ receive, ...request }: KernelMountOption
 		endReader();
 		spawnSync(...unmountCommand(folder));
 	};
-	process.once("exit", release);
+	const removeExitListener = onProcessEvent("exit", release);
 	reader.unref();
 	let closing: Promise<unknown> | undefined;
 	const ended = once(reader, "exit").then(async () => {
 		closeDevice();
 		await closing;
-		process.off("exit", release);
+		removeExitListener();
 	});
 	return {
 		write(parts) {

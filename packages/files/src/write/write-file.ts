@@ -1,5 +1,5 @@
 /** `writeFile` and `openFile(address, "w")` store a file atomically on any machine. */
-import { type Duration, parseDuration, realClock } from "@skein/kernel";
+import { type Duration, listenForAbort, parseDuration, realClock } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { loadSources, openSource } from "../open-source.js";
 import { withRetries } from "../with-retries.js";
@@ -57,7 +57,7 @@ export async function writeAll(
 	{ signal, encoding }: WriteFileOptions,
 ): Promise<void> {
 	const stop = (): void => void file.discard();
-	signal?.addEventListener("abort", stop);
+	listenForAbort(signal, stop);
 	try {
 		const isOne = ArrayBuffer.isView(data) || typeof data !== "object" || !isIterable(data);
 		for await (const chunk of isOne ? [data as Piece] : data)
