@@ -12,5 +12,5 @@ export function fakeFunction(names: readonly string[], types: string, call?: () 
 		if (args === MISMATCH) throw state.error("app/f", names);
 		return args as unknown[];
 	};
-	return { id: "app/f", names, parameters, result: { kind: "string" }, read, call } as ExposedFunction;
+	return { id: "app/f", names, parameters, result: { kind: "string" }, read, call } as unknown as ExposedFunction;
 }
