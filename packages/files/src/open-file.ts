@@ -11,6 +11,7 @@ import { fetchManifest } from "./manifest/stored-manifest.js";
 import { loadSources, openSource, sourceOptions, stateOfFile } from "./open-source.js";
 import { OpenedFile } from "./read/opened-file.js";
 import { type OpenOptions, readSettings } from "./read/read-settings.js";
+import { warnOfUnknownOptions } from "./unknown-options.js";
 import { withRetries } from "./with-retries.js";
 import { openForWriting, type WriteOptions } from "./write/write-file.js";
 import type { WrittenFile } from "./write/written-file.js";
@@ -25,6 +26,20 @@ export interface OpenFileOptions extends OpenOptions {
 	/** A PEM file with the public key or certificate that must have signed the manifest. */
 	readonly signer?: string;
 }
+
+export const READ_OPTIONS: readonly (keyof OpenFileOptions)[] = [
+	"at",
+	"bandwidth",
+	"block",
+	"cache",
+	"cacheKey",
+	"limit",
+	"manifest",
+	"restore",
+	"share",
+	"signer",
+	"timeout",
+];
 
 /**
  * Opens a file for reading: `skein://node/folder/path` on a node, `s3://bucket/key`, `https://…`, `http://…` or
@@ -64,6 +79,7 @@ export function openFile(
 }
 
 async function openForReading(address: string | readonly string[], options: OpenFileOptions): Promise<OpenedFile> {
+	warnOfUnknownOptions("openFile", options, READ_OPTIONS);
 	const settings = await readSettings(options, address);
 	const addresses = [...new Set([address].flat())];
 	await loadSources(addresses);

@@ -2,9 +2,10 @@
 import { setMaxListeners } from "node:events";
 import { type FileState, type FileWriting, type FolderEntry, type IdleTimer, realClock } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import { type FolderOptions, openFolder } from "../open-file.js";
+import { type FolderOptions, openFolder, READ_OPTIONS } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
 import { readSettings } from "../read/read-settings.js";
+import { warnOfUnknownOptions } from "../unknown-options.js";
 import { type WaitLimit, withRetries } from "../with-retries.js";
 import { WrittenFile, writingOf } from "../write/written-file.js";
 import type { MountMonitor } from "./mount-monitor.js";
@@ -39,6 +40,7 @@ export async function openTree(
 	options: FolderOptions & { readonly write?: boolean; readonly links?: boolean },
 	monitor: MountMonitor,
 ): Promise<MountedTree> {
+	warnOfUnknownOptions("mount", options, [...READ_OPTIONS, "allowOthers", "links", "owner", "recovery", "write"]);
 	const settings = await readSettings(options, from);
 	const { source: plain, address, block = settings.block } = await openFolder(from, options);
 	const origin = options.write === true || options.links === true ? (plain.withLinks?.() ?? plain) : plain;
