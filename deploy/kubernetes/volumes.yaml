@@ -37,8 +37,6 @@ spec:
     spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
-      # The driver looks in /proc whether a program closes a file for the last time.
-      hostPID: true
       priorityClassName: system-node-critical
       nodeSelector: { kubernetes.io/os: linux }
       tolerations: [{ operator: Exists }]
@@ -47,7 +45,15 @@ spec:
           image: my-app # made with the Dockerfile
           # The image has the address of a node in this variable, and this Pod runs none.
           command: [env, -u, SKEIN_TRANSPORT, node, node_modules/skein/bin/skein.js]
-          args: [volumes, csi, --socket=/csi/csi.sock, --cache=/var/cache/skein, --health=0.0.0.0:7401]
+          args:
+            [
+              volumes,
+              csi,
+              --socket=/csi/csi.sock,
+              --cache=/var/cache/skein,
+              --recovery=/var/lib/skein/recovery,
+              --health=0.0.0.0:7401,
+            ]
           securityContext: { privileged: true, runAsUser: 0 }
           envFrom:
             - secretRef: { name: skein-stores, optional: true }
@@ -64,6 +70,7 @@ spec:
           volumeMounts:
             - { name: socket, mountPath: /csi }
             - { name: cache, mountPath: /var/cache/skein }
+            - { name: recovery, mountPath: /var/lib/skein/recovery }
             - { name: pods, mountPath: /var/lib/kubelet/pods, mountPropagation: Bidirectional }
         - name: registrar
           image: registry.example.com/sig-storage/csi-node-driver-registrar:v2.13.0
@@ -75,6 +82,7 @@ spec:
       volumes:
         - { name: socket, hostPath: { path: /var/lib/kubelet/plugins/files.skein, type: DirectoryOrCreate } }
         - { name: cache, hostPath: { path: /var/cache/skein, type: DirectoryOrCreate } }
+        - { name: recovery, hostPath: { path: /var/lib/skein/recovery, type: DirectoryOrCreate } }
         - { name: pods, hostPath: { path: /var/lib/kubelet/pods, type: Directory } }
         - { name: registration, hostPath: { path: /var/lib/kubelet/plugins_registry, type: Directory } }
 ---

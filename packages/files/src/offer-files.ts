@@ -178,12 +178,14 @@ export type FolderChange =
 	| { readonly what: "check" }
 	| { readonly what: "makeFolder"; readonly mode?: number | undefined }
 	| { readonly what: "setMode"; readonly mode: number }
+	| { readonly what: "setModified"; readonly modified: number | undefined; readonly isTop: boolean }
+	| { readonly what: "makeLink"; readonly target: string }
 	| { readonly what: "remove"; readonly kind: "file" | "folder"; readonly top: string }
 	| { readonly what: "rename"; readonly to: string };
 
 export const changeOffered = distributed(
 	{ id: "skein/files/change", ...origin },
-	async (path: string, change: FolderChange): Promise<void> => {
+	async (path: string, change: FolderChange): Promise<unknown> => {
 		const [folder, inner] = writable(path);
 		switch (change.what) {
 			case "check":
@@ -192,6 +194,10 @@ export const changeOffered = distributed(
 				return folder.makeFolder(inner, undefined, change.mode);
 			case "setMode":
 				return folder.setMode(inner, change.mode);
+			case "setModified":
+				return folder.setModified(inner, change.modified, undefined, change.isTop);
+			case "makeLink":
+				return folder.makeLink(inner, change.target);
 			case "remove":
 				return folder.removeBelow(writable(change.top)[1], inner, change.kind);
 			case "rename": {

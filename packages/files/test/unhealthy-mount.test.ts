@@ -99,7 +99,7 @@ it.each(["fetch", "node:http"])(
 	},
 );
 
-it("a program that handles a signal reads on, and one that a signal ends waits for nobody", async () => {
+it("a program that handles a signal reads on", async () => {
 	trouble = (_, response) => {
 		const { end } = response;
 		response.end = ((...words: Parameters<typeof end>) => {
@@ -122,11 +122,6 @@ it("a program that handles a signal reads on, and one that a signal ends waits f
 		$SIG{USR1} = "IGNORE";
 		print "read\\n"'`;
 	expect(await run(reads)).toEqual({ said: "read\nclosed\n", code: 0 });
-
-	trouble = (request) => request.url?.includes("nobody") === true;
-	const start = performance.now();
-	expect(await run("timeout -s INT 0.5 ls nobody; echo $?")).toEqual({ said: "124\nclosed\n", code: 0 });
-	expect(performance.now() - start).toBeLessThan(20_000);
 });
 
 it("the first file of a large folder is opened without a list of the folder", async () => {

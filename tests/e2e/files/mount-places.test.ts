@@ -39,6 +39,8 @@ const AS_USER = [...AS_NOBODY, "--inh-caps=+dac_read_search", "--ambient-caps=+d
 let far: NodeProcess;
 /** Keeps the namespace open. */
 let holder: ChildProcess;
+/** The error output of the command that was started last. */
+let said = "";
 let missing: string | undefined;
 
 const deployed = (name: string): string => readFileSync(new URL(`../../../deploy/${name}`, import.meta.url), "utf8");
@@ -69,7 +71,7 @@ async function start(words: readonly string[], who: readonly string[] = []) {
 		return (await exited)[0];
 	};
 	onTestFinished(async () => void (await end("SIGKILL")));
-	let said = "";
+	said = "";
 	child.stderr.on("data", (text) => (said += text));
 	expect(await Promise.race([once(child.stdout, "data").then(() => "started"), exited.then(() => said)])).toBe(
 		"started",
@@ -207,6 +209,18 @@ it("the CSI driver makes, publishes and takes back a volume", async () => {
 	expect(await ask("Controller", "ValidateVolumeCapabilities", { ...volume, volumeCapabilities })).toMatchObject({
 		confirmed: { volumeCapabilities },
 	});
+	const withFlags = [{ ...volumeCapability, mount: { mountFlags: ["nosuid", "uid=7"] } }];
+	expect(await ask("Controller", "ValidateVolumeCapabilities", { ...volume, volumeCapabilities: withFlags })).toEqual({
+		message: expect.stringMatching(/have no effect.*: uid$/),
+	});
+	await ask("Controller", "CreateVolume", {
+		name: "fixed",
+		volumeCapabilities: withFlags,
+		parameters: { address: parameters.address },
+	});
+	await expect
+		.poll(() => said)
+		.toMatch(/volume fixed: its access mode allows writing.*volume fixed: these mountOptions/s);
 	const block = ask("Controller", "CreateVolume", { name: "two", volumeCapabilities: [{ block: {} }], parameters });
 	await expect(block).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
 	const publish = (pod: string, more = {}) =>

@@ -32,7 +32,16 @@ async function shell(line: string, program = "sh"): Promise<string> {
 
 async function startMount(address: string, name: string, ...more: string[]): Promise<void> {
 	mkdirSync(join(place, name));
-	const flags = ["--write", "--seed", far.address, "--cache", join(place, "cache"), ...more];
+	const flags = [
+		"--write",
+		"--seed",
+		far.address,
+		"--cache",
+		join(place, "cache"),
+		"--recovery",
+		join(place, "recovery"),
+		...more,
+	];
 	const child = spawn("nsenter", command(process.execPath, CLI, "mount", address, join(place, name), ...flags));
 	mounts.push(child);
 	child.stderr.on("data", (text) => (logged += text));
@@ -79,6 +88,13 @@ describe.each(["node", "store"])("in a mount of a %s", (kind) => {
 		expect(await shell(`${fetch} stored-${kind}; diff -r right-${kind} stored-${kind} && echo same`)).toBe("same\n");
 	});
 
+	it("several programs lock, append to and query one file", async () => {
+		const line = `cd ${kind}; exec 9> lock; flock 9; (flock -n 8 || echo taken) 8> lock 9>&-; exec 9>&-; flock lock echo free
+			for i in 1 2 3; do (for j in 1 2 3; do echo $i$j >> shared; done) & done; wait; touch shared; sort shared | xargs
+			sqlite3 two.db 'create table t(a)' '.system sqlite3 two.db "insert into t values (7)"' 'select a from t'`;
+		expect(await shell(line), logged).toBe("taken\nfree\n11 12 13 21 22 23 31 32 33\n7\n");
+	});
+
 	it("the usual programs work", { timeout: 600_000 }, async () => {
 		const git = "git -c user.name=ann -c user.email=ann@example.com";
 		const lines = [
@@ -98,47 +114,48 @@ describe.each(["node", "store"])("in a mount of a %s", (kind) => {
 });
 
 describe("a file of a mount", () => {
-	it.each(["sh", "bash"])("is stored by its last close, and not by those that %s makes before", async (program) => {
-		const look = "cat data/last";
-		const line = `echo old > node/last; { echo one; /bin/echo two; ${look} >&2; echo three; } > node/last; ${look}`;
-		expect(await shell(line, program)).toBe("one\ntwo\nthree\nold\n");
-		expect(await shell(`exec 3> node/last; echo half >&3; cat node/last 3>&-; ${look}`, program)).toMatch(
-			/^one\n.*three\ncat: node\/last: Device or resource busy\n$/s,
-		);
-		expect(await shell(look)).toBe("half\n");
+	it.each(["sh", "bash"])("is stored whenever %s or its child closes it", async (program) => {
+		const line = "exec 3> node/last; echo one >&3; /bin/echo two >&3; cat data/last node/last; echo three >&3";
+		expect(await shell(line, program)).toBe("one\ntwo\none\ntwo\n");
+		expect(await shell("cat data/last")).toBe("one\ntwo\nthree\n");
 	});
 
 	const perl = (text: string): string => `perl -e '$| = 1; ${text}'`;
 
-	it("has one writer, and its close fails if somebody has written the file elsewhere", async () => {
-		const writes = perl(`open(F, ">", "node/race"); syswrite(F, "mine");
-			system("echo second >> node/race"); system("echo elsewhere > data/race"); close(F) or print "$!\\n"`);
-		expect(await shell(`${writes}; cat node/race`)).toMatch(
-			/^Stale file handle\nelsewhere\n.*Device or resource busy\n$/,
-		);
-		await expect.poll(() => logged).toContain("data/race was not stored, because another writer changed");
+	it("can be open while its program starts a child", async () => {
+		const writes = perl('open(F, ">", "node/parent"); syswrite(F, "a"); system("true"); syswrite(F, "b"); close(F)');
+		expect(await shell(`${writes}; cat data/parent`)).toBe("ab");
 	});
 
-	it("stays as it was when a signal ends its writer, unless that has called fsync", async () => {
-		const killed = (name: string, before = ""): string =>
-			perl(`use IO::Handle; open(F, ">", "node/${name}"); syswrite(F, "half"); ${before} kill 9, $$`);
-		const all = [killed("kept"), killed("new"), killed("synced", "F->sync;")].join("; ");
-		const found = await shell(
-			`echo old > node/kept; (${all}; true) 2>/dev/null; cat node/kept data/kept data/synced node/new`,
-		);
-		expect(found).toBe("old\nold\nhalfcat: node/new: No such file or directory\n");
-		await expect
-			.poll(() => logged)
-			.toContain("kept was not stored, because the program that wrote it was killed by a signal");
+	it("is saved for recovery, and its close fails, if somebody has written it elsewhere", async () => {
+		const writes = perl(`open(F, ">", "node/race"); syswrite(F, "mine"); system("echo elsewhere > data/race");
+			syswrite(F, ","); system("true"); syswrite(F, "too"); close(F) or print "$!\\n"`);
+		expect(await shell(writes)).toBe("Stale file handle\n");
+		const findSaved = () => /race was not stored, .* saved as (\S+\/recovery\/\S+)/.exec(logged)?.[1];
+		await expect.poll(findSaved).toBeDefined();
+		expect(logged).toContain("data/race was not stored, because another writer changed");
+		expect(await shell(`cat node/race ${findSaved()}`)).toBe("elsewhere\nmine,too");
 	});
 
-	it("can only be read by other users, and is no link", async () => {
+	it("has what its writer wrote before a signal ended it", async () => {
+		const killed = perl('open(F, ">", "node/killed"); syswrite(F, "half"); kill 9, $$');
+		expect(await shell(`echo old > node/killed; (${killed}; true) 2>/dev/null; cat data/killed`)).toBe("half");
+	});
+
+	it("keeps a time that is set before or after it is stored, as do directories and links", async () => {
+		const line = `echo a > dated; touch -d @1000000000.123 dated; mkdir node/times; cd node/times; cp -p ../../dated a
+			echo b > b; exec 3< b 4>> b; touch -d @5 b; echo c >&4; cat <&3; touch -d @-7 b; ln -s b l; touch -h -d @8 l
+			touch -d @9 .; stat -c %.3Y a; cd ../../data/times; stat -c %.3Y b l .; touch ../../node/times/b; find . -newer a`;
+		expect(await shell(line), logged).toBe("b\nc\n1000000000.123\n-7.000\n8.000\n9.000\n./b\n");
+	});
+
+	it("can only be read by other users, and has no hard links", async () => {
 		const other = "setpriv --reuid 65534 --regid 65534 --clear-groups sh -c";
 		const found = await shell(
-			`echo own > node/own; chmod 666 node/own; ${other} 'cat node/own; echo x > node/own; rm -f node/own; mkdir node/x'`,
+			`echo own > node/own; chmod 666 node/own; ${other} 'cat node/own; echo x > node/own; rm -f node/own; mkdir node/x; ln -s own node/x'`,
 		);
-		expect([found.split("\n")[0], found.match(/Permission denied/g)?.length]).toEqual(["own", 3]);
-		expect(await shell("ln -s own node/link")).toContain("Operation not permitted");
+		expect([found.split("\n")[0], found.match(/Permission denied/g)?.length]).toEqual(["own", 4]);
+		expect(await shell("ln node/own node/link")).toContain("Operation not permitted");
 		expect(await shell(`touch node/${"n".repeat(256)}`)).toContain("File name too long");
 	});
 });
@@ -153,6 +170,11 @@ describe("a link that leads out of the mount, to another place of the offered fo
 			"precious\ngone\n",
 		);
 		expect(await shell("stat -c %a data/keep data/keep/data")).toBe(rights);
+	});
+
+	it("cannot be created", async () => {
+		expect(await shell("ln -s ../keep part/out")).toContain("Operation not permitted");
+		await expect.poll(() => logged).toContain("../keep may lead out of the mount");
 	});
 
 	it("is renamed and removed without its file", async () => {
@@ -174,6 +196,7 @@ describe("a link in the node's folder", () => {
 	it.each([
 		"readlink l tmp/latest dangling; stat -c '%F %s' l tmp/l; cat l tmp/latest/data dangling circle",
 		"find . -type f -exec md5sum {} + | sort -r | awk 'seen[$1]++ { print $2 }' | xargs rm -f; cat l",
+		"ln -s ../keep/data tmp/new; ln -sf tmp/new l; ln -s t l; cat l",
 		"rm -r tmp; rm l dangling circle",
 		"sed -i s/p/P/ tmp/latest/data; mv tmp/x tmp/latest; rm tmp/latest/x; sed -i s/s/S/ l",
 		"mv l t; mv tmp/l t; mv l keep; mv tmp/latest moved; mv circle tmp/x",
@@ -244,7 +267,11 @@ it("a folder that is offered for reading is not mounted for writing", async () =
 	expect(said).toContain('needs files: { fixed: { folder: "…", write: true } }');
 });
 
-it("a program writes into its own mount, and starts others meanwhile", async () => {
-	const words = `'${process.execPath}' --import '${REGISTER}' '${fixture("write-in-mount.ts")}'`;
-	expect(await shell(`mkdir own at; ${words} own at; cat own/*`)).toBe("[]\n0123456789whole\n");
-});
+it.each(["close", "exit"])(
+	"a program writes into its own mount, starts others, and loses nothing at %s",
+	async (end) => {
+		const words = `'${process.execPath}' --import '${REGISTER}' '${fixture("write-in-mount.ts")}'`;
+		const line = `mkdir ${end}; cd ${end}; mkdir own at; ${words} own at ${end}; cat own/* own-recovery/*/left`;
+		expect(await shell(line)).toMatch(/^\[\]\n0123456789whole\nunfinished.*left was not stored, .* saved as \S+\n$/);
+	},
+);

@@ -1,47 +1,34 @@
 /** Handles the FUSE requests that change a mounted directory. */
+import { isUtf8 } from "node:buffer";
 import { statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { posix } from "node:path";
 import type { FileState, FolderEntry } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
+import { staysInMount } from "../links.js";
+import { AttributeChanges, type AttributeChangesOptions } from "./attribute-changes.js";
 import {
 	EMPTY_REPLY,
 	entryReply,
-	modeOf,
 	nameIn,
 	numberAt,
 	Op,
-	type Owner,
 	openReply,
 	type Request,
 	statfsReply,
 	writeReply,
 } from "./fuse-protocol.js";
-import { below, type Inode, isWithin } from "./inodes.js";
-import type { TreeWriting } from "./mounted-tree.js";
+import { below, type Inode, isWithin, withLock } from "./inodes.js";
 import { WorkingCopy } from "./working-copy.js";
-import { isForWriting, WrittenFiles, type WrittenFilesOptions } from "./written-files.js";
+import { isForWriting, WrittenFiles } from "./written-files.js";
 
-export interface FolderChangesOptions extends WrittenFilesOptions {
-	readonly writing: TreeWriting;
-	readonly owner: Owner;
+export interface FolderChangesOptions extends AttributeChangesOptions {
+	readonly isOwn: (thread: number) => boolean;
 	/** Replies with a file's current attributes. */
 	readonly attributes: (inode: Inode) => Promise<Uint8Array>;
-	readonly warn: (message: string) => void;
 }
 
-/** The bits of a setattr request that say which fields are valid. */
-const FATTR = {
-	mode: 0x1,
-	user: 0x2,
-	group: 0x4,
-	size: 0x8,
-	modified: 0x20,
-	handle: 0x40,
-	modifiedNow: 0x100,
-} as const;
-
-const MUTATING_OPS: readonly number[] = [Op.create, Op.setattr, Op.mkdir, Op.unlink, Op.rmdir, Op.rename];
+const MUTATING_OPS: readonly number[] = [Op.create, Op.setattr, Op.mkdir, Op.symlink, Op.unlink, Op.rmdir, Op.rename];
 
 export class FolderChanges {
 	readonly files: WrittenFiles;
@@ -50,11 +37,12 @@ export class FolderChanges {
 	/** Resolves when no rename is in progress. */
 	renamed: Promise<unknown> = Promise.resolve();
 	readonly #options: FolderChangesOptions;
-	readonly #warned = new Set<string>();
+	readonly #attributes: AttributeChanges;
 
 	constructor(options: FolderChangesOptions) {
 		this.#options = options;
-		this.files = new WrittenFiles(options);
+		this.files = new WrittenFiles(options, (inode, copy) => this.#attributes.afterStore(inode, copy));
+		this.#attributes = new AttributeChanges(options, this.files, (inode) => this.#reopen(inode.path, inode));
 	}
 
 	/** Undefined for other requests. */
@@ -74,13 +62,13 @@ export class FolderChanges {
 				return written.then(() => writeReply(bytes.length));
 			}
 			case Op.flush:
-				return done(this.files.flush(numberAt(body, 0), thread));
+				return done(this.files.flush(numberAt(body, 0)));
 			case Op.fsync:
 				return done(this.files.sync(numberAt(body, 0)));
 			case Op.create:
 				return this.#create(pathAt(16), thread, modeAt(4));
 			case Op.setattr:
-				return this.#setAttributes(inodes.get(inode), thread, body);
+				return this.#setAttributes(inodes.get(inode), body);
 			case Op.mkdir:
 				return this.#makeFolder(pathAt(8), modeAt(0));
 			case Op.unlink:
@@ -97,10 +85,11 @@ export class FolderChanges {
 				const { bavail, bsize } = statfsSync(tmpdir());
 				return Promise.resolve(statfsReply(bavail * bsize));
 			}
-			case Op.link:
 			case Op.symlink:
+				return this.#makeLink(pathAt(0), textIn(body, body.indexOf(0) + 1));
+			case Op.link:
 			case Op.mknod:
-				throw fileError("EPERM", "only files and directories can be created in a mount");
+				throw fileError("EPERM", "hard links, pipes and devices cannot be created in a mount");
 			default:
 				return undefined;
 		}
@@ -122,47 +111,27 @@ export class FolderChanges {
 		const { inodes, owner } = this.#options;
 		inodes.remove(path);
 		const inode = inodes.lookup(path);
-		const handle = await this.files.create(inode, thread, mode);
+		const handle = await this.files.create(inode, mode, this.#options.isOwn(thread));
 		return Buffer.concat([entryReply(inode.number, inode.seen!, owner), openReply(handle, { writes: true })]);
 	}
 
-	/** Attributes that the source cannot store are not an error, because programs such as `cp -p` and `tar` must work. */
-	async #setAttributes(inode: Inode, thread: number, body: Buffer): Promise<Uint8Array> {
-		const has = body.readUInt32LE(0);
-		if ((has & FATTR.size) !== 0) {
-			const size = numberAt(body, 16);
-			if ((has & FATTR.handle) === 0) await this.files.truncate(inode, thread, size);
-			else await this.files.change(numberAt(body, 8), (copy) => copy.truncate(size));
-		}
-		if ((has & FATTR.mode) !== 0) await this.#setMode(inode, body.readUInt32LE(68) & 0o777);
-		const { user, group } = this.#options.owner;
-		const differs = (bit: number, at: number, own: number) => (has & bit) !== 0 && body.readUInt32LE(at) !== own;
-		if (differs(FATTR.user, 76, user) || differs(FATTR.group, 80, group)) this.#warnOnce("owners", inode);
-		if ((has & (FATTR.modified | FATTR.modifiedNow | FATTR.size)) === FATTR.modified) this.#warnOnce("times", inode);
+	async #setAttributes(inode: Inode, body: Buffer): Promise<Uint8Array> {
+		await this.#attributes.set(inode, body);
 		return this.#options.attributes(inode);
 	}
 
-	async #setMode(inode: Inode, mode: number): Promise<void> {
-		const { writing, owner } = this.#options;
-		const { setMode } = writing;
-		if (setMode === undefined) {
-			if (inode.seen !== undefined && modeOf(inode.seen, owner) !== mode) this.#warnOnce("rights", inode);
-			return;
-		}
-		await this.#withLocks([inode.path], async () => {
-			const copy = this.files.copies.get(inode);
-			if (copy?.isDirty !== true && !inode.isRemoved) {
-				await setMode(inode.path, mode);
-				await this.#reopen(inode.path, inode);
-			}
-			if (copy !== undefined) copy.mode = mode;
-		});
-	}
-
-	#warnOnce(what: string, { path }: Inode): void {
-		if (!this.#warned.has(what))
-			this.#options.warn(`changes to ${what} are not persisted in this mount; the first was for ${path || "."}`);
-		this.#warned.add(what);
+	async #makeLink(path: string, target: string): Promise<Uint8Array> {
+		const { writing, inodes, owner } = this.#options;
+		const refuse = (reason: string) => fileError("EPERM", `the link ${path} was not created, because ${reason}`);
+		if (writing.makeLink === undefined) throw refuse("the source has no symbolic links");
+		if (!staysInMount(target, path.split("/").length - 1))
+			throw refuse(`${target} may lead out of the mount; use a relative path inside it, with ".." only at its start`);
+		await writing.makeLink(path, target);
+		inodes.remove(path);
+		const inode = inodes.lookup(path);
+		const state = { kind: "other", link: target, size: 0, modified: 0, version: "", isDirty: true } as const;
+		inodes.observe(inode, state);
+		return entryReply(inode.number, state, owner);
 	}
 
 	async #makeFolder(path: string, mode: number | undefined): Promise<Uint8Array> {
@@ -191,15 +160,13 @@ export class FolderChanges {
 			await this.#prepareRemoval(to);
 			const inode = inodes.findAt(path);
 			const copy = this.#copyAt(path);
-			if (copy !== undefined && copy.base === undefined) {
-				if (!(await writing.hasLink(to))) {
-					copy.base = await this.#findState(to);
-					return inodes.move(path, to);
-				}
-				// If it were stored under its new name, it would replace the file behind the link.
-				await copy.store();
-				inodes.observe(inode!, copy.base);
+			// If a new file were stored under the name of a link, it would replace the file behind the link.
+			if (copy !== undefined && copy.base === undefined && !(await writing.hasLink(to))) {
+				copy.base = await this.#findState(to);
+				return inodes.move(path, to);
 			}
+			// Otherwise the new name would show an earlier state of the file.
+			if (copy !== undefined) await this.files.store(inode!, copy);
 			await writing.rename(path, to);
 			inodes.move(path, to);
 			await this.#reopen(to, inode);
@@ -244,21 +211,17 @@ export class FolderChanges {
 
 	#copiesWithin(top: string): [Inode, WorkingCopy][] {
 		const isWanted = ({ path, isRemoved }: Inode): boolean => !isRemoved && (top === "" || isWithin(path, top));
-		return [...this.files.copies].filter(([inode, { isDropped }]) => !isDropped && isWanted(inode));
+		return [...this.files.copies].filter(([inode]) => isWanted(inode));
 	}
 
-	/** Locks the working copies under these paths, so that none is stored under its old name. */
+	/** Locks these paths and the working copies under them, so that none is stored under its old name. */
 	async #withLocks(paths: readonly string[], work: () => Promise<void>): Promise<void> {
-		const found = new Map(paths.flatMap((path) => this.#copiesWithin(path)));
+		const named = paths.flatMap((path) => this.#options.inodes.findAt(path) ?? []);
+		const written = paths.flatMap((path) => this.#copiesWithin(path)).map(([inode]) => inode);
 		// Locks are always taken in inode order, which prevents deadlocks.
-		const copies = [...found].sort(([a], [b]) => a.number - b.number);
+		const locked = [...new Set([...named, ...written])].sort((a, b) => a.number - b.number);
 		try {
-			await copies.reduce(
-				(inner, [, copy]) =>
-					() =>
-						copy.withLock(inner),
-				work,
-			)();
+			await locked.reduce((inner, inode) => () => withLock(inode, inner), work)();
 		} finally {
 			this.changedAt = this.#options.inodes.nextSequence();
 		}
@@ -274,9 +237,11 @@ export class FolderChanges {
 
 /** A file is stored only later, so a name that no source accepts must be rejected now. */
 function newName(body: Buffer, at: number): string {
-	const name = nameIn(body, at);
-	const length = body.indexOf(0, at) - at;
-	if (length > 255) throw fileError("ENAMETOOLONG", "a name can have at most 255 bytes");
-	if (!Buffer.from(name).equals(body.subarray(at, at + length))) throw fileError("EINVAL", "names must be UTF-8");
-	return name;
+	if (body.indexOf(0, at) - at > 255) throw fileError("ENAMETOOLONG", "a name can have at most 255 bytes");
+	return textIn(body, at);
+}
+
+function textIn(body: Buffer, at: number): string {
+	if (isUtf8(body.subarray(at, body.indexOf(0, at)))) return nameIn(body, at);
+	throw fileError("EINVAL", "names must be UTF-8");
 }

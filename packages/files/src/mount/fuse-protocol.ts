@@ -132,7 +132,7 @@ function writeAttributes(to: Buffer, at: number, inode: number, state: FileState
 	to.writeBigUInt64LE(BigInt(size), at + 8);
 	to.writeBigUInt64LE(BigInt(Math.ceil(size / 512)), at + 16);
 	const seconds = BigInt(Math.floor(modified / 1000));
-	const rest = Math.floor(modified % 1000) * 1_000_000;
+	const rest = Math.floor(modified - Number(seconds) * 1000) * 1_000_000;
 	for (let i = 0; i < 3; i += 1) {
 		to.writeBigInt64LE(seconds, at + 24 + 8 * i);
 		to.writeUInt32LE(rest, at + 48 + 4 * i);

@@ -16,16 +16,15 @@ export interface Inode {
 	pages: string | undefined;
 	/** Whether a program has removed or replaced it through this mount. It may still be open. */
 	isRemoved: boolean;
+	/** The last work that `withLock` has queued. */
+	queue: Promise<unknown> | undefined;
 }
 
 export interface OpenFile {
 	readonly inode: Inode;
-	/** The process that opened it. 0 in a read-only mount. */
-	readonly pid: number;
 	/** The version that is being read, or the working copy. */
 	content: { readonly file: MountedFile; readonly state: FileState } | WorkingCopy;
-	/** Undefined if it is open only for reading. */
-	readonly writer?: { hasWritten: boolean; isClosed: boolean };
+	readonly writes: boolean;
 }
 
 export interface OpenFolder {
@@ -70,6 +69,7 @@ export class Inodes {
 				sequence: 0,
 				pages: undefined,
 				isRemoved: false,
+				queue: undefined,
 			};
 			this.#byNumber.set(inode.number, inode);
 			this.#byPath.set(path, inode);
@@ -120,12 +120,16 @@ export class Inodes {
 	}
 
 	/** Returns the new handle's number. It is odd if this process has opened the file: see `read-requests.ts`. */
-	addHandle(open: OpenFile | OpenFolder): number {
+	addHandle(open: OpenFile | OpenFolder, isOwn = false): number {
 		this.#lastHandle += 2;
-		const number = this.#lastHandle + ("pid" in open && open.pid === process.pid ? 1 : 0);
+		const number = this.#lastHandle + (isOwn ? 1 : 0);
 		if ("entries" in open) this.folders.set(number, open);
 		else this.files.set(number, open);
 		return number;
+	}
+
+	handlesOf(inode: Inode): OpenFile[] {
+		return [...this.files.values()].filter((open) => open.inode === inode);
 	}
 
 	/** @throws EIO */
@@ -134,6 +138,15 @@ export class Inodes {
 		if (open === undefined) throw fileError("EIO", "the kernel uses a file that is not open");
 		return open;
 	}
+}
+
+/** Runs the work when all earlier work on this file has finished. */
+export function withLock<T>(inode: Inode, work: () => T | Promise<T>): Promise<T> {
+	const result = (inode.queue ?? Promise.resolve()).then(work, work);
+	inode.queue = result;
+	return result.finally(() => {
+		if (inode.queue === result) inode.queue = undefined;
+	});
 }
 
 export const below = (folder: string, name: string): string => (folder === "" ? name : `${folder}/${name}`);

@@ -8,6 +8,7 @@ import { openKernelMount } from "./kernel-mount.js";
 import { MountMonitor } from "./mount-monitor.js";
 import { MountedFolder } from "./mounted-folder.js";
 import { openTree } from "./mounted-tree.js";
+import { isOwnThread } from "./own-threads.js";
 
 /** The options of `mount`. */
 export interface MountOptions extends FolderOptions {
@@ -15,6 +16,13 @@ export interface MountOptions extends FolderOptions {
 	readonly allowOthers?: boolean;
 	/** Whether programs may change files, too. A file is stored as a whole when it is closed. Default false. */
 	readonly write?: boolean;
+	/**
+	 * The directory in which a writable mount saves the files that it could not store. It must be outside the mount.
+	 * Default: `skein/recovery` in `XDG_STATE_HOME`, or else in `~/.local/state`.
+	 */
+	readonly recovery?: string;
+	/** @internal Whether this process never opens files in the mount. */
+	readonly isForOthers?: boolean;
 	/**
 	 * Whether symbolic links appear as links instead of as their targets. Always true for a writable mount. Default:
 	 * false.
@@ -61,7 +69,8 @@ export async function mount(
 		if (openMounts.has(monitor)) console.error(`${at}: ${message}`);
 	};
 	const monitor = new MountMonitor({ folder: at, clock: realClock, log });
-	const tree = await openTree(from, options, monitor);
+	const { recovery, isForOthers = false, ...treeOptions } = options;
+	const tree = await openTree(from, treeOptions, monitor);
 	const write = tree.writing !== undefined;
 	const kernel = await openKernelMount({
 		name: [from].flat()[0] ?? "",
@@ -73,17 +82,21 @@ export async function mount(
 	const mounted = new MountedFolder({
 		tree,
 		owner: { user: process.getuid?.() ?? 0, group: process.getgid?.() ?? 0, ...options.owner, mayWrite: write },
-		clock: realClock,
+		recovery: { folder: recovery, mountPoint: at },
+		isOwn: isForOthers ? () => false : isOwnThread,
 		write: kernel.write,
 		log: ({ message }) => log(message),
 		counts: monitor.counts,
 	});
 	openMounts.add(monitor);
+	const onExit = (): void => mounted.closeSync();
+	if (write) process.once("exit", onExit);
 	// One at a time: each holds one of libuv's four pool threads until the source responds, which may need another.
 	readAheadQueue = readAheadQueue.then(() => raiseReadAhead(at));
 	await readAheadQueue;
 	const ended = kernel.ended.then(async () => {
 		await mounted.close();
+		process.off("exit", onExit);
 		openMounts.delete(monitor);
 		await tree.close();
 	});

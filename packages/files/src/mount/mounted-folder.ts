@@ -3,11 +3,11 @@
  *
  * M1  everything that a process reads from a file, and all pages that the kernel caches of it, belong to one version. A
  *     handle for an earlier version gets ESTALE as soon as a later one has been observed.
- * M2  a process with a fatal signal does not wait for a slow source. Other signals do not interrupt a request, because
- *     programs do not expect EINTR from files.
+ * M2  signals do not interrupt a request, because programs do not expect EINTR from files, and the kernel does not say
+ *     whether a signal is fatal. The source's timeout ends every wait.
  */
 import { constants } from "node:os";
-import { type Clock, type FileState, wait } from "@skein/kernel";
+import type { FileState } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
 import { FolderChanges } from "./folder-changes.js";
@@ -29,16 +29,18 @@ import {
 	statfsReply,
 	type VisibleState,
 } from "./fuse-protocol.js";
-import { below, type Inode, Inodes } from "./inodes.js";
+import { below, type Inode, Inodes, withLock } from "./inodes.js";
 import type { MountedTree } from "./mounted-tree.js";
-import { hasFatalSignal, pidOf } from "./processes.js";
+import type { RecoveryOptions } from "./recovery.js";
 import { WorkingCopy } from "./working-copy.js";
 import { isForWriting } from "./written-files.js";
 
 export interface MountedFolderOptions {
 	readonly tree: MountedTree;
 	readonly owner: Owner;
-	readonly clock: Clock;
+	readonly recovery: RecoveryOptions;
+	/** Whether a thread belongs to this process. */
+	readonly isOwn: (thread: number) => boolean;
 	/** Sends a reply to the kernel. */
 	readonly write: (parts: readonly Uint8Array[]) => void;
 	/** Called with errors whose cause the kernel does not pass on. */
@@ -49,27 +51,22 @@ export interface MountedFolderOptions {
 /** Undefined if the kernel expects no reply. */
 type Reply = Uint8Array | undefined | Promise<Uint8Array>;
 
-const OPENING_OPS: readonly number[] = [Op.open, Op.create, Op.opendir];
-
-/** How often to check whether an interrupted process has a fatal signal. */
-const SIGNAL_POLL_MS = 200;
-
 export class MountedFolder {
 	readonly #options: MountedFolderOptions;
 	readonly #inodes = new Inodes();
 	readonly #changes: FolderChanges | undefined;
-	/** The thread that waits for each request, by request id. */
-	readonly #inFlight = new Map<bigint, number>();
 	#logged: unknown;
 
 	constructor(options: MountedFolderOptions) {
 		this.#options = options;
-		const { tree, owner } = options;
+		const { tree, owner, recovery, isOwn } = options;
 		this.#changes =
 			tree.writing &&
 			new FolderChanges({
 				tree,
 				owner,
+				recovery,
+				isOwn,
 				writing: tree.writing,
 				inodes: this.#inodes,
 				current: (inode) => this.#current(inode),
@@ -84,22 +81,24 @@ export class MountedFolder {
 		await this.#changes?.files.close();
 	}
 
+	/** Saves the changes of open files while the process exits. */
+	closeSync(): void {
+		this.#changes?.files.closeSync();
+	}
+
 	async receive(bytes: Uint8Array): Promise<void> {
 		const request = readRequest(bytes);
-		this.#inFlight.set(request.id, request.thread);
 		try {
 			const reply = await (this.#changes?.handle(request) ?? this.#handle(request));
-			// The request was interrupted, so the kernel will never release this handle.
-			if (reply !== undefined && OPENING_OPS.includes(request.op) && !this.#inFlight.has(request.id))
-				await this.#release(numberAt(Buffer.from(reply), reply.length - 16));
 			if (reply !== undefined) this.#write(request.id, reply, 0);
 		} catch (error) {
 			const errno = errnoOf(error) ?? "EIO";
 			// A failure to store a file has already been logged.
 			if (request.op !== Op.flush && /^(?:EIO|ETIMEDOUT|ENODATA)$/.test(errno)) this.#log(error as Error);
+			// The program sees only "Operation not permitted".
+			if (errno === "EPERM" && (request.op === Op.symlink || request.op === Op.rename))
+				this.#options.log(error as Error);
 			this.#write(request.id, EMPTY_REPLY, constants.errno[errno]);
-		} finally {
-			this.#inFlight.delete(request.id);
 		}
 	}
 
@@ -111,7 +110,7 @@ export class MountedFolder {
 	}
 
 	#write(id: bigint, reply: Uint8Array, error: number): void {
-		if (this.#inFlight.delete(id)) this.#options.write([replyHeader(id, reply.length, error), reply]);
+		this.#options.write([replyHeader(id, reply.length, error), reply]);
 	}
 
 	#handle({ op, id, inode, thread, body }: Request): Reply {
@@ -141,7 +140,6 @@ export class MountedFolder {
 			case Op.destroy:
 				return EMPTY_REPLY;
 			case Op.interrupt:
-				void this.#interrupt(body.readBigUInt64LE(0));
 				return undefined;
 			case Op.forget:
 				this.#inodes.forget(inode, numberAt(body, 0));
@@ -153,14 +151,6 @@ export class MountedFolder {
 			default:
 				this.#write(id, EMPTY_REPLY, constants.errno.ENOSYS);
 				return undefined;
-		}
-	}
-
-	/** The kernel reports only the first signal, and a later one may be fatal. */
-	async #interrupt(id: bigint): Promise<void> {
-		for (let thread = this.#inFlight.get(id); thread !== undefined; thread = this.#inFlight.get(id)) {
-			if (hasFatalSignal(thread)) this.#write(id, EMPTY_REPLY, constants.errno.EINTR);
-			else await wait(this.#options.clock, SIGNAL_POLL_MS);
 		}
 	}
 
@@ -202,7 +192,9 @@ export class MountedFolder {
 
 	/** After ESTALE, the kernel looks the name up again, and then opens the file with its new size, or creates it. */
 	async #current(inode: Inode): Promise<FileState> {
-		const state = await this.#stat(inode).catch((error) => {
+		if (inode.isRemoved) throw fileError("ESTALE", `${inode.path} was removed`);
+		// `#stat` may wait for a rename, which may wait for the lock that the caller holds.
+		const state = await this.#options.tree.stat(inode.path).catch((error) => {
 			if (this.#changes === undefined || errnoOf(error) !== "ENOENT") throw error;
 		});
 		if (state !== undefined && state.kind !== "file" && state.link === undefined)
@@ -213,14 +205,21 @@ export class MountedFolder {
 	}
 
 	async #open(inode: Inode, thread: number, flags: number): Promise<Uint8Array> {
-		const changed = await this.#changes?.files.open(inode, thread, flags);
-		if (changed !== undefined) return openReply(changed, { writes: isForWriting(flags) });
-		const state = await this.#current(inode);
+		const files = this.#changes?.files;
+		if (files === undefined) return this.#openStored(inode, await this.#current(inode), false);
+		const isOwn = this.#options.isOwn(thread);
+		return withLock(inode, async () => {
+			const opened = await files.open(inode, flags, isOwn);
+			if (typeof opened === "number") return openReply(opened, { writes: isForWriting(flags) });
+			return this.#openStored(inode, opened, isOwn);
+		});
+	}
+
+	#openStored(inode: Inode, state: FileState, isOwn: boolean): Uint8Array {
 		const keepsPages = inode.pages === state.version;
 		inode.pages = state.version;
 		const content = { file: this.#options.tree.open(inode.path, state), state };
-		const pid = this.#changes === undefined ? 0 : pidOf(thread);
-		return openReply(this.#inodes.addHandle({ inode, pid, content }), { keepsPages });
+		return openReply(this.#inodes.addHandle({ inode, content, writes: false }, isOwn), { keepsPages });
 	}
 
 	async #read(body: Buffer): Promise<Uint8Array> {
@@ -228,9 +227,15 @@ export class MountedFolder {
 		const { inode, content } = open;
 		const [offset, length] = [numberAt(body, 8), body.readUInt32LE(16)];
 		if (content instanceof WorkingCopy) return this.#changes!.files.read(open, content, offset, length);
-		const bytes = await content.file.read(offset, length);
-		if (content.state.version === inode.seen?.version) return bytes;
-		throw fileError("ESTALE", `${inode.path} changed while it was being read`);
+		try {
+			const bytes = await content.file.read(offset, length);
+			if (content.state.version === inode.seen?.version) return bytes;
+			throw fileError("ESTALE", `${inode.path} changed while it was being read`);
+		} catch (error) {
+			// A program may have changed, renamed or touched the file through this mount in the meantime.
+			if (await withLock(inode, () => open.content === content)) throw error;
+			return this.#read(body);
+		}
 	}
 
 	async #release(handle: number): Promise<Uint8Array> {

@@ -5,6 +5,7 @@ import { fileError } from "../file-error.js";
 import { type FolderOptions, openFolder, READ_OPTIONS } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
 import { readSettings } from "../read/read-settings.js";
+import type { TimeChange } from "../source/local-attributes.js";
 import { warnOfUnknownOptions } from "../unknown-options.js";
 import { type WaitLimit, withRetries } from "../with-retries.js";
 import { WrittenFile, writingOf } from "../write/written-file.js";
@@ -26,10 +27,18 @@ export interface MountedTree {
 
 export interface TreeWriting {
 	/** @param replaces the version that the file must still have; undefined if it must be new */
-	begin(path: string, replaces: string | undefined, mode: number | undefined): Promise<WrittenFile>;
+	begin(
+		path: string,
+		replaces: string | undefined,
+		file: { mode: number | undefined; size: number },
+	): Promise<WrittenFile>;
 	makeFolder(path: string, mode: number | undefined): Promise<void>;
 	/** Undefined if the source does not store permissions. */
 	readonly setMode: ((path: string, mode: number) => Promise<void>) | undefined;
+	/** Undefined if the source cannot set times. */
+	readonly setModified: ((path: string, modified: number | undefined) => Promise<TimeChange>) | undefined;
+	/** Undefined if the source has no symbolic links. */
+	readonly makeLink: ((path: string, target: string) => Promise<void>) | undefined;
 	remove(path: string, kind: "file" | "folder"): Promise<void>;
 	rename(path: string, to: string): Promise<void>;
 	hasLink(path: string): Promise<boolean>;
@@ -104,8 +113,8 @@ export async function openTree(
 function treeWritingOf(writing: FileWriting, limit: WaitLimit, counts: MountMonitor["counts"]): TreeWriting {
 	const retrying = <T>(work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> => withRetries(limit, work);
 	return {
-		async begin(path, replaces, mode) {
-			const draft = await retrying((idleTimer) => writing.begin(path, replaces ?? null, idleTimer, mode));
+		async begin(path, replaces, { mode, size }) {
+			const draft = await retrying((idleTimer) => writing.begin(path, replaces ?? null, idleTimer, mode, { size }));
 			const onEnd = async (stored?: FileState): Promise<void> => {
 				counts.stored += stored === undefined ? 0 : 1;
 				counts.storedBytes += stored?.size ?? 0;
@@ -114,6 +123,10 @@ function treeWritingOf(writing: FileWriting, limit: WaitLimit, counts: MountMoni
 		},
 		makeFolder: (path, mode) => retrying((idleTimer) => writing.makeFolder(path, idleTimer, mode)),
 		setMode: writing.setMode && ((path, mode) => retrying((idleTimer) => writing.setMode!(path, mode, idleTimer))),
+		setModified:
+			writing.setModified && ((path, time) => retrying((idleTimer) => writing.setModified!(path, time, idleTimer))),
+		makeLink:
+			writing.makeLink && ((path, target) => retrying((idleTimer) => writing.makeLink!(path, target, idleTimer))),
 		remove: (path, kind) => retrying((idleTimer) => writing.remove(path, kind, idleTimer)),
 		rename: (path, to) => retrying((idleTimer) => writing.rename(path, to, idleTimer)),
 		hasLink: (path) => retrying(async (idleTimer) => (await writing.hasLink?.(path, idleTimer)) === true),

@@ -2,10 +2,11 @@
  * The reader thread of a mount. It reads the kernel's requests and forwards them. It is blocked in the kernel, where no
  * message reaches it, so another thread writes the replies.
  */
-import { existsSync, readSync, writeSync } from "node:fs";
+import { readSync, writeSync } from "node:fs";
 import { constants } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { MAX_WRITE_BYTES, numberAt, Op, readRequest, replyHeader } from "./fuse-protocol.js";
+import { isOwnThread } from "./own-threads.js";
 
 /** The kernel rejects a read into a buffer that is too small for the largest possible request. */
 const BUFFER_BYTES = MAX_WRITE_BYTES + 8 * 1024;
@@ -18,16 +19,12 @@ for (let length = readNext(); length > 0; length = readNext()) {
 	const { op, id, thread, body } = readRequest(request);
 	if (Atomics.load(ending, 0) === 1) {
 		reply(id, constants.errno.ENOTCONN);
-		if (op === Op.statfs && isOwn(thread)) break;
+		if (op === Op.statfs && isOwnThread(thread)) break;
 	}
 	// When this process spawns a child, the child closes its copies of all open files while the main thread waits for it.
 	// So the main thread cannot reply then. The handles of this process have odd numbers.
-	else if (op === Op.flush && numberAt(body, 0) % 2 === 1 && !isOwn(thread)) reply(id, 0);
+	else if (op === Op.flush && numberAt(body, 0) % 2 === 1 && !isOwnThread(thread)) reply(id, 0);
 	else parentPort?.postMessage(request, [request.buffer]);
-}
-
-function isOwn(thread: number): boolean {
-	return existsSync(`/proc/self/task/${thread}`);
 }
 
 function reply(id: bigint, error: number): void {

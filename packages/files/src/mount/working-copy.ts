@@ -14,18 +14,19 @@ import type { MountedFile, MountedTree } from "./mounted-tree.js";
 const CHUNK_BYTES = 1024 * 1024;
 
 export interface WorkingCopyOptions {
-	readonly pid: number;
 	readonly base?: FileState;
 	readonly mode?: number | undefined;
 }
 
-/** Its methods must run inside `withLock`. */
+/** Its methods must run under the inode's lock. */
 export class WorkingCopy {
-	/** The process that started the changes. */
-	readonly pid: number;
 	/** What the source has, as far as this mount knows. Undefined for a file that was never stored. */
 	base: FileState | undefined;
 	isDirty = false;
+	/** Whether storing has failed since the last change. */
+	hasFailed = false;
+	/** The modification time that a program has set since the last change. */
+	modified: number | undefined;
 	/** The permissions that a program has set while it had the file open. */
 	mode: number | undefined;
 	readonly #tree: MountedTree;
@@ -34,13 +35,11 @@ export class WorkingCopy {
 	#fd: number | undefined;
 	#reader: { readonly file: MountedFile; readonly of: string } | undefined;
 	#isDropped = false;
-	#queue: Promise<unknown> = Promise.resolve();
 
 	/** @param inode its path changes when the file is renamed */
 	constructor(tree: MountedTree, inode: { readonly path: string }, from: WorkingCopyOptions) {
 		this.#tree = tree;
 		this.#inode = inode;
-		this.pid = from.pid;
 		this.base = from.base;
 		this.mode = from.mode;
 	}
@@ -50,35 +49,30 @@ export class WorkingCopy {
 		const { size, mtimeMs } = fstatSync(this.#fd);
 		const mode = this.mode ?? this.base?.mode;
 		const permissions = mode === undefined ? {} : { mode };
-		return { kind: "file", size, modified: Math.floor(mtimeMs), version: "unstored", isDirty: true, ...permissions };
-	}
-
-	get isDropped(): boolean {
-		return this.#isDropped;
-	}
-
-	/** Runs the work when all earlier work on this file has finished. */
-	withLock<T>(work: () => T | Promise<T>): Promise<T> {
-		const result = this.#queue.then(work, work);
-		this.#queue = result;
-		return result;
+		const modified = this.modified ?? Math.floor(mtimeMs);
+		return { kind: "file", size, modified, version: "unstored", isDirty: true, ...permissions };
 	}
 
 	async read(offset: number, length: number): Promise<Uint8Array> {
 		if (this.#fd === undefined) return this.#stored().read(offset, length);
-		const bytes = Buffer.allocUnsafe(length);
-		return bytes.subarray(0, readSync(this.#fd, bytes, 0, length, offset));
+		return readAt(this.#fd, offset, length);
+	}
+
+	/** The content of a dirty copy. */
+	*chunks(): Generator<Uint8Array> {
+		const { size } = this.state;
+		for (let at = 0; at < size; at += CHUNK_BYTES) yield readAt(this.#fd!, at, Math.min(CHUNK_BYTES, size - at));
 	}
 
 	async write(offset: number, bytes: Uint8Array): Promise<void> {
 		const fd = await this.fetch();
-		this.isDirty = true;
+		this.#markDirty();
 		onDisk(() => writeAll(fd, bytes, offset));
 	}
 
 	async truncate(size: number): Promise<void> {
 		const fd = await this.fetch(size);
-		this.isDirty = true;
+		this.#markDirty();
 		onDisk(() => ftruncateSync(fd, size));
 	}
 
@@ -104,11 +98,10 @@ export class WorkingCopy {
 
 	/** @throws ESTALE if another writer has changed the file, and the errors of the source */
 	async store(): Promise<void> {
-		const file = await this.#tree.writing!.begin(this.#inode.path, this.base?.version, this.mode);
+		const { size, mode } = this.state;
+		const file = await this.#tree.writing!.begin(this.#inode.path, this.base?.version, { mode: this.mode, size });
 		try {
-			const { size, mode } = this.state;
-			for (let at = 0; at < size; at += CHUNK_BYTES)
-				await file.write(await this.read(at, Math.min(CHUNK_BYTES, size - at)));
+			for (const chunk of this.chunks()) await file.write(chunk);
 			this.base = { ...(await file.close()), ...(mode !== undefined && { mode }) };
 			this.isDirty = false;
 		} finally {
@@ -116,12 +109,18 @@ export class WorkingCopy {
 		}
 	}
 
-	/** Discards the changes. Handles that are still open get ESTALE. Idempotent. */
+	/** Frees the copy. Handles that are still open get ESTALE. Idempotent. */
 	drop(): void {
 		if (this.#fd !== undefined) closeSync(this.#fd);
 		this.#fd = undefined;
 		this.isDirty = false;
 		this.#isDropped = true;
+	}
+
+	#markDirty(): void {
+		this.isDirty = true;
+		this.hasFailed = false;
+		this.modified = undefined;
 	}
 
 	#checkedBase(): FileState {
@@ -135,6 +134,11 @@ export class WorkingCopy {
 		if (this.#reader?.of !== of) this.#reader = { of, file: this.#tree.open(this.#inode.path, base) };
 		return this.#reader.file;
 	}
+}
+
+function readAt(file: number, offset: number, length: number): Uint8Array {
+	const bytes = Buffer.allocUnsafe(length);
+	return bytes.subarray(0, readSync(file, bytes, 0, length, offset));
 }
 
 function writeAll(file: number, bytes: Uint8Array, offset: number): void {

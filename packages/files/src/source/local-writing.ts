@@ -5,6 +5,7 @@
  * W2  a draft's whole state is in its ticket and on disk. So a restarted node can resume it, and can tell whether it
  *     has already stored it.
  * W3  nothing is removed by a path that goes through a link. Links in the address do not count.
+ * W4  links are created and entries are renamed one at a time, so that no link moves while `local-links.ts` checks it.
  */
 import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
@@ -19,6 +20,7 @@ import {
 } from "@skein/kernel";
 import { diskSlots } from "../descriptor-slots.js";
 import { asWriteError, fileError, nameBelow, writeConflict } from "../file-error.js";
+import { changeMode, changeModified, type TimeChange } from "./local-attributes.js";
 import {
 	commitDraft,
 	createDraft,
@@ -30,6 +32,7 @@ import {
 	renameWithOwner,
 	writeInto,
 } from "./local-drafts.js";
+import { type Boundary, checkMovedLinks, createLink } from "./local-links.js";
 import {
 	checkNames,
 	codeOf,
@@ -141,6 +144,18 @@ export class LocalWriting implements FileWriting {
 		});
 	}
 
+	/** @param isTop whether the caller's address names the path, so that a link there is followed */
+	setModified(path: string, modified: number | undefined, _?: IdleTimer, isTop = path === ""): Promise<TimeChange> {
+		return this.#withFileErrors(path, async () => {
+			const entry = await (isTop ? locate(this.#folder, path, nameBelow(this.#address, path)) : this.#entryPath(path));
+			return withLock(entry, () => changeModified(entry, modified));
+		});
+	}
+
+	makeLink(path: string, target: string): Promise<void> {
+		return this.#withLinksFixed(path, async (boundary) => createLink(await this.#entryPath(path), target, boundary));
+	}
+
 	remove(path: string, kind: "file" | "folder"): Promise<void> {
 		return this.removeBelow("", path, kind);
 	}
@@ -184,9 +199,10 @@ export class LocalWriting implements FileWriting {
 		});
 	}
 
-	rename(path: string, to: string): Promise<void> {
-		return this.#withFileErrors(path, async () => {
+	async rename(path: string, to: string): Promise<void> {
+		const renamed = await this.#withLinksFixed(path, async (boundary) => {
 			const [from, target] = [await this.#entryPath(path), await this.#entryPath(to)];
+			if (this.#isOffered) await checkMovedLinks(from, target, boundary);
 			await withLock(target, async () => {
 				const moved = await fs.lstat(from);
 				const [own, replaced = previousOwnership(target)] = await Promise.all([
@@ -197,8 +213,14 @@ export class LocalWriting implements FileWriting {
 				await (moved.isFile() && replaced !== undefined ? renameWithOwner(from, replaced, rename) : rename());
 				if (own !== undefined) recordRename(from, own);
 			});
-			await syncDirectory(dirname(target));
+			return target;
 		});
+		await this.#withFileErrors(path, () => syncDirectory(dirname(renamed)));
+	}
+
+	#withLinksFixed<T>(path: string, work: (boundary: Boundary) => Promise<T>): Promise<T> {
+		const boundary = { folder: this.#folder, where: nameBelow(this.#address, path) };
+		return this.#withFileErrors(path, () => withLock(`links of ${this.#folder}`, () => work(boundary)));
 	}
 
 	/** The file that readers see at the path, also through a link. */
@@ -256,12 +278,6 @@ export class LocalWriting implements FileWriting {
 			throw asWriteError(error, nameBelow(this.#address, path));
 		}
 	}
-}
-
-/** A directory keeps the bits that a mount does not show, such as setgid. */
-async function changeMode(path: string, mode: number): Promise<void> {
-	const found = await fs.stat(path);
-	await fs.chmod(path, (mode & 0o777) | (found.isDirectory() ? found.mode & 0o7000 : 0));
 }
 
 const locks = new Map<string, Promise<unknown>>();

@@ -27,6 +27,9 @@ import {
 } from "../offer-files.js";
 import { PART_BYTES } from "./local-writing.js";
 
+/** How a node of 0.3 rejects a change that was added later. */
+const UNKNOWN_TO_0_3 = "EINVAL: this node does not know such a change";
+
 export class NodeSource implements FileSource {
 	readonly isHere = false;
 	readonly #node: string;
@@ -76,6 +79,9 @@ export class NodeSource implements FileSource {
 		check: (path, idleTimer) => this.#change(path, { what: "check" }, idleTimer),
 		makeFolder: (path, idleTimer, mode) => this.#change(path, { what: "makeFolder", mode }, idleTimer),
 		setMode: (path, mode, idleTimer) => this.#change(path, { what: "setMode", mode }, idleTimer),
+		setModified: (path, modified, idleTimer) =>
+			this.#change(path, { what: "setModified", modified, isTop: path === "" }, idleTimer),
+		makeLink: (path, target, idleTimer) => this.#change(path, { what: "makeLink", target }, idleTimer),
 		remove: (path, kind, idleTimer) => this.#change(path, { what: "remove", kind, top: this.#path }, idleTimer),
 		rename: (path, to, idleTimer) => this.#change(path, { what: "rename", to: this.#at(to) }, idleTimer),
 		hasLink: (path, idleTimer) =>
@@ -95,8 +101,14 @@ export class NodeSource implements FileSource {
 
 	async close(): Promise<void> {}
 
-	#change(path: string, change: FolderChange, idleTimer: IdleTimer): Promise<void> {
-		return this.#writeResult(this.#calls.spawnFn(changeOffered, this.#at(path), change), idleTimer);
+	async #change<T>(path: string, change: FolderChange, idleTimer: IdleTimer): Promise<T> {
+		try {
+			return (await this.#writeResult(this.#calls.spawnFn(changeOffered, this.#at(path), change), idleTimer)) as T;
+		} catch (error) {
+			if (!(error as Error).message.includes(UNKNOWN_TO_0_3)) throw error;
+			const reason = "it runs Skein 0.3; upgrade it to 0.4 or later";
+			throw fileError("EPERM", `node ${this.#node} cannot set times or create symbolic links: ${reason}`, error);
+		}
 	}
 
 	async #writeResult<T>(call: JoinHandle<T>, idleTimer: IdleTimer): Promise<T> {

@@ -80,28 +80,65 @@ function createVolume(request: RequestMessage): ResponseMessage {
 	if (request.messages(6).length > 0) throw fileError("EINVAL", "a volume cannot be populated from another volume");
 	const parameters = ownParameters(request.map(4));
 	readVolume(parameters);
+	warn(name, findUnsupported(request.messages(3), parameters.write === "true"));
 	return { 1: { 2: name, 3: Object.entries(parameters).map(([key, value]) => ({ 1: key, 2: value })) } };
 }
 
 function validate(request: RequestMessage): ResponseMessage {
 	request.text(1, "volume_id");
 	if (!isFolder(request.messages(3, "volume_capabilities"))) return { 2: NO_BLOCKS };
+	const { address, write } = { ...request.map(4), ...request.map(2) };
+	// The context is optional, and without it nothing is known about the volume.
+	const unsupported = findUnsupported(request.messages(3), address === undefined || write === "true");
+	if (unsupported.length > 0) return { 2: unsupported.join("; ") };
 	return { 1: { 1: request.bytes(2), 2: request.bytes(3), 3: request.bytes(4) } };
 }
 
 async function publish(request: RequestMessage, mounts: VolumeMounts): Promise<ResponseMessage> {
-	request.text(1, "volume_id");
+	const name = request.text(1, "volume_id");
 	const capabilities = request.messages(5, "volume_capability");
 	if (!isFolder(capabilities)) throw fileError("EINVAL", NO_BLOCKS);
 	const context = request.map(8);
 	// Otherwise, anyone who may start a pod could read everything that the driver may read.
 	if (context["csi.storage.k8s.io/ephemeral"] === "true")
 		throw fileError("EINVAL", "only persistent volumes are supported, not ephemeral ones");
-	const isReadOnly = request.number(6) === 1 || READ_ONLY.includes(capabilities[0]?.messages(3)[0]?.number(1) ?? 0);
+	const isReadOnly = request.number(6) === 1 || READ_ONLY.includes(accessModeOf(capabilities[0]!));
+	warn(
+		name,
+		isReadOnly ? findIgnoredFlags(capabilities, false) : findUnsupported(capabilities, context.write === "true"),
+	);
 	await mounts.open(targetIn(request, 4), { ...ownParameters(context), ...(isReadOnly && { write: "false" }) });
 	return {};
 }
 
+const accessModeOf = (capability: RequestMessage): number => capability.messages(3)[0]?.number(1) ?? 0;
+
+/** Describes what the capabilities ask for and the volume lacks. */
+function findUnsupported(capabilities: readonly RequestMessage[], isWritable: boolean): string[] {
+	const wantsToWrite = capabilities.map(accessModeOf).some((mode) => mode !== 0 && !READ_ONLY.includes(mode));
+	return [
+		...(wantsToWrite && !isWritable ? [NOT_WRITABLE] : []),
+		...findIgnoredFlags(capabilities, wantsToWrite && isWritable),
+	];
+}
+
+function findIgnoredFlags(capabilities: readonly RequestMessage[], isWritable: boolean): string[] {
+	const inEffect = ["nosuid", "nodev", "noatime", "allow_other", isWritable ? "rw" : "ro"];
+	const flags = capabilities.flatMap((one) => one.messages(2)).flatMap((mount) => mount.bytes(2));
+	// The values of flags may be secrets.
+	const names = new Set(flags.map((flag) => new TextDecoder().decode(flag).split("=")[0]!));
+	const ignored = [...names].filter((name) => !inEffect.includes(name));
+	return ignored.length === 0 ? [] : [`these mountOptions have no effect, so remove them: ${ignored.join(", ")}`];
+}
+
+/** CSI wants such a request refused, but release 0.3 accepted it. */
+function warn(volume: string, problems: readonly string[]): void {
+	for (const problem of problems)
+		process.emitWarning(`volume ${volume}: ${problem}. A later release will refuse this`, "SkeinWarning");
+}
+
+const NOT_WRITABLE =
+	'its access mode allows writing, but it is read-only; use ReadOnlyMany, or the parameter write: "true"';
 const NO_BLOCKS = "only file system volumes are supported, not block devices";
 const isFolder = (capabilities: readonly RequestMessage[]): boolean =>
 	capabilities.every((one) => one.messages(2).length > 0);

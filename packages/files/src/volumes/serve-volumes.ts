@@ -21,6 +21,8 @@ export interface ServeVolumesOptions {
 	readonly version: string;
 	/** The cache and other options that apply to all volumes. */
 	readonly reading: OpenOptions;
+	/** The directory for files that could not be stored. */
+	readonly recovery?: string;
 }
 
 /** Calls to nodes use the runtime that is current now. */
@@ -29,11 +31,12 @@ export async function serveVolumes({
 	folder,
 	version,
 	reading,
+	recovery,
 	...options
 }: ServeVolumesOptions): Promise<AsyncDisposable> {
 	const socket = resolve(options.socket);
 	await readSettings(reading);
-	const mounts = new VolumeMounts(reading);
+	const mounts = new VolumeMounts({ ...reading, ...(recovery !== undefined && { recovery }) });
 	mounts.open = AsyncResource.bind(mounts.open.bind(mounts));
 	await removeStaleSocket(socket);
 	// Anyone with access to the socket can mount at any path.

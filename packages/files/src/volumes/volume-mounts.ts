@@ -5,7 +5,6 @@ import { errnoOf, fileError } from "../file-error.js";
 import { prepareMountPoint } from "../mount/kernel-mount.js";
 import { type Mount, type MountOptions, mount } from "../mount/mount.js";
 import { sourceOptions } from "../open-source.js";
-import type { OpenOptions } from "../read/read-settings.js";
 
 /** The options with which a volume was created. */
 export type VolumeParameters = Readonly<Record<string, string>>;
@@ -29,12 +28,12 @@ export function readVolume(parameters: VolumeParameters): { readonly address: st
 }
 
 export class VolumeMounts {
-	readonly #options: OpenOptions;
+	readonly #options: MountOptions;
 	readonly #mounts = new Map<string, { readonly view: Mount; readonly fingerprint: string }>();
 	readonly #locks = new Map<string, Promise<unknown>>();
 
 	/** @param options the cache and other options that apply to all volumes */
-	constructor(options: OpenOptions) {
+	constructor(options: MountOptions) {
 		this.#options = options;
 	}
 
@@ -52,7 +51,7 @@ export class VolumeMounts {
 			const { address, options } = readVolume(volume);
 			await prepareIfExists(folder);
 			await mkdir(folder, { recursive: true });
-			const view = await mount(address, folder, { ...this.#options, ...options });
+			const view = await mount(address, folder, { ...this.#options, ...options, isForOthers: true });
 			this.#mounts.set(folder, { view, fingerprint });
 			void view.ended.then(() => this.#mounts.get(folder)?.view === view && this.#mounts.delete(folder));
 		});

@@ -97,6 +97,19 @@ export interface FileWriting {
 	makeFolder(path: string, idleTimer: IdleTimer, mode?: number): Promise<void>;
 	/** Sets the permission bits. Implement it if the source has permissions. */
 	setMode?(path: string, mode: number, idleTimer: IdleTimer): Promise<void>;
+	/**
+	 * Sets the modification time, without following a link. Only mounts of nodes and of `file:` use it.
+	 *
+	 * @internal
+	 * @param modified in milliseconds since 1970, or undefined for the source's current time
+	 */
+	setModified?(
+		path: string,
+		modified: number | undefined,
+		idleTimer: IdleTimer,
+	): Promise<{ readonly previousVersion: string; readonly state: FileState }>;
+	/** @internal Creates a symbolic link. Fails with EPERM if its target could lead out of the source. */
+	makeLink?(path: string, target: string, idleTimer: IdleTimer): Promise<void>;
 	/** Removes a file or an empty directory. Fails with ENOTEMPTY for a directory with entries. */
 	remove(path: string, kind: "file" | "folder", idleTimer: IdleTimer): Promise<void>;
 	/** Replaces what is at `to`. Fails with EXDEV if the source cannot do it, so that the caller has to copy. */

@@ -53,6 +53,13 @@ export const storeOptions = ({
 	restore: restore === true,
 });
 
+export const RECOVERY_FLAGS = {
+	recovery: {
+		type: "string",
+		help: "directory for files that could not be stored; default ~/.local/state/skein/recovery",
+	},
+} as const;
+
 export const CACHE_FLAGS = {
 	cache: { type: "string", help: "cache directory; default ~/.cache/skein" },
 	limit: { type: "string", help: "cache size; default 10Gi" },

@@ -3,7 +3,7 @@ import { askForRangesDirectly } from "@skein/files";
 import { serveVolumes } from "@skein/files/volumes";
 import { serveHealth, version } from "@skein/telemetry";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
-import { CACHE_FLAGS, cacheOptions } from "./file-flags.js";
+import { CACHE_FLAGS, cacheOptions, RECOVERY_FLAGS } from "./file-flags.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { stopRequested } from "./stop-requested.js";
 import { print } from "./terminal.js";
@@ -16,6 +16,7 @@ const FLAGS = {
 	folder: { type: "string", help: "where the Docker plugin stores its volumes; default /var/lib/skein/docker" },
 	health: { type: "string", help: "address for /health, /ready and /metrics, such as 0.0.0.0:7401" },
 	...CACHE_FLAGS,
+	...RECOVERY_FLAGS,
 } as const;
 
 const USAGE = "usage: skein volumes docker | csi [options]";
@@ -40,6 +41,7 @@ export async function volumesCommand(args: string[]): Promise<number> {
 				folder,
 				version: version(),
 				reading: cacheOptions(flags),
+				...(typeof flags.recovery === "string" && { recovery: flags.recovery }),
 			});
 			const health = typeof flags.health === "string" ? await serveHealth(runtime, flags.health) : undefined;
 			print(`volumes are served at ${socket}${health ? `\nhealth: ${health.origin}` : ""}`);
