@@ -88,11 +88,12 @@ it.each(["fetch", "node:http"])(
 				return false;
 			},
 		];
-		// Every third request fails, in each way in turn. Each file takes at least two requests, so all ways occur.
+		// The stat of an empty object takes three requests, which are retried together.
+		// Every fourth request fails, in each way in turn. Each file takes at least two requests, so all ways occur.
 		let requests = 0;
 		trouble = (request, response) => {
 			requests += 1;
-			return requests % 3 === 0 && ways[(requests / 3) % ways.length]!(request, response);
+			return requests % 4 === 0 && ways[(requests / 4) % ways.length]!(request, response);
 		};
 		expect(await run("sha256sum *", way)).toEqual({ said: `${sums.join("")}closed\n`, code: 0 });
 		for (const times of Object.values(count)) expect(times).toBeGreaterThan(0);
