@@ -1,7 +1,7 @@
 /** `mount` makes a remote directory available to every program on this machine. */
 import { stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { realClock } from "@skein/kernel";
+import { onProcessEvent, realClock } from "@skein/kernel";
 import { type MountMetrics, openMounts } from "@skein/runtime/seam";
 import type { FolderOptions } from "../open-file.js";
 import { openKernelMount } from "./kernel-mount.js";
@@ -89,14 +89,13 @@ export async function mount(
 		counts: monitor.counts,
 	});
 	openMounts.add(monitor);
-	const onExit = (): void => mounted.closeSync();
-	if (write) process.once("exit", onExit);
+	const stopListening = onProcessEvent("exit", () => mounted.closeSync());
 	// One at a time: each holds one of libuv's four pool threads until the source responds, which may need another.
 	readAheadQueue = readAheadQueue.then(() => raiseReadAhead(at));
 	await readAheadQueue;
 	const ended = kernel.ended.then(async () => {
 		await mounted.close();
-		process.off("exit", onExit);
+		stopListening();
 		openMounts.delete(monitor);
 		await tree.close();
 	});
