@@ -56,6 +56,7 @@ export const navigation = [
 					["docs/TOKIO.md", "Tasks, timers and locks", "tokio's primitives in TypeScript"],
 					["docs/GATEWAY.md", "Gateway", "calls over HTTP, gRPC and MCP"],
 					["docs/FILES.md", "Files", "reading, writing and mounting remote files"],
+					["docs/DATA-FORMATS.md", "Data formats", "lines, JSON Lines, CSV and Parquet in datasets"],
 					["docs/PROCESSES.md", "Processes", "running programs on nodes"],
 					["docs/CHANNELS.md", "Channels", "typed messages in shared memory and over sockets"],
 					["docs/ARITHMETIC.md", "Arithmetic and GPUs", "computing on the messages of channels"],

@@ -33,6 +33,7 @@ export async function setup(project: TestProject): Promise<void> {
 	installFromCondaForge("minio", "minio-server");
 	installFromCondaForge("grpcurl");
 	installFromCondaForge("actionlint");
+	installFromCondaForge("duckdb", "duckdb-cli");
 
 	const needInstall = ["tests/e2e/", "tests/upgrade/"].map((folder) => join(project.config.root, folder));
 	if (project.vitest.state.getPaths().some((path) => needInstall.some((folder) => path.startsWith(folder)))) {

@@ -1,4 +1,5 @@
 /** The contract between datasets and file formats. Sources, partitions and sinks are plain data, so tasks can get them. */
+import type { OpenedFile } from "@skein/files";
 
 /** What a reader was asked to read. */
 export interface Source {
@@ -15,10 +16,14 @@ export interface FileRange {
 	readonly address: string;
 	/** The size of the whole file, in bytes. */
 	readonly size: number;
+	/** In milliseconds since 1970. */
+	readonly modified: number;
 	/** Changes when the file does. */
 	readonly version: string;
 	readonly start: number;
 	readonly end: number;
+	/** Set if the file is split: what its format needs to know to read this range alone. */
+	readonly split?: object;
 }
 
 /** What one task reads: a range of a large file, or several small files. */
@@ -32,7 +37,41 @@ export interface Partition {
 export interface BadRow {
 	/** Names the file, the line, the problem and the row's text. */
 	readonly message: string;
+	/** Set if the message counts lines from the start of a range. `locateBadRow` then finds the line in the file. */
+	readonly place?: {
+		readonly address: string;
+		readonly encoding: string | undefined;
+		readonly start: number;
+		readonly line: number;
+		readonly problem: string;
+	};
 }
+
+/** A range that is being read. */
+export interface Reading<Options> {
+	readonly file: OpenedFile;
+	readonly range: FileRange;
+	readonly options: Options;
+	readonly signal: AbortSignal;
+	readonly onBadRow: (row: BadRow) => void;
+}
+
+/** A file that is larger than a partition. */
+export interface Splitting<Options> extends Pick<Reading<Options>, "file" | "options" | "signal"> {
+	readonly partitionBytes: number;
+}
+
+/** A range that a format has chosen. */
+export type Split = Pick<FileRange, "start" | "end" | "split">;
+
+/** How files of one format are split and read. */
+export interface Reader<Options = object> {
+	split(splitting: Splitting<Options>): AsyncIterable<Split>;
+	read(reading: Reading<Options>): AsyncIterable<unknown[]>;
+}
+
+/** The rows that a writer gets. */
+export type Batches = AsyncIterable<readonly unknown[]>;
 
 /** What a writer was asked to write. */
 export interface Sink {

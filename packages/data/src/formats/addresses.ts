@@ -1,0 +1,34 @@
+/** Turns the paths that users write into addresses, and finds the files of a source. */
+import { resolve, sep } from "node:path";
+import { type ListedFile, listFiles } from "@skein/files";
+import { SkeinError } from "@skein/kernel";
+import type { Source } from "./format.js";
+
+/** Returns an address that does not depend on the working directory. Wildcards and a trailing slash are preserved. */
+export function toAddress(written: string): string {
+	// A single letter before a colon is a drive.
+	if (/^(?:[a-z][a-z0-9+.-]+:\/\/|file:\/)/i.test(written)) return written;
+	const path = /^file:/i.test(written) ? written.slice("file:".length) : written.replaceAll("%", "%25");
+	const directory = process.cwd().replace(/[%*?[\]{}]/g, (special) => `%${special.charCodeAt(0).toString(16)}`);
+	return `file:${resolve(directory, path)}${path.endsWith("/") || path.endsWith(sep) ? "/" : ""}`;
+}
+
+/** @throws SKEIN_FILES_MISSING if an address matches no file, which is usually a mistake */
+export async function* filesOf({ addresses, format }: Source, signal: AbortSignal): AsyncGenerator<ListedFile> {
+	// Tools put markers such as `_SUCCESS` and checksums next to their output.
+	const ignored = format === "files" ? /\/\./ : /\/[._]/;
+	for (const address of addresses) {
+		const directory = address.replace(/\/*$/, "/");
+		let isMissing = true;
+		for await (const file of listFiles(address, { signal })) {
+			isMissing = false;
+			if (!(file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1)))) yield file;
+		}
+		if (isMissing)
+			throw new SkeinError("SKEIN_FILES_MISSING", `ENOENT: no file matches ${address}`, {
+				details: { errno: "ENOENT" },
+			});
+	}
+}
+
+export const versionOf = ({ size, modified }: Omit<ListedFile, "address">): string => `${size}-${modified}`;

@@ -1,0 +1,57 @@
+/** Reads a range of a CSV file. A row belongs to the range in which its first line begins. */
+import { readText } from "@skein/files";
+import { reportBadRows } from "../bad-rows.js";
+import type { Reader, Reading } from "../format.js";
+import type { ReadCsvOptions } from "../options.js";
+import { textOptionsOf } from "../read-lines.js";
+import { type Head, readHead } from "./layout.js";
+import { RowParser } from "./row-parser.js";
+import { countLineEndings, endOfOpenRow } from "./row-scanner.js";
+import { type CsvSplit, splitCsv } from "./split-csv.js";
+
+export const csvReader: Reader<ReadCsvOptions> = {
+	split: splitCsv,
+	async *read(reading) {
+		const { file, range, options } = reading;
+		const texts = readText(file, textOptionsOf(reading));
+		try {
+			const { layout, rest, lines } = await (range.split === undefined
+				? readHead(texts, options, file.name)
+				: skipToFirstRow(texts, reading));
+			if (layout === undefined) return;
+			const parser = new RowParser(layout, options, lines + 1);
+			const parse = async (text: string): Promise<unknown[]> => {
+				const rows = parser.push(text);
+				await reportBadRows(reading, parser.problems.splice(0));
+				return rows;
+			};
+			yield parse(rest);
+			for await (const text of texts) yield parse(text);
+			if (parser.isOpen && range.split !== undefined) {
+				for await (const text of readText(file, { encoding: options.encoding, start: range.end, once: true })) {
+					yield parse(text.slice(0, endOfOpenRow(text, layout)));
+					if (!parser.isOpen) break;
+				}
+			}
+			parser.end();
+			await reportBadRows(reading, parser.problems);
+		} finally {
+			await texts.return();
+		}
+	},
+};
+
+/** Passes over the header, or over the rest of a row that began in an earlier range. */
+async function skipToFirstRow(texts: AsyncIterator<string>, { range }: Reading<object>): Promise<Head> {
+	const { layout, beginsInQuotes } = range.split as CsvSplit;
+	let header = range.start === 0 ? layout.offset : 0;
+	let lines = 0;
+	for (let next = await texts.next(); next.done !== true; next = await texts.next()) {
+		const text = next.value;
+		const start = beginsInQuotes ? (endOfOpenRow(text, layout) ?? Infinity) : header;
+		lines += countLineEndings(text.slice(0, start));
+		if (start <= text.length) return { layout, rest: text.slice(start), lines };
+		header -= text.length;
+	}
+	return { layout, rest: "", lines };
+}

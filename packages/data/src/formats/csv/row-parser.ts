@@ -1,0 +1,107 @@
+/** Turns the text of CSV rows into objects, and collects the problems of malformed rows. */
+import { compileFunction } from "node:vm";
+import type { RowProblem } from "../bad-rows.js";
+import type { ReadCsvOptions } from "../options.js";
+import type { Layout } from "./layout.js";
+import { BadValue, type Converter, createConverter } from "./parse-values.js";
+import { countLineEndings, endOfOpenRow, RowScanner } from "./row-scanner.js";
+
+/** In characters. A quote that is never closed must not fill the memory. */
+const MAX_ROW_LENGTH = 64 * 1024 * 1024;
+const QUOTE_HINT = "if quotes are ordinary characters in this file, set `quotes: false`";
+
+type RowBuilder = (fields: readonly string[], converters: readonly (Converter | undefined)[]) => object;
+
+export class RowParser {
+	readonly problems: RowProblem[] = [];
+	readonly #layout: Layout;
+	readonly #converters: readonly (Converter | undefined)[];
+	readonly #build: RowBuilder;
+	/** The beginning of a row whose quoted field continues in the next text. */
+	#open = "";
+	/** The number of the first line that is not parsed yet. */
+	#line: number;
+
+	constructor(layout: Layout, options: ReadCsvOptions, line: number) {
+		const types = new Map(Object.entries(options.columns ?? {}));
+		const notation = { ...options, isPointAmbiguous: layout.isPointAmbiguous };
+		this.#layout = layout;
+		this.#line = line;
+		this.#converters = layout.names.map((name) => {
+			const type = types.get(name) ?? "string";
+			return type === "string" ? undefined : createConverter(name, type, notation);
+		});
+		this.#build = compileBuilder(layout.names, this.#converters);
+	}
+
+	get isOpen(): boolean {
+		return this.#open !== "";
+	}
+
+	/** Returns the rows that end in these whole lines. */
+	push(text: string): object[] {
+		if (!this.isOpen) return this.#parse(text);
+		const end = endOfOpenRow(text, this.#layout);
+		const length = this.#open.length + (end ?? text.length);
+		this.#open += text;
+		if (length > MAX_ROW_LENGTH) this.#refuseOpenRow("the row is longer than 64 MiB, so a quote may not be closed");
+		else if (end !== undefined) return this.#parse(this.#open);
+		return [];
+	}
+
+	end(): void {
+		if (this.isOpen) this.#refuseOpenRow("a quote is never closed");
+	}
+
+	#refuseOpenRow(reason: string): void {
+		this.problems.push({ line: this.#line, text: this.#open, reason: `${reason}; ${QUOTE_HINT}`, isFatal: true });
+	}
+
+	#parse(text: string): object[] {
+		const scanner = new RowScanner(text, this.#layout);
+		const rows: object[] = [];
+		let counted = 0;
+		while (scanner.next()) {
+			if (scanner.isBlank) continue;
+			try {
+				rows.push(this.#rowOf(scanner));
+			} catch (error) {
+				if (!(error instanceof BadValue)) throw error;
+				this.#line += countLineEndings(text.slice(counted, scanner.start));
+				counted = scanner.start;
+				const row = text.slice(scanner.start, scanner.position).replace(/\r?\n?$/, "");
+				// A stray quote has joined these lines, and skipping them would drop good rows uncounted.
+				const isFatal = error.isAmbiguous || (scanner.isMalformed && countLineEndings(row) > 0);
+				this.problems.push({ line: this.#line, text: row, reason: error.reason, isFatal });
+			}
+		}
+		this.#line += countLineEndings(text.slice(counted, scanner.position));
+		this.#open = text.slice(scanner.position);
+		return rows;
+	}
+
+	#rowOf(scanner: RowScanner): object {
+		const width = this.#converters.length;
+		if (scanner.isMalformed) throw new BadValue(`text follows a closing quote; ${QUOTE_HINT}`);
+		if (scanner.count < width || !scanner.isEmptyFrom(width)) {
+			const hint = "if the header was misread, set `separator` or `skipRows`";
+			throw new BadValue(`expected ${width} field${width === 1 ? "" : "s"} but found ${scanner.count}; ${hint}`);
+		}
+		return this.#build(scanner.fields, this.#converters);
+	}
+}
+
+/** Partitions with the same columns share one function, which stays optimised. */
+let latest: { readonly body: string; readonly build: RowBuilder } | undefined;
+
+/** An object literal is faster than assignments by name. Names enter the code only as JSON strings. */
+function compileBuilder(names: readonly string[], converters: readonly unknown[]): RowBuilder {
+	const properties = names.map((name, index) => {
+		// Unless it is computed, this key sets the prototype.
+		const key = name === "__proto__" ? '["__proto__"]' : JSON.stringify(name);
+		return `${key}: ${converters[index] === undefined ? "" : `converters[${index}]`}(fields[${index}])`;
+	});
+	const body = `return { ${properties.join(", ")} };`;
+	if (latest?.body !== body) latest = { body, build: compileFunction(body, ["fields", "converters"]) as RowBuilder };
+	return latest.build;
+}

@@ -1,0 +1,55 @@
+/** Reads the formats in which each line is a row: plain lines and JSON Lines. */
+import { findCompression, readLineBatches, type TextOptions } from "@skein/files";
+import { type RowProblem, reportBadRows } from "./bad-rows.js";
+import type { Reader, Reading, Split, Splitting } from "./format.js";
+import type { ReadLinesOptions } from "./options.js";
+
+export const linesReader: Reader<ReadLinesOptions> = {
+	split: splitText,
+	read: (reading) => readLineBatches(reading.file, textOptionsOf(reading)),
+};
+
+export const jsonlReader: Reader<ReadLinesOptions> = {
+	split: splitText,
+	async *read(reading) {
+		let line = 1;
+		for await (const lines of readLineBatches(reading.file, textOptionsOf(reading))) {
+			const problems: RowProblem[] = [];
+			const rows = parseLines(lines, line, problems);
+			await reportBadRows(reading, problems);
+			line += lines.length;
+			yield rows;
+		}
+	},
+};
+
+/** Yields ranges of equal size. A compressed file is one range. */
+export async function* splitText({ file, partitionBytes }: Splitting<object>): AsyncGenerator<Split> {
+	const { size } = file;
+	const step = Math.ceil(size / Math.ceil(size / partitionBytes));
+	if ((await findCompression(file)) !== undefined) yield { start: 0, end: size };
+	else for (let start = 0; start < size; start += step) yield { start, end: Math.min(size, start + step), split: {} };
+}
+
+/** A file that is not split is read to its end, even if a listing gave another size. */
+export const textOptionsOf = ({ range, options }: Reading<ReadLinesOptions>): TextOptions => ({
+	encoding: options.encoding,
+	start: range.start,
+	end: range.split === undefined ? undefined : range.end,
+	once: true,
+});
+
+function parseLines(lines: readonly string[], firstLine: number, problems: RowProblem[]): unknown[] {
+	const rows: unknown[] = [];
+	for (let index = 0; index < lines.length; index++) {
+		// This also removes the byte-order marks of files that were concatenated.
+		const text = lines[index]!.trim();
+		try {
+			if (text !== "") rows.push(JSON.parse(text));
+		} catch (error) {
+			const reason = `each line must be one JSON value (${(error as Error).message})`;
+			problems.push({ line: firstLine + index, text, reason });
+		}
+	}
+	return rows;
+}

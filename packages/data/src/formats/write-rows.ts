@@ -1,0 +1,46 @@
+/** Encodes rows, and stores them as one file. */
+import { pipeline } from "node:stream";
+import { createGzip } from "node:zlib";
+import { writeFile } from "@skein/files";
+import { createJsonEncoder, unwritable } from "./columns.js";
+import type { Batches, Sink, WriteRows } from "./format.js";
+
+export const writeRows: WriteRows = async (sink, address, batches) => {
+	const chunks = encode(sink, batches);
+	const isCompressed = sink.format !== "parquet" && /\.gz$/i.test(address);
+	// An error of the rows destroys the gzip stream, so `writeFile` gets it.
+	await writeFile(address, isCompressed ? pipeline(chunks, createGzip(), () => undefined) : chunks);
+};
+
+/** Far below the longest string that V8 allows, however large a batch is. */
+const CHUNK_LENGTH = 64 * 1024;
+
+async function* encode({ format, options }: Sink, batches: Batches): AsyncGenerator<string | Uint8Array> {
+	if (format === "parquet") return yield* (await import("./parquet/encode-parquet.js")).encodeParquet(batches, options);
+	const csv = format === "csv" ? (await import("./csv/encode-csv.js")).createCsvEncoder(options) : undefined;
+	const encodeRow = csv?.encodeRow ?? (format === "jsonl" ? createJsonLineEncoder() : encodeLine);
+	let text = csv?.head ?? "";
+	for await (const rows of batches) {
+		for (const row of rows) {
+			text += `${encodeRow(row)}\n`;
+			if (text.length < CHUNK_LENGTH) continue;
+			yield text;
+			text = "";
+		}
+	}
+	yield text;
+}
+
+function encodeLine(row: unknown): string {
+	if (["string", "number", "bigint", "boolean"].includes(typeof row)) return String(row);
+	throw unwritable("writeLines needs strings as rows; use map() to format them, or writeJsonl", row);
+}
+
+function createJsonLineEncoder(): (row: unknown) => string {
+	const toJson = createJsonEncoder();
+	return (row) => {
+		const json = toJson(row);
+		if (json === undefined) throw unwritable("writeJsonl needs rows that JSON can represent", row);
+		return json;
+	};
+}

@@ -1,0 +1,51 @@
+import { mkdirSync } from "node:fs";
+import { expect, it } from "vitest";
+import { toAddress } from "../../src/formats/addresses.js";
+import { createSink, createSource } from "../../src/formats/options.js";
+import { readPartition } from "../../src/formats/read-partition.js";
+import { read, signal, useScratchFiles } from "./scratch-files.js";
+
+const { newPath, save } = useScratchFiles();
+
+it("bundles small files and splits large ones, in the order of their names", async () => {
+	const directory = newPath(" [100%25]");
+	mkdirSync(directory);
+	const names = Array.from({ length: 60 }, (_, index) => String(100 + index));
+	for (const name of [...names, "_SUCCESS", ".hidden"]) save(name, `${directory}/${name}`);
+	save("line\n".repeat(30), `${directory}/large`);
+	const { rows, partitions } = await read("lines", directory, { partitionBytes: 50 });
+	expect(rows).toEqual([...names, ...Array(30).fill("line")]);
+	expect(partitions.length).toBeLessThan(45);
+	expect(partitions.slice(-3).map(({ bytes }) => bytes)).toEqual([50, 50, 50]);
+	const listed = await read("files", `${directory}/l*`, { partitionBytes: 50 });
+	expect(listed.rows).toEqual([{ address: expect.stringMatching(/large$/), size: 150, modified: expect.any(Number) }]);
+	await expect(read("lines", `${directory}/*.csv`)).rejects.toThrow("no file matches");
+});
+
+it("resolves paths in the program, so that tasks do not depend on their working directory", () => {
+	expect(toAddress("out/")).toMatch(/^file:\/.*\/out\/$/);
+	expect(toAddress("file:a/*.csv")).toBe(toAddress("a/*.csv"));
+	expect(toAddress("s3://bucket/a%b")).toBe("s3://bucket/a%b");
+});
+
+it("refuses a range of a file that has changed since it was split", async () => {
+	const path = save("a\nb\n");
+	const { partitions } = await read("lines", path, { partitionBytes: 2 });
+	save("longer\n", path);
+	const batches = readPartition(createSource("lines", path), partitions[1]!, { signal, onBadRow: () => undefined });
+	await expect(batches[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: "SKEIN_FILES_CHANGED" });
+});
+
+it("skips empty lines of JSON Lines, and names the line of a bad one", async () => {
+	const path = save('1\n\n \n\ufeff{"a":2}\n{oops\nnull');
+	await expect(read("jsonl", path, { partitionBytes: 4 })).rejects.toThrow(/line 5: .*The row is: \{oops/);
+	expect((await read("jsonl", path, { onBadRow: "skip" })).rows).toEqual([1, { a: 2 }, null]);
+});
+
+it("refuses unknown and invalid options", () => {
+	expect(() => createSource("csv", "a", { seperator: ";" })).toThrow('did you mean "separator"?');
+	expect(() => createSource("csv", "a", { columns: { a: "int" } })).toThrow("columns must be");
+	expect(() => createSource("lines", "a", { encoding: "ansi" })).toThrow("encoding must be");
+	expect(() => createSource("lines", "")).toThrow("readLines takes a path");
+	expect(() => createSink("jsonl", { header: true })).toThrow('writeJsonl: unknown option "header"');
+});

@@ -1,0 +1,133 @@
+import { gzipSync } from "node:zlib";
+import { describe, expect, it } from "vitest";
+import { RowParser } from "../../src/formats/csv/row-parser.js";
+import type { ReadCsvOptions } from "../../src/formats/options.js";
+import { read, useScratchFiles } from "./scratch-files.js";
+
+const { save } = useScratchFiles();
+const rowsOf = async (content: string | Uint8Array, options: ReadCsvOptions = {}): Promise<unknown[]> =>
+	(await read("csv", save(content), { ...options })).rows;
+
+describe("CSV as people save it", () => {
+	const CLEAN = "city,price\nKöln,12.5\nOslo,7\n";
+	const TYPED = [
+		{ city: "Köln", price: 12.5 },
+		{ city: "Oslo", price: 7 },
+	];
+
+	it.each(
+		Object.entries({
+			"a byte-order mark": `\ufeff${CLEAN}`,
+			"UTF-16": Buffer.from(`\ufeff${CLEAN}`, "utf16le"),
+			"Windows-1252": Buffer.from(CLEAN, "latin1"),
+			gzip: gzipSync(CLEAN),
+			"mixed line endings": "city,price\r\nKöln,12.5\rOslo,7",
+			semicolons: CLEAN.replaceAll(",", ";"),
+			tabs: CLEAN.replaceAll(",", "\t"),
+			"a sep= line": `sep=:\n${CLEAN.replaceAll(",", ":")}`,
+			"empty rows": `\n${CLEAN.replaceAll("\n", "\n \n,\n")}`,
+			"a title": `Prices\n${CLEAN}`,
+			"a padded title": `Prices,\n,\n${CLEAN}`,
+			"a title with another separator": `Prices, net\n${CLEAN.replaceAll(",", ";")}`,
+			"an empty last column": CLEAN.replaceAll("\n", ",\n"),
+			"spaces after separators": 'city, price\nKöln, "12.5"\nOslo, 7\n',
+		}),
+	)("gives the rows of the clean file with %s", async (_, content) => {
+		expect(await rowsOf(content)).toEqual(TYPED.map(({ city, price }) => ({ city, price: String(price) })));
+		expect((await read("csv", save(content), { columns: { price: "number" }, partitionBytes: 9 })).rows).toEqual(TYPED);
+	});
+
+	it("finds the header by the names in `columns`, regardless of spaces and letter case", async () => {
+		const content = "Exported;today\n CITY ;Pri ce\nKöln;12,5\nOslo;7\n";
+		expect(await rowsOf(content, { columns: { city: "string", price: "number" } })).toEqual(TYPED);
+	});
+
+	it("does not take the header of a single column for a title", async () => {
+		expect(await rowsOf("tags\na;b\nc;d\n")).toEqual([{ tags: "a;b" }, { tags: "c;d" }]);
+	});
+
+	it("follows the options instead of detecting", async () => {
+		expect(await rowsOf('"x\n1,2\n', { skipRows: 1, header: false })).toEqual([{ column1: "1", column2: "2" }]);
+		const options = { header: ["a", "b"], separator: ":", quotes: false, trim: true };
+		expect(await rowsOf('"1: 2,3\n', options)).toEqual([{ a: '"1', b: "2,3" }]);
+	});
+
+	it("preserves strings, and takes any text as a column name", async () => {
+		const [row] = await rowsOf('__proto__,"a"": \\",\n007, 5" nail \n');
+		expect(Object.entries(row!)).toEqual([
+			["__proto__", "007"],
+			['a": \\', ' 5" nail '],
+		]);
+	});
+});
+
+describe("typed columns", () => {
+	it.each([
+		["number", "1,234.5", {}, 1234.5],
+		["number", "−1.234,5", {}, -1234.5],
+		["number", "1.234", {}, 1.234],
+		["number", "1,234", { decimal: "," }, 1.234],
+		["number", "1,234", { decimal: "." }, 1234],
+		["number", " ", {}, null],
+		["bigint", "9007199254740993", {}, 9007199254740993n],
+		["boolean", "FALSE", {}, false],
+		["date", "03/04/2026", { dateOrder: "mdy" }, new Date("2026-03-04")],
+		["date", "25.11.2026 12:05 AM", {}, new Date("2026-11-25T00:05Z")],
+		["date", "2026-03-04 01:02:03.4567+02", {}, new Date("2026-03-03T23:02:03.456Z")],
+	] as const)("reads the %s %j with %j", async (type, text, options, value) => {
+		expect(await rowsOf(`a\n"${text}"`, { ...options, columns: { a: type } })).toEqual([{ a: value }]);
+	});
+
+	it.each([
+		["number", "0x10"],
+		["number", "1,23,4"],
+		["number", "9007199254740993"],
+		["bigint", "1.5"],
+		["date", "2026-02-30"],
+		["date", "2026-02-03 25:00"],
+	] as const)("refuses the %s %j", async (type, text) => {
+		await expect(rowsOf(`a\n"${text}"`, { columns: { a: type } })).rejects.toThrow(
+			`line 2: "${text}" in the column "a"`,
+		);
+	});
+
+	it.each([
+		["number", "1,234", "`decimal`"],
+		["number", "1.234", "`decimal`"],
+		["date", "03/04/2026", "`dateOrder`"],
+	] as const)("never guesses or skips the ambiguous %s %s", async (type, text, option) => {
+		await expect(rowsOf(`a;b\n${text};x`, { columns: { a: type }, onBadRow: "skip" })).rejects.toThrow(option);
+	});
+});
+
+describe("malformed CSV", () => {
+	it("names the file, line and text of a bad row in any partition", async () => {
+		const path = save(`a,b\n${'"x\r\ny",1\n'.repeat(5)}short\n1,2,3\n"a"b,4\nz,5\n`);
+		const failure = read("csv", path, { partitionBytes: 16 });
+		await expect(failure).rejects.toThrow(`${path}, line 12: expected 2 fields but found 1`);
+		const { rows, skipped } = await read("csv", path, { partitionBytes: 16, onBadRow: "skip" });
+		expect(rows).toHaveLength(6);
+		expect(skipped.map((text) => text.replace(/.*line (\d+):.*is:/, "$1"))).toEqual([
+			"12 short",
+			"13 1,2,3",
+			'14 "a"b,4',
+		]);
+	});
+
+	it.each([
+		['a,b\n1,"x\n2,y\n', "line 2: a quote is never closed"],
+		['a,b\n1,"x\n2,y\n3,"z"\n', "line 2: text follows a closing quote"],
+		["a,a\n1,2\n", '"a" twice'],
+		["b,c\n1,2\n", 'no column "a"; its columns are ["b","c"]'],
+	])("fails for %j even if bad rows are skipped", async (content, message) => {
+		await expect(rowsOf(content, { onBadRow: "skip", columns: { a: "string" } })).rejects.toThrow(message);
+	});
+
+	it("refuses a row as soon as it exceeds 64 MiB", () => {
+		const layout = { separator: ",", quotes: true, trim: false, names: ["a"], offset: 0, isPointAmbiguous: false };
+		const parser = new RowParser(layout, {}, 1);
+		const line = `${"x".repeat(2 ** 20 - 1)}\n`;
+		for (const text of ['"\n', ...Array(64).fill(line)]) parser.push(text);
+		expect(parser.problems.map(({ reason }) => reason)).toEqual([expect.stringContaining("longer than 64 MiB")]);
+	});
+});

@@ -1,0 +1,54 @@
+import { existsSync, readFileSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
+import { expect, it } from "vitest";
+import { read, useScratchFiles } from "./scratch-files.js";
+
+const { newPath, save, write } = useScratchFiles();
+const textOf = async (path: Promise<string>): Promise<string> => readFileSync(await path, "utf8");
+
+it("escapes formulas in CSV, but never numbers", async () => {
+	const rows = ["=1+1", "-2+3", "@a", "-12.50", "+1e3", -4].map((value) => ({ "=a": value }));
+	expect(await textOf(write("csv", rows))).toBe("'=a\n'=1+1\n'-2+3\n'@a\n-12.50\n+1e3\n-4\n");
+	expect(await textOf(write("csv", rows.slice(0, 1), { escapeFormulas: false }))).toBe("=a\n=1+1\n");
+});
+
+it("writes the chosen columns of CSV, even without rows or values", async () => {
+	const options = { columns: ["b", "a"], separator: ";" };
+	expect(await textOf(write("csv", [], options))).toBe("b;a\n");
+	const rows = [{ a: [1], b: new Date(0), c: 3 }, {}];
+	expect(await textOf(write("csv", rows, options))).toBe('b;a\n1970-01-01T00:00:00.000Z;[1]\n"";\n');
+});
+
+it("creates directories, compresses a .gz file, and loses no digit of a bigint", async () => {
+	const path = await write("jsonl", [{ a: 1n }, [2n ** 60n]], { path: newPath("/a/b.jsonl.gz") });
+	expect(String(gunzipSync(readFileSync(path)))).toBe('{"a":1}\n["1152921504606846976"]\n');
+});
+
+it.each([
+	["lines", ["a", {}], "needs strings"],
+	["jsonl", [1, undefined], "JSON can represent"],
+	["csv", [{ a: 1 }, { b: 2 }], 'no "b"'],
+	["csv", [1], "needs objects"],
+	["parquet", [{ a: 1 }, { a: "x" }], "has the type number, not string"],
+	["parquet", [{ a: 2n ** 63n }], "out of range"],
+] as const)("stores no %s file if a row cannot be written", async (format, rows, message) => {
+	for (const path of [newPath(), newPath(".gz")]) {
+		await expect(write(format, [...rows], { path })).rejects.toThrow(message);
+		expect(existsSync(path)).toBe(false);
+	}
+});
+
+it("reads back each type from Parquet", async () => {
+	const full = { s: "ö", n: 1.5, i: 2n ** 60n, b: true, d: new Date(5), y: Uint8Array.of(255), j: { a: [1] } };
+	const rows = [Object.fromEntries(Object.keys(full).map((name) => [name, null])), full];
+	expect((await read("parquet", await write("parquet", rows))).rows).toEqual(rows);
+	expect((await read("parquet", await write("parquet", []))).rows).toEqual([]);
+	await expect(read("parquet", save("a,b\n1,2\n3,4\n"))).rejects.toThrow("cannot be read as Parquet");
+});
+
+it("does not read the Parquet columns that are not named", async () => {
+	const bytes = readFileSync(await write("parquet", [{ damaged: "text", Price: 2 }]));
+	const path = save(bytes.fill(255, 4, 16));
+	await expect(read("parquet", path)).rejects.toThrow("cannot be read as Parquet");
+	expect((await read("parquet", path, { columns: ["price"] })).rows).toEqual([{ price: 2 }]);
+});

@@ -1,0 +1,59 @@
+import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import zlib from "node:zlib";
+import { condaProgram } from "@skein/testkit";
+import { beforeEach, expect, it } from "vitest";
+import { read, useScratchFiles } from "../formats/scratch-files.js";
+
+const DUCKDB = condaProgram("duckdb");
+const { newPath, write } = useScratchFiles();
+const query = (sql: string): string =>
+	execFileSync(DUCKDB, ["-csv", "-noheader", "-c", `SET autoinstall_known_extensions = false; ${sql}`], {
+		encoding: "utf8",
+	}).trim();
+
+beforeEach((context) => {
+	if (!existsSync(DUCKDB)) context.skip("missing duckdb: micromamba installs it from conda-forge");
+});
+
+const tableOf = (count: number): string =>
+	`SELECT i AS id, ' "ö",' || chr(10) || i AS note, (nullif(i % 9, 0) / -10)::DECIMAL(9, 1) AS price, i % 2 = 0 AS even,
+		epoch_ms(i * 1001) AS paid FROM range(${count}) t(i)`;
+const rowsOf = (length: number): object[] =>
+	Array.from({ length }, (_, i) => ({
+		id: BigInt(i),
+		note: ` "ö",\n${i}`,
+		price: i % 9 === 0 ? null : (i % 9) / -10,
+		even: i % 2 === 0,
+		paid: new Date(i * 1001),
+	}));
+
+it.each([
+	["csv", 500],
+	["parquet", 66_000],
+] as const)("DuckDB reads the %s that Skein writes", async (format, count) => {
+	const path = await write(format, rowsOf(count), { path: newPath(`.${format}`) });
+	const ours = `SELECT * REPLACE (epoch_ms(epoch_ms(paid)) AS paid) FROM '${path}'`;
+	expect(query(`SELECT count(*), (SELECT count(*) FROM '${path}') FROM (${ours} INTERSECT ${tableOf(count)})`)).toBe(
+		`${count},${count}`,
+	);
+});
+
+it("reads DuckDB's CSV", async () => {
+	const path = newPath(".csv");
+	query(`COPY (${tableOf(500)}) TO '${path}'`);
+	const columns = { id: "bigint", price: "number", even: "boolean", paid: "date" };
+	expect((await read("csv", path, { columns, partitionBytes: 5000 })).rows).toEqual(rowsOf(500));
+});
+
+it.each(["snappy", "gzip", "brotli", "zstd"])(
+	"reads DuckDB's Parquet with %s, split into row groups",
+	async (codec) => {
+		const path = newPath(".parquet");
+		query(`COPY (${tableOf(2100)}) TO '${path}' (COMPRESSION ${codec}, ROW_GROUP_SIZE 2048)`);
+		const reading = read("parquet", path, { partitionBytes: 100 });
+		if (codec === "zstd" && !("zstdDecompressSync" in zlib)) return expect(reading).rejects.toThrow("Node.js 22.15");
+		expect((await reading).partitions).toHaveLength(2);
+		expect((await reading).rows).toEqual(rowsOf(2100));
+	},
+);
