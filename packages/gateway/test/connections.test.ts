@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { constants, mkdtempSync, openSync, rmSync } from "node:fs";
+import { stat } from "node:fs/promises";
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
 import { type AddressInfo, connect, Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -56,8 +57,11 @@ it("output waits for a full pipe (A1), but not once the gateway has stopped", as
 	const open = (mode: number): number => openSync(join(folder, "pipe"), mode | constants.O_NONBLOCK);
 	const agent = new Socket({ fd: open(constants.O_RDONLY), writable: false });
 	const [output, clock] = [openAgentOutput(open(constants.O_WRONLY)), createVirtualClock()];
+	const written = new Promise((done) => output.write("a".repeat(2 ** 21), done));
+	// The agent is busy with other I/O before it reads.
+	for (let count = 0; count < 100; count += 1) await stat(folder);
 	const read = text(agent);
-	await new Promise((written) => output.write("a".repeat(2 ** 21), written));
+	expect(await written).toBeFalsy();
 	output.write("b".repeat(2 ** 21));
 	const closed = closeAgentOutput(output, clock);
 	clock.advance(1_000);
