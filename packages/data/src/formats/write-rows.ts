@@ -8,9 +8,13 @@ import type { Batches, Sink, WriteRows } from "./format.js";
 export const writeRows: WriteRows = async (sink, address, batches) => {
 	const chunks = encode(sink, batches);
 	const isCompressed = sink.format !== "parquet" && /\.gz$/i.test(address);
-	// An error of the rows destroys the gzip stream, so `writeFile` gets it.
-	await writeFile(address, isCompressed ? pipeline(chunks, createGzip(), () => undefined) : chunks);
+	await writeFile(address, isCompressed ? gzip(chunks) : chunks);
 };
+
+/** Reads no row before the file is open. An error of the rows destroys the stream, whose reader gets it. */
+async function* gzip(chunks: AsyncIterable<string | Uint8Array>): AsyncGenerator<Uint8Array> {
+	yield* pipeline(chunks, createGzip(), () => undefined);
+}
 
 /** Far below the longest string that V8 allows, however large a batch is. */
 const CHUNK_LENGTH = 64 * 1024;

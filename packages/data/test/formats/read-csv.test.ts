@@ -38,7 +38,7 @@ describe("CSV as people save it", () => {
 	});
 
 	it("finds the header by the names in `columns`, regardless of spaces and letter case", async () => {
-		const content = "Exported;today\n CITY ;Pri ce\nKöln;12,5\nOslo;7\n";
+		const content = "Exported;today\n\n CITY ;Pri ce\nKöln;12,5\nOslo;7\n";
 		expect(await rowsOf(content, { columns: { city: "string", price: "number" } })).toEqual(TYPED);
 	});
 
@@ -118,7 +118,7 @@ describe("malformed CSV", () => {
 		['a,b\n1,"x\n2,y\n', "line 2: a quote is never closed"],
 		['a,b\n1,"x\n2,y\n3,"z"\n', "line 2: text follows a closing quote"],
 		["a,a\n1,2\n", '"a" twice'],
-		["b,c\n1,2\n", 'no column "a"; its columns are ["b","c"]'],
+		["b,c\na,d\n", 'no column "a"; its columns are ["b","c"]'],
 	])("fails for %j even if bad rows are skipped", async (content, message) => {
 		await expect(rowsOf(content, { onBadRow: "skip", columns: { a: "string" } })).rejects.toThrow(message);
 	});

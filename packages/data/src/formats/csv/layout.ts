@@ -92,7 +92,8 @@ function tableOf(sample: string, separator: string, options: ReadCsvOptions): Ta
 	let first = 0;
 	if (header === true && skipRows === undefined && all.length > 0) {
 		first = countTitleRows(all);
-		if (!hasWanted(all[first]!) && all.some(hasWanted)) first = all.findIndex(hasWanted);
+		const named = all.findIndex(hasWanted);
+		if (!hasWanted(all[first]!) && named >= 0 && canBeHeader(all, named)) first = named;
 	}
 	const rows = all.slice(first);
 	if (rows[0] === undefined || rows[0].isMalformed) return { separator, rows: [], rank: [-1] };
@@ -102,6 +103,13 @@ function tableOf(sample: string, separator: string, options: ReadCsvOptions): Ta
 	// A header of one column shows no separator.
 	const rank = [hasWanted(rows[0]), isDivided, isDivided ? fitting : separator === ",", header === true && width];
 	return { separator, rows, rank: rank.map(Number) };
+}
+
+/** A value that happens to equal the name of a missing column must not turn its row into the header. */
+function canBeHeader(rows: readonly SampleRow[], index: number): boolean {
+	const filled = ({ fields }: SampleRow): number => fields.filter((field) => field.trim() !== "").length;
+	const row = rows[index]!;
+	return row.followsBlank || rows.slice(0, index).every((above) => filled(above) < filled(row));
 }
 
 function sampleRows(sample: string, dialect: Dialect): SampleRow[] {
