@@ -138,8 +138,15 @@ async function headOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
 
 function splitLines(text: string): string[] {
 	// Searching for a fixed string is many times faster than searching for a pattern.
-	const lines = (text.includes("\r") ? text.replaceAll("\r\n", "\n").replaceAll("\r", "\n") : text).split("\n");
+	const unified = text.includes("\r") ? text.replaceAll("\r\n", "\n").replaceAll("\r", "\n") : text;
+	const lines: string[] = [];
+	let start = 0;
+	// For text beyond Latin-1, this loop is about twice as fast as `split`.
+	for (let end = unified.indexOf("\n"); end >= 0; end = unified.indexOf("\n", start)) {
+		lines.push(unified.slice(start, end));
+		start = end + 1;
+	}
 	// Text after the last line ending is a line only if it is not empty.
-	if (lines.at(-1) === "") lines.pop();
+	if (start < unified.length) lines.push(unified.slice(start));
 	return lines;
 }

@@ -4,7 +4,7 @@ import type { RowProblem } from "../bad-rows.js";
 import type { ReadCsvOptions } from "../options.js";
 import type { Layout } from "./layout.js";
 import { BadValue, type Converter, createConverter } from "./parse-values.js";
-import { countLineEndings, endOfOpenRow, RowScanner } from "./row-scanner.js";
+import { endOfOpenRow, RowScanner } from "./row-scanner.js";
 
 /** In characters. A quote that is never closed must not fill the memory. */
 const MAX_ROW_LENGTH = 64 * 1024 * 1024;
@@ -60,22 +60,18 @@ export class RowParser {
 	#parse(text: string): object[] {
 		const scanner = new RowScanner(text, this.#layout);
 		const rows: object[] = [];
-		let counted = 0;
-		while (scanner.next()) {
+		for (; scanner.next(); this.#line += scanner.lines) {
 			if (scanner.isBlank) continue;
 			try {
 				rows.push(this.#rowOf(scanner));
 			} catch (error) {
 				if (!(error instanceof BadValue)) throw error;
-				this.#line += countLineEndings(text.slice(counted, scanner.start));
-				counted = scanner.start;
 				const row = text.slice(scanner.start, scanner.position).replace(/\r?\n?$/, "");
 				// A stray quote has joined these lines, and skipping them would drop good rows uncounted.
-				const isFatal = error.isAmbiguous || (scanner.isMalformed && countLineEndings(row) > 0);
+				const isFatal = error.isAmbiguous || (scanner.isMalformed && scanner.lines > 1);
 				this.problems.push({ line: this.#line, text: row, reason: error.reason, isFatal });
 			}
 		}
-		this.#line += countLineEndings(text.slice(counted, scanner.position));
 		this.#open = text.slice(scanner.position);
 		return rows;
 	}

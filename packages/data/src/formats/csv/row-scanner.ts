@@ -19,6 +19,8 @@ export class RowScanner {
 	/** Reused for each row. Only the first `count` are valid. */
 	readonly fields: string[] = [];
 	count = 0;
+	/** The number of lines that the row spans. */
+	lines = 0;
 	start = 0;
 	/** Where the next row starts. */
 	position = 0;
@@ -43,22 +45,65 @@ export class RowScanner {
 
 	/** Returns false if there is no further complete row. */
 	next(): boolean {
+		const start = this.position;
+		if (start >= this.#text.length) return false;
+		this.start = start;
+		this.isMalformed = this.#hasQuotes = false;
+		this.lines = 1;
+		if (this.#quote < start) this.#quote = this.#find('"', start);
+		let end = this.#lineEnd(start);
+		if (this.#quote < end || this.#dialect.trim) end = this.#readFields(end);
+		else this.#readPlainFields(end);
+		this.isOpen = end < 0;
+		if (this.isOpen) return false;
+		this.position = Math.min(this.#text.length, end === this.#cr && end + 1 === this.#lf ? end + 2 : end + 1);
+		return true;
+	}
+
+	/** Whether the row has only separators and white space. */
+	get isBlank(): boolean {
+		const first = this.#text.charCodeAt(this.start);
+		// Most rows begin with a visible ASCII character.
+		if (first > SPACE && first < 0x80 && this.fields[0]!.length > 0) return false;
+		return !this.#hasQuotes && this.isEmptyFrom(0);
+	}
+
+	isEmptyFrom(first: number): boolean {
+		for (let index = first; index < this.count; index++) if (this.fields[index]!.trim() !== "") return false;
+		return true;
+	}
+
+	/** The fast path, for a line without quotes. */
+	#readPlainFields(lineEnd: number): void {
+		const text = this.#text;
+		const { fields } = this;
+		const { separator } = this.#dialect;
+		let at = this.start;
+		let count = 0;
+		let end = this.#separator < at ? text.indexOf(separator, at) : this.#separator;
+		for (; end >= 0 && end < lineEnd; end = text.indexOf(separator, at)) {
+			fields[count++] = text.slice(at, end);
+			at = end + 1;
+		}
+		fields[count] = text.slice(at, lineEnd);
+		this.count = count + 1;
+		this.#separator = end < 0 ? text.length : end;
+	}
+
+	/** Returns the end of the row's last line, or -1 if a quote is not closed. */
+	#readFields(firstLineEnd: number): number {
 		const text = this.#text;
 		const { separator, trim } = this.#dialect;
-		let at = this.position;
-		if (at >= text.length) return false;
-		this.start = at;
-		this.isMalformed = this.#hasQuotes = false;
-		let lineEnd = this.#lineEnd(at);
-		let count = 0;
-		while (at <= lineEnd) {
+		let lineEnd = firstLineEnd;
+		this.count = 0;
+		for (let at = this.start; at <= lineEnd; ) {
 			let quoted: string | undefined;
 			if (this.#quote < at) this.#quote = this.#find('"', at);
 			if (this.#quote < lineEnd && afterSpaces(text, at) === this.#quote) {
 				const close = closingQuote(text, this.#quote + 1);
-				this.isOpen = close < 0;
-				if (this.isOpen) return false;
+				if (close < 0) return -1;
 				quoted = text.slice(this.#quote + 1, close);
+				if (close > lineEnd) this.lines += countLineEndings(quoted);
 				if (quoted.includes('"')) quoted = quoted.replaceAll('""', '"');
 				at = afterSpaces(text, close + 1);
 				lineEnd = this.#lineEnd(at);
@@ -67,22 +112,10 @@ export class RowScanner {
 			if (this.#separator < at) this.#separator = this.#find(separator, at);
 			const end = Math.min(this.#separator, lineEnd);
 			if (quoted !== undefined && end > at) this.isMalformed = true;
-			this.fields[count++] = quoted ?? (trim ? text.slice(at, end).trim() : text.slice(at, end));
+			this.fields[this.count++] = quoted ?? (trim ? text.slice(at, end).trim() : text.slice(at, end));
 			at = end + 1;
 		}
-		this.count = count;
-		this.position = Math.min(text.length, lineEnd === this.#cr && at === this.#lf ? at + 1 : at);
-		return true;
-	}
-
-	/** Whether the row has only separators and white space. */
-	get isBlank(): boolean {
-		return !this.#hasQuotes && this.isEmptyFrom(0);
-	}
-
-	isEmptyFrom(first: number): boolean {
-		for (let index = first; index < this.count; index++) if (this.fields[index]!.trim() !== "") return false;
-		return true;
+		return lineEnd;
 	}
 
 	#lineEnd(from: number): number {
