@@ -29,7 +29,8 @@ export const layers = {
 	...Object.fromEntries(capabilities.map((name) => [name, [...words, "runtime"]])),
 	// The types that the macros read say which JSON is valid.
 	gateway: [...words, "runtime", "macros"],
-	data: [...words, "runtime", "files"],
+	// The macros tell whether the code of a resumed job has changed.
+	data: [...words, "runtime", "files", "macros"],
 	"sync-nodes": [...words, "runtime", "sync"],
 	simulator: ["kernel", "sync", "transport", "pool", "runtime", "actors", "durable", "testkit"],
 	skein: [

@@ -1,4 +1,5 @@
 export { type WarmProgress, warmCache } from "./cache/warm-cache.js";
+export { parseFileAddress } from "./file-address.js";
 export { FileUseService } from "./files-in-use.js";
 export { type ListedFile, type ListFilesOptions, listFiles } from "./list/list-files.js";
 export { type ListedEntry, listFolder } from "./list-folder.js";

@@ -9,6 +9,7 @@ export { parseJsonc } from "./project/compiler-options.js";
 export { nearestPackageName, type PackageCache } from "./project/nearest-package.js";
 export { COMPILER, withCompiler } from "./project/with-compiler.js";
 export { type KnownFunction, type KnownFunctions, knownFunctions } from "./reach/known-functions.js";
+export { describeUsedCode } from "./reach/used-code.js";
 export { SLICE_QUERY } from "./slice-query.js";
 export { parseModule } from "./source/parse-module.js";
 export {

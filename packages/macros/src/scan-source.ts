@@ -1,6 +1,7 @@
 /** Finds the distributed functions of one file and gives them their ids. Every pass over a file starts with this. */
 import { dirname, relative } from "node:path";
 import type { CallExpression } from "oxc-parser";
+import { DATA_ENTRY } from "./find/find-datasets.js";
 import { findFunctions, findOwnRegistrations } from "./find/find-functions.js";
 import { findSendables } from "./find/find-sendables.js";
 import type { FoundFunction } from "./find/found-function.js";
@@ -62,6 +63,7 @@ const mayConcernUs = (code: string): boolean =>
 	code.includes("distributed") ||
 	DECLARING.test(code) ||
 	mayHaveSpawnCalls(code) ||
+	code.includes(DATA_ENTRY) ||
 	(code.includes("Error") && EXTENDS_ERROR.test(code));
 
 /**
@@ -74,7 +76,8 @@ export function scanSource(input: ScanInput): ScannedSource | undefined {
 	const module = parseModule({ file, code });
 	const registerImport = input.registerImport ?? DEFAULT_REGISTER_IMPORT;
 	// Other CommonJS files have nothing to do with Skein, even if they have classes of errors.
-	const isOurs = TAG.test(code) || importedNames(module.program, new Set([...SOURCES, registerImport])).isImported;
+	const isOurs =
+		TAG.test(code) || importedNames(module.program, new Set([...SOURCES, DATA_ENTRY, registerImport])).isImported;
 	if (!always && module.isScript && !isOurs) return undefined;
 	const registering = registeringNames(module, registerImport);
 	const isTransformed = registering.size > 0;

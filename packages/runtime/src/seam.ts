@@ -30,10 +30,14 @@ export {
 	type KeptOffer,
 	type LostAnswer,
 	type ObjectStore,
+	openObjectStore,
 	provideObjectStore,
 	type StoredObject,
 } from "./kept/object-store.js";
 export { SharedValue, SMALL } from "./kept/shared-value.js";
+export { callerOf } from "./map/caller-of.js";
+export { unwrapClosure } from "./map/check-map.js";
+export { type MapTracker, trackMap } from "./map/map-progress.js";
 export {
 	addedScores,
 	addPlaceVerb,

@@ -19,6 +19,7 @@ import { createHandle, type JoinHandle } from "./call/task-handle.js";
 import type { Caller } from "./caller.js";
 import { findNames, loadNameFinder } from "./find-names.js";
 import { copyArguments } from "./kept/call-arguments.js";
+import { setCallerOf } from "./map/caller-of.js";
 import type { MapHandle, MapInput, MapOptions, Mappable } from "./map/map-types.js";
 import { type MapSpawner, startMap } from "./map/start-map.js";
 import {
@@ -95,6 +96,7 @@ export class Spawner {
 		if (placer === undefined) {
 			placer = createPlacer(this.#place, cluster as Cluster<ClusterSchema> | undefined);
 			this.#placers.set(key, placer);
+			setCallerOf(placer, this.#caller);
 		}
 		return placer as unknown as Placer<S>;
 	}

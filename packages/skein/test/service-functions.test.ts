@@ -1,6 +1,7 @@
 // A node offers the listed functions of a service before it loads their code. Other nodes could not call one that is missing there.
 import "@skein/actors/service";
 import "@skein/channels/service";
+import "@skein/data/service";
 import { DurableService } from "@skein/durable/service";
 import "@skein/files";
 import "@skein/mesh/service";

@@ -24,12 +24,18 @@ function emptyTable() {
 	return html("table", { class: "maps" }, html("caption", {}, "Maps"), head, html("tbody"));
 }
 
-function mapRow({ function: name, by, inTask, state, total, done, failed, rate, elapsed, remaining }) {
+function mapRow({ function: name, by, inTask, state, total, done, failed, rate, elapsed, remaining, detail }) {
+	// A stage of a dataset has no function to link to.
+	const title = detail ? `${name}: ${detail}` : name;
 	const shape = GLYPHS[state];
 	return html(
 		"tr",
 		{},
-		html("td", { class: "cut", title: name }, html("a", { href: linkTo({ function: name }) }, name)),
+		html(
+			"td",
+			{ class: "cut", title },
+			detail === undefined ? html("a", { href: linkTo({ function: name }) }, name) : title,
+		),
 		words(inTask ? `a task on ${by}` : by),
 		html("td", {}, html("span", { class: "state" }, html("span", { class: `state ${shape}` }, glyph(shape)), state)),
 		html(

@@ -3,7 +3,8 @@
  * spawning call.
  *
  * L1  What it uses from the functions around it is captured and sent by value, as arguments before its own.
- * L2  Names at the top level of the module are used in the thread, as in every other distributed function.
+ * L2  Names at the top level of the module are used in the thread, as in every other distributed function. Only
+ *     the results of datasets are captured, because each thread would run those again.
  * L3  Its name is made of the name of the top-level declaration around it and a hash of its own syntax. Only a change
  *     of one of these gives it another name, so an id never stands for other code than before.
  */
@@ -15,6 +16,7 @@ import { forEachFreeReference, type Reference } from "../scope/free-references.j
 import type { ParsedModule } from "../source/parse-module.js";
 import { macroError, positionAt } from "../source/position.js";
 import { field, forEachChild, isNode, type SyntaxNode, syntaxText, unwrapExpression } from "../source/syntax-node.js";
+import { findDatasetUses } from "./find-datasets.js";
 import type { Capture, FoundFunction } from "./found-function.js";
 import { findSpawnCalls, mayHaveSpawnCalls, type SpawnCall } from "./imported-names.js";
 import { memberName } from "./top-level.js";
@@ -28,14 +30,17 @@ const isClosure = ({ spawned }: SpawnCall): boolean =>
 
 /** @throws SKEIN_MACRO_CLOSURE */
 export function findClosures(module: ParsedModule): FoundFunction[] {
-	if (!mayHaveSpawnCalls(module.code)) return [];
+	const { functions, results } = findDatasetUses(module);
+	const spawns = mayHaveSpawnCalls(module.code) ? findSpawnCalls(module.program) : [];
 	const named = new Map<string, number>();
-	return findSpawnCalls(module.program)
+	return [...spawns, ...functions]
+		.sort((a, b) => a.call.start - b.call.start)
 		.filter(isClosure)
 		.map((spawn, at): FoundFunction => {
 			const node = spawn.spawned as ClosureNode;
-			if (spawn.spawner === "spawnMap") refuseIndex(module, node);
-			const captures = findClosureCaptures(module, node, spawn.ancestors);
+			const isMapped = spawn.spawner === "spawnMap" || "arity" in spawn;
+			if (isMapped) refuseIndex(module, spawn);
+			const captures = findClosureCaptures(module, spawn, results);
 			const name = closureName(node, captures, spawn.ancestors);
 			// The same code in the same function is the same distributed function. Each occurrence only has a line of
 			// its own.
@@ -54,7 +59,7 @@ export function findClosures(module: ParsedModule): FoundFunction[] {
 					node,
 					captures,
 					argumentEnd: spawn.call.arguments[0]!.end,
-					isMapped: spawn.spawner === "spawnMap",
+					isMapped,
 					takesArguments: takesArguments(node, spawn),
 				},
 			};
@@ -65,12 +70,14 @@ const takesArguments = (node: ClosureNode, { call }: SpawnCall): boolean =>
 	call.arguments.length > 1 || node.type === "FunctionExpression" || node.params.length > 0;
 
 /** Users who know `Array.prototype.map` expect an index there, and would compute with `undefined`. */
-function refuseIndex(module: ParsedModule, closure: ClosureNode): void {
-	const second = (closure.params as SyntaxNode[]).filter((one) => field(one, "name") !== "this")[1];
-	if (second === undefined) return;
+function refuseIndex(module: ParsedModule, { spawned, spawner, arity = 1 }: SpawnCall & { arity?: number }): void {
+	const node = (field(spawned, "params") as SyntaxNode[]).filter((one) => field(one, "name") !== "this")[arity];
+	if (node === undefined) return;
 	throw refuse(
-		{ module, node: second },
-		"spawnMap passes only the item, so this parameter would get no value; for the index, map over entries: `spawnMap(([index, item]) => …, items.entries())`",
+		{ module, node },
+		spawner !== "spawnMap"
+			? `${spawner} of a dataset passes no index, so this parameter would get no value`
+			: "spawnMap passes only the item, so this parameter would get no value; for the index, map over entries: `spawnMap(([index, item]) => …, items.entries())`",
 	);
 }
 
@@ -108,8 +115,8 @@ function nameOf(node: SyntaxNode): string | undefined {
  */
 function findClosureCaptures(
 	module: ParsedModule,
-	closure: SyntaxNode,
-	ancestors: readonly SyntaxNode[],
+	{ spawned: closure, ancestors }: SpawnCall,
+	results: ReadonlySet<string>,
 ): readonly Capture[] {
 	refuseContext(module, closure);
 	const captures = new Map<string, Capture>();
@@ -119,9 +126,10 @@ function findClosureCaptures(
 			throw refuse(what, '"arguments" belongs to the enclosing function; use a rest parameter there');
 		if (captures.has(name)) return;
 		const binding = findBinding(name, ancestors);
-		if (binding === undefined) return;
-		requireValue(what, binding);
-		requireConstant(what, binding);
+		if (binding !== undefined) {
+			requireValue(what, binding);
+			requireConstant(what, binding);
+		} else if (!results.has(name)) return;
 		captures.set(name, { name, span: { start: node.start, end: node.end } });
 	});
 	return [...captures.values()];

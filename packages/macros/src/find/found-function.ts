@@ -96,7 +96,7 @@ export interface LiftRegistration {
 	readonly captures: readonly Capture[];
 	/** The end of the first argument of the spawning call. */
 	readonly argumentEnd: number;
-	/** True for `spawnMap`, whose further arguments are not those of the closure. */
+	/** True for `spawnMap` and the methods of datasets, whose further arguments are not those of the closure. */
 	readonly isMapped: boolean;
 	/** Whether the closure may get arguments of its own after the captured ones. */
 	readonly takesArguments: boolean;

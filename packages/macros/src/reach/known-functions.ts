@@ -10,6 +10,7 @@ import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { decodeText } from "@skein/kernel";
 import { type ParserOptions, parseSync } from "oxc-parser";
+import { DATA_ENTRY } from "../find/find-datasets.js";
 import { createIdIndex } from "../id-index.js";
 import { isRuntimeBuild, isUserFile, nearestPackage, type PackageCache } from "../project/nearest-package.js";
 import { DEFAULT_REGISTER_IMPORT, registeringNames, scanSource } from "../scan-source.js";
@@ -43,6 +44,8 @@ export interface KnownFunctions {
 	readonly problems: readonly Error[];
 	/** The modules of these functions that a thread can import without the loader. Empty unless the whole program is built. */
 	readonly built: readonly string[];
+	/** The path of `skein/data`, if the program imports it. */
+	readonly dataEntry: string | undefined;
 }
 
 interface Reached {
@@ -66,6 +69,7 @@ export function knownFunctions(entries: readonly string[]): KnownFunctions {
 	const seen = new Set<string>();
 	const built: string[] = [];
 	let needsLoader = false;
+	let dataEntry: string | undefined;
 	const visit = (from: Iterable<Reached>): void => {
 		const waiting = [...from];
 		for (const one of waiting) {
@@ -86,6 +90,7 @@ export function knownFunctions(entries: readonly string[]): KnownFunctions {
 			}
 			for (const { specifier, kind, isOnDemand } of importsOf(one.file, code)) {
 				const file = resolve(specifier, one.file, kind);
+				if (specifier === DATA_ENTRY) dataEntry ??= resolve(specifier, one.file, "import");
 				// Only the loader keeps an entry from running when another module imports it.
 				needsLoader ||= isUserFile(one.file) && !isPlainImport(specifier, kind, file);
 				needsLoader ||= file !== undefined && entries.includes(file);
@@ -101,7 +106,7 @@ export function knownFunctions(entries: readonly string[]): KnownFunctions {
 	// Modules that are loaded at once come first. So if two ids conflict, the problem is reported for the module that
 	// may never be loaded.
 	while (onDemand.length > 0) visit(onDemand.splice(0));
-	return { functions, classModules: [...classModules], problems, built: needsLoader ? [] : built };
+	return { functions, classModules: [...classModules], problems, built: needsLoader ? [] : built, dataEntry };
 }
 
 /** Whether a built entry has nothing but its functions and what they need. */

@@ -6,6 +6,7 @@
  */
 import type MagicString from "magic-string";
 import { runCheck } from "../diagnose/run-check.js";
+import { findDatasetUses } from "../find/find-datasets.js";
 import { findSpawnCalls } from "../find/imported-names.js";
 import { isTypeScript } from "../project/nearest-package.js";
 import { MAY_READ_ARGUMENTS } from "../slice-query.js";
@@ -20,7 +21,7 @@ import { rootTest } from "./slice-module.js";
 import { definingNames, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
 /** Most modules do no such work, and are not examined further. */
-const MAY_WORK = /spawn(?:Fn|Blocking|Stream|Group)|\.listen\s*\(/;
+const MAY_WORK = /spawn(?:Fn|Blocking|Stream|Group)|skein\/data|\.listen\s*\(/;
 
 export interface GuardOptions {
 	/** The positions where distributed functions and error classes are declared. */
@@ -73,7 +74,7 @@ export function findProgramWork(
 ): ReadonlySet<SliceUnit> {
 	const parses = findCommandLine(units)?.parses ?? new Set();
 	if (isImported) return new Set([...parses].filter(({ kind }) => kind === "statement"));
-	const spawning = findSpawnCalls(module.program).map(({ call }) => call.start);
+	const spawning = [...findSpawnCalls(module.program).map(({ call }) => call.start), ...findDatasetUses(module).runs];
 	const works = (unit: SliceUnit): boolean =>
 		parses.has(unit) ||
 		spawning.some((offset) => offset >= unit.start && offset < unit.end) ||

@@ -12,7 +12,7 @@ import { formatLine } from "./progress-text.js";
 export interface MapTracker {
 	readonly record: Readonly<Pick<ProgressRecord, "id" | "state" | "total">>;
 	/** Adds `items` that have got their last outcome, of which `failed` are errors. */
-	count(items: number, failed: number): void;
+	count(items: number, failed: number, detail?: string): void;
 	/** Sets the number of items, when the input has ended. */
 	setTotal(total: number): void;
 	/** Only the first call has an effect, and later counts are ignored. */
@@ -56,8 +56,9 @@ export function trackMap({ clock, origin, maps }: MapOwner, options: TrackOption
 	maps.onStart(map);
 	return {
 		record: map,
-		count(items, failed) {
+		count(items, failed, detail) {
 			if (map.state !== "running") return;
+			map.detail = detail;
 			map.count(items, failed);
 			maps.onChange?.(map);
 		},

@@ -52,6 +52,7 @@ export class MapList implements MapListener {
 		const map = known ?? new ProgressRecord(this.#clock, report);
 		if (known === undefined) this.onStart(map, thread);
 		map.total = report.total;
+		map.detail = report.detail;
 		map.count(report.done - map.done, report.failed - map.failed);
 		if (report.state === "running") return;
 		map.end(report.state);

@@ -22,6 +22,8 @@ export interface MapProgress {
 	readonly rate: number;
 	/** The estimated milliseconds until its end. Absent without a total or a rate, and after its end. */
 	readonly remaining?: number;
+	/** For a stage of a dataset, whose items are partitions: its rows, bytes and rows per second, as text. */
+	readonly detail?: string;
 }
 
 export interface RecordOptions extends Pick<MapProgress, "id" | "function"> {
@@ -46,6 +48,7 @@ export class ProgressRecord {
 	readonly function: string;
 	readonly hasBar: boolean;
 	total: number | undefined;
+	detail: string | undefined;
 	done = 0;
 	failed = 0;
 	state: MapState = "running";
@@ -84,7 +87,7 @@ export class ProgressRecord {
 	}
 
 	read(): MapProgress {
-		const { id, state, total, done, failed } = this;
+		const { id, state, total, done, failed, detail } = this;
 		const now = this.endedAt ?? this.#clock.now();
 		const from = state === "running" ? this.#older : this.#start;
 		const rate = now > from.at ? ((done - from.done) / (now - from.at)) * 1_000 : 0;
@@ -98,6 +101,7 @@ export class ProgressRecord {
 			failed,
 			elapsed: now - this.#start.at,
 			rate,
+			...(detail !== undefined && { detail }),
 			...(isEstimated && { remaining: (Math.max(0, total - done) / rate) * 1_000 }),
 		};
 	}

@@ -5,7 +5,7 @@ import type { MapListener } from "./map-progress.js";
 import type { MapProgress, ProgressRecord, RecordOptions } from "./progress-record.js";
 
 /** The payload of a `mapProgress` frame. */
-export type MapReport = RecordOptions & Pick<MapProgress, "state" | "done" | "failed">;
+export type MapReport = RecordOptions & Pick<MapProgress, "state" | "done" | "failed" | "detail">;
 
 const REPORT_INTERVAL_MS = 100;
 
@@ -41,8 +41,17 @@ export class MapReports implements MapListener {
 			this.#timer?.cancel();
 			this.#timer = undefined;
 		}
-		const { id, hasBar, total, state, done, failed } = map;
-		const report: MapReport = { id, function: map.function, hasBar, total, state, done, failed };
+		const { id, hasBar, total, state, done, failed, detail } = map;
+		const report: MapReport = {
+			id,
+			function: map.function,
+			hasBar,
+			total,
+			state,
+			done,
+			failed,
+			...(detail && { detail }),
+		};
 		this.#send(encodeJsonFrame(FrameKind.mapProgress, report));
 	}
 }

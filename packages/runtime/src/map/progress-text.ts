@@ -8,7 +8,7 @@ const MAX_NAME = 24;
 /** @example "resize: 450 of 1,000 items (45%), 3 failed, 25/s, 22s left" */
 export function formatLine(map: MapProgress): string {
 	const { state, done, total, elapsed } = map;
-	const count = `${total === undefined || state === "done" ? "" : `${whole(done)} of `}${items(state === "done" ? done : (total ?? done))}`;
+	const count = `${total === undefined || state === "done" ? "" : `${whole(done)} of `}${items(map, state === "done" ? done : (total ?? done))}`;
 	const parts =
 		state === "running"
 			? [total === undefined ? count : `${count} (${percent(done, total)})`, failures(map), rate(map), timeLeft(map)]
@@ -23,7 +23,7 @@ export function formatLine(map: MapProgress): string {
 export function formatBar(map: MapProgress, width: number): string {
 	const { done, total } = map;
 	const name = shorten(nameOf(map), MAX_NAME);
-	const share = total === undefined ? items(done) : percent(done, total).padStart(4);
+	const share = total === undefined ? items(map, done) : percent(done, total).padStart(4);
 	const count = total === undefined ? "" : `${whole(done).padStart(whole(total).length)}/${whole(total)}`;
 	const time = total === undefined ? duration(map.elapsed) : timeLeft(map);
 	const join = (...parts: string[]): string => parts.filter(Boolean).join("  ");
@@ -58,14 +58,16 @@ const shorten = (text: string, width: number): string =>
 	text.length > width ? `${text.slice(0, Math.max(0, width - 1))}…` : text;
 
 const whole = (value: number): string => String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ",");
-const items = (count: number): string => `${whole(count)} ${count === 1 ? "item" : "items"}`;
+const items = ({ detail }: MapProgress, count: number): string =>
+	`${whole(count)} ${detail === undefined ? "item" : "partition"}${count === 1 ? "" : "s"}`;
 const fraction = (done: number, total: number): number => (done >= total ? 1 : done / total);
 const percent = (done: number, total: number): string => `${done >= total ? 100 : Math.floor((done * 100) / total)}%`;
 const failures = ({ failed }: MapProgress): string => (failed === 0 ? "" : `${whole(failed)} failed`);
 const timeLeft = ({ remaining }: MapProgress): string =>
 	remaining === undefined ? "" : `${duration(Math.ceil(remaining / 1_000) * 1_000)} left`;
 
-function rate({ rate: perSecond }: MapProgress): string {
+function rate({ rate: perSecond, detail }: MapProgress): string {
+	if (detail !== undefined) return detail;
 	if (perSecond === 0) return "";
 	const [amount, unit] =
 		perSecond >= 1 ? [perSecond, "s"] : perSecond >= 1 / 60 ? [perSecond * 60, "min"] : [perSecond * 3_600, "h"];

@@ -11,8 +11,9 @@ import {
 	runCheck,
 	warnOfSkippedStatements,
 } from "@skein/macros";
-import { addClassModule, registerElsewhere } from "@skein/registry";
+import { addClassModule, findFunctionById, registerElsewhere } from "@skein/registry";
 import { distributed, type NodeService } from "@skein/runtime/seam";
+import { DATASET_TASK } from "../internal/dataset-task.js";
 import { noFile, UsageError } from "./parse-flags.js";
 import { printError } from "./terminal.js";
 
@@ -27,9 +28,11 @@ export interface OfferedEntries {
 /** @throws UsageError, and the errors of the macro */
 export function offerEntries(entries: readonly string[]): OfferedEntries {
 	const files = entries.map(entryFile);
-	const { functions, classModules, problems, built } = knownFunctions(files);
+	const { functions, classModules, problems, built, dataEntry } = knownFunctions(files);
 	for (const module of classModules) addClassModule(module);
 	for (const one of functions) registerElsewhere(one, { bySyntax: true });
+	if (dataEntry !== undefined && findFunctionById(DATASET_TASK.id) === undefined)
+		registerElsewhere({ ...DATASET_TASK, module: dataEntry });
 	for (const { message } of problems) printError(`skein: could not serve the functions of a module: ${message}`);
 	return { files, functions, built };
 }

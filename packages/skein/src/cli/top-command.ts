@@ -127,8 +127,8 @@ function printMaps(maps: readonly ClusterMap[]): void {
 	printTable(
 		maps
 			.slice(0, MAX_ROWS)
-			.map(({ function: name, by, inTask, state, done, total, failed, rate, elapsed, remaining }) => ({
-				map: name,
+			.map(({ function: name, by, inTask, state, done, total, failed, rate, elapsed, remaining, detail }) => ({
+				map: detail ? `${name}: ${detail}` : name,
 				by: inTask ? `a task on ${by}` : by,
 				state,
 				done: total === undefined ? "-" : `${done >= total ? 100 : Math.floor((done * 100) / total)}%`,

@@ -20,6 +20,7 @@ const modules = {
 	actorService: lazyImport(() => import("@skein/actors/service")),
 	channels: lazyImport(() => import("@skein/channels")),
 	channelService: lazyImport(() => import("@skein/channels/service")),
+	dataService: lazyImport(() => import("@skein/data/service")),
 	durableService: lazyImport(() => import("@skein/durable/service")),
 	files: lazyImport(() => import("@skein/files")),
 	gpus: lazyImport(() => import("@skein/process/gpus")),
@@ -75,6 +76,13 @@ provideService({
 	functions: serviceFunctions["files-in-use"],
 	module: import.meta.url,
 	load: async () => new (await modules.files()).FileUseService(),
+});
+
+provideService({
+	name: "data",
+	functions: serviceFunctions.data,
+	module: import.meta.url,
+	load: async () => new (await modules.dataService()).DataService(),
 });
 
 provideService({

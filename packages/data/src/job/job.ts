@@ -1,0 +1,234 @@
+/**
+ * One run of a dataset. It owns the tasks, the kept results and the progress records of the run, and ends them when it
+ * is closed. Placement, retries and recomputation after a lost node are the runtime's.
+ */
+import { setMaxListeners } from "node:events";
+import { availableParallelism } from "node:os";
+import { hasReference } from "@skein/codec";
+import { findGlobalFlag, isSkeinError, SkeinError } from "@skein/kernel";
+import {
+	callerOf,
+	findCurrentTask,
+	type MapTracker,
+	openObjectStore,
+	type Placer,
+	place,
+	SharedValue,
+	SMALL,
+	trackMap,
+	withOptions,
+	wordsOf,
+} from "@skein/runtime/seam";
+import { invalid } from "../check-arguments.js";
+import { locateBadRow } from "../formats/bad-rows.js";
+import type { BadRow } from "../formats/format.js";
+import type { Stage, UserFunction } from "../plan.js";
+import { encode } from "../task/blocks.js";
+import { runTask } from "../task/run-task.js";
+import {
+	type Fold,
+	MAX_REPORTED_ROWS,
+	type Selection,
+	type SentFunction,
+	type Summary,
+	type Task,
+	type TaskResult,
+} from "../task/task.js";
+import type { Limits } from "./map-in-order.js";
+
+/** The options of the methods that run a dataset. */
+export interface DatasetRunOptions {
+	/** Shows the progress of each stage on stderr. Default false. */
+	readonly progress?: boolean;
+	/** Aborts the tasks. The run then fails with SKEIN_TASK_CANCELLED. */
+	readonly signal?: AbortSignal;
+	/** Where the tasks run, except those of a `mapBatches` that has its own `place`. Default: on all nodes. */
+	readonly place?: Placer;
+}
+
+/** A result on its node. A task that has it in its arguments gets the value. */
+export type Kept = SharedValue & TaskResult;
+
+export interface StageProgress extends Pick<MapTracker, "setTotal"> {
+	/** Counts a finished task. @param bytes the size of its input */
+	add(summary: Summary, bytes: number): void;
+	finish(): void;
+}
+
+/** A thread has its next partition while the result of the last one is on its way. */
+const TASKS_PER_THREAD = 2;
+/** Results without rows are small, so many of them may wait for one slow partition. */
+const MAX_UNREAD_SUMMARIES = 4096;
+
+export class Job {
+	readonly #options: DatasetRunOptions;
+	readonly #placer: Placer;
+	readonly #caller = callerOf(place());
+	readonly #stop = new AbortController();
+	readonly #placers = new Map<Stage | undefined, Placer>();
+	readonly #running = new Set<Promise<unknown>>();
+	readonly #kept = new Set<SharedValue>();
+	readonly #trackers: MapTracker[] = [];
+	readonly #problems: BadRow[] = [];
+	#skipped = 0;
+	readonly signal = this.#stop.signal;
+	/** For tasks that return rows or values. */
+	readonly limits: Limits = {
+		running: () => TASKS_PER_THREAD * (this.#caller.threads?.() || availableParallelism()),
+		signal: this.signal,
+	};
+	/** For tasks that return only a summary. */
+	readonly summaryLimits: Limits = { ...this.limits, ahead: MAX_UNREAD_SUMMARIES };
+
+	constructor(method: string, options: DatasetRunOptions) {
+		// A thread starts no task while it imports a module, so this would wait forever.
+		if (findGlobalFlag("skein.thread") === true && findCurrentTask() === undefined)
+			throw invalid(
+				method,
+				"a worker thread runs this dataset outside of a task, probably because a function uses a module-level variable that holds its result; move the code into a function, whose variables closures capture",
+			);
+		this.#options = options;
+		this.#placer = options.place ?? place();
+		setMaxListeners(0, this.signal);
+		if (options.signal?.aborted === true) this.#abort();
+		options.signal?.addEventListener("abort", this.#abort);
+	}
+
+	/** Large captured values are shared, so that each node gets them once. */
+	async send({ entry, captured }: UserFunction): Promise<SentFunction> {
+		const sent: unknown[] = [];
+		for (const value of captured) {
+			if (hasReference(value) || encode(value, `a variable that ${entry.id} captures`).length <= SMALL)
+				sent.push(value);
+			else
+				sent.push(
+					this.#own(new SharedValue({ object: await (await openObjectStore()).store(value, this.#placer, entry.id) })),
+				);
+		}
+		return { id: entry.fullId ?? entry.id, captured: sent };
+	}
+
+	async sendFold({ initial, add, merge }: Fold<UserFunction>): Promise<Fold> {
+		return { initial, add: await this.send(add), merge: await this.send(merge) };
+	}
+
+	run(task: Task | Selection, stage?: Stage): Promise<TaskResult> {
+		return this.#start(stage, async (placer) => (await placer.spawnFn(runTask, task as never)) as TaskResult);
+	}
+
+	/** Resolves when the result is ready. */
+	keep(task: Task | Selection, stage?: Stage): Promise<Kept> {
+		return this.#start(stage, async (placer) => {
+			const kept = this.#own(placer.spawnFn(runTask, task as never).keep() as unknown as SharedValue);
+			await kept.ready();
+			return kept as Kept;
+		});
+	}
+
+	/** Reads the summary and statistics of a result without fetching its rows. */
+	async describe(kept: Kept): Promise<TaskResult> {
+		const ready = await kept.ready();
+		return ready.object === undefined ? (ready.value as TaskResult) : this.run({ from: kept });
+	}
+
+	async free(results: Iterable<SharedValue>): Promise<void> {
+		for (const kept of results) {
+			this.#kept.delete(kept);
+			await kept.free();
+		}
+	}
+
+	track(name: string): StageProgress {
+		const { clock } = this.#caller;
+		const tracker = trackMap(this.#caller, {
+			function: name,
+			total: undefined,
+			progress: this.#options.progress === true,
+		});
+		this.#trackers.push(tracker);
+		tracker.count(0, 0, "0 rows");
+		const start = clock.now();
+		const total = { rows: 0, bytes: 0 };
+		return {
+			setTotal: tracker.setTotal,
+			finish: () => tracker.end("done"),
+			add: ({ rowsRead, skipped, problems }, bytes) => {
+				this.#skipped += skipped;
+				this.#problems.push(...problems.slice(0, MAX_REPORTED_ROWS - this.#problems.length));
+				total.rows += rowsRead;
+				total.bytes += bytes;
+				const rate = (total.rows / Math.max(1, clock.now() - start)) * 1_000;
+				tracker.count(1, 0, `${whole(total.rows)} rows, ${(total.bytes / 1e6).toFixed(1)} MB, ${whole(rate)} rows/s`);
+			},
+		};
+	}
+
+	/** Marks the stages in progress as failed, and returns the error for the user. */
+	fail(error: unknown): unknown {
+		for (const tracker of this.#trackers) tracker.end(this.signal.aborted ? "aborted" : "failed");
+		return this.signal.aborted ? this.signal.reason : error;
+	}
+
+	/** Aborts the tasks in flight, and waits until they have stopped. */
+	async close(): Promise<void> {
+		this.#options.signal?.removeEventListener("abort", this.#abort);
+		this.#abort();
+		await Promise.allSettled(this.#running);
+		for (const tracker of this.#trackers) tracker.end("done");
+		await this.free(this.#kept);
+		if (this.#skipped > 0) await this.#reportSkipped();
+	}
+
+	async #reportSkipped(): Promise<void> {
+		// If a file cannot be read again, the message still has the row's position in its partition.
+		const locate = (row: BadRow): Promise<string> => locateBadRow(row, this.#options.signal).catch(() => row.message);
+		const messages = await Promise.all(this.#problems.map(locate));
+		const rows = `${whole(this.#skipped)} bad ${this.#skipped === 1 ? "row" : "rows"}`;
+		const which = this.#skipped > this.#problems.length ? ", among them" : "";
+		process.emitWarning([`the dataset skipped ${rows}${which}:`, ...messages].join("\n  "), "SkeinWarning");
+	}
+
+	readonly #abort = (): void =>
+		this.#stop.abort(
+			new SkeinError("SKEIN_TASK_CANCELLED", "the dataset was aborted", { cause: this.#options.signal?.reason }),
+		);
+
+	#own(kept: SharedValue): SharedValue {
+		this.#kept.add(kept);
+		return kept;
+	}
+
+	/** The scheduler does not know which functions a task uses, so a node that lacks one is excluded when it says so. */
+	async #start<T>(stage: Stage | undefined, spawn: (placer: Placer) => Promise<T>): Promise<T> {
+		const refusals = new Map<string, unknown>();
+		for (;;) {
+			this.signal.throwIfAborted();
+			const running = spawn(this.#placerOf(stage));
+			this.#running.add(running);
+			try {
+				return await running;
+			} catch (error) {
+				const node = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN") ? error.details?.missingOn : undefined;
+				if (isSkeinError(error, "SKEIN_UNSCHEDULABLE") && refusals.size > 0) throw [...refusals.values()][0];
+				if (typeof node !== "string" || refusals.has(node)) throw error;
+				refusals.set(node, error);
+				const placer = this.#placerOf(stage);
+				this.#placers.set(stage, withOptions(placer, { exclude: [...(wordsOf(placer).exclude ?? []), node] }));
+			} finally {
+				this.#running.delete(running);
+			}
+		}
+	}
+
+	#placerOf(stage: Stage | undefined): Placer {
+		const known = this.#placers.get(stage);
+		if (known !== undefined) return known;
+		const given = stage?.place ?? this.#placer;
+		// As in other calls, `place()` overrides the options of the function.
+		const placer = withOptions(withOptions(given, stage?.placement ?? {}), wordsOf(given)).withSignal(this.signal);
+		this.#placers.set(stage, placer);
+		return placer;
+	}
+}
+
+const whole = (value: number): string => String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ",");

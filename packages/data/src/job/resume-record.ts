@@ -1,0 +1,78 @@
+/** The stored record that says which job has written the files of a directory. docs/COMPATIBILITY.md lists its format. */
+import { createHash } from "node:crypto";
+import { hasReference } from "@skein/codec";
+import { openFile } from "@skein/files";
+import { lazyImport, SkeinError } from "@skein/kernel";
+import { SharedValue } from "@skein/runtime/seam";
+import { invalid } from "../check-arguments.js";
+import type { Sink } from "../formats/format.js";
+import type { Plan, UserFunction } from "../plan.js";
+import { encode } from "../task/blocks.js";
+import { functionsOfShuffle } from "../task/load-functions.js";
+
+export const RECORD_NAME = ".skein-dataset.json";
+export const RECORD_VERSION = 1;
+
+/** The strings are SHA-256 hashes. */
+export interface ResumeRecord {
+	readonly version: number;
+	/** Of the steps, their functions and captured values, and the options of the reader and the writer. */
+	readonly code: string;
+	/** Of the items, or of the addresses, sizes and versions of the files, and of their division into partitions. */
+	readonly inputs: string;
+}
+
+const macros = lazyImport(() => import("@skein/macros"));
+
+export async function hashCode(plan: Plan, sink: Sink): Promise<string> {
+	return createHash("sha256")
+		.update(encode([await describePlan(plan), sink], "the captured variables"))
+		.digest("hex");
+}
+
+async function describePlan({ origin, steps, partitionBytes }: Plan): Promise<unknown[]> {
+	const parts: unknown[] = [origin.name, partitionBytes];
+	if ("source" in origin) parts.push(origin.source.options);
+	if ("of" in origin) {
+		const { descending, fold } = origin.shuffle;
+		parts.push(await describePlan(origin.of), descending, typeof fold === "object" ? fold.initial : fold);
+		for (const fn of functionsOfShuffle(origin.shuffle)) parts.push(await describeFunction(fn));
+	}
+	for (const { fn, place: _, ...step } of steps) parts.push(step, await describeFunction(fn));
+	return parts;
+}
+
+async function describeFunction({ entry: { id, fn, module }, captured }: UserFunction): Promise<unknown[]> {
+	const values = await Promise.all(captured.map((value) => (value instanceof SharedValue ? value.value() : value)));
+	if (hasReference(values))
+		throw invalid(
+			"resume",
+			`${id} captures a reference, such as an actor or a channel, which cannot be compared with that of an earlier run; look it up inside the function`,
+		);
+	return [id, values, (await macros()).describeUsedCode(module ?? "", id) ?? String(fn)];
+}
+
+/** @throws SKEIN_DATA_CHANGED unless the directory's record has these values */
+export async function checkRecord(directory: string, expected: Partial<ResumeRecord>): Promise<void> {
+	const refusal = (why: string, cause?: unknown): SkeinError =>
+		new SkeinError(
+			"SKEIN_DATA_CHANGED",
+			`cannot resume writing ${directory}: ${why}; to start over, delete the directory or run without resume`,
+			{ cause },
+		);
+	await using file = await openFile(directory + RECORD_NAME);
+	const text = new TextDecoder().decode(await file.read(0, file.size));
+	let stored: Partial<ResumeRecord>;
+	try {
+		stored = Object(JSON.parse(text));
+	} catch (cause) {
+		throw refusal(`${RECORD_NAME} is damaged`, cause);
+	}
+	if (stored.version !== RECORD_VERSION)
+		throw refusal(
+			`${RECORD_NAME} has format ${stored.version}, but this release of Skein reads format ${RECORD_VERSION}`,
+		);
+	if (expected.code !== undefined && stored.code !== expected.code)
+		throw refusal("the code, its captured variables or the options have changed");
+	if (expected.inputs !== undefined && stored.inputs !== expected.inputs) throw refusal("the inputs have changed");
+}

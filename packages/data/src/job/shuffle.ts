@@ -1,0 +1,134 @@
+/**
+ * Regroups kept entries into ranges of keys that each fit in one task: an external distribution sort. A range that is
+ * too large is split again, so neither the memory of a task nor the number of its inputs grows with the data.
+ *
+ * S1  the blocks of a range stay in the order of the input. So the sort is stable, and groups are merged in order.
+ * S2  each split separates the first key of a range from its last, so the recursion ends.
+ */
+import { SMALL } from "@skein/runtime/seam";
+import { type Compare, comparerOf } from "../task/keys.js";
+import type { BlockStatistics, Cut, Shuffle } from "../task/task.js";
+import type { Job, Kept, StageProgress } from "./job.js";
+import { collect, mapInOrder } from "./map-in-order.js";
+import { MAX_INLINE_BYTES, type Piece } from "./pieces.js";
+
+export interface KeptBlock extends BlockStatistics {
+	readonly kept: Kept;
+}
+
+/** Decoded rows take several times their encoded size. */
+const RANGE_BYTES = 8 * 1024 * 1024;
+/** More ranges would make blocks so small that they travel through the program. */
+const MAX_RANGES = 32;
+/** Samples are inexact, and a range that is a little too large would cost another pass. */
+const FILL = 0.6;
+
+export class Shuffler {
+	readonly #job: Job;
+	readonly #shuffle: Shuffle;
+	readonly #rangeBytes: number;
+	readonly #compare: Compare;
+	#progress: StageProgress | undefined;
+
+	constructor(job: Job, shuffle: Shuffle, rangeBytes = RANGE_BYTES) {
+		this.#job = job;
+		this.#shuffle = shuffle;
+		this.#rangeBytes = rangeBytes;
+		this.#compare = comparerOf(shuffle);
+	}
+
+	/** Yields the ranges in the order of their keys. */
+	async *pieces(blocks: readonly KeptBlock[]): AsyncGenerator<Piece> {
+		yield* this.#ranges(blocks.filter(({ rows }) => rows > 0));
+		this.#progress?.finish();
+	}
+
+	async *#ranges(blocks: readonly KeptBlock[]): AsyncGenerator<Piece> {
+		if (blocks.length === 0) return;
+		const load = blocks.reduce((sum, block) => sum + this.#loadOf(block), 0);
+		if (load <= 1) return yield this.#pieceOf(blocks);
+		const cuts = chooseCuts(blocks, Math.min(MAX_RANGES, Math.ceil(load / FILL)), this.#compare);
+		const bundles = this.#bundle(blocks);
+		if (cuts.length === 0) {
+			// All keys are equal. Rows are then sorted already, but a group must be merged in one task.
+			for (const bundle of this.#shuffle.fold === undefined ? bundles : [blocks]) yield this.#pieceOf(bundle);
+			return;
+		}
+		const split = await collect(mapInOrder(bundles, (bundle) => this.#split(bundle, cuts), this.#job.summaryLimits));
+		for (let at = 0; at <= cuts.length; at += 1) yield* this.#ranges(split.flatMap((ranges) => ranges[at] ?? []));
+	}
+
+	/** Each range becomes a result of its own, so that its reader fetches nothing else. */
+	async #split(blocks: readonly KeptBlock[], cuts: readonly Cut[]): Promise<(KeptBlock | undefined)[]> {
+		const job = this.#job;
+		this.#progress ??= job.track("shuffle");
+		const results = blocks.map(({ kept }) => kept);
+		const output = { kind: "ranges", shuffle: this.#shuffle, cuts } as const;
+		const from = await job.keep({ input: { kind: "results", results }, steps: [], output });
+		await job.free(results);
+		const { summary, statistics = [] } = await job.describe(from);
+		const ranges = await Promise.all(
+			statistics.map(async (one, block) =>
+				one.rows === 0 ? undefined : { ...one, kept: await job.keep({ from, block }) },
+			),
+		);
+		await job.free([from]);
+		this.#progress.add(summary, bytesOf(blocks));
+		return ranges;
+	}
+
+	#bundle(blocks: readonly KeptBlock[]): KeptBlock[][] {
+		const bundles: KeptBlock[][] = [];
+		let load = Infinity;
+		for (const block of blocks) {
+			load += this.#loadOf(block);
+			if (load > 1) {
+				bundles.push([]);
+				load = this.#loadOf(block);
+			}
+			bundles.at(-1)!.push(block);
+		}
+		return bundles;
+	}
+
+	/** The share of one task's input that the block takes. Small results are sent inside the call. */
+	#loadOf({ bytes }: KeptBlock): number {
+		return bytes / (bytes > SMALL ? this.#rangeBytes : Math.min(this.#rangeBytes, MAX_INLINE_BYTES));
+	}
+
+	#pieceOf(blocks: readonly KeptBlock[]): Piece {
+		return {
+			input: { kind: "results", results: blocks.map(({ kept }) => kept), shuffle: this.#shuffle },
+			bytes: bytesOf(blocks),
+			identity: blocks.map(({ rows, keys }) => [rows, keys[0], keys.at(-1)]),
+		};
+	}
+}
+
+const bytesOf = (blocks: readonly BlockStatistics[]): number => blocks.reduce((sum, { bytes }) => sum + bytes, 0);
+
+/** Cuts at the quantiles of the samples. A frequent key gets a range of its own. Empty if all keys are equal. */
+function chooseCuts(blocks: readonly BlockStatistics[], ranges: number, compare: Compare): Cut[] {
+	const samples = blocks
+		.flatMap(({ keys, bytes }) => keys.map((key) => ({ key, bytes: bytes / keys.length })))
+		.sort((a, b) => compare(a.key, b.key));
+	const distinct: typeof samples = [];
+	for (const sample of samples) {
+		const last = distinct.at(-1);
+		if (last !== undefined && compare(last.key, sample.key) === 0) last.bytes += sample.bytes;
+		else distinct.push(sample);
+	}
+	if (distinct.length === 1) return [];
+	const share = bytesOf(blocks) / ranges;
+	const cuts: Cut[] = [];
+	let filled = 0;
+	for (const [at, { key, bytes }] of distinct.entries()) {
+		const isLast = at === distinct.length - 1;
+		if (at > 0 && (bytes >= share || (isLast && cuts.length === 0))) cuts.push({ key, isAfter: false });
+		filled += bytes;
+		if (filled < share || isLast) continue;
+		cuts.push({ key, isAfter: true });
+		filled = 0;
+	}
+	return cuts;
+}

@@ -1,0 +1,61 @@
+/** The order and equality of the keys of `groupBy` and `sortBy`. Neither depends on a node's locale. */
+import { inspect, types } from "node:util";
+import { SkeinError } from "@skein/kernel";
+
+/** A key for `groupBy` or `sortBy`. Dates are compared by their time, and arrays item by item. */
+export type DatasetKey = string | number | bigint | boolean | Date | null | undefined | readonly DatasetKey[];
+
+export type Compare = (a: unknown, b: unknown) => number;
+
+/** The order of keys of different types. From `invalid` on they are missing values, which always come last. */
+const RANK = { boolean: 0, number: 1, date: 2, string: 3, array: 4, invalid: 5, null: 6, undefined: 7 } as const;
+
+export function comparerOf({ descending }: { readonly descending: boolean }): Compare {
+	const sign = descending ? -1 : 1;
+	const compare: Compare = (a, b) => {
+		const rank = rankOf(a);
+		const other = rankOf(b);
+		if (rank >= RANK.invalid || other >= RANK.invalid) return rank - other;
+		if (rank !== other) return sign * (rank - other);
+		if (rank === RANK.array) return compareArrays(a as unknown[], b as unknown[]);
+		return (a as number) < (b as number) ? -sign : (a as number) > (b as number) ? sign : 0;
+	};
+	const compareArrays = (a: unknown[], b: unknown[]): number => {
+		for (let at = 0; at < a.length && at < b.length; at += 1) {
+			const order = compare(a[at], b[at]);
+			if (order !== 0) return order;
+		}
+		return sign * (a.length - b.length);
+	};
+	return compare;
+}
+
+/** Returns a value by which a `Map` finds all keys that compare as equal. @throws SKEIN_DATA_INVALID */
+export function identityOf(key: unknown): unknown {
+	if (typeof key === "string" ? !key.startsWith("\0") : typeof key === "number") return key;
+	if (typeof key === "bigint" && Number(key) >= key && Number(key) <= key) return Number(key);
+	return rankOf(key) === RANK.invalid ? Number.NaN : `\0${textOf(key)}`;
+}
+
+function textOf(key: unknown): string {
+	const rank = rankOf(key);
+	if (rank === RANK.array) return `[${Array.from(key as unknown[], textOf).join()}]`;
+	if (rank === RANK.string) return JSON.stringify(key);
+	if (rank === RANK.date) return `@${Number(key)}`;
+	return rank === RANK.invalid ? "NaN" : String(Number.isInteger(key) ? BigInt(key as number) : key);
+}
+
+function rankOf(key: unknown): number {
+	if (typeof key === "string") return RANK.string;
+	if (typeof key === "number") return Number.isNaN(key) ? RANK.invalid : RANK.number;
+	if (typeof key === "bigint") return RANK.number;
+	if (typeof key === "boolean") return RANK.boolean;
+	if (key === null) return RANK.null;
+	if (key === undefined) return RANK.undefined;
+	if (Array.isArray(key)) return RANK.array;
+	if (types.isDate(key)) return Number.isNaN(key.getTime()) ? RANK.invalid : RANK.date;
+	throw new SkeinError(
+		"SKEIN_DATA_INVALID",
+		`${inspect(key, { depth: 0, breakLength: Infinity })} cannot be a key of groupBy or sortBy; return a string, number, bigint, boolean or date, or an array of these for several fields`,
+	);
+}

@@ -1,0 +1,126 @@
+/** The one distributed function of datasets. It reads a partition, applies the fused steps, and makes the output. */
+import { findCurrentTask } from "@skein/runtime/seam";
+import { readPartition } from "../formats/read-partition.js";
+import { writeRows } from "../formats/write-rows.js";
+import { BlockWriter, copierOf, readBlocks } from "./blocks.js";
+import { encodeRanges, toEntries, toRanges, toSortedRows } from "./entries.js";
+import { bind, loadFunctions } from "./load-functions.js";
+import { applyStep, isThenable, throwIfAborted } from "./steps.js";
+import {
+	type Batches,
+	type Fold,
+	type Input,
+	MAX_REPORTED_ROWS,
+	type Output,
+	type Selection,
+	type Summary,
+	type Task,
+	type TaskResult,
+} from "./task.js";
+
+export async function runTask(task: Task | Selection): Promise<TaskResult> {
+	if ("from" in task) return select(task);
+	await loadFunctions(task);
+	const { input, steps, output } = task;
+	const summary: Summary = { rowsRead: 0, rows: 0, skipped: 0, problems: [] };
+	let batches = read(input, summary);
+	if (output.kind === "rows" && output.limit !== undefined) batches = startSmall(batches, output.limit);
+	batches = steps.reduce<Batches>(applyStep, counted(batches, summary, "rowsRead"));
+	return { ...(await makeOutput(counted(batches, summary, "rows"), output)), summary };
+}
+
+function select({ from: { summary, blocks, statistics = [] }, block }: Selection): TaskResult {
+	return block === undefined ? { summary, statistics } : { summary, blocks: [blocks![block]!] };
+}
+
+function read(input: Input, summary: Summary): Batches {
+	if (input.kind === "items") return [input.items];
+	if (input.kind === "results") {
+		const batches = readBlocks(input.results.flatMap(({ blocks = [] }) => blocks));
+		return input.shuffle === undefined ? batches : toSortedRows(batches, input.shuffle);
+	}
+	const task = findCurrentTask()!;
+	const aborted = new AbortController();
+	// The task's signal also fires when its node begins to drain.
+	task.signal.addEventListener("abort", () => task.aborted && aborted.abort(task.signal.reason));
+	return readPartition(input.source, input.partition, {
+		signal: aborted.signal,
+		onBadRow(row) {
+			summary.skipped += 1;
+			if (summary.skipped <= MAX_REPORTED_ROWS) summary.problems.push(row);
+		},
+	});
+}
+
+/** Doubles the size of batches, so that `take(3)` does not call a slow function for a thousand rows. */
+async function* startSmall(batches: Batches, first: number): AsyncGenerator<unknown[]> {
+	let size = first;
+	for await (const rows of batches)
+		for (let at = 0; at < rows.length; at += size, size *= 2) yield rows.slice(at, at + size);
+}
+
+/** Leaves out empty batches. */
+async function* counted(batches: Batches, summary: Summary, count: "rowsRead" | "rows"): AsyncGenerator<unknown[]> {
+	for await (const rows of batches) {
+		throwIfAborted();
+		summary[count] += rows.length;
+		if (rows.length > 0) yield rows;
+	}
+}
+
+async function makeOutput(batches: AsyncGenerator<unknown[]>, output: Output): Promise<Omit<TaskResult, "summary">> {
+	switch (output.kind) {
+		case "rows": {
+			const writer = new BlockWriter();
+			let wanted = output.limit ?? Infinity;
+			for await (const rows of batches) {
+				writer.add(rows.slice(0, wanted));
+				wanted -= rows.length;
+				if (wanted <= 0) break;
+			}
+			return { blocks: [writer.finish()] };
+		}
+		case "count":
+			for await (const _ of batches);
+			return {};
+		case "reduce":
+			return { value: await reduce(batches, output.fold) };
+		case "entries":
+			return encodeRanges([await toEntries(batches, output.shuffle)], output.shuffle);
+		case "ranges":
+			return encodeRanges(await toRanges(batches, output.shuffle, output.cuts), output.shuffle);
+		case "file":
+			await writeUnlessEmpty(batches, output);
+			return {};
+	}
+}
+
+async function reduce(batches: Batches, fold: Fold): Promise<unknown> {
+	const add = bind(fold.add);
+	let value = copierOf(fold.initial)();
+	for await (const rows of batches) {
+		for (const row of rows) {
+			value = add(value, row);
+			if (isThenable(value)) value = await value;
+		}
+	}
+	return value;
+}
+
+/** A file without rows would have no columns, and other tools would refuse the directory because of it. */
+async function writeUnlessEmpty(
+	batches: AsyncGenerator<unknown[]>,
+	{ sink, address }: Output & { kind: "file" },
+): Promise<void> {
+	const first = await batches.next();
+	if (first.done === true) return;
+	async function* all(): AsyncGenerator<unknown[]> {
+		yield first.value;
+		yield* batches;
+	}
+	try {
+		await writeRows(sink, address, all());
+	} finally {
+		await batches.return(undefined);
+	}
+}

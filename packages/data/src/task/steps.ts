@@ -1,0 +1,92 @@
+/** Applies users' functions to batches of rows. A synchronous function costs no promise for each row. */
+import { inspect } from "node:util";
+import { SkeinError } from "@skein/kernel";
+import type { AnyFunction } from "@skein/registry";
+import { findCurrentTask } from "@skein/runtime/seam";
+import { bind } from "./load-functions.js";
+import type { Batches, Step } from "./task.js";
+
+/** The calls of an asynchronous function that one task has in flight. */
+const MAX_CONCURRENT_ROWS = 16;
+const MAX_FLATTENED_ROWS = 4096;
+
+export async function* applyStep(batches: Batches, step: Step): AsyncGenerator<unknown[]> {
+	const fn = bind(step.fn);
+	if (step.kind === "mapBatches") {
+		for await (const batch of resize(batches, step.size)) {
+			throwIfAborted();
+			yield* flatten([await fn(batch)], step.kind);
+		}
+		return;
+	}
+	for await (const rows of batches) {
+		const results = await mapRows(rows, fn);
+		if (step.kind === "map") yield results;
+		else if (step.kind === "filter") yield rows.filter((_, at) => results[at]);
+		else yield* flatten(results, step.kind);
+	}
+}
+
+export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+	typeof value === "object" && value !== null && typeof (value as PromiseLike<unknown>).then === "function";
+
+/** A task's signal also fires when its node begins to drain. The task should finish then, so this does not throw. */
+export function throwIfAborted(): void {
+	const task = findCurrentTask();
+	if (task?.aborted === true) task.signal.throwIfAborted();
+}
+
+export function mapRows(rows: readonly unknown[], fn: AnyFunction): unknown[] | Promise<unknown[]> {
+	const results: unknown[] = [];
+	for (const row of rows) {
+		const result = fn(row);
+		results.push(result);
+		if (isThenable(result)) return mapRemaining(rows, fn, results);
+	}
+	return results;
+}
+
+/** Continues after the first promise, which is the last of `results`. It settles when no call is in flight. */
+async function mapRemaining(rows: readonly unknown[], fn: AnyFunction, results: unknown[]): Promise<unknown[]> {
+	const first = results.length - 1;
+	const errors: unknown[] = [];
+	let next = first;
+	const work = async (): Promise<void> => {
+		try {
+			while (next < rows.length && errors.length === 0) {
+				const at = next++;
+				results[at] = await (at === first ? results[at] : fn(rows[at]));
+				throwIfAborted();
+			}
+		} catch (error) {
+			errors.push(error);
+		}
+	};
+	await Promise.all(Array.from({ length: MAX_CONCURRENT_ROWS }, work));
+	if (errors.length > 0) throw errors[0];
+	return results;
+}
+
+async function* resize(batches: Batches, size: number): AsyncGenerator<unknown[]> {
+	const batch: unknown[] = [];
+	for await (const rows of batches) for (const row of rows) if (batch.push(row) === size) yield batch.splice(0);
+	if (batch.length > 0) yield batch;
+}
+
+async function* flatten(results: readonly unknown[], method: string): AsyncGenerator<unknown[]> {
+	const batch: unknown[] = [];
+	for (const result of results) {
+		const rows = typeof result === "object" && result !== null ? result : {};
+		if (Symbol.iterator in rows) {
+			for (const row of rows as Iterable<unknown>) if (batch.push(row) === MAX_FLATTENED_ROWS) yield batch.splice(0);
+		} else if (Symbol.asyncIterator in rows) {
+			for await (const row of rows as AsyncIterable<unknown>)
+				if (batch.push(row) === MAX_FLATTENED_ROWS) yield batch.splice(0);
+		} else {
+			const shown = inspect(result, { depth: 0, maxStringLength: 40, breakLength: Infinity });
+			const message = `${method}: the function returned ${shown}; return an array of rows, which may be empty`;
+			throw new SkeinError("SKEIN_DATA_INVALID", message);
+		}
+	}
+	yield batch;
+}
