@@ -21,6 +21,7 @@ export const navigation = [
 		pages: [
 			["docs/FUNCTIONS.md", "Parallel functions", "declaring and calling functions, streams and builds"],
 			["docs/MAP.md", "Maps over many items", "running a function for each item, with backpressure and progress"],
+			["docs/DATASETS.md", "Datasets", "transforming, grouping, sorting and writing the rows of files"],
 			["docs/ACTORS.md", "Actors", "stateful objects, supervision, persisted state and reminders"],
 			["docs/DURABLE.md", "Workflows", "durable calls, steps, signals and schedules"],
 			["docs/TESTING.md", "Testing", "test runners, simulated clusters and fault exploration"],

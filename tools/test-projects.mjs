@@ -46,6 +46,7 @@ export const testProjects = [
 	under("e2e/calls"),
 	under("e2e/channels"),
 	under("e2e/cluster"),
+	under("e2e/data"),
 	under("e2e/extensions"),
 	under("e2e/files"),
 	under("e2e/gateway"),

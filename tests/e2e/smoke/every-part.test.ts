@@ -22,6 +22,7 @@ it("each part works in an installed program", async () => {
 		"shared objects: 6",
 		"processes: a program",
 		"files: a file",
+		"datasets: file a",
 		"channels: a frame",
 		"ends of channels: a message",
 		"cancellation tokens: cancelled",

@@ -19,6 +19,10 @@ export interface LinkAccessOptions {
 const verbOf = (id: string): "change" | "read" => (CHANGING.has(id) ? "change" : "read");
 const CHANGING: ReadonlySet<string> = new Set(["$skein/changeNode", "$skein/stopCalls"]);
 
+/** The task of `skein/data` opens the files and calls the functions that its caller names, so `call: "*"` must not allow it. */
+const DATASET_TASK = "skein/data/run";
+const USE_DATA = { verb: "use", what: "data" } as const;
+
 export class LinkAccess implements CallerAccess {
 	readonly #options: LinkAccessOptions;
 	/** The functions that the peer may call without a claim. This set is emptied when the node's taints change. */
@@ -43,12 +47,13 @@ export class LinkAccess implements CallerAccess {
 		// Taints do not apply to calls that a service answers, if the caller already holds something here.
 		const isPlaced = service === undefined || claim?.amounts !== undefined;
 		const isForSomePart = service !== undefined && this.#options.hasParts(service);
-		this.#require({ verb, what: service ?? id, isForSomePart, ...limits, taints: isPlaced ? keysOf(taints) : [] });
+		const operation: Operation = id === DATASET_TASK ? USE_DATA : { verb, what: service ?? id };
+		this.#require({ ...operation, isForSomePart, ...limits, taints: isPlaced ? keysOf(taints) : [] });
 		if (claim === undefined) this.#allowed.add(entry);
 	}
 
 	checkCall(id: string): void {
-		this.#require({ verb: "call", what: id });
+		this.#require(id === DATASET_TASK ? USE_DATA : { verb: "call", what: id });
 	}
 
 	checkPart(service: string, part: string, purpose?: "write"): void {

@@ -1,0 +1,165 @@
+// Runs datasets in the default runtime of a test. cluster.test.ts has real nodes, and programs.test.ts whole programs.
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import fc from "fast-check";
+import { type DatasetKey, fromItems, readJsonl, readLines } from "skein/data";
+import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";
+import { failingAt, indexesByKey, lookedUp, sortedByKey, spelled, waiting } from "../fixtures/dataset-steps.js";
+import { logged } from "../fixtures/datasets.js";
+
+const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
+
+let directory: string;
+const at = (name: string): string => join(directory, name);
+const read = (name: string): string => readFileSync(at(name), "utf8");
+
+beforeEach(() => {
+	directory = mkdtempSync(join(tmpdir(), "skein data ü%41-"));
+	mkdirSync(at("in"));
+	for (const [n, line] of ["first", "empty", "last"].entries()) writeFileSync(at(`in/${n}.txt`), `${line}\n`);
+});
+
+afterEach(() => {
+	vi.restoreAllMocks();
+	rmSync(directory, { recursive: true });
+});
+
+describe("steps", () => {
+	it("are fused, and keep the order and types of rows", async () => {
+		const rows = spelled(fromItems(range(2_000)), 3);
+		expect(rows.explain()).toBe("1. fromItems → filter → map → flatMap");
+		const all = await rows.toArray();
+		expectTypeOf(all).toEqualTypeOf<string[]>();
+		expect(all).toEqual(range(667).flatMap((n) => [...String(3 * n)]));
+		expect(await rows.count()).toBe(all.length);
+	});
+
+	it("reduce in order, with a large captured table", async () => {
+		const table = new Map(range(20_000).map((n) => [n, `#${n}`]));
+		expect(await lookedUp(fromItems(range(70), { partitionSize: 1 }), table)).toEqual(range(70).map((n) => `#${n}`));
+		expect(await lookedUp(fromItems([]), new Map())).toEqual([]);
+	});
+
+	it("run for few rows in take", async () => {
+		writeFileSync(at("in/0.txt"), range(5_000).join("\n"));
+		expect(await logged(readLines(at("in")), directory).take(2)).toEqual(["0!", "1!"]);
+		expect(read("log")).toBe("0\n1\n");
+	});
+
+	it("fail with the error of an asynchronous function", async () => {
+		await expect(failingAt(fromItems(range(500)), 77).count()).rejects.toThrow(new RangeError("row 77"));
+	});
+
+	it("stop for a signal", async () => {
+		const stop = new AbortController();
+		const counting = waiting(fromItems([at("started")])).count({ signal: stop.signal });
+		await vi.waitUntil(() => readdirSync(directory).includes("started"), 60_000);
+		stop.abort();
+		await expect(counting).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
+	});
+
+	it("close an endless input when a loop ends, and refuse to read it again", async () => {
+		let isClosed = false;
+		function* naturals(): Generator<number> {
+			try {
+				for (let n = 0; ; n += 1) yield n;
+			} finally {
+				isClosed = true;
+			}
+		}
+		const rows = fromItems(naturals());
+		for await (const n of rows) if (n === 10) break;
+		await vi.waitUntil(() => isClosed, 60_000);
+		await expect(rows.count()).rejects.toThrow("an earlier run has read this iterator");
+	});
+
+	it("say what is wrong with an argument", async () => {
+		const hidden = { rows: fromItems([1]) };
+		expect(() => hidden.rows.map((n) => n)).toThrow("state its type");
+		expect(() => hidden.rows.map(range)).toThrow("(row) => range(row)");
+		await expect(hidden.rows.count({ progres: true } as never)).rejects.toThrow('unknown option "progres"');
+		await expect(hidden.rows.writeLines(at("one"), { resume: true })).rejects.toThrow("cannot be resumed");
+		await expect(indexesByKey(fromItems([{ key: {} as never, index: 0 }])).count()).rejects.toThrow("cannot be a key");
+	});
+
+	it("report their progress and the skipped rows", async () => {
+		const print = vi.spyOn(console, "error").mockImplementation(() => undefined);
+		const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		writeFileSync(at("a.jsonl"), "100\n200\n{no\n");
+		await readJsonl(at("a.jsonl"), { onBadRow: "skip", partitionSize: 4 }).count({ progress: true });
+		expect(print.mock.lastCall?.[0]).toMatch(/^readJsonl: 3 partitions in \S+, 2 rows, 0.0 MB, \S+ rows\/s$/);
+		expect(warn.mock.lastCall?.[0]).toMatch(/skipped 1 bad row:\n.*a.jsonl, line 3: /);
+	});
+});
+
+describe("shuffles", () => {
+	it("equal a stable sort and a sequential grouping, for any skew and partition size", async () => {
+		const keys = fc.array(fc.oneof(fc.constant(5), fc.nat(9), fc.nat()), { maxLength: 80, size: "max" });
+		const property = fc.asyncProperty(
+			keys,
+			fc.integer({ min: 40, max: 600 }),
+			fc.boolean(),
+			async (all, partitionSize, descending) => {
+				const rows = all.map((key, index) => ({ key, index }));
+				const dataset = fromItems(rows, { partitionSize });
+				expect(await sortedByKey(dataset, descending).toArray()).toEqual(
+					rows.toSorted((a, b) => (descending ? b.key - a.key : a.key - b.key)),
+				);
+				const groups = [...new Set(all)]
+					.sort((a, b) => a - b)
+					.map((key) => ({ key, value: range(all.length).filter((n) => all[n] === key) }));
+				expect(await indexesByKey(dataset).toArray()).toEqual(groups);
+			},
+		);
+		await fc.assert(property, { numRuns: 15, seed: 1 });
+	});
+
+	it("compare keys of all types by value, and put missing ones last", async () => {
+		const present: DatasetKey[] = [true, 1, 2n, new Date(1), "\0true", "1", ["a"], ["a", 1], ["a,1"]];
+		const missing = [Number.NaN, null, undefined];
+		const rows = [...missing, ...present].map((key) => ({ key, index: 0 }));
+		const groups = await indexesByKey(fromItems([...rows, ...structuredClone(rows)])).toArray();
+		expect(groups).toEqual([...present, ...missing].map((key) => ({ key, value: [0, 0] })));
+		const descending = await sortedByKey(fromItems(rows), true).toArray();
+		expect(descending.map(({ key }) => key)).toEqual([...present.toReversed(), ...missing]);
+	});
+});
+
+describe("writers", () => {
+	const write = (name: string, resume = false, suffix = "!") =>
+		logged(readLines(at("in")), directory, suffix).writeLines(at(name), { resume });
+
+	it("leave an existing file as it is if the run fails", async () => {
+		await write("out/all.txt");
+		writeFileSync(at("broken"), "");
+		await expect(write("out/all.txt", false, "?")).rejects.toThrow("broken");
+		expect([readdirSync(at("out")), read("out/all.txt")]).toEqual([["all.txt"], "first!\nlast!\n"]);
+	});
+
+	it("replace only their own files in a directory, and never their input", async () => {
+		await write("out/", true);
+		writeFileSync(at("out/notes.txt"), "");
+		await fromItems(["new"]).writeLines(at("out/"));
+		await expect(readLines(at("out")).writeLines(at("out/"))).rejects.toThrow("that it would replace");
+		expect(readdirSync(at("out"))).toEqual(["notes.txt", "part-000000.txt"]);
+	});
+
+	it("resume with the partitions that are not finished", async () => {
+		writeFileSync(at("broken"), "");
+		await expect(write("out/", true)).rejects.toThrow("broken");
+		for (const name of ["broken", "log"]) rmSync(at(name));
+		await write("out/", true);
+		expect(read("log")).toBe("last\n");
+		expect(await readLines(at("out/")).toArray()).toEqual(["first!", "last!"]);
+	});
+
+	it("refuse to resume with other variables, inputs or a later format", async () => {
+		await write("out/", true);
+		await expect(write("out/", true, "?")).rejects.toMatchObject({ code: "SKEIN_DATA_CHANGED" });
+		writeFileSync(at("in/0.txt"), "changed\n");
+		await expect(write("out/", true)).rejects.toThrow("the inputs have changed");
+		writeFileSync(at("out/.skein-dataset.json"), '{"version":2}');
+		await expect(write("out/", true)).rejects.toThrow("has format 2");
+	});
+});

@@ -1,0 +1,61 @@
+// Runs whole programs with datasets: the examples of docs/DATASETS.md, a job that is killed, and a built one.
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it, vi } from "vitest";
+import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
+
+vi.setConfig({ testTimeout: 240_000 });
+
+const page = readFileSync(new URL("../../../docs/DATASETS.md", import.meta.url), "utf8");
+const examples = [...page.matchAll(/```ts\n\/\/ (\w+)\.ts\n(.*?)```/gs)].map(([, name, code]) => ({
+	name,
+	code: code!,
+}));
+const printedBy = (code: string): string => [...code.matchAll(/; \/\/ (.*\n)/g)].map(([, line]) => line).join("");
+const ORDERS = {
+	"orders/1.csv": "city,cents\nOslo,1000\nLima,700\n",
+	"orders/2.csv": "city,cents\nOslo,500\nOslo,-1\n",
+};
+
+it.each(examples)("runs $name.ts of the guide", async ({ code }) => {
+	using project = userProject({ ...ORDERS, "app.ts": code });
+	expect(await project.skein("run", "app.ts")).toMatchObject({ code: 0, stderr: "", stdout: printedBy(code) });
+});
+
+it("compiles the examples of the guide, and runs the output", async () => {
+	const sources = Object.fromEntries(examples.map(({ name, code }) => [`src/${name}.ts`, code]));
+	using project = userProject({
+		...ORDERS,
+		...sources,
+		"tsconfig.json": JSON.stringify({ compilerOptions: COMPILER_OPTIONS }),
+	});
+	expect(await project.skein("build")).toMatchObject({ code: 0, stderr: "" });
+	expect(await project.node("dist/shares.js")).toMatchObject({ code: 0, stderr: "", stdout: "[ 0.25, 0.75 ]\n" });
+});
+
+it("resumes a killed job after a new comment, but not after a change in a module that it uses", async () => {
+	const double = "export const double = (n: number) => n * 2;";
+	using project = userProject({
+		"double.ts": double,
+		"app.ts": `
+			import { appendFileSync, existsSync, writeFileSync } from "node:fs";
+			import { fromItems, readLines } from "skein/data";
+			import { double } from "./double.js";
+			await fromItems([1, 2, 3, 4, 5, 6]).map((n) => {
+				if (existsSync("killed")) appendFileSync("again", n + "\\n");
+				else if (n === 6) {
+					writeFileSync("killed", "");
+					process.kill(process.pid, "SIGKILL");
+				}
+				return double(n);
+			}).writeLines("out/", { resume: true });
+			console.log((await readLines("out/").toArray()).join());`,
+	});
+	const run = () => project.node("--import", "skein/register", "app.ts");
+	expect((await run()).stdout).toBe("");
+	writeFileSync(join(project.folder, "double.ts"), `// Twice.\n${double}`);
+	expect(await run()).toMatchObject({ code: 0, stdout: "2,4,6,8,10,12\n" });
+	expect(project.lines("again").length).toBeLessThanOrEqual(2);
+	writeFileSync(join(project.folder, "double.ts"), double.replace("2", "3"));
+	expect((await run()).stderr).toContain("the code, its captured variables or the options have changed");
+});
