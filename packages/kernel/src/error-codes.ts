@@ -44,6 +44,7 @@ export const errorCodes = {
 	SKEIN_CONTRACT_LOCK: final("the lock file was edited by hand or is truncated"),
 	SKEIN_CONTRACT_MISMATCH: final("no node has a version of the function whose types are compatible with the caller's"),
 	SKEIN_CONTRACT_VIOLATION: final("an argument, result or stream value does not match the function's types"),
+	SKEIN_DATA_CHANGED: final("a dataset cannot resume writing, because its inputs or its code have changed"),
 	SKEIN_DATA_INVALID: final("an option of a dataset is invalid, or a file lacks the expected format or columns"),
 	SKEIN_DATA_ROW: final("a row of a dataset is malformed or ambiguous, or cannot be written in the chosen format"),
 	SKEIN_DURABLE_CANCELLED: final("a durable run was cancelled"),

@@ -45,6 +45,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_CONTRACT_MISMATCH:
 		"Start nodes with the caller's version of the function, or make the types compatible ([CONTRACTS.md](CONTRACTS.md)).",
 	SKEIN_CONTRACT_VIOLATION: "The message shows the path to the value. Correct the value, or the function's type.",
+	SKEIN_DATA_CHANGED:
+		"To start over, delete the directory or run without `resume`. See [DATASETS.md](DATASETS.md#resuming).",
 	SKEIN_DATA_INVALID: "Correct the option or the file that the message names.",
 	SKEIN_DATA_ROW:
 		'Correct the row, or set the option that the message names. `onBadRow: "skip"` leaves out malformed rows.',

@@ -149,6 +149,20 @@ describe("what a peer asks over its link", () => {
 		expect([access.mayUsePart("files", "logs"), access.mayUsePart("files", "logs/x")]).toEqual([true, false]);
 	});
 
+	it("for all functions does not cover the tasks of datasets, which open any file", () => {
+		const accessWith = (rule: object) =>
+			new LinkAccess({
+				rules: [{ identity: "ops", ...rule }],
+				identity: "ops",
+				node: () => ({ name: "b", taints }),
+				hasParts,
+			});
+		const task = { ...entry, id: "skein/data/run" };
+		expect(() => accessWith({ call: "*" }).check(task, undefined)).toThrow(/may not use the service data/);
+		expect(() => accessWith({ call: "*" }).checkCall(task.id)).toThrow(/may not use the service data/);
+		accessWith({ use: "data" }).check(task, undefined);
+	});
+
 	it("is held against the taints that the node has now", () => {
 		const access = accessOf("spiffe://acme/web");
 		access.check(entry, undefined);

@@ -21,7 +21,7 @@ beforeAll(async () => {
 	const start = (name: string, ...flags: string[]) =>
 		startNode(name, `unix://${join(directory, name)}`, "--entry", fixture("datasets.ts"), ...flags);
 	nodes = [await start("a", "--entry", fixture("dataset-steps.ts"))];
-	nodes.push(await start("b", "--label", "zone=two", "--seed", nodes[0]!.address));
+	nodes.push(await start("b", "--label", "zone=two"));
 	vi.unstubAllEnvs();
 	runtime = await createRuntime({ pool: { threads: 0 }, discovery: { static: nodes.map(({ address }) => address) } });
 	await vi.waitUntil(() => ["a", "b"].every((name) => runtime.nodes().some((node) => node.name === name)), 60_000);

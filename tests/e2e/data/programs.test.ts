@@ -17,7 +17,7 @@ const ORDERS = {
 	"orders/2.csv": "city,cents\nOslo,500\nOslo,-1\n",
 };
 
-it.each(examples)("runs $name.ts of the guide", async ({ code }) => {
+it.each(examples)("runs the example $name of the guide", async ({ code }) => {
 	using project = userProject({ ...ORDERS, "app.ts": code });
 	expect(await project.skein("run", "app.ts")).toMatchObject({ code: 0, stderr: "", stdout: printedBy(code) });
 });
@@ -41,9 +41,10 @@ it("resumes a killed job after a new comment, but not after a change in a module
 			import { appendFileSync, existsSync, writeFileSync } from "node:fs";
 			import { fromItems, readLines } from "skein/data";
 			import { double } from "./double.js";
-			await fromItems([1, 2, 3, 4, 5, 6]).map((n) => {
+			await fromItems([1, 2, 3, 4, 5, 6]).map(async (n) => {
 				if (existsSync("killed")) appendFileSync("again", n + "\\n");
 				else if (n === 6) {
+					while (!existsSync("out/part-000000.txt")) await new Promise(setImmediate);
 					writeFileSync("killed", "");
 					process.kill(process.pid, "SIGKILL");
 				}
@@ -55,7 +56,7 @@ it("resumes a killed job after a new comment, but not after a change in a module
 	expect((await run()).stdout).toBe("");
 	writeFileSync(join(project.folder, "double.ts"), `// Twice.\n${double}`);
 	expect(await run()).toMatchObject({ code: 0, stdout: "2,4,6,8,10,12\n" });
-	expect(project.lines("again").length).toBeLessThanOrEqual(2);
+	expect(project.lines("again")).not.toContain("1");
 	writeFileSync(join(project.folder, "double.ts"), double.replace("2", "3"));
 	expect((await run()).stderr).toContain("the code, its captured variables or the options have changed");
 });

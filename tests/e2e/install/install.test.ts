@@ -64,6 +64,7 @@ const TSCONFIG = JSON.stringify({
 /** Each entry, the methods that two of them add to placers, and a mistake that must be seen. */
 const TYPES = `import { defineCluster, place, spawnFn } from "skein";
 import { channel } from "skein/channels";
+import { readLines } from "skein/data";
 import { durable } from "skein/durable";
 import { skein } from "skein/esbuild";
 import { openFile } from "skein/files";
@@ -74,6 +75,7 @@ import { spawnProcess } from "skein/process";
 import { select } from "skein/sync";
 import { createTestCluster } from "skein/testing";
 export const all = [channel, durable, skein, openFile, diffuse, allocate, spawnProcess, select, createTestCluster];
+readLines("a.txt").map((line) => line.length);
 place().allocate(8);
 place().spawnProcess("ls");
 // @ts-expect-error a text is no number

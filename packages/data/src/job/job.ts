@@ -71,7 +71,7 @@ export class Job {
 	readonly #trackers: MapTracker[] = [];
 	readonly #problems: BadRow[] = [];
 	#skipped = 0;
-	readonly signal = this.#stop.signal;
+	readonly signal: AbortSignal = this.#stop.signal;
 	/** For tasks that return rows or values. */
 	readonly limits: Limits = {
 		running: () => TASKS_PER_THREAD * (this.#caller.threads?.() || availableParallelism()),

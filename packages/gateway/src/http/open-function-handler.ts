@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { pageHeaders } from "@skein/kernel/http";
 import { realmFunctions } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
+import { isInternalFunction } from "@skein/runtime/seam";
 import { exposeFunctions } from "../exposed-functions.js";
 import { findTypes, type TypedFunction } from "../find-types.js";
 import { CallLimits } from "./call-limits.js";
@@ -33,7 +34,7 @@ export interface FunctionHandler {
 /** Covers the functions that are registered by now. It starts to read their types at once, which may take seconds. */
 export function openFunctionHandler(runtime: Pick<Runtime, "place">): FunctionHandler {
 	const known = realmFunctions.list.flatMap(({ id, module = "", service }): TypedFunction[] =>
-		service === undefined && module.startsWith("file:") ? [{ id, module }] : [],
+		service === undefined && !isInternalFunction(id) && module.startsWith("file:") ? [{ id, module }] : [],
 	);
 	const entries = [...new Set(known.map(({ module }) => fileURLToPath(module.split("?", 1)[0]!)))];
 	// A form with incomplete types is better than none.

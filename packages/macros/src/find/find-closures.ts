@@ -23,6 +23,9 @@ import { memberName } from "./top-level.js";
 
 type ClosureNode = ArrowFunctionExpression | FunctionNode;
 
+/** Only the methods of datasets have an `arity`. */
+type Call = SpawnCall & { readonly arity?: number };
+
 const LIFTED = "__skein_closure";
 
 const isClosure = ({ spawned }: SpawnCall): boolean =>
@@ -33,12 +36,13 @@ export function findClosures(module: ParsedModule): FoundFunction[] {
 	const { functions, results } = findDatasetUses(module);
 	const spawns = mayHaveSpawnCalls(module.code) ? findSpawnCalls(module.program) : [];
 	const named = new Map<string, number>();
-	return [...spawns, ...functions]
+	const calls: Call[] = [...spawns, ...functions];
+	return calls
 		.sort((a, b) => a.call.start - b.call.start)
 		.filter(isClosure)
 		.map((spawn, at): FoundFunction => {
 			const node = spawn.spawned as ClosureNode;
-			const isMapped = spawn.spawner === "spawnMap" || "arity" in spawn;
+			const isMapped = spawn.spawner === "spawnMap" || spawn.arity !== undefined;
 			if (isMapped) refuseIndex(module, spawn);
 			const captures = findClosureCaptures(module, spawn, results);
 			const name = closureName(node, captures, spawn.ancestors);
@@ -70,7 +74,7 @@ const takesArguments = (node: ClosureNode, { call }: SpawnCall): boolean =>
 	call.arguments.length > 1 || node.type === "FunctionExpression" || node.params.length > 0;
 
 /** Users who know `Array.prototype.map` expect an index there, and would compute with `undefined`. */
-function refuseIndex(module: ParsedModule, { spawned, spawner, arity = 1 }: SpawnCall & { arity?: number }): void {
+function refuseIndex(module: ParsedModule, { spawned, spawner, arity = 1 }: Call): void {
 	const node = (field(spawned, "params") as SyntaxNode[]).filter((one) => field(one, "name") !== "this")[arity];
 	if (node === undefined) return;
 	throw refuse(
