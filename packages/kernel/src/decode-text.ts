@@ -13,7 +13,7 @@ export function textEncodingOf([first, second]: Uint8Array): string {
 
 /**
  * Decodes a user's text incrementally. Besides the encodings above, it may have that of older Windows programs and
- * spreadsheets: Windows-1252. The first character that is not ASCII shows which one it is.
+ * spreadsheets: Windows-1252. The first piece that is not ASCII shows which one it is.
  */
 export class TextPieces {
 	#decoder: InstanceType<typeof TextDecoder> | undefined;
@@ -22,11 +22,6 @@ export class TextPieces {
 	 */
 	#held: Uint8Array | undefined;
 
-	/** @param encoding a name that `TextDecoder` accepts; if absent, it is recognised */
-	constructor(encoding?: string) {
-		if (encoding !== undefined) this.#decoder = new TextDecoder(encoding);
-	}
-
 	decode(piece: Uint8Array): string {
 		if (this.#decoder !== undefined) return this.#decoder.decode(piece, { stream: true });
 		const encoding = this.#held === undefined ? textEncodingOf(piece) : "utf-8";
@@ -34,9 +29,9 @@ export class TextPieces {
 		const whole = encoding === "utf-8" ? withoutCutEnd(bytes) : bytes;
 		if (encoding === "utf-8" && isAscii(whole)) {
 			this.#held = bytes.slice(whole.length);
-			return ascii.decode(whole);
+			return utf8.decode(whole);
 		}
-		this.#decoder = new TextDecoder(encoding !== "utf-8" || isWholeUtf8(whole) ? encoding : "windows-1252");
+		this.#decoder = new TextDecoder(encoding !== "utf-8" || isMostlyUtf8(whole) ? encoding : "windows-1252");
 		return this.#decoder.decode(bytes, { stream: true });
 	}
 
@@ -46,7 +41,14 @@ export class TextPieces {
 	}
 }
 
-const ascii = new TextDecoder();
+const utf8 = new TextDecoder();
+
+/** Whether there are at least as many multi-byte characters as damaged ones. */
+function isMostlyUtf8(bytes: Uint8Array): boolean {
+	if (isWholeUtf8(bytes)) return true;
+	const characters = utf8.decode(bytes).match(/\P{ASCII}/gu) ?? [];
+	return 2 * characters.filter((character) => character === "\ufffd").length <= characters.length;
+}
 
 /** Leaves out a character at the end whose other bytes may be in the next piece. */
 function withoutCutEnd(bytes: Uint8Array): Uint8Array {
