@@ -77,7 +77,7 @@ export function createSource(format: Source["format"], from: string | readonly s
 /** @throws SKEIN_DATA_INVALID */
 export function createSink(format: Sink["format"], options: object = {}): Sink {
 	const [caller, rules] = WRITERS[format];
-	return { format, options: checked(caller, options, rules, ["progress", "resume", "signal"]) };
+	return { format, options: checked(caller, options, rules, ["place", "progress", "resume", "signal"]) };
 }
 
 export const invalid = (message: string): SkeinError => new SkeinError("SKEIN_DATA_INVALID", message);

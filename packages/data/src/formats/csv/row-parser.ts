@@ -59,6 +59,13 @@ export class RowParser {
 
 	#parse(text: string): object[] {
 		const scanner = new RowScanner(text, this.#layout);
+		const rows = this.#rowsOf(scanner, text);
+		this.#open = text.slice(scanner.position);
+		return rows;
+	}
+
+	/** Nothing follows the loop, because V8 optimises it during the first call, and would deoptimise at its end. */
+	#rowsOf(scanner: RowScanner, text: string): object[] {
 		const rows: object[] = [];
 		for (; scanner.next(); this.#line += scanner.lines) {
 			if (scanner.isBlank) continue;
@@ -72,7 +79,6 @@ export class RowParser {
 				this.problems.push({ line: this.#line, text: row, reason: error.reason, isFatal });
 			}
 		}
-		this.#open = text.slice(scanner.position);
 		return rows;
 	}
 
