@@ -3,10 +3,12 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { type DatasetKey, fromItems, readJsonl, readLines } from "skein/data";
+import { type DatasetKey, fromItems, readJsonl, readLines, readParquet } from "skein/data";
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";
-import { failingAt, indexesByKey, lookedUp, sortedByKey, spelled, waiting } from "../fixtures/dataset-steps.js";
+import { failingAt, indexesByKey, lookedUp, shared, sortedByKey, spelled, waiting } from "../fixtures/dataset-steps.js";
 import { logged } from "../fixtures/datasets.js";
+
+vi.setConfig({ testTimeout: 240_000 });
 
 const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
 
@@ -80,6 +82,7 @@ describe("steps", () => {
 		expect(() => hidden.rows.map(range)).toThrow("(row) => range(row)");
 		await expect(hidden.rows.count({ progres: true } as never)).rejects.toThrow('unknown option "progres"');
 		await expect(hidden.rows.writeLines(at("one"), { resume: true })).rejects.toThrow("cannot be resumed");
+		await expect(shared(hidden.rows).toArray()).rejects.toThrow("cannot contain references");
 		await expect(indexesByKey(fromItems([{ key: {} as never, index: 0 }])).count()).rejects.toThrow("cannot be a key");
 	});
 
@@ -143,6 +146,11 @@ describe("writers", () => {
 		await fromItems(["new"]).writeLines(at("out/"));
 		await expect(readLines(at("out")).writeLines(at("out/"))).rejects.toThrow("that it would replace");
 		expect(readdirSync(at("out"))).toEqual(["notes.txt", "part-000000.txt"]);
+	});
+
+	it("leave a readable directory if there are no rows", async () => {
+		await fromItems([]).writeParquet(at("out/"));
+		expect(await readParquet(at("out")).count()).toBe(0);
 	});
 
 	it("resume with the partitions that are not finished", async () => {

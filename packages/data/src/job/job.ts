@@ -138,11 +138,11 @@ export class Job {
 		}
 	}
 
-	track(name: string): StageProgress {
+	track(name: string, partitions?: number): StageProgress {
 		const { clock } = this.#caller;
 		const tracker = trackMap(this.#caller, {
 			function: name,
-			total: undefined,
+			total: partitions,
 			progress: this.#options.progress === true,
 		});
 		this.#trackers.push(tracker);

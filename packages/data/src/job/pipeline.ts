@@ -21,7 +21,8 @@ export interface PipelineOptions {
 interface RunningStage {
 	readonly stage: Stage;
 	readonly steps: readonly Step[];
-	readonly progress: StageProgress;
+	/** It starts with the first task, so that its rate does not count the wait for earlier stages. */
+	progress?: StageProgress;
 }
 
 /** Runs everything before the plan's last shuffle, and returns the rest. */
@@ -32,7 +33,7 @@ export async function openPipeline(job: Job, plan: Plan, options: PipelineOption
 	for (const stage of stagesOf(plan, options.ending)) {
 		const steps: Step[] = [];
 		for (const { place: _, ...step } of stage.steps) steps.push({ ...step, fn: await job.send(step.fn) });
-		stages.push({ stage, steps, progress: job.track(stage.names.join(" → ")) });
+		stages.push({ stage, steps });
 	}
 	async function* counted(): AsyncGenerator<Piece> {
 		let count = 0;
@@ -76,6 +77,7 @@ export class Pipeline {
 	readonly #job: Job;
 	readonly #stages: readonly RunningStage[];
 	readonly #pieces: AsyncIterable<Piece>;
+	#total: number | undefined;
 
 	constructor(job: Job, stages: readonly RunningStage[], pieces: AsyncIterable<Piece>) {
 		this.#job = job;
@@ -86,7 +88,7 @@ export class Pipeline {
 	/** Processes all partitions, and yields their results in order. */
 	async *results(output: Output, limits: Limits): AsyncGenerator<Processed> {
 		yield* mapInOrder(this.#pieces, (piece) => this.process(piece, output), limits);
-		for (const { progress } of this.#stages) progress.finish();
+		for (const { progress } of this.#stages) progress?.finish();
 	}
 
 	/** Lists the partitions for a caller that processes them itself. */
@@ -95,13 +97,16 @@ export class Pipeline {
 	}
 
 	setTotal(partitions: number): void {
-		for (const { progress } of this.#stages) progress.setTotal(partitions);
+		this.#total = partitions;
+		for (const { progress } of this.#stages) progress?.setTotal(partitions);
 	}
 
 	/** Rows between stages, and the entries for a shuffle, stay on their nodes. */
 	async process({ input, bytes }: Omit<Piece, "identity">, output: Output, at = 0): Promise<Processed> {
 		const job = this.#job;
-		const { stage, steps, progress } = this.#stages[at]!;
+		const running = this.#stages[at]!;
+		running.progress ??= job.track(running.stage.names.join(" → "), this.#total);
+		const { stage, steps, progress } = running;
 		const isLast = at === this.#stages.length - 1;
 		const task = { input, steps, output: isLast ? output : ({ kind: "rows" } as const) };
 		const kept = isLast && output.kind !== "entries" ? undefined : await job.keep(task, stage);

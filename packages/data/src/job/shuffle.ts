@@ -29,6 +29,7 @@ export class Shuffler {
 	readonly #rangeBytes: number;
 	readonly #compare: Compare;
 	#progress: StageProgress | undefined;
+	#splits = 0;
 
 	constructor(job: Job, shuffle: Shuffle, rangeBytes = RANGE_BYTES) {
 		this.#job = job;
@@ -54,6 +55,9 @@ export class Shuffler {
 			for (const bundle of this.#shuffle.fold === undefined ? bundles : [blocks]) yield this.#pieceOf(bundle);
 			return;
 		}
+		this.#splits += bundles.length;
+		this.#progress ??= this.#job.track("shuffle");
+		this.#progress.setTotal(this.#splits);
 		const split = await collect(mapInOrder(bundles, (bundle) => this.#split(bundle, cuts), this.#job.summaryLimits));
 		for (let at = 0; at <= cuts.length; at += 1) yield* this.#ranges(split.flatMap((ranges) => ranges[at] ?? []));
 	}
@@ -61,7 +65,6 @@ export class Shuffler {
 	/** Each range becomes a result of its own, so that its reader fetches nothing else. */
 	async #split(blocks: readonly KeptBlock[], cuts: readonly Cut[]): Promise<(KeptBlock | undefined)[]> {
 		const job = this.#job;
-		this.#progress ??= job.track("shuffle");
 		const results = blocks.map(({ kept }) => kept);
 		const output = { kind: "ranges", shuffle: this.#shuffle, cuts } as const;
 		const from = await job.keep({ input: { kind: "results", results }, steps: [], output });
@@ -73,7 +76,7 @@ export class Shuffler {
 			),
 		);
 		await job.free([from]);
-		this.#progress.add(summary, bytesOf(blocks));
+		this.#progress?.add(summary, bytesOf(blocks));
 		return ranges;
 	}
 

@@ -8,11 +8,13 @@
 import { createHash } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
+import { Readable } from "node:stream";
 import { pathToFileURL } from "node:url";
 import { listFiles, parseFileAddress, removeFile, writeFile } from "@skein/files";
 import { isSkeinError } from "@skein/kernel";
 import { invalid } from "../check-arguments.js";
 import type { Sink } from "../formats/format.js";
+import { writeRows } from "../formats/write-rows.js";
 import type { Plan } from "../plan.js";
 import { encode } from "../task/blocks.js";
 import type { Job } from "./job.js";
@@ -65,13 +67,17 @@ export async function writeDirectory(job: Job, plan: Plan, target: DirectoryTarg
 		isResumed && (existing.has(partName(index, sink)) || existing.has(emptyName(index)));
 	const remaining = [...pieces.keys()].filter((index) => !isDone(index));
 	pipeline.setTotal(remaining.length);
-	const write = async (index: number): Promise<void> => {
+	const write = async (index: number): Promise<number> => {
 		const address = directory + partName(index, sink);
 		const { summary } = await pipeline.process(pieces[index]!, { kind: "file", sink, address });
 		if (summary.rows > 0) await requireVisible(method, address);
 		else if (resume) await writeFile(directory + emptyName(index), "");
+		return summary.rows;
 	};
-	await collect(mapInOrder(remaining, write, job.summaryLimits));
+	const rows = await collect(mapInOrder(remaining, write, job.summaryLimits));
+	const hasParts = rows.some(Boolean) || (isResumed && [...existing].some((name) => name.startsWith("part-")));
+	// Readers take a directory without files for a mistake.
+	if (!hasParts) await writeRows(sink, directory + partName(0, sink), Readable.from([]));
 }
 
 async function createDirectory(address: string): Promise<string> {

@@ -1,5 +1,6 @@
 /** Encodes batches of rows into blocks, and reads them again. */
-import { ByteWriter, decodeValue, encodeValue } from "@skein/codec";
+import { ByteWriter, decodeValue, encodeValue, takeLate } from "@skein/codec";
+import { SkeinError } from "@skein/kernel";
 import type { Block } from "./task.js";
 
 const BATCH_ROWS = 1024;
@@ -24,7 +25,7 @@ export class BlockWriter {
 
 export function* readBlocks(blocks: readonly Block[] = []): Generator<unknown[]> {
 	for (const { bytes, ends } of blocks)
-		for (const [at, end] of ends.entries()) yield decodeValue(bytes, ends[at - 1] ?? 0, end) as unknown[];
+		for (const [at, end] of ends.entries()) yield decode(bytes, ends[at - 1] ?? 0, end) as unknown[];
 }
 
 export function* inBatches<T>(rows: readonly T[]): Generator<T[]> {
@@ -42,5 +43,17 @@ export function encode(value: unknown, what: string): Uint8Array {
 export function copierOf(value: unknown): () => unknown {
 	if (typeof value !== "object" || value === null) return () => value;
 	const bytes = encode(value, "the initial value of reduce");
-	return () => decodeValue(bytes, 0, bytes.length);
+	return () => decode(bytes, 0, bytes.length);
+}
+
+/** Nothing keeps what a reference stands for alive while it is in a block. */
+function decode(bytes: Uint8Array, start: number, end: number): unknown {
+	const value = decodeValue(bytes, start, end);
+	const late = takeLate();
+	if (late === undefined) return value;
+	void Promise.allSettled(late.values.map(({ promise }) => promise));
+	throw new SkeinError(
+		"SKEIN_DATA_INVALID",
+		"the rows of a dataset cannot contain references, such as shared values; use the data itself, or its key",
+	);
 }

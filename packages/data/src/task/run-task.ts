@@ -3,7 +3,7 @@ import { findCurrentTask } from "@skein/runtime/seam";
 import { readPartition } from "../formats/read-partition.js";
 import { writeRows } from "../formats/write-rows.js";
 import { BlockWriter, copierOf, readBlocks } from "./blocks.js";
-import { encodeRanges, toEntries, toRanges, toSortedRows } from "./entries.js";
+import { mergeEntries, toEntries, toRanges, toSortedRows } from "./entries.js";
 import { bind, loadFunctions } from "./load-functions.js";
 import { applyStep, isThenable, throwIfAborted } from "./steps.js";
 import {
@@ -86,9 +86,9 @@ async function makeOutput(batches: AsyncGenerator<unknown[]>, output: Output): P
 		case "reduce":
 			return { value: await reduce(batches, output.fold) };
 		case "entries":
-			return encodeRanges([await toEntries(batches, output.shuffle)], output.shuffle);
+			return toRanges(toEntries(batches, output.shuffle), output.shuffle, []);
 		case "ranges":
-			return encodeRanges(await toRanges(batches, output.shuffle, output.cuts), output.shuffle);
+			return toRanges(mergeEntries(batches, output.shuffle), output.shuffle, output.cuts);
 		case "file":
 			await writeUnlessEmpty(batches, output);
 			return {};
