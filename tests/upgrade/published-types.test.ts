@@ -44,7 +44,7 @@ describe.for(RELEASES.filter(({ version }) => gte(version, "0.3.0")))("$version"
 	});
 });
 
-/** Returns the packages that the examples import types from, besides Skein. */
+/** Returns the packages that the examples import types from, besides Skein. tests/package.json lists those that only old examples use. */
 function librariesOf(examples: string): Set<string> {
 	const names = readdirSync(examples).flatMap((example) => {
 		const { dependencies, devDependencies } = JSON.parse(readFileSync(join(examples, example, "package.json"), "utf8"));

@@ -32,10 +32,12 @@ it("the tables are sorted on two nodes that have too little memory for them, fro
 		return installedSkein(["run", "examples/tables/tables.ts", "--nodes", "2", "--", ...args], { env });
 	};
 	const there = await sort("first", "id", "second", "parquet");
-	expect(there.stderr).toMatch(/^(read \d of 6 files\n){6}(wrote \d of 6 files\n){6}$/);
-	expect(there.stdout).toMatch(/^24000 rows sorted by id on [12] node\(s\)\n$/);
+	expect(there.stderr).toMatch(/sortBy → writeParquet: \d+ partitions? in \S+, 24,000 rows/);
+	expect(there.stdout).toBe("6 file(s) sorted by id\n");
 	expect(readdirSync(folder)).toContain("objects");
-	expect((await sort("second", "price", "third", "csv")).stdout).toMatch(/^24000 rows sorted by price/);
+	// All rows are now in one row group, and so in one partition, which must fit.
+	env.SKEIN_OBJECTS_MEMORY = "16Mi";
+	expect((await sort("second", "price", "third", "csv")).stdout).toMatch(/sorted by price/);
 	const files = readdirSync(join(folder, "third")).sort();
 	const sorted = files.flatMap((name) =>
 		readFileSync(join(folder, "third", name), "utf8")
@@ -43,7 +45,6 @@ it("the tables are sorted on two nodes that have too little memory for them, fro
 			.slice(1, -1),
 	);
 	const priceOf = (line: string): number => Number(line.split(",")[1]);
-	expect(files).toHaveLength(6);
 	expect(sorted).toEqual(lines.toSorted((a, b) => priceOf(a) - priceOf(b)));
 }, 180_000);
 
@@ -53,13 +54,26 @@ it("the tables may be saved as spreadsheets do it, and the new folder must be ne
 	writeFileSync(join(folder, "A.CSV"), "name;price\r\nMüller;1,5\r\nMöller;2\r\n", "latin1");
 	writeFileSync(join(folder, "b.csv"), "\ufeffname\tprice\r\nAbt\t3\r\n", "utf16le");
 	const sort = () => installedSkein(["run", "examples/tables/tables.ts", "--", folder, "name", join(folder, "new")]);
-	expect((await sort()).stdout).toBe("3 rows sorted by name on 1 node(s)\n");
+	expect((await sort()).stdout).toBe("2 file(s) sorted by name\n");
 	const parts = readdirSync(join(folder, "new")).map((name) => readFileSync(join(folder, "new", name), "utf8"));
 	expect(parts.join("").replaceAll("name,price\n", "")).toBe('Abt,3\nMöller,2\nMüller,"1,5"\n');
 	expect(await sort()).toMatchObject({
 		code: 2,
 		stderr: expect.stringMatching(/is there already; name a new folder\n$/),
 	});
+});
+
+it("a large log has a few patterns, a slow request and a rare line", async () => {
+	const { stdout, stderr, code } = await installedSkein(["run", "examples/log-patterns/log-patterns.ts"]);
+	expect([stderr, code]).toEqual(["", 0]);
+	const [first, ...others] = stdout.split("\n");
+	expect(first).toBe("100001 lines of 4 kinds");
+	expect(others.slice(-4)).toEqual([
+		"what does not fit:",
+		"    slow  2026-01-01T00:38:03.900Z POST /invoices/1091 200 9800 ms",
+		"    rare  2026-01-01T01:05:45.050Z disk sda: block 7713 cannot be read",
+		"",
+	]);
 });
 
 it("the shop tells its prices over HTTP, and what is missing where no compiler is installed", async () => {

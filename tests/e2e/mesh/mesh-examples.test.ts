@@ -28,19 +28,6 @@ it("the search engine finds the files that say most about a query", async () => 
 	);
 });
 
-it("a large log has a few patterns, a slow request and a rare line", async () => {
-	const { stdout, stderr, code } = await example("log-patterns", []);
-	expect([stderr, code]).toEqual(["", 0]);
-	const [first, ...others] = stdout.split("\n");
-	expect(first).toBe("100001 lines of 4 kinds");
-	expect(others.slice(-4)).toEqual([
-		"what does not fit:",
-		"    slow  2026-01-01T00:38:03.900Z POST /invoices/1091 200 9800 ms",
-		"    rare  2026-01-01T01:05:45.050Z disk sda: block 7713 cannot be read",
-		"",
-	]);
-});
-
 it("k-means finds the five places around which its points are", async () => {
 	const picture = join(folder, "groups.svg");
 	const { stdout, stderr, code } = await example("k-means", [], picture);
