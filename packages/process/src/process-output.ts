@@ -3,10 +3,14 @@
  *
  * O1  while somebody reads, nothing is lost, and the program waits for the reader.
  * O2  while nobody reads, the program never waits. The last bytes are kept, and `dropped` counts those that are lost.
+ * O3  a reservation counts as reading, so a consumer that needs time to start loses nothing.
  */
+import { type Clock, RESERVE, realClock } from "@skein/kernel";
 
 /** How many bytes are kept for a later reader. */
 const MAX_BUFFERED_BYTES = 1024 * 1024;
+/** After this long, a consumer may be waiting for the resources that the program holds. */
+const LATE_READER_MS = 10_000;
 
 /**
  * The stdout or stderr of a program, as chunks in order. It can be read once: a second loop continues where the first
@@ -24,14 +28,30 @@ export class KeptOutput implements ProcessOutput {
 	readonly #pieces: Buffer[] = [];
 	#size = 0;
 	#isRead = false;
+	#reservations = 0;
 	#end: { readonly error?: unknown } | undefined;
 	#readers: { readonly resolve: (next: Next) => void; readonly reject: (error: unknown) => void }[] = [];
 	#goOn: () => void = () => undefined;
 	readonly #onRead: () => void;
+	readonly #name: string | undefined;
+	readonly #clock: Clock;
 
-	/** @param onRead called when somebody begins to read, because errors are then reported to that reader */
-	constructor(onRead: () => void) {
+	/**
+	 * @param onRead called when somebody begins to read, because errors are then reported to that reader
+	 * @param name names the output in warnings. Without one, there are none.
+	 */
+	constructor(onRead: () => void, name?: string, clock: Clock = realClock) {
 		this.#onRead = onRead;
+		this.#name = name;
+		this.#clock = clock;
+	}
+
+	[RESERVE](): () => void {
+		this.#reservations += 1;
+		return () => {
+			this.#reservations -= 1;
+			if (!this.#isRead && this.#reservations === 0) this.#leave();
+		};
 	}
 
 	/** Resolves when there is room for more. */
@@ -45,11 +65,13 @@ export class KeptOutput implements ProcessOutput {
 		this.#pieces.push(piece);
 		this.#size += piece.length;
 		if (this.#size <= MAX_BUFFERED_BYTES) return;
-		if (!this.#isRead) this.#drop();
-		else
-			await new Promise<void>((resolve) => {
-				this.#goOn = resolve;
-			});
+		if (!this.#isRead && this.#reservations === 0) return this.#drop();
+		const late = "waits for a reader that has not started; all programs of a pipeline need capacity at the same time";
+		const timer = this.#isRead ? undefined : this.#clock.schedule(LATE_READER_MS, () => this.#warnIfUnread(late));
+		await new Promise<void>((resolve) => {
+			this.#goOn = resolve;
+		});
+		timer?.cancel();
 	}
 
 	/** This is called when nothing more will come. With an error, the reader gets it after the bytes that are left. */
@@ -63,6 +85,8 @@ export class KeptOutput implements ProcessOutput {
 	}
 
 	#next(): Promise<Next> {
+		if (this.dropped > 0)
+			this.#warnIfUnread(`lacks ${this.dropped} bytes, because only its last 1 MiB is retained until it is read`);
 		this.#isRead = true;
 		this.#onRead();
 		const piece = this.#pieces.shift();
@@ -73,6 +97,10 @@ export class KeptOutput implements ProcessOutput {
 		this.#size -= piece.length;
 		if (this.#size <= MAX_BUFFERED_BYTES) this.#goOn();
 		return Promise.resolve({ done: false, value: piece });
+	}
+
+	#warnIfUnread(what: string): void {
+		if (!this.#isRead && this.#name !== undefined) process.emitWarning(`${this.#name} ${what}`, "SkeinWarning");
 	}
 
 	#leave(): Next {

@@ -8,7 +8,7 @@
 import type { ChildProcess } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import type { Readable } from "node:stream";
-import { realClock } from "@skein/kernel";
+import { nextTurn, realClock } from "@skein/kernel";
 import {
 	currentAmounts,
 	currentService,
@@ -117,7 +117,7 @@ const SILENCE = 250;
  * The output of a program as one sequence, in the order in which it is written. It is read only as fast as the caller
  * takes it. Meanwhile the program waits, as with any pipe.
  */
-async function* readOutputs(child: ChildProcess): AsyncGenerator<ProgramOutput, void> {
+export async function* readOutputs(child: ChildProcess): AsyncGenerator<ProgramOutput, void> {
 	const sources: [1 | 2, Readable][] = [
 		[1, child.stdout!],
 		[2, child.stderr!],
@@ -141,7 +141,9 @@ async function* readOutputs(child: ChildProcess): AsyncGenerator<ProgramOutput, 
 		if (hadOutput) continue;
 		if (sources.every(([, { destroyed }]) => destroyed)) return;
 		const hasEnded = child.exitCode !== null || child.signalCode !== null;
-		const timer = hasEnded ? realClock.schedule(SILENCE, () => wake(true)) : undefined;
+		const resolve = wake;
+		// After the event loop was blocked, the timer runs before the pipes are polled.
+		const timer = hasEnded ? realClock.schedule(SILENCE, () => nextTurn(() => resolve(true))) : undefined;
 		const isSilent = await woken;
 		timer?.cancel();
 		if (isSilent) break;

@@ -10,6 +10,7 @@ import type {
 	ProcessRun,
 	ProcessStatus,
 	ProgramNews,
+	ProgramOrder,
 	ProgramStart,
 	ProgramWord,
 } from "./process-run.js";
@@ -18,7 +19,7 @@ import { steerProgram } from "./process-service.js";
 type Settled = { readonly end: ProcessEnd } | { readonly error: unknown };
 
 export class RemoteRun implements ProcessRun {
-	readonly stdout = new KeptOutput(() => this.#watch());
+	readonly stdout: KeptOutput;
 	readonly stderr = new KeptOutput(() => this.#watch());
 	readonly #id: string;
 	readonly #call: StreamHandle<ProgramNews, ProcessEnd>;
@@ -35,7 +36,8 @@ export class RemoteRun implements ProcessRun {
 	/** It is true if somebody will get an error. */
 	#isWatched = false;
 
-	constructor(id: string, call: StreamHandle<ProgramNews, ProcessEnd>, by: Placer) {
+	constructor({ id, program }: ProgramOrder, call: StreamHandle<ProgramNews, ProcessEnd>, by: Placer) {
+		this.stdout = new KeptOutput(() => this.#watch(), `the output of "${program}"`);
 		this.#id = id;
 		this.#call = call;
 		this.#by = by;
@@ -93,6 +95,11 @@ export class RemoteRun implements ProcessRun {
 		this.#asked ??= "SIGTERM";
 		this.#call.abort();
 		await this.#settled;
+	}
+
+	/** Unlike `then`, this does not count as handling an error. */
+	onSettled(listener: () => void): void {
+		void this.#settled.then(listener);
 	}
 
 	#watch(): void {

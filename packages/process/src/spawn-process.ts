@@ -1,6 +1,6 @@
 /** `spawnProcess` starts a program on some node. */
 import { randomUUID } from "node:crypto";
-import { type Duration, type GpuRequest, nearestName, parseDuration, SkeinError } from "@skein/kernel";
+import { type Duration, type GpuRequest, nearestName, parseDuration, reserveInput, SkeinError } from "@skein/kernel";
 import type { Placer } from "@skein/runtime";
 import { addPlaceVerb, place } from "@skein/runtime/seam";
 import type { ProcessRun, ProgramInput, ProgramOrder } from "./process-run.js";
@@ -43,7 +43,9 @@ function spawnBy(
 		stdin === undefined
 			? placer.spawnStream(runProgram, order)
 			: placer.spawnStream(runProgram, order, inPieces(stdin));
-	return new RemoteRun(order.id, call, where);
+	const run = new RemoteRun(order, call, where);
+	run.onSettled(reserveInput(stdin));
+	return run;
 }
 
 const inPieces = (stdin: NonNullable<ProcessOptions["stdin"]>): ProgramInput =>

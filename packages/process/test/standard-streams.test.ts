@@ -1,8 +1,14 @@
 // Tests the standard streams of programs, on a node in this process.
+import type { ChildProcess } from "node:child_process";
+import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
+import { realClock, reserveInput } from "@skein/kernel";
 import { createRuntime } from "@skein/runtime";
+import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import { ProcessService } from "../src/index.js";
+import { KeptOutput } from "../src/process-output.js";
+import { readOutputs } from "../src/process-service.js";
 
 const start = () => createRuntime({ pool: { threads: 0 }, services: [new ProcessService(["sh"])] });
 
@@ -26,4 +32,45 @@ it("a long input causes no warning about listeners", async () => {
 	const run = runtime.place().spawnProcess("sh", ["-c", "wc -c"], { stdin: stdin() });
 	expect(Number(await text(run.stdout))).toBe(2 ** 23);
 	expect(warn).not.toHaveBeenCalled();
+});
+
+it("output that is the input of a program is not dropped before that program starts (O3)", async () => {
+	await using runtime = await start();
+	const stdin = new KeptOutput(() => undefined);
+	const run = runtime.place().spawnProcess("sh", ["-c", "wc -c"], { stdin });
+	await stdin.add(new Uint8Array(2 ** 21));
+	stdin.end();
+	expect(Number(await text(run.stdout))).toBe(2 ** 21);
+});
+
+it("a program does not wait for a reader that could not start", async () => {
+	await using runtime = await start();
+	const first = runtime.place().spawnProcess("sh", ["-c", "head -c 2000000 /dev/zero"]);
+	await expect(runtime.place().spawnProcess("wc", [], { stdin: first.stdout })).rejects.toThrow("not allowed");
+	expect((await first).code).toBe(0);
+});
+
+it("warns of a reader that keeps a program waiting, and of one that comes too late", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const clock = createVirtualClock();
+	const output = new KeptOutput(() => undefined, "the output of cat", clock);
+	const release = reserveInput(output);
+	const added = output.add(new Uint8Array(2 ** 21));
+	clock.advance(10_000);
+	release();
+	await added;
+	output.end();
+	await text(output);
+	expect(warn.mock.calls.join()).toMatch(/has not started.*lacks 2097152 bytes/);
+});
+
+it("a blocked event loop does not cut off the output of a program that has ended", async () => {
+	const clock = createVirtualClock();
+	using _ = vi.spyOn(realClock, "schedule").mockImplementation((delay, work) => clock.schedule(delay, work));
+	const child = { stdout: new PassThrough(), stderr: new PassThrough(), exitCode: 0, on() {} };
+	const next = readOutputs(child as unknown as ChildProcess).next();
+	// Timers that are due run before the pipes are polled.
+	setImmediate(() => child.stdout.push("rest"));
+	clock.advance(1_000);
+	expect((await next).value).toEqual([1, Buffer.from("rest")]);
 });
