@@ -2,9 +2,10 @@
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { gzipSync } from "node:zlib";
-import type { SkeinError } from "@skein/kernel";
-import { beforeEach, expect, it } from "vitest";
+import { RESERVE, type SkeinError } from "@skein/kernel";
+import { beforeEach, expect, it, vi } from "vitest";
 import { type CopyProgress, copyFiles } from "../src/write/copy-files.js";
+import { writeFile } from "../src/write/write-file.js";
 import { startMemoryBucket } from "./memory-bucket.js";
 
 let folder: string;
@@ -105,4 +106,44 @@ it("stores no unfinished file after an abort", async () => {
 		"stop",
 	);
 	expect(namesIn("")).toEqual(["a"]);
+});
+
+it("copies a directory that a glob matches with all its contents (C1)", async () => {
+	await startMemoryBucket({ "a/1/.in/x": "1", "a/2": "2", "b/3": "3" });
+	await copyFiles("s3://b/a/*", `file:${folder}`);
+	expect(namesIn("")).toEqual(["1", "1/.in", "1/.in/x", "2"]);
+});
+
+it("names an object whose gzip encoding is truncated (C1)", async () => {
+	const bucket = await startMemoryBucket();
+	bucket.put("cut", gzipSync("some text").subarray(0, 15), { "content-encoding": "gzip" });
+	expect(await missingAfter(copyFiles("s3://b", `file:${folder}`))).toEqual(["s3://b/cut"]);
+});
+
+it("an abort ends a copy whose source does not respond", async () => {
+	const stop = new AbortController();
+	using _ = vi.spyOn(globalThis, "fetch").mockImplementation(() => new Promise(() => stop.abort("stop")));
+	const copy = copyFiles("http://127.0.0.1/a", `file:${folder}`, { signal: stop.signal, timeout: "1h" });
+	await expect(copy).rejects.toBe("stop");
+});
+
+it("continues after a restart of the store", async () => {
+	const bucket = await startMemoryBucket(Object.fromEntries([..."123456789"].map((name) => [`a/${name}`, name])));
+	const refused = new Set(["/a/9", "/c/9"]);
+	const send = fetch;
+	using _ = vi.spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
+		if (refused.delete(String(url).slice(-4))) throw Object.assign(new Error("refused"), { code: "ECONNREFUSED" });
+		return send(url, init);
+	});
+	await copyFiles("s3://b/a", "s3://b/c");
+	expect([bucket.keys("c").length, refused.size]).toEqual([9, 0]);
+});
+
+it("writeFile reserves its input at once, and releases it if the file cannot be opened", async () => {
+	const release = vi.fn();
+	const input = Object.assign(["x"], { [RESERVE]: vi.fn(() => release) });
+	const written = expect(writeFile(`file:${folder}`, input)).rejects.toThrow("EISDIR");
+	expect(input[RESERVE]).toHaveBeenCalled();
+	await written;
+	expect(release).toHaveBeenCalled();
 });

@@ -68,6 +68,10 @@ describe.each([
 		["x[1]/*", ["x[1]/y1.csv", "x[1]/y[1].csv"]],
 		["*/y\\[1\\].csv", ["x[1]/y[1].csv"]],
 		["x[0-9]/*", ["x1/y1.csv"]],
+		["x{0..12}/y{10..1..3}.csv", ["x1/y1.csv"]],
+		["x{2..10}/*", []],
+		["x{00..12}/*", []],
+		["a/{a..d}.txt", ["a/c.txt"]],
 		["*.none", []],
 	])("finds the files of '%s' in order", async (glob, paths) => {
 		expect(await found(root, glob)).toEqual(paths);

@@ -1,6 +1,7 @@
 /** Splits an address into the directory where a search starts, and a glob for the paths below it. */
 import picomatch from "picomatch";
 import { decodeNames, parseFileAddress } from "../file-address.js";
+import { fileError } from "../file-error.js";
 
 export interface Glob {
 	/** The address of the directory to which paths are relative. */
@@ -62,6 +63,20 @@ const OPTIONS = { nonegate: true, noextglob: true, posix: true, windows: false, 
 function matcherOf(pattern: string): (path: string) => boolean {
 	// picomatch would give these characters their meaning in regular expressions, but names such as `a (1).csv` are common.
 	const literal = pattern.replace(/\\.|[()|+"]/gs, (found) => (found.length === 1 ? `\\${found}` : found));
-	const matches = picomatch(literal, OPTIONS);
+	const matches = picomatch(expandRanges(literal), OPTIONS);
 	return (path) => matches(path);
 }
+
+const MAX_RANGE_LENGTH = 5_000;
+
+/** Expands `{1..12}`, `{01..12}` and `{0..30..5}` as a shell does. picomatch would take them for sets of characters. */
+const expandRanges = (pattern: string): string =>
+	pattern.replace(/(?<!\\)\{(\d+)\.\.(\d+)(?:\.\.([1-9]\d*))?\}/g, (range, first: string, last: string, by = "1") => {
+		const step = Number(last) < Number(first) ? -Number(by) : Number(by);
+		const length = Math.floor((Number(last) - Number(first)) / step) + 1;
+		if (length > MAX_RANGE_LENGTH)
+			throw fileError("EINVAL", `the range ${range} has more than ${MAX_RANGE_LENGTH} numbers; use * or [0-9]`);
+		const width = /^0\d/.test(first) || /^0\d/.test(last) ? Math.max(first.length, last.length) : 0;
+		const numbers = Array.from({ length }, (_, i) => String(Number(first) + i * step).padStart(width, "0"));
+		return length === 1 ? numbers.join() : `{${numbers.join()}}`;
+	});

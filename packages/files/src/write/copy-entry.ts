@@ -2,14 +2,14 @@
 import { type FileState, realClock } from "@skein/kernel";
 import { parseFileAddress, pathOf } from "../file-address.js";
 import { fileError } from "../file-error.js";
-import { openFile } from "../open-file.js";
-import { openSource, sourceOptions } from "../open-source.js";
+import { openSource, sourceOptions, stateOfFile } from "../open-source.js";
+import { decompress } from "../read/decompress.js";
 import { OpenedFile } from "../read/opened-file.js";
 import { readSettings } from "../read/read-settings.js";
 import { headersForMode, modeIn } from "../store/object-headers.js";
 import type { StoredObject } from "../store/object-requests.js";
 import { StoreSource } from "../store/store-source.js";
-import { type Access, absentOn, type RequestOptions, statAt, withSource } from "../with-source.js";
+import { type Access, absentOn, type RequestOptions, request, statAt, withSource } from "../with-source.js";
 import { type Copy, type CopySettings, isInStore } from "./plan-copy.js";
 import { openForWriting, writeAll } from "./write-file.js";
 import { writingOf } from "./written-file.js";
@@ -17,34 +17,59 @@ import { writingOf } from "./written-file.js";
 /** @param onBytes receives the length of each chunk that is written, and the size of the file */
 export async function copyFile(
 	{ from, to }: Copy,
-	{ reading, writing }: CopySettings,
+	{ reading: access, writing }: CopySettings,
 	onBytes: (length: number, size: number) => void,
 ): Promise<void> {
+	// All sources but web servers have responded while the copy was planned.
+	const reading = { ...access, isKnown: parseFileAddress(from).scheme !== "web" };
 	const object = await withSource(from, reading, async (source, idleTimer) =>
 		source instanceof StoreSource ? source.findObject(idleTimer) : undefined,
 	);
 	const mode = object === undefined ? await findMode(from, reading) : modeIn(object.headers);
-	await using file = await open(from, reading, isInStore(to) ? object : undefined);
+	// `fetch` would accept truncated data, and the whole object would have to fit into a temporary file.
+	const isGzip = !isInStore(to) && object?.headers["content-encoding"] === "gzip" && object.state.size > 0;
+	await using file = await open(from, reading, isInStore(to) || isGzip ? object : undefined);
 	const attributes = isInStore(to)
 		? { headers: object?.headers ?? headersForMode(mode) }
 		: { mode: await modeFor(to, mode, writing) };
+	async function* read(offset: number): AsyncGenerator<Uint8Array> {
+		yield* file.chunks(offset, file.size, true);
+	}
 	async function* chunks(): AsyncGenerator<Uint8Array> {
-		for await (const chunk of file.stream({ once: true })) {
+		let written = 0;
+		for await (const chunk of isGzip ? decompress(read, "gzip", from) : read(0)) {
 			const { length } = chunk;
 			yield chunk;
-			onBytes(length, file.size);
+			written += length;
+			onBytes(length, Math.max(written, file.size));
 		}
+		if (isGzip) onBytes(0, written);
 	}
-	const { signal: _, ...options } = writing;
-	await writeAll(await openForWriting(to, "w", options, { ...attributes, size: file.size }), chunks(), writing);
+	const { signal: _, isKnown, ...options } = writing;
+	const size = isGzip ? undefined : file.size;
+	await writeAll(await openForWriting(to, "w", options, { ...attributes, isKnown, size }), chunks(), writing);
 }
 
 /** @param object if given, exactly that version is read, as it is stored, so that its headers fit the bytes */
-async function open(address: string, { signal: _, ...options }: Access, object?: StoredObject): Promise<OpenedFile> {
-	if (object === undefined) return openFile(address, options);
-	const settings = await readSettings(options);
-	const source = openSource(address, sourceOptions(options));
-	return new OpenedFile({ ...settings, source, address, path: "", state: object.state, clock: realClock });
+async function open(address: string, access: Access, object?: StoredObject): Promise<OpenedFile> {
+	const { signal } = access;
+	const settings = await readSettings(access);
+	const source = openSource(address, sourceOptions(access, object === undefined ? settings.cache.limit : 0));
+	try {
+		const state = object?.state ?? (await request(address, access, (timer) => stateOfFile({ source, address }, timer)));
+		return new OpenedFile({
+			...settings,
+			source,
+			address,
+			path: "",
+			state,
+			clock: realClock,
+			...(signal && { signal }),
+		});
+	} catch (error) {
+		await source.close();
+		throw error;
+	}
 }
 
 const isOnDisk = (address: string): boolean => /^(?:file|skein)$/.test(parseFileAddress(address).scheme);

@@ -95,7 +95,9 @@ async function runPlan(
 	await forEachConcurrently(files, CONCURRENCY, (file) =>
 		attempt(file.from, async () => {
 			let expected = file.size;
-			await copyFile(file, settings, (length, size) => {
+			// Once a file has arrived, a destination that is unreachable is restarting, and not misspelled.
+			const writing = { ...settings.writing, isKnown: progress.files > 0 };
+			await copyFile(file, { ...settings, writing }, (length, size) => {
 				progress.bytes += length;
 				progress.totalBytes += size - expected;
 				expected = size;

@@ -5,7 +5,7 @@ import { addressBelow, hasDotSegment, parseFileAddress, pathOf } from "../file-a
 import { errnoOf, fileError } from "../file-error.js";
 import { findGlob, type Glob } from "../list/glob.js";
 import { NOT_A_FILE, type WalkedEntry, walkFolder } from "../list/walk-folder.js";
-import { type Access, absentOn, existsAt, type RequestOptions, statAt, withSource } from "../with-source.js";
+import { type Access, absentOn, existsAt, statAt, withSource } from "../with-source.js";
 import { writingOf } from "./written-file.js";
 
 export interface Copy {
@@ -28,7 +28,7 @@ export interface CopyPlan {
 
 export interface CopySettings {
 	readonly reading: Access;
-	readonly writing: RequestOptions;
+	readonly writing: Access;
 	readonly recursive: boolean;
 }
 
@@ -45,7 +45,8 @@ export async function planCopy(sources: readonly string[], to: string, settings:
 		const found = await resolve(from, reading);
 		const name = nameIn(from);
 		const copy = { from, to: isInto && name !== "" ? addressBelow(to, name) : to };
-		if ("matches" in found) await addMatches(plan, { from, to, glob: found }, reading);
+		if ("matches" in found)
+			await addMatches(plan, { from, to, glob: recursive ? withContents(found) : found }, settings);
 		else if (found.kind !== "folder") {
 			addFile(plan, copy, found.size);
 			if (recursive && isInStore(from) && (await existsAt(`${from}/`, reading)))
@@ -87,14 +88,21 @@ async function addFolder(plan: CopyPlan, copy: Copy, reading: Access): Promise<v
 	}
 }
 
+/** As with `cp -r`, a directory that matches is copied with everything in it. */
+function withContents(glob: Glob): Glob {
+	const matches = (path: string): boolean =>
+		glob.matches(path) || (path.includes("/") && matches(path.slice(0, path.lastIndexOf("/"))));
+	return { folder: glob.folder, matches, enters: (path) => glob.enters(path) || matches(path) };
+}
+
 async function addMatches(
 	plan: CopyPlan,
 	{ from, to, glob }: Copy & { readonly glob: Glob },
-	reading: Access,
+	{ reading, recursive }: CopySettings,
 ): Promise<void> {
 	let hasMatch = false;
 	for await (const entry of walkFolder(glob.folder, reading, glob.enters)) {
-		if (!(await isSelected(entry, glob, reading))) continue;
+		if (!(recursive && glob.matches(entry.path)) && !(await isSelected(entry, glob, reading))) continue;
 		hasMatch = true;
 		addEntry(plan, entry, to);
 	}

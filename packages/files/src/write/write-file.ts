@@ -1,5 +1,5 @@
 /** `writeFile` and `openFile(address, "w")` store a file atomically on any machine. */
-import { type Duration, listenForAbort, parseDuration, realClock } from "@skein/kernel";
+import { type Duration, listenForAbort, parseDuration, realClock, reserveInput } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { loadSources, openSource } from "../open-source.js";
 import { withRetries } from "../with-retries.js";
@@ -47,7 +47,12 @@ export async function writeFile(
 		throw fileError("EINVAL", `"${encoding}" is not a valid encoding, such as "utf8", "latin1" or "base64"`);
 	const isOne = typeof data === "string" || ArrayBuffer.isView(data) || data instanceof ArrayBuffer;
 	const size = isOne ? Buffer.byteLength(data as string | ArrayBuffer, encoding) : undefined;
-	await writeAll(await openForWriting(address, flag, rest, { size }), data, all);
+	const release = reserveInput(data);
+	try {
+		await writeAll(await openForWriting(address, flag, rest, { size }), data, all);
+	} finally {
+		release();
+	}
 }
 
 /** Stores the data as the file's content, or discards the file. */
@@ -91,6 +96,8 @@ function headersOf({ contentType }: WriteOptions): FileAttributes["headers"] {
 
 /** What is known about a file before its bytes are written. */
 export interface FileAttributes {
+	/** Whether its destination has responded before, so that it is retried while it is unreachable. */
+	readonly isKnown?: boolean | undefined;
 	readonly mode?: number | undefined;
 	readonly size?: number | undefined;
 	readonly headers?: Readonly<Record<string, string>> | undefined;
@@ -109,12 +116,12 @@ export async function openForWriting(
 			`a file is always written as a whole; use the flag "w", or "wx" if it must be new, not "${flag}"`,
 		);
 	rejectUnknown(options, ["contentType", "timeout"]);
-	const { mode, size, headers = headersOf(options) } = attributes;
+	const { isKnown = false, mode, size, headers = headersOf(options) } = attributes;
 	if (address.endsWith("/")) throw fileError("EISDIR", `${address} is a directory; name a file in it`);
 	const timeout = parseDuration(options.timeout ?? "30s", "timeout");
 	await loadSources([address]);
 	const source = openSource(address, { maxBytes: 0 });
-	const limit = { clock: realClock, timeout, address };
+	const limit = { clock: realClock, timeout, address, isKnown };
 	try {
 		// A password in a URL must not appear in errors.
 		const writing = writingOf(source, source.nameOf(""));
