@@ -3,9 +3,10 @@
  *
  * F1  lines that cannot be written, as on a full disk, are buffered up to a limit and retried.
  * F2  closing and exiting make one more attempt, and never wait for space. Pino's writer would retry without end.
+ * F3  several processes can share a file. Each follows the rotations of the others.
  */
-import { closeSync, constants, existsSync, openSync, writeFileSync } from "node:fs";
-import { type FileHandle, mkdir, open, rename } from "node:fs/promises";
+import { closeSync, constants, existsSync, openSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { type FileHandle, mkdir, open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { type Clock, errorMessage, onProcessEvent, realClock, type Timer } from "@skein/kernel";
 import type { LogSettings } from "@skein/runtime";
@@ -27,8 +28,8 @@ export class LogFile {
 	#inFlight = 0;
 	#dropped = 0;
 	#handle: FileHandle | undefined;
-	/** How many bytes the file takes before it is rotated. */
-	#capacity = 0;
+	/** Set if the open file is rotated. */
+	#inode: number | undefined;
 	#flushing: Promise<void> | undefined;
 	#retry: Timer | undefined;
 	#mustOpen = true;
@@ -80,11 +81,7 @@ export class LogFile {
 		try {
 			while (this.#mustOpen || this.#lines.length > 0) {
 				if (this.#mustOpen) await this.#open();
-				else if (this.#capacity > 0 || this.#offset > 0) await this.#writeBatch();
-				else {
-					await rotateFiles(this.#path, this.#rotate!.keep);
-					this.#mustOpen = true;
-				}
+				else await this.#writeOrRotate();
 			}
 			if (this.#dropped > 0) warn(`the log file ${this.#path} lacks ${this.#dropped} lines that could not be buffered`);
 			this.#dropped = 0;
@@ -96,27 +93,41 @@ export class LogFile {
 	}
 
 	async #open(): Promise<void> {
+		const isFirst = this.#handle === undefined;
 		this.#mustOpen = false;
 		await this.#handle?.close();
 		await mkdir(dirname(this.#path), { recursive: true });
 		this.#handle = await open(this.#path, "a");
 		const stats = await this.#handle.stat();
-		const isRotated = this.#rotate !== undefined && stats.isFile();
-		this.#capacity = isRotated ? Math.max(1, this.#rotate.size) - stats.size : Number.POSITIVE_INFINITY;
+		this.#inode = this.#rotate !== undefined && stats.isFile() ? stats.ino : undefined;
 		// The start of a partly written line has gone with the earlier content.
 		if (stats.size === 0) this.#offset = 0;
+		else if (isFirst && stats.isFile() && (await endsInsideLine(this.#path, stats.size))) {
+			this.#lines.unshift(Buffer.from("\n"));
+			this.#bufferedBytes += 1;
+		}
 	}
 
-	async #writeBatch(): Promise<void> {
+	/** The check and the rotation are synchronous, so that the process does not exit halfway. */
+	async #writeOrRotate(): Promise<void> {
+		if (this.#inode === undefined) return this.#writeBatch(MAX_WRITE_BYTES);
+		const stats = statSync(this.#path, { throwIfNoEntry: false });
+		if (stats?.ino === this.#inode) {
+			const capacity = Math.max(1, this.#rotate!.size) - stats.size;
+			if (capacity > 0 || this.#offset > 0) return this.#writeBatch(Math.min(capacity, MAX_WRITE_BYTES));
+			rotateFiles(this.#path, this.#rotate!.keep);
+		}
+		this.#mustOpen = true;
+	}
+
+	async #writeBatch(limit: number): Promise<void> {
 		const lines = this.#lines;
-		const limit = Math.min(this.#capacity, MAX_WRITE_BYTES);
 		let count = 1;
 		for (let bytes = lines[0]!.length; count < lines.length && bytes < limit; count += 1) bytes += lines[count]!.length;
 		const batch = Buffer.concat(lines.slice(0, count)).subarray(this.#offset);
 		this.#inFlight = batch.length;
 		const { bytesWritten } = await this.#handle!.write(batch);
 		this.#inFlight = 0;
-		this.#capacity -= bytesWritten;
 		this.#offset += bytesWritten;
 		let whole = 0;
 		for (; whole < count && this.#offset >= lines[whole]!.length; whole += 1) this.#offset -= lines[whole]!.length;
@@ -157,11 +168,35 @@ export class LogFile {
  * The earlier files have the names that `logrotate` gives: `skein.log.1` is the latest of them. Only those below the first
  * gap move, so that retries do not push out one file after another.
  */
-async function rotateFiles(path: string, keep: number): Promise<void> {
-	let last = 1;
-	while (last < keep && existsSync(`${path}.${last}`)) last += 1;
-	for (; last > 1; last -= 1) await rename(`${path}.${last - 1}`, `${path}.${last}`);
-	await rename(path, `${path}.1`);
+function rotateFiles(path: string, keep: number): void {
+	const claimed = `${path}.rotating-${process.pid}`;
+	try {
+		renameSync(path, claimed);
+	} catch (error) {
+		// Another process is rotating it (F3).
+		if ((error as NodeJS.ErrnoException).code === "ENOENT") return;
+		throw error;
+	}
+	try {
+		let last = 1;
+		while (last < keep && existsSync(`${path}.${last}`)) last += 1;
+		for (; last > 1; last -= 1) renameSync(`${path}.${last - 1}`, `${path}.${last}`);
+		renameSync(claimed, `${path}.1`);
+	} catch (error) {
+		if (!existsSync(path)) renameSync(claimed, path);
+		throw error;
+	}
+}
+
+/** A run that ended on a full disk leaves such a file. False if the file may only be written. */
+async function endsInsideLine(path: string, size: number): Promise<boolean> {
+	await using file = await open(path).catch((error: NodeJS.ErrnoException) => {
+		if (error.code !== "EACCES") throw error;
+		return undefined;
+	});
+	const last = Buffer.from("\n");
+	await file?.read(last, 0, 1, size - 1);
+	return last.toString() !== "\n";
 }
 
 const warn = (message: string): void => process.emitWarning(message, { type: "SkeinWarning" });

@@ -1,4 +1,13 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import {
+	existsSync,
+	mkdtempSync,
+	readdirSync,
+	readFileSync,
+	renameSync,
+	rmSync,
+	symlinkSync,
+	writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createVirtualClock } from "@skein/testkit";
@@ -66,4 +75,26 @@ it("closes on a full disk, with one warning (F2)", async ({ skip }) => {
 	log.write("lost");
 	await log.close();
 	expect(warn).toHaveBeenCalledOnce();
+});
+
+it("does not append to the unfinished line of an earlier run", async () => {
+	const file = join(folder(), "skein.log");
+	writeFileSync(file, "cu");
+	const log = new LogFile(file);
+	log.write("whole");
+	await log.close();
+	expect(read(file)).toBe("cu\nwhole\n");
+});
+
+it("follows the rotations of another writer (F3)", async () => {
+	const [file, rotate] = [join(folder(), "skein.log"), { size: 4, keep: 1 }];
+	const quiet = new LogFile(file, rotate);
+	quiet.write("a");
+	await expect.poll(() => read(file)).toBe("a\n");
+	const busy = new LogFile(file, rotate);
+	for (const line of "1234") busy.write(line);
+	await busy.close();
+	quiet.write("b");
+	await quiet.close();
+	expect(read(file)).toBe("4\nb\n");
 });
