@@ -11,6 +11,7 @@ import { turnLoop } from "../src/event-loop.js";
 import { openRing } from "../src/ring/create-ring.js";
 import { enterRing } from "../src/ring/ring-memory.js";
 import { sendHandshake } from "../src/socket/handshake.js";
+import { Hub } from "../src/socket/hub.js";
 import { openSocket } from "../src/socket/open-socket.js";
 import { ReaderWindow } from "../src/socket/serve-reader.js";
 import { socketTarget } from "../src/socket/socket-target.js";
@@ -161,6 +162,28 @@ it.each(["hosts", "connects"])(
 		expect(rest).toEqual([0, 1, 2, 3]);
 	},
 );
+
+it("`close()` of a writer in the host's program waits for a slow reader in another program (H6)", async () => {
+	const settings = { address: "tcp://127.0.0.1:0", of, slots: 2, whenFull: "wait" } as const;
+	const { channel: host } = await openSocket({ ...settings, target: socketTarget(settings), mayHost: true });
+	opened.push(host);
+	const { meet } = Hub.prototype;
+	vi.spyOn(Hub.prototype, "meet").mockImplementation(function (this: Hub, hello, ...rest) {
+		return meet.call(this, hello.does === "read" ? { ...hello, instance: "other" } : hello, ...rest);
+	});
+	const [{ numbers: writer }, { numbers: reader, read }] = [await connect(host.address), await connect(host.address)];
+	read();
+	for (let i = 0; i < 8; i += 1) await writer.send([i]);
+	await reader.receive();
+	const clock = createVirtualClock();
+	vi.spyOn(realClock, "schedule").mockImplementation((delay, work) => clock.schedule(delay, work));
+	const onClosed = vi.fn();
+	const closed = writer.close().then(onClosed);
+	for (let polls = 0; polls < 400; polls += 1) await setImmediate(clock.advance(5));
+	expect(onClosed).not.toHaveBeenCalled();
+	for (let i = 1; i < 8; i += 1) expect(await reader.receive()).toEqual(Float64Array.of(i));
+	await closed;
+});
 
 it("`close()` fails if the other program has ended before it had all messages", async () => {
 	const server = createServer((socket) => {

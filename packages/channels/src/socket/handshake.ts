@@ -20,11 +20,11 @@ export const INSTANCE: string = `${process.pid}@${performance.timeOrigin}`;
 
 /**
  * Sent by the connecting end. It will write messages, read them, map the ring's memory, multiplex several such connections over this one,
- * or leave it idle for keep-alive.
+ * or leave it idle for keep-alive. Only an end in the host's process sends "drain", to wait for the readers in other programs.
  */
 export interface Handshake {
 	readonly channel: number;
-	readonly does: "write" | "read" | "share" | "carry" | "pulse";
+	readonly does: "write" | "read" | "share" | "carry" | "pulse" | "drain";
 	/** Only a web page leaves this out. */
 	readonly of?: MessageDescription;
 	/** Whether this end would open a new channel if the address were free. */

@@ -11,6 +11,8 @@
  * H4  A program that has sent messages stays for up to 5 seconds, until a reader has them. If nobody has read from a channel
  *     that is closed, another program that opens it in this time gets these messages, and not a new channel.
  * H5  Neither `close` nor the exit waits for a reader in this process that has stopped reading.
+ * H6  A writer in this process may close while the ring is full. It then waits for busy readers in other processes, and
+ *     so does the exit, also for those that connect later.
  */
 import type { Socket } from "node:net";
 import { realClock } from "@skein/kernel";
@@ -55,6 +57,7 @@ export class Hub {
 	readonly #onRelease: () => void;
 	readonly #isLocal: boolean;
 	#isClosing = false;
+	#isDraining = false;
 	#closedAt = 0;
 	/** Whether the main thread reads. Then it knows itself what it leaves in the ring. */
 	#isReadHere = false;
@@ -100,6 +103,13 @@ export class Hub {
 		const sendings = [...this.#sendings];
 		const transfer = Promise.all(sendings.map(({ sent }) => sent)).then(() => true);
 		return sendings.some(({ isOwn }) => isOwn) ? unlessStalled(transfer, () => this.#progress) : transfer;
+	}
+
+	/** See H6. */
+	async #drain(): Promise<void> {
+		this.#isDraining = true;
+		const others = [...this.#sendings].filter(({ isOwn }) => !isOwn);
+		await holdLoop(unlessStalled(Promise.all(others.map(({ sent }) => sent)), () => this.#progress));
 	}
 
 	/** Undefined while a reader in another process is busy. */
@@ -188,11 +198,13 @@ export class Hub {
 		});
 		if (hello.does === "share") await this.#sharers?.serve(socket, source, Number(hello.number));
 		else if (hello.does === "write") await this.#readFrom(socket, source);
+		else if (hello.does === "drain") await this.#drain().then(() => socket.end());
 		else {
 			let sending: Sending | undefined;
 			const onSending = (one: Sending): void => {
 				sending = one;
 				this.#sendings.add(one);
+				if (this.#isDraining) void this.#drain();
 			};
 			const { acknowledge: acknowledges = false } = this.#features;
 			const reader = {

@@ -76,7 +76,15 @@ export class Peer {
 		const transfer = this.#written.then((isWhole) => {
 			if (!isWhole) throw this.lost;
 		});
-		await (this.#isHubOwn ? unlessStalled(transfer, () => this.to.taken) : transfer);
+		if (!this.#isHubOwn) await transfer;
+		else if (!(await unlessStalled(transfer, () => this.to.taken))) await Promise.race([transfer, this.#drained()]);
+	}
+
+	/** Only the hub knows whether its ring is full because of a reader in another program. */
+	async #drained(): Promise<void> {
+		const { socket, source } = await handshake({ ...this.#options, mayHost: false }, "drain");
+		await source.next();
+		socket.destroy();
 	}
 
 	/** Returns when the connection has ended, and says whether the hub has got all messages. */
