@@ -14,13 +14,14 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CLI } from "../../support/start-node.js";
 import { type UserProject, userProject } from "../../support/user-project.js";
 
-const JOBS = `import { appendFileSync, existsSync } from "node:fs";
+const JOBS = `import { appendFileSync, existsSync, fstatSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { currentTask, distributed } from "skein";
 
 /** Adds a number of days to a day. */
 export const later = distributed((day: Date, days: number, ...labels: string[]): { day: Date; labels: string[] } => {
 	console.log("a task prints this");
+	if (!fstatSync(0).isCharacterDevice()) throw new Error("a child process would inherit the agent's requests");
 	return { day: new Date(day.getTime() + days * 86_400_000), labels };
 });
 export const count = distributed(async function* (to: number): AsyncGenerator<string> {
@@ -123,7 +124,7 @@ describe.each([
 		});
 	});
 
-	it("calls them by the names of their parameters, whatever tasks print", async () => {
+	it("calls them by the names of their parameters, whatever tasks print or read", async () => {
 		const given = { days: 2, day: "2024-02-28", labels: ["a", "b"] };
 		const { content, isError } = await agent.callTool({ name: "my-app_later", arguments: given });
 		expect(isError).toBeUndefined();

@@ -3,6 +3,8 @@ import "../internal/services.js";
 import "../internal/control.js";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { fstatSync } from "node:fs";
+import { Socket } from "node:net";
 import { constants } from "node:os";
 import type * as Grpc from "@grpc/grpc-js";
 import { KeepAlive, parseDuration, SkeinError } from "@skein/kernel";
@@ -25,6 +27,10 @@ const FLAGS = {
 		help: "serve MCP to one agent over standard input and output; HTTP is then off unless --http is given",
 	},
 	"answers-to": { type: "string", help: "file descriptor for the responses of --mcp; default 1" },
+	"requests-from": {
+		type: "string",
+		help: "file descriptor of a pipe with the requests, with --answers-to; default 0",
+	},
 	grace: { type: "string", help: "grace period for running calls at shutdown; default 10s" },
 } as const;
 
@@ -37,8 +43,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		print(help);
 		return 0;
 	}
-	if (flags.mcp === true && flags["answers-to"] === undefined)
-		return respondOnOwnPipe(["gateway", ...args, "--answers-to", "3"]);
+	if (flags.mcp === true && flags["answers-to"] === undefined) return respondOnOwnPipe(["gateway", ...args]);
 	const graceMs = parseDuration((flags.grace as string | undefined) ?? "10s", "--grace");
 	outliveOutput();
 	await import("@skein/macros/register");
@@ -56,6 +61,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		"@skein/gateway"
 	);
 	const answers = wholeNumber(flags["answers-to"], "answers-to");
+	const requests = wholeNumber(flags["requests-from"], "requests-from");
 	const output = answers === undefined ? undefined : openAgentOutput(answers);
 	const settings = config.gateway!;
 	// The nodes of Python processes are in this process, and dial this one.
@@ -66,8 +72,9 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	types.catch(({ message }: Error) => printError(`skein: ${message}`));
 	const clients = new Clients({ runtime, known, types, settings });
 	const offered = clients.unrestricted.functions;
+	const input = output && (requests === undefined ? process.stdin : new Socket({ fd: requests, writable: false }));
 	try {
-		const agent = output && serveAgent(clients.unrestricted, { input: process.stdin, output });
+		const agent = input && output && serveAgent(clients.unrestricted, { input, output });
 		const server =
 			httpAddress === undefined ? undefined : await serveHttp(clients, settings, httpAddress, storedRuns(runtime));
 		const rpc =
@@ -94,7 +101,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		return 0;
 	} finally {
 		// An agent that is still connected would keep the process alive.
-		if (flags.mcp === true) process.stdin.destroy();
+		input?.destroy();
 		alive.close();
 		await runtime.shutdown();
 		if (output !== undefined) await closeAgentOutput(output);
@@ -131,12 +138,15 @@ function addressOf(flag: string, address: string, { insecure }: ResolvedConfig):
 /**
  * Starts this command again in a process that separates its responses from its other output. Threads and programs print
  * directly to standard output, and a client that reads messages there would take that text for one.
- * @param args must include the number of the file descriptor for responses, which is 3
+ * Requests get their own descriptor too, because a program that inherits standard input would consume them.
  */
 async function respondOnOwnPipe(args: readonly string[]): Promise<number> {
-	const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args], {
+	const stats = process.platform === "win32" ? undefined : fstatSync(0);
+	const isPipe = stats !== undefined && (stats.isFIFO() || stats.isSocket());
+	const flags = ["--answers-to", "3", ...(isPipe ? ["--requests-from", "4"] : [])];
+	const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args, ...flags], {
 		// The output of that process goes to our standard error, and its responses go to our standard output.
-		stdio: ["inherit", 2, 2, 1],
+		stdio: isPipe ? ["ignore", 2, 2, 1, 0] : ["inherit", 2, 2, 1],
 	});
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));
 	const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
