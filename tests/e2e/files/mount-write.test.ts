@@ -30,6 +30,8 @@ async function shell(line: string, program = "sh"): Promise<string> {
 	return stdout + stderr;
 }
 
+const perl = (text: string): string => `perl -e '$| = 1; ${text}'`;
+
 async function startMount(address: string, name: string, ...more: string[]): Promise<void> {
 	mkdirSync(join(place, name));
 	const flags = [
@@ -120,8 +122,6 @@ describe("a file of a mount", () => {
 		expect(await shell("cat data/last")).toBe("one\ntwo\nthree\n");
 	});
 
-	const perl = (text: string): string => `perl -e '$| = 1; ${text}'`;
-
 	it("can be open while its program starts a child", async () => {
 		const writes = perl('open(F, ">", "node/parent"); syswrite(F, "a"); system("true"); syswrite(F, "b"); close(F)');
 		expect(await shell(`${writes}; cat data/parent`)).toBe("ab");
@@ -147,6 +147,48 @@ describe("a file of a mount", () => {
 			echo b > b; exec 3< b 4>> b; touch -d @5 b; echo c >&4; cat <&3; touch -d @-7 b; ln -s b l; touch -h -d @8 l
 			touch -d @9 .; stat -c %.3Y a; cd ../../data/times; stat -c %.3Y b l .; touch ../../node/times/b; find . -newer a`;
 		expect(await shell(line), logged).toBe("b\nc\n1000000000.123\n-7.000\n8.000\n9.000\n./b\n");
+	});
+
+	it.each(["b", "bbbb"])("is not mixed with the text %j that replaces it elsewhere", async (text) => {
+		const reads =
+			perl(`open(F, "node/${text}"); sysread(F, $_, 2); system("printf ${text} > data/new; mv data/new data/${text}");
+			system("ls node > /dev/null; cat node/${text}"); print defined(sysread(F, $_, 9, 2)) ? " $_" : " $!"`);
+		expect([`${text} aaaa`, `${text} Stale file handle`]).toContain(
+			await shell(`printf aaaa > data/${text}; ${reads}`),
+		);
+	});
+
+	it("is appended to at its end after it has grown elsewhere and was renamed", async () => {
+		const line = "echo 1 > data/grown; test -f node/grown; echo 2 >> data/grown; mv node/grown node/moved";
+		expect(await shell(`${line}; echo 3 >> node/moved; cat data/moved`)).toBe("1\n2\n3\n");
+	});
+
+	it("fails its writer if it was renamed elsewhere and another file has taken its name", async () => {
+		const writes = perl(`open(F, ">>", "node/log"); syswrite(F, "1");
+			system("mv data/log data/log.1; echo new >> node/log"); syswrite(F, "2"); close(F) or print "$!\\n"`);
+		expect(await shell(`${writes}; cat node/log`)).toBe("Stale file handle\nnew\n");
+	});
+
+	it("can be written after renames that give its object another ETag", async () => {
+		const writes = perl(`mkdir("a"); open(F, ">", "a/f"); syswrite(F, "1" x 9e6); system("true"); rename("a", "b");
+			syswrite(F, "2"); rename("b/f", "b/g"); syswrite(F, "3"); close(F) or print $!`);
+		expect(await shell(`cd store; ${writes}; tail -c 3 b/g`)).toBe("123");
+	});
+
+	it("does not overwrite an object of the same size and time after a rename", async () => {
+		// The second mount of this bucket is another writer.
+		await startMount("s3://bucket", "second");
+		const writes = perl(`open(F, ">", "store/same"); syswrite(F, "mine"); system("printf them > second/same");
+			rename("store/same", "store/renamed"); syswrite(F, "!"); close(F) or print "$! "`);
+		expect(await shell(`${writes}; cat second/renamed`)).toBe("Stale file handle them");
+	});
+
+	it("is saved for recovery however often its mount gets SIGTERM", async () => {
+		await startMount(`file:${place}/data`, "stopped");
+		const child = mounts.pop()!;
+		const stops = perl(`open(F, ">", "stopped/open"); syswrite(F, "saved");
+			select(undef, undef, undef, 0.001) while kill 15, ${child.pid}`);
+		expect(await shell(`${stops} 2> /dev/null; cat recovery/*/open`)).toBe("saved");
 	});
 
 	it("can only be read by other users, and has no hard links", async () => {

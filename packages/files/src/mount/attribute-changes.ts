@@ -2,12 +2,12 @@
  * Sets the sizes, permissions and times of a mount's files. An attribute that the source cannot store causes a warning
  * and no error, because programs such as `cp -p` and `tar` must work.
  */
-import type { FileState } from "@skein/kernel";
-import { errnoOf } from "../file-error.js";
+import { errnoOf, fileError } from "../file-error.js";
 import { modeOf, numberAt, type Owner } from "./fuse-protocol.js";
 import { type Inode, withLock } from "./inodes.js";
+import { followVersion, keepHandles } from "./keep-handles.js";
 import type { TreeWriting } from "./mounted-tree.js";
-import { WorkingCopy } from "./working-copy.js";
+import type { WorkingCopy } from "./working-copy.js";
 import type { WrittenFiles, WrittenFilesOptions } from "./written-files.js";
 
 export interface AttributeChangesOptions extends WrittenFilesOptions {
@@ -22,18 +22,16 @@ const FATTR = { mode: 0x1, user: 0x2, group: 0x4, size: 0x8, modified: 0x20, han
 export class AttributeChanges {
 	readonly #options: AttributeChangesOptions;
 	readonly #files: WrittenFiles;
-	readonly #reopen: (inode: Inode) => Promise<void>;
 	readonly #warned = new Set<string>();
 
-	/** @param reopen points a file's handles at the version that it has after a chmod */
-	constructor(options: AttributeChangesOptions, files: WrittenFiles, reopen: (inode: Inode) => Promise<void>) {
+	constructor(options: AttributeChangesOptions, files: WrittenFiles) {
 		this.#options = options;
 		this.#files = files;
-		this.#reopen = reopen;
 	}
 
 	/** @param body of a setattr request */
 	async set(inode: Inode, body: Buffer): Promise<void> {
+		if (inode.isStale) throw fileError("ESTALE", `${inode.path} changed while it was open`);
 		const has = (bit: number): boolean => (body.readUInt32LE(0) & bit) !== 0;
 		if (has(FATTR.size)) {
 			const truncate = (copy: WorkingCopy) => copy.truncate(numberAt(body, 16));
@@ -64,10 +62,8 @@ export class AttributeChanges {
 		}
 		await withLock(inode, async () => {
 			const copy = this.#files.copies.get(inode);
-			if (copy?.isDirty !== true && !inode.isRemoved) {
-				await setMode(inode.path, mode);
-				await this.#reopen(inode);
-			}
+			if (copy?.isDirty !== true && !inode.isRemoved)
+				await keepHandles(this.#options, [inode], () => setMode(inode.path, mode));
 			if (copy !== undefined) copy.mode = mode;
 		});
 	}
@@ -91,24 +87,13 @@ export class AttributeChanges {
 		const { setModified } = this.#options.writing;
 		if (setModified === undefined) return "the source cannot set times";
 		try {
-			const { previousVersion, state } = await setModified(inode.path, modified);
-			if (state.kind === "file") this.#follow(inode, previousVersion, state);
+			const change = await setModified(inode.path, modified);
+			if (change.state.kind === "file") followVersion(this.#options, inode, change);
 			return undefined;
 		} catch (error) {
 			if (!/^(?:EPERM|EACCES)$/.test(errnoOf(error) ?? "")) throw error;
 			return (error as Error).message;
 		}
-	}
-
-	/** The new version has the same content, so handles of the previous one stay valid. */
-	#follow(inode: Inode, previousVersion: string, state: FileState): void {
-		const { inodes, tree } = this.#options;
-		const copy = this.#files.copies.get(inode);
-		if (copy?.base?.version === previousVersion) copy.base = state;
-		for (const open of inodes.handlesOf(inode))
-			if (!(open.content instanceof WorkingCopy) && open.content.state.version === previousVersion)
-				open.content = { state, file: tree.open(inode.path, state) };
-		inodes.observe(inode, state);
 	}
 
 	#warnOnce(what: string, { path }: Inode, reason?: string): void {

@@ -3,8 +3,8 @@ import { isUtf8 } from "node:buffer";
 import { statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { posix } from "node:path";
-import type { FileState, FolderEntry } from "@skein/kernel";
-import { errnoOf, fileError } from "../file-error.js";
+import type { FolderEntry } from "@skein/kernel";
+import { fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
 import { AttributeChanges, type AttributeChangesOptions } from "./attribute-changes.js";
 import {
@@ -19,7 +19,8 @@ import {
 	writeReply,
 } from "./fuse-protocol.js";
 import { below, type Inode, isWithin, withLock } from "./inodes.js";
-import { WorkingCopy } from "./working-copy.js";
+import { findState, keepHandles, reopenReaders } from "./keep-handles.js";
+import type { WorkingCopy } from "./working-copy.js";
 import { isForWriting, WrittenFiles } from "./written-files.js";
 
 export interface FolderChangesOptions extends AttributeChangesOptions {
@@ -42,7 +43,7 @@ export class FolderChanges {
 	constructor(options: FolderChangesOptions) {
 		this.#options = options;
 		this.files = new WrittenFiles(options, (inode, copy) => this.#attributes.afterStore(inode, copy));
-		this.#attributes = new AttributeChanges(options, this.files, (inode) => this.#reopen(inode.path, inode));
+		this.#attributes = new AttributeChanges(options, this.files);
 	}
 
 	/** Undefined for other requests. */
@@ -95,21 +96,16 @@ export class FolderChanges {
 		}
 	}
 
-	/** Adds the files that the source does not have yet. */
-	withDirtyFiles(folder: string, entries: readonly FolderEntry[]): FolderEntry[] {
-		const dirty = this.#copiesWithin(folder).filter(
-			([{ path }, copy]) => copy.isDirty && path === below(folder, posix.basename(path)),
-		);
-		const added = new Map(dirty.map(([{ path }, { state }]) => [posix.basename(path), state]));
-		return [
-			...entries.filter(({ name }) => !added.has(name)),
-			...[...added].map(([name, state]) => ({ name, ...state })),
-		];
+	/** The files that the source does not have yet, or has in an earlier state. */
+	dirtyFilesIn(folder: string): FolderEntry[] {
+		return this.#copiesWithin(folder)
+			.filter(([{ path }, copy]) => copy.isDirty && path === below(folder, posix.basename(path)))
+			.map(([{ path }, { state }]) => ({ ...state, name: posix.basename(path) }));
 	}
 
 	async #create(path: string, thread: number, mode: number | undefined): Promise<Uint8Array> {
 		const { inodes, owner } = this.#options;
-		inodes.remove(path);
+		inodes.markStale(path);
 		const inode = inodes.lookup(path);
 		const handle = await this.files.create(inode, mode, this.#options.isOwn(thread));
 		return Buffer.concat([entryReply(inode.number, inode.seen!, owner), openReply(handle, { writes: true })]);
@@ -127,7 +123,7 @@ export class FolderChanges {
 		if (!staysInMount(target, path.split("/").length - 1))
 			throw refuse(`${target} may lead out of the mount; use a relative path inside it, with ".." only at its start`);
 		await writing.makeLink(path, target);
-		inodes.remove(path);
+		inodes.markStale(path);
 		const inode = inodes.lookup(path);
 		const state = { kind: "other", link: target, size: 0, modified: 0, version: "", isDirty: true } as const;
 		inodes.observe(inode, state);
@@ -137,7 +133,7 @@ export class FolderChanges {
 	async #makeFolder(path: string, mode: number | undefined): Promise<Uint8Array> {
 		const { writing, inodes, owner } = this.#options;
 		await writing.makeFolder(path, mode);
-		inodes.remove(path);
+		inodes.markStale(path);
 		const inode = inodes.lookup(path);
 		const rights = mode === undefined ? {} : { mode };
 		const state = { kind: "folder", size: 0, modified: 0, version: "", isDirty: true, ...rights } as const;
@@ -156,43 +152,24 @@ export class FolderChanges {
 
 	#rename(path: string, to: string): Promise<void> {
 		const { writing, inodes } = this.#options;
-		return this.#withLocks([path, to], async () => {
+		return this.#withLocks([path, to], async (locked) => {
 			await this.#prepareRemoval(to);
 			const inode = inodes.findAt(path);
 			const copy = this.#copyAt(path);
 			// If a new file were stored under the name of a link, it would replace the file behind the link.
 			if (copy !== undefined && copy.base === undefined && !(await writing.hasLink(to))) {
-				copy.base = await this.#findState(to);
+				copy.base = await findState(this.#options.tree, to);
 				return inodes.move(path, to);
 			}
 			// Otherwise the new name would show an earlier state of the file.
 			if (copy !== undefined) await this.files.store(inode!, copy);
-			await writing.rename(path, to);
-			inodes.move(path, to);
-			await this.#reopen(to, inode);
+			const moved = locked.filter((one) => inodes.isAtPath(one) && isWithin(one.path, path));
+			await keepHandles(this.#options, moved, async () => {
+				await writing.rename(path, to);
+				inodes.move(path, to);
+				reopenReaders(this.#options, to);
+			});
 		});
-	}
-
-	/**
-	 * Points open files at their new path after a rename or chmod, which may have changed their version at the source.
-	 */
-	async #reopen(to: string, renamed: Inode | undefined): Promise<void> {
-		const { tree, inodes } = this.#options;
-		const now = renamed?.seen?.kind === "file" ? await this.#findState(to) : undefined;
-		const next = (inode: Inode, state: FileState): FileState =>
-			inode === renamed &&
-			now?.size === state.size &&
-			(now.modified === state.modified || now.version === state.version)
-				? now
-				: state;
-		for (const open of inodes.files.values()) {
-			const { inode, content } = open;
-			if (inode.isRemoved || !isWithin(inode.path, to)) continue;
-			if (content instanceof WorkingCopy) content.base &&= next(inode, content.base);
-			else
-				open.content = { state: next(inode, content.state), file: tree.open(inode.path, next(inode, content.state)) };
-		}
-		if (renamed !== undefined && now !== undefined) inodes.observe(renamed, this.files.stateOf(renamed) ?? now);
 	}
 
 	/** Prepares to remove or replace a path. A program that has it open for writing keeps its bytes. @throws ENOTEMPTY */
@@ -210,28 +187,28 @@ export class FolderChanges {
 	}
 
 	#copiesWithin(top: string): [Inode, WorkingCopy][] {
-		const isWanted = ({ path, isRemoved }: Inode): boolean => !isRemoved && (top === "" || isWithin(path, top));
+		const isWanted = (inode: Inode): boolean =>
+			this.#options.inodes.isAtPath(inode) && (top === "" || isWithin(inode.path, top));
 		return [...this.files.copies].filter(([inode]) => isWanted(inode));
 	}
 
-	/** Locks these paths and the working copies under them, so that none is stored under its old name. */
-	async #withLocks(paths: readonly string[], work: () => Promise<void>): Promise<void> {
+	/** Locks these paths and the open files under them, so that none is stored under its old name. */
+	async #withLocks(paths: readonly string[], work: (locked: readonly Inode[]) => Promise<void>): Promise<void> {
 		const named = paths.flatMap((path) => this.#options.inodes.findAt(path) ?? []);
 		const written = paths.flatMap((path) => this.#copiesWithin(path)).map(([inode]) => inode);
+		const open = [...this.#options.inodes.files.values()]
+			.map(({ inode }) => inode)
+			.filter((inode) => paths.some((path) => isWithin(inode.path, path)));
 		// Locks are always taken in inode order, which prevents deadlocks.
-		const locked = [...new Set([...named, ...written])].sort((a, b) => a.number - b.number);
+		const locked = [...new Set([...named, ...written, ...open])].sort((a, b) => a.number - b.number);
 		try {
-			await locked.reduce((inner, inode) => () => withLock(inode, inner), work)();
+			await locked.reduce(
+				(inner, inode) => () => withLock(inode, inner),
+				() => work(locked),
+			)();
 		} finally {
 			this.changedAt = this.#options.inodes.nextSequence();
 		}
-	}
-
-	#findState(path: string): Promise<FileState | undefined> {
-		return this.#options.tree.stat(path).catch((error) => {
-			if (errnoOf(error) !== "ENOENT") throw error;
-			return undefined;
-		});
 	}
 }
 

@@ -16,6 +16,8 @@ export interface Inode {
 	pages: string | undefined;
 	/** Whether a program has removed or replaced it through this mount. It may still be open. */
 	isRemoved: boolean;
+	/** Whether it has lost its path because the file changed at its source. It may still be open. */
+	isStale: boolean;
 	/** The last work that `withLock` has queued. */
 	queue: Promise<unknown> | undefined;
 }
@@ -30,6 +32,7 @@ export interface OpenFile {
 export interface OpenFolder {
 	readonly entries: readonly FolderEntry[];
 	readonly sequence: number;
+	wasRead?: boolean;
 }
 
 export class Inodes {
@@ -57,6 +60,17 @@ export class Inodes {
 		return this.#byPath.get(path);
 	}
 
+	isAtPath(inode: Inode): boolean {
+		return !inode.isRemoved && !inode.isStale;
+	}
+
+	/** Whether programs have another version open. Empty files do not count, so that a lock file keeps its locks. */
+	conflictsWith(inode: Inode, { version }: FileState): boolean {
+		if (version === inode.seen?.version) return false;
+		const states = this.handlesOf(inode).map(storedStateOf);
+		return states.some((state) => state !== undefined && state.size > 0 && state.version !== version);
+	}
+
 	lookup(path: string): Inode {
 		let inode = this.#byPath.get(path);
 		if (inode === undefined) {
@@ -69,6 +83,7 @@ export class Inodes {
 				sequence: 0,
 				pages: undefined,
 				isRemoved: false,
+				isStale: false,
 				queue: undefined,
 			};
 			this.#byNumber.set(inode.number, inode);
@@ -84,12 +99,19 @@ export class Inodes {
 		inode.lookups -= times;
 		if (inode.lookups > 0) return;
 		this.#byNumber.delete(number);
-		if (!inode.isRemoved) this.#byPath.delete(inode.path);
+		if (this.isAtPath(inode)) this.#byPath.delete(inode.path);
 	}
 
 	remove(path: string): void {
 		const inode = this.#byPath.get(path);
 		if (inode !== undefined) inode.isRemoved = true;
+		this.#byPath.delete(path);
+	}
+
+	/** The next lookup of the path gets a new inode. Unlike `remove`, this does not discard the old one's changes. */
+	markStale(path: string): void {
+		const inode = this.#byPath.get(path);
+		if (inode !== undefined) inode.isStale = true;
 		this.#byPath.delete(path);
 	}
 
@@ -139,6 +161,10 @@ export class Inodes {
 		return open;
 	}
 }
+
+/** The version of the source that a handle reads or edits. */
+const storedStateOf = ({ content }: OpenFile): FileState | undefined =>
+	"file" in content ? content.state : content.base;
 
 /** Runs the work when all earlier work on this file has finished. */
 export function withLock<T>(inode: Inode, work: () => T | Promise<T>): Promise<T> {

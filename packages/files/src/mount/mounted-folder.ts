@@ -1,8 +1,8 @@
 /**
  * Handles the FUSE requests for a mounted directory.
  *
- * M1  everything that a process reads from a file, and all pages that the kernel caches of it, belong to one version. A
- *     handle for an earlier version gets ESTALE as soon as a later one has been observed.
+ * M1  everything that a process reads from a file, and all pages that the kernel caches of it, belong to one version.
+ *     Handles of one inode share its size and pages, so a file that changes elsewhere while it is open gets a new inode.
  * M2  signals do not interrupt a request, because programs do not expect EINTR from files, and the kernel does not say
  *     whether a signal is fatal. The source's timeout ends every wait.
  */
@@ -11,11 +11,10 @@ import type { FileState } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
 import { FolderChanges } from "./folder-changes.js";
+import { FolderListings } from "./folder-listings.js";
 import {
 	attributesReply,
-	direntLength,
 	EMPTY_REPLY,
-	encodeDirent,
 	entryReply,
 	initReply,
 	nameIn,
@@ -55,6 +54,7 @@ export class MountedFolder {
 	readonly #options: MountedFolderOptions;
 	readonly #inodes = new Inodes();
 	readonly #changes: FolderChanges | undefined;
+	readonly #listings: FolderListings;
 	#logged: unknown;
 
 	constructor(options: MountedFolderOptions) {
@@ -74,6 +74,7 @@ export class MountedFolder {
 				log: (error) => this.#log(error),
 				warn: (message) => options.log(new Error(message)),
 			});
+		this.#listings = new FolderListings({ tree, owner, inodes: this.#inodes, changes: this.#changes });
 	}
 
 	/** Resolves when all files that programs have closed are stored. */
@@ -128,9 +129,9 @@ export class MountedFolder {
 			case Op.read:
 				return this.#read(body);
 			case Op.opendir:
-				return this.#openFolder(this.#inodes.get(inode));
+				return this.#listings.open(this.#inodes.get(inode));
 			case Op.readdirplus:
-				return this.#list(this.#inodes.get(inode), body);
+				return this.#listings.read(this.#inodes.get(inode), body);
 			case Op.release:
 			case Op.releasedir:
 				return this.#release(numberAt(body, 0));
@@ -156,18 +157,50 @@ export class MountedFolder {
 
 	async #lookup(folder: Inode, name: string): Promise<Uint8Array> {
 		const path = below(folder.path, name);
-		const sequence = this.#inodes.nextSequence();
-		const state = this.#changes?.files.stateOf(this.#inodes.findAt(path)) ?? (await this.#options.tree.stat(path));
+		const find = () => this.#changes?.files.stateOf(this.#inodes.findAt(path)) ?? this.#options.tree.stat(path);
+		let [sequence, state] = [this.#inodes.nextSequence(), await find()];
+		const known = this.#inodes.findAt(path);
+		if (known !== undefined && this.#inodes.conflictsWith(known, state))
+			[sequence, state] = await this.#recheck(known, find, path);
 		const inode = this.#inodes.lookup(path);
 		this.#inodes.observe(inode, state, sequence);
 		return entryReply(inode.number, state, this.#options.owner);
 	}
 
 	async #attributes(inode: Inode): Promise<Uint8Array> {
-		const sequence = this.#inodes.nextSequence();
-		const state = this.#changes?.files.stateOf(inode) ?? (await this.#stat(inode));
+		let [sequence, state] = [this.#inodes.nextSequence(), this.#localState(inode) ?? (await this.#stat(inode))];
+		if (this.#inodes.conflictsWith(inode, state))
+			[sequence, state] = await this.#recheck(
+				inode,
+				() => this.#localState(inode) ?? this.#options.tree.stat(inode.path),
+			);
+		if (!this.#inodes.isAtPath(inode)) state = this.#localState(inode) ?? state;
 		this.#inodes.observe(inode, state, sequence);
 		return attributesReply(inode.number, state, this.#options.owner);
+	}
+
+	/** Gets the state again under the lock, where a new version cannot be this mount's own change in flight (M1). */
+	#recheck(
+		inode: Inode,
+		find: () => VisibleState | Promise<VisibleState>,
+		path?: string,
+	): Promise<[number, VisibleState]> {
+		return withLock(inode, async () => {
+			const [sequence, state] = [this.#inodes.nextSequence(), await find()];
+			const isOfInode = this.#inodes.findAt(path ?? inode.path) === inode;
+			if (isOfInode && state.isDirty !== true && this.#inodes.conflictsWith(inode, state))
+				this.#inodes.markStale(inode.path);
+			return [sequence, state];
+		});
+	}
+
+	/** Undefined if the source has the state. Writers of a stale file go on, so that their changes reach recovery. */
+	#localState(inode: Inode): VisibleState | undefined {
+		const files = this.#changes?.files;
+		if (!inode.isStale) return files?.stateOf(inode) ?? (inode.isRemoved ? inode.seen : undefined);
+		const copy = files?.copies.get(inode);
+		if (copy === undefined) throw fileError("ESTALE", `${inode.path} changed while it was open`);
+		return copy.state;
 	}
 
 	async #stat(inode: Inode): Promise<VisibleState> {
@@ -199,7 +232,7 @@ export class MountedFolder {
 		});
 		if (state !== undefined && state.kind !== "file" && state.link === undefined)
 			throw fileError("EISDIR", `${inode.path} is not a regular file`);
-		if (state?.kind !== "file" || state.version !== inode.seen?.version)
+		if (inode.isStale || state?.kind !== "file" || state.version !== inode.seen?.version)
 			throw fileError("ESTALE", `${inode.path} changed`);
 		return state;
 	}
@@ -244,40 +277,4 @@ export class MountedFolder {
 		this.#inodes.folders.delete(handle);
 		return EMPTY_REPLY;
 	}
-
-	async #openFolder({ path }: Inode): Promise<Uint8Array> {
-		const sequence = this.#inodes.nextSequence();
-		const stored = await this.#options.tree.list(path);
-		return openReply(
-			this.#inodes.addHandle({ entries: this.#changes?.withDirtyFiles(path, stored) ?? stored, sequence }),
-		);
-	}
-
-	#list(folder: Inode, body: Buffer): Uint8Array {
-		const handle = this.#inodes.folders.get(numberAt(body, 0));
-		if (handle === undefined) throw fileError("EIO", `${folder.path} is not open`);
-		let remainingBytes = body.readUInt32LE(16);
-		const reply: Buffer[] = [];
-		for (let i = numberAt(body, 8); i < handle.entries.length + 2; i += 1) {
-			const { name, ...state } = handle.entries[i - 2] ?? { ...FOLDER, name: i === 0 ? "." : ".." };
-			remainingBytes -= direntLength(name);
-			if (remainingBytes < 0) break;
-			const known = i < 2 ? undefined : this.#known(below(folder.path, name), state, handle.sequence);
-			reply.push(encodeDirent({ name, next: i + 1, known, state }, this.#options.owner));
-		}
-		return Buffer.concat(reply);
-	}
-
-	/** Undefined if the entry cannot be opened, or if the listing is older than what is known about it. */
-	#known(path: string, state: VisibleState, sequence: number): { inode: number; state: FileState } | undefined {
-		const isUnknown = state.kind === "other" && state.link === undefined;
-		if (isUnknown || state.isDirty === true || sequence < (this.#changes?.changedAt ?? 0)) return undefined;
-		const inode = this.#inodes.lookup(path);
-		this.#inodes.observe(inode, state, sequence);
-		if (inode.seen?.version === state.version) return { inode: inode.number, state };
-		this.#inodes.forget(inode.number, 1);
-		return undefined;
-	}
 }
-
-const FOLDER = { kind: "folder", size: 0, modified: 0, version: "" } as const;

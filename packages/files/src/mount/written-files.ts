@@ -49,7 +49,7 @@ export class WrittenFiles {
 	/** Returns the handle, or the file's state if a reader needs no working copy. The caller holds the inode's lock. */
 	async open(inode: Inode, flags: number, isOwn = false): Promise<number | FileState> {
 		let copy = this.copies.get(inode);
-		if (copy === undefined || !(copy.isDirty || inode.isRemoved)) {
+		if (copy === undefined || inode.isStale || !(copy.isDirty || inode.isRemoved)) {
 			const base = await this.#options.current(inode);
 			if (copy === undefined || copy.base?.version !== base.version) {
 				if (!isForWriting(flags)) return base;

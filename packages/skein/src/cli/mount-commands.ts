@@ -54,7 +54,9 @@ export async function mountCommand(args: string[]): Promise<number> {
 		allowOthers: flags["allow-others"] === true,
 	};
 	const told = new Promise((stop) => {
-		for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, stop);
+		// `timeout` and a closing terminal send their signal twice, which must not end the process before open files are saved.
+		for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, stop);
+		process.once("SIGINT", stop);
 	});
 	await askCluster(flags, ({ runtime }) =>
 		runtime.run(async () => {
