@@ -1,4 +1,5 @@
 /** The work of a shuffle inside tasks: giving rows their keys, splitting them into ranges, and sorting one range. */
+import type { AnyFunction } from "@skein/registry";
 import { BlockWriter, copierOf, inBatches } from "./blocks.js";
 import { type Compare, comparerOf, identityOf } from "./keys.js";
 import { bind } from "./load-functions.js";
@@ -11,7 +12,14 @@ const SAMPLES = 48;
 /** Steps of the golden ratio cover a block evenly, also if its keys repeat with a period. */
 const SAMPLE_STEP = (Math.sqrt(5) - 1) / 2;
 
-type Groups = Map<unknown, [key: unknown, value: unknown]>;
+type Group = [key: unknown, value: unknown];
+type Groups = Map<unknown, Group>;
+
+interface KeyedBatch {
+	readonly rows: readonly unknown[];
+	readonly keys: readonly unknown[];
+	next: number;
+}
 
 /** For a `groupBy`, this already combines the rows of each key. */
 export async function* toEntries(batches: Batches, { key, fold }: Shuffle): AsyncGenerator<Entry[]> {
@@ -23,21 +31,35 @@ export async function* toEntries(batches: Batches, { key, fold }: Shuffle): Asyn
 	const initial = copierOf(fold === "count" ? 0 : fold.initial);
 	const add = fold === "count" ? (count: unknown) => (count as number) + 1 : bind(fold.add);
 	const groups: Groups = new Map();
-	const addGroup = (given: unknown): [unknown, unknown] => {
-		// A substring would retain the whole text that it was cut from. This copies it.
-		const group: [unknown, unknown] = [typeof given === "string" ? ` ${given}`.slice(1) : given, initial()];
-		groups.set(identityOf(group[0]), group);
-		return group;
-	};
 	for await (const rows of batches) {
-		const keys = await mapRows(rows, keyOf);
-		for (let at = 0; at < rows.length; at += 1) {
-			const group = groups.get(identityOf(keys[at])) ?? addGroup(keys[at]);
-			const value = add(group[1], rows[at]);
-			group[1] = isThenable(value) ? await value : value;
+		const batch = { rows, keys: await mapRows(rows, keyOf), next: 0 };
+		while (batch.next < rows.length) {
+			const waiting = addRows(batch, groups, { initial, add });
+			if (waiting !== undefined) waiting[1] = await waiting[1];
 		}
 	}
 	yield [...groups.values()];
+}
+
+/** Stops at a group whose value is a promise, and returns it. V8 optimizes this loop better outside of a generator. */
+function addRows(
+	batch: KeyedBatch,
+	groups: Groups,
+	{ initial, add }: Record<"initial" | "add", AnyFunction>,
+): Group | undefined {
+	const { rows, keys } = batch;
+	while (batch.next < rows.length) {
+		const key = keys[batch.next];
+		let group = groups.get(identityOf(key));
+		if (group === undefined) {
+			// A substring would retain the whole text that it was cut from. This copies it.
+			group = [typeof key === "string" ? ` ${key}`.slice(1) : key, initial()];
+			groups.set(identityOf(group[0]), group);
+		}
+		group[1] = add(group[1], rows[batch.next++]);
+		if (isThenable(group[1])) return group;
+	}
+	return undefined;
 }
 
 /** Merges the entries of each key of a `groupBy`. Those of a `sortBy` stay as they are. */
