@@ -1,5 +1,5 @@
 // Programs that were written for 0.3.0 or a later release must compile with the types of the work in progress.
-import { readdirSync, readFileSync, symlinkSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { gte } from "semver";
 import { describe, expect, it } from "vitest";
@@ -38,7 +38,7 @@ describe.for(RELEASES.filter(({ version }) => gte(version, "0.3.0")))("$version"
 		await run(ROOT, "git", "archive", "--output", join(folder, "sources.tar"), commit, ...paths);
 		await run(folder, "tar", "-xf", "sources.tar");
 		for (const name of librariesOf(join(folder, "examples")))
-			symlinkSync(join(ROOT, "node_modules", name), join(folder, "node_modules", name));
+			symlinkSync(installedAt(name), join(folder, "node_modules", name));
 		const compiler = join(ROOT, "node_modules/typescript7/bin/tsc");
 		expect(await run(folder, process.execPath, compiler, "--listFiles")).toContain("examples/hello/hello.ts");
 	});
@@ -51,4 +51,10 @@ function librariesOf(examples: string): Set<string> {
 		return Object.keys({ ...dependencies, ...devDependencies });
 	});
 	return new Set(names.filter((name) => name !== "skein"));
+}
+
+/** An example of 0.3.0 passes types of hyparquet to its writer, so it needs the writer's version, which it had pinned. */
+function installedAt(name: string): string {
+	const ofWriter = join(ROOT, "node_modules/hyparquet-writer/node_modules", name);
+	return existsSync(ofWriter) ? ofWriter : join(ROOT, "node_modules", name);
 }
