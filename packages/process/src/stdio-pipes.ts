@@ -7,8 +7,9 @@
  */
 import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, constants, openSync } from "node:fs";
+import { closeSync, constants, createReadStream, openSync } from "node:fs";
 import { Socket } from "node:net";
+import { text } from "node:stream/consumers";
 import { errorMessage, realClock, splitLines } from "@skein/kernel";
 
 const BATCH_SIZE = 12;
@@ -28,8 +29,8 @@ export class StdioPipes {
 	#isClosed = false;
 
 	/** Calls `start` with the option `stdio`, and resolves when its process has started. */
-	async spawn(hasInput: boolean, start: (stdio: StdioOptions) => ChildProcess): Promise<ChildProcess> {
-		const pipes = await this.#take(hasInput ? 3 : 2);
+	async spawn(file: string, hasInput: boolean, start: (stdio: StdioOptions) => ChildProcess): Promise<ChildProcess> {
+		const pipes = (await isNodeProgram(file)) ? undefined : await this.#take(hasInput ? 3 : 2);
 		if (pipes !== undefined) return spawnWith(pipes, start);
 		const child = start([hasInput ? "pipe" : "ignore", "pipe", "pipe"]);
 		await once(child, "spawn");
@@ -65,6 +66,14 @@ export class StdioPipes {
 			this.#refilling = undefined;
 		}
 	}
+}
+
+/** Such programs get sockets: at `process.exit()` they discard the output that does not fit, and a pipe holds less. */
+async function isNodeProgram(file: string): Promise<boolean> {
+	if (/\/node(?:js)?$/.test(file)) return true;
+	// A file that cannot be read cannot run as a script.
+	const head = await text(createReadStream(file, { end: 255 })).catch(() => "");
+	return /^#!.*[ /]node(?:js)?\s/.test(head);
 }
 
 async function* createPipes(): AsyncGenerator<number, void> {

@@ -10,7 +10,13 @@ import { ProcessService } from "../src/index.js";
 import { KeptOutput } from "../src/process-output.js";
 import { readOutputs } from "../src/process-service.js";
 
-const start = () => createRuntime({ pool: { threads: 0 }, services: [new ProcessService(["sh"])] });
+const start = () => createRuntime({ pool: { threads: 0 }, services: [new ProcessService(["sh", "node"])] });
+
+it("a Node.js program writes to a socket, which holds more than a pipe when it exits", async () => {
+	await using runtime = await start();
+	const run = runtime.place().spawnProcess("node", ["-p", "String(fs.fstatSync(1).isSocket())"]);
+	expect(await text(run.stdout)).toBe("true\n");
+});
 
 it("concurrent programs open their streams in /dev, also after their input has ended", async () => {
 	await using runtime = await start();
