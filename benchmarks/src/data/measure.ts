@@ -48,7 +48,7 @@ const directory = mkdtempSync(join(tmpdir(), "skein-bench-data-"));
 try {
 	const block = toBlock(measure());
 	console.log(block);
-	if (docs !== undefined) writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), block, "data"));
+	if (docs !== undefined) writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), block, "datasets"));
 } finally {
 	rmSync(directory, { recursive: true });
 }
