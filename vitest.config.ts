@@ -26,8 +26,6 @@ const everyProject = {
 		NODE_EXTRA_CA_CERTS: "",
 		REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? "",
 	},
-	// The last lines of a run have only the message of each failure, so it has to show the value.
-	chaiConfig: { truncateThreshold: 1_000 },
 	pool: "forks",
 	testTimeout: 120_000,
 	hookTimeout: 120_000,
