@@ -1,5 +1,6 @@
-/** What CSV and Parquet share: finding columns by name, and checking the rows that are written. */
+/** What CSV and Parquet share: finding columns by name, building rows, and checking the rows that are written. */
 import { inspect } from "node:util";
+import { compileFunction } from "node:vm";
 import { SkeinError } from "@skein/kernel";
 import { excerpt } from "./bad-rows.js";
 import { invalid, isRecord } from "./options.js";
@@ -38,19 +39,19 @@ export function recordOf(row: unknown, writer: string, inferred?: ReadonlySet<st
 	return row;
 }
 
-/** Like `JSON.stringify`, but a bigint becomes a number, or a string if `JSON.parse` would round it. */
-export function createJsonEncoder(): (value: unknown) => string | undefined {
-	// A replacer is slow, so it is used only once it was needed.
-	let needsReplacer = false;
-	return (value) => {
-		try {
-			if (!needsReplacer) return JSON.stringify(value);
-		} catch {
-			needsReplacer = true;
-		}
-		return JSON.stringify(value, (_, part: unknown) => {
-			if (typeof part !== "bigint") return part;
-			return Number.isSafeInteger(Number(part)) ? Number(part) : String(part);
-		});
-	};
+export type RowBuilder = (fields: readonly unknown[], converters: readonly unknown[]) => object;
+
+/** Partitions with the same columns share one function, which stays optimised. */
+let latest: { readonly body: string; readonly build: RowBuilder } | undefined;
+
+/** An object literal is faster than assignments by name. Names enter the code only as JSON strings. */
+export function compileBuilder(names: readonly string[], converters: readonly unknown[]): RowBuilder {
+	const properties = names.map((name, index) => {
+		// Unless it is computed, this key sets the prototype.
+		const key = name === "__proto__" ? '["__proto__"]' : JSON.stringify(name);
+		return `${key}: ${converters[index] === undefined ? "" : `converters[${index}]`}(fields[${index}])`;
+	});
+	const body = `return { ${properties.join(", ")} };`;
+	if (latest?.body !== body) latest = { body, build: compileFunction(body, ["fields", "converters"]) as RowBuilder };
+	return latest.build;
 }

@@ -13,7 +13,10 @@ export interface ReadLinesOptions {
 }
 
 /** The options of `readJsonl`. */
-export interface ReadJsonlOptions extends ReadLinesOptions {}
+export interface ReadJsonlOptions extends ReadLinesOptions {
+	/** The type of JSON integers beyond 2⁵³; `"number"` rounds them. By default, one that would lose digits is an error. */
+	readonly bigIntegers?: "bigint" | "string" | "number";
+}
 
 /** The type of a CSV column. An empty field is `null` unless the type is `"string"`. */
 export type ColumnType = "string" | "number" | "bigint" | "boolean" | "date";
@@ -39,7 +42,9 @@ export interface ReadCsvOptions extends ReadLinesOptions {
 }
 
 /** The options of `readParquet`. */
-export interface ReadParquetOptions {
+export interface ReadParquetOptions extends Pick<ReadJsonlOptions, "bigIntegers"> {
+	/** The type of decimals; `"number"` rounds them. By default they are numbers, and one that would lose digits is an error. */
+	readonly decimals?: "string" | "number";
 	/** The columns to read. Names match regardless of spaces and letter case. Default: all. */
 	readonly columns?: readonly string[];
 }
@@ -130,6 +135,7 @@ function typesOf(...more: readonly string[]): Rule {
 }
 
 const BOOLEAN = oneOf(true, false);
+const BIG_INTEGERS = oneOf("bigint", "string", "number");
 const NAMES: Rule = ["an array of distinct names", isNames];
 const SEPARATOR: Rule = [
 	"one character other than a quote, a space or a line ending",
@@ -156,9 +162,9 @@ const CSV: Rules<ReadCsvOptions> = {
 const READERS: Record<Source["format"], readonly [caller: string, Rules]> = {
 	files: ["fromFiles", {}],
 	lines: ["readLines", TEXT],
-	jsonl: ["readJsonl", TEXT],
+	jsonl: ["readJsonl", { ...TEXT, bigIntegers: BIG_INTEGERS }],
 	csv: ["readCsv", CSV],
-	parquet: ["readParquet", { columns: NAMES }],
+	parquet: ["readParquet", { columns: NAMES, decimals: oneOf("string", "number"), bigIntegers: BIG_INTEGERS }],
 };
 
 const WRITERS: Record<Sink["format"], readonly [caller: string, Rules]> = {

@@ -2,20 +2,20 @@
 import { findCompression, readLineBatches, type TextOptions } from "@skein/files";
 import { type RowProblem, reportBadRows } from "./bad-rows.js";
 import type { Reader, Reading, Split, Splitting } from "./format.js";
-import type { ReadLinesOptions } from "./options.js";
+import { parseJson } from "./json/parse-json.js";
+import type { ReadJsonlOptions, ReadLinesOptions } from "./options.js";
 
 export const linesReader: Reader<ReadLinesOptions> = {
 	split: splitText,
 	read: (reading) => readLineBatches(reading.file, textOptionsOf(reading)),
 };
 
-export const jsonlReader: Reader<ReadLinesOptions> = {
+export const jsonlReader: Reader<ReadJsonlOptions> = {
 	split: splitText,
 	async *read(reading) {
 		let line = 1;
 		for await (const lines of readLineBatches(reading.file, textOptionsOf(reading))) {
-			const problems: RowProblem[] = [];
-			const rows = parseLines(lines, line, problems);
+			const { rows, problems } = parseLines(lines, line, reading.options);
 			await reportBadRows(reading, problems);
 			line += lines.length;
 			yield rows;
@@ -39,17 +39,18 @@ export const textOptionsOf = ({ range, options }: Reading<ReadLinesOptions>): Te
 	once: true,
 });
 
-function parseLines(lines: readonly string[], firstLine: number, problems: RowProblem[]): unknown[] {
-	const rows: unknown[] = [];
+function parseLines(lines: readonly string[], firstLine: number, { bigIntegers }: ReadJsonlOptions) {
+	const parsed = { rows: [] as unknown[], problems: [] as RowProblem[] };
 	for (let index = 0; index < lines.length; index++) {
 		// This also removes the byte-order marks of files that were concatenated.
 		const text = lines[index]!.trim();
 		try {
-			if (text !== "") rows.push(JSON.parse(text));
+			if (text !== "") parsed.rows.push(parseJson(text, bigIntegers));
 		} catch (error) {
-			const reason = `each line must be one JSON value (${(error as Error).message})`;
-			problems.push({ line: firstLine + index, text, reason });
+			const isFatal = error instanceof RangeError;
+			const reason = isFatal ? error.message : `each line must be one JSON value (${(error as Error).message})`;
+			parsed.problems.push({ line: firstLine + index, text, reason, isFatal });
 		}
 	}
-	return rows;
+	return parsed;
 }

@@ -2,8 +2,9 @@
 import { pipeline } from "node:stream";
 import { createGzip } from "node:zlib";
 import { writeFile } from "@skein/files";
-import { createJsonEncoder, unwritable } from "./columns.js";
+import { unwritable } from "./columns.js";
 import type { Batches, Sink, WriteRows } from "./format.js";
+import { toJson } from "./json/encode-json.js";
 
 export const writeRows: WriteRows = async (sink, address, batches) => {
 	const chunks = encode(sink, batches);
@@ -22,7 +23,7 @@ const CHUNK_LENGTH = 64 * 1024;
 async function* encode({ format, options }: Sink, batches: Batches): AsyncGenerator<string | Uint8Array> {
 	if (format === "parquet") return yield* (await import("./parquet/encode-parquet.js")).encodeParquet(batches, options);
 	const csv = format === "csv" ? (await import("./csv/encode-csv.js")).createCsvEncoder(options) : undefined;
-	const encodeRow = csv?.encodeRow ?? (format === "jsonl" ? createJsonLineEncoder() : encodeLine);
+	const encodeRow = csv?.encodeRow ?? (format === "jsonl" ? encodeJsonLine : encodeLine);
 	let text = csv?.head ?? "";
 	for await (const rows of batches) {
 		for (const row of rows) {
@@ -40,11 +41,8 @@ function encodeLine(row: unknown): string {
 	throw unwritable("writeLines needs strings as rows; use map() to format them, or writeJsonl", row);
 }
 
-function createJsonLineEncoder(): (row: unknown) => string {
-	const toJson = createJsonEncoder();
-	return (row) => {
-		const json = toJson(row);
-		if (json === undefined) throw unwritable("writeJsonl needs rows that JSON can represent", row);
-		return json;
-	};
+function encodeJsonLine(row: unknown): string {
+	const json = toJson(row, row);
+	if (json === undefined) throw unwritable("writeJsonl needs rows that JSON can represent", row);
+	return json;
 }

@@ -42,6 +42,15 @@ it("skips empty lines of JSON Lines, and names the line of a bad one", async () 
 	expect((await read("jsonl", path, { onBadRow: "skip" })).rows).toEqual([1, { a: 2 }, null]);
 });
 
+it("rounds a large integer of JSON Lines only on request", async () => {
+	const others = ['" 9007199254740993 \\', 0.1 + 0.2, 2 ** 53 - 1];
+	const path = save(`1\n[${JSON.stringify(others)},-9007199254740993]`);
+	await expect(read("jsonl", path, { onBadRow: "skip" })).rejects.toThrow(/line 2: -9007199254740993 .*`bigIntegers`/);
+	for (const id of [-9007199254740993n, "-9007199254740993", -(2 ** 53)])
+		expect((await read("jsonl", path, { bigIntegers: typeof id })).rows).toEqual([1, [others, id]]);
+	expect((await read("jsonl", save(JSON.stringify(2 ** 60)))).rows).toEqual([2 ** 60]);
+});
+
 it("refuses unknown and invalid options", () => {
 	expect(() => createSource("csv", "a", { seperator: ";" })).toThrow('did you mean "separator"?');
 	expect(() => createSource("csv", "a", { columns: { a: "int" } })).toThrow("columns must be");

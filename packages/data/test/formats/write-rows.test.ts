@@ -28,6 +28,8 @@ it.each([
 	["lines", ["a", {}], "needs strings"],
 	["jsonl", [1, undefined], "JSON can represent"],
 	["csv", [{ a: 1 }, { b: 2 }], 'no "b"'],
+	["jsonl", [{ a: Promise.resolve() }], "Promise] would lose its contents"],
+	["jsonl", [[new Date(Number.NaN)]], "a date is invalid"],
 	["csv", [1], "needs objects"],
 	["parquet", [{ a: 1 }, { a: "x" }], "has the type number, not string"],
 	["parquet", [{ a: 2n ** 63n }], "out of range"],
@@ -51,4 +53,24 @@ it("does not read the Parquet columns that are not named", async () => {
 	const path = save(bytes.fill(255, 4, 16));
 	await expect(read("parquet", path)).rejects.toThrow("cannot be read as Parquet");
 	expect((await read("parquet", path, { columns: ["price"] })).rows).toEqual([{ price: 2 }]);
+});
+
+it.each(["jsonl", "csv", "parquet"] as const)("writes the contents of collections and errors as %s", async (format) => {
+	const a = [
+		new Set([1]),
+		new Map([["k", 2]]),
+		new Map([[[1], 2]]),
+		Float32Array.of(0.5),
+		Buffer.of(1),
+		new Error("no"),
+	];
+	const json = [[1], { k: 2 }, [{ key: [1], value: 2 }], [0.5], "AQ==", { name: "Error", message: "no" }];
+	const { rows } = await read(format, await write(format, [{ a }]));
+	expect(rows).toEqual([{ a: format === "csv" ? JSON.stringify(json) : json }]);
+});
+
+it("gives each Parquet row its own objects, although equal values are stored once", async () => {
+	const path = await write("parquet", Array(50).fill({ d: new Date(5), y: Uint8Array.of(1), j: [1] }));
+	const { rows } = await read("parquet", path);
+	expect(new Set(rows.flatMap((row) => Object.values(row!))).size).toBe(150);
 });

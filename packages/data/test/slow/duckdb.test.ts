@@ -46,7 +46,7 @@ it("reads DuckDB's CSV", async () => {
 	expect((await read("csv", path, { columns, partitionBytes: 5000 })).rows).toEqual(rowsOf(500));
 });
 
-it.each(["snappy", "gzip", "brotli", "zstd"])(
+it.each(["snappy", "gzip", "brotli", "lz4", "zstd"])(
 	"reads DuckDB's Parquet with %s, split into row groups",
 	async (codec) => {
 		const path = newPath(".parquet");
@@ -57,3 +57,31 @@ it.each(["snappy", "gzip", "brotli", "zstd"])(
 		expect((await reading).rows).toEqual(rowsOf(2100));
 	},
 );
+
+function parquetOf(select: string): string {
+	const path = newPath(".parquet");
+	query(`COPY (SELECT ${select}) TO '${path}'`);
+	return path;
+}
+
+it("reads nested values, rare types and odd column names", async () => {
+	const columns: [name: string, sql: string, value: unknown][] = [
+		["__proto__", "[[-0.05, NULL], [], NULL]", [[-0.05, null], [], null]],
+		["a.b", "[{ day: DATE '1969-12-31' }, NULL]", [{ day: new Date("1969-12-31") }, null]],
+		["a", "{ b: 18446744073709551615::UBIGINT }", { b: 2n ** 64n - 1n }],
+		["byName", "MAP { '__proto__': 1.5 }", { ["__proto__"]: 1.5 }],
+		["byList", "MAP { [1]: 'a' }", [{ key: [1], value: "a" }]],
+		["wide", "-1234.56::DECIMAL(38, 22)", -1234.56],
+		["times", "[TIME '13:04:10', TIME '00:00:00.00025']", ["13:04:10", "00:00:00.00025"]],
+		["span", "INTERVAL '1 year 2 days 3 seconds'", { months: 12, days: 2, milliseconds: 3000 }],
+	];
+	const { rows } = await read("parquet", parquetOf(columns.map(([name, sql]) => `${sql} AS "${name}"`).join()));
+	expect(Object.entries(rows[0]!)).toEqual(columns.map(([name, , value]) => [name, value]));
+});
+
+it("rounds a decimal only on request", async () => {
+	const path = parquetOf("[-12345678901234567890.10] AS sums");
+	await expect(read("parquet", path)).rejects.toThrow(/column "sums".*`decimals`/);
+	expect((await read("parquet", path, { decimals: "string" })).rows).toEqual([{ sums: ["-12345678901234567890.10"] }]);
+	expect((await read("parquet", path, { decimals: "number" })).rows).toEqual([{ sums: [-12345678901234567000] }]);
+});

@@ -1,5 +1,6 @@
 /** Encodes rows as CSV, with the quoting of RFC 4180. */
-import { createJsonEncoder, recordOf, unwritable } from "../columns.js";
+import { recordOf } from "../columns.js";
+import { toJson } from "../json/encode-json.js";
 import type { WriteCsvOptions } from "../options.js";
 
 export interface CsvEncoder {
@@ -15,29 +16,27 @@ const NEEDS_QUOTES = /[",;|\t\r\n]|^\s|\s$|^$|^sep=/i;
 
 export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 	const { separator = ",", header = true, escapeFormulas = true } = options;
-	const toJson = createJsonEncoder();
 	let { columns } = options;
 	let inferred: Set<string> | undefined;
 
-	function textOf(value: unknown): string | undefined {
+	function textOf(value: unknown, row?: unknown): string | undefined {
 		if (typeof value === "string")
 			return escapeFormulas && FORMULA.test(value) && !SIGNED_NUMBER.test(value) ? `'${value}` : value;
 		if (value === null) return undefined;
 		if (typeof value === "number" || typeof value === "bigint") return String(value);
-		if (value instanceof Date) return value.toISOString();
-		if (value instanceof Uint8Array) return textOf(Buffer.from(value).toString("base64"));
-		const json = toJson(value);
-		// A value such as a URL stands for a string.
+		const json = toJson(value, row);
+		// Dates, bytes and URLs stand for strings.
 		return json?.startsWith('"') ? textOf(JSON.parse(json)) : json;
 	}
 
-	function fieldOf(value: unknown): string {
-		const text = textOf(value);
+	function fieldOf(value: unknown, row?: unknown): string {
+		const text = textOf(value, row);
 		if (text === undefined) return "";
 		return NEEDS_QUOTES.test(text) || text.includes(separator) ? `"${text.replaceAll('"', '""')}"` : text;
 	}
 
-	const headOf = (names: readonly string[]): string => (header ? `${names.map(fieldOf).join(separator)}\n` : "");
+	const headOf = (names: readonly string[]): string =>
+		header ? `${names.map((name) => fieldOf(name)).join(separator)}\n` : "";
 
 	function encodeRow(row: unknown): string {
 		const record = recordOf(row, "writeCsv", inferred);
@@ -46,14 +45,10 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 			inferred = new Set(columns);
 			return headOf(columns) + encodeRow(row);
 		}
-		const values = columns.map((name) => record[name]);
-		if (values.some(isInvalidDate)) throw unwritable("writeCsv: a date is invalid", row);
-		const line = values.map(fieldOf).join(separator);
+		const line = columns.map((name) => fieldOf(record[name], row)).join(separator);
 		// Readers skip a line of bare separators.
 		return line.length < columns.length ? `""${line}` : line;
 	}
 
 	return { head: columns === undefined ? "" : headOf(columns), encodeRow };
 }
-
-const isInvalidDate = (value: unknown): boolean => value instanceof Date && Number.isNaN(value.getTime());

@@ -1,6 +1,7 @@
 /** Turns the text of CSV rows into objects, and collects the problems of malformed rows. */
-import { compileFunction } from "node:vm";
+
 import type { RowProblem } from "../bad-rows.js";
+import { compileBuilder, type RowBuilder } from "../columns.js";
 import type { ReadCsvOptions } from "../options.js";
 import type { Layout } from "./layout.js";
 import { BadValue, type Converter, createConverter } from "./parse-values.js";
@@ -9,8 +10,6 @@ import { endOfOpenRow, RowScanner } from "./row-scanner.js";
 /** In characters. A quote that is never closed must not fill the memory. */
 const MAX_ROW_LENGTH = 64 * 1024 * 1024;
 const QUOTE_HINT = "if quotes are ordinary characters in this file, set `quotes: false`";
-
-type RowBuilder = (fields: readonly string[], converters: readonly (Converter | undefined)[]) => object;
 
 export class RowParser {
 	readonly problems: RowProblem[] = [];
@@ -91,19 +90,4 @@ export class RowParser {
 		}
 		return this.#build(scanner.fields, this.#converters);
 	}
-}
-
-/** Partitions with the same columns share one function, which stays optimised. */
-let latest: { readonly body: string; readonly build: RowBuilder } | undefined;
-
-/** An object literal is faster than assignments by name. Names enter the code only as JSON strings. */
-function compileBuilder(names: readonly string[], converters: readonly unknown[]): RowBuilder {
-	const properties = names.map((name, index) => {
-		// Unless it is computed, this key sets the prototype.
-		const key = name === "__proto__" ? '["__proto__"]' : JSON.stringify(name);
-		return `${key}: ${converters[index] === undefined ? "" : `converters[${index}]`}(fields[${index}])`;
-	});
-	const body = `return { ${properties.join(", ")} };`;
-	if (latest?.body !== body) latest = { body, build: compileFunction(body, ["fields", "converters"]) as RowBuilder };
-	return latest.build;
 }

@@ -1,7 +1,8 @@
 /** Encodes rows as Parquet with hyparquet-writer, one row group at a time. */
 import { ByteWriter, ParquetWriter, type SchemaElement } from "hyparquet-writer";
-import { createJsonEncoder, recordOf, unwritable } from "../columns.js";
+import { recordOf, unwritable } from "../columns.js";
 import type { Batches } from "../format.js";
+import { toJson } from "../json/encode-json.js";
 import type { ParquetColumnType, WriteParquetOptions } from "../options.js";
 
 type Row = Record<string, unknown>;
@@ -84,14 +85,13 @@ const schemaOf = (columns: readonly Column[]): SchemaElement[] => [
 ];
 
 function valuesOf(rows: readonly Row[], [name, type]: Column): unknown[] {
-	const toJson = createJsonEncoder();
 	return rows.map((row) => {
 		const given = row[name];
 		const value = type === "bigint" && Number.isSafeInteger(given) ? BigInt(given as number) : given;
 		const found = typeOf(value);
 		if (found === undefined) return null;
 		// The library would round bigints, and write a typed array as an object.
-		if (type === "json") return JSON.parse(toJson(ArrayBuffer.isView(value) ? Object.values(value) : value) ?? "null");
+		if (type === "json") return JSON.parse(toJson(value, row) ?? "null");
 		if (found !== type)
 			throw unwritable(
 				`writeParquet: the column "${name}" has the type ${type}, not ${found}; convert the value, or set \`columns\``,

@@ -1,17 +1,12 @@
 /** Reads Parquet with hyparquet. A file is split between its row groups, and only the named columns are fetched. */
-import zlib from "node:zlib";
 import type { OpenedFile } from "@skein/files";
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import {
-	type AsyncBuffer,
-	type FileMetaData,
-	parquetMetadataAsync,
-	parquetReadObjects,
-	parquetSchema,
-} from "hyparquet";
-import { findColumns } from "../columns.js";
-import type { Reader } from "../format.js";
+import { type AsyncBuffer, type FileMetaData, parquetMetadataAsync, parquetRead, parquetSchema } from "hyparquet";
+import { compileBuilder, findColumns } from "../columns.js";
+import type { Reader, Reading } from "../format.js";
 import type { ReadParquetOptions } from "../options.js";
+import { takeOverConversion } from "./convert-values.js";
+import { DECOMPRESSORS } from "./decompress.js";
 
 /** The row groups of a range, from `first` up to but not including `last`. */
 interface RowGroups {
@@ -38,30 +33,44 @@ export const parquetReader: Reader<ReadParquetOptions> = {
 		yield { start, end: file.size, split: { first, last: groups.length } satisfies RowGroups };
 	},
 
-	async *read({ file, range, options }) {
-		const metadata = await metadataOf(file);
-		if (metadata.row_groups.length === 0) return;
-		const { first = 0, last = Infinity } = (range.split ?? {}) as Partial<RowGroups>;
-		const stored = parquetSchema(metadata).children.map(({ element }) => element.name);
-		const names = options.columns ?? stored;
-		const columns = findColumns(names, stored, file.name).map((index) => stored[index]!);
-		const isRenamed = names.some((name, index) => name !== columns[index]);
-		const rename = (row: Record<string, unknown>): object =>
-			Object.fromEntries(names.map((name, index) => [name, row[columns[index]!]]));
-		const request = { file: bufferOf(file), metadata, columns, compressors: DECOMPRESSORS, utf8: false };
-		let rowEnd = 0;
-		for (const [index, group] of metadata.row_groups.slice(0, last).entries()) {
-			const rowStart = rowEnd;
-			rowEnd += Number(group.num_rows);
-			if (index < first) continue;
-			const rows = await parquetReadObjects({ ...request, rowStart, rowEnd }).catch(unreadable(file));
-			for (let at = 0; at < rows.length; at += BATCH_ROWS) {
-				const batch = rows.slice(at, at + BATCH_ROWS);
-				yield isRenamed ? batch.map(rename) : batch;
-			}
+	async *read(reading) {
+		try {
+			yield* readRowGroups(reading);
+		} catch (error) {
+			unreadable(reading.file)(error);
 		}
 	},
 };
+
+async function* readRowGroups({ file, range, options }: Reading<ReadParquetOptions>): AsyncGenerator<object[]> {
+	const metadata = await metadataOf(file);
+	if (metadata.row_groups.length === 0) return;
+	const { first = 0, last = Infinity } = (range.split ?? {}) as Partial<RowGroups>;
+	const { children } = parquetSchema(metadata);
+	const stored = children.map(({ element }) => element.name);
+	const names = options.columns ?? stored;
+	const indexes = findColumns(names, stored, file.name);
+	const columns = indexes.map((index) => stored[index]!);
+	const repeated = columns.find((name, at) => stored.lastIndexOf(name) !== indexes[at]);
+	if (repeated !== undefined) throw new Error(`it has two columns "${repeated}"; leave them out with \`columns\``);
+	const converters = indexes.map((index) => takeOverConversion(children[index]!, options));
+	const build = compileBuilder(names, converters);
+	let rows: unknown[][] = [];
+	const onComplete = (decoded: unknown[][]): void => {
+		rows = decoded;
+	};
+	const request = { file: bufferOf(file), metadata, columns, compressors: DECOMPRESSORS, utf8: false, onComplete };
+	let rowEnd = 0;
+	for (const [index, group] of metadata.row_groups.slice(0, last).entries()) {
+		const rowStart = rowEnd;
+		rowEnd += Number(group.num_rows);
+		if (index < first) continue;
+		await parquetRead({ ...request, rowStart, rowEnd });
+		for (let at = 0; at < rows.length; at += BATCH_ROWS)
+			yield rows.slice(at, at + BATCH_ROWS).map((values) => build(values, converters));
+		rows = [];
+	}
+}
 
 const metadataOf = (file: OpenedFile): Promise<FileMetaData> =>
 	parquetMetadataAsync(bufferOf(file), { initialFetchSize: FOOTER_BYTES }).catch(unreadable(file));
@@ -97,20 +106,3 @@ const unreadable =
 		const message = `${file.name} cannot be read as Parquet: ${(cause as Error).message}`;
 		throw new SkeinError("SKEIN_DATA_INVALID", message, { cause });
 	};
-
-type Decompress = (input: Uint8Array, options: { maxOutputLength: number }) => Uint8Array;
-
-const decompressor =
-	(decompress: Decompress | undefined) =>
-	(input: Uint8Array, length: number): Uint8Array => {
-		if (decompress === undefined) throw new Error("it is compressed with zstd, which needs Node.js 22.15 or newer");
-		// The copy keeps values from sharing the memory of Node's buffer pool.
-		return length === 0 ? new Uint8Array() : new Uint8Array(decompress(input, { maxOutputLength: length }));
-	};
-
-/** hyparquet has Snappy itself. */
-const DECOMPRESSORS = {
-	GZIP: decompressor(zlib.gunzipSync),
-	BROTLI: decompressor(zlib.brotliDecompressSync),
-	ZSTD: decompressor((zlib as { zstdDecompressSync?: Decompress }).zstdDecompressSync),
-};

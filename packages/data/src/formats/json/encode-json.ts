@@ -1,0 +1,50 @@
+/** Encodes JSON for all writers. Unlike `JSON.stringify`, it never turns a value with contents into `{}`. */
+import { types } from "node:util";
+import { unwritable } from "../columns.js";
+import { isRecord } from "../options.js";
+
+/** A deeper value may have a cycle, which `JSON.stringify` reports. */
+const MAX_CHECKED_DEPTH = 16;
+
+/**
+ * @param row the row that has the value, for errors
+ * @throws SKEIN_DATA_ROW
+ */
+export function toJson(value: unknown, row: unknown): string | undefined {
+	try {
+		// A replacer is slower than the check.
+		return JSON.stringify(value, isPlain(value, MAX_CHECKED_DEPTH) ? undefined : replace);
+	} catch (error) {
+		throw unwritable(`a value cannot be written as JSON: ${(error as Error).message}`, row);
+	}
+}
+
+function isPlain(value: unknown, depth: number): boolean {
+	if (typeof value !== "object" || value === null) return typeof value !== "bigint";
+	if (depth === 0) return false;
+	if (Array.isArray(value)) return value.every((item) => isPlain(item, depth - 1));
+	if (value.constructor !== Object) return value instanceof Date && !Number.isNaN(value.getTime());
+	for (const name in value) if (!isPlain((value as Record<string, unknown>)[name], depth - 1)) return false;
+	return true;
+}
+
+/** @param value the result of `toJSON`, if the original has that method */
+function replace(this: Record<string, unknown>, name: string, value: unknown): unknown {
+	if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
+	if (typeof value !== "object") return value;
+	const original = this[name];
+	if (original instanceof Uint8Array) return Buffer.from(original).toString("base64");
+	if (original instanceof Date && value === null) throw new Error("a date is invalid");
+	if (value === null || Array.isArray(value) || types.isBoxedPrimitive(value)) return value;
+	if (value instanceof Set || types.isTypedArray(value)) return [...value];
+	if (value instanceof Map) return fromMap(value);
+	if (value instanceof Error) return { ...value, name: value.name, message: value.message };
+	if (isRecord(value) || Object.keys(value).length > 0) return value;
+	throw new Error(`${Object.prototype.toString.call(value)} would lose its contents; convert it with map()`);
+}
+
+function fromMap(map: Map<unknown, unknown>): object {
+	const keys = [...map.keys()];
+	const areNames = keys.every((key) => typeof key !== "object") && new Set(keys.map(String)).size === map.size;
+	return areNames ? Object.fromEntries(map) : Array.from(map, ([key, value]) => ({ key, value }));
+}
