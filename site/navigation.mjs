@@ -46,6 +46,8 @@ export const navigation = [
 					["docs/CONTROL.md", "Commands and dashboard", "inspecting and controlling a running cluster"],
 					["docs/ALERTS.md", "Alerts", "rules for Prometheus"],
 					["docs/NATS.md", "NATS", "connecting nodes through a NATS server"],
+					["docs/ACTOR-STORES.md", "Actor stores", "databases for the states of actors, and backups"],
+					["docs/WORKFLOW-STORES.md", "Workflow stores", "where runs are stored, moving them, and each store's limits"],
 					["docs/POSTGRES.md", "Workflows in PostgreSQL", "storing runs in your database and your transactions"],
 					["docs/UPGRADING.md", "Upgrading", "the steps from one release to the next"],
 				],
@@ -71,6 +73,8 @@ export const navigation = [
 		title: "Concepts and guarantees",
 		pages: [
 			["docs/SEMANTICS.md", "What a call promises", "delivery, outcomes, aborts and deadlines"],
+			["docs/ACTOR-SEMANTICS.md", "What an actor promises", "message order, timeouts, crashes, saves and moves"],
+			["docs/WORKFLOW-SEMANTICS.md", "What a workflow promises", "retries, replay, suspension and concurrency"],
 			["docs/VALUES.md", "Values", "what functions can take and return"],
 			["docs/RUNNING.md", "Which code runs where", "entry files, worker threads and nodes"],
 			["docs/IMPORTS.md", "Imports", "how modules are resolved"],

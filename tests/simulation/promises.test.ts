@@ -25,8 +25,12 @@ const PAGES = [
 		promises: /^- \*\*.*/gm,
 		proofs: { ...CALL_PROOFS, ...DATA_PROOFS },
 	},
-	{ page: "ACTORS", promises: /^## Guarantees\n.*/gms, proofs: { ...ACTOR_PROOFS, ...KEYED_ACTOR_PROOFS } },
-	{ page: "DURABLE", promises: /^## Guarantees\n.*?\n## /gms, proofs: DURABLE_PROOFS },
+	{
+		page: "ACTOR-SEMANTICS",
+		promises: /^## Guarantees\n.*?\n## /gms,
+		proofs: { ...ACTOR_PROOFS, ...KEYED_ACTOR_PROOFS },
+	},
+	{ page: "WORKFLOW-SEMANTICS", promises: /^## Guarantees\n.*?\n## /gms, proofs: DURABLE_PROOFS },
 ];
 const PROGRAMS = PAGES.flatMap(({ proofs }) => Object.values(proofs)).filter((proof) => typeof proof === "function");
 

@@ -1,4 +1,4 @@
-// Facts about actors, by their number in docs/ACTORS.md.
+// Facts about actors.
 import type { RunningTask } from "@skein/runtime/seam";
 import { describe, expect, it } from "vitest";
 import { actor } from "../src/actor.js";

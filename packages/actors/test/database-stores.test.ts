@@ -269,7 +269,7 @@ it("PostgreSQL: a connection that is dropped during the first query fails the op
 it("PostgreSQL: the rights that the manual names are enough", async (context) => {
 	if (postgres.missing) context.skip(postgres.missing);
 	await (await openDatabaseStore(postgres.uri)).close();
-	const manual = await readFile(new URL("../../../docs/ACTORS.md", import.meta.url), "utf8");
+	const manual = await readFile(new URL("../../../docs/ACTOR-STORES.md", import.meta.url), "utf8");
 	const { default: pg } = await import("pg" as string);
 	const admin = new pg.Client(postgres.uri);
 	await admin.connect();

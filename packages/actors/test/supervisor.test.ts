@@ -1,4 +1,4 @@
-// Tests the strategies of supervisors, by the numbers of docs/ACTORS.md.
+// Tests the strategies of supervisors.
 import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import type { ActorEnd } from "../src/actor-call.js";

@@ -1,4 +1,4 @@
-// Tests saved states of actors, by the numbers of docs/ACTORS.md. Two programs without nodes use the same files, and
+// Tests saved states of actors. Two programs without nodes use the same files, and
 // each has its own actors.
 import { mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

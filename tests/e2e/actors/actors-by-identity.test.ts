@@ -1,4 +1,4 @@
-// Tests actors by identity on a simulated cluster, by the numbers of docs/ACTORS.md.
+// Tests actors by identity on a simulated cluster.
 import {
 	type ActorRef,
 	actor,

@@ -1,4 +1,4 @@
-// Tests actors on threads of this process and on nodes, by the numbers of docs/ACTORS.md.
+// Tests actors on threads of this process and on nodes.
 import { fileURLToPath } from "node:url";
 import { createRuntime, type Runtime, stopActor, tell, watchActor } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

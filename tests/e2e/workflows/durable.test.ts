@@ -1,4 +1,4 @@
-// Tests what docs/DURABLE.md promises, for each place where runs can be, with nodes in their own processes.
+// Tests what docs/WORKFLOW-SEMANTICS.md promises, for each place where runs can be, with nodes in their own processes.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

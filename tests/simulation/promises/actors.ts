@@ -1,4 +1,4 @@
-/** The promises of docs/ACTORS.md. */
+/** The promises of docs/ACTOR-SEMANTICS.md. */
 import {
 	type ActorRef,
 	actor,

@@ -1,4 +1,4 @@
-/** The promises of docs/DURABLE.md. */
+/** The promises of docs/WORKFLOW-SEMANTICS.md. */
 import { currentTask, distributed, spawnFn } from "skein";
 import { durable, durableRun, sleep, step, waitFor } from "skein/durable";
 import { expect } from "vitest";

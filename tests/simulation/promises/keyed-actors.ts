@@ -1,4 +1,4 @@
-/** The promises of docs/ACTORS.md about keyed actors while nodes stop, drain, crash and join. */
+/** The promises of docs/ACTOR-SEMANTICS.md about keyed actors while nodes stop, drain, crash and join. */
 import { type ActorRef, actor, actorOf, actorState, currentTask, distributed, place, tell } from "skein";
 import { callAt } from "skein/extend";
 import type { World } from "skein/testing";
