@@ -9,10 +9,7 @@ import { settings } from "../src/config/own-settings.js";
 const HEAD = `# Settings
 
 Each setting is a key of \`SkeinConfig\` in the [configuration file](CONFIGURATION.md), and has a \`SKEIN_…\` variable unless only code can give its value. \`skein node\` and
-\`skein gateway\` take the flags.
-
-| setting | means | variable, flag |
-|---|---|---|`;
+\`skein gateway\` take the flags.`;
 
 const ROOT = fileURLToPath(new URL("../dist/config/skein-config.d.ts", import.meta.url));
 
@@ -36,7 +33,7 @@ function findMeanings(): ReadonlyMap<string, string> {
 			const here = [...path, key];
 			expect(property, `the type has no ${here.join(".")}`).toBeDefined();
 			const comment = ts.displayPartsToString(property!.getDocumentationComment(checker));
-			meanings.set(here.join("."), comment.replaceAll(/\s+/g, " ").replaceAll("|", "\\|"));
+			meanings.set(here.join("."), comment.replaceAll(/\s+/g, " "));
 			if (!isSetting(part)) read(checker.getNonNullableType(checker.getTypeOfSymbol(property!)), part, here);
 		}
 	};
@@ -56,9 +53,10 @@ function expectDefault(written: string | undefined, setting: Setting, key: strin
 const rows = settingsOf(settings).map(([path, setting]) => ({ key: path.join("."), path, setting }));
 
 it("docs/SETTINGS.md has the meaning, the default, the variable and the flag of each setting", async () => {
-	const lines = [...findMeanings()].flatMap(([key, meaning]) => {
+	const paragraphs = [...findMeanings()].flatMap(([key, meaning]) => {
 		const row = rows.find((one) => one.key === key);
-		if (row === undefined) return meaning === "" ? [] : [`| \`${key}\` | ${meaning} | |`];
+		const heading = `${key.includes(".") ? "###" : "##"} \`${key}\``;
+		if (row === undefined) return meaning === "" ? [] : [heading, meaning];
 		const { path, setting } = row;
 		expect(meaning, `${key} needs a comment`).not.toBe("");
 		const isPlain = setting.default !== undefined && typeof setting.default !== "object";
@@ -68,9 +66,10 @@ it("docs/SETTINGS.md has the meaning, the default, the variable and the flag of 
 			...(setting.flag === undefined ? [] : [`--${setting.flag[0]}`]),
 		];
 		const limits = setting.limits === undefined ? "" : ` Must be ${setting.limits}.`;
-		return `| \`${key}\` | ${meaning}${limits} | ${ways.map((way) => `\`${way}\``).join(", ")} |`;
+		const setWith = ways.length === 0 ? [] : [`Set with ${ways.map((way) => `\`${way}\``).join(" or ")}.`];
+		return [heading, `${meaning}${limits}`, ...setWith];
 	});
-	await expect(`${[HEAD, ...lines].join("\n")}\n`).toMatchFileSnapshot("../../../docs/SETTINGS.md");
+	await expect(`${[HEAD, ...paragraphs].join("\n\n")}\n`).toMatchFileSnapshot("../../../docs/SETTINGS.md");
 });
 
 it("docs/LIMITS.md and docs/PROTOCOL.md have the defaults of the settings that they name", () => {
