@@ -25,6 +25,8 @@ it("expires without an approval", async () => {
 	await using cluster = createTestCluster({ nodes: 1 });
 	await cluster.program.run(async () => {
 		const run = await durable().spawnFn(refund, 500);
+		await cluster.advance("10s"); // the run reaches waitFor, and its timeout starts
+		cluster.downtime("3d"); // jumps past that timeout
 		expect(await run.result()).toBe("expired");
 	});
 });
