@@ -69,6 +69,6 @@ function claim(asked: ErrorClass, error: Error): boolean {
 
 const warnOfOtherCode = (name: string): void =>
 	process.emitWarning(
-		`an error has become an instance of the class ${name}, although the sender's class of that name has other code. It may be another class, or another version or build of this one; give each class an id after its declaration: registerErrorClass("my-app/users/${name}", ${name})`,
+		`a received error was matched by name to the local class ${name}, although the sender's class has different source code. If they are unrelated classes, and not two versions or builds of one, instanceof gives a wrong result; give each class an id after its declaration: registerErrorClass("my-app/users/${name}", ${name})`,
 		{ type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" },
 	);

@@ -40,6 +40,6 @@ export function unseen(id: string): SkeinError {
 	const { entry, key } = identityOf(id)!;
 	return new SkeinError(
 		"SKEIN_UNSCHEDULABLE",
-		`the actor ${entry} "${key}" is on a node to which this node has no link`,
+		`cannot reach the actor ${entry} "${key}": this node is not connected to the node that hosts it, or the nodes disagree about who is in the cluster. Check that \`skein nodes\` shows the same list on every node, and retry the call`,
 	);
 }

@@ -1,6 +1,6 @@
 /** The table through which transactions of applications store runs. Nodes move its rows to `runs`, oldest first. */
 import type { AddStatement, NewRun } from "../run-store.js";
-import { LARGEST, tooLarge } from "../sql/sql-session.js";
+import { MAX_VALUE_BYTES, tooLarge } from "../sql/sql-session.js";
 import { OPEN_CALLS, setOpenCalls } from "../user-transaction.js";
 import { channelOf, WORK_NOTICE } from "./listener.js";
 import { inSchema, type StoreIdentity } from "./schema.js";
@@ -27,7 +27,7 @@ export function inboxStatements(schema: string, { id, database }: StoreIdentity)
 	const text = inSchema(sql, schema);
 	return ({ args, ...run }) => {
 		// No node could read a larger row, and it would block the inbox.
-		if (args.length > LARGEST) throw tooLarge(args.length);
+		if (args.length > MAX_VALUE_BYTES) throw tooLarge(args.length);
 		return {
 			text,
 			values: [

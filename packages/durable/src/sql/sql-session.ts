@@ -7,7 +7,7 @@ import { RequestBatches } from "./request-batches.js";
 import type { WRITES } from "./run-exchange.js";
 
 /** In bytes. SQLite and PostgreSQL end at 1 GB for a row. */
-export const LARGEST = 250_000_000;
+export const MAX_VALUE_BYTES = 250_000_000;
 /** Milliseconds between tries while the disk is full. */
 const FULL_RETRY = 1_000;
 const MAX_LINGER_MS = 60;
@@ -58,7 +58,7 @@ export class SqlSession {
 		if (this.#isClosed) return Promise.reject(closed());
 		if (operation !== "complete" && operation !== "addEntries") this.hurry();
 		else if (this.#endLinger !== undefined && !this.#expectsMore()) this.#endLinger();
-		return bytes > LARGEST ? Promise.reject(tooLarge(bytes)) : this.#writes.ask(operation, values, bytes);
+		return bytes > MAX_VALUE_BYTES ? Promise.reject(tooLarge(bytes)) : this.#writes.ask(operation, values, bytes);
 	}
 
 	/** The same for what an attempt has done, which is too costly to drop. It waits while the disk is full. */
@@ -71,7 +71,7 @@ export class SqlSession {
 			} catch (error) {
 				if (!isSkeinError(error, "SKEIN_DURABLE_FULL")) throw error;
 				if (!this.#isFull)
-					process.emitWarning(`workflows are waiting for space: ${errorMessage(error)}`, {
+					process.emitWarning(`workflows are paused until their store has free space: ${errorMessage(error)}`, {
 						type: "SkeinWarning",
 						code: error.code,
 					});
@@ -152,11 +152,15 @@ export class SqlSession {
 	}
 }
 
-export const closed = (): SkeinError => new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down");
+export const closed = (): SkeinError =>
+	new SkeinError(
+		"SKEIN_RUNTIME_CLOSED",
+		"the workflow store is closed because the runtime was shut down; await durable calls and their results before shutdown()",
+	);
 
 export const tooLarge = (bytes: number): SkeinError =>
 	new SkeinError(
 		"SKEIN_DURABLE_TOO_LARGE",
-		`a value of ${bytes} bytes exceeds the workflow store's limit of ${LARGEST}; store large data elsewhere and pass its address`,
-		{ details: { bytes, most: LARGEST } },
+		`a value of ${bytes} bytes exceeds the workflow store's limit of ${MAX_VALUE_BYTES} bytes; save the data in a file or bucket, and pass its path or URL instead`,
+		{ details: { bytes, most: MAX_VALUE_BYTES } },
 	);

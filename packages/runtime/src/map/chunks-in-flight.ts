@@ -128,7 +128,7 @@ export class ChunksInFlight {
 		let values: unknown[];
 		try {
 			values = unpackValues(bytes);
-			if (values.length >= items.length) throw new SkeinError("SKEIN_LINK_FRAME", "a chunk has too many results");
+			if (values.length >= items.length) throw protocolError("sent too many results for", chunk.range);
 		} catch (error) {
 			chunk.sent!.handle.abort();
 			this.#end(chunk, { failure: { status: "threw", error } });
@@ -170,7 +170,7 @@ export class ChunksInFlight {
 		} else if (report === undefined && sent!.call.milliseconds > 0) this.#pacer.ran(1, sent!.call.milliseconds);
 		if (failure !== undefined) this.#fail(chunk, failure);
 		else if (range.items.length === 1) this.#owner.ended({ from: range.from, items: range.items, values: values! });
-		else this.#fail(chunk, { status: "threw", error: new SkeinError("SKEIN_LINK_FRAME", "a chunk has no report") });
+		else this.#fail(chunk, { status: "threw", error: protocolError("did not send all results of", range) });
 		this.#owner.changed();
 	}
 
@@ -224,3 +224,9 @@ export class ChunksInFlight {
 		}
 	}
 }
+
+const protocolError = (what: string, { items }: ItemRange): SkeinError =>
+	new SkeinError(
+		"SKEIN_LINK_FRAME",
+		`a node ${what} a batch of ${items.length} map items, so they count as failed although they may have run. This is a protocol error and not an error of your function; report it with the Skein versions of your nodes`,
+	);
