@@ -1,5 +1,4 @@
-// Tests facts about actors, by their numbers, on a simulated cluster. docs/ACTORS.md says where the other facts are
-// tested, and which ones do not apply.
+// Tests the messages and the lifecycle of spawned actors on a simulated cluster.
 import { type ActorRef, actor, currentTask, spawnActor, stopActor, supervise, watchActor } from "skein";
 import { createTestCluster, type TestCluster } from "skein/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -8,7 +7,7 @@ import { lose } from "../../support/simulated-time.js";
 const pause = (seconds: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
 
 @actor({ restart: { limit: 3, within: "1h" } })
-class Desk {
+class Notebook {
 	readonly #seen: unknown[] = [];
 	async note(value: unknown): Promise<number> {
 		await pause(1);
@@ -25,11 +24,11 @@ class Desk {
 	method(): unknown {
 		return () => undefined;
 	}
-	async watch(other: ActorRef<Desk>): Promise<string> {
+	async watch(other: ActorRef<Notebook>): Promise<string> {
 		for await (const { reason } of watchActor(other)) return reason;
 		return "";
 	}
-	async ask(other: ActorRef<Desk>): Promise<unknown[]> {
+	async ask(other: ActorRef<Notebook>): Promise<unknown[]> {
 		return other.seen();
 	}
 	where(): string {
@@ -43,36 +42,36 @@ beforeEach(() => {
 });
 afterEach(() => cluster[Symbol.asyncDispose]());
 const run = <T>(body: () => T): T => cluster.program.run(body);
-const spawn = (): ActorRef<Desk> => run(() => spawnActor(Desk));
+const spawn = (): ActorRef<Notebook> => run(() => spawnActor(Notebook));
 
 it("a call to an actor that has ended fails at once", async () => {
-	const desk = spawn();
-	await stopActor(desk);
+	const notebook = spawn();
+	await stopActor(notebook);
 	const other = spawn();
 	const next = other.note(1);
-	await expect(desk.seen()).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
+	await expect(notebook.seen()).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 	// Less than a second has passed.
 	expect(next.isFinished()).toBe(false);
 	await next;
 });
 
 it("a call that takes too long names its actor, and is not made a second time", async () => {
-	const desk = spawn();
-	await expect(desk.late()).rejects.toThrow(/Desk#late\) did not finish within the 30000 ms/);
+	const notebook = spawn();
+	await expect(notebook.late()).rejects.toThrow(/Notebook#late\) did not finish within the 30000 ms/);
 	await cluster.advance("1m");
-	expect(await desk.seen()).toEqual(["late"]);
+	expect(await notebook.seen()).toEqual(["late"]);
 });
 
 it("an unknown message is refused, and the actor goes on", async () => {
-	const desk = spawn();
-	await expect((desk as unknown as Record<string, () => Promise<void>>).missing!()).rejects.toMatchObject({
+	const notebook = spawn();
+	await expect((notebook as unknown as Record<string, () => Promise<void>>).missing!()).rejects.toMatchObject({
 		code: "SKEIN_ACTOR_METHOD",
 	});
-	expect(await desk.note(1)).toBe(1);
+	expect(await notebook.note(1)).toBe(1);
 });
 
 it("rich values keep their type", async () => {
-	const desk = spawn();
+	const notebook = spawn();
 	const values = [
 		new Map([[1, new Set(["a"])]]),
 		new Date(7),
@@ -82,82 +81,82 @@ it("rich values keep their type", async () => {
 		undefined,
 		new Uint8Array([1]),
 	];
-	for (const value of values) await desk.note(value);
-	expect(await desk.seen()).toEqual(values);
+	for (const value of values) await notebook.note(value);
+	expect(await notebook.seen()).toEqual(values);
 });
 
 it("a value that cannot be sent fails its call, as an argument and as an answer", async () => {
-	const desk = spawn();
+	const notebook = spawn();
 	const unsendable = { code: "SKEIN_CODEC_UNSENDABLE" };
-	await expect(desk.note(() => undefined)).rejects.toMatchObject(unsendable);
-	await expect(desk.method()).rejects.toMatchObject(unsendable);
-	expect(await desk.note(1)).toBe(1);
+	await expect(notebook.note(() => undefined)).rejects.toMatchObject(unsendable);
+	await expect(notebook.method()).rejects.toMatchObject(unsendable);
+	expect(await notebook.note(1)).toBe(1);
 });
 
 it("a message that fails is lost, and those behind it are answered by the same instance", async () => {
-	const desk = spawn();
-	const [first, failing, next] = [desk.note(1), desk.note("fail"), desk.note(2)];
+	const notebook = spawn();
+	const [first, failing, next] = [notebook.note(1), notebook.note("fail"), notebook.note(2)];
 	await expect(failing).rejects.toThrow(new RangeError("no such note"));
 	expect([await first, await next]).toEqual([1, 2]);
 });
 
 it("each watcher gets one notice, whoever watches twice gets two, and the last answer comes before", async () => {
-	const desk = spawn();
+	const notebook = spawn();
 	const log: string[] = [];
 	const watched = [1, 2].map(() =>
-		run(() => watchActor(desk))
+		run(() => watchActor(notebook))
 			.next()
 			.then(({ value }) => void log.push(value!.reason)),
 	);
-	const other = spawn().watch(desk);
-	const last = desk.note("last").then(() => log.push("answer"));
-	await stopActor(desk, { drain: true });
+	const other = spawn().watch(notebook);
+	const last = notebook.note("last").then(() => log.push("answer"));
+	await stopActor(notebook, { drain: true });
 	await Promise.all([...watched, last]);
 	expect([log, await other]).toEqual([["answer", "stopped", "stopped"], "stopped"]);
 });
 
 it("when its node is lost the actor lives on elsewhere, under the same reference, and nobody is told of an end", async () => {
-	const [desk, other] = [spawn(), spawn()];
-	await desk.note("old");
-	const node = await desk.where();
-	const end = run(() => watchActor(desk)).next();
+	const [notebook, other] = [spawn(), spawn()];
+	await notebook.note("old");
+	const node = await notebook.where();
+	const end = run(() => watchActor(notebook)).next();
 	await lose(cluster, node);
-	expect(await desk.seen()).toEqual([]);
-	expect(await desk.where()).not.toBe(node);
+	expect(await notebook.seen()).toEqual([]);
+	expect(await notebook.where()).not.toBe(node);
 	// A reference that was sent also finds it.
-	expect(await run(() => spawnActor(Desk)).ask(desk)).toEqual([]);
-	await stopActor(desk);
+	expect(await run(() => spawnActor(Notebook)).ask(notebook)).toEqual([]);
+	await stopActor(notebook);
 	expect((await end).value).toEqual({ reason: "stopped" });
 	await stopActor(other);
 });
 
 it("a reference to an actor that has ended can be sent, and calls of it say so", async () => {
-	const [desk, other] = [spawn(), spawn()];
-	await stopActor(desk);
-	await expect(other.ask(desk)).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
+	const [notebook, other] = [spawn(), spawn()];
+	await stopActor(notebook);
+	await expect(other.ask(notebook)).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 	expect(await other.note(1)).toBe(1);
 });
 
 it("children of a supervisor go on elsewhere when their node is lost", async () => {
-	const children = { a: [Desk], b: [Desk], c: [Desk] } as const;
+	const children = { a: [Notebook], b: [Notebook], c: [Notebook] } as const;
 	const team = run(() => supervise({ restart: { limit: 10, within: "1h" }, children }));
-	const desks = Object.values(team.children);
-	await Promise.all(desks.map((desk) => desk.note(1)));
-	const nodes = await Promise.all(desks.map((desk) => desk.where()));
+	const notebooks = Object.values(team.children);
+	await Promise.all(notebooks.map((notebook) => notebook.note(1)));
+	const nodes = await Promise.all(notebooks.map((notebook) => notebook.where()));
 	await lose(cluster, nodes[0]!);
-	const seen = await Promise.all(desks.map((desk) => desk.seen()));
+	const seen = await Promise.all(notebooks.map((notebook) => notebook.seen()));
 	expect(seen).toEqual(nodes.map((node) => (node === nodes[0] ? [] : [1])));
 	await stopActor(team);
 });
 
 it("who stops watching hears nothing, and stopping twice is fine", async () => {
-	const desk = spawn();
-	await desk.seen();
-	const watch = run(() => watchActor(desk));
+	const notebook = spawn();
+	await notebook.seen();
+	const watch = run(() => watchActor(notebook));
 	const end = watch.next();
 	await watch.return();
 	await watch.return();
 	expect(await end).toEqual({ done: true, value: undefined });
-	await stopActor(desk);
+	await stopActor(notebook);
 	expect(await watch.next()).toEqual({ done: true, value: undefined });
 });

@@ -14,7 +14,7 @@ it("lives on nodes and not in a program that uses them, and goes on elsewhere wi
 	const folder = await mkdtemp(join(tmpdir(), "skein-carts-"));
 	onTestFinished(() => rm(folder, { recursive: true }));
 	process.env.SKEIN_ACTORS_STORE = `file:${folder}`;
-	// Nodes would take so long to decide whether the network is cut. They know that a process of their machine has ended.
+	// Nodes would take so long to decide whether the network is partitioned. They know that a process of their machine has ended.
 	process.env.SKEIN_LIMITS_IDLE_TIMEOUT = "10m";
 	const start = (name: string, ...flags: string[]) =>
 		startNode(name, "tcp://127.0.0.1:0", "--entry", fixture("carts.ts"), ...flags);

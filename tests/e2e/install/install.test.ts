@@ -78,7 +78,7 @@ export const all = [channel, durable, skein, openFile, diffuse, allocate, spawnP
 readLines("a.txt").map((line) => line.length);
 place().allocate(8);
 place().spawnProcess("ls");
-// @ts-expect-error a text is no number
+// @ts-expect-error a string is not a number
 spawnFn((size: number) => size, "8");
 `;
 

@@ -1,4 +1,4 @@
-// Tests what `cluster.split` decides about actors by identity when the network is cut, as docs/CLUSTER.md describes it.
+// Tests what `cluster.split` decides about keyed actors in a network partition, as docs/CLUSTER.md describes it.
 import { actor, actorOf, currentTask, distributed, spawnFn } from "skein";
 import { createTestCluster, type TestCluster, type TestClusterOptions } from "skein/testing";
 import { describe, expect, it } from "vitest";
@@ -56,7 +56,7 @@ const askFrom = (cluster: TestCluster, node: string): Promise<string[]> =>
 	Promise.resolve(cluster.program.place().onNode(node).spawnFn(askAll));
 const refused = KEYS.map(() => "SKEIN_CLUSTER_SPLIT");
 
-describe("when the network is cut", () => {
+describe("in a network partition", () => {
 	it.each([1, 2])("the majority goes on by default, and no actor lives twice (seed %i)", (seed) =>
 		inCluster({ nodes: 5, seed }, async (cluster) => {
 			const before = await spawnFn(askAll);
