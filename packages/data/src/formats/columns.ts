@@ -39,6 +39,20 @@ export function recordOf(row: unknown, writer: string, inferred?: ReadonlySet<st
 	return row;
 }
 
+/** A column that is spelled differently in the rows would be empty. */
+export function checkSpelling(columns: readonly string[], row: object, writer: string): void {
+	const others = new Map(
+		Object.keys(row)
+			.filter((name) => !columns.includes(name))
+			.map((name) => [foldName(name), name]),
+	);
+	for (const name of columns) {
+		const similar = name in row ? undefined : others.get(foldName(name));
+		if (similar !== undefined)
+			throw unwritable(`${writer}: \`columns\` has "${name}"; did you mean "${similar}"?`, row);
+	}
+}
+
 export type RowBuilder = (fields: readonly unknown[], converters: readonly unknown[]) => object;
 
 /** Partitions with the same columns share one function, which stays optimised. */

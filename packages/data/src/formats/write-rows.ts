@@ -5,8 +5,11 @@ import { writeFile } from "@skein/files";
 import { unwritable } from "./columns.js";
 import type { Batches, Sink, WriteRows } from "./format.js";
 import { toJson } from "./json/encode-json.js";
+import { invalid } from "./options.js";
 
 export const writeRows: WriteRows = async (sink, address, batches) => {
+	if (sink.format !== "parquet" && /\.(?:zstd?|bz2|xz|lz4|br|zip)$/i.test(address))
+		throw invalid(`${address}: only gzip can be written; end the name in .gz`);
 	const chunks = encode(sink, batches);
 	const isCompressed = sink.format !== "parquet" && /\.gz$/i.test(address);
 	await writeFile(address, isCompressed ? gzip(chunks) : chunks);

@@ -27,6 +27,8 @@ describe("CSV as people save it", () => {
 			"a sep= line": `sep=:\n${CLEAN.replaceAll(",", ":")}`,
 			"empty rows": `\n${CLEAN.replaceAll("\n", "\n \n,\n")}`,
 			"a title": `Prices\n${CLEAN}`,
+			"a quoted sep= line": `"sep=:"\n${CLEAN.replaceAll(",", ":")}`,
+			"many comments": `${"# note\n".repeat(120)}${CLEAN.replaceAll(",", ";")}`,
 			"a padded title": `Prices,\n,\n${CLEAN}`,
 			"a title with another separator": `Prices, net\n${CLEAN.replaceAll(",", ";")}`,
 			"an empty last column": CLEAN.replaceAll("\n", ",\n"),
@@ -42,8 +44,39 @@ describe("CSV as people save it", () => {
 		expect(await rowsOf(content, { columns: { city: "string", price: "number" } })).toEqual(TYPED);
 	});
 
-	it("does not take the header of a single column for a title", async () => {
-		expect(await rowsOf("tags\na;b\nc;d\n")).toEqual([{ tags: "a;b" }, { tags: "c;d" }]);
+	it.each([
+		"Full name\nAnn Lee\nSmith; John\nDoe; Jane\nRoe; Rick\n",
+		"Movie genres\nAction|Drama\nCrime|War\n",
+		"Customers\nname;city\nAnn;Oslo\n",
+		"Full name,\nAnn Lee,x\nBob Ray,y\n",
+		"name,city\nAnn,Oslo\n\nCy,Bern,CH\nDi,Rome,IT\n",
+		"Report of March 3, 2026\n\nname,n\nAnn,1\n",
+	])("does not guess whether %j has a title", async (content) => {
+		await expect(rowsOf(content, { onBadRow: "skip" })).rejects.toThrow("the header may be the first row or");
+	});
+
+	it.each([
+		["tags\na;b\nc;d\n", { skipRows: 0 }, [{ tags: "a;b" }, { tags: "c;d" }]],
+		["tags\na;b\nc;d\n", { columns: { tags: "string" } }, [{ tags: "a;b" }, { tags: "c;d" }]],
+		["tags\na;b\nc;d\n", { columns: { a: "string" } }, [{ a: "c", b: "d" }]],
+		["Sales\ncity;2024;2025\nOslo;1;2\n", {}, [{ city: "Oslo", 2024: "1", 2025: "2" }]],
+		["Sales\n\ncity;n\n", {}, []],
+		[
+			"a,b\nm,kg\n1,2\nTotal,2\n",
+			{ header: ["a", "b"], skipRows: 2 },
+			[
+				{ a: "1", b: "2" },
+				{ a: "Total", b: "2" },
+			],
+		],
+	] as const)("finds the table in %j with %j", async (content, options, rows) => {
+		expect(await rowsOf(content, options)).toEqual(rows);
+	});
+
+	it("finds the separator of a file without a header, or asks for it", async () => {
+		const long = "x\n".repeat(20_000);
+		expect(await rowsOf(`1;"${long}"\n`, { header: false })).toEqual([{ column1: "1", column2: long }]);
+		await expect(rowsOf("1,GET,(X11; Linux)\n", { header: false })).rejects.toThrow("set `separator`");
 	});
 
 	it("follows the options instead of detecting", async () => {
@@ -82,6 +115,7 @@ describe("typed columns", () => {
 		["number", "0x10"],
 		["number", "1,23,4"],
 		["number", "9007199254740993"],
+		["number", "9007199254740993.0"],
 		["bigint", "1.5"],
 		["date", "2026-02-30"],
 		["date", "2026-02-03 25:00"],
@@ -97,6 +131,11 @@ describe("typed columns", () => {
 		["date", "03/04/2026", "`dateOrder`"],
 	] as const)("never guesses or skips the ambiguous %s %s", async (type, text, option) => {
 		await expect(rowsOf(`a;b\n${text};x`, { columns: { a: type }, onBadRow: "skip" })).rejects.toThrow(option);
+	});
+
+	it("doubts a decimal point if another column or a late row has a decimal comma", async () => {
+		for (const content of ["a\tb\n1.234\t12,50", `a\tb\n${"1.234\tx\n".repeat(101)}1.234,5\tx`])
+			await expect(rowsOf(content, { columns: { a: "number" }, onBadRow: "skip" })).rejects.toThrow("`decimal`");
 	});
 });
 
@@ -117,6 +156,7 @@ describe("malformed CSV", () => {
 	it.each([
 		['a,b\n1,"x\n2,y\n', "line 2: a quote is never closed"],
 		['a,b\n1,"x\n2,y\n3,"z"\n', "line 2: text follows a closing quote"],
+		['a,b,c\n1,"x,1\n2,y,2\n3,z,3"\n', "line 2: expected 3 fields but found 2"],
 		["a,a\n1,2\n", '"a" twice'],
 		["b,c\na,d\n", 'no column "a"; its columns are ["b","c"]'],
 	])("fails for %j even if bad rows are skipped", async (content, message) => {

@@ -74,3 +74,9 @@ it("gives each Parquet row its own objects, although equal values are stored onc
 	const { rows } = await read("parquet", path);
 	expect(new Set(rows.flatMap((row) => Object.values(row!))).size).toBe(150);
 });
+
+it("refuses a misspelled column, and a compression that it cannot write", async () => {
+	await expect(write("csv", [{ City: 1 }], { columns: ["city"] })).rejects.toThrow('did you mean "City"');
+	await expect(write("parquet", [{ City: 1 }], { columns: { city: "number" } })).rejects.toThrow('did you mean "City"');
+	await expect(write("lines", [], { path: newPath(".zst") })).rejects.toThrow("only gzip");
+});

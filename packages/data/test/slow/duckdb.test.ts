@@ -58,6 +58,23 @@ it.each(["snappy", "gzip", "brotli", "lz4", "zstd"])(
 	},
 );
 
+it("DuckDB finds the right values in Parquet with nulls, NaN, zeros or no rows", async () => {
+	const numbers = await write(
+		"parquet",
+		Array(20)
+			.fill([
+				{ a: 9, z: -0 },
+				{ a: Number.NaN, z: 0 },
+			])
+			.flat(),
+	);
+	expect(query(`SELECT count(*) FROM read_parquet('${numbers}') WHERE a > 9 AND NOT signbit(z)`)).toBe("20");
+	const late = await write("parquet", [...Array(65_536).fill({ a: null }), { a: 10 }, { a: 9 }]);
+	const paths = [await write("parquet", [{ a: null }]), await write("parquet", []), late].join("','");
+	expect(query(`SELECT max(a) FROM read_parquet(['${paths}'], union_by_name = true)`)).toBe("10.0");
+	expect((await read("parquet", late)).rows.slice(-3)).toEqual([{ a: null }, { a: 10 }, { a: 9 }]);
+});
+
 function parquetOf(select: string): string {
 	const path = newPath(".parquet");
 	query(`COPY (SELECT ${select}) TO '${path}'`);

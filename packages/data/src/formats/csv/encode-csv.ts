@@ -1,5 +1,5 @@
 /** Encodes rows as CSV, with the quoting of RFC 4180. */
-import { recordOf } from "../columns.js";
+import { checkSpelling, recordOf } from "../columns.js";
 import { toJson } from "../json/encode-json.js";
 import type { WriteCsvOptions } from "../options.js";
 
@@ -17,6 +17,7 @@ const NEEDS_QUOTES = /[",;|\t\r\n]|^\s|\s$|^$|^sep=/i;
 export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 	const { separator = ",", header = true, escapeFormulas = true } = options;
 	let { columns } = options;
+	let isFirst = true;
 	let inferred: Set<string> | undefined;
 
 	function textOf(value: unknown, row?: unknown): string | undefined {
@@ -45,6 +46,8 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 			inferred = new Set(columns);
 			return headOf(columns) + encodeRow(row);
 		}
+		if (isFirst) checkSpelling(columns, record, "writeCsv");
+		isFirst = false;
 		const line = columns.map((name) => fieldOf(record[name], row)).join(separator);
 		// Readers skip a line of bare separators.
 		return line.length < columns.length ? `""${line}` : line;

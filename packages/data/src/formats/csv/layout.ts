@@ -2,16 +2,15 @@
 import { excerpt } from "../bad-rows.js";
 import { findColumns, foldName } from "../columns.js";
 import { invalid, type ReadCsvOptions } from "../options.js";
-import { isPointAmbiguous } from "./parse-values.js";
+import { FIRST_ROW, findHeader, hasNames, isComment, type SampleRow } from "./find-header.js";
+import { type DecimalEvidence, decimalEvidenceOf } from "./parse-values.js";
 import { countLineEndings, type Dialect, RowScanner } from "./row-scanner.js";
 
-export interface Layout extends Dialect {
+export interface Layout extends Dialect, DecimalEvidence {
 	/** The property for each field. */
 	readonly names: readonly string[];
 	/** The number of characters before the first data row. */
 	readonly offset: number;
-	/** Whether `1.234` could mean 1234 in this file. */
-	readonly isPointAmbiguous: boolean;
 }
 
 export interface Head {
@@ -23,24 +22,19 @@ export interface Head {
 	readonly lines: number;
 }
 
-interface SampleRow {
-	readonly fields: readonly string[];
-	/** The number of fields without the empty ones at the end. */
-	readonly width: number;
-	readonly end: number;
-	readonly followsBlank: boolean;
-	readonly isMalformed: boolean;
-}
-
 /** The sample as one separator divides it. The first row is the header, if the file has one. */
 interface Table {
 	readonly separator: string;
 	readonly rows: readonly SampleRow[];
+	/** Whether the rows above `rows` may be data. */
+	readonly isAmbiguous: boolean;
 	/** Criteria in order of importance; higher is better. */
 	readonly rank: readonly number[];
 }
 
 const SAMPLE_LENGTH = 32 * 1024;
+/** The sample grows up to this length while a quote in its first row is open. */
+const MAX_SAMPLE_LENGTH = 4 * 1024 * 1024;
 const SAMPLE_ROWS = 100;
 /** In a tie, the earlier one wins: values have commas more often than tabs. */
 const SEPARATORS = ["\t", ";", ",", "|"];
@@ -49,23 +43,31 @@ const SEPARATORS = ["\t", ";", ",", "|"];
 export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOptions, name: string): Promise<Head> {
 	let [text, sample, lines, skipped] = ["", "", 0, 0];
 	let declared: string | undefined;
-	while (sample.length < SAMPLE_LENGTH) {
+	let quotes = 0;
+	const needsMore = (): boolean => sample.length < (quotes % 2 === 0 ? SAMPLE_LENGTH : MAX_SAMPLE_LENGTH);
+	while (needsMore()) {
 		const next = await texts.next();
 		if (next.done === true) break;
 		text += next.value;
 		for (const [line] of next.value.matchAll(/[^\r\n]*(?:\r\n?|\n)|[^\r\n]+/g)) {
-			const separator = lines === 0 && sample === "" ? /^sep=([^" \r\n])[,;\s]*$/i.exec(line)?.[1] : undefined;
+			const separator = lines === 0 && sample === "" ? /^"?sep=([^" \r\n])"?[,;\s]*$/i.exec(line)?.[1] : undefined;
 			declared ??= separator;
 			if (sample === "" && (separator !== undefined || lines < (options.skipRows ?? 0) || /^[\s,;]*$/.test(line))) {
 				text = text.slice(line.length);
 				skipped += line.length;
 				lines++;
-			} else if (sample.length < SAMPLE_LENGTH) sample += line;
-			else break;
+			} else if (needsMore()) {
+				if (sample === "" || quotes % 2 === 1) quotes += line.split('"').length - 1;
+				sample += line;
+			} else break;
 		}
 	}
 	if (sample === "") return { layout: undefined, rest: "", lines };
-	const layout = layoutOf(chooseTable(sample, options, options.separator ?? declared), options, name);
+	const layout = layoutOf(
+		chooseTable(sample, declared === undefined ? options : { separator: declared, ...options }, name),
+		options,
+		name,
+	);
 	return {
 		layout: { ...layout, offset: skipped + layout.offset },
 		rest: text.slice(layout.offset),
@@ -73,71 +75,66 @@ export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOpt
 	};
 }
 
-function chooseTable(sample: string, options: ReadCsvOptions, separator: string | undefined): Table {
+function chooseTable(sample: string, options: ReadCsvOptions, fileName: string): Table {
+	const { separator, header = true } = options;
 	const candidates =
 		separator === undefined ? SEPARATORS.filter((one) => one === "," || sample.includes(one)) : [separator];
-	return candidates
+	const tables = candidates
 		.map((one) => tableOf(sample, one, options))
-		.sort((a, b) => b.rank.map((value, index) => value - a.rank[index]!).find((gap) => gap !== 0) ?? 0)[0]!;
+		.sort((a, b) => b.rank.map((value, index) => value - a.rank[index]!).find((gap) => gap !== 0) ?? 0);
+	const [best, second] = [tables[0]!, tables[1]];
+	const textOf = ({ rows, separator }: Table): string => excerpt(rows[0]!.fields.join(separator));
+	if (best.isAmbiguous)
+		throw invalid(
+			`${fileName}: the header may be the first row or "${textOf(best)}"; set \`skipRows\` to the number of lines above it`,
+		);
+	const widthOf = ({ rows }: Table): number => rows[0]?.fields.length ?? 0;
+	if (
+		header === false &&
+		best.separator !== "\t" &&
+		second?.rank.join() === best.rank.join() &&
+		widthOf(second) > widthOf(best)
+	)
+		throw invalid(
+			`${fileName}: "${best.separator}" or "${second.separator}" may separate the fields of "${textOf(best)}"; set \`separator\``,
+		);
+	return best;
 }
 
 function tableOf(sample: string, separator: string, options: ReadCsvOptions): Table {
 	const { header = true, skipRows, columns = {}, quotes = true } = options;
 	const all = sampleRows(sample, { separator, quotes, trim: false });
 	const wanted = header === true ? Object.keys(columns).map(foldName) : [];
-	const hasWanted = ({ fields }: SampleRow): boolean => {
-		const names = new Set(fields.map(foldName));
-		return wanted.every((name) => names.has(name));
-	};
-	let first = 0;
-	if (header === true && skipRows === undefined && all.length > 0) {
-		first = countTitleRows(all);
-		const named = all.findIndex(hasWanted);
-		if (!hasWanted(all[first]!) && named >= 0 && canBeHeader(all, named)) first = named;
-	}
-	const rows = all.slice(first);
-	if (rows[0] === undefined || rows[0].isMalformed) return { separator, rows: [], rank: [-1] };
+	const { index, isAmbiguous } =
+		header === true && skipRows === undefined ? findHeader(all, separator, wanted) : FIRST_ROW;
+	const rows = all.slice(index);
+	if (rows[0] === undefined || rows[0].isMalformed) return { separator, rows: [], isAmbiguous: false, rank: [-1] };
 	const width = typeof header === "object" ? header.length : header ? rows[0].width : rows[0].fields.length;
 	const fitting = rows.filter((row) => !row.isMalformed && row.width <= width && row.fields.length >= width).length;
 	const isDivided = width > 1 || rows[0].fields.length > 1;
 	// A header of one column shows no separator.
-	const rank = [hasWanted(rows[0]), isDivided, isDivided ? fitting : separator === ",", header === true && width];
-	return { separator, rows, rank: rank.map(Number) };
-}
-
-/** A value that happens to equal the name of a missing column must not turn its row into the header. */
-function canBeHeader(rows: readonly SampleRow[], index: number): boolean {
-	const filled = ({ fields }: SampleRow): number => fields.filter((field) => field.trim() !== "").length;
-	const row = rows[index]!;
-	return row.followsBlank || rows.slice(0, index).every((above) => filled(above) < filled(row));
+	const rank = [
+		hasNames(rows[0], wanted),
+		isDivided,
+		!isAmbiguous,
+		isDivided ? fitting : separator === ",",
+		header === true && width,
+	];
+	return { separator, rows, isAmbiguous, rank: rank.map(Number) };
 }
 
 function sampleRows(sample: string, dialect: Dialect): SampleRow[] {
 	const scanner = new RowScanner(sample, dialect);
 	const rows: SampleRow[] = [];
-	for (let followsBlank = false; rows.length < SAMPLE_ROWS && scanner.next(); followsBlank = scanner.isBlank) {
+	let count = 0;
+	for (let followsBlank = false; count < SAMPLE_ROWS && scanner.next(); followsBlank = scanner.isBlank) {
 		if (scanner.isBlank) continue;
 		const fields = scanner.fields.slice(0, scanner.count);
 		const width = fields.findLastIndex((field) => field.trim() !== "") + 1;
 		rows.push({ fields, width, end: scanner.position, followsBlank, isMalformed: scanner.isMalformed });
+		if (!isComment(rows.at(-1)!)) count++;
 	}
 	return rows;
-}
-
-/**
- * Rows are a title if they are narrower than the table, the row below them has only names, and either an empty row
- * separates them from it, or each is a single cell that does not look like the header of a single column.
- */
-function countTitleRows(rows: readonly SampleRow[]): number {
-	const widths = rows.slice(rows.length >> 1).map(({ width }) => width);
-	const usual = widths.sort((a, b) => a - b)[widths.length >> 1]!;
-	const count = rows.findIndex(({ width }) => width >= usual);
-	const hasNumber = ({ fields }: SampleRow): boolean => fields.some((field) => /^\s*[+-]?\d[\d.,:/\s-]*$/.test(field));
-	const [title, header] = [rows.slice(0, count), rows[count]!];
-	if (hasNumber(header) || count === rows.length - 1) return 0;
-	if (header.followsBlank) return count;
-	const isTable = rows.slice(count).some(hasNumber);
-	return title.every(({ width, fields }) => width === 1 && (isTable || /\S\s+\S/.test(fields[0]!))) ? count : 0;
 }
 
 function layoutOf({ separator, rows }: Table, options: ReadCsvOptions, fileName: string): Layout {
@@ -147,14 +144,20 @@ function layoutOf({ separator, rows }: Table, options: ReadCsvOptions, fileName:
 	const wanted = Object.keys(columns);
 	for (const [at, index] of findColumns(wanted, names, fileName).entries()) names[index] = wanted[at]!;
 	const isPadded = names.length > 1 && first?.fields.slice(1, names.length).every((field) => field.startsWith(" "));
-	const numbers = rows.flatMap(({ fields }) => fields.filter((_, index) => columns[names[index]!] === "number"));
+	const numbers = rows.flatMap(({ fields }) =>
+		fields.filter((_, index) => ["number", "bigint"].includes(columns[names[index]!]!)),
+	);
 	return {
 		separator,
 		quotes,
 		trim: options.trim ?? (header === true && isPadded === true),
 		names,
 		offset: header === true ? first!.end : 0,
-		isPointAmbiguous: isPointAmbiguous(numbers, separator),
+		...decimalEvidenceOf(
+			numbers,
+			rows.flatMap(({ fields }) => fields),
+			separator,
+		),
 	};
 }
 

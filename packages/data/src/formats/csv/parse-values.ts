@@ -2,9 +2,15 @@
 import { excerpt } from "../bad-rows.js";
 import type { ColumnType, ReadCsvOptions } from "../options.js";
 
-export interface Notation extends Pick<ReadCsvOptions, "decimal" | "dateOrder"> {
+/** What the first rows of a file reveal about its decimal separator. */
+export interface DecimalEvidence {
+	/** Whether `1.234` could mean 1234. */
 	readonly isPointAmbiguous: boolean;
+	/** Whether a decimal comma would contradict the points that were read as decimal. */
+	readonly isCommaAmbiguous?: boolean;
 }
+
+export type Notation = Pick<ReadCsvOptions, "decimal" | "dateOrder"> & DecimalEvidence;
 
 /** Why a field cannot be converted. It is not an `Error`, because a stack trace for each skipped row would be slow. */
 export class BadValue {
@@ -31,11 +37,17 @@ export function createConverter(column: string, type: Exclude<ColumnType, "strin
 	return type === "number" ? (field) => smallInteger(field) ?? convert(field) : convert;
 }
 
-/** A point may group thousands if a sample has decimal commas, or has semicolons and no clear decimal point. */
-export function isPointAmbiguous(sample: readonly string[], separator: string): boolean {
-	const hasOnly = (one: RegExp, other: RegExp): boolean =>
-		sample.some((field) => one.test(field.trim()) && !other.test(field.trim()));
-	return hasOnly(WITH_COMMA, WITH_POINT) || (separator === ";" && !hasOnly(WITH_POINT, WITH_COMMA));
+/** @param numbers those of the fields that are in numeric columns */
+export function decimalEvidenceOf(
+	numbers: readonly string[],
+	fields: readonly string[],
+	separator: string,
+): DecimalEvidence {
+	const hasComma = (field: string): boolean => WITH_COMMA.test(field.trim()) && !WITH_POINT.test(field.trim());
+	const hasPoint = (field: string): boolean => WITH_POINT.test(field.trim()) && !WITH_COMMA.test(field.trim());
+	if (numbers.some(hasPoint)) return { isPointAmbiguous: numbers.some(hasComma) };
+	if (separator === ";" || fields.some(hasComma)) return { isPointAmbiguous: true };
+	return { isPointAmbiguous: false, isCommaAmbiguous: numbers.some((field) => /\d\.\d/.test(field)) };
 }
 
 const WITH_POINT =
@@ -56,7 +68,7 @@ function smallInteger(field: string): number | undefined {
 }
 
 /** Returns the number as JavaScript writes it. */
-function plainNumber(text: string, { decimal, isPointAmbiguous }: Notation): string | BadValue {
+function plainNumber(text: string, { decimal, isPointAmbiguous, isCommaAmbiguous }: Notation): string | BadValue {
 	if (decimal !== "," && !isPointAmbiguous && /^-?\d+(?:\.\d+)?$/.test(text)) return text;
 	const point = decimal !== "," && WITH_POINT.test(text);
 	const comma = decimal !== "." && WITH_COMMA.test(text);
@@ -64,6 +76,8 @@ function plainNumber(text: string, { decimal, isPointAmbiguous }: Notation): str
 		return new BadValue(`is not a number${decimal === undefined ? "" : ` with decimal: "${decimal}"`}`);
 	if (point && comma && (text.includes(",") || (isPointAmbiguous && text.includes("."))))
 		return new BadValue('is ambiguous; set the option `decimal` to "." or ","', true);
+	if (!point && decimal === undefined && isCommaAmbiguous)
+		return new BadValue('makes the points in earlier rows ambiguous; set the option `decimal` to "." or ","', true);
 	const signed = text.replace("−", "-");
 	return point ? signed.replace(/[^\d.e+-]/gi, "") : signed.replace(/[^\d,e+-]/gi, "").replace(",", ".");
 }
@@ -75,7 +89,8 @@ function parseNumber(text: string, notation: Notation): number | BadValue {
 		return /^nan$/i.test(text) ? Number.NaN : plain;
 	}
 	const value = Number(plain);
-	const isRounded = Math.abs(value) > Number.MAX_SAFE_INTEGER && /^[+-]?\d+$/.test(plain) && String(value) !== plain;
+	const digits = Math.abs(value) > Number.MAX_SAFE_INTEGER ? /^[+-]?(\d+)(?:\.\d*)?$/.exec(plain)?.[1] : undefined;
+	const isRounded = digits !== undefined && String(Math.abs(value)) !== digits;
 	return isRounded || !Number.isFinite(value)
 		? new BadValue('is too large for "number"; use "bigint" or "string"')
 		: value;

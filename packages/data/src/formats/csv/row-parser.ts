@@ -23,7 +23,7 @@ export class RowParser {
 
 	constructor(layout: Layout, options: ReadCsvOptions, line: number) {
 		const types = new Map(Object.entries(options.columns ?? {}));
-		const notation = { ...options, isPointAmbiguous: layout.isPointAmbiguous };
+		const notation = { ...options, ...layout };
 		this.#layout = layout;
 		this.#line = line;
 		this.#converters = layout.names.map((name) => {
@@ -74,18 +74,22 @@ export class RowParser {
 				if (!(error instanceof BadValue)) throw error;
 				const row = text.slice(scanner.start, scanner.position).replace(/\r?\n?$/, "");
 				// A stray quote has joined these lines, and skipping them would drop good rows uncounted.
-				const isFatal = error.isAmbiguous || (scanner.isMalformed && scanner.lines > 1);
+				const isFatal = error.isAmbiguous || (scanner.lines > 1 && (scanner.isMalformed || !this.#hasWidth(scanner)));
 				this.problems.push({ line: this.#line, text: row, reason: error.reason, isFatal });
 			}
 		}
 		return rows;
 	}
 
+	#hasWidth(scanner: RowScanner): boolean {
+		return scanner.count >= this.#converters.length && scanner.isEmptyFrom(this.#converters.length);
+	}
+
 	#rowOf(scanner: RowScanner): object {
 		const width = this.#converters.length;
 		if (scanner.isMalformed) throw new BadValue(`text follows a closing quote; ${QUOTE_HINT}`);
-		if (scanner.count < width || !scanner.isEmptyFrom(width)) {
-			const hint = "if the header was misread, set `separator` or `skipRows`";
+		if (!this.#hasWidth(scanner)) {
+			const hint = scanner.lines > 1 ? QUOTE_HINT : "if the header was misread, set `separator` or `skipRows`";
 			throw new BadValue(`expected ${width} field${width === 1 ? "" : "s"} but found ${scanner.count}; ${hint}`);
 		}
 		return this.#build(scanner.fields, this.#converters);

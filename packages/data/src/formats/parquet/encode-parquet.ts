@@ -1,17 +1,20 @@
 /** Encodes rows as Parquet with hyparquet-writer, one row group at a time. */
-import { ByteWriter, ParquetWriter, type SchemaElement } from "hyparquet-writer";
-import { recordOf, unwritable } from "../columns.js";
+import { ByteWriter, type ColumnSource, ParquetWriter, type SchemaElement } from "hyparquet-writer";
+import { checkSpelling, recordOf, unwritable } from "../columns.js";
 import type { Batches } from "../format.js";
 import { toJson } from "../json/encode-json.js";
 import type { ParquetColumnType, WriteParquetOptions } from "../options.js";
 
 type Row = Record<string, unknown>;
-type Column = readonly [name: string, type: ParquetColumnType];
+/** A column has the type `"null"` until its first value. Other tools would convert the values of other files to a guessed type. */
+type StoredType = ParquetColumnType | "null";
+type Columns = Map<string, StoredType>;
 
 const MAX_GROUP_ROWS = 65_536;
 const MAX_GROUP_BYTES = 32 * 1024 * 1024;
 
-const STORED: Record<ParquetColumnType, Omit<SchemaElement, "name">> = {
+const STORED: Record<StoredType, Omit<SchemaElement, "name">> = {
+	null: { type: "INT32", logical_type: { type: "NULL" } },
 	string: { type: "BYTE_ARRAY", converted_type: "UTF8" },
 	number: { type: "DOUBLE" },
 	bigint: { type: "INT64" },
@@ -23,23 +26,25 @@ const STORED: Record<ParquetColumnType, Omit<SchemaElement, "name">> = {
 
 export async function* encodeParquet(batches: Batches, options: WriteParquetOptions): AsyncGenerator<Uint8Array> {
 	const output = new ByteWriter();
-	let columns: readonly Column[] | undefined = options.columns && Object.entries(options.columns);
-	let writer: ParquetWriter | undefined;
+	const columns: Columns = new Map(Object.entries(options.columns ?? {}));
+	const writer = new ParquetWriter({ writer: output, schema: [] });
 	for await (const rows of rowGroups(batches)) {
-		columns ??= inferColumns(rows);
-		if (options.columns === undefined) {
-			const inferred = new Set(columns.map(([name]) => name));
-			for (const row of rows) recordOf(row, "writeParquet", inferred);
-		}
-		if (columns.length === 0) throw unwritable("writeParquet needs at least one column", rows[0]);
-		writer ??= new ParquetWriter({ writer: output, schema: schemaOf(columns) });
-		const columnData = columns.map((column) => ({ name: column[0], data: valuesOf(rows, column) }));
+		if (options.columns === undefined) inferColumns(rows, columns);
+		else checkSpelling([...columns.keys()], rows[0]!, "writeParquet");
+		if (columns.size === 0) throw unwritable("writeParquet needs at least one column", rows[0]);
+		writer.schema = schemaOf(columns);
+		const columnData = Array.from(columns, ([name, type]) => sourceOf(name, valuesOf(rows, name, type)));
 		await writer.write({ columnData, rowGroupSize: rows.length });
 		yield output.getBytes();
 		// The bytes are stored, so the buffer is reused. The position in the file is counted separately.
 		output.index = 0;
 	}
-	await (writer ?? new ParquetWriter({ writer: output, schema: schemaOf(columns ?? []) })).finish();
+	// Other tools refuse a file without columns.
+	writer.schema = schemaOf(columns.size > 0 ? columns : new Map([["column1", "null"]]));
+	// Plain pages of nulls are the same for every type, so earlier row groups can get the final one.
+	for (const group of writer.row_groups)
+		for (const [at, chunk] of group.columns.entries()) chunk.meta_data!.type = writer.schema[at + 1]!.type!;
+	await writer.finish();
 	yield output.getBytes();
 }
 
@@ -64,10 +69,24 @@ function estimateBytes(value: unknown, depth: number): number {
 	return Object.values(value).reduce((sum: number, part) => sum + estimateBytes(part, depth - 1), 8);
 }
 
-function inferColumns(rows: readonly Row[]): Column[] {
-	const types = new Map<string, ParquetColumnType | undefined>();
-	for (const row of rows) for (const name in row) if (types.get(name) === undefined) types.set(name, typeOf(row[name]));
-	return Array.from(types, ([name, type = "string"]) => [name, type]);
+/** The first row group decides the names. A column that has both numbers and bigints in it gets the type bigint. */
+function inferColumns(rows: readonly Row[], columns: Columns): void {
+	const names = columns.size === 0 ? undefined : new Set(columns.keys());
+	for (const row of rows) {
+		for (const name in recordOf(row, "writeParquet", names)) {
+			const known = columns.get(name);
+			const isOpen =
+				names === undefined && (known === undefined || (known === "number" && typeof row[name] === "bigint"));
+			if (isOpen || known === "null") columns.set(name, typeOf(row[name]) ?? "null");
+		}
+	}
+}
+
+function sourceOf(name: string, data: unknown[]): ColumnSource {
+	// The library's dictionary takes 0 and -0 for one value.
+	const isPlain = data.every((value) => value === null) || data.some((value) => Object.is(value, -0));
+	// A minimum and maximum leave out NaN, so other tools would skip its rows.
+	return { name, data, statistics: !data.includes(Number.NaN), ...(isPlain && { encoding: "PLAIN" }) };
 }
 
 /** Undefined for what is stored as null. */
@@ -79,12 +98,12 @@ function typeOf(value: unknown): ParquetColumnType | undefined {
 	return value instanceof Uint8Array ? "bytes" : "json";
 }
 
-const schemaOf = (columns: readonly Column[]): SchemaElement[] => [
-	{ name: "root", num_children: columns.length },
-	...columns.map(([name, type]): SchemaElement => ({ name, ...STORED[type], repetition_type: "OPTIONAL" })),
+const schemaOf = (columns: Columns): SchemaElement[] => [
+	{ name: "root", num_children: columns.size },
+	...Array.from(columns, ([name, type]): SchemaElement => ({ name, ...STORED[type], repetition_type: "OPTIONAL" })),
 ];
 
-function valuesOf(rows: readonly Row[], [name, type]: Column): unknown[] {
+function valuesOf(rows: readonly Row[], name: string, type: StoredType): unknown[] {
 	return rows.map((row) => {
 		const given = row[name];
 		const value = type === "bigint" && Number.isSafeInteger(given) ? BigInt(given as number) : given;

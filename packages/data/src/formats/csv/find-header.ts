@@ -1,0 +1,85 @@
+/** Tells a title from the header in the first rows of a CSV file. Rows that may be data are never dropped silently. */
+import { foldName } from "../columns.js";
+
+export interface SampleRow {
+	readonly fields: readonly string[];
+	/** The number of fields without the empty ones at the end. */
+	readonly width: number;
+	readonly end: number;
+	readonly followsBlank: boolean;
+	readonly isMalformed: boolean;
+}
+
+export interface Header {
+	readonly index: number;
+	/** Whether the first row could be the header just as well. */
+	readonly isAmbiguous: boolean;
+}
+
+export const FIRST_ROW: Header = { index: 0, isAmbiguous: false };
+
+/** @param wanted the folded names that the header must have */
+export function findHeader(rows: readonly SampleRow[], separator: string, wanted: readonly string[]): Header {
+	const found = belowNarrowTitle(rows, separator) ?? belowWideTitle(rows) ?? FIRST_ROW;
+	const named = rows.findIndex((row) => hasNames(row, wanted));
+	if (wanted.length === 0 || named < 0) return found;
+	if (!found.isAmbiguous && hasNames(rows[found.index]!, wanted)) return found;
+	return canBeHeader(rows, named) ? { index: named, isAmbiguous: false } : found;
+}
+
+export function hasNames({ fields }: SampleRow, wanted: readonly string[]): boolean {
+	const names = new Set(fields.map(foldName));
+	return wanted.every((name) => names.has(name));
+}
+
+export const isComment = ({ width, fields }: SampleRow): boolean => width === 1 && fields[0]!.startsWith("#");
+
+/** A value that happens to equal the name of a missing column must not turn its row into the header. */
+function canBeHeader(rows: readonly SampleRow[], index: number): boolean {
+	const filled = ({ fields }: SampleRow): number => fields.filter((field) => field.trim() !== "").length;
+	const row = rows[index]!;
+	return row.followsBlank || rows.slice(0, index).every((above) => filled(above) < filled(row));
+}
+
+/** Narrower rows may also be a table of their own, or a single column whose later values contain the separator. */
+function belowNarrowTitle(rows: readonly SampleRow[], separator: string): Header | undefined {
+	const table = rows.filter((row) => !isComment(row));
+	const widths = table.slice(table.length >> 1).map(({ width }) => width);
+	const usual = widths.sort((a, b) => a - b)[widths.length >> 1] ?? 0;
+	const index = rows.findIndex(({ width }) => width >= usual);
+	if (index <= 0) return undefined;
+	const [title, header] = [rows.slice(0, index), rows[index]!];
+	const isText = title.every(({ width }) => width === 1);
+	const isLast = index === rows.length - 1;
+	const numbers = header.fields.filter(isNumber);
+	const hasYears = numbers.length > 1 && numbers.every((field) => /^\s*(?:19|20)\d\d\s*$/.test(field));
+	const hasValues = numbers.length > 0 && !hasYears;
+	const isSetOff = header.followsBlank || title.every(isComment);
+	// The wider rows are then bad rows.
+	if (isText ? isLast && !isSetOff : isLast || hasValues || !isSetOff) return undefined;
+	const isHeading = ({ fields }: SampleRow): boolean =>
+		fields.length > 2 || (fields.length === 1 && ",\t".includes(separator) && /\S\s+\S/.test(fields[0]!));
+	const isTitle = isSetOff ? isText || index === 1 : index === 1 && isHeading(title[0]!) && !isProse(header);
+	return { index, isAmbiguous: hasValues || !(isTitle || hasYears || namesNumbers(rows, index)) };
+}
+
+const MAX_WIDE_TITLE_ROWS = 5;
+
+/** A title such as `Report of March 3, 2026` can have as many fields as the table. */
+function belowWideTitle(rows: readonly SampleRow[]): Header | undefined {
+	const index = rows.slice(0, MAX_WIDE_TITLE_ROWS + 1).findIndex(({ followsBlank }) => followsBlank);
+	if (index <= 0 || rows[index]!.fields.some(isNumber) || !namesNumbers(rows, index)) return undefined;
+	const isTitle = isProse(rows[0]!) && !isProse(rows[index]!);
+	return isTitle || rows[0]!.fields.some(isNumber) ? { index, isAmbiguous: true } : undefined;
+}
+
+/** Whether the row has a name above a column that is mostly numbers or dates. */
+function namesNumbers(rows: readonly SampleRow[], index: number): boolean {
+	return rows[index]!.fields.some((name, column) => {
+		const values = rows.slice(index + 1).flatMap(({ fields }) => fields[column] || []);
+		return name.trim() !== "" && 2 * values.filter(isNumber).length > values.length;
+	});
+}
+
+const isNumber = (field: string): boolean => /^\s*[+-]?\d[\d.,:/\s-]*$/.test(field);
+const isProse = ({ fields }: SampleRow): boolean => fields.slice(1).some((field) => field.startsWith(" "));
