@@ -39,6 +39,10 @@ export class ValuePacker {
 		this.clear();
 	}
 
+	get byteLength(): number {
+		return this.#writer.position;
+	}
+
 	clear(): void {
 		this.count = 0;
 		this.#writer.attachments = [];

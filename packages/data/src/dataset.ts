@@ -85,7 +85,7 @@ export interface Group<K, V> {
 
 /** The options of `mapBatches`. */
 export interface MapBatchesOptions {
-	/** The rows in a batch. The last batch of each partition may be smaller. Default 1,024. */
+	/** The rows in a batch. The last batch of each task may be smaller. Default 1,024. */
 	readonly size?: number;
 	/** Runs the function in a stage of its own, with this placement. Default: in the task of the neighbouring steps. */
 	readonly place?: Placer;

@@ -1,6 +1,7 @@
 export { type WarmProgress, warmCache } from "./cache/warm-cache.js";
 export { parseFileAddress } from "./file-address.js";
 export { FileUseService } from "./files-in-use.js";
+export { forEachConcurrently } from "./for-each-concurrently.js";
 export { type ListedFile, type ListFilesOptions, listFiles } from "./list/list-files.js";
 export { type ListedEntry, listFolder } from "./list-folder.js";
 export { makeManifest } from "./manifest/make-manifest.js";
@@ -14,5 +15,6 @@ export type { OpenOptions } from "./read/read-settings.js";
 export { askForRangesDirectly } from "./source/web-request.js";
 export { type CopyFilesOptions, type CopyProgress, copyFiles, MAX_NAMED_FAILURES } from "./write/copy-files.js";
 export { type RemoveFileOptions, removeFile } from "./write/remove-file.js";
+export { renameFile } from "./write/rename-file.js";
 export { type WriteFileOptions, type WriteOptions, writeFile } from "./write/write-file.js";
 export type { WrittenFile } from "./write/written-file.js";

@@ -5,7 +5,15 @@
 import { randomUUID } from "node:crypto";
 
 import { ValueNotReady } from "@skein/codec";
-import { callAt, callHere, fetchInside, type KeptOffer, type RunningTask, SMALL } from "@skein/runtime/seam";
+import {
+	callAt,
+	callHere,
+	fetchInside,
+	type KeptOffer,
+	type ObjectStore,
+	type RunningTask,
+	SMALL,
+} from "@skein/runtime/seam";
 import { HeldCall } from "./held-call.js";
 import { notifyCaller } from "./lost-argument.js";
 import { ownerAt } from "./object-address.js";
@@ -22,6 +30,26 @@ export async function keepResult(task: RunningTask, value: unknown): Promise<boo
 	const packing = encode(fetched === undefined ? value : await fetched);
 	if (packing === undefined || packing.byteLength <= SMALL) return false;
 	task.holds(true);
+	const { offer, offered } = await openOffer(task, packing);
+	const declined = new Promise<false>((resolve) => {
+		task.answered = () => resolve(false);
+	});
+	notifyCaller(task, offer);
+	const isTaken = await Promise.race([offered.then(() => true), declined]);
+	if (!isTaken) offered.abort();
+	return isTaken;
+}
+
+/** For a task with several results, which it announces itself. */
+export const offerValue: ObjectStore["offer"] = async (task, value, announce) => {
+	const { offer, offered } = await openOffer(task, encodeToPack(value, "result"));
+	announce(offer);
+	await offered;
+	return offer.id;
+};
+
+/** The call `offered` ends when the value was taken over. */
+async function openOffer(task: Pick<RunningTask, "id" | "node" | "function">, packing: Packing) {
 	const id = randomUUID();
 	const { place, done } = storeBytes(packing);
 	const offered = callHere().spawnFn(offerObject, id, place);
@@ -31,13 +59,7 @@ export async function keepResult(task: RunningTask, value: unknown): Promise<boo
 	} finally {
 		done();
 	}
-	const declined = new Promise<false>((resolve) => {
-		task.answered = () => resolve(false);
-	});
-	notifyCaller(task, { id, node: task.node, of: `${task.function} (task ${task.id})` });
-	const isTaken = await Promise.race([offered.then(() => true), declined]);
-	if (!isTaken) offered.abort();
-	return isTaken;
+	return { offered, offer: { id, node: task.node, of: `${task.function} (task ${task.id})` } };
 }
 
 /** Undefined for a value that can only be sent later, such as a `File`. */

@@ -1,21 +1,28 @@
 // Runs datasets on two nodes, which are processes with small object stores. The last test kills one.
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { createRuntime, type Runtime } from "skein";
 import { fromItems, readJsonl } from "skein/data";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { spelled } from "../fixtures/dataset-steps.js";
-import { batchesOn, inZoneTwo, killingB, nodeOf, sorted } from "../fixtures/datasets.js";
+import { batchesOn, inZoneTwo, killingB, nodeOf, passedOn, sorted } from "../fixtures/datasets.js";
 
 vi.setConfig({ testTimeout: 240_000 });
 
 const directory = mkdtempSync(join(tmpdir(), "skein-data-"));
+/** Three times the memory of a store. */
+const ROWS = Array.from({ length: 1_200 }, (_, n) => ({ key: (n * 7) % 1_200, text: `${n}`.padEnd(10_000) }));
+const compressed = readJsonl<{ key: number }>(join(directory, "rows.gz"), { partitionSize: "1Mi" });
+const keysIn = async (name: string) =>
+	(await readJsonl<{ key: number }>(join(directory, name)).toArray()).map(({ key }) => key);
 let nodes: NodeProcess[];
 let runtime: Runtime;
 
 beforeAll(async () => {
+	writeFileSync(join(directory, "rows.gz"), gzipSync(ROWS.map((row) => JSON.stringify(row)).join("\n")));
 	vi.stubEnv("SKEIN_OBJECTS_MEMORY", "4Mi");
 	vi.stubEnv("SKEIN_OBJECTS_FOLDER", directory);
 	const start = (name: string, ...flags: string[]) =>
@@ -52,12 +59,17 @@ it("leaves out a node that lacks a function, and names it if there is no other",
 		await expect(digits.count({ place: runtime.place().onNode("b") })).rejects.toThrow("node b does not have");
 	}));
 
-it("sorts more than the stores' memory, and writes each row once although a node is lost", () =>
+it("takes a partition that exceeds the stores' memory through a placed stage, in order", () =>
 	runtime.run(async () => {
-		const rows = Array.from({ length: 1_200 }, (_, n) => ({ key: (n * 7) % 1_200, text: `${n}`.padEnd(10_000) }));
+		await passedOn(compressed, runtime.place().onNode("b")).writeJsonl(`${directory}/placed/`);
+		expect(await keysIn("placed")).toEqual(ROWS.map(({ key }) => key));
+		expect(await compressed.toArray()).toEqual(ROWS);
+	}));
+
+it("sorts such a partition, and writes each row once although a node is lost", () =>
+	runtime.run(async () => {
 		const killed = join(directory, "killed");
-		await killingB(sorted(fromItems(rows, { partitionSize: "1Mi" })), killed).writeJsonl(`${directory}/out/`);
+		await killingB(sorted(compressed), killed).writeJsonl(`${directory}/out/`);
 		expect(existsSync(killed)).toBe(true);
-		const written = await readJsonl<{ key: number }>(`${directory}/out/`).toArray();
-		expect(written.map(({ key }) => key)).toEqual([...rows.keys()]);
+		expect(await keysIn("out")).toEqual([...ROWS.keys()]);
 	}));

@@ -43,6 +43,16 @@ describe("steps", () => {
 		expect(await lookedUp(fromItems([]), new Map())).toEqual([]);
 	});
 
+	it("get a copy of each item, whether it is plain, large or cyclic", async () => {
+		const cyclic: unknown[] = [];
+		cyclic.push(cyclic);
+		const values = [...range(1_100), new Uint8Array(20_000), cyclic, new RangeError("row"), ...range(100)];
+		function* reusing(item = { value: undefined as unknown }): Generator<object> {
+			for (const value of values) yield Object.assign(item, { value });
+		}
+		expect(await fromItems(reusing(), { partitionSize: "1Mi" }).toArray()).toEqual(values.map((value) => ({ value })));
+	});
+
 	it("run for few rows in take", async () => {
 		writeFileSync(at("in/0.txt"), range(5_000).join("\n"));
 		expect(await logged(readLines(at("in")), directory).take(2)).toEqual(["0!", "1!"]);
@@ -146,6 +156,37 @@ describe("writers", () => {
 		await fromItems(["new"]).writeLines(at("out/"));
 		await expect(readLines(at("out")).writeLines(at("out/"))).rejects.toThrow("that it would replace");
 		expect(readdirSync(at("out"))).toEqual(["notes.txt", "part-000000.txt"]);
+	});
+
+	it("leave a directory as it was if the run fails", async () => {
+		writeFileSync(at("broken"), "");
+		await expect(write("out/")).rejects.toThrow("broken");
+		expect(readdirSync(at("out"))).toEqual([]);
+		await fromItems(["old"]).writeLines(at("out/"));
+		await expect(write("out/")).rejects.toThrow("broken");
+		expect([readdirSync(at("out")), read("out/part-000000.txt")]).toEqual([["part-000000.txt"], "old\n"]);
+	});
+
+	it("rewrite a file that the reader names, but not one that it finds", async () => {
+		await expect(write("in/0.txt")).rejects.toThrow("that it would replace");
+		await logged(readLines(at("in/0.txt")), directory).writeLines(at("in/0.txt"));
+		expect(read("in/0.txt")).toBe("first!\n");
+	});
+
+	it("resume the replacement of earlier parts, also after some were renamed", async () => {
+		const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		await fromItems([..."abcd"]).writeLines(at("out/"));
+		writeFileSync(at("broken"), "");
+		await expect(write("out/", true)).rejects.toThrow("broken");
+		expect(await readLines(at("out/")).toArray()).toEqual([..."abcd"]);
+		for (const name of ["broken", "log", "out/part-000002.txt"]) rmSync(at(name));
+		mkdirSync(at("out/part-000002.txt"));
+		await expect(write("out/", true)).rejects.toThrow("EISDIR");
+		await readLines(at("out/")).count();
+		rmSync(at("out/part-000002.txt"), { recursive: true });
+		await write("out/", true);
+		expect([read("log"), await readLines(at("out/")).toArray()]).toEqual(["last\n", ["first!", "last!"]]);
+		expect(warn.mock.calls).toEqual([[expect.stringContaining("is incomplete"), "SkeinWarning"]]);
 	});
 
 	it("leave a readable directory if there are no rows", async () => {

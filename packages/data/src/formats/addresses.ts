@@ -4,6 +4,9 @@ import { type ListedFile, listFiles } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
 import type { Source } from "./format.js";
 
+/** A directory has this file while its parts are not the whole output of one dataset. */
+export const INCOMPLETE_MARKER = ".skein-incomplete";
+
 /** Returns an address that does not depend on the working directory. Wildcards and a trailing slash are preserved. */
 export function toAddress(written: string): string {
 	// A single letter before a colon is a drive.
@@ -22,6 +25,8 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 		let isMissing = true;
 		for await (const file of listFiles(address, { signal })) {
 			isMissing = false;
+			if (file.address.endsWith(`/${INCOMPLETE_MARKER}`))
+				process.emitWarning(`${address} is incomplete: the dataset that writes it has not finished`, "SkeinWarning");
 			if (!(file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1)))) yield file;
 		}
 		if (isMissing)

@@ -1,5 +1,5 @@
 /** The contract between datasets and file formats. Sources, partitions and sinks are plain data, so tasks can get them. */
-import type { OpenedFile } from "@skein/files";
+import type { ListedFile, OpenedFile } from "@skein/files";
 
 /** What a reader was asked to read. */
 export interface Source {
@@ -83,7 +83,11 @@ export interface Sink {
 /** Lists the partitions in the order of the input. The same files and `partitionBytes` give the same partitions. */
 export type PartitionsOf = (
 	source: Source,
-	options: { readonly partitionBytes: number; readonly signal: AbortSignal },
+	options: {
+		readonly partitionBytes: number;
+		readonly signal: AbortSignal;
+		readonly files?: AsyncIterable<ListedFile>;
+	},
 ) => AsyncIterable<Partition>;
 
 /** Reads the rows in batches, which the caller may change. Leaving the loop closes the files. */

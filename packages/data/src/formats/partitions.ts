@@ -9,11 +9,11 @@ const MAX_BUNDLED_FILES = 64;
 /** A bundle has at most this share of the files before it, so that a few files still spread over all threads. */
 const MAX_BUNDLED_SHARE = 1 / 16;
 
-export const partitionsOf: PartitionsOf = async function* (source, { partitionBytes, signal }) {
+export const partitionsOf: PartitionsOf = async function* (source, { partitionBytes, signal, files }) {
 	const { format, options } = source;
 	let bundle = { ranges: [] as FileRange[], bytes: 0 };
 	let count = 0;
-	for await (const listed of filesOf(source, signal)) {
+	for await (const listed of files ?? filesOf(source, signal)) {
 		const { address, size, modified } = listed;
 		const isFull = bundle.ranges.length >= Math.min(MAX_BUNDLED_FILES, count++ * MAX_BUNDLED_SHARE);
 		if (bundle.ranges.length > 0 && (isFull || bundle.bytes + size > partitionBytes)) {

@@ -1,16 +1,19 @@
 /** The ways to run a plan. */
-
+import { SharedValue } from "@skein/runtime/seam";
 import { checkOptions, invalid, otherOptions, show } from "../check-arguments.js";
 import { toAddress } from "../formats/addresses.js";
 import type { Sink } from "../formats/format.js";
 import { createSink } from "../formats/options.js";
 import { writeRows } from "../formats/write-rows.js";
 import type { Plan, UserFunction } from "../plan.js";
-import { copierOf, readBlocks } from "../task/blocks.js";
-import type { Fold } from "../task/task.js";
+import { BlockWriter, copierOf, readBlocks } from "../task/blocks.js";
+import type { Block, Fold, OutputBlock } from "../task/task.js";
 import { type DatasetRunOptions, Job } from "./job.js";
+import type { BlockReference } from "./kept-blocks.js";
 import { collect } from "./map-in-order.js";
-import { openPipeline } from "./pipeline.js";
+import { realAddress, refuseOverlap } from "./output-directory.js";
+import type { Piece } from "./pieces.js";
+import { openPipeline, type PipelineOptions } from "./pipeline.js";
 import { writeDirectory } from "./write-directory.js";
 
 /** The options that all writers take. */
@@ -29,7 +32,7 @@ const MAX_UNMERGED = 32;
 
 export async function count(plan: Plan, options: DatasetRunOptions): Promise<number> {
 	checkOptions("count", options, RUN_OPTIONS);
-	return withJob("count", options, async (job) => {
+	return withJob(new Job("count", plan, options), async (job) => {
 		const pipeline = await openPipeline(job, plan);
 		let rows = 0;
 		for await (const { summary } of pipeline.results({ kind: "count" }, job.summaryLimits)) rows += summary.rows;
@@ -39,7 +42,7 @@ export async function count(plan: Plan, options: DatasetRunOptions): Promise<num
 
 export async function toArray(plan: Plan, options: DatasetRunOptions): Promise<unknown[]> {
 	checkOptions("toArray", options, RUN_OPTIONS);
-	return withJob("toArray", options, async (job) => (await collect(batchesOf(job, plan))).flat());
+	return withJob(new Job("toArray", plan, options), async (job) => (await collect(batchesOf(job, plan))).flat());
 }
 
 export async function take(plan: Plan, limit: number, options: DatasetRunOptions): Promise<unknown[]> {
@@ -47,14 +50,14 @@ export async function take(plan: Plan, limit: number, options: DatasetRunOptions
 	if (!Number.isInteger(limit) || limit < 0)
 		throw invalid("take", `expected a whole number of at least 0, not ${show(limit)}`);
 	if (limit === 0) return [];
-	return withJob("take", options, async (job) => {
+	return withJob(new Job("take", plan, options), async (job) => {
 		const pipeline = await openPipeline(job, plan, { isLazy: true });
 		const rows: unknown[] = [];
 		// The first partition usually has enough rows. Each one that does not allows another concurrent task.
 		let width = 1;
 		const limits = { ...job.limits, running: () => Math.min(width, job.limits.running()) };
 		for await (const { blocks } of pipeline.results({ kind: "rows", limit }, limits)) {
-			for (const batch of readBlocks(blocks)) rows.push(...batch);
+			for await (const batch of fetchRows(job, blocks)) rows.push(...batch);
 			if (rows.length >= limit) break;
 			width += 1;
 		}
@@ -64,13 +67,13 @@ export async function take(plan: Plan, limit: number, options: DatasetRunOptions
 
 export async function reduce(plan: Plan, given: Fold<UserFunction>, options: DatasetRunOptions): Promise<unknown> {
 	checkOptions("reduce", options, RUN_OPTIONS);
-	return withJob("reduce", options, async (job) => {
+	return withJob(new Job("reduce", plan, options), async (job) => {
 		const fold = await job.sendFold(given);
 		const merge = async ([initial, ...items]: unknown[]): Promise<unknown> => {
 			const output = { kind: "reduce", fold: { ...fold, initial, add: fold.merge } } as const;
-			return items.length === 0
-				? initial
-				: (await job.run({ input: { kind: "items", items }, steps: [], output })).value;
+			if (items.length === 0) return initial;
+			const blocks = items.map((item) => new BlockWriter().add(item).finish());
+			return (await job.run({ input: { kind: "blocks", blocks }, steps: [], output })).value;
 		};
 		const pipeline = await openPipeline(job, plan, { ending: "reduce" });
 		let values: unknown[] = [];
@@ -84,7 +87,7 @@ export async function reduce(plan: Plan, given: Fold<UserFunction>, options: Dat
 }
 
 export async function* iterate(plan: Plan): AsyncGenerator<unknown, void, undefined> {
-	const job = new Job("for await", {});
+	const job = new Job("for await", plan, {});
 	try {
 		for await (const batch of batchesOf(job, plan)) for (const row of batch) yield row;
 	} catch (error) {
@@ -105,22 +108,35 @@ export async function write(
 	if (typeof to !== "string" || to === "") throw invalid(method, `expected a path or an address, not ${show(to)}`);
 	const address = toAddress(to);
 	if (address.endsWith("/"))
-		return withJob(method, options, (job) => writeDirectory(job, plan, { method, sink, address, resume }));
+		return withJob(new Job(method, plan, options), (job) => writeDirectory(job, plan, { sink, address, resume }));
 	if (resume)
 		throw invalid(
 			method,
 			'one file is written whole or not at all, so it cannot be resumed; end the name with "/" to write a file for each partition',
 		);
-	return withJob(method, options, (job) => writeRows(sink, address, batchesOf(job, plan)));
+	const real = realAddress(address);
+	const onInput = (piece: Piece): void => {
+		// A file that the reader names itself is rewritten on purpose, and is replaced only after it has been read.
+		if (piece.input.kind === "files" && !piece.input.source.addresses.includes(address))
+			refuseOverlap(method, piece, (input) => input === real);
+	};
+	return withJob(new Job(method, plan, options), (job) => writeRows(sink, address, batchesOf(job, plan, { onInput })));
 }
 
-async function* batchesOf(job: Job, plan: Plan): AsyncGenerator<unknown[]> {
-	const pipeline = await openPipeline(job, plan);
-	for await (const { blocks } of pipeline.results({ kind: "rows" }, job.limits)) yield* readBlocks(blocks);
+async function* batchesOf(job: Job, plan: Plan, options?: PipelineOptions): AsyncGenerator<unknown[]> {
+	const pipeline = await openPipeline(job, plan, options);
+	for await (const { blocks } of pipeline.results({ kind: "rows" }, job.limits)) yield* fetchRows(job, blocks);
 }
 
-async function withJob<T>(method: string, options: DatasetRunOptions, run: (job: Job) => Promise<T>): Promise<T> {
-	const job = new Job(method, options);
+async function* fetchRows(job: Job, blocks: readonly OutputBlock<BlockReference>[]): AsyncGenerator<unknown[]> {
+	for (const { data } of blocks) {
+		job.signal.throwIfAborted();
+		yield* readBlocks([data instanceof SharedValue ? ((await data.value()) as Block) : data]);
+		await job.free([data]);
+	}
+}
+
+async function withJob<T>(job: Job, run: (job: Job) => Promise<T>): Promise<T> {
 	try {
 		job.signal.throwIfAborted();
 		return await run(job);

@@ -1,6 +1,6 @@
 /**
- * One run of a dataset. It owns the tasks, the kept results and the progress records of the run, and ends them when it
- * is closed. Placement, retries and recomputation after a lost node are the runtime's.
+ * One run of a dataset. It owns the tasks, the kept blocks and the progress records of the run, and ends them when it
+ * is closed. Placement and retries are the runtime's.
  */
 import { setMaxListeners } from "node:events";
 import { availableParallelism } from "node:os";
@@ -22,18 +22,17 @@ import {
 import { invalid } from "../check-arguments.js";
 import { locateBadRow } from "../formats/bad-rows.js";
 import type { BadRow } from "../formats/format.js";
-import type { Stage, UserFunction } from "../plan.js";
+import type { Plan, Stage, UserFunction } from "../plan.js";
 import { encode } from "../task/blocks.js";
-import { runTask } from "../task/run-task.js";
 import {
 	type Fold,
 	MAX_REPORTED_ROWS,
-	type Selection,
 	type SentFunction,
 	type Summary,
 	type Task,
 	type TaskResult,
 } from "../task/task.js";
+import { type BlockReference, KeptBlocks, withLineage } from "./kept-blocks.js";
 import type { Limits } from "./map-in-order.js";
 
 /** The options of the methods that run a dataset. */
@@ -46,12 +45,9 @@ export interface DatasetRunOptions {
 	readonly place?: Placer;
 }
 
-/** A result on its node. A task that has it in its arguments gets the value. */
-export type Kept = SharedValue & TaskResult;
-
 export interface StageProgress extends Pick<MapTracker, "setTotal"> {
 	/** Counts a finished task. @param bytes the size of its input */
-	add(summary: Summary, bytes: number): void;
+	add(summary: Summary, bytes: number, partitions?: number): void;
 	finish(): void;
 }
 
@@ -59,18 +55,24 @@ export interface StageProgress extends Pick<MapTracker, "setTotal"> {
 const TASKS_PER_THREAD = 2;
 /** Results without rows are small, so many of them may wait for one slow partition. */
 const MAX_UNREAD_SUMMARIES = 4096;
+/** Decoded rows take several times their encoded size. */
+const RANGE_BYTES = 8 * 1024 * 1024;
 
 export class Job {
+	readonly method: string;
+	/** How many bytes of blocks one task reads. */
+	readonly rangeBytes: number;
 	readonly #options: DatasetRunOptions;
 	readonly #placer: Placer;
 	readonly #caller = callerOf(place());
 	readonly #stop = new AbortController();
 	readonly #placers = new Map<Stage | undefined, Placer>();
 	readonly #running = new Set<Promise<unknown>>();
-	readonly #kept = new Set<SharedValue>();
+	readonly #kept = new KeptBlocks();
 	readonly #trackers: MapTracker[] = [];
 	readonly #problems: BadRow[] = [];
 	#skipped = 0;
+	#failure: { readonly error: unknown } | undefined;
 	readonly signal: AbortSignal = this.#stop.signal;
 	/** For tasks that return rows or values. */
 	readonly limits: Limits = {
@@ -80,13 +82,15 @@ export class Job {
 	/** For tasks that return only a summary. */
 	readonly summaryLimits: Limits = { ...this.limits, ahead: MAX_UNREAD_SUMMARIES };
 
-	constructor(method: string, options: DatasetRunOptions) {
+	constructor(method: string, plan: Plan, options: DatasetRunOptions) {
 		// A thread starts no task while it imports a module, so this would wait forever.
 		if (findGlobalFlag("skein.thread") === true && findCurrentTask() === undefined)
 			throw invalid(
 				method,
 				"a worker thread runs this dataset outside of a task, probably because a function uses a module-level variable that holds its result; move the code into a function, whose variables closures capture",
 			);
+		this.method = method;
+		this.rangeBytes = plan.partitionBytes ?? RANGE_BYTES;
 		this.#options = options;
 		this.#placer = options.place ?? place();
 		setMaxListeners(0, this.signal);
@@ -100,10 +104,10 @@ export class Job {
 		for (const value of captured) {
 			if (hasReference(value) || encode(value, `a variable that ${entry.id} captures`).length <= SMALL)
 				sent.push(value);
-			else
-				sent.push(
-					this.#own(new SharedValue({ object: await (await openObjectStore()).store(value, this.#placer, entry.id) })),
-				);
+			else {
+				const object = await (await openObjectStore()).store(value, this.#placer, entry.id);
+				sent.push(new SharedValue({ object: this.#kept.own(object) }));
+			}
 		}
 		return { id: entry.fullId ?? entry.id, captured: sent };
 	}
@@ -112,30 +116,19 @@ export class Job {
 		return { initial, add: await this.send(add), merge: await this.send(merge) };
 	}
 
-	run(task: Task | Selection, stage?: Stage): Promise<TaskResult> {
-		return this.#start(stage, async (placer) => (await placer.spawnFn(runTask, task as never)) as TaskResult);
-	}
-
-	/** Resolves when the result is ready. */
-	keep(task: Task | Selection, stage?: Stage): Promise<Kept> {
-		return this.#start(stage, async (placer) => {
-			const kept = this.#own(placer.spawnFn(runTask, task as never).keep() as unknown as SharedValue);
-			await kept.ready();
-			return kept as Kept;
+	/** Frees the blocks of the input afterwards. */
+	async run(work: Omit<Task<BlockReference>, "blockBytes">, stage?: Stage): Promise<TaskResult<BlockReference>> {
+		// Smaller blocks would travel through the program.
+		const task = { ...work, blockBytes: Math.max(2 * SMALL, Math.min(RANGE_BYTES, this.rangeBytes)) };
+		return withLineage(async () => {
+			const result = await this.#start(stage, (placer) => this.#kept.run(task, placer));
+			if (task.input.kind === "blocks") await this.free(task.input.blocks);
+			return result;
 		});
 	}
 
-	/** Reads the summary and statistics of a result without fetching its rows. */
-	async describe(kept: Kept): Promise<TaskResult> {
-		const ready = await kept.ready();
-		return ready.object === undefined ? (ready.value as TaskResult) : this.run({ from: kept });
-	}
-
-	async free(results: Iterable<SharedValue>): Promise<void> {
-		for (const kept of results) {
-			this.#kept.delete(kept);
-			await kept.free();
-		}
+	free(blocks: readonly BlockReference[]): Promise<void> {
+		return this.#kept.free(blocks.flatMap((block) => (block instanceof SharedValue && block.object) || []));
 	}
 
 	track(name: string, partitions?: number): StageProgress {
@@ -152,13 +145,14 @@ export class Job {
 		return {
 			setTotal: tracker.setTotal,
 			finish: () => tracker.end("done"),
-			add: ({ rowsRead, skipped, problems }, bytes) => {
+			add: ({ rowsRead, skipped, problems }, bytes, partitions = 1) => {
 				this.#skipped += skipped;
 				this.#problems.push(...problems.slice(0, MAX_REPORTED_ROWS - this.#problems.length));
 				total.rows += rowsRead;
 				total.bytes += bytes;
 				const rate = (total.rows / Math.max(1, clock.now() - start)) * 1_000;
-				tracker.count(1, 0, `${whole(total.rows)} rows, ${(total.bytes / 1e6).toFixed(1)} MB, ${whole(rate)} rows/s`);
+				const detail = `${whole(total.rows)} rows, ${(total.bytes / 1e6).toFixed(1)} MB, ${whole(rate)} rows/s`;
+				tracker.count(partitions, 0, detail);
 			},
 		};
 	}
@@ -166,16 +160,21 @@ export class Job {
 	/** Marks the stages in progress as failed, and returns the error for the user. */
 	fail(error: unknown): unknown {
 		for (const tracker of this.#trackers) tracker.end(this.signal.aborted ? "aborted" : "failed");
-		return this.signal.aborted ? this.signal.reason : error;
+		this.#failure ??= { error: this.signal.aborted ? this.signal.reason : error };
+		return this.#failure.error;
 	}
 
 	/** Aborts the tasks in flight, and waits until they have stopped. */
-	async close(): Promise<void> {
+	async stop(): Promise<void> {
 		this.#options.signal?.removeEventListener("abort", this.#abort);
 		this.#abort();
 		await Promise.allSettled(this.#running);
+	}
+
+	async close(): Promise<void> {
+		await this.stop();
 		for (const tracker of this.#trackers) tracker.end("done");
-		await this.free(this.#kept);
+		await this.#kept.free();
 		if (this.#skipped > 0) await this.#reportSkipped();
 	}
 
@@ -192,11 +191,6 @@ export class Job {
 		this.#stop.abort(
 			new SkeinError("SKEIN_TASK_CANCELLED", "the dataset was aborted", { cause: this.#options.signal?.reason }),
 		);
-
-	#own(kept: SharedValue): SharedValue {
-		this.#kept.add(kept);
-		return kept;
-	}
 
 	/** The scheduler does not know which functions a task uses, so a node that lacks one is excluded when it says so. */
 	async #start<T>(stage: Stage | undefined, spawn: (placer: Placer) => Promise<T>): Promise<T> {

@@ -1,10 +1,11 @@
 /** Takes partitions through the stages of a plan. Each goes on as soon as it can, so the stages run concurrently. */
 import { endingOf, type Plan, type Stage, stagesOf } from "../plan.js";
 import type { Output, Step, TaskResult } from "../task/task.js";
-import type { Job, Kept, StageProgress } from "./job.js";
+import type { Job, StageProgress } from "./job.js";
+import type { BlockReference } from "./kept-blocks.js";
 import { collect, type Limits, mapInOrder } from "./map-in-order.js";
 import { filePieces, itemPieces, type Piece } from "./pieces.js";
-import { type KeptBlock, Shuffler } from "./shuffle.js";
+import { Shuffler } from "./shuffle.js";
 
 /** Files are listed this far ahead of the tasks, so that the remaining time is known early. */
 const MAX_LISTED_PARTITIONS = 100_000;
@@ -65,35 +66,39 @@ async function piecesOf(job: Job, plan: Plan, { onInput }: PipelineOptions): Pro
 		descending,
 	};
 	const before = await openPipeline(job, origin.of, { ending: endingOf(shuffle), onInput });
-	const blocks: KeptBlock[] = [];
-	for await (const { kept, statistics } of before.results({ kind: "entries", shuffle }, job.summaryLimits))
-		blocks.push({ ...statistics![0]!, kept: kept! });
-	return new Shuffler(job, shuffle, plan.partitionBytes).pieces(blocks);
+	const results = await collect(before.results({ kind: "entries", shuffle }, job.summaryLimits));
+	return new Shuffler(job, shuffle).pieces(results.flatMap(({ blocks }) => blocks));
 }
 
-type Processed = TaskResult & { readonly kept?: Kept | undefined };
+interface Processed extends TaskResult<BlockReference> {
+	/** Empty for the last result of a partition. In file names, the others sort before it, in order. */
+	readonly suffix: string;
+}
+
+export const numbered = (index: number): string => String(index).padStart(6, "0");
 
 export class Pipeline {
 	readonly #job: Job;
 	readonly #stages: readonly RunningStage[];
-	readonly #pieces: AsyncIterable<Piece>;
+	readonly pieces: AsyncIterable<Piece>;
 	#total: number | undefined;
 
 	constructor(job: Job, stages: readonly RunningStage[], pieces: AsyncIterable<Piece>) {
 		this.#job = job;
 		this.#stages = stages;
-		this.#pieces = pieces;
+		this.pieces = pieces;
 	}
 
 	/** Processes all partitions, and yields their results in order. */
 	async *results(output: Output, limits: Limits): AsyncGenerator<Processed> {
-		yield* mapInOrder(this.#pieces, (piece) => this.process(piece, output), limits);
+		for await (const results of mapInOrder(this.pieces, (piece) => this.process(piece, () => output), limits))
+			yield* results;
 		for (const { progress } of this.#stages) progress?.finish();
 	}
 
 	/** Lists the partitions for a caller that processes them itself. */
 	list(): Promise<Piece[]> {
-		return collect(mapInOrder(this.#pieces, async (piece) => piece, this.#job.limits));
+		return collect(mapInOrder(this.pieces, async (piece) => piece, this.#job.limits));
 	}
 
 	setTotal(partitions: number): void {
@@ -101,19 +106,25 @@ export class Pipeline {
 		for (const { progress } of this.#stages) progress?.setTotal(partitions);
 	}
 
-	/** Rows between stages, and the entries for a shuffle, stay on their nodes. */
-	async process({ input, bytes }: Omit<Piece, "identity">, output: Output, at = 0): Promise<Processed> {
-		const job = this.#job;
+	/** Rows between stages stay on their nodes. Each of their blocks gets a task, so there may be several results. */
+	async process(
+		{ input, bytes }: Omit<Piece, "identity">,
+		outputOf: (suffix: string) => Output,
+		{ at = 0, suffix = "" } = {},
+	): Promise<Processed[]> {
 		const running = this.#stages[at]!;
-		running.progress ??= job.track(running.stage.names.join(" → "), this.#total);
+		running.progress ??= this.#job.track(running.stage.names.join(" → "), this.#total);
 		const { stage, steps, progress } = running;
 		const isLast = at === this.#stages.length - 1;
-		const task = { input, steps, output: isLast ? output : ({ kind: "rows" } as const) };
-		const kept = isLast && output.kind !== "entries" ? undefined : await job.keep(task, stage);
-		const result = await (kept === undefined ? job.run(task, stage) : job.describe(kept));
-		progress.add(result.summary, bytes);
-		if (input.kind === "results") await job.free(input.results as readonly Kept[]);
-		if (isLast) return { ...result, kept };
-		return this.process({ input: { kind: "results", results: [kept!] }, bytes: kept!.byteLength }, output, at + 1);
+		const output: Output = isLast ? outputOf(suffix) : { kind: "rows", isKept: true };
+		const result = await this.#job.run({ input, steps, output }, stage);
+		progress.add(result.summary, bytes, suffix === "" ? 1 : 0);
+		if (isLast) return [{ ...result, suffix }];
+		const results: Processed[] = [];
+		for (const [n, { data, bytes }] of result.blocks.entries()) {
+			const next = { at: at + 1, suffix: n === result.blocks.length - 1 ? suffix : `${suffix}-${at}-${numbered(n)}` };
+			results.push(...(await this.process({ input: { kind: "blocks", blocks: [data] }, bytes }, outputOf, next)));
+		}
+		return results;
 	}
 }

@@ -13,13 +13,16 @@ import { functionsOfShuffle } from "../task/load-functions.js";
 export const RECORD_NAME = ".skein-dataset.json";
 export const RECORD_VERSION = 1;
 
-/** The strings are SHA-256 hashes. */
 export interface ResumeRecord {
 	readonly version: number;
-	/** Of the steps, their functions and captured values, and the options of the reader and the writer. */
+	/** A hash of the steps, their functions and captured values, and the options of the reader and the writer. */
 	readonly code: string;
-	/** Of the items, or of the addresses, sizes and versions of the files, and of their division into partitions. */
+	/** A hash of the items, or of the addresses, sizes and versions of the files, and of their division into partitions. */
 	readonly inputs: string;
+	/** What the hidden names of its parts end with. Empty if there was no earlier output, so that they are not hidden. */
+	readonly staging: string;
+	/** The numbers of the hidden parts, once all are written. Those that are missing then have been renamed. */
+	readonly parts?: readonly string[];
 }
 
 const macros = lazyImport(() => import("@skein/macros"));
@@ -52,27 +55,26 @@ async function describeFunction({ entry: { id, fn, module }, captured }: UserFun
 	return [id, values, (await macros()).describeUsedCode(module ?? "", id) ?? String(fn)];
 }
 
-/** @throws SKEIN_DATA_CHANGED unless the directory's record has these values */
-export async function checkRecord(directory: string, expected: Partial<ResumeRecord>): Promise<void> {
-	const refusal = (why: string, cause?: unknown): SkeinError =>
-		new SkeinError(
-			"SKEIN_DATA_CHANGED",
-			`cannot resume writing ${directory}: ${why}; to start over, delete the directory or run without resume`,
-			{ cause },
-		);
+export const cannotResume = (directory: string, why: string, cause?: unknown): SkeinError =>
+	new SkeinError(
+		"SKEIN_DATA_CHANGED",
+		`cannot resume writing ${directory}: ${why}; to start over, delete the directory or run without resume`,
+		{ cause },
+	);
+
+/** @throws SKEIN_DATA_CHANGED unless the directory's record is for this code */
+export async function readRecord(directory: string, code: string): Promise<ResumeRecord> {
 	await using file = await openFile(directory + RECORD_NAME);
 	const text = new TextDecoder().decode(await file.read(0, file.size));
-	let stored: Partial<ResumeRecord>;
+	let stored: ResumeRecord;
 	try {
 		stored = Object(JSON.parse(text));
 	} catch (cause) {
-		throw refusal(`${RECORD_NAME} is damaged`, cause);
+		throw cannotResume(directory, `${RECORD_NAME} is damaged`, cause);
 	}
 	if (stored.version !== RECORD_VERSION)
-		throw refusal(
-			`${RECORD_NAME} has format ${stored.version}, but this release of Skein reads format ${RECORD_VERSION}`,
-		);
-	if (expected.code !== undefined && stored.code !== expected.code)
-		throw refusal("the code, its captured variables or the options have changed");
-	if (expected.inputs !== undefined && stored.inputs !== expected.inputs) throw refusal("the inputs have changed");
+		throw cannotResume(directory, `${RECORD_NAME} has format ${stored.version}, but Skein reads ${RECORD_VERSION}`);
+	if (stored.code !== code)
+		throw cannotResume(directory, "the code, its captured variables or the options have changed");
+	return stored;
 }

@@ -7,17 +7,14 @@
  */
 import { SMALL } from "@skein/runtime/seam";
 import { type Compare, comparerOf } from "../task/keys.js";
-import type { BlockStatistics, Cut, Shuffle } from "../task/task.js";
-import type { Job, Kept, StageProgress } from "./job.js";
+import type { Cut, OutputBlock, Shuffle } from "../task/task.js";
+import type { Job, StageProgress } from "./job.js";
+import type { BlockReference } from "./kept-blocks.js";
 import { collect, mapInOrder } from "./map-in-order.js";
 import { MAX_INLINE_BYTES, type Piece } from "./pieces.js";
 
-export interface KeptBlock extends BlockStatistics {
-	readonly kept: Kept;
-}
+type KeptBlock = OutputBlock<BlockReference>;
 
-/** Decoded rows take several times their encoded size. */
-const RANGE_BYTES = 8 * 1024 * 1024;
 /** More ranges would make blocks so small that they travel through the program. */
 const MAX_RANGES = 32;
 /** Samples are inexact, and a range that is a little too large would cost another pass. */
@@ -26,21 +23,19 @@ const FILL = 0.6;
 export class Shuffler {
 	readonly #job: Job;
 	readonly #shuffle: Shuffle;
-	readonly #rangeBytes: number;
 	readonly #compare: Compare;
 	#progress: StageProgress | undefined;
 	#splits = 0;
 
-	constructor(job: Job, shuffle: Shuffle, rangeBytes = RANGE_BYTES) {
+	constructor(job: Job, shuffle: Shuffle) {
 		this.#job = job;
 		this.#shuffle = shuffle;
-		this.#rangeBytes = rangeBytes;
 		this.#compare = comparerOf(shuffle);
 	}
 
 	/** Yields the ranges in the order of their keys. */
 	async *pieces(blocks: readonly KeptBlock[]): AsyncGenerator<Piece> {
-		yield* this.#ranges(blocks.filter(({ rows }) => rows > 0));
+		yield* this.#ranges(blocks);
 		this.#progress?.finish();
 	}
 
@@ -59,25 +54,18 @@ export class Shuffler {
 		this.#progress ??= this.#job.track("shuffle");
 		this.#progress.setTotal(this.#splits);
 		const split = await collect(mapInOrder(bundles, (bundle) => this.#split(bundle, cuts), this.#job.summaryLimits));
-		for (let at = 0; at <= cuts.length; at += 1) yield* this.#ranges(split.flatMap((ranges) => ranges[at] ?? []));
+		for (let at = 0; at <= cuts.length; at += 1) yield* this.#ranges(split.flat().filter(({ range }) => range === at));
 	}
 
-	/** Each range becomes a result of its own, so that its reader fetches nothing else. */
-	async #split(blocks: readonly KeptBlock[], cuts: readonly Cut[]): Promise<(KeptBlock | undefined)[]> {
-		const job = this.#job;
-		const results = blocks.map(({ kept }) => kept);
-		const output = { kind: "ranges", shuffle: this.#shuffle, cuts } as const;
-		const from = await job.keep({ input: { kind: "results", results }, steps: [], output });
-		await job.free(results);
-		const { summary, statistics = [] } = await job.describe(from);
-		const ranges = await Promise.all(
-			statistics.map(async (one, block) =>
-				one.rows === 0 ? undefined : { ...one, kept: await job.keep({ from, block }) },
-			),
-		);
-		await job.free([from]);
-		this.#progress?.add(summary, bytesOf(blocks));
-		return ranges;
+	async #split(bundle: readonly KeptBlock[], cuts: readonly Cut[]): Promise<readonly KeptBlock[]> {
+		const { summary, blocks } = await this.#job.run({
+			input: { kind: "blocks", blocks: bundle.map(({ data }) => data) },
+			steps: [],
+			output: { kind: "entries", shuffle: this.#shuffle, cuts },
+		});
+		// Each entry is read as two values.
+		this.#progress?.add({ ...summary, rowsRead: summary.rowsRead / 2 }, bytesOf(bundle));
+		return blocks;
 	}
 
 	#bundle(blocks: readonly KeptBlock[]): KeptBlock[][] {
@@ -94,24 +82,24 @@ export class Shuffler {
 		return bundles;
 	}
 
-	/** The share of one task's input that the block takes. Small results are sent inside the call. */
+	/** The share of one task's input that the block takes. Small blocks are sent inside the call. */
 	#loadOf({ bytes }: KeptBlock): number {
-		return bytes / (bytes > SMALL ? this.#rangeBytes : Math.min(this.#rangeBytes, MAX_INLINE_BYTES));
+		return bytes / (bytes > SMALL ? this.#job.rangeBytes : Math.min(this.#job.rangeBytes, MAX_INLINE_BYTES));
 	}
 
 	#pieceOf(blocks: readonly KeptBlock[]): Piece {
 		return {
-			input: { kind: "results", results: blocks.map(({ kept }) => kept), shuffle: this.#shuffle },
+			input: { kind: "blocks", blocks: blocks.map(({ data }) => data), shuffle: this.#shuffle },
 			bytes: bytesOf(blocks),
-			identity: blocks.map(({ rows, keys }) => [rows, keys[0], keys.at(-1)]),
+			identity: blocks.map(({ count, keys }) => [count, keys[0], keys.at(-1)]),
 		};
 	}
 }
 
-const bytesOf = (blocks: readonly BlockStatistics[]): number => blocks.reduce((sum, { bytes }) => sum + bytes, 0);
+const bytesOf = (blocks: readonly KeptBlock[]): number => blocks.reduce((sum, { bytes }) => sum + bytes, 0);
 
 /** Cuts at the quantiles of the samples. A frequent key gets a range of its own. Empty if all keys are equal. */
-function chooseCuts(blocks: readonly BlockStatistics[], ranges: number, compare: Compare): Cut[] {
+function chooseCuts(blocks: readonly KeptBlock[], ranges: number, compare: Compare): Cut[] {
 	const samples = blocks
 		.flatMap(({ keys, bytes }) => keys.map((key) => ({ key, bytes: bytes / keys.length })))
 		.sort((a, b) => compare(a.key, b.key));

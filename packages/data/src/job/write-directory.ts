@@ -1,140 +1,165 @@
 /**
  * Writes one file for each partition.
  *
- * W1  a file appears whole, under a name that only its partition has. So a retried task adds no second copy, and a
- *     file that exists is finished.
- * W2  while a directory has a record, all of its parts belong to that record's job.
+ * W1  a part appears whole, under a name that only its partition has. So a retried task adds no second copy.
+ * W2  earlier parts are not touched before all new ones are written. Until then, the new ones have hidden names.
+ * W3  while the visible parts are not the whole output of one job, the directory has a marker.
  */
-import { createHash } from "node:crypto";
-import { realpathSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { createHash, randomUUID } from "node:crypto";
 import { Readable } from "node:stream";
-import { pathToFileURL } from "node:url";
-import { listFiles, parseFileAddress, removeFile, writeFile } from "@skein/files";
-import { isSkeinError } from "@skein/kernel";
-import { invalid } from "../check-arguments.js";
+import { INCOMPLETE_MARKER } from "../formats/addresses.js";
 import type { Sink } from "../formats/format.js";
 import { writeRows } from "../formats/write-rows.js";
 import type { Plan } from "../plan.js";
 import { encode } from "../task/blocks.js";
 import type { Job } from "./job.js";
 import { collect, mapInOrder } from "./map-in-order.js";
+import { OutputDirectory, refuseOverlap } from "./output-directory.js";
 import type { Piece } from "./pieces.js";
-import { openPipeline } from "./pipeline.js";
-import { checkRecord, hashCode, RECORD_NAME, RECORD_VERSION } from "./resume-record.js";
+import { numbered, openPipeline, type Pipeline } from "./pipeline.js";
+import { cannotResume, hashCode, RECORD_NAME, RECORD_VERSION, type ResumeRecord, readRecord } from "./resume-record.js";
 
 export interface DirectoryTarget {
-	readonly method: string;
 	readonly sink: Sink;
 	/** It ends with a slash. */
 	readonly address: string;
 	readonly resume: boolean;
 }
 
-const numbered = (index: number): string => String(index).padStart(6, "0");
-const extensionOf = ({ format }: Sink): string => (format === "lines" ? "txt" : format);
-const partName = (index: number, sink: Sink): string => `part-${numbered(index)}.${extensionOf(sink)}`;
 /** Marks a finished partition that had no rows. */
-const emptyName = (index: number): string => `.skein-empty-${numbered(index)}`;
+const emptyName = (partition: string): string => `.skein-empty-${partition}`;
 
 export async function writeDirectory(job: Job, plan: Plan, target: DirectoryTarget): Promise<void> {
-	const { method, sink, resume } = target;
-	const directory = await createDirectory(target.address);
-	const existing = await listOwnFiles(job, directory, sink);
-	const isResumed = resume && existing.has(RECORD_NAME);
+	const { sink, resume } = target;
+	const directory = await OutputDirectory.open(job.method, target.address, sink);
+	const existing = await directory.list();
 	const code = resume ? await hashCode(plan, sink) : "";
-	if (isResumed) await checkRecord(directory, { code });
+	const stored = resume && existing.has(RECORD_NAME) ? await readRecord(directory.address, code) : undefined;
+	const hasParts = [...existing].some((name) => name.startsWith("part-"));
 
 	const hash = createHash("sha256");
 	const onInput = (piece: Piece): void => {
-		if (readsAny(piece, directory, existing))
-			throw invalid(
-				method,
-				`the dataset reads files in ${directory} that it would replace; write to another directory`,
-			);
+		if (hasParts) refuseOverlap(job.method, piece, (address) => directory.owns(address));
 		if (resume) hash.update(encode(piece.identity, "the input"));
 	};
-	const pipeline = await openPipeline(job, plan, { ending: method, onInput });
-	const pieces = await pipeline.list();
-	if ("of" in plan.origin) for (const piece of pieces) onInput(piece);
+	const pipeline = await openPipeline(job, plan, { ending: job.method, onInput });
+	// A listing that is still in progress could find the new parts.
+	const listed = resume || "source" in plan.origin ? await pipeline.list() : undefined;
+	if ("of" in plan.origin) listed?.forEach(onInput);
 	const inputs = hash.digest("hex");
-	if (isResumed) await checkRecord(directory, { inputs });
-	else await removeOwnFiles(job, directory, existing);
-	if (resume && !isResumed)
-		await writeFile(directory + RECORD_NAME, JSON.stringify({ version: RECORD_VERSION, code, inputs }));
+	if (stored !== undefined && stored.inputs !== inputs)
+		throw cannotResume(directory.address, "the inputs have changed");
 
-	const isDone = (index: number): boolean =>
-		isResumed && (existing.has(partName(index, sink)) || existing.has(emptyName(index)));
-	const remaining = [...pieces.keys()].filter((index) => !isDone(index));
-	pipeline.setTotal(remaining.length);
-	const write = async (index: number): Promise<number> => {
-		const address = directory + partName(index, sink);
-		const { summary } = await pipeline.process(pieces[index]!, { kind: "file", sink, address });
-		if (summary.rows > 0) await requireVisible(method, address);
-		else if (resume) await writeFile(directory + emptyName(index), "");
-		return summary.rows;
-	};
-	const rows = await collect(mapInOrder(remaining, write, job.summaryLimits));
-	const hasParts = rows.some(Boolean) || (isResumed && [...existing].some((name) => name.startsWith("part-")));
-	// Readers take a directory without files for a mistake.
-	if (!hasParts) await writeRows(sink, directory + partName(0, sink), Readable.from([]));
-}
-
-async function createDirectory(address: string): Promise<string> {
-	const parsed = parseFileAddress(address);
-	if (parsed.scheme !== "file") return address;
-	await mkdir(parsed.path, { recursive: true });
-	return realAddress(address).replace(/\/?$/, "/");
-}
-
-/** Gives each local file one address, in which no character is a wildcard. */
-function realAddress(address: string): string {
-	const parsed = parseFileAddress(address);
-	if (parsed.scheme !== "file") return address;
-	return pathToFileURL(realpathSync(parsed.path)).href.replace(
-		/[*[\]{}]/g,
-		(one) => `%${one.charCodeAt(0).toString(16)}`,
-	);
-}
-
-/** The names of the files that a writer of this format makes. No other file of the directory is touched. */
-async function listOwnFiles({ signal }: Job, directory: string, sink: Sink): Promise<Set<string>> {
-	const isOwn = new RegExp(`^(?:part-\\d{6,}\\.${extensionOf(sink)}|\\.skein-empty-\\d+)$`);
-	const names = new Set<string>();
+	const record = stored ?? { version: RECORD_VERSION, code, inputs, staging: hasParts ? randomUUID() : "" };
+	const writer = new PartWriter(job, directory, { ...target, record });
 	try {
-		for await (const { address } of listFiles(directory, { signal })) {
-			const name = address.slice(directory.length);
-			if (name === RECORD_NAME || isOwn.test(name)) names.add(name);
-		}
+		if (stored === undefined) await writer.begin(existing);
+		else writer.resume(existing);
+		await writer.write(pipeline, listed);
 	} catch (error) {
-		if (!isSkeinError(error, "SKEIN_FILES_MISSING") || names.size > 0) throw error;
+		const failure = job.fail(error);
+		if (!resume) await writer.discard().catch(warnOfLeftovers);
+		throw failure;
 	}
-	return names;
+	await writer.commit();
 }
 
-/** The record goes first (W2). */
-async function removeOwnFiles(job: Job, directory: string, names: ReadonlySet<string>): Promise<void> {
-	const remove = (name: string): Promise<void> => removeFile(directory + name, { force: true, signal: job.signal });
-	if (names.has(RECORD_NAME)) await remove(RECORD_NAME);
-	await collect(mapInOrder(names, remove, job.limits));
-}
+const warnOfLeftovers = ({ message }: Error): void =>
+	process.emitWarning(`the files of a failed dataset were not removed: ${message}`, "SkeinWarning");
 
-function readsAny({ input }: Piece, directory: string, names: ReadonlySet<string>): boolean {
-	if (input.kind !== "files" || names.size === 0) return false;
-	return input.partition.ranges.some(({ address }) => {
-		const real = realAddress(address);
-		return real.startsWith(directory) && names.has(real.slice(directory.length));
-	});
-}
+class PartWriter {
+	readonly #job: Job;
+	readonly #directory: OutputDirectory;
+	readonly #target: DirectoryTarget & { readonly record: ResumeRecord };
+	/** What comes before and after the number in the name under which a task writes a part. */
+	readonly #affixes: readonly [string, string];
+	/** The current names of the job's parts, by their numbers. */
+	readonly #parts = new Map<string, string>();
+	/** The numbers of the partitions that an earlier run has finished. */
+	readonly #done = new Set<string>();
 
-/** A node on another machine writes a path to its own disk, where the user would not look for it. */
-async function requireVisible(method: string, address: string): Promise<void> {
-	if (parseFileAddress(address).scheme !== "file") return;
-	await collect(listFiles(address)).catch((error: unknown) => {
-		if (!isSkeinError(error, "SKEIN_FILES_MISSING")) throw error;
-		throw invalid(
-			method,
-			`a node has written ${address}, but this machine does not have that file; on a cluster, write to a shared file system, a skein:// address or a bucket`,
-		);
-	});
+	constructor(job: Job, directory: OutputDirectory, target: DirectoryTarget & { readonly record: ResumeRecord }) {
+		this.#job = job;
+		this.#directory = directory;
+		this.#target = target;
+		const { staging } = target.record;
+		// Globs of other tools match hidden files, so these have no extension.
+		this.#affixes = staging === "" ? ["part-", directory.extension] : [".skein-new-", `.${staging}`];
+	}
+
+	/** Removes the hidden files of earlier jobs, beginning with the record that describes them. */
+	async begin(existing: ReadonlySet<string>): Promise<void> {
+		if (existing.has(RECORD_NAME)) await this.#directory.remove([RECORD_NAME]);
+		await this.#directory.remove([...existing].filter((name) => name.startsWith(".skein-")));
+		if (this.#target.resume) await this.#directory.write(RECORD_NAME, JSON.stringify(this.#target.record));
+	}
+
+	/** If a partition has several parts, the one with its plain number is written last. */
+	resume(existing: ReadonlySet<string>): void {
+		for (const number of this.#target.record.parts ?? [])
+			if (existing.has(this.#finalName(number))) this.#parts.set(number, this.#finalName(number));
+		for (const name of existing) {
+			const number = /\d[\d-]*/.exec(name)?.[0] ?? "";
+			if (name === this.#affixes.join(number)) this.#parts.set(number, name);
+			if (name === emptyName(number) || (this.#parts.has(number) && !number.includes("-"))) this.#done.add(number);
+		}
+		for (const number of this.#parts.keys()) if (!this.#done.has(number.split("-")[0]!)) this.#parts.delete(number);
+	}
+
+	async write(pipeline: Pipeline, listed: readonly Piece[] | undefined): Promise<void> {
+		const { sink, resume, record } = this.#target;
+		const directory = this.#directory;
+		const addressOf = (number: string): string => directory.address + this.#affixes.join(number);
+		let count = 0;
+		const writePartition = async (piece: Piece): Promise<void> => {
+			const partition = numbered(count++);
+			if (this.#done.has(partition)) return;
+			const outputOf = (suffix: string) => ({ kind: "file", sink, address: addressOf(partition + suffix) }) as const;
+			for (const { summary, suffix } of await pipeline.process(piece, outputOf)) {
+				if (summary.rows > 0) this.#add(partition + suffix);
+				else if (resume && suffix === "") await directory.write(emptyName(partition));
+			}
+		};
+		if (listed !== undefined) pipeline.setTotal(Math.max(0, listed.length - this.#done.size));
+		if (record.staging === "") await directory.write(INCOMPLETE_MARKER);
+		await collect(mapInOrder(listed ?? pipeline.pieces, writePartition, this.#job.summaryLimits));
+		if (this.#parts.size > 0) return;
+		// Readers take a directory without files for a mistake.
+		await writeRows(sink, addressOf(numbered(0)), Readable.from([]));
+		this.#add(numbered(0));
+	}
+
+	/** It ignores the job's signal, because stopping would leave a mix of old and new parts. */
+	async commit(): Promise<void> {
+		const { resume, record } = this.#target;
+		const directory = this.#directory;
+		const found = await directory.list();
+		const moves = [...this.#parts].map(([number, name]) => [name, this.#finalName(number)] as const);
+		for (const [name] of moves) if (!found.has(name)) throw directory.missing(name);
+		if (record.staging !== "") {
+			if (resume) await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts: [...this.#parts.keys()] }));
+			await directory.write(INCOMPLETE_MARKER);
+			await directory.rename(moves.filter(([from, to]) => from !== to));
+		}
+		for (const name of moves.flat()) found.delete(name);
+		await directory.remove([...found].filter((name) => /^(?:part|\.skein-new)-/.test(name)));
+		await directory.remove([INCOMPLETE_MARKER]);
+	}
+
+	async discard(): Promise<void> {
+		await this.#job.stop();
+		const [before, after] = this.#affixes;
+		const names = [...(await this.#directory.list())];
+		await this.#directory.remove(names.filter((name) => name.startsWith(before) && name.endsWith(after)));
+		if (this.#target.record.staging === "") await this.#directory.remove([INCOMPLETE_MARKER]);
+	}
+
+	#add(number: string): void {
+		this.#directory.requireVisible(this.#affixes.join(number));
+		this.#parts.set(number, this.#affixes.join(number));
+	}
+
+	#finalName(number: string): string {
+		return `part-${number}${this.#directory.extension}`;
+	}
 }

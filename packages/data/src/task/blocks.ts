@@ -1,35 +1,72 @@
-/** Encodes batches of rows into blocks, and reads them again. */
-import { ByteWriter, decodeValue, encodeValue, takeLate } from "@skein/codec";
+/** Encodes rows into blocks, and reads them again. */
+import { ByteWriter, decodeValue, encodeValue, takeLate, unpackValues, ValuePacker } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 import type { Block } from "./task.js";
 
-const BATCH_ROWS = 1024;
+/** An even number, so that no batch of entries ends between a key and its value. */
+export const BATCH_VALUES = 1024;
+const MAX_PACKED_BYTES = 1024 * 1024;
+/** The first byte of each segment of a block. */
+const SEGMENT = { packed: 0, single: 1 } as const;
 
 export class BlockWriter {
+	count = 0;
 	readonly #writer = new ByteWriter();
+	readonly #packer = new ValuePacker(MAX_PACKED_BYTES);
 	readonly #ends: number[] = [];
+	/** A value that the packer refuses costs an exception, so the next ones are not offered to it. */
+	#packsFrom = 0;
 
-	/** @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
-	add(rows: readonly unknown[]): this {
-		for (const batch of inBatches(rows)) {
-			encodeValue(this.#writer, batch, "the rows of a dataset");
-			this.#ends.push(this.#writer.position);
+	get byteLength(): number {
+		return this.#writer.position + this.#packer.byteLength;
+	}
+
+	/** Copies the value. @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
+	add(value: unknown): this {
+		if (this.#packer.count === BATCH_VALUES) this.#flush();
+		if (this.count++ >= this.#packsFrom) {
+			if (this.#packer.add(value)) return this;
+			this.#packsFrom = this.count + 64;
+			this.#flush();
 		}
+		this.#append([SEGMENT.single]);
+		encodeValue(this.#writer, value, "a row of a dataset");
+		this.#ends.push(this.#writer.position);
 		return this;
 	}
 
 	finish(): Block {
-		return { bytes: this.#writer.bytes.subarray(0, this.#writer.position), ends: this.#ends };
+		this.#flush();
+		return { bytes: this.#writer.bytes.subarray(0, this.#writer.position), ends: Uint32Array.from(this.#ends) };
+	}
+
+	#flush(): void {
+		if (this.#packer.count > 0) {
+			this.#append([SEGMENT.packed]);
+			this.#append(this.#packer.bytes());
+			this.#ends.push(this.#writer.position);
+		}
+		this.#packer.clear();
+	}
+
+	#append(bytes: ArrayLike<number>): void {
+		this.#writer.ensure(bytes.length);
+		this.#writer.bytes.set(bytes, this.#writer.position);
+		this.#writer.position += bytes.length;
 	}
 }
 
-export function* readBlocks(blocks: readonly Block[] = []): Generator<unknown[]> {
-	for (const { bytes, ends } of blocks)
-		for (const [at, end] of ends.entries()) yield decode(bytes, ends[at - 1] ?? 0, end) as unknown[];
-}
-
-export function* inBatches<T>(rows: readonly T[]): Generator<T[]> {
-	for (let at = 0; at < rows.length; at += BATCH_ROWS) yield rows.slice(at, at + BATCH_ROWS);
+export function* readBlocks(blocks: readonly Block[]): Generator<unknown[]> {
+	const batch: unknown[] = [];
+	for (const { bytes, ends } of blocks) {
+		for (const [at, end] of ends.entries()) {
+			const start = ends[at - 1] ?? 0;
+			const segment = bytes.subarray(start + 1, end);
+			batch.push(...(bytes[start] === SEGMENT.packed ? unpackValues(segment) : [decode(segment)]));
+			if (batch.length >= BATCH_VALUES) yield batch.splice(0, BATCH_VALUES);
+		}
+	}
+	if (batch.length > 0) yield batch;
 }
 
 /** @param what names the value in errors */
@@ -43,15 +80,13 @@ export function encode(value: unknown, what: string): Uint8Array {
 export function copierOf(value: unknown): () => unknown {
 	if (typeof value !== "object" || value === null) return () => value;
 	const bytes = encode(value, "the initial value of reduce");
-	return () => decode(bytes, 0, bytes.length);
+	return () => decode(bytes);
 }
 
 /** Nothing keeps what a reference stands for alive while it is in a block. */
-function decode(bytes: Uint8Array, start: number, end: number): unknown {
-	const value = decodeValue(bytes, start, end);
-	const late = takeLate();
-	if (late === undefined) return value;
-	void Promise.allSettled(late.values.map(({ promise }) => promise));
+function decode(bytes: Uint8Array): unknown {
+	const value = decodeValue(bytes, 0, bytes.length);
+	if (takeLate() === undefined) return value;
 	throw new SkeinError(
 		"SKEIN_DATA_INVALID",
 		"the rows of a dataset cannot contain references, such as shared values; use the data itself, or its key",

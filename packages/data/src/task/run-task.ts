@@ -1,42 +1,37 @@
 /** The one distributed function of datasets. It reads a partition, applies the fused steps, and makes the output. */
+import { isThenable } from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { readPartition } from "../formats/read-partition.js";
 import { writeRows } from "../formats/write-rows.js";
-import { BlockWriter, copierOf, readBlocks } from "./blocks.js";
-import { mergeEntries, toEntries, toRanges, toSortedRows } from "./entries.js";
+import { copierOf, readBlocks } from "./blocks.js";
+import { mergeEntries, toEntries, toSortedRows } from "./entries.js";
 import { bind, loadFunctions } from "./load-functions.js";
-import { applyStep, isThenable, throwIfAborted } from "./steps.js";
+import { toEntryBlocks, toRowBlocks } from "./output-blocks.js";
+import { applyStep, throwIfAborted } from "./steps.js";
 import {
 	type Batches,
 	type Fold,
 	type Input,
 	MAX_REPORTED_ROWS,
 	type Output,
-	type Selection,
 	type Summary,
 	type Task,
 	type TaskResult,
 } from "./task.js";
 
-export async function runTask(task: Task | Selection): Promise<TaskResult> {
-	if ("from" in task) return select(task);
+export async function runTask(task: Task): Promise<TaskResult> {
 	await loadFunctions(task);
 	const { input, steps, output } = task;
 	const summary: Summary = { rowsRead: 0, rows: 0, skipped: 0, problems: [] };
 	let batches = read(input, summary);
 	if (output.kind === "rows" && output.limit !== undefined) batches = startSmall(batches, output.limit);
 	batches = steps.reduce<Batches>(applyStep, counted(batches, summary, "rowsRead"));
-	return { ...(await makeOutput(counted(batches, summary, "rows"), output)), summary };
-}
-
-function select({ from: { summary, blocks, statistics = [] }, block }: Selection): TaskResult {
-	return block === undefined ? { summary, statistics } : { summary, blocks: [blocks![block]!] };
+	return { blocks: [], ...(await makeOutput(counted(batches, summary, "rows"), task)), summary };
 }
 
 function read(input: Input, summary: Summary): Batches {
-	if (input.kind === "items") return [input.items];
-	if (input.kind === "results") {
-		const batches = readBlocks(input.results.flatMap(({ blocks = [] }) => blocks));
+	if (input.kind === "blocks") {
+		const batches = readBlocks(input.blocks);
 		return input.shuffle === undefined ? batches : toSortedRows(batches, input.shuffle);
 	}
 	const task = findCurrentTask()!;
@@ -68,27 +63,22 @@ async function* counted(batches: Batches, summary: Summary, count: "rowsRead" | 
 	}
 }
 
-async function makeOutput(batches: AsyncGenerator<unknown[]>, output: Output): Promise<Omit<TaskResult, "summary">> {
+async function makeOutput(
+	batches: AsyncGenerator<unknown[]>,
+	{ output, blockBytes }: Task,
+): Promise<Partial<TaskResult>> {
 	switch (output.kind) {
-		case "rows": {
-			const writer = new BlockWriter();
-			let wanted = output.limit ?? Infinity;
-			for await (const rows of batches) {
-				writer.add(rows.slice(0, wanted));
-				wanted -= rows.length;
-				if (wanted <= 0) break;
-			}
-			return { blocks: [writer.finish()] };
-		}
+		case "rows":
+			return { blocks: await toRowBlocks(batches, output, blockBytes) };
 		case "count":
 			for await (const _ of batches);
 			return {};
 		case "reduce":
 			return { value: await reduce(batches, output.fold) };
-		case "entries":
-			return toRanges(toEntries(batches, output.shuffle), output.shuffle, []);
-		case "ranges":
-			return toRanges(mergeEntries(batches, output.shuffle), output.shuffle, output.cuts);
+		case "entries": {
+			const entries = (output.cuts === undefined ? toEntries : mergeEntries)(batches, output.shuffle);
+			return { blocks: await toEntryBlocks(entries, output, blockBytes) };
+		}
 		case "file":
 			await writeUnlessEmpty(batches, output);
 			return {};

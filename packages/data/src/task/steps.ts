@@ -1,8 +1,9 @@
 /** Applies users' functions to batches of rows. A synchronous function costs no promise for each row. */
-import { inspect } from "node:util";
-import { SkeinError } from "@skein/kernel";
+import { forEachConcurrently } from "@skein/files";
+import { isThenable } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
+import { invalid, show } from "../check-arguments.js";
 import { bind } from "./load-functions.js";
 import type { Batches, Step } from "./task.js";
 
@@ -27,9 +28,6 @@ export async function* applyStep(batches: Batches, step: Step): AsyncGenerator<u
 	}
 }
 
-export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
-	typeof value === "object" && value !== null && typeof (value as PromiseLike<unknown>).then === "function";
-
 /** A task's signal also fires when its node begins to drain. The task should finish then, so this does not throw. */
 export function throwIfAborted(): void {
 	const task = findCurrentTask();
@@ -49,21 +47,10 @@ export function mapRows(rows: readonly unknown[], fn: AnyFunction): unknown[] | 
 /** Continues after the first promise, which is the last of `results`. It settles when no call is in flight. */
 async function mapRemaining(rows: readonly unknown[], fn: AnyFunction, results: unknown[]): Promise<unknown[]> {
 	const first = results.length - 1;
-	const errors: unknown[] = [];
-	let next = first;
-	const work = async (): Promise<void> => {
-		try {
-			while (next < rows.length && errors.length === 0) {
-				const at = next++;
-				results[at] = await (at === first ? results[at] : fn(rows[at]));
-				throwIfAborted();
-			}
-		} catch (error) {
-			errors.push(error);
-		}
-	};
-	await Promise.all(Array.from({ length: MAX_CONCURRENT_ROWS }, work));
-	if (errors.length > 0) throw errors[0];
+	await forEachConcurrently([...rows.keys()].slice(first), MAX_CONCURRENT_ROWS, async (at) => {
+		results[at] = await (at === first ? results[at] : fn(rows[at]));
+		throwIfAborted();
+	});
 	return results;
 }
 
@@ -82,11 +69,7 @@ async function* flatten(results: readonly unknown[], method: string): AsyncGener
 		} else if (Symbol.asyncIterator in rows) {
 			for await (const row of rows as AsyncIterable<unknown>)
 				if (batch.push(row) === MAX_FLATTENED_ROWS) yield batch.splice(0);
-		} else {
-			const shown = inspect(result, { depth: 0, maxStringLength: 40, breakLength: Infinity });
-			const message = `${method}: the function returned ${shown}; return an array of rows, which may be empty`;
-			throw new SkeinError("SKEIN_DATA_INVALID", message);
-		}
+		} else throw invalid(method, `the function returned ${show(result)}; return an array of rows, which may be empty`);
 	}
 	yield batch;
 }

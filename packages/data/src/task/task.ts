@@ -1,4 +1,5 @@
 /** What a job sends to its tasks, and what they return. All of it is plain data. */
+import type { KeptOffer } from "@skein/runtime/seam";
 import type { BadRow, Partition, Sink, Source } from "../formats/format.js";
 
 /** A user's function. It takes the captured values before its own arguments. */
@@ -24,9 +25,6 @@ export interface Shuffle<F = SentFunction> {
 	readonly fold?: Fold<F> | "count" | undefined;
 }
 
-/** During a shuffle, each row is a key with the user's row or the value of the group. */
-export type Entry = readonly [key: unknown, value: unknown];
-
 /** A border between two ranges of keys. */
 export interface Cut {
 	readonly key: unknown;
@@ -37,42 +35,41 @@ export interface Cut {
 /** Encoded rows. As one buffer they are kept, spilled and passed on without being decoded. */
 export interface Block {
 	readonly bytes: Uint8Array;
-	/** Where each batch ends. */
-	readonly ends: readonly number[];
+	/** Where each segment ends. */
+	readonly ends: Uint32Array;
 }
 
-/** What a job knows about a block of entries. */
-export interface BlockStatistics {
-	readonly rows: number;
+/** A block that a task has made. It returns a small one, and the id of the offer for one that stays on its node. */
+export interface OutputBlock<Data = Block | string> {
+	readonly data: Data;
+	readonly count: number;
 	readonly bytes: number;
-	/** Sorted samples, including the first and the last key. */
+	/** For entries: the index of their range, and sorted samples that include the first and the last key. */
+	readonly range: number;
 	readonly keys: readonly unknown[];
 }
 
-export type Input =
+/** The key sets it apart from the reports of users' functions. */
+export type OfferReport = Readonly<Record<"skein.block", KeptOffer>>;
+
+export type Input<Data = Block> =
 	| { readonly kind: "files"; readonly source: Source; readonly partition: Partition }
-	| { readonly kind: "items"; readonly items: unknown[] }
-	/** With `shuffle`, the results have all entries of a range of keys, and the task reads them as sorted rows. */
-	| { readonly kind: "results"; readonly results: readonly TaskResult[]; readonly shuffle?: Shuffle };
+	/** With `shuffle`, the blocks have all entries of a range of keys, and the task reads them as sorted rows. */
+	| { readonly kind: "blocks"; readonly blocks: readonly Data[]; readonly shuffle?: Shuffle };
 
 export type Output =
-	| { readonly kind: "rows"; readonly limit?: number }
+	| { readonly kind: "rows"; readonly limit?: number; readonly isKept?: boolean }
 	| { readonly kind: "count" }
 	| { readonly kind: "reduce"; readonly fold: Fold }
-	| { readonly kind: "entries"; readonly shuffle: Shuffle }
-	| { readonly kind: "ranges"; readonly shuffle: Shuffle; readonly cuts: readonly Cut[] }
+	/** With `cuts`, the input consists of entries already, and is split into ranges. */
+	| { readonly kind: "entries"; readonly shuffle: Shuffle; readonly cuts?: readonly Cut[] }
 	| { readonly kind: "file"; readonly sink: Sink; readonly address: string };
 
-export interface Task {
-	readonly input: Input;
+export interface Task<Data = Block> {
+	readonly input: Input<Data>;
 	readonly steps: readonly Step[];
 	readonly output: Output;
-}
-
-/** Asks for the summary of a kept result, and at most one of its blocks. */
-export interface Selection {
-	readonly from: TaskResult;
-	readonly block?: number;
+	readonly blockBytes: number;
 }
 
 export interface Summary {
@@ -84,10 +81,9 @@ export interface Summary {
 	readonly problems: BadRow[];
 }
 
-export interface TaskResult {
+export interface TaskResult<Data = Block | string> {
 	readonly summary: Summary;
-	readonly blocks?: readonly Block[];
-	readonly statistics?: readonly BlockStatistics[];
+	readonly blocks: readonly OutputBlock<Data>[];
 	readonly value?: unknown;
 }
 

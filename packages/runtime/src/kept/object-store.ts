@@ -31,7 +31,12 @@ export interface StoredObject {
 	free(): Promise<void>;
 }
 
+/** Names the task that offers a value. */
+type OfferingTask = Readonly<Record<"id" | "node" | "function", string>>;
+
 export interface ObjectStore {
+	/** Offers a value of the current task, and resolves with the offer's id when somebody has taken it over. */
+	offer(task: OfferingTask, value: unknown, announce: (offer: KeptOffer) => void): Promise<string>;
 	/** Takes over a result that a node offers. `by` is the placer that makes the calls for that. */
 	take(offer: KeptOffer, by: object | undefined): Promise<StoredObject>;
 	/** Keeps a result on this node. `of` names its call. */

@@ -103,8 +103,8 @@ provideValueKind("skein.channel", modules.channels);
 provideValueKind("skein.object", modules.objects);
 provideResultKeeper(async () => (await modules.objects()).keepResult);
 provideObjectStore(async () => {
-	const { storeObject, takeResult } = await modules.objects();
-	return { store: storeObject, take: takeResult };
+	const { offerValue, storeObject, takeResult } = await modules.objects();
+	return { offer: offerValue, store: storeObject, take: takeResult };
 });
 
 provideService({

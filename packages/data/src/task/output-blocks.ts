@@ -1,0 +1,95 @@
+/**
+ * Turns what a task passes on into blocks of bounded size. Each large one goes to the node's object store as soon as it
+ * is full, so the memory of a task does not grow with its partition.
+ */
+import { findCurrentTask, openObjectStore, SMALL } from "@skein/runtime/seam";
+import { BlockWriter } from "./blocks.js";
+import { type Compare, comparerOf } from "./keys.js";
+import type { Batches, Block, Cut, OfferReport, Output, OutputBlock } from "./task.js";
+
+const SAMPLES = 48;
+/** Steps of the golden ratio cover a block evenly, also if its keys repeat with a period. */
+const SAMPLE_STEP = (Math.sqrt(5) - 1) / 2;
+
+/** Returns at least one block. */
+export async function toRowBlocks(
+	batches: Batches,
+	{ limit = Infinity, isKept = false }: Output & { kind: "rows" },
+	blockBytes: number,
+): Promise<OutputBlock[]> {
+	const blocks: OutputBlock[] = [];
+	let writer = new BlockWriter();
+	let wanted = limit;
+	for await (const rows of batches) {
+		for (const row of rows.slice(0, wanted)) {
+			if (writer.byteLength >= blockBytes) {
+				blocks.push(await finish(writer));
+				writer = new BlockWriter();
+			}
+			writer.add(row);
+		}
+		wanted -= rows.length;
+		if (wanted <= 0) break;
+	}
+	return [...blocks, await finish(writer, isKept)];
+}
+
+/** There is one more range than there are cuts. Each keeps the order of its entries, and has no empty block. */
+export async function toEntryBlocks(
+	batches: Batches,
+	{ shuffle, cuts = [] }: Output & { kind: "entries" },
+	blockBytes: number,
+): Promise<OutputBlock[]> {
+	const compare = comparerOf(shuffle);
+	const blocks: OutputBlock[] = [];
+	const open = () => ({ writer: new BlockWriter(), keys: [] as unknown[] });
+	const ranges = Array.from({ length: cuts.length + 1 }, open);
+	const flush = async (range: number): Promise<void> => {
+		const { writer, keys } = ranges[range]!;
+		ranges[range] = open();
+		if (keys.length > 0) blocks.push({ ...(await finish(writer)), range, keys: sample(keys, compare) });
+	};
+	for await (const entries of batches) {
+		for (let at = 0; at < entries.length; at += 2) {
+			const range = rangeOf(entries[at], cuts, compare);
+			const { writer, keys } = ranges[range]!;
+			keys.push(entries[at]);
+			if (writer.add(entries[at]).add(entries[at + 1]).byteLength >= blockBytes) await flush(range);
+		}
+	}
+	for (const range of ranges.keys()) await flush(range);
+	return blocks;
+}
+
+async function finish(writer: BlockWriter, isKept = true): Promise<OutputBlock> {
+	const block = writer.finish();
+	const bytes = block.bytes.length;
+	return { count: writer.count, bytes, range: 0, keys: [], data: isKept && bytes > SMALL ? await keep(block) : block };
+}
+
+/** Only older reports can be dropped, and the task waits until the job has acted on this one. */
+async function keep(block: Block): Promise<string> {
+	const task = findCurrentTask()!;
+	return (await openObjectStore()).offer(task, block, (offer) =>
+		task.report({ "skein.block": offer } satisfies OfferReport),
+	);
+}
+
+function rangeOf(key: unknown, cuts: readonly Cut[], compare: Compare): number {
+	let low = 0;
+	for (let high = cuts.length; low < high; ) {
+		const middle = (low + high) >> 1;
+		const order = compare(key, cuts[middle]!.key);
+		if (order < 0 || (order === 0 && cuts[middle]!.isAfter)) high = middle;
+		else low = middle + 1;
+	}
+	return low;
+}
+
+function sample(keys: unknown[], compare: Compare): unknown[] {
+	if (keys.length <= SAMPLES) return keys.sort(compare);
+	const first = keys.reduce((a, b) => (compare(b, a) < 0 ? b : a));
+	const last = keys.reduce((a, b) => (compare(b, a) > 0 ? b : a));
+	const samples = Array.from({ length: SAMPLES }, (_, n) => keys[Math.floor(((n * SAMPLE_STEP) % 1) * keys.length)]);
+	return [first, ...samples, last].sort(compare);
+}
