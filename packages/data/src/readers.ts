@@ -1,6 +1,6 @@
 /** The functions with which a dataset begins. */
 import type { ListedFile } from "@skein/files";
-import { parseBytes } from "@skein/kernel";
+import { parseBytes, RESERVE } from "@skein/kernel";
 import { checkOptions, invalid, otherOptions, show } from "./check-arguments.js";
 import { createDataset, type Dataset } from "./dataset.js";
 import type { Source } from "./formats/format.js";
@@ -32,7 +32,7 @@ export function fromItems<T>(items: Iterable<T> | AsyncIterable<T>, options: Par
 	checkOptions(name, options, ["partitionSize"]);
 	if (typeof items !== "object" || items === null || !(Symbol.iterator in items || Symbol.asyncIterator in items))
 		throw invalid(name, `expected an array, an iterable or an async iterable, not ${show(items)}`);
-	const origin = { name, items: Array.isArray(items) ? [...items] : items };
+	const origin = { name, items: Array.isArray(items) ? [...items] : subscribed(items) };
 	return createDataset({ origin, steps: [], partitionBytes: partitionBytesOf(name, options) });
 }
 
@@ -108,6 +108,25 @@ function read<T>(
 	const name = READERS[format];
 	const source = createSource(format, addresses, otherOptions(name, options, ["partitionSize"]));
 	return createDataset({ origin: { name, source }, steps: [], partitionBytes: partitionBytesOf(name, options) });
+}
+
+const subscriptions = new WeakMap<object, AsyncIterable<unknown>>();
+
+/** Requests the first item now from a source that may drop data while nobody reads, as `node:readline` and child processes do. */
+function subscribed(items: Iterable<unknown> | AsyncIterable<unknown>): typeof items {
+	if (!(Symbol.asyncIterator in items && ("on" in items || RESERVE in items))) return items;
+	if (subscriptions.has(items)) return subscriptions.get(items)!;
+	const iterator = items[Symbol.asyncIterator]();
+	const unread = [iterator.next()];
+	// The run gets this error.
+	void Promise.allSettled(unread);
+	const subscription: AsyncIterableIterator<unknown> = {
+		next: () => unread.pop() ?? iterator.next(),
+		return: async () => iterator.return?.() ?? { done: true, value: undefined },
+		[Symbol.asyncIterator]: () => subscription,
+	};
+	subscriptions.set(items, subscription);
+	return subscription;
 }
 
 function partitionBytesOf(reader: string, { partitionSize }: PartitionOptions): number | undefined {

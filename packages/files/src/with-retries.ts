@@ -30,6 +30,8 @@ export interface WaitLimit {
 
 /** The upper bound of the backoff. */
 const MAX_DELAY_MS = 5_000;
+/** The timeout is counted in steps, because a thread that other work blocks cannot receive data. A late step counts once. */
+const STEP_MS = 250;
 
 /** @throws the source's last error, or ETIMEDOUT if there was none */
 export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> {
@@ -45,12 +47,14 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTim
 		expire(error);
 		stop.abort(error);
 	};
-	const resetTimer = (): void => {
+	const countDown = (left: number): void => {
 		timer?.cancel();
-		timer = clock.schedule(timeout, () =>
-			end(lastError ?? fileError("ETIMEDOUT", `${address} sent no data for ${timeout / 1000} s`)),
-		);
+		timer = clock.schedule(Math.min(left, STEP_MS), () => {
+			if (left > STEP_MS) countDown(left - STEP_MS);
+			else end(lastError ?? fileError("ETIMEDOUT", `${address} sent no data for ${timeout / 1000} s`));
+		});
 	};
+	const resetTimer = (): void => countDown(timeout);
 	const close = (): void => end(fileError("EIO", `${address} was closed`));
 	listenForAbort(signal, close);
 	resetTimer();

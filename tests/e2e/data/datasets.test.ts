@@ -2,10 +2,21 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { PassThrough, Readable } from "node:stream";
 import fc from "fast-check";
 import { type DatasetKey, fromItems, readJsonl, readLines, readParquet } from "skein/data";
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";
-import { failingAt, indexesByKey, lookedUp, shared, sortedByKey, spelled, waiting } from "../fixtures/dataset-steps.js";
+import {
+	failingAt,
+	indexesByKey,
+	lookedUp,
+	promised,
+	shared,
+	sortedByKey,
+	spelled,
+	waiting,
+} from "../fixtures/dataset-steps.js";
 import { logged } from "../fixtures/datasets.js";
 
 vi.setConfig({ testTimeout: 240_000 });
@@ -63,6 +74,23 @@ describe("steps", () => {
 		await expect(failingAt(fromItems(range(500)), 77).count()).rejects.toThrow(new RangeError("row 77"));
 	});
 
+	it("fail although an earlier partition never ends", async () => {
+		await expect(waiting(fromItems([at("started"), at("missing/file")])).count()).rejects.toThrow("ENOENT");
+	});
+
+	it("get the lines that an emitter has before the run reads it", async () => {
+		const lines = createInterface(Readable.from(["a\nb\n"]));
+		await fromItems(lines).writeLines(at("lines"));
+		expect(read("lines")).toBe("a\nb\n");
+		await expect(fromItems(lines).count()).rejects.toThrow("an earlier run has read");
+	});
+
+	it("take what has arrived from an idle stream", async () => {
+		const live = new PassThrough({ objectMode: true });
+		for (const n of range(33)) live.write(n);
+		expect(await fromItems(live).take(33)).toEqual(range(33));
+	});
+
 	it("stop for a signal", async () => {
 		const stop = new AbortController();
 		const counting = waiting(fromItems([at("started")])).count({ signal: stop.signal });
@@ -92,6 +120,7 @@ describe("steps", () => {
 		expect(() => hidden.rows.map(range)).toThrow("(row) => range(row)");
 		await expect(hidden.rows.count({ progres: true } as never)).rejects.toThrow('unknown option "progres"');
 		await expect(hidden.rows.writeLines(at("one"), { resume: true })).rejects.toThrow("cannot be resumed");
+		await expect(promised(hidden.rows).count()).rejects.toThrow("a row is a promise");
 		await expect(shared(hidden.rows).toArray()).rejects.toThrow("cannot contain references");
 		await expect(indexesByKey(fromItems([{ key: {} as never, index: 0 }])).count()).rejects.toThrow("cannot be a key");
 	});
@@ -187,6 +216,14 @@ describe("writers", () => {
 		await write("out/", true);
 		expect([read("log"), await readLines(at("out/")).toArray()]).toEqual(["last\n", ["first!", "last!"]]);
 		expect(warn.mock.calls).toEqual([[expect.stringContaining("is incomplete"), "SkeinWarning"]]);
+	});
+
+	it("refuse parts whose columns differ without a header to show it", async () => {
+		const rows = fromItems([
+			{ a: 1, b: 2 },
+			{ b: 2, a: 1 },
+		]);
+		await expect(rows.writeCsv(at("out/"), { header: false })).rejects.toThrow("different columns");
 	});
 
 	it("leave a readable directory if there are no rows", async () => {

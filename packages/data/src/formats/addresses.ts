@@ -18,16 +18,17 @@ export function toAddress(written: string): string {
 
 /** @throws SKEIN_FILES_MISSING if an address matches no file, which is usually a mistake */
 export async function* filesOf({ addresses, format }: Source, signal: AbortSignal): AsyncGenerator<ListedFile> {
-	// Tools put markers such as `_SUCCESS` and checksums next to their output.
-	const ignored = format === "files" ? /\/\./ : /\/[._]/;
+	// Tools put markers such as `_SUCCESS` and checksums next to their output. `_year=2026` is data.
+	const ignored = format === "files" ? /\/\./ : /\/(?:\.|_(?![^/]*=))/;
 	for (const address of addresses) {
 		const directory = address.replace(/\/*$/, "/");
 		let isMissing = true;
 		for await (const file of listFiles(address, { signal })) {
-			isMissing = false;
 			if (file.address.endsWith(`/${INCOMPLETE_MARKER}`))
 				process.emitWarning(`${address} is incomplete: the dataset that writes it has not finished`, "SkeinWarning");
-			if (!(file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1)))) yield file;
+			if (file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1))) continue;
+			isMissing = false;
+			yield file;
 		}
 		if (isMissing)
 			throw new SkeinError("SKEIN_FILES_MISSING", `ENOENT: no file matches ${address}`, {

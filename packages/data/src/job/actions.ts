@@ -114,11 +114,11 @@ export async function write(
 			method,
 			'one file is written whole or not at all, so it cannot be resumed; end the name with "/" to write a file for each partition',
 		);
-	const real = realAddress(address);
-	const onInput = (piece: Piece): void => {
+	const real = await realAddress(address);
+	const onInput = async (piece: Piece): Promise<void> => {
 		// A file that the reader names itself is rewritten on purpose, and is replaced only after it has been read.
-		if (piece.input.kind === "files" && !piece.input.source.addresses.includes(address))
-			refuseOverlap(method, piece, (input) => input === real);
+		if (real !== undefined && piece.input.kind === "files" && !piece.input.source.addresses.includes(address))
+			await refuseOverlap(method, piece, (input) => input === real);
 	};
 	return withJob(new Job(method, plan, options), (job) => writeRows(sink, address, batchesOf(job, plan, { onInput })));
 }

@@ -5,7 +5,7 @@
 import { setMaxListeners } from "node:events";
 import { availableParallelism } from "node:os";
 import { hasReference } from "@skein/codec";
-import { findGlobalFlag, isSkeinError, SkeinError } from "@skein/kernel";
+import { type Clock, findGlobalFlag, isSkeinError, SkeinError, type Timer } from "@skein/kernel";
 import {
 	callerOf,
 	findCurrentTask,
@@ -57,12 +57,16 @@ const TASKS_PER_THREAD = 2;
 const MAX_UNREAD_SUMMARIES = 4096;
 /** Decoded rows take several times their encoded size. */
 const RANGE_BYTES = 8 * 1024 * 1024;
+/** After a failure, earlier partitions get this long to fail first, or to finish what a resumed job can use. */
+const GRACE_MS = { plain: 2_000, resume: 60_000 };
 
 export class Job {
 	readonly method: string;
 	/** How many bytes of blocks one task reads. */
 	readonly rangeBytes: number;
-	readonly #options: DatasetRunOptions;
+	/** Whether the reader may want only the first rows. A later partition must then neither delay nor fail them. */
+	readonly isPartial: boolean;
+	readonly #options: DatasetRunOptions & { readonly resume?: boolean };
 	readonly #placer: Placer;
 	readonly #caller = callerOf(place());
 	readonly #stop = new AbortController();
@@ -73,6 +77,8 @@ export class Job {
 	readonly #problems: BadRow[] = [];
 	#skipped = 0;
 	#failure: { readonly error: unknown } | undefined;
+	#grace: Timer | undefined;
+	readonly clock: Clock = this.#caller.clock;
 	readonly signal: AbortSignal = this.#stop.signal;
 	/** For tasks that return rows or values. */
 	readonly limits: Limits = {
@@ -90,6 +96,7 @@ export class Job {
 				"a worker thread runs this dataset outside of a task, probably because a function uses a module-level variable that holds its result; move the code into a function, whose variables closures capture",
 			);
 		this.method = method;
+		this.isPartial = method === "take" || method === "for await";
 		this.rangeBytes = plan.partitionBytes ?? RANGE_BYTES;
 		this.#options = options;
 		this.#placer = options.place ?? place();
@@ -124,6 +131,11 @@ export class Job {
 			const result = await this.#start(stage, (placer) => this.#kept.run(task, placer));
 			if (task.input.kind === "blocks") await this.free(task.input.blocks);
 			return result;
+		}).catch((error: unknown) => {
+			const grace = GRACE_MS[this.#options.resume === true ? "resume" : "plain"];
+			if (!this.signal.aborted && !(this.isPartial && task.output.kind === "rows"))
+				this.#grace ??= this.clock.schedule(grace, () => this.#stop.abort(this.fail(error)));
+			throw error;
 		});
 	}
 
@@ -132,7 +144,7 @@ export class Job {
 	}
 
 	track(name: string, partitions?: number): StageProgress {
-		const { clock } = this.#caller;
+		const { clock } = this;
 		const tracker = trackMap(this.#caller, {
 			function: name,
 			total: partitions,
@@ -168,6 +180,7 @@ export class Job {
 	async stop(): Promise<void> {
 		this.#options.signal?.removeEventListener("abort", this.#abort);
 		this.#abort();
+		this.#grace?.cancel();
 		await Promise.allSettled(this.#running);
 	}
 

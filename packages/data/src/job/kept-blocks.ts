@@ -6,7 +6,7 @@
  * B2  blocks of two runs are used together only if both divided the rows alike.
  */
 import { isSkeinError } from "@skein/kernel";
-import { callerOf, openObjectStore, type Placer, SharedValue, type StoredObject } from "@skein/runtime/seam";
+import { callerOf, openObjectStore, type Placer, place, SharedValue, type StoredObject } from "@skein/runtime/seam";
 import { invalid } from "../check-arguments.js";
 import { runTask } from "../task/run-task.js";
 import type { Block, OfferReport, Task, TaskResult } from "../task/task.js";
@@ -20,6 +20,7 @@ type Taken = TaskResult<Block | StoredObject>;
 const MAX_ATTEMPTS = 4;
 
 export class KeptBlocks {
+	readonly #caller = callerOf(place());
 	readonly #objects = new Set<StoredObject>();
 
 	own(object: StoredObject): StoredObject {
@@ -30,14 +31,13 @@ export class KeptBlocks {
 	async run(task: Task<BlockReference>, placer: Placer, attempt = 1): Promise<Taken> {
 		const handle = placer.spawnFn(runTask, task as never);
 		const outcome = handle.outcome();
-		const caller = callerOf(placer);
 		const taken = new Map<string, StoredObject>();
 		try {
 			for await (const report of handle.progress) {
 				const offer = (report as Partial<OfferReport> | undefined)?.["skein.block"];
 				if (offer === undefined) continue;
 				const store = await openObjectStore();
-				taken.set(offer.id, this.own(await store.take({ ...offer, owner: caller.node }, caller.placer?.())));
+				taken.set(offer.id, this.own(await store.take({ ...offer, owner: this.#caller.node }, placer)));
 			}
 		} catch (error) {
 			handle.abort();

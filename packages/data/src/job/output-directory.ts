@@ -1,6 +1,5 @@
 /** The files that a writer of one format makes in a directory. No other file is touched. */
-import { existsSync, realpathSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { mkdir, realpath } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import { forEachConcurrently, listFiles, parseFileAddress, removeFile, renameFile, writeFile } from "@skein/files";
 import { isSkeinError } from "@skein/kernel";
@@ -28,7 +27,7 @@ export class OutputDirectory {
 	static async open(method: string, address: string, sink: Sink): Promise<OutputDirectory> {
 		const parsed = parseFileAddress(address);
 		if (parsed.scheme === "file") await mkdir(parsed.path, { recursive: true });
-		return new OutputDirectory(method, realAddress(address).replace(/\/?$/, "/"), sink);
+		return new OutputDirectory(method, ((await realAddress(address)) ?? address).replace(/\/?$/, "/"), sink);
 	}
 
 	owns(address: string): boolean {
@@ -59,9 +58,8 @@ export class OutputDirectory {
 	}
 
 	/** A node on another machine writes a path to its own disk, where the user would not look for it. */
-	requireVisible(name: string): void {
-		const parsed = parseFileAddress(this.address + name);
-		if (parsed.scheme === "file" && !existsSync(parsed.path)) throw this.missing(name);
+	async requireVisible(name: string): Promise<void> {
+		if ((await realAddress(this.address + name)) === undefined) throw this.missing(name);
 	}
 
 	missing(name: string): Error {
@@ -72,17 +70,23 @@ export class OutputDirectory {
 	}
 }
 
-/** Gives each local file one address, in which no character is a wildcard. */
-export function realAddress(address: string): string {
+/** Gives each local file one address, in which no character is a wildcard. Undefined if it does not exist. */
+export async function realAddress(address: string): Promise<string | undefined> {
 	const parsed = parseFileAddress(address);
-	if (parsed.scheme !== "file" || !existsSync(parsed.path)) return address;
-	const { href } = pathToFileURL(realpathSync(parsed.path));
-	return href.replace(/[*[\]{}]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);
+	if (parsed.scheme !== "file") return address;
+	const path = await realpath(parsed.path).catch((error): undefined => {
+		if (error.code !== "ENOENT" && error.code !== "ENOTDIR") throw error;
+	});
+	return path && pathToFileURL(path).href.replace(/[*[\]{}]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);
 }
 
 /** A job that reads its earlier output would add the same rows again in each run. */
-export function refuseOverlap(method: string, { input }: Piece, isOutput: (address: string) => boolean): void {
+export async function refuseOverlap(
+	method: string,
+	{ input }: Piece,
+	isOutput: (address: string) => boolean,
+): Promise<void> {
 	for (const { address } of input.kind === "files" ? input.partition.ranges : [])
-		if (isOutput(realAddress(address)))
+		if (isOutput((await realAddress(address)) ?? address))
 			throw invalid(method, `the dataset reads ${address}, a file that it would replace; write to another directory`);
 }

@@ -3,7 +3,7 @@
  * sums of floats and the files of a resumed job are the same everywhere.
  */
 import type { ListedFile } from "@skein/files";
-import { isThenable } from "@skein/kernel";
+import { type Clock, isThenable } from "@skein/kernel";
 import { invalid } from "../check-arguments.js";
 import { filesOf } from "../formats/addresses.js";
 import type { Source } from "../formats/format.js";
@@ -28,6 +28,8 @@ const WANTED_PARTITIONS = 32;
 const MIN_PARTITION_BYTES = 64 * 1024;
 const MAX_PARTITION_BYTES = 16 * 1024 * 1024;
 const MAX_MEASURED_FILES = 1_000;
+const TICK = Symbol("tick");
+const TICK_MS = 100;
 
 export async function* filePieces(source: Source, plan: Plan, signal: AbortSignal): AsyncGenerator<Piece> {
 	const listing = filesOf(source, signal);
@@ -62,9 +64,11 @@ async function choosePartitionBytes(listing: AsyncIterator<ListedFile>, measured
 /** Iterators and streams that a run has read. Another run would silently get no rows. */
 const consumed = new WeakSet<object>();
 
+/** @param clock if given, a partition also ends when the input is slow, so that the reader gets what has arrived */
 export async function* itemPieces(
 	input: Iterable<unknown> | AsyncIterable<unknown>,
 	plan: Plan,
+	clock?: Clock,
 ): AsyncGenerator<Piece> {
 	if (consumed.has(input))
 		throw invalid("fromItems", "an earlier run has read this iterator; pass an array to run a dataset twice");
@@ -86,7 +90,28 @@ export async function* itemPieces(
 		return isFull || writer.byteLength >= Math.min(plan.partitionBytes ?? Infinity, MAX_INLINE_BYTES);
 	};
 	if (Symbol.asyncIterator in input) {
-		for await (const item of input) if (fills(item)) yield cut();
+		for await (const item of clock === undefined ? input : withTicks(input, clock))
+			if (item === TICK ? writer.count > 0 : fills(item)) yield cut();
 	} else for (const item of input) if (fills(isThenable(item) ? await item : item)) yield cut();
 	if (writer.count > 0) yield cut();
+}
+
+/** Adds a TICK whenever the next item is late. */
+async function* withTicks(input: AsyncIterable<unknown>, clock: Clock): AsyncGenerator<unknown> {
+	const iterator = input[Symbol.asyncIterator]();
+	try {
+		for (;;) {
+			const next = Promise.resolve(iterator.next());
+			const isLate = await new Promise((resolve, reject) => {
+				const timer = clock.schedule(TICK_MS, () => resolve(true));
+				next.finally(() => timer.cancel()).then(() => resolve(false), reject);
+			});
+			if (isLate) yield TICK;
+			const { done, value } = await next;
+			if (done === true) return;
+			yield value;
+		}
+	} finally {
+		await iterator.return?.();
+	}
 }

@@ -16,7 +16,7 @@ export interface PipelineOptions {
 	/** True if the reader will probably stop early, so that nothing is listed ahead. */
 	readonly isLazy?: boolean;
 	/** Called with each partition of the files or items. */
-	readonly onInput?: ((piece: Piece) => void) | undefined;
+	readonly onInput?: ((piece: Piece) => Promise<void>) | undefined;
 }
 
 interface RunningStage {
@@ -39,7 +39,7 @@ export async function openPipeline(job: Job, plan: Plan, options: PipelineOption
 	async function* counted(): AsyncGenerator<Piece> {
 		let count = 0;
 		for await (const piece of all) {
-			if (!("of" in origin)) options.onInput?.(piece);
+			if (!("of" in origin)) await options.onInput?.(piece);
 			count += 1;
 			yield piece;
 		}
@@ -55,10 +55,11 @@ export async function openPipeline(job: Job, plan: Plan, options: PipelineOption
 	return pipeline;
 }
 
-async function piecesOf(job: Job, plan: Plan, { onInput }: PipelineOptions): Promise<AsyncIterable<Piece>> {
+async function piecesOf(job: Job, plan: Plan, { onInput, ending }: PipelineOptions): Promise<AsyncIterable<Piece>> {
 	const { origin } = plan;
 	if ("source" in origin) return filePieces(origin.source, plan, job.signal);
-	if ("items" in origin) return itemPieces(origin.items, plan);
+	if ("items" in origin)
+		return itemPieces(origin.items, plan, ending === undefined && job.isPartial ? job.clock : undefined);
 	const { key, fold, descending } = origin.shuffle;
 	const shuffle = {
 		key: await job.send(key),

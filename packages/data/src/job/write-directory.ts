@@ -7,6 +7,7 @@
  */
 import { createHash, randomUUID } from "node:crypto";
 import { Readable } from "node:stream";
+import { invalid } from "../check-arguments.js";
 import { INCOMPLETE_MARKER } from "../formats/addresses.js";
 import type { Sink } from "../formats/format.js";
 import { writeRows } from "../formats/write-rows.js";
@@ -38,14 +39,14 @@ export async function writeDirectory(job: Job, plan: Plan, target: DirectoryTarg
 	const hasParts = [...existing].some((name) => name.startsWith("part-"));
 
 	const hash = createHash("sha256");
-	const onInput = (piece: Piece): void => {
-		if (hasParts) refuseOverlap(job.method, piece, (address) => directory.owns(address));
+	const onInput = async (piece: Piece): Promise<void> => {
+		if (hasParts) await refuseOverlap(job.method, piece, (address) => directory.owns(address));
 		if (resume) hash.update(encode(piece.identity, "the input"));
 	};
 	const pipeline = await openPipeline(job, plan, { ending: job.method, onInput });
 	// A listing that is still in progress could find the new parts.
 	const listed = resume || "source" in plan.origin ? await pipeline.list() : undefined;
-	if ("of" in plan.origin) listed?.forEach(onInput);
+	if ("of" in plan.origin) for (const piece of listed ?? []) await onInput(piece);
 	const inputs = hash.digest("hex");
 	if (stored !== undefined && stored.inputs !== inputs)
 		throw cannotResume(directory.address, "the inputs have changed");
@@ -77,6 +78,7 @@ class PartWriter {
 	readonly #parts = new Map<string, string>();
 	/** The numbers of the partitions that an earlier run has finished. */
 	readonly #done = new Set<string>();
+	#columns: string | undefined;
 
 	constructor(job: Job, directory: OutputDirectory, target: DirectoryTarget & { readonly record: ResumeRecord }) {
 		this.#job = job;
@@ -115,8 +117,9 @@ class PartWriter {
 			const partition = numbered(count++);
 			if (this.#done.has(partition)) return;
 			const outputOf = (suffix: string) => ({ kind: "file", sink, address: addressOf(partition + suffix) }) as const;
-			for (const { summary, suffix } of await pipeline.process(piece, outputOf)) {
-				if (summary.rows > 0) this.#add(partition + suffix);
+			for (const { summary, suffix, value } of await pipeline.process(piece, outputOf)) {
+				if (typeof value === "string") this.#checkColumns(value);
+				if (summary.rows > 0) await this.#add(partition + suffix);
 				else if (resume && suffix === "") await directory.write(emptyName(partition));
 			}
 		};
@@ -126,7 +129,7 @@ class PartWriter {
 		if (this.#parts.size > 0) return;
 		// Readers take a directory without files for a mistake.
 		await writeRows(sink, addressOf(numbered(0)), Readable.from([]));
-		this.#add(numbered(0));
+		await this.#add(numbered(0));
 	}
 
 	/** It ignores the job's signal, because stopping would leave a mix of old and new parts. */
@@ -154,9 +157,16 @@ class PartWriter {
 		if (this.#target.record.staging === "") await this.#directory.remove([INCOMPLETE_MARKER]);
 	}
 
-	#add(number: string): void {
-		this.#directory.requireVisible(this.#affixes.join(number));
+	async #add(number: string): Promise<void> {
+		await this.#directory.requireVisible(this.#affixes.join(number));
 		this.#parts.set(number, this.#affixes.join(number));
+	}
+
+	#checkColumns(columns: string): void {
+		this.#columns ??= columns;
+		if (columns === this.#columns) return;
+		const problem = `parts without a header would have different columns, ${this.#columns} and ${columns}`;
+		throw invalid(this.#job.method, `${problem}; list them in the option \`columns\``);
 	}
 
 	#finalName(number: string): string {

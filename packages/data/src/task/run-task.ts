@@ -1,6 +1,7 @@
 /** The one distributed function of datasets. It reads a partition, applies the fused steps, and makes the output. */
 import { isThenable } from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
+import type { WriteCsvOptions } from "../formats/options.js";
 import { readPartition } from "../formats/read-partition.js";
 import { writeRows } from "../formats/write-rows.js";
 import { copierOf, readBlocks } from "./blocks.js";
@@ -80,8 +81,7 @@ async function makeOutput(
 			return { blocks: await toEntryBlocks(entries, output, blockBytes) };
 		}
 		case "file":
-			await writeUnlessEmpty(batches, output);
-			return {};
+			return { value: await writeUnlessEmpty(batches, output) };
 	}
 }
 
@@ -97,19 +97,24 @@ async function reduce(batches: Batches, fold: Fold): Promise<unknown> {
 	return value;
 }
 
-/** A file without rows would have no columns, and other tools would refuse the directory because of it. */
+/**
+ * A file without rows would have no columns, and other tools would refuse the directory because of it.
+ * @returns the columns, if neither the file nor the options name them
+ */
 async function writeUnlessEmpty(
 	batches: AsyncGenerator<unknown[]>,
 	{ sink, address }: Output & { kind: "file" },
-): Promise<void> {
+): Promise<string | undefined> {
 	const first = await batches.next();
-	if (first.done === true) return;
+	if (first.done === true) return undefined;
 	async function* all(): AsyncGenerator<unknown[]> {
 		yield first.value;
 		yield* batches;
 	}
 	try {
 		await writeRows(sink, address, all());
+		const { header, columns }: WriteCsvOptions = sink.options;
+		return header === false && columns === undefined ? JSON.stringify(Object.keys(first.value[0]!)) : undefined;
 	} finally {
 		await batches.return(undefined);
 	}

@@ -62,13 +62,16 @@ async function* resize(batches: Batches, size: number): AsyncGenerator<unknown[]
 
 async function* flatten(results: readonly unknown[], method: string): AsyncGenerator<unknown[]> {
 	const batch: unknown[] = [];
+	const fills = (row: unknown): boolean => {
+		if (isThenable(row)) throw invalid(method, "a row is a promise; return Promise.all(rows) instead");
+		return batch.push(row) === MAX_FLATTENED_ROWS;
+	};
 	for (const result of results) {
 		const rows = typeof result === "object" && result !== null ? result : {};
 		if (Symbol.iterator in rows) {
-			for (const row of rows as Iterable<unknown>) if (batch.push(row) === MAX_FLATTENED_ROWS) yield batch.splice(0);
+			for (const row of rows as Iterable<unknown>) if (fills(row)) yield batch.splice(0);
 		} else if (Symbol.asyncIterator in rows) {
-			for await (const row of rows as AsyncIterable<unknown>)
-				if (batch.push(row) === MAX_FLATTENED_ROWS) yield batch.splice(0);
+			for await (const row of rows as AsyncIterable<unknown>) if (fills(row)) yield batch.splice(0);
 		} else throw invalid(method, `the function returned ${show(result)}; return an array of rows, which may be empty`);
 	}
 	yield batch;

@@ -22,6 +22,15 @@ it("bundles small files and splits large ones, in the order of their names", asy
 	await expect(read("lines", `${directory}/*.csv`)).rejects.toThrow("no file matches");
 });
 
+it("refuses a directory whose files are all ignored, and does not ignore the name of a Hive partition", async () => {
+	const directory = newPath();
+	mkdirSync(`${directory}/_year=2026`, { recursive: true });
+	save("marker", `${directory}/_SUCCESS`);
+	await expect(read("lines", directory)).rejects.toThrow("no file matches");
+	save("row", `${directory}/_year=2026/a`);
+	expect((await read("lines", directory)).rows).toEqual(["row"]);
+});
+
 it("resolves paths in the program, so that tasks do not depend on their working directory", () => {
 	expect(toAddress("out/")).toMatch(/^file:\/.*\/out\/$/);
 	expect(toAddress("file:a/*.csv")).toBe(toAddress("a/*.csv"));
