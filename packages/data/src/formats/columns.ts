@@ -1,7 +1,7 @@
 /** What CSV and Parquet share: finding columns by name, building rows, and checking the rows that are written. */
 import { inspect } from "node:util";
 import { compileFunction } from "node:vm";
-import { SkeinError } from "@skein/kernel";
+import { BoundedMap, SkeinError } from "@skein/kernel";
 import { excerpt } from "./bad-rows.js";
 import { invalid, isRecord } from "./options.js";
 
@@ -55,17 +55,30 @@ export function checkSpelling(columns: readonly string[], row: object, writer: s
 
 export type RowBuilder = (fields: readonly unknown[], converters: readonly unknown[]) => object;
 
-/** Partitions with the same columns share one function, which stays optimised. */
-let latest: { readonly body: string; readonly build: RowBuilder } | undefined;
-
-/** An object literal is faster than assignments by name. Names enter the code only as JSON strings. */
+/** An object literal is faster than assignments by name. */
 export function compileBuilder(names: readonly string[], converters: readonly unknown[]): RowBuilder {
+	const row = objectLiteral(names, converters, (index) => `fields[${index}]`);
+	return compileOnce(`return ${row};`, ["fields", "converters"]);
+}
+
+/** Returns the code that makes a row, with a variable `converters`. Names enter it only as JSON strings. */
+export function objectLiteral(
+	names: readonly string[],
+	converters: readonly unknown[],
+	fieldAt: (index: number) => string,
+): string {
 	const properties = names.map((name, index) => {
 		// Unless it is computed, this key sets the prototype.
 		const key = name === "__proto__" ? '["__proto__"]' : JSON.stringify(name);
-		return `${key}: ${converters[index] === undefined ? "" : `converters[${index}]`}(fields[${index}])`;
+		return `${key}: ${converters[index] === undefined ? "" : `converters[${index}]`}(${fieldAt(index)})`;
 	});
-	const body = `return { ${properties.join(", ")} };`;
-	if (latest?.body !== body) latest = { body, build: compileFunction(body, ["fields", "converters"]) as RowBuilder };
-	return latest.build;
+	return `{ ${properties.join(", ")} }`;
+}
+
+const compiled = new BoundedMap<string, unknown>(8);
+
+/** Partitions with the same columns share their functions, which stay optimised. */
+export function compileOnce<F>(body: string, parameters: readonly string[]): F {
+	if (!compiled.has(body)) compiled.set(body, compileFunction(body, parameters));
+	return compiled.get(body) as F;
 }

@@ -5,6 +5,7 @@ import { compileBuilder, type RowBuilder } from "../columns.js";
 import type { ReadCsvOptions } from "../options.js";
 import type { Layout } from "./layout.js";
 import { BadValue, type Converter, createConverter } from "./parse-values.js";
+import { compilePlainRowReader, type PlainRowReader } from "./plain-rows.js";
 import { endOfOpenRow, RowScanner } from "./row-scanner.js";
 
 /** In characters. A quote that is never closed must not fill the memory. */
@@ -16,6 +17,7 @@ export class RowParser {
 	readonly #layout: Layout;
 	readonly #converters: readonly (Converter | undefined)[];
 	readonly #build: RowBuilder;
+	readonly #readPlainRows: PlainRowReader;
 	/** The beginning of a row whose quoted field continues in the next text. */
 	#open = "";
 	/** The number of the first line that is not parsed yet. */
@@ -31,6 +33,7 @@ export class RowParser {
 			return type === "string" ? undefined : createConverter(name, type, notation);
 		});
 		this.#build = compileBuilder(layout.names, this.#converters);
+		this.#readPlainRows = compilePlainRowReader(layout, this.#converters);
 	}
 
 	get isOpen(): boolean {
@@ -66,7 +69,14 @@ export class RowParser {
 	/** Nothing follows the loop, because V8 optimises it during the first call, and would deoptimise at its end. */
 	#rowsOf(scanner: RowScanner, text: string): object[] {
 		const rows: object[] = [];
-		for (; scanner.next(); this.#line += scanner.lines) {
+		const mayBePlain = !this.#layout.trim && !(text.includes("\r") && /\r(?!\n)/.test(text));
+		for (; ; this.#line += scanner.lines) {
+			if (mayBePlain) {
+				const before = rows.length;
+				scanner.position = this.#readPlainRows(text, scanner.position, scanner.nextQuote, rows, this.#converters);
+				this.#line += rows.length - before;
+			}
+			if (!scanner.next()) break;
 			if (scanner.isBlank) continue;
 			try {
 				rows.push(this.#rowOf(scanner));

@@ -50,10 +50,7 @@ export class RowScanner {
 		this.start = start;
 		this.isMalformed = this.#hasQuotes = false;
 		this.lines = 1;
-		if (this.#quote < start) this.#quote = this.#find('"', start);
-		let end = this.#lineEnd(start);
-		if (this.#quote < end || this.#dialect.trim) end = this.#readFields(end);
-		else this.#readPlainFields(end);
+		const end = this.#readFields(this.#lineEnd(start));
 		this.isOpen = end < 0;
 		if (this.isOpen) return false;
 		this.position = Math.min(this.#text.length, end === this.#cr && end + 1 === this.#lf ? end + 2 : end + 1);
@@ -73,21 +70,10 @@ export class RowScanner {
 		return true;
 	}
 
-	/** The fast path, for a line without quotes. */
-	#readPlainFields(lineEnd: number): void {
-		const text = this.#text;
-		const { fields } = this;
-		const { separator } = this.#dialect;
-		let at = this.start;
-		let count = 0;
-		let end = this.#separator < at ? text.indexOf(separator, at) : this.#separator;
-		for (; end >= 0 && end < lineEnd; end = text.indexOf(separator, at)) {
-			fields[count++] = text.slice(at, end);
-			at = end + 1;
-		}
-		fields[count] = text.slice(at, lineEnd);
-		this.count = count + 1;
-		this.#separator = end < 0 ? text.length : end;
+	/** The position of the next quote, or the end of the text. */
+	get nextQuote(): number {
+		if (this.#quote < this.position) this.#quote = this.#find('"', this.position);
+		return this.#quote;
 	}
 
 	/** Returns the end of the row's last line, or -1 if a quote is not closed. */
