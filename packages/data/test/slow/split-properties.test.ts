@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { RowParser } from "../../src/formats/csv/row-parser.js";
 import { read, useScratchFiles } from "../formats/scratch-files.js";
 
 const { save, write } = useScratchFiles();
@@ -78,4 +79,18 @@ it("does not take a table inside a quoted field for rows, however many partition
 	const found = await read("csv", await write("csv", rows), { partitionBytes: 90_000 });
 	expect(found.partitions).toHaveLength(5);
 	expect(found.rows).toEqual(rows);
+});
+
+it("gives the same rows and problems with and without the fast path", () => {
+	const text = fc.string({ unit: fc.constantFrom(...'111,,,\n\n"a \u00a0東', "\r\n"), maxLength: 30, size: "max" });
+	const property = fc.property(text, fc.subarray(["a", "b", "c"], { minLength: 1 }), (text, names) => {
+		const layout = { names, separator: ",", quotes: true, trim: false, offset: 0, isPointAmbiguous: false };
+		const parse = (firstLine: string) => {
+			const parser = new RowParser(layout, { columns: { b: "number" } }, 1);
+			return [parser.push(`${firstLine} \n${text}`), parser.problems, parser.isOpen];
+		};
+		// A CR without an LF turns the fast path off.
+		expect(parse("\n")).toEqual(parse("\r"));
+	});
+	fc.assert(property, { numRuns: 3_000 });
 });
