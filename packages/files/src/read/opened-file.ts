@@ -148,12 +148,14 @@ export class OpenedFile implements AsyncDisposable {
 		this.#checkOffsets(start);
 		const ahead = new ReadAhead(block);
 		const pending: Promise<Uint8Array>[] = [];
+		// The kernel reads ahead in local files, so more buffers would only take memory.
+		const isLocal = this.#options.address.startsWith("file:");
 		const alignment = isChecked ? block : 1;
 		let [offset, next] = [start, start - (start % alignment)];
 		while (offset < end) {
-			const count = 1 + Math.min(ahead.next(), MAX_RANGES_AHEAD);
+			const count = 1 + Math.min(ahead.next(), isLocal ? 1 : MAX_RANGES_AHEAD);
 			while (pending.length < count && next < end) {
-				const length = isChecked ? block : Math.min(ahead.range, end - next);
+				const length = isChecked ? block : Math.min(isLocal ? block : ahead.range, end - next);
 				const range = this.#timed(next, length, ahead);
 				// The reader gets the error when it reaches this range.
 				range.catch(() => undefined);

@@ -88,6 +88,9 @@ export async function findCompression(file: TextFile): Promise<Compression | und
 	return compressionOf(await headOf(file.chunks(0, HEAD_BYTES, true)), file.name);
 }
 
+/** Detection takes milliseconds, and all ranges of a file have the same head. */
+let latest: { readonly head: Buffer; readonly label: string | undefined; readonly encoding: TextEncoding } | undefined;
+
 /** Undefined if no line can begin in the range. */
 async function findText(file: TextFile, options: TextOptions): Promise<EncodedText | undefined> {
 	const { name, size } = file;
@@ -113,7 +116,9 @@ async function findText(file: TextFile, options: TextOptions): Promise<EncodedTe
 		const encoding = detectEncoding(inner, name, options.encoding);
 		return { chunks: decompress(read, compression, name), encoding, start, end: Number.POSITIVE_INFINITY };
 	}
-	const encoding = detectEncoding(head, name, options.encoding);
+	if (latest === undefined || latest.label !== options.encoding || !latest.head.equals(head))
+		latest = { head, label: options.encoding, encoding: detectEncoding(head, name, options.encoding) };
+	const { encoding } = latest;
 	const { unitBytes } = encoding;
 	const [first, last] = [Math.ceil(start / unitBytes) * unitBytes, Math.ceil(end / unitBytes) * unitBytes];
 	return { chunks: read(Math.max(0, first - unitBytes), last), encoding, start: first, end: last };
