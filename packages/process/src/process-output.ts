@@ -4,11 +4,15 @@
  * O1  while somebody reads, nothing is lost, and the program waits for the reader.
  * O2  while nobody reads, the program never waits. The last bytes are kept, and `dropped` counts those that are lost.
  * O3  a reservation counts as reading, so a consumer that needs time to start loses nothing.
+ * O4  when that consumer has ended and no other follows at once, the output is closed, as in a shell's pipeline.
+ * O5  a reader that has stopped without leaving its loop does not hide the end of a program that was killed.
  */
-import { type Clock, RESERVE, realClock } from "@skein/kernel";
+import { type Clock, nextTurn, RESERVE, realClock } from "@skein/kernel";
 
 /** How many bytes are kept for a later reader. */
 const MAX_BUFFERED_BYTES = 1024 * 1024;
+/** More than can be in flight from a program that has ended (O5). */
+const MAX_FINAL_BYTES = 64 * 1024 * 1024;
 /** After this long, a consumer may be waiting for the resources that the program holds. */
 const LATE_READER_MS = 10_000;
 
@@ -25,10 +29,18 @@ type Next = IteratorResult<Buffer, undefined>;
 
 export class KeptOutput implements ProcessOutput {
 	dropped = 0;
+	/** Closes the output on the program's node (O4). */
+	onUnwanted: () => void = () => undefined;
 	readonly #pieces: Buffer[] = [];
 	#size = 0;
 	#isRead = false;
 	#reservations = 0;
+	/** Whether a consumer with a reservation has ended, and no other has come since. */
+	#isUnwanted = false;
+	#isClosed = false;
+	#isLeaving = false;
+	/** With more bytes than this, the program waits for the reader. */
+	#capacity = MAX_BUFFERED_BYTES;
 	#end: { readonly error?: unknown } | undefined;
 	#readers: { readonly resolve: (next: Next) => void; readonly reject: (error: unknown) => void }[] = [];
 	#goOn: () => void = () => undefined;
@@ -48,10 +60,18 @@ export class KeptOutput implements ProcessOutput {
 
 	[RESERVE](): () => void {
 		this.#reservations += 1;
+		this.#isUnwanted = false;
 		return () => {
 			this.#reservations -= 1;
-			if (!this.#isRead && this.#reservations === 0) this.#leave();
+			this.#isUnwanted = true;
+			nextTurn(() => this.#closeIfUnwanted());
 		};
+	}
+
+	/** Called when the program was told to end (O5). */
+	acceptRest(): void {
+		this.#capacity = MAX_FINAL_BYTES;
+		this.#goOn();
 	}
 
 	/** Resolves when there is room for more. */
@@ -65,7 +85,8 @@ export class KeptOutput implements ProcessOutput {
 		this.#pieces.push(piece);
 		this.#size += piece.length;
 		if (this.#size <= MAX_BUFFERED_BYTES) return;
-		if (!this.#isRead && this.#reservations === 0) return this.#drop();
+		if (!this.#isRead && !this.#isLeaving && this.#reservations === 0) return this.#drop();
+		if (this.#size <= this.#capacity) return;
 		const late = "waits for a reader that has not started; all programs of a pipeline need capacity at the same time";
 		const timer = this.#isRead ? undefined : this.#clock.schedule(LATE_READER_MS, () => this.#warnIfUnread(late));
 		await new Promise<void>((resolve) => {
@@ -81,6 +102,8 @@ export class KeptOutput implements ProcessOutput {
 	}
 
 	[Symbol.asyncIterator](): AsyncIterator<Buffer, undefined> {
+		this.#isUnwanted = false;
+		if (this.#isClosed) this.#warnIfUnread("may lack its end, because it was closed when its consumer ended");
 		return { next: () => this.#next(), return: async () => this.#leave() };
 	}
 
@@ -95,7 +118,7 @@ export class KeptOutput implements ProcessOutput {
 			return new Promise((resolve, reject) => this.#readers.push({ resolve, reject }));
 		}
 		this.#size -= piece.length;
-		if (this.#size <= MAX_BUFFERED_BYTES) this.#goOn();
+		if (this.#size <= this.#capacity) this.#goOn();
 		return Promise.resolve({ done: false, value: piece });
 	}
 
@@ -103,10 +126,23 @@ export class KeptOutput implements ProcessOutput {
 		if (!this.#isRead && this.#name !== undefined) process.emitWarning(`${this.#name} ${what}`, "SkeinWarning");
 	}
 
+	#closeIfUnwanted(): void {
+		if (!this.#isUnwanted || this.#reservations > 0 || this.#end !== undefined) return;
+		this.#isClosed = true;
+		this.onUnwanted();
+		this.#leave();
+	}
+
 	#leave(): Next {
 		this.#isRead = false;
-		this.#drop();
-		this.#goOn();
+		// A loop that follows at once loses nothing.
+		this.#isLeaving = true;
+		nextTurn(() => {
+			this.#isLeaving = false;
+			if (this.#isRead || this.#reservations > 0) return;
+			this.#drop();
+			this.#goOn();
+		});
 		return { done: true, value: undefined };
 	}
 

@@ -89,6 +89,8 @@ export interface ProgramStart {
 	readonly node: string;
 	readonly pid: number;
 	readonly limits: ProcessLimits;
+	/** Whether the node can close an output. Nodes of 0.3 cannot. */
+	readonly closesOutputs?: true;
 }
 
 /** The bytes that the program wrote, after the stream's file descriptor. */
@@ -100,5 +102,8 @@ export type ProgramNews = ProgramStart | ProgramOutput;
 /** Standard input in pieces. */
 export type ProgramInput = AsyncIterable<Uint8Array | string>;
 
-/** `"detach"` lets the program go on after its caller has ended. A signal is sent to all its processes. */
-export type ProgramWord = "detach" | NodeJS.Signals;
+/**
+ * `"detach"` lets the program go on after its caller has ended. The name of an output closes it. A signal is sent to all
+ * its processes.
+ */
+export type ProgramWord = "detach" | "stdout" | "stderr" | NodeJS.Signals;

@@ -81,7 +81,7 @@ export const runProgram = distributed(
 		if (signal.aborted) letGo();
 		if (input !== undefined) void program.feed(input);
 		try {
-			yield { node, pid: program.pid, limits: limits.inForce };
+			yield { node, pid: program.pid, limits: limits.inForce, closesOutputs: true };
 			yield* readOutputs(child);
 			return await program.ended;
 		} finally {
@@ -101,8 +101,9 @@ export const steerProgram = distributed(
 	(id: string, word: ProgramWord): boolean => {
 		const program = currentService<ProcessService>().programs.get(id);
 		if (program === undefined) return false;
-		if (word !== "detach") return program.signal(word);
-		program.isDetached = true;
+		if (word === "detach") program.isDetached = true;
+		else if (word === "stdout" || word === "stderr") program.closeOutput(word);
+		else return program.signal(word);
 		return true;
 	},
 );

@@ -1,6 +1,6 @@
 /** The caller's record of a program. It receives what the node reports, and tells the node what the caller wants. */
 import { constants } from "node:os";
-import { type Explanation, isSkeinError, SkeinError } from "@skein/kernel";
+import { callClock, type Explanation, errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import type { Placer, StreamHandle } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
 import { KeptOutput } from "./process-output.js";
@@ -36,12 +36,14 @@ export class RemoteRun implements ProcessRun {
 	/** It is true if somebody will get an error. */
 	#isWatched = false;
 
-	constructor({ id, program }: ProgramOrder, call: StreamHandle<ProgramNews, ProcessEnd>, by: Placer) {
+	constructor({ id, program, timeout }: ProgramOrder, call: StreamHandle<ProgramNews, ProcessEnd>, by: Placer) {
 		this.stdout = new KeptOutput(() => this.#watch(), `the output of "${program}"`);
 		this.#id = id;
 		this.#call = call;
 		this.#by = by;
 		this.#settled = this.#follow();
+		for (const name of ["stdout", "stderr"] as const) this[name].onUnwanted = () => void this.#closeOutput(name);
+		if (timeout !== undefined) void this.#acceptRestAfter(timeout);
 	}
 
 	get status(): ProcessStatus {
@@ -82,6 +84,7 @@ export class RemoteRun implements ProcessRun {
 		if (!Object.hasOwn(constants.signals, signal))
 			throw new SkeinError("SKEIN_PROCESS_OPTIONS", `kill: unknown signal "${signal}"; use a name such as "SIGTERM"`);
 		this.#asked ??= signal;
+		this.#acceptRest();
 		if (this.#started === undefined && this.#call.status === "pending") this.#call.abort();
 		else void this.#steer(signal);
 	}
@@ -93,6 +96,7 @@ export class RemoteRun implements ProcessRun {
 	async [Symbol.asyncDispose](): Promise<void> {
 		this.#watch();
 		this.#asked ??= "SIGTERM";
+		this.#acceptRest();
 		this.#call.abort();
 		await this.#settled;
 	}
@@ -104,6 +108,30 @@ export class RemoteRun implements ProcessRun {
 
 	#watch(): void {
 		this.#isWatched = true;
+	}
+
+	#acceptRest(): void {
+		this.stdout.acceptRest();
+		this.stderr.acceptRest();
+	}
+
+	async #acceptRestAfter(timeout: number): Promise<void> {
+		await this.#starting;
+		const timer = callClock.schedule(timeout, () => this.#acceptRest());
+		this.onSettled(() => timer.cancel());
+	}
+
+	async #closeOutput(name: "stdout" | "stderr"): Promise<void> {
+		await this.#starting;
+		if (this.#started?.closesOutputs !== true) return;
+		await this.#steer(name).catch((error: unknown) => {
+			// The program ends with its caller anyway.
+			if (isSkeinError(error, "SKEIN_RUNTIME_CLOSED") || isSkeinError(error, "SKEIN_TASK_CANCELLED")) return;
+			process.emitWarning(
+				`cannot close the ${name} of the program ${this.pid}: ${errorMessage(error)}`,
+				"SkeinWarning",
+			);
+		});
 	}
 
 	async #steer(word: ProgramWord): Promise<void> {

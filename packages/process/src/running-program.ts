@@ -84,6 +84,11 @@ export class RunningProgram {
 		return true;
 	}
 
+	/** The program gets SIGPIPE when it next writes there. */
+	closeOutput(name: "stdout" | "stderr"): void {
+		this.#child[name]!.destroy();
+	}
+
 	/** Asks the program to end, and later forces it. */
 	end(): void {
 		if (this.#isOver || this.#isEnding) return;
@@ -118,8 +123,11 @@ export class RunningProgram {
 		try {
 			process.kill(-this.pid, signal);
 		} catch (error) {
+			const { code } = error as NodeJS.ErrnoException;
 			// No process of the group is left.
-			if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+			if (code === "ESRCH") return;
+			if (code !== "EPERM") throw error;
+			process.emitWarning(`this node is not permitted to send ${signal} to the program ${this.pid}`, "SkeinWarning");
 		}
 	}
 }

@@ -43,7 +43,7 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 	const inner = order.sandbox === true ? sandboxCommand([file, args], sandbox) : ([file, args] as const);
 	const [started, given] = limits.command(...inner);
 	try {
-		return await pipes.spawn(file, hasInput, (stdio) =>
+		return await pipes.spawn(hasInput, (stdio) =>
 			spawn(started, given, {
 				...(started === file ? { argv0: program } : {}),
 				cwd,

@@ -2,7 +2,7 @@
 import type { ChildProcess } from "node:child_process";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { realClock, reserveInput } from "@skein/kernel";
+import { findSystemCalls, realClock, reserveInput } from "@skein/kernel";
 import { createRuntime } from "@skein/runtime";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
@@ -10,12 +10,50 @@ import { ProcessService } from "../src/index.js";
 import { KeptOutput } from "../src/process-output.js";
 import { readOutputs } from "../src/process-service.js";
 
-const start = () => createRuntime({ pool: { threads: 0 }, services: [new ProcessService(["sh", "node"])] });
+const start = () => createRuntime({ pool: { threads: 0 }, services: [new ProcessService(["sh"])] });
 
-it("a Node.js program writes to a socket, which holds more than a pipe when it exits", async () => {
+vi.mock(import("@skein/kernel"), async (load) => {
+	const kernel = await load();
+	return { ...kernel, findSystemCalls: vi.fn(kernel.findSystemCalls) };
+});
+
+it.each(["koffi", "perl"])(
+	"a Node.js program opens /dev/stdout, and loses nothing at its exit (%s)",
+	async (source) => {
+		if (source === "perl") vi.mocked(findSystemCalls).mockReturnValueOnce(undefined);
+		await using runtime = await start();
+		const script = 'fs.writeFileSync("/dev/stdout", "a"); process.stdout.write("b".repeat(250000)); process.exit()';
+		const run = runtime.place().spawnProcess("sh", ["-c", '"$0" -e "$1"', process.execPath, script]);
+		expect((await text(run.stdout)).length).toBe(250_001);
+	},
+);
+
+it("a producer gets SIGPIPE when its consumer has ended (O4)", async () => {
 	await using runtime = await start();
-	const run = runtime.place().spawnProcess("node", ["-p", "String(fs.fstatSync(1).isSocket())"]);
-	expect(await text(run.stdout)).toBe("true\n");
+	const first = runtime.place().spawnProcess("sh", ["-c", "exec yes"]);
+	const second = runtime.place().spawnProcess("sh", ["-c", "head -1"], { stdin: first.stdout });
+	expect(await text(second.stdout)).toBe("y\n");
+	expect((await first).signal).toBe("SIGPIPE");
+});
+
+it.each(["kill", Symbol.asyncDispose] as const)("%s ends a run whose reader has stopped (O5)", async (end) => {
+	await using runtime = await start();
+	const run = runtime.place().spawnProcess("sh", ["-c", "exec yes"]);
+	const add = vi.spyOn(run.stdout as KeptOutput, "add");
+	await run.stdout[Symbol.asyncIterator]().next();
+	await expect.poll(() => add.mock.settledResults.at(-1)?.type).toBe("incomplete");
+	await run[end]();
+	expect((await run).status).toBe("killed");
+});
+
+it("a second loop that follows at once loses nothing", async () => {
+	const output = new KeptOutput(() => undefined);
+	await output.add(Buffer.from("header"));
+	for await (const _ of output) {
+		void output.add(new Uint8Array(2 ** 21)).then(() => output.end());
+		break;
+	}
+	expect((await text(output)).length).toBe(2 ** 21);
 });
 
 it("concurrent programs open their streams in /dev, also after their input has ended", async () => {
@@ -51,9 +89,9 @@ it("output that is the input of a program is not dropped before that program sta
 
 it("a program does not wait for a reader that could not start", async () => {
 	await using runtime = await start();
-	const first = runtime.place().spawnProcess("sh", ["-c", "head -c 2000000 /dev/zero"]);
+	const first = runtime.place().spawnProcess("sh", ["-c", "exec yes"]);
 	await expect(runtime.place().spawnProcess("wc", [], { stdin: first.stdout })).rejects.toThrow("not allowed");
-	expect((await first).code).toBe(0);
+	expect((await first).signal).toBe("SIGPIPE");
 });
 
 it("warns of a reader that keeps a program waiting, and of one that comes too late", async () => {
