@@ -4,12 +4,14 @@
  * F1  lines that cannot be written, as on a full disk, are buffered up to a limit and retried.
  * F2  closing and exiting make one more attempt, and never wait for space. Pino's writer would retry without end.
  * F3  several processes can share a file. Each follows the rotations of the others.
+ * F4  a file that cannot be rotated grows.
  */
-import { closeSync, constants, existsSync, openSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { closeSync, constants, openSync, statSync, writeFileSync } from "node:fs";
 import { type FileHandle, mkdir, open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { type Clock, errorMessage, onProcessEvent, realClock, type Timer } from "@skein/kernel";
 import type { LogSettings } from "@skein/runtime";
+import { rotateLog } from "./rotate-log.js";
 
 /** Further lines are dropped. A disk that works gets time to catch up with a burst. */
 const MAX_BUFFERED_BYTES = { failing: 16 * 2 ** 20, working: 256 * 2 ** 20 };
@@ -33,6 +35,8 @@ export class LogFile {
 	#flushing: Promise<void> | undefined;
 	#retry: Timer | undefined;
 	#mustOpen = true;
+	#isFirstOpen = true;
+	#hasRotationFailed = false;
 	#isFailing = false;
 	#isClosed = false;
 
@@ -93,7 +97,6 @@ export class LogFile {
 	}
 
 	async #open(): Promise<void> {
-		const isFirst = this.#handle === undefined;
 		this.#mustOpen = false;
 		await this.#handle?.close();
 		await mkdir(dirname(this.#path), { recursive: true });
@@ -102,24 +105,36 @@ export class LogFile {
 		this.#inode = this.#rotate !== undefined && stats.isFile() ? stats.ino : undefined;
 		// The start of a partly written line has gone with the earlier content.
 		if (stats.size === 0) this.#offset = 0;
-		else if (isFirst && stats.isFile() && (await endsInsideLine(this.#path, stats.size))) {
-			this.#lines.unshift(Buffer.from("\n"));
-			this.#bufferedBytes += 1;
-		}
+		else if (this.#isFirstOpen && stats.isFile() && (await endsInsideLine(this.#path, stats.size)))
+			await this.#handle.write("\n");
+		this.#isFirstOpen = false;
 	}
 
-	/** The check and the rotation are synchronous, so that the process does not exit halfway. */
 	async #writeOrRotate(): Promise<void> {
 		if (this.#inode === undefined) return this.#writeBatch(MAX_WRITE_BYTES);
 		const stats = statSync(this.#path, { throwIfNoEntry: false });
 		if (stats?.ino === this.#inode) {
 			const capacity = Math.max(1, this.#rotate!.size) - stats.size;
 			if (capacity > 0 || this.#offset > 0) return this.#writeBatch(Math.min(capacity, MAX_WRITE_BYTES));
-			rotateFiles(this.#path, this.#rotate!.keep);
+			if (!this.#tryRotate(stats.ino)) return this.#writeBatch(this.#hasRotationFailed ? MAX_WRITE_BYTES : 0);
 		}
 		this.#mustOpen = true;
 	}
 
+	#tryRotate(inode: number): boolean {
+		try {
+			const isRotated = rotateLog(this.#path, inode, this.#rotate!.keep);
+			this.#hasRotationFailed = false;
+			return isRotated;
+		} catch (error) {
+			if (!this.#hasRotationFailed)
+				warn(`cannot rotate the log file ${this.#path}, so it grows: ${errorMessage(error)}`);
+			this.#hasRotationFailed = true;
+			return false;
+		}
+	}
+
+	/** Writes at least one line. */
 	async #writeBatch(limit: number): Promise<void> {
 		const lines = this.#lines;
 		let count = 1;
@@ -161,30 +176,6 @@ export class LogFile {
 			const warning = new Error(`cannot write the log file ${this.#path}: ${errorMessage(error)}`);
 			if (!this.#isFailing) process.emit("warning", Object.assign(warning, { name: "SkeinWarning" }));
 		}
-	}
-}
-
-/**
- * The earlier files have the names that `logrotate` gives: `skein.log.1` is the latest of them. Only those below the first
- * gap move, so that retries do not push out one file after another.
- */
-function rotateFiles(path: string, keep: number): void {
-	const claimed = `${path}.rotating-${process.pid}`;
-	try {
-		renameSync(path, claimed);
-	} catch (error) {
-		// Another process is rotating it (F3).
-		if ((error as NodeJS.ErrnoException).code === "ENOENT") return;
-		throw error;
-	}
-	try {
-		let last = 1;
-		while (last < keep && existsSync(`${path}.${last}`)) last += 1;
-		for (; last > 1; last -= 1) renameSync(`${path}.${last - 1}`, `${path}.${last}`);
-		renameSync(claimed, `${path}.1`);
-	} catch (error) {
-		if (!existsSync(path)) renameSync(claimed, path);
-		throw error;
 	}
 }
 

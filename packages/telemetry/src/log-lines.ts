@@ -3,7 +3,7 @@
  * because loading pino in each of them would take longer than to start it.
  */
 import { receiveMessageOnPort } from "node:worker_threads";
-import { isClusterNode, LOG_CHANNEL, type LogLevel, type LogLine, onProcessEvent } from "@skein/kernel";
+import { isClusterNode, LOG_CHANNEL, type LogLevel, type LogLine, onProcessEvent, realClock } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { subscribeToNodeLog } from "@skein/runtime/seam";
 
@@ -29,6 +29,9 @@ export async function openLines(node: string, level: LogLevel, write: (line: str
 	return (at, message, fields) => logger[at]({ time: new Date().toISOString(), ...fields }, message);
 }
 
+/** Threads that still log must not keep the process from exiting. */
+const EXIT_TIMEOUT_MS = 5_000;
+
 /**
  * Forwards the log lines of the node's threads. Several nodes of one process share the channel.
  * @param opened lines that come earlier wait for it
@@ -38,17 +41,33 @@ export function forwardThreadLogs(node: string, opened: Promise<Say>): () => Pro
 	const channel = new BroadcastChannel(LOG_CHANNEL);
 	// It does not keep a program alive. The types of Node lack this.
 	(channel as unknown as { unref(): void }).unref();
-	const hear = async (text: string): Promise<void> => {
+	let say: Say | undefined;
+	const early: string[] = [];
+	const forward = (text: string): void => {
 		const { level, message, node: whose, ...fields } = JSON.parse(text) as LogLine;
-		if (whose === node) (await opened)(level, message, fields);
+		if (whose !== node) return;
+		if (say === undefined) early.push(text);
+		else say(level, message, fields);
 	};
-	channel.onmessage = ({ data }) => void hear(data);
+	const drain = (timeoutMs = Number.POSITIVE_INFINITY): void => {
+		const next = (): string | undefined => receiveMessageOnPort(channel as never)?.message;
+		const deadline = realClock.now() + timeoutMs;
+		for (let text = next(); text !== undefined && realClock.now() < deadline; text = next()) forward(text);
+	};
+	// The caller reports a failure to open.
+	const ready = Promise.allSettled([
+		opened.then((open) => {
+			say = open;
+			for (const text of early.splice(0)) forward(text);
+		}),
+	]);
+	channel.onmessage = ({ data }) => forward(data);
+	// This runs before the exit listener of the log file, which is opened later.
+	const removeExitListener = onProcessEvent("exit", () => drain(EXIT_TIMEOUT_MS));
 	return async () => {
-		for (;;) {
-			const told = receiveMessageOnPort(channel as never);
-			if (told === undefined) break;
-			await hear(told.message);
-		}
+		await ready;
+		drain();
+		removeExitListener();
 		channel.close();
 	};
 }

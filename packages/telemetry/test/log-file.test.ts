@@ -1,11 +1,14 @@
 import {
 	existsSync,
+	mkdirSync,
 	mkdtempSync,
 	readdirSync,
 	readFileSync,
 	renameSync,
 	rmSync,
+	statSync,
 	symlinkSync,
+	utimesSync,
 	writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,6 +16,7 @@ import { join } from "node:path";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { LogFile } from "../src/log-file.js";
+import { rotateLog } from "../src/rotate-log.js";
 
 function folder(): string {
 	const made = mkdtempSync(join(tmpdir(), "skein-log-"));
@@ -97,4 +101,39 @@ it("follows the rotations of another writer (F3)", async () => {
 	quiet.write("b");
 	await quiet.close();
 	expect(read(file)).toBe("4\nb\n");
+});
+
+it.each([
+	[0, { "skein.log": "1\n" }],
+	[2, { "skein.log": "1\n", "skein.log.1": "cut\n" }],
+])("rotates a file that ends inside a line, with keep: %i", async (keep, files) => {
+	const made = folder();
+	writeFileSync(join(made, "skein.log"), "cut");
+	const log = new LogFile(join(made, "skein.log"), { size: 1, keep });
+	log.write("1");
+	await log.close();
+	expect(Object.fromEntries(readdirSync(made).map((name) => [name, read(join(made, name))]))).toEqual(files);
+});
+
+it("takes over a stale lock, and does not rotate the file that another process has just begun (F3)", () => {
+	const file = join(folder(), "skein.log");
+	writeFileSync(file, "full\n");
+	const { ino } = statSync(file);
+	writeFileSync(`${file}.rotating`, "");
+	utimesSync(`${file}.rotating`, 0, 0);
+	rotateLog(file, ino, 1);
+	writeFileSync(file, "");
+	rotateLog(file, ino, 1);
+	expect(read(`${file}.1`)).toBe("full\n");
+});
+
+it("goes on in a file that cannot be rotated (F4)", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const file = join(folder(), "skein.log");
+	mkdirSync(`${file}.1`);
+	const log = new LogFile(file, { size: 1, keep: 1 });
+	for (const line of "123") log.write(line);
+	await log.close();
+	expect(read(file)).toBe("1\n2\n3\n");
+	expect(warn).toHaveBeenCalledOnce();
 });
