@@ -110,3 +110,32 @@ it("lists arguments without `$`, and accepts both names", () => {
 	expect(tool.description.inputSchema).toMatchObject({ required: ["a__2", "a_", "_"] });
 	expect(tool.toArguments({ a__2: 1, a_: 2, $: 3 })).toEqual([1, 2, 3]);
 });
+
+it("rejects a rest argument that is not an array", () => {
+	const tool = toolsOf([fakeFunction(["names"], "[...Array<string>]")]).get("app_f")!;
+	expect(() => tool.toArguments({ names: "ann" })).toThrow('"names" must be an array');
+});
+
+it("responds with the digits of a long id", async () => {
+	const [input, output] = [new PassThrough().end('{"id":9007199254740993,"method":"ping"}'), new PassThrough()];
+	await serveAgent(fakeClient().client, { input, output });
+	expect(await text(output.end())).toContain('"id":9007199254740993,');
+});
+
+it("reports responses that could not be written", async () => {
+	using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const output = new PassThrough();
+	await once(output.destroy(new Error("ENOSPC")), "error");
+	expect(await closeAgentOutput(output)).toBe(false);
+});
+
+it("a server that closes finishes a large response", async () => {
+	const { client, calls } = fakeClient();
+	const { server, address } = await listen(client);
+	const sent = request({ ...address, method: "POST" }).end(callOf(1));
+	await expect.poll(() => calls).toHaveLength(1);
+	calls[0]!.end("a".repeat(2 ** 24));
+	const [response] = await once(sent, "response");
+	server.close();
+	expect((await text(response)).length).toBeGreaterThan(2 ** 24);
+});

@@ -7,10 +7,13 @@ import { fileDescriptor, protoText } from "../src/grpc/service-definitions.js";
 import { fakeFunction } from "./fake-function.js";
 
 /** What a function with the parameter `x` gets for a request with these fields. */
-function received(type: string, fields: Record<string, unknown>): unknown {
+function received(type: string, fields: Record<string, unknown> | Uint8Array): unknown {
 	const fn = fakeFunction(["x"], `[${type}]`);
 	const { request } = functionServices([fn])[0]!.methods[0]!;
-	const bytes = writeFields({ ...request, fields: declaredFields(request) }, fields).finish();
+	const bytes =
+		fields instanceof Uint8Array
+			? fields
+			: writeFields({ ...request, fields: declaredFields(request) }, fields).finish();
 	const buffers: Uint8Array[] = [];
 	return fn.read(readFields(request, bytes, { buffers, absent: () => undefined }), 100, buffers)[0];
 }
@@ -22,6 +25,8 @@ it.each([
 	["string | null | undefined", { x_is_null: true }, null],
 	["string | null | undefined", { x: "", x_is_null: false }, ""],
 	["Array<string> | null", { x_is_empty: true }, []],
+	["Set<number>", { x: [1, 2] }, new Set([1, 2])],
+	["Array<1 | 2>", { x: [2, 1] }, [2, 1]],
 	["Float32Array | undefined", { x_is_empty: true }, new Float32Array()],
 ])("%s reads %j as %j", (type, fields, value) => expect(received(type, fields)).toStrictEqual(value));
 
@@ -46,4 +51,17 @@ it("reflection sends a file with its imports", () => {
 	expect(fileDescriptorProto.map(String)).toEqual(
 		["x_is_empty", "ListValue"].map((name) => expect.stringContaining(name)),
 	);
+});
+
+it("reads every item of a packed list of booleans", () => {
+	expect(received("Array<boolean>", Uint8Array.of(0x0a, 3, 1, 0, 1))).toEqual([true, false, true]);
+});
+
+it("does not read a string as a number", () => {
+	expect(() => received("number", Buffer.from("\x0a\x0812345678"))).toThrow("x was sent with another type");
+});
+
+it("bytes inside a value of unknown type arrive as bytes", () => {
+	const [fn, image] = [fakeFunction(["x"], "[unknown]"), Uint8Array.of(1, 2)];
+	expect(fn.read([{ image: { "@buffer": 0 } }], 100, [image])).toEqual([{ image }]);
 });

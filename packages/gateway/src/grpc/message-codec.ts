@@ -21,9 +21,12 @@ export interface DecodeContext {
 export function readFields({ fields }: MessageType, bytes: Uint8Array, context: DecodeContext): unknown[] {
 	const found = new Map(fields.map(({ number }): [number, Uint8Array[]] => [number, []]));
 	for (const { markers = [] } of fields) for (const { number } of markers) found.set(number, []);
+	const byNumber = new Map(fields.map((field) => [field.number, field]));
 	const reader = new BinaryReader(bytes);
 	while (reader.pos < reader.len) {
 		const [number, kind] = reader.tag();
+		const field = byNumber.get(number);
+		if (field !== undefined) checkWireType(field, kind);
 		const start = reader.pos;
 		if (kind === 2) {
 			const content = reader.bytes();
@@ -43,6 +46,23 @@ export function readFields({ fields }: MessageType, bytes: Uint8Array, context: 
 	});
 }
 
+/** All other types are length-delimited, which is wire type 2, as are packed lists. */
+const WIRE_TYPES: Readonly<Record<string, number>> = {
+	bool: 0,
+	double: 1,
+	fixed64: 1,
+	sfixed64: 1,
+	float: 5,
+	fixed32: 5,
+	sfixed32: 5,
+};
+
+function checkWireType({ name, type, isList }: MessageField, kind: number): void {
+	const expected = (typeof type === "string" ? WIRE_TYPES[type] : undefined) ?? 2;
+	if (kind !== expected && !(isList && kind === 2))
+		throw new Error(`${name} was sent with another type; regenerate the client from the current definitions`);
+}
+
 function readField(field: MessageField, parts: readonly Uint8Array[], context: DecodeContext): unknown {
 	const { type, isList, view, isOptional } = field;
 	if (parts.length === 0) {
@@ -52,7 +72,11 @@ function readField(field: MessageField, parts: readonly Uint8Array[], context: D
 		if (!isList) return typeof type === "string" ? DEFAULTS[type] : null;
 	}
 	if (view !== undefined) return addBuffer(Buffer.concat(parts), view, context.buffers);
-	return isList ? parts.map((part) => readOne(field, part, context)) : readOne(field, parts.at(-1)!, context);
+	// Clients pack a list of booleans into one part, with a byte for each.
+	if (isList && type === "bool") return Array.from(Buffer.concat(parts), (byte) => byte !== 0);
+	if (isList) return parts.map((part) => readOne(field, part, context));
+	// Protobuf merges the parts of a message, and takes the last of other values.
+	return readOne(field, typeof type !== "string" && parts.length > 1 ? Buffer.concat(parts) : parts.at(-1)!, context);
 }
 
 /** Protobuf's default values, for missing fields that are not optional. */

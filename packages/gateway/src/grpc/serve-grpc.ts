@@ -1,10 +1,11 @@
 /** Serves the functions over gRPC: the generic service, a service with a method for each function, health and reflection. */
 import type * as Grpc from "@grpc/grpc-js";
-import { type Duration, SkeinError, untilAborted } from "@skein/kernel";
+import { SkeinError, untilAborted } from "@skein/kernel";
 import type { HttpAddress } from "@skein/kernel/http";
 import type { Runtime } from "@skein/runtime";
 import type { GatewaySettings, ResolvedConfig } from "@skein/runtime/config";
 import type { Clients } from "../clients.js";
+import { closeServer } from "../close-server.js";
 import { HealthCheckRequest, HealthCheckResponse } from "../generated/grpc/health/v1/health.js";
 import { ServerReflectionRequest, ServerReflectionResponse } from "../generated/grpc/reflection/v1/reflection.js";
 import { CallLimits } from "../http/call-limits.js";
@@ -27,8 +28,8 @@ const [SERVING, NOT_SERVING, SERVICE_UNKNOWN] = [1, 2, 3] as const;
 export interface GrpcGateway {
 	/** Such as `127.0.0.1:8081`. */
 	readonly address: string;
-	/** Stops accepting calls, and waits for those in flight. Processes that serve functions get `grace` to finish. */
-	close(grace: Duration): Promise<void>;
+	/** Stops accepting calls, and waits for those in flight. Processes that serve functions get `graceMs` to finish. */
+	close(graceMs: number): Promise<void>;
 }
 
 export interface GrpcOptions {
@@ -102,10 +103,10 @@ export async function serveGrpc(options: GrpcOptions): Promise<GrpcGateway> {
 	const address = await listen(grpc, server, listenAt);
 	return {
 		address,
-		async close(grace) {
+		async close(graceMs) {
 			closing.abort();
-			await serving.close(grace);
-			await new Promise<void>((closed) => server.tryShutdown(() => closed()));
+			const closed = serving.close(graceMs).then(() => new Promise((done) => server.tryShutdown(done)));
+			await closeServer(closed, graceMs, () => server.forceShutdown());
 		},
 	};
 }

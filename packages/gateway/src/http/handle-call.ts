@@ -14,7 +14,7 @@ import type { ExposedFunction } from "../exposed-functions.js";
 import { parseJson } from "../json/parse-json.js";
 import { writeJson } from "../json/write-json.js";
 import type { CallLimits } from "./call-limits.js";
-import { type HttpResponse, problemOf } from "./problems.js";
+import { endWith, type HttpResponse, problemOf } from "./problems.js";
 import { BYTES_TYPE, decodeText, rawBytes, readBody } from "./read-body.js";
 import { respondOnce } from "./response-cache.js";
 
@@ -79,7 +79,7 @@ function send(
 	const all = ["content-length", String(Buffer.byteLength(body))];
 	for (const name in common) all.push(name, common[name]!);
 	for (const name in headers) all.push(name, headers[name]!);
-	response.writeHead(status, all).end(body);
+	endWith(response.writeHead(status, all), body);
 }
 
 let turnEnded: Promise<void> | undefined;
@@ -133,7 +133,8 @@ async function sendEvents(
 	let keepAlive: Timer;
 	const scheduleKeepAlive = (): void => {
 		keepAlive = realClock.schedule(KEEP_ALIVE_MS, () => {
-			response.write(":\n\n");
+			// A slow client may still be reading a stream that has ended.
+			if (!response.writableEnded) response.write(":\n\n");
 			scheduleKeepAlive();
 		});
 	};

@@ -9,6 +9,7 @@ import type { GatewaySettings } from "@skein/runtime/config";
 import { MAX_UNREAD_BYTES, type McpServer } from "../mcp/mcp-server.js";
 import { SESSION_VERSIONS } from "../mcp/versions.js";
 import type { CallLimits } from "./call-limits.js";
+import { endWith } from "./problems.js";
 import { decodeText, readBody } from "./read-body.js";
 
 export interface McpHttpRequest {
@@ -50,9 +51,10 @@ export async function handleMcp(
 			response.write(eventOf(message));
 		};
 		const reply = await server.handle(text, { name, signal: disconnected.signal, headers: request.headers, notify });
-		if (response.headersSent) response.end(reply === undefined ? "" : eventOf(reply.text));
+		if (response.headersSent) endWith(response, reply === undefined ? "" : eventOf(reply.text));
 		else if (reply === undefined) response.writeHead(202, responseHeaders).end();
-		else response.writeHead(reply.status, { ...responseHeaders, "content-type": "application/json" }).end(reply.text);
+		else
+			endWith(response.writeHead(reply.status, { ...responseHeaders, "content-type": "application/json" }), reply.text);
 	} finally {
 		abandoned?.cancel();
 		limits.leave();

@@ -8,6 +8,12 @@ export interface HttpResponse {
 	readonly body: string | Uint8Array;
 }
 
+/** A server that closes takes an ended response for an idle connection. So a large one ends only when it has been sent. */
+export function endWith(response: ServerResponse, body: HttpResponse["body"]): void {
+	if (body.length <= response.writableHighWaterMark) response.end(body);
+	else response.write(body, () => response.end());
+}
+
 /** An error of the gateway that adds headers to its response. */
 export class HttpError extends SkeinError {
 	readonly headers: HttpResponse["headers"];

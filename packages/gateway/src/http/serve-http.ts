@@ -13,6 +13,7 @@ import { errorCodes, SkeinError } from "@skein/kernel";
 import { type HttpAddress, listenHttp, pageHeaders, refuseForeign } from "@skein/kernel/http";
 import type { GatewaySettings } from "@skein/runtime/config";
 import type { Client, Clients } from "../clients.js";
+import { closeServer } from "../close-server.js";
 import { McpServer } from "../mcp/mcp-server.js";
 import { CallLimits } from "./call-limits.js";
 import { generatedDocument, pageFiles, type ServedDocument } from "./documents.js";
@@ -25,8 +26,8 @@ import { checkHeaders } from "./read-body.js";
 export interface HttpGateway {
 	/** Such as `http://127.0.0.1:8080`. */
 	readonly origin: string;
-	/** Stops accepting requests, and waits for those in flight. */
-	close(): Promise<void>;
+	/** Stops accepting requests, and waits for those in flight until shortly after the grace period. */
+	close(graceMs: number): Promise<void>;
 }
 
 type Headers = Readonly<Record<string, string>>;
@@ -107,11 +108,11 @@ export async function serveHttp(
 
 	return {
 		origin,
-		async close() {
+		async close(graceMs) {
 			const closed = once(server, "close");
 			server.close();
 			server.closeIdleConnections();
-			await closed;
+			await closeServer(closed, graceMs, () => server.closeAllConnections());
 		},
 	};
 }

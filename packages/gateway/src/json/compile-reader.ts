@@ -49,11 +49,12 @@ export function compileReader(type: TypeModel, enclosing: Enclosing = []): Reade
 			return (json, state) => (read(json) === value ? value : state.reject(name, json, true));
 		}
 		case "array":
-			return type.item.kind === "number"
-				? readNumbers(readItems(compileReader(type.item, enclosing), name, (items) => items))
-				: readItems(compileReader(type.item, enclosing), name, (items) => items);
-		case "set":
-			return readItems(compileReader(type.item, enclosing), name, (items) => new Set(items));
+		case "set": {
+			const wrap = (items: unknown[]): unknown => (type.kind === "set" ? new Set(items) : items);
+			const readList = readItems(compileReader(type.item, enclosing), name, wrap);
+			if (type.item.kind === "number") return readNumbers(readList, wrap);
+			return isNumberLiterals(type.item) ? readNumbers(readList, readList) : readList;
+		}
 		case "map":
 			return readMap(compileReader(type.key, enclosing), compileReader(type.value, enclosing), name);
 		case "tuple":
@@ -105,12 +106,16 @@ function readItems(read: Reader, name: string, wrap: (items: unknown[]) => unkno
 	};
 }
 
-/** An array of numbers may also be sent as a buffer. */
-function readNumbers(readList: Reader): Reader {
+const isNumberLiterals = (type: TypeModel): boolean =>
+	type.kind === "union" ? type.of.every(isNumberLiterals) : type.kind === "literal" && typeof type.value === "number";
+
+/** Numbers may also be sent as a buffer. */
+function readNumbers(readList: Reader, finish: (items: unknown[], state: ReadState) => unknown): Reader {
 	return (json, state) => {
 		const view = findBuffer(json, state.buffers);
 		const numbers = view && numbersOf(view);
-		return numbers === undefined ? readList(json, state) : Array.from(numbers);
+		if (numbers === undefined) return readList(json, state);
+		return finish(Array.from(numbers), state);
 	};
 }
 
@@ -266,11 +271,17 @@ function bestMismatch(mismatches: readonly Mismatch[]): Mismatch {
 function readPlain(json: unknown, state: ReadState): unknown {
 	if (json instanceof LongInteger) return json.number ?? state.reject("a number or a string", json);
 	if (typeof json !== "object" || json === null) return json;
+	const view = findBuffer(json, state.buffers);
+	if (view !== undefined) return view;
+	let copy: object | undefined;
 	for (const [key, part] of Object.entries(json)) {
 		const step = Array.isArray(json) ? Number(key) : key;
 		const read = readPart(readPlain, part, step, state);
 		if (read === MISMATCH) return MISMATCH;
-		if (read !== part) (json as Record<string, unknown>)[key] = read;
+		if (read === part) continue;
+		// Another variant of a union may still read the original.
+		copy ??= Array.isArray(json) ? [...json] : { ...json };
+		setOwn(copy as Record<string, unknown>, key, read);
 	}
-	return json;
+	return copy ?? json;
 }

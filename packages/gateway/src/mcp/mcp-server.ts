@@ -3,10 +3,10 @@
  * or over standard input.
  */
 
-import { SKEIN_VERSION } from "@skein/kernel";
+import { listenForAbort, SKEIN_VERSION } from "@skein/kernel";
 import { type RequestHeaders, readCallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
-import { parseJson } from "../json/parse-json.js";
+import { LongInteger, parseJson } from "../json/parse-json.js";
 import { callTool, type Progress, type Tool, toolsOf } from "./tools.js";
 import {
 	CODES,
@@ -78,19 +78,24 @@ export class McpServer {
 		const cancelled = new AbortController();
 		this.#inFlight.set(key, cancelled);
 		const request = { method, params, meta: membersOf(params._meta) };
+		// With `AbortSignal.any`, Node.js would retain the listeners, and so the result, of every call.
+		const aborted = new AbortController();
+		const abort = (): void => aborted.abort();
+		for (const { signal } of [agent, cancelled]) listenForAbort(signal, abort);
+		if (agent.signal.aborted) abort();
 		try {
 			const isStateless = checkVersion(request, agent.headers);
-			const signal = AbortSignal.any([agent.signal, cancelled.signal]);
-			const body = await this.#result(request, { ...agent, signal }, isStateless);
+			const body = await this.#result(request, { ...agent, signal: aborted.signal }, isStateless);
 			// A cancelled request gets no response.
 			if (cancelled.signal.aborted) return undefined;
 			const result = isStateless
 				? { ...body, resultType: "complete", _meta: { [`${META_PREFIX}serverInfo`]: SERVER } }
 				: body;
-			return { text: JSON.stringify({ jsonrpc: "2.0", id, result }), status: 200 };
+			return { text: responseText(id, { result }), status: 200 };
 		} catch (error) {
 			return failure(id, error);
 		} finally {
+			agent.signal.removeEventListener("abort", abort);
 			this.#inFlight.delete(key);
 		}
 	}
@@ -148,8 +153,12 @@ const keyOf = ({ name }: Agent, id: unknown): string => `${name} ${JSON.stringif
 
 const contentOf = (text: string): object => ({ type: "text", text });
 
+/** An id of 64 bits keeps its digits, or the agent would not recognise its response. */
+const responseText = (id: unknown, members: object): string =>
+	`{"jsonrpc":"2.0","id":${id instanceof LongInteger ? id.digits : JSON.stringify(id)},${JSON.stringify(members).slice(1)}`;
+
 function failure(id: unknown, error: unknown): McpResponse {
 	const { code, message, data, status } =
 		error instanceof InvalidRequest ? error : new InvalidRequest(CODES.internal, (error as Error).message);
-	return { text: JSON.stringify({ jsonrpc: "2.0", id, error: { code, message, data } }), status };
+	return { text: responseText(id, { error: { code, message, data } }), status };
 }

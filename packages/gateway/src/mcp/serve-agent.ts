@@ -33,7 +33,7 @@ export async function serveAgent(
 		if (output.writableLength < MAX_UNREAD_BYTES) output.write(`${text}\n`);
 	};
 	const agent = { name: "", signal: ended.signal, headers: undefined, notify };
-	// A write error means that the agent has disconnected.
+	// `closeAgentOutput` reports the error.
 	output.on("error", () => ended.abort());
 	const responses = new Set<Promise<void>>();
 	const serve = async (): Promise<void> => {
@@ -63,15 +63,25 @@ export function openAgentOutput(fd: number): Writable {
 	return isPipe ? new Socket({ fd, readable: false }) : createWriteStream("", { fd, autoClose: false });
 }
 
-/** Drops, with a warning, what the agent does not read in time. It would keep the process alive. */
-export async function closeAgentOutput(output: Writable, clock: Clock = realClock): Promise<void> {
-	if (output.writableLength === 0 || !output.writable) return;
-	const timer = clock.schedule(FLUSH_TIMEOUT_MS, () => {
-		process.emitWarning("the gateway ends before the agent has read all responses", { type: "SkeinWarning" });
-		output.destroy();
-	});
-	await write(output, "");
-	timer.cancel();
+/**
+ * Drops what the agent does not read in time, which would keep the process alive. Warns and resolves with false if
+ * responses were lost, unless the agent has disconnected.
+ */
+export async function closeAgentOutput(output: Writable, clock: Clock = realClock): Promise<boolean> {
+	let loss: string | undefined;
+	if (output.writableLength > 0 && output.writable) {
+		const timer = clock.schedule(FLUSH_TIMEOUT_MS, () => {
+			loss = "the gateway ends before the agent has read all responses";
+			output.destroy();
+		});
+		await write(output, "");
+		timer.cancel();
+	}
+	const error: NodeJS.ErrnoException | null = output.errored;
+	if (error !== null && error.code !== "EPIPE" && error.code !== "ECONNRESET")
+		loss ??= `the gateway cannot write its responses: ${error.message}`;
+	if (loss !== undefined) process.emitWarning(loss, { type: "SkeinWarning" });
+	return loss === undefined;
 }
 
 /** Resolves when the text is written, or when the stream has failed, which it reports as an event. */

@@ -2,7 +2,7 @@
  * Describes functions as MCP tools, and calls them. Tool names use only characters that all agents accept, and
  * arguments are named after the function's parameters.
  */
-import { SkeinError } from "@skein/kernel";
+import { errorMessage, SkeinError } from "@skein/kernel";
 import { type JsonSchema, jsonSchema } from "@skein/macros/types";
 import type { CallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
@@ -61,7 +61,8 @@ function toolOf(fn: ExposedFunction, name: string): Tool {
 				additionalProperties: false,
 			},
 		},
-		toArguments(input = {}) {
+		toArguments(named) {
+			const input = named ?? {};
 			const unknown = Object.keys(input as object).find((one) => !all.includes(one) && !declared.includes(one));
 			if (unknown !== undefined)
 				throw new SkeinError(
@@ -72,6 +73,8 @@ function toolOf(fn: ExposedFunction, name: string): Tool {
 			const given = all.map((one, at) => values.get(values.has(one) ? one : declared[at]!));
 			const [ordered, others] = [given.slice(0, items.length), given[items.length]];
 			if (Array.isArray(others)) return [...ordered, ...others];
+			if (others !== undefined && others !== null)
+				throw new SkeinError("SKEIN_CONTRACT_VIOLATION", `${id}: the argument "${all.at(-1)}" must be an array`);
 			return ordered.slice(0, ordered.findLastIndex((one) => one !== undefined) + 1);
 		},
 	};
@@ -142,7 +145,10 @@ export async function callTool({ fn, toArguments }: Tool, input: unknown, toolCa
 	}
 	const call = (): ReturnType<typeof fn.call> => {
 		const handle = fn.call(args, context);
-		if (onProgress !== undefined) void forwardProgress(handle.progress, onProgress);
+		if (onProgress !== undefined)
+			forwardProgress(handle.progress, onProgress).catch((error: unknown) => {
+				process.emitWarning(`cannot send the progress of ${fn.id}: ${errorMessage(error)}`, "SkeinWarning");
+			});
 		return handle;
 	};
 	const { key } = context;

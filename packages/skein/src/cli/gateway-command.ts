@@ -73,6 +73,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const clients = new Clients({ runtime, known, types, settings });
 	const offered = clients.unrestricted.functions;
 	const input = output && (requests === undefined ? process.stdin : new Socket({ fd: requests, writable: false }));
+	let isWhole = true;
 	try {
 		const agent = input && output && serveAgent(clients.unrestricted, { input, output });
 		const server =
@@ -97,15 +98,15 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		const told = await Promise.race([stop, ...(agent === undefined ? [] : [agent])]);
 		const areAllAborted = told === "aborted" && server === undefined && rpc === undefined;
 		const grace = told === "disconnect" ? 0 : areAllAborted ? Math.min(graceMs, CLEANUP_MS) : graceMs;
-		await Promise.all([server?.close(), rpc?.close(grace), runtime.shutdown({ grace })]);
-		return 0;
+		await Promise.all([server?.close(grace), rpc?.close(grace), runtime.shutdown({ grace })]);
 	} finally {
 		// An agent that is still connected would keep the process alive.
 		input?.destroy();
 		alive.close();
 		await runtime.shutdown();
-		if (output !== undefined) await closeAgentOutput(output);
+		if (output !== undefined) isWhole = await closeAgentOutput(output);
 	}
+	return isWhole ? 0 : 1;
 }
 
 /** gRPC needs a library that not every program has. @throws UsageError */
