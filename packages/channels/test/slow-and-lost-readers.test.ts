@@ -8,9 +8,10 @@ import { realClock } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { afterEach, expect, it, vi } from "vitest";
 import { turnLoop } from "../src/event-loop.js";
+import { Sharers } from "../src/mapped/sharers.js";
 import { openRing } from "../src/ring/create-ring.js";
 import { enterRing } from "../src/ring/ring-memory.js";
-import { sendHandshake } from "../src/socket/handshake.js";
+import { type ByteSource, sendHandshake } from "../src/socket/handshake.js";
 import { Hub } from "../src/socket/hub.js";
 import { openSocket } from "../src/socket/open-socket.js";
 import { ReaderWindow } from "../src/socket/serve-reader.js";
@@ -183,6 +184,17 @@ it("`close()` of a writer in the host's program waits for a slow reader in anoth
 	expect(onClosed).not.toHaveBeenCalled();
 	for (let i = 1; i < 8; i += 1) expect(await reader.receive()).toEqual(Float64Array.of(i));
 	await closed;
+});
+
+it("an unread end in the same program does not keep a closed channel in shared memory alive", async ({ skip }) => {
+	const sharers =
+		Sharers.create({ slots: 2, messageBytes: 8 }, false) ??
+		skip("missing koffi: programs cannot share memory without it");
+	const socket = new Socket().destroy();
+	void sharers.serve(socket, { next: () => new Promise(() => undefined) } as ByteSource, 1);
+	sharers.ring.claim();
+	expect(await Promise.race([sharers.close(), setImmediate("waits")])).toBeUndefined();
+	sharers.release();
 });
 
 it("`close()` fails if the other program has ended before it had all messages", async () => {

@@ -65,6 +65,8 @@ export class Sharers {
 	readonly #bell: ProcessBell;
 	readonly #pipe: Socket;
 	readonly #sockets = new Set<Socket>();
+	/** How many of these connections come from other processes. */
+	#others = 0;
 	#isReleased = false;
 
 	/** Returns undefined if processes cannot share memory here. */
@@ -90,14 +92,21 @@ export class Sharers {
 		return this.#mapping.file;
 	}
 
+	/** Whether reading has begun, and all connected ends are in this process. */
+	get isReadOnlyHere(): boolean {
+		return this.ring.taken !== 0 && this.#sockets.size > 0 && this.#others === 0;
+	}
+
 	/** Serves a process until it exits or disconnects, and then frees the slots that it held. */
 	async serve(socket: Socket, source: ByteSource, number: number): Promise<void> {
 		this.#sockets.add(socket);
+		if (number >= OTHERS) this.#others += 1;
 		try {
 			// The socket carries only wake-ups, and its end says that the process is gone.
 			while ((await source.next()) !== undefined);
 		} finally {
 			this.#sockets.delete(socket);
+			if (number >= OTHERS) this.#others -= 1;
 			this.#evict(number);
 			socket.destroy();
 		}
@@ -118,12 +127,12 @@ export class Sharers {
 		leaveRing(memory, peer);
 	}
 
-	/** Resolves when the others have read everything, or are gone. */
+	/** Resolves when the other processes have read everything, or are gone. */
 	async close(): Promise<void> {
 		const { words } = this.ring.memory;
 		Atomics.store(words, WORD.end, END.regular);
 		this.#notify();
-		while (this.#sockets.size > 0 && this.ring.claimed !== this.ring.taken) await wait(realClock, POLL_MS);
+		while (this.#others > 0 && this.ring.claimed !== this.ring.taken) await wait(realClock, POLL_MS);
 	}
 
 	/** From now on no other process can open the memory. */

@@ -10,7 +10,8 @@
  *     reads what is left. A program that opens a new channel at the address gets it at once.
  * H4  A program that has sent messages stays for up to 5 seconds, until a reader has them. If nobody has read from a channel
  *     that is closed, another program that opens it in this time gets these messages, and not a new channel.
- * H5  Neither `close` nor the exit waits for a reader in this process that has stopped reading.
+ * H5  Neither `close` nor the exit waits for a reader in this process that has stopped reading. Nothing tells a slow one
+ *     from one that waits for `close`, so a timeout decides. It does not run while a reader in another process is busy.
  * H6  A writer in this process may close while the ring is full. It then waits for busy readers in other processes, and
  *     so does the exit, also for those that connect later.
  */
@@ -99,10 +100,17 @@ export class Hub {
 	}
 
 	/** Resolves with false if a reader in this process has stopped reading (H5). */
-	#sent(): Promise<boolean> {
-		const sendings = [...this.#sendings];
-		const transfer = Promise.all(sendings.map(({ sent }) => sent)).then(() => true);
-		return sendings.some(({ isOwn }) => isOwn) ? unlessStalled(transfer, () => this.#progress) : transfer;
+	async #sent(): Promise<boolean> {
+		const awaited = new Set<Sending>();
+		// A reader may connect meanwhile, and take over from one that fails.
+		for (;;) {
+			const sendings = [...this.#sendings].filter((one) => !awaited.has(one));
+			if (sendings.length === 0) return true;
+			for (const one of sendings) awaited.add(one);
+			const transfer = Promise.all(sendings.map(({ sent }) => sent));
+			if (!sendings.some(({ isOwn }) => isOwn)) await transfer;
+			else if (!(await unlessStalled(transfer, () => this.#progress))) return false;
+		}
 	}
 
 	/** See H6. */
@@ -115,14 +123,15 @@ export class Hub {
 	/** Undefined while a reader in another process is busy. */
 	get #progress(): number | undefined {
 		const sendings = [...this.#sendings];
-		if (sendings.some(({ isOwn, window }) => !isOwn && window.away > 0)) return undefined;
+		if (sendings.some(({ isOwn, isBusy }) => !isOwn && isBusy())) return undefined;
 		return sendings.reduce((sum, { window }) => sum + window.released, 0);
 	}
 
 	get #isInFlight(): boolean {
 		const others = [...this.#sendings].filter(({ isOwn }) => !isOwn);
 		if (others.some(({ window }) => window.away > 0)) return true;
-		return this.#ring.hasMessages && (others.length > 0 || (!this.#isReadHere && this.#sendings.size === 0));
+		const isReadHere = this.#isReadHere || this.#sharers?.isReadOnlyHere === true;
+		return this.#ring.hasMessages && (others.length > 0 || (!isReadHere && this.#sendings.size === 0));
 	}
 
 	/** Whether this closed channel still waits for the program that has sent the handshake (H4). */

@@ -34,6 +34,8 @@ export interface Sending {
 	readonly sent: Promise<unknown>;
 	readonly window: ReaderWindow;
 	readonly isOwn: boolean;
+	/** Whether the transfer waits for the reader: for its first request, or for it to release a message. */
+	isBusy(): boolean;
 }
 
 /** A message from the history is in no slot. */
@@ -101,7 +103,8 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 		if (!socket.destroyed) await outgoing.mark(END);
 		socket.end();
 	};
-	reader.onSending({ sent: send().catch(() => socket.destroy()), window, isOwn: reader.isOwn });
+	const isBusy = (): boolean => isFirst || window.away > 0;
+	reader.onSending({ sent: send().catch(() => socket.destroy()), window, isOwn: reader.isOwn, isBusy });
 	try {
 		for (let four = await source.exactly(4); four !== undefined; four = await source.exactly(4)) {
 			const granted = four.readUInt32LE();
