@@ -10,12 +10,7 @@ const { status } = spawnSync("npm", ["run", "--silent", "build"], { cwd: root, s
 if (status !== 0) process.exit(status ?? 1);
 
 const example = ["node_modules/skein/bin/skein.js", "run", "examples/docs-index/src/main.ts", "--nodes", "3"];
-const child = spawn(process.execPath, [...example, ...process.argv.slice(2)], {
-	cwd: root,
-	stdio: "inherit",
-	// The example shows separately how long its nodes needed to start.
-	env: { ...process.env, NODES_STARTED_AT: String(Date.now()) },
-});
+const child = spawn(process.execPath, [...example, ...process.argv.slice(2)], { cwd: root, stdio: "inherit" });
 // The terminal sends Ctrl-C to all processes of the group. This one only waits for the others to end.
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => child.kill(signal));
 child.on("exit", (code, signal) => process.exit(code ?? (signal === "SIGINT" ? 130 : 143)));

@@ -1,74 +1,59 @@
-/**
- * Finds near-duplicates and topics of all documents under `node_modules`, on all nodes that there are, and prints them.
- */
+/** Finds near-duplicates and topics in the documents under `node_modules`, on all nodes. */
+import { createHash } from "node:crypto";
 import { relative, resolve } from "node:path";
-import { Runtime } from "skein";
-import { buildOnNodes, buildOnThisThread, digestOf, type NodeShare, startNodes } from "./build-index.js";
+import { currentTask, Runtime } from "skein";
+import { fromItems } from "skein/data";
 import { findDocuments } from "./documents.js";
-import { createProgress } from "./progress.js";
-import { answer, findTopics } from "./query.js";
+import { findDuplicates } from "./find-duplicates.js";
+import { findTopics, search } from "./query.js";
+import { type Document, readDocument } from "./read-document.js";
+
+const show = (name: string, value: string): void => console.log(`${name.padEnd(22)} ${value}`);
+const secondsSince = (start: number): string => `${((performance.now() - start) / 1000).toFixed(2)} s`;
 
 const folder = resolve(process.argv[2] ?? "node_modules");
-const QUERIES = ["worker thread", "apache license", "abort signal", "regular expression"];
-/** The time at which the nodes were started. If no nodes were started for this program, its own start counts. */
-const began = Number(process.env.NODES_STARTED_AT ?? performance.timeOrigin);
-
-const documents = findDocuments(folder);
-if (documents.length === 0) {
+const paths = findDocuments(folder);
+if (paths.length === 0) {
 	console.error(`no Markdown or text document under ${folder}`);
 	process.exit(1);
 }
-await startNodes();
-const startup = Date.now() - began;
-console.log(`reading ${number(documents.length)} documents under ${folder}`);
-const index = await buildOnNodes(documents, createProgress());
-const alone = await buildOnThisThread(documents);
 
-const rows: [string, string][] = [
-	["documents", number(documents.length)],
-	["bytes", number(index.bytes)],
-	["near-duplicates", `${number(index.duplicates.filter((first, document) => first !== document).length)} documents`],
-	[
-		"topics",
-		findTopics(index, 6)
-			.map(({ word, documents: count }) => `${word} (${count})`)
-			.join(", "),
-	],
-	...[...index.shares]
-		.sort(([a], [b]) => (a < b ? -1 : 1))
-		.map(([name, share]): [string, string] => [name, shareText(share)]),
-	["start of the nodes", seconds(startup)],
-	["wall time, nodes", seconds(index.milliseconds)],
-	[
-		"wall time, one thread",
-		`${seconds(alone.milliseconds)}, ${(alone.milliseconds / index.milliseconds).toFixed(1)} times as long`,
-	],
-	["index digest", digestOf(index)],
-];
-const width = Math.max(...rows.map(([name]) => name.length));
+const index = fromItems(paths).map(async (path) => ({ ...(await readDocument(path)), node: currentTask().node }));
+for (const { path, terms } of await index.take(3))
+	console.log(`${relative(folder, path)} is about: ${[...terms.keys()].slice(0, 4).join(", ")}`);
+
+console.log(`\nreading ${paths.length} documents under ${folder}`);
+const start = performance.now();
+const documents = await index.toArray({ progress: true });
+const timeOnNodes = secondsSince(start);
+
+const firsts = findDuplicates(documents.map(({ signature }) => signature));
+const distinct = documents.filter((_, at) => firsts[at] === at);
 console.log();
-for (const [name, value] of rows) console.log(`${name.padEnd(width)}  ${value}`);
-if (digestOf(index) !== digestOf(alone)) {
-	console.error(`the nodes built another index than one thread: ${digestOf(alone)}`);
-	process.exitCode = 1;
+show("near-duplicates", `${documents.length - distinct.length} documents`);
+show("topics", findTopics(distinct, 6).join(", "));
+for (const query of ["worker thread", "apache license", "abort signal", "regular expression"]) {
+	const found = search(distinct, query, 3).map((path) => relative(folder, path));
+	show(`"${query}"`, found.join(", ") || "nothing");
 }
+
 console.log();
-for (const query of QUERIES) {
-	const found = answer(index, query, 3).map((document) => relative(folder, documents[document]!.path));
-	console.log(`"${query}": ${found.length === 0 ? "nothing" : found.join(", ")}`);
-}
+for (const name of new Set(documents.map(({ node }) => node).sort()))
+	show(name, `${documents.filter(({ node }) => node === name).length} documents`);
 const { retried } = Runtime.current().metrics();
-if (retried > 0) console.log(`\n${retried} lost calls were retried on other nodes`);
-await Runtime.current().shutdown();
+if (retried > 0) console.log(`${retried} lost calls were retried on other nodes`);
+show("index digest", digestOf(documents));
+show("wall time, nodes", timeOnNodes);
 
-function seconds(milliseconds: number): string {
-	return `${(milliseconds / 1000).toFixed(2)} s`;
-}
+// For comparison, this thread calls the same function.
+const startAlone = performance.now();
+const alone: Document[] = [];
+for (const path of paths) alone.push(await readDocument(path));
+show("wall time, one thread", secondsSince(startAlone));
+if (digestOf(alone) !== digestOf(documents)) throw new Error("the nodes built a different index than one thread");
 
-function number(value: number): string {
-	return value.toLocaleString("en-US");
-}
-
-function shareText({ tasks, bytes }: NodeShare): string {
-	return `${number(tasks)} tasks, ${number(bytes)} bytes`;
+function digestOf(all: readonly Document[]): string {
+	const hash = createHash("sha256");
+	for (const { signature, terms } of all) hash.update(signature).update([...terms].join());
+	return hash.digest("hex").slice(0, 16);
 }

@@ -16,7 +16,7 @@ const GATE = `import { readSync } from "node:fs";
 const { log } = console;
 console.log = (...values) => {
 	log(...values);
-	if (String(values[0]).startsWith("reading ")) readSync(0, Buffer.alloc(1));
+	if (String(values[0]).includes("reading ")) readSync(0, Buffer.alloc(1));
 };`;
 
 describe("the example that npm start runs", () => {
@@ -24,9 +24,9 @@ describe("the example that npm start runs", () => {
 
 	it.each(["unix", "tcp", "memory"])("indexes real documents on three nodes over %s", async (transport) => {
 		const result = await index(["--transport", transport]);
-		expect(result.stderr).toBe("");
+		expect(result.stderr).toMatch(/^(?:fromItems → map: .*\n)+$/);
 		expect(result.code).toBe(0);
-		expect(result.stdout).toMatch(/^node-1 .* tasks,[\s\S]*^node-2 .* tasks,[\s\S]*^node-3 .* tasks,/m);
+		expect(result.stdout).toMatch(/^node-1 +\d+ documents[\s\S]*^node-2 +\d+ documents[\s\S]*^node-3 +\d+ documents/m);
 		// biome-ignore lint/suspicious/noControlCharactersInRegex: their absence is what is tested
 		expect(result.stdout).not.toMatch(/[\x00-\x08\x0b-\x1f\x7f]/);
 		digests.add(digestIn(result));
@@ -37,13 +37,15 @@ describe("the example that npm start runs", () => {
 		let victim: number | undefined;
 		let isKilled = false;
 		const onOutput: CommandOptions["onOutput"] = (all, command) => {
-			// The node is frozen before the work begins. So it still has calls when the others have done a quarter.
+			// The node is frozen before the work begins. So it still has calls when progress is first reported.
 			if (victim === undefined && all.includes("reading ")) {
 				victim = childrenOf(command.pid!).find((pid) => commandLine(pid).includes("\0--name\0node-2\0"));
 				process.kill(victim!, "SIGSTOP");
 				command.stdin!.end("\n");
+				command.stderr!.on("data", (text) => {
+					isKilled ||= /map: [1-9]\d* of /.test(String(text)) && process.kill(victim!, "SIGKILL");
+				});
 			}
-			if (!isKilled && all.includes("25 %")) isKilled = process.kill(victim!, "SIGKILL");
 		};
 		const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(GATE)}` };
 		const result = await index([], { env, hasInput: true, onOutput });
