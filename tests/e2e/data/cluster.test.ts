@@ -1,10 +1,15 @@
 // Runs datasets on two nodes, which are processes with small object stores. The last test kills one.
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+
+import { once } from "node:events";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { type RealStore, startRealStore } from "@skein/testkit";
 import { createRuntime, type Runtime } from "skein";
-import { fromItems, readJsonl } from "skein/data";
+import { fromItems, readCsv, readJsonl, readParquet } from "skein/data";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { spelled } from "../fixtures/dataset-steps.js";
@@ -20,15 +25,23 @@ const keysIn = async (name: string) =>
 	(await readJsonl<{ key: number }>(join(directory, name)).toArray()).map(({ key }) => key);
 let nodes: NodeProcess[];
 let runtime: Runtime;
+let store: RealStore;
+
+const useStore = (): unknown => Object.entries(store.env).map(([name, value]) => vi.stubEnv(name, value));
 
 beforeAll(async () => {
 	writeFileSync(join(directory, "rows.gz"), gzipSync(ROWS.map((row) => JSON.stringify(row)).join("\n")));
+	store = await startRealStore();
+	useStore();
+	const config = join(directory, "a.json");
+	mkdirSync(join(directory, "served"));
+	writeFileSync(config, JSON.stringify({ files: { data: { folder: "served", write: true } } }));
 	vi.stubEnv("SKEIN_OBJECTS_MEMORY", "4Mi");
 	vi.stubEnv("SKEIN_OBJECTS_FOLDER", directory);
 	const start = (name: string, ...flags: string[]) =>
 		startNode(name, `unix://${join(directory, name)}`, "--entry", fixture("datasets.ts"), ...flags);
-	nodes = [await start("a", "--entry", fixture("dataset-steps.ts"))];
-	nodes.push(await start("b", "--label", "zone=two"));
+	nodes = [await start("a", "--entry", fixture("dataset-steps.ts"), "--config", config)];
+	nodes.push(await start("b", "--label", "zone=two", "--seed", nodes[0]!.address));
 	vi.unstubAllEnvs();
 	runtime = await createRuntime({ pool: { threads: 0 }, discovery: { static: nodes.map(({ address }) => address) } });
 	await vi.waitUntil(() => ["a", "b"].every((name) => runtime.nodes().some((node) => node.name === name)), 60_000);
@@ -36,7 +49,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
 	await runtime.shutdown();
-	await Promise.all(nodes.map((node) => node.kill()));
+	await Promise.all([store.stop(), ...nodes.map((node) => node.kill())]);
 	rmSync(directory, { recursive: true });
 });
 
@@ -57,6 +70,25 @@ it("leaves out a node that lacks a function, and names it if there is no other",
 		const digits = spelled(fromItems([1, 2, 3, 4, 5, 6]), 1);
 		expect(await digits.toArray()).toEqual([..."123456"]);
 		await expect(digits.count({ place: runtime.place().onNode("b") })).rejects.toThrow("node b does not have");
+	}));
+
+it("reads from a web server, and writes to and reads from a bucket and a node's directory", (context) =>
+	runtime.run(async () => {
+		if (store.missing !== undefined) context.skip(store.missing);
+		useStore();
+		await store.send("PUT", "/bucket");
+		const csv = `id,note\n${Array.from({ length: 30 }, (_, id) => `${id},"ö\n${id}"\n`).join("")}`;
+		const web = createServer((_, response) => response.end(csv)).listen(0, "127.0.0.1");
+		context.onTestFinished(() => web.close().closeAllConnections());
+		await once(web, "listening");
+		const url = `http://127.0.0.1:${(web.address() as AddressInfo).port}/notes.csv`;
+		const split = { partitionSize: 128 };
+		await readCsv(url, split).writeParquet("s3://bucket/notes/");
+		await readParquet("s3://bucket/notes/*.parquet", split).writeJsonl("skein://a/data/notes/");
+		await readJsonl("skein://a/data/notes/", split).writeCsv("s3://bucket/notes.csv");
+		await readCsv("s3://bucket/notes.csv", split).writeCsv("skein://a/data/notes.csv");
+		expect(existsSync(join(directory, "served/notes/part-000002.jsonl"))).toBe(true);
+		expect(readFileSync(join(directory, "served/notes.csv"), "utf8")).toBe(csv);
 	}));
 
 it("takes a partition that exceeds the stores' memory through a placed stage, in order", () =>
