@@ -78,7 +78,11 @@ it("reads from a web server, and writes to and reads from a bucket and a node's 
 		useStore();
 		await store.send("PUT", "/bucket");
 		const csv = `id,note\n${Array.from({ length: 30 }, (_, id) => `${id},"ö\n${id}"\n`).join("")}`;
-		const web = createServer((_, response) => response.end(csv)).listen(0, "127.0.0.1");
+		const web = createServer(({ headers }, response) => {
+			const [from, to] = headers.range!.match(/\d+/g)!.map(Number);
+			const range = `bytes ${from}-${to}/${Buffer.byteLength(csv)}`;
+			response.writeHead(206, { etag: '"1"', "content-range": range }).end(Buffer.from(csv).subarray(from, to! + 1));
+		}).listen(0, "127.0.0.1");
 		context.onTestFinished(() => web.close().closeAllConnections());
 		await once(web, "listening");
 		const url = `http://127.0.0.1:${(web.address() as AddressInfo).port}/notes.csv`;

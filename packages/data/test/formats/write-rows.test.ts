@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
+import { ByteWriter, ParquetWriter } from "hyparquet-writer";
 import { expect, it } from "vitest";
 import { read, useScratchFiles } from "./scratch-files.js";
 
@@ -79,4 +80,19 @@ it("refuses a misspelled column, and a compression that it cannot write", async 
 	await expect(write("csv", [{ City: 1 }], { columns: ["city"] })).rejects.toThrow('did you mean "City"');
 	await expect(write("parquet", [{ City: 1 }], { columns: { city: "number" } })).rejects.toThrow('did you mean "City"');
 	await expect(write("lines", [], { path: newPath(".zst") })).rejects.toThrow("only gzip");
+});
+
+it("refuses a Parquet column that has fewer values than its row group", async () => {
+	const output = new ByteWriter();
+	const writer = new ParquetWriter({
+		writer: output,
+		schema: [
+			{ name: "root", num_children: 1 },
+			{ name: "a", type: "DOUBLE", repetition_type: "OPTIONAL" },
+		],
+	});
+	await writer.write({ columnData: [{ name: "a", data: [1] }] });
+	writer.row_groups[0]!.num_rows++;
+	await writer.finish();
+	await expect(read("parquet", save(output.getBytes()))).rejects.toThrow('"a" has too few values');
 });

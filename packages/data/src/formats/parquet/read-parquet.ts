@@ -66,6 +66,8 @@ async function* readRowGroups({ file, range, options }: Reading<ReadParquetOptio
 		rowEnd += Number(group.num_rows);
 		if (index < first) continue;
 		await parquetRead({ ...request, rowStart, rowEnd });
+		const short = rows.at(-1)?.indexOf(undefined) ?? -1;
+		if (short >= 0) throw new Error(`the column "${columns[short]}" has too few values, so the file is damaged`);
 		for (let at = 0; at < rows.length; at += BATCH_ROWS)
 			yield rows.slice(at, at + BATCH_ROWS).map((values) => build(values, converters));
 		rows = [];
