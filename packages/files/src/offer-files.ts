@@ -122,12 +122,12 @@ export const hashOffered = distributed(
 	async (path: string, order: ReadOrder): Promise<string> => sha256(await readLocal(path, order)),
 );
 
-async function readLocal(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
+async function readLocal(path: string, { version, offset, length, mayGrow }: ReadOrder): Promise<Uint8Array> {
 	const areIntegers = [offset, length].every((number) => Number.isSafeInteger(number) && number >= 0);
 	if (!areIntegers || length > MAX_BYTES)
 		throw fileError("EINVAL", `a read must have between 0 and ${MAX_BYTES} bytes, not ${length}`);
 	const [folder, inner] = currentService<FilesService>().find(path);
-	return folder.read(inner, { version, offset, length });
+	return folder.read(inner, { version, offset, length, mayGrow: mayGrow === true });
 }
 
 const writable = (path: string) => currentService<FilesService>().findForWriting(path);

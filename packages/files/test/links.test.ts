@@ -1,5 +1,6 @@
 // Tests which texts of links a mount gives to the kernel, whatever its source says. The test plays both of them.
 import { constants } from "node:os";
+import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { Op } from "../src/mount/fuse-protocol.js";
 import { MountedFolder } from "../src/mount/mounted-folder.js";
@@ -14,7 +15,8 @@ async function readLink(link: string): Promise<string | number> {
 	const mounted = new MountedFolder({
 		tree: { stat } as MountedTree,
 		owner: { user: 0, group: 0, mayWrite: false },
-		recovery: { mountPoint: "/mnt" },
+		recovery: undefined,
+		clock: createVirtualClock(),
 		isOwn: () => false,
 		write(parts) {
 			answer = Buffer.concat(parts);

@@ -189,6 +189,24 @@ describe("a file of a mount", () => {
 		const stops = perl(`open(F, ">", "stopped/open"); syswrite(F, "saved");
 			select(undef, undef, undef, 0.001) while kill 15, ${child.pid}`);
 		expect(await shell(`${stops} 2> /dev/null; cat recovery/*/open`)).toBe("saved");
+		await expect.poll(() => child.exitCode ?? child.signalCode).not.toBeNull();
+		expect(child.exitCode).not.toBe(0);
+	});
+
+	it("does not keep a mount running that was unmounted while it was open", async () => {
+		await startMount(`file:${place}/data`, "detached");
+		const stops = perl(`open(F, "<", "detached"); system("umount -l detached");
+			select(undef, undef, undef, 0.01) while kill 15, ${mounts.pop()!.pid}; print "ended"`);
+		expect(await shell(stops)).toBe("ended");
+	});
+
+	it("is read while it grows elsewhere, but not after it was rewritten", async () => {
+		const reads =
+			perl(`open(W, ">", "data/growing"); syswrite(W, "a" x 4e7); open(F, "node/growing"); sysread(F, $_, 1);
+			syswrite(W, "b"); sysseek(F, 39999999, 0); sysread(F, $_, 1) or die $!; print; open(G, "node/growing");
+			sysread(F, $_, 1) or die $!; print; sysseek(W, 0, 0); syswrite(W, "c" x 41e6); sysseek(F, 3e7, 0);
+			sysread(F, $_, 1) or print " $!"`);
+		expect(await shell(reads)).toBe("ab Stale file handle");
 	});
 
 	it("can only be read by other users, and has no hard links", async () => {
@@ -309,7 +327,7 @@ it("a folder that is offered for reading is not mounted for writing", async () =
 	expect(said).toContain('needs files: { fixed: { folder: "…", write: true } }');
 });
 
-it.each(["close", "exit"])(
+it.each(["close", "exit", "SIGINT"])(
 	"a program writes into its own mount, starts others, and loses nothing at %s",
 	async (end) => {
 		const words = `'${process.execPath}' --import '${REGISTER}' '${fixture("write-in-mount.ts")}'`;

@@ -1,7 +1,5 @@
 /** Handles the FUSE requests that change a mounted directory. */
 import { isUtf8 } from "node:buffer";
-import { statfsSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { posix } from "node:path";
 import type { FolderEntry } from "@skein/kernel";
 import { fileError } from "../file-error.js";
@@ -35,8 +33,8 @@ export class FolderChanges {
 	readonly files: WrittenFiles;
 	/** The sequence number of the last removal or rename. Earlier listings may have stale names. */
 	changedAt = 0;
-	/** Resolves when no rename is in progress. */
-	renamed: Promise<unknown> = Promise.resolve();
+	/** The renames in progress, which never reject, with their old paths. */
+	readonly #renames = new Map<Promise<unknown>, string>();
 	readonly #options: FolderChangesOptions;
 	readonly #attributes: AttributeChanges;
 
@@ -60,7 +58,7 @@ export class FolderChanges {
 			case Op.write: {
 				const bytes = body.subarray(40, 40 + body.readUInt32LE(16));
 				const written = this.files.change(numberAt(body, 0), (copy) => copy.write(numberAt(body, 8), bytes));
-				return written.then(() => writeReply(bytes.length));
+				return written.then(writeReply);
 			}
 			case Op.flush:
 				return done(this.files.flush(numberAt(body, 0)));
@@ -78,14 +76,12 @@ export class FolderChanges {
 			case Op.rename: {
 				const path = below(inodes.get(inode).path, nameIn(body, 8));
 				const renaming = this.#rename(path, pathAt(body.indexOf(0, 8) + 1, numberAt(body, 0)));
-				this.renamed = Promise.allSettled([this.renamed, renaming]).then(() => undefined);
+				const settled: Promise<unknown> = Promise.allSettled([renaming]).then(() => this.#renames.delete(settled));
+				this.#renames.set(settled, path);
 				return done(renaming);
 			}
-			case Op.statfs: {
-				// No file can be larger than the free space for its working copy.
-				const { bavail, bsize } = statfsSync(tmpdir());
-				return Promise.resolve(statfsReply(bavail * bsize));
-			}
+			case Op.statfs:
+				return Promise.resolve(statfsReply(this.#options.recovery.freeBytes()));
 			case Op.symlink:
 				return this.#makeLink(pathAt(0), textIn(body, body.indexOf(0) + 1));
 			case Op.link:
@@ -94,6 +90,13 @@ export class FolderChanges {
 			default:
 				return undefined;
 		}
+	}
+
+	/** Resolves after a rename that is changing the inode's path. Undefined if there is none. */
+	findRename(inode: number): Promise<unknown> | undefined {
+		const path = this.#options.inodes.find(inode)?.path;
+		for (const [settled, top] of this.#renames) if (path !== undefined && isWithin(path, top)) return settled;
+		return undefined;
 	}
 
 	/** The files that the source does not have yet, or has in an earlier state. */
@@ -195,18 +198,20 @@ export class FolderChanges {
 	/** Locks these paths and the open files under them, so that none is stored under its old name. */
 	async #withLocks(paths: readonly string[], work: (locked: readonly Inode[]) => Promise<void>): Promise<void> {
 		const named = paths.flatMap((path) => this.#options.inodes.findAt(path) ?? []);
+		const busy = paths.flatMap((path) => this.#options.inodes.lockedWithin(path));
 		const written = paths.flatMap((path) => this.#copiesWithin(path)).map(([inode]) => inode);
 		const open = [...this.#options.inodes.files.values()]
 			.map(({ inode }) => inode)
 			.filter((inode) => paths.some((path) => isWithin(inode.path, path)));
 		// Locks are always taken in inode order, which prevents deadlocks.
-		const locked = [...new Set([...named, ...written, ...open])].sort((a, b) => a.number - b.number);
+		const locked = [...new Set([...named, ...busy, ...written, ...open])].sort((a, b) => a.number - b.number);
 		try {
 			await locked.reduce(
 				(inner, inode) => () => withLock(inode, inner),
 				() => work(locked),
 			)();
 		} finally {
+			for (const inode of locked) this.files.copies.get(inode)?.recordOrigin();
 			this.changedAt = this.#options.inodes.nextSequence();
 		}
 	}

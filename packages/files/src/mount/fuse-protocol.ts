@@ -88,9 +88,9 @@ export function replyHeader(id: bigint, length: number, error: number): Buffer {
 
 /**
  * FUSE_ASYNC_READ, FUSE_ATOMIC_O_TRUNC, FUSE_BIG_WRITES, FUSE_AUTO_INVAL_DATA, FUSE_DO_READDIRPLUS,
- * FUSE_PARALLEL_DIROPS and FUSE_MAX_PAGES.
+ * FUSE_PARALLEL_DIROPS, FUSE_MAX_PAGES and FUSE_INIT_EXT.
  */
-const INIT_FLAGS = 0x1 | 0x8 | 0x20 | 0x1000 | 0x2000 | 0x40000 | 0x400000;
+const INIT_FLAGS = 0x1 | 0x8 | 0x20 | 0x1000 | 0x2000 | 0x40000 | 0x400000 | 0x40000000;
 
 export function initReply(body: Buffer): Buffer {
 	const reply = Buffer.alloc(64);
@@ -104,6 +104,8 @@ export function initReply(body: Buffer): Buffer {
 	reply.writeUInt32LE(1, 24);
 	// The pages of one read: 1 MiB.
 	reply.writeUInt16LE(256, 28);
+	// FUSE_DIRECT_IO_ALLOW_MMAP, which Linux has since 6.6.
+	if (body.length >= 20) reply.writeUInt32LE(body.readUInt32LE(16) & 0x10, 32);
 	return reply;
 }
 
@@ -185,10 +187,10 @@ export function encodeDirent({ name, next, known, state }: DirectoryEntry, owner
 }
 
 /** A file that is open only for reading gets FOPEN_NOFLUSH, so that closing it sends no flush request. */
-export function openReply(handle: number, { keepsPages = false, writes = false } = {}): Buffer {
+export function openReply(handle: number, { keepsPages = false, writes = false, isDirect = false } = {}): Buffer {
 	const reply = Buffer.alloc(16);
 	reply.writeBigUInt64LE(BigInt(handle), 0);
-	reply.writeUInt32LE((keepsPages ? 0x2 : 0) | (writes ? 0 : 0x20), 8);
+	reply.writeUInt32LE((isDirect ? 0x1 : 0) | (keepsPages ? 0x2 : 0) | (writes ? 0 : 0x20), 8);
 	return reply;
 }
 
@@ -207,3 +209,21 @@ export function statfsReply(free: number): Buffer {
 	reply.writeUInt32LE(4096, 48);
 	return reply;
 }
+
+/** FUSE_NOTIFY_INVAL_INODE for the attributes alone. Invalidating pages would wait for the reads in flight. */
+export const invalidation = (inode: number): Uint8Array[] => [
+	replyHeader(0n, 24, -2),
+	new Uint8Array(BigInt64Array.of(BigInt(inode), -1n, 0n).buffer),
+];
+
+/** The states of the reader thread, which it shares with the main thread. */
+export const Reader = {
+	starting: 0,
+	serving: 1,
+	/** It fails all requests, until a statfs of this process shows that the mount is still at its path. */
+	probing: 2,
+	found: 3,
+	/** The mount is not at its path, so the next request ends the thread. */
+	detached: 4,
+	ended: 5,
+} as const;

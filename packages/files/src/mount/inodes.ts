@@ -18,15 +18,28 @@ export interface Inode {
 	isRemoved: boolean;
 	/** Whether it has lost its path because the file changed at its source. It may still be open. */
 	isStale: boolean;
+	/** Whether it has grown at its source while it was in use. */
+	hasGrown: boolean;
+	/** The first and the latest bytes that programs have read. */
+	samples: readonly { readonly offset: number; readonly length: number; readonly checksum: number }[];
 	/** The last work that `withLock` has queued. */
 	queue: Promise<unknown> | undefined;
+}
+
+export interface StoredContent {
+	readonly file: MountedFile;
+	readonly state: FileState;
 }
 
 export interface OpenFile {
 	readonly inode: Inode;
 	/** The version that is being read, or the working copy. */
-	content: { readonly file: MountedFile; readonly state: FileState } | WorkingCopy;
+	content: StoredContent | WorkingCopy;
 	readonly writes: boolean;
+	/** What was last fetched of a growing file. */
+	buffer?: { readonly offset: number; readonly bytes: Uint8Array };
+	/** Whether the last read has returned nothing. */
+	isAtEnd?: boolean;
 }
 
 export interface OpenFolder {
@@ -54,6 +67,15 @@ export class Inodes {
 		const inode = this.#byNumber.get(number);
 		if (inode === undefined) throw fileError("ESTALE", "the kernel requested an inode that it has already released");
 		return inode;
+	}
+
+	find(number: number): Inode | undefined {
+		return this.#byNumber.get(number);
+	}
+
+	/** The files at or below a path that have work in flight. */
+	lockedWithin(top: string): Inode[] {
+		return [...locked].filter((inode) => this.find(inode.number) === inode && isWithin(inode.path, top));
 	}
 
 	findAt(path: string): Inode | undefined {
@@ -84,6 +106,8 @@ export class Inodes {
 				pages: undefined,
 				isRemoved: false,
 				isStale: false,
+				hasGrown: false,
+				samples: [],
 				queue: undefined,
 			};
 			this.#byNumber.set(inode.number, inode);
@@ -166,12 +190,18 @@ export class Inodes {
 const storedStateOf = ({ content }: OpenFile): FileState | undefined =>
 	"file" in content ? content.state : content.base;
 
+/** The inodes of all mounts that have work queued. */
+const locked = new Set<Inode>();
+
 /** Runs the work when all earlier work on this file has finished. */
 export function withLock<T>(inode: Inode, work: () => T | Promise<T>): Promise<T> {
 	const result = (inode.queue ?? Promise.resolve()).then(work, work);
 	inode.queue = result;
+	locked.add(inode);
 	return result.finally(() => {
-		if (inode.queue === result) inode.queue = undefined;
+		if (inode.queue !== result) return;
+		inode.queue = undefined;
+		locked.delete(inode);
 	});
 }
 

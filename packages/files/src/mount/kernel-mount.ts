@@ -1,14 +1,15 @@
 /** Mounts and unmounts a FUSE file system that this process serves through `/dev/fuse`. */
-import { spawn, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, openSync, statfsSync, writevSync } from "node:fs";
-import { stat, statfs } from "node:fs/promises";
-import { dirname } from "node:path";
-import { findSystemCalls, onProcessEvent, startServiceThread } from "@skein/kernel";
-import { fileError } from "../file-error.js";
+import { closeSync, statfsSync, writevSync } from "node:fs";
+import { stat, writeFile } from "node:fs/promises";
+import { startServiceThread } from "@skein/kernel";
+import { Reader } from "./fuse-protocol.js";
+import { abortConnection, type MountRequest, mountDevice, run, unmountCommand } from "./mount-device.js";
 
 export interface KernelMountOptions extends MountRequest {
 	readonly receive: (request: Uint8Array) => void;
+	readonly log: (message: string) => void;
 }
 
 export interface KernelMount {
@@ -18,50 +19,64 @@ export interface KernelMount {
 	readonly ended: Promise<void>;
 	/** From now on, open files there return errors. Idempotent. */
 	close(): Promise<void>;
+	/** An exiting process must call this. It would wait forever for the reader thread, which is blocked in the kernel. */
+	closeSync(): void;
+	/** Resolves when the mount has served its first request. */
+	readonly ready: Promise<void>;
 }
 
-const FUSE_SUPER_MAGIC = 0x65735546;
+/** The device of this thread's latest mount at each path. */
+const latest = new Map<string, number>();
+let startQueue: Promise<void> = Promise.resolve();
 
-/** @throws ENOENT, ENOTDIR, EACCES, EIO */
-export async function openKernelMount({ receive, ...request }: KernelMountOptions): Promise<KernelMount> {
+/** @throws EACCES, EIO */
+export async function openKernelMount({ receive, log, ...request }: KernelMountOptions): Promise<KernelMount> {
 	const { folder } = request;
-	await prepareMountPoint(folder);
 	const device = await mountDevice(request);
-	const ending = new Int32Array(new SharedArrayBuffer(4));
-	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", { device, ending });
+	latest.set(folder, device);
+	const state = new Int32Array(new SharedArrayBuffer(4));
+	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", { device, state });
 	reader.on("message", receive);
 	let isOpen = true;
 	const closeDevice = (): void => {
-		if (isOpen) closeSync(device);
+		if (!isOpen) return;
+		closeSync(device);
+		if (latest.get(folder) === device) latest.delete(folder);
 		isOpen = false;
 	};
-	/**
-	 * Only root can force an unmount while files are open. For other users, one last request stops the thread, which ends
-	 * the mount.
-	 */
-	const endReader = (): void => {
-		if (isRoot() || !isOpen) return;
-		Atomics.store(ending, 0, 1);
-		try {
-			statfsSync(folder);
-		} catch {
-			closeDevice();
-		}
-	};
-	// The reader thread is blocked in the kernel. Without this, an exiting process would wait for it forever.
-	const release = (): void => {
-		endReader();
-		spawnSync(...unmountCommand(folder));
-	};
-	const removeExitListener = onProcessEvent("exit", release);
-	reader.unref();
-	let closing: Promise<unknown> | undefined;
-	const ended = once(reader, "exit").then(async () => {
-		closeDevice();
-		await closing;
-		removeExitListener();
+	let minor: number | undefined;
+	// One at a time: each holds one of libuv's four pool threads until the source responds, which may need another.
+	startQueue = startQueue.then(async () => {
+		minor = await raiseReadAhead(folder);
 	});
+	/** Ends the reader thread, and returns whether to unmount the path. After `umount -l`, another mount may be there. */
+	const disconnect = (): boolean => {
+		const before = Atomics.compareExchange(state, 0, Reader.serving, Reader.probing);
+		if (before !== Reader.serving) return before === Reader.starting;
+		const isLatest = latest.get(folder) === device;
+		// The probe blocks, so its path must not lead through another mount of this thread.
+		const isNested = [...latest.keys()].some((other) => folder.startsWith(`${other}/`));
+		if (isLatest && !isNested) probe(folder);
+		const after = Atomics.compareExchange(state, 0, Reader.probing, Reader.detached);
+		if (after === Reader.found) closeDevice();
+		else if (after === Reader.probing && (minor === undefined || !abortConnection(minor)))
+			log("the mount ends when the programs that still use it have left");
+		return after === Reader.found || (isLatest && isNested);
+	};
+	reader.unref();
+	let closing: Promise<void> | undefined;
+	const unmount = async (): Promise<void> => {
+		const failure = disconnect() ? await run(...unmountCommand(folder)) : undefined;
+		if (failure !== undefined) log(`it could not be unmounted: ${failure}`);
+	};
+	const ended = once(reader, "exit")
+		.finally(closeDevice)
+		.then(() => closing);
 	return {
+		ready: startQueue,
+		closeSync() {
+			if (disconnect()) spawnSync(...unmountCommand(folder));
+		},
 		write(parts) {
 			try {
 				if (isOpen) writevSync(device, parts);
@@ -74,127 +89,30 @@ export async function openKernelMount({ receive, ...request }: KernelMountOption
 		async close() {
 			// Keep the process alive until the unmount has finished.
 			reader.ref();
-			// Once this mount has ended, another one may be at the same path.
-			if (isOpen && closing === undefined) {
-				endReader();
-				closing = run(...unmountCommand(folder));
-			}
+			closing ??= unmount();
 			await ended;
 		},
 	};
 }
 
-/** Checks the mount point, and removes a stale mount that a killed process has left. @throws ENOENT, ENOTDIR, EACCES */
-export async function prepareMountPoint(folder: string): Promise<void> {
+/** Sends the request that the reader thread waits for. */
+function probe(folder: string): void {
 	try {
-		const [found, parent] = await Promise.all([stat(folder), stat(dirname(folder))]);
-		if (!found.isDirectory()) throw fileError("ENOTDIR", `${folder} is not a directory`);
-		const isTaken = found.dev !== parent.dev && (await statfs(folder)).type === FUSE_SUPER_MAGIC;
-		if (isTaken)
-			throw fileError("EACCES", `another program has mounted something at ${folder}; unmount it with \`umount\``);
-	} catch (error) {
-		const { code } = error as NodeJS.ErrnoException;
-		if (code === "ENOENT")
-			throw fileError("ENOENT", `the mount point ${folder} does not exist; create the directory first`);
-		if (code !== "ENOTCONN") throw error;
-		const failure = await run(...unmountCommand(folder));
-		if (failure !== undefined)
-			throw fileError("EACCES", `${folder} has a stale mount that cannot be unmounted: ${failure}`);
+		statfsSync(folder);
+	} catch {
+		// The thread fails it on purpose, and its state has the result.
 	}
 }
 
-export interface MountRequest {
-	/** The name that `mount` and `df` show. */
-	readonly name: string;
-	/** An absolute path. */
-	readonly folder: string;
-	/** Whether other users of this machine may read, too. */
-	readonly allowOthers: boolean;
-	readonly write: boolean;
-}
-
-const DEVICE = "/dev/fuse";
-
-/** Root mounts with `mount`, and other users with the setuid helper `fusermount3`. */
-const isRoot = (): boolean => process.geteuid?.() === 0;
-
-/** The command for a lazy unmount, which works while files are open. */
-const unmountCommand = (folder: string): [command: string, words: string[]] =>
-	isRoot() ? ["umount", ["-i", "-c", "-f", "-l", folder]] : ["fusermount3", ["-u", "-z", "--", folder]];
-
-/** Returns the file descriptor from which the kernel's requests are read. @throws EACCES */
-async function mountDevice({ name, folder, allowOthers, write }: MountRequest): Promise<number> {
-	// With `default_permissions`, the kernel checks file permissions, so that other users can only read.
-	const options = `${write ? "rw,default_permissions" : "ro"},nosuid,nodev${allowOthers ? ",allow_other" : ""}`;
-	const device = openDevice();
-	if (!isRoot()) {
-		closeSync(device);
-		return mountAsUser(folder, `${options},subtype=skein,fsname=${name.replace(/[\\,]/g, "\\$&")}`);
-	}
-	const all = `fd=3,rootmode=40000,user_id=${process.getuid?.()},group_id=${process.getgid?.()},${options}`;
-	const failure = await run("mount", ["-i", "-t", "fuse.skein", "-o", all, "--", name, folder], device);
-	if (failure === undefined) return device;
-	closeSync(device);
-	throw fileError("EACCES", `${folder} could not be mounted: ${failure}`);
-}
-
-function openDevice(): number {
+/** Raises the kernel's read-ahead from 128 KiB to 1 MiB, and returns the mount's minor device number. */
+async function raiseReadAhead(folder: string): Promise<number | undefined> {
+	let minor: number | undefined;
 	try {
-		return openSync(DEVICE, "r+");
-	} catch (error) {
-		const { code } = error as NodeJS.ErrnoException;
-		const reason =
-			code === "ENOENT" ? "this system has no FUSE device" : "on this system, mounting requires root privileges";
-		throw fileError("EACCES", `${DEVICE} cannot be opened (${code}): ${reason}`);
+		const { dev } = await stat(folder);
+		minor = (dev & 0xff) | ((dev >>> 12) & 0xfff00);
+		await writeFile(`/sys/class/bdi/0:${minor}/read_ahead_kb`, "1024");
+	} catch {
+		// Where this is not permitted, the mount is only slower.
 	}
-}
-
-/** Linux constants. */
-const [AF_UNIX, SOCK_STREAM, SOCK_CLOEXEC, MSG_DONTWAIT, MSG_CMSG_CLOEXEC, MAP_PRIVATE_ANONYMOUS] = [
-	1, 1, 0x80000, 0x40, 0x40000000, 0x22,
-];
-
-/** `fusermount3` sends the file descriptor over a Unix socket, which Node cannot receive by itself. */
-async function mountAsUser(folder: string, options: string): Promise<number> {
-	const system = /64/.test(process.arch) ? findSystemCalls() : undefined;
-	const page = system?.map(-1, 4096, MAP_PRIVATE_ANONYMOUS);
-	if (system === undefined || page === undefined)
-		throw fileError(
-			"EACCES",
-			"mounting without root privileges requires 64-bit Linux and the package koffi: `npm install koffi`",
-		);
-	const sockets = new Int32Array(2);
-	if (system.declare("int socketpair(int, int, int, void *)")(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets) !== 0)
-		throw fileError("EIO", `${folder} could not be mounted: this process has too many open files`);
-	try {
-		const failure = await run("fusermount3", ["-o", options, "--", folder], sockets[1]);
-		if (failure !== undefined) throw fileError("EACCES", `${folder} could not be mounted: ${failure}`);
-		// The page has a `msghdr`, its one `iovec` at 64, a byte for the message at 96, and the `cmsghdr` at 128.
-		const { memory, start } = page;
-		new BigInt64Array(memory).set([0n, 0n, start + 64n, 1n, start + 128n, 24n, 0n, 0n, start + 96n, 1n]);
-		const got = system.declare("long recvmsg(int, int64_t, int)")(sockets[0], start, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-		const device = new Int32Array(memory, 128 + 16, 1)[0]!;
-		if (got === 1 && device > 0) return device;
-		await run(...unmountCommand(folder));
-		throw fileError("EIO", `${folder} could not be mounted: fusermount3 did not send the device`);
-	} finally {
-		for (const socket of sockets) closeSync(socket);
-	}
-}
-
-/** Returns the program's error output if it failed. @param file becomes its file descriptor 3 */
-async function run(command: string, args: readonly string[], file?: number): Promise<string | undefined> {
-	const env = { ...process.env, _FUSE_COMMFD: "3" };
-	const child = spawn(command, args, { env, stdio: ["ignore", "ignore", "pipe", file ?? "ignore"] });
-	let stderr = "";
-	child.stderr?.setEncoding("utf8").on("data", (text: string) => {
-		stderr += text;
-	});
-	try {
-		const [code] = (await once(child, "close")) as [number | null];
-		return code === 0 ? undefined : stderr.trim() || `${command} exited with ${String(code)}`;
-	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-		return `the program ${command} is missing${command === "fusermount3" ? "; install the system package fuse3" : ""}`;
-	}
+	return minor;
 }

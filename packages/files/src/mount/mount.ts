@@ -1,14 +1,17 @@
 /** `mount` makes a remote directory available to every program on this machine. */
-import { stat, writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { onProcessEvent, realClock } from "@skein/kernel";
+import { KeepAlive, onProcessEvent, realClock } from "@skein/kernel";
 import { type MountMetrics, openMounts } from "@skein/runtime/seam";
+import { fileError } from "../file-error.js";
 import type { FolderOptions } from "../open-file.js";
+import { beforeFatalSignal } from "./fatal-signals.js";
 import { openKernelMount } from "./kernel-mount.js";
+import { prepareMountPoint } from "./mount-device.js";
 import { MountMonitor } from "./mount-monitor.js";
 import { MountedFolder } from "./mounted-folder.js";
-import { openTree } from "./mounted-tree.js";
+import { type MountedTree, openTree } from "./mounted-tree.js";
 import { isOwnThread } from "./own-threads.js";
+import { leadsInto, Recovery } from "./recovery.js";
 
 /** The options of `mount`. */
 export interface MountOptions extends FolderOptions {
@@ -17,12 +20,14 @@ export interface MountOptions extends FolderOptions {
 	/** Whether programs may change files, too. A file is stored as a whole when it is closed. Default false. */
 	readonly write?: boolean;
 	/**
-	 * The directory in which a writable mount saves the files that it could not store. It must be outside the mount.
+	 * The directory for a writable mount's working copies and the files that it could not store, outside the mount.
 	 * Default: `skein/recovery` in `XDG_STATE_HOME`, or else in `~/.local/state`.
 	 */
 	readonly recovery?: string;
 	/** @internal Whether this process never opens files in the mount. */
 	readonly isForOthers?: boolean;
+	/** @internal Called if the mount ends with files that are not stored. */
+	readonly onUnstored?: () => void;
 	/**
 	 * Whether symbolic links appear as links instead of as their targets. Always true for a writable mount. Default:
 	 * false.
@@ -64,54 +69,79 @@ export async function mount(
 	options: MountOptions = {},
 ): Promise<Mount> {
 	const at = resolve(folder);
-	// Until the mount is established, errors go to the caller instead.
-	const log = (message: string): void => {
-		if (openMounts.has(monitor)) console.error(`${at}: ${message}`);
-	};
-	const monitor = new MountMonitor({ folder: at, clock: realClock, log });
-	const { recovery, isForOthers = false, ...treeOptions } = options;
-	const tree = await openTree(from, treeOptions, monitor);
-	const write = tree.writing !== undefined;
-	const kernel = await openKernelMount({
-		name: [from].flat()[0] ?? "",
-		write,
+	const log = (message: string): void => console.error(`${at}: ${message}`);
+	// Until the mount is established, errors of the source go to the caller instead.
+	const monitor: MountMonitor = new MountMonitor({
 		folder: at,
-		allowOthers: options.allowOthers ?? false,
-		receive: (request) => void mounted.receive(request),
+		clock: realClock,
+		log: (message) => openMounts.has(monitor) && log(message),
 	});
+	const { recovery: recoveryFolder, isForOthers: _, onUnstored: __, ...treeOptions } = options;
+	const tree = await openTree(from, treeOptions, monitor);
+	let recovery: Recovery | undefined;
+	try {
+		await prepareMountPoint(at);
+		if (tree.localFolder !== undefined && (await leadsInto(resolve(tree.localFolder), at)))
+			throw fileError("EINVAL", `a mount at ${at} would hide its own source; choose another mount point`);
+		recovery = tree.writing && new Recovery({ folder: recoveryFolder, mountPoint: at, log });
+		await recovery?.open();
+		return await serve({ name: [from].flat()[0] ?? "", folder: at, tree, monitor, recovery, log }, options);
+	} catch (error) {
+		recovery?.close();
+		await tree.close();
+		throw error;
+	}
+}
+
+interface MountParts {
+	readonly name: string;
+	readonly folder: string;
+	readonly tree: MountedTree;
+	readonly monitor: MountMonitor;
+	readonly recovery: Recovery | undefined;
+	readonly log: (message: string) => void;
+}
+
+async function serve(
+	{ name, folder, tree, monitor, recovery, log }: MountParts,
+	options: MountOptions,
+): Promise<Mount> {
+	const { allowOthers = false, isForOthers = false } = options;
+	const write = tree.writing !== undefined;
+	const receive = (request: Uint8Array): void => void mounted.receive(request);
+	const kernel = await openKernelMount({ name, write, folder, allowOthers, receive, log });
+	const closeSync = (): void => {
+		mounted.closeSync();
+		kernel.closeSync();
+	};
+	let ignoreSignals: (() => void) | undefined;
 	const mounted = new MountedFolder({
 		tree,
 		owner: { user: process.getuid?.() ?? 0, group: process.getgid?.() ?? 0, ...options.owner, mayWrite: write },
-		recovery: { folder: recovery, mountPoint: at },
-		isOwn: isForOthers ? () => false : isOwnThread,
+		recovery,
+		clock: realClock,
+		isOwn(thread) {
+			const isOwn = !isForOthers && isOwnThread(thread);
+			if (isOwn) ignoreSignals ??= beforeFatalSignal(closeSync);
+			return isOwn;
+		},
 		write: kernel.write,
-		log: ({ message }) => log(message),
+		log: ({ message }) => openMounts.has(monitor) && log(message),
 		counts: monitor.counts,
 	});
 	openMounts.add(monitor);
-	const stopListening = onProcessEvent("exit", () => mounted.closeSync());
-	// One at a time: each holds one of libuv's four pool threads until the source responds, which may need another.
-	readAheadQueue = readAheadQueue.then(() => raiseReadAhead(at));
-	await readAheadQueue;
+	const ignoreExit = onProcessEvent("exit", closeSync);
+	await kernel.ready;
 	const ended = kernel.ended.then(async () => {
-		await mounted.close();
-		stopListening();
+		const alive = new KeepAlive();
+		alive.hold();
+		if ((await mounted.close().finally(() => alive.close())) > 0) options.onUnstored?.();
+		ignoreExit();
+		ignoreSignals?.();
+		recovery?.close();
 		openMounts.delete(monitor);
 		await tree.close();
 	});
 	const end = (): Promise<void> => kernel.close().then(() => ended);
-	return { folder: at, ended, metrics: () => monitor.metrics(), close: end, [Symbol.asyncDispose]: end };
-}
-
-let readAheadQueue = Promise.resolve();
-
-/** Raises the kernel's read-ahead from 128 KiB to 1 MiB. */
-async function raiseReadAhead(folder: string): Promise<void> {
-	try {
-		const { dev } = await stat(folder);
-		const minor = (dev & 0xff) | ((dev >>> 12) & 0xfff00);
-		await writeFile(`/sys/class/bdi/0:${minor}/read_ahead_kb`, "1024");
-	} catch {
-		// Where this is not permitted, the mount is only slower.
-	}
+	return { folder, ended, metrics: () => monitor.metrics(), close: end, [Symbol.asyncDispose]: end };
 }

@@ -3,11 +3,13 @@
  *
  * M1  everything that a process reads from a file, and all pages that the kernel caches of it, belong to one version.
  *     Handles of one inode share its size and pages, so a file that changes elsewhere while it is open gets a new inode.
+ *     A file that only grows keeps its inode: see `stored-reads.ts`.
  * M2  signals do not interrupt a request, because programs do not expect EINTR from files, and the kernel does not say
  *     whether a signal is fatal. The source's timeout ends every wait.
+ * M3  requests for what is being renamed wait, because they would use its old path.
  */
 import { constants } from "node:os";
-import type { FileState } from "@skein/kernel";
+import type { Clock, FileState } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
 import { FolderChanges } from "./folder-changes.js";
@@ -16,7 +18,7 @@ import {
 	attributesReply,
 	EMPTY_REPLY,
 	entryReply,
-	initReply,
+	invalidation,
 	nameIn,
 	numberAt,
 	Op,
@@ -30,14 +32,16 @@ import {
 } from "./fuse-protocol.js";
 import { below, type Inode, Inodes, withLock } from "./inodes.js";
 import type { MountedTree } from "./mounted-tree.js";
-import type { RecoveryOptions } from "./recovery.js";
+import type { Recovery } from "./recovery.js";
+import { mayHaveGrown, StoredReads } from "./stored-reads.js";
 import { WorkingCopy } from "./working-copy.js";
 import { isForWriting } from "./written-files.js";
 
 export interface MountedFolderOptions {
 	readonly tree: MountedTree;
 	readonly owner: Owner;
-	readonly recovery: RecoveryOptions;
+	readonly recovery: Recovery | undefined;
+	readonly clock: Clock;
 	/** Whether a thread belongs to this process. */
 	readonly isOwn: (thread: number) => boolean;
 	/** Sends a reply to the kernel. */
@@ -55,21 +59,23 @@ export class MountedFolder {
 	readonly #inodes = new Inodes();
 	readonly #changes: FolderChanges | undefined;
 	readonly #listings: FolderListings;
+	readonly #reads: StoredReads;
 	#logged: unknown;
 
 	constructor(options: MountedFolderOptions) {
 		this.#options = options;
-		const { tree, owner, recovery, isOwn } = options;
+		const { tree, owner, recovery } = options;
+		const invalidate = ({ number }: Inode) => options.write(invalidation(number));
+		this.#reads = new StoredReads({ tree, inodes: this.#inodes, invalidate });
 		this.#changes =
 			tree.writing &&
+			recovery &&
 			new FolderChanges({
-				tree,
-				owner,
+				...options,
 				recovery,
-				isOwn,
 				writing: tree.writing,
 				inodes: this.#inodes,
-				current: (inode) => this.#current(inode),
+				current: (inode, isForReading) => this.#current(inode, isForReading),
 				attributes: (inode) => this.#attributes(inode),
 				log: (error) => this.#log(error),
 				warn: (message) => options.log(new Error(message)),
@@ -77,9 +83,9 @@ export class MountedFolder {
 		this.#listings = new FolderListings({ tree, owner, inodes: this.#inodes, changes: this.#changes });
 	}
 
-	/** Resolves when all files that programs have closed are stored. */
-	async close(): Promise<void> {
-		await this.#changes?.files.close();
+	/** Waits for the stores in flight, and returns how many files were left unstored. */
+	async close(): Promise<number> {
+		return (await this.#changes?.files.close()) ?? 0;
 	}
 
 	/** Saves the changes of open files while the process exits. */
@@ -90,6 +96,7 @@ export class MountedFolder {
 	async receive(bytes: Uint8Array): Promise<void> {
 		const request = readRequest(bytes);
 		try {
+			while (this.#findRename(request) !== undefined) await this.#findRename(request);
 			const reply = await (this.#changes?.handle(request) ?? this.#handle(request));
 			if (reply !== undefined) this.#write(request.id, reply, 0);
 		} catch (error) {
@@ -101,6 +108,13 @@ export class MountedFolder {
 				this.#options.log(error as Error);
 			this.#write(request.id, EMPTY_REPLY, constants.errno[errno]);
 		}
+	}
+
+	#findRename({ op, inode, body }: Request): Promise<unknown> | undefined {
+		if (op === Op.read) return undefined;
+		return (
+			this.#changes?.findRename(inode) ?? (op === Op.rename ? this.#changes?.findRename(numberAt(body, 0)) : undefined)
+		);
 	}
 
 	/** One error often fails many requests, so it is logged only once. */
@@ -116,8 +130,6 @@ export class MountedFolder {
 
 	#handle({ op, id, inode, thread, body }: Request): Reply {
 		switch (op) {
-			case Op.init:
-				return initReply(body);
 			case Op.lookup:
 				return this.#lookup(this.#inodes.get(inode), nameIn(body));
 			case Op.getattr:
@@ -188,8 +200,8 @@ export class MountedFolder {
 		return withLock(inode, async () => {
 			const [sequence, state] = [this.#inodes.nextSequence(), await find()];
 			const isOfInode = this.#inodes.findAt(path ?? inode.path) === inode;
-			if (isOfInode && state.isDirty !== true && this.#inodes.conflictsWith(inode, state))
-				this.#inodes.markStale(inode.path);
+			const isChanged = isOfInode && state.isDirty !== true && this.#inodes.conflictsWith(inode, state);
+			if (isChanged && !(await this.#reads.follow(inode, state))) this.#inodes.markStale(inode.path);
 			return [sequence, state];
 		});
 	}
@@ -209,7 +221,7 @@ export class MountedFolder {
 		try {
 			return await this.#options.tree.stat(path);
 		} catch (error) {
-			await this.#changes?.renamed;
+			await this.#changes?.findRename(inode.number);
 			if (inode.path === path) throw error;
 			return this.#stat(inode);
 		}
@@ -224,51 +236,49 @@ export class MountedFolder {
 	}
 
 	/** After ESTALE, the kernel looks the name up again, and then opens the file with its new size, or creates it. */
-	async #current(inode: Inode): Promise<FileState> {
+	async #current(inode: Inode, isForReading: boolean): Promise<FileState> {
 		if (inode.isRemoved) throw fileError("ESTALE", `${inode.path} was removed`);
+		const mayFollow = isForReading && inode.hasGrown;
 		// `#stat` may wait for a rename, which may wait for the lock that the caller holds.
 		const state = await this.#options.tree.stat(inode.path).catch((error) => {
 			if (this.#changes === undefined || errnoOf(error) !== "ENOENT") throw error;
 		});
 		if (state !== undefined && state.kind !== "file" && state.link === undefined)
 			throw fileError("EISDIR", `${inode.path} is not a regular file`);
-		if (inode.isStale || state?.kind !== "file" || state.version !== inode.seen?.version)
-			throw fileError("ESTALE", `${inode.path} changed`);
-		return state;
+		if (inode.isStale || state?.kind !== "file") throw fileError("ESTALE", `${inode.path} changed`);
+		if (state.version === inode.seen?.version) return state;
+		// The kernel tries only twice, and a growing file may have changed again by then.
+		if (mayFollow && (await this.#reads.follow(inode, state))) return state;
+		inode.hasGrown ||= mayHaveGrown(inode.seen, state);
+		throw fileError("ESTALE", `${inode.path} changed`);
 	}
 
-	async #open(inode: Inode, thread: number, flags: number): Promise<Uint8Array> {
+	#open(inode: Inode, thread: number, flags: number): Promise<Uint8Array> {
 		const files = this.#changes?.files;
-		if (files === undefined) return this.#openStored(inode, await this.#current(inode), false);
-		const isOwn = this.#options.isOwn(thread);
-		return withLock(inode, async () => {
-			const opened = await files.open(inode, flags, isOwn);
-			if (typeof opened === "number") return openReply(opened, { writes: isForWriting(flags) });
-			return this.#openStored(inode, opened, isOwn);
-		});
-	}
-
-	#openStored(inode: Inode, state: FileState, isOwn: boolean): Uint8Array {
-		const keepsPages = inode.pages === state.version;
-		inode.pages = state.version;
-		const content = { file: this.#options.tree.open(inode.path, state), state };
-		return openReply(this.#inodes.addHandle({ inode, content, writes: false }, isOwn), { keepsPages });
+		const isOwn = files !== undefined && this.#options.isOwn(thread);
+		const open = async (): Promise<Uint8Array> => {
+			const known = inode.seen?.version;
+			const state = await (files?.open(inode, flags, isOwn) ?? this.#current(inode, true));
+			if (typeof state === "number") return openReply(state, { writes: isForWriting(flags) });
+			const isShared = this.#inodes.handlesOf(inode).length > 0;
+			// While the kernel changes a file's size, other readers can see the zeros that pad its last cached page.
+			const isDirect = inode.hasGrown && (isShared || state.version !== known);
+			if (isDirect) this.#options.write(invalidation(inode.number));
+			const keepsPages = inode.pages === state.version;
+			inode.pages = state.version;
+			if (!isShared && !keepsPages) inode.samples = [];
+			const content = { file: this.#options.tree.open(inode.path, state), state };
+			return openReply(this.#inodes.addHandle({ inode, content, writes: false }, isOwn), { keepsPages, isDirect });
+		};
+		return files === undefined && !inode.hasGrown ? open() : withLock(inode, open);
 	}
 
 	async #read(body: Buffer): Promise<Uint8Array> {
 		const open = this.#inodes.file(numberAt(body, 0));
-		const { inode, content } = open;
+		const { content } = open;
 		const [offset, length] = [numberAt(body, 8), body.readUInt32LE(16)];
 		if (content instanceof WorkingCopy) return this.#changes!.files.read(open, content, offset, length);
-		try {
-			const bytes = await content.file.read(offset, length);
-			if (content.state.version === inode.seen?.version) return bytes;
-			throw fileError("ESTALE", `${inode.path} changed while it was being read`);
-		} catch (error) {
-			// A program may have changed, renamed or touched the file through this mount in the meantime.
-			if (await withLock(inode, () => open.content === content)) throw error;
-			return this.#read(body);
-		}
+		return (await this.#reads.read(open, content, { offset, length })) ?? this.#read(body);
 	}
 
 	async #release(handle: number): Promise<Uint8Array> {

@@ -1,6 +1,13 @@
 /** The files of a mounted source, with caching, retries and timeouts. The errors are those of `fileError`. */
 import { setMaxListeners } from "node:events";
-import { type FileState, type FileWriting, type FolderEntry, type IdleTimer, realClock } from "@skein/kernel";
+import {
+	type FileState,
+	type FileWriting,
+	type FolderEntry,
+	type IdleTimer,
+	type ReadOrder,
+	realClock,
+} from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { type FolderOptions, openFolder, READ_OPTIONS } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
@@ -20,6 +27,10 @@ export interface MountedTree {
 	stat(path: string): Promise<FileState>;
 	list(path: string): Promise<FolderEntry[]>;
 	open(path: string, state: FileState): MountedFile;
+	/** Reads without the cache, from that version or from a longer state of the same file. */
+	readGrown(path: string, order: ReadOrder): Promise<Uint8Array>;
+	/** The directory, if the source is `file:`. */
+	readonly localFolder: string | undefined;
 	/** Undefined for a read-only mount. */
 	readonly writing: TreeWriting | undefined;
 	close(): Promise<void>;
@@ -77,6 +88,13 @@ export async function openTree(
 	return {
 		stat: (path) => health.use(() => withRetries(known, (idleTimer) => source.stat(path, idleTimer))),
 		list: (path) => health.use(() => withRetries(known, (idleTimer) => source.list(path, idleTimer))),
+		localFolder: /^file:(.*)/s.exec(source.nameOf(""))?.[1],
+		async readGrown(path, order) {
+			await settings.bandwidth?.take(order.length);
+			return health.use(() =>
+				withRetries(known, (idleTimer) => source.read(path, { ...order, mayGrow: true }, idleTimer)),
+			);
+		},
 		open(path, state) {
 			const file = new OpenedFile({
 				...settings,
@@ -100,7 +118,7 @@ export async function openTree(
 				},
 			};
 		},
-		writing: writing && treeWritingOf(writing, { ...limit, isKnown: true }, counts),
+		writing: writing && treeWritingOf(writing, { ...limit, isKnown: true, signal: closing.signal }, counts),
 		async close() {
 			health.close();
 			closing.abort();

@@ -2,34 +2,46 @@
  * The reader thread of a mount. It reads the kernel's requests and forwards them. It is blocked in the kernel, where no
  * message reaches it, so another thread writes the replies.
  */
-import { readSync, writeSync } from "node:fs";
+import { readSync, writevSync } from "node:fs";
 import { constants } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
-import { MAX_WRITE_BYTES, numberAt, Op, readRequest, replyHeader } from "./fuse-protocol.js";
+import { initReply, MAX_WRITE_BYTES, numberAt, Op, Reader, readRequest, replyHeader } from "./fuse-protocol.js";
 import { isOwnThread } from "./own-threads.js";
 
 /** The kernel rejects a read into a buffer that is too small for the largest possible request. */
 const BUFFER_BYTES = MAX_WRITE_BYTES + 8 * 1024;
 
-/** `ending` becomes 1 when this thread must exit. */
-const { device, ending } = workerData as { readonly device: number; readonly ending: Int32Array };
+const { device, state } = workerData as { readonly device: number; readonly state: Int32Array };
 const buffer = new Uint8Array(BUFFER_BYTES);
-for (let length = readNext(); length > 0; length = readNext()) {
-	const request = buffer.slice(0, length);
+try {
+	for (let length = readNext(); length > 0 && handle(buffer.slice(0, length)); ) length = readNext();
+} finally {
+	if (Atomics.load(state, 0) !== Reader.found) Atomics.store(state, 0, Reader.ended);
+}
+
+/** Returns false if this thread must exit. */
+function handle(request: Uint8Array<ArrayBuffer>): boolean {
 	const { op, id, thread, body } = readRequest(request);
-	if (Atomics.load(ending, 0) === 1) {
+	const current = Atomics.load(state, 0);
+	if (op === Op.init) {
+		reply(id, 0, initReply(body));
+		Atomics.compareExchange(state, 0, Reader.starting, Reader.serving);
+	} else if (current !== Reader.serving) {
+		const isProbe = op === Op.statfs && isOwnThread(thread);
+		if (isProbe) Atomics.store(state, 0, Reader.found);
 		reply(id, constants.errno.ENOTCONN);
-		if (op === Op.statfs && isOwnThread(thread)) break;
+		return !isProbe && current !== Reader.detached;
 	}
 	// When this process spawns a child, the child closes its copies of all open files while the main thread waits for it.
 	// So the main thread cannot reply then. The handles of this process have odd numbers.
 	else if (op === Op.flush && numberAt(body, 0) % 2 === 1 && !isOwnThread(thread)) reply(id, 0);
 	else parentPort?.postMessage(request, [request.buffer]);
+	return true;
 }
 
-function reply(id: bigint, error: number): void {
+function reply(id: bigint, error: number, body: Uint8Array = new Uint8Array()): void {
 	try {
-		writeSync(device, replyHeader(id, 0, error));
+		writevSync(device, [replyHeader(id, body.length, error), body]);
 	} catch {
 		// Nothing waits for this reply.
 	}

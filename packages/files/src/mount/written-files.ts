@@ -8,20 +8,22 @@
  * S3  all handles for one version of a file share one working copy.
  */
 import { constants } from "node:fs";
-import { type FileState, nextTurn } from "@skein/kernel";
+import { type Clock, type FileState, wait } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import type { VisibleState } from "./fuse-protocol.js";
 import { type Inode, type Inodes, type OpenFile, withLock } from "./inodes.js";
 import type { MountedTree } from "./mounted-tree.js";
-import { type RecoveryOptions, saveForRecovery } from "./recovery.js";
+import type { Recovery } from "./recovery.js";
 import { WorkingCopy, type WorkingCopyOptions } from "./working-copy.js";
+import { runSteps } from "./working-file.js";
 
 export interface WrittenFilesOptions {
 	readonly tree: MountedTree;
 	readonly inodes: Inodes;
-	readonly recovery: RecoveryOptions;
+	readonly recovery: Recovery;
+	readonly clock: Clock;
 	/** Gets the state of a file that is being opened from the source. */
-	readonly current: (inode: Inode) => Promise<FileState>;
+	readonly current: (inode: Inode, isForReading: boolean) => Promise<FileState>;
 	readonly log: (error: Error) => void;
 }
 
@@ -29,11 +31,16 @@ export const isForWriting = (flags: number): boolean => (flags & (3 | constants.
 
 const STILL_OPEN = "it was still open when the mount was closed";
 
+/** A mount that is closing gives up its uploads when none has made progress for this long. */
+const CLOSE_IDLE_MS = 5_000;
+
 export class WrittenFiles {
 	/** The newest working copy of each file that is open. */
 	readonly copies = new Map<Inode, WorkingCopy>();
 	readonly #options: WrittenFilesOptions;
 	readonly #afterStore: (inode: Inode, copy: WorkingCopy) => Promise<void>;
+	#unstored = 0;
+	#isClosed = false;
 
 	constructor(options: WrittenFilesOptions, afterStore: (inode: Inode, copy: WorkingCopy) => Promise<void>) {
 		this.#options = options;
@@ -50,7 +57,7 @@ export class WrittenFiles {
 	async open(inode: Inode, flags: number, isOwn = false): Promise<number | FileState> {
 		let copy = this.copies.get(inode);
 		if (copy === undefined || inode.isStale || !(copy.isDirty || inode.isRemoved)) {
-			const base = await this.#options.current(inode);
+			const base = await this.#options.current(inode, !isForWriting(flags));
 			if (copy === undefined || copy.base?.version !== base.version) {
 				if (!isForWriting(flags)) return base;
 				copy = this.#begin(inode, { base });
@@ -72,7 +79,7 @@ export class WrittenFiles {
 		});
 	}
 
-	change(handle: number, work: (copy: WorkingCopy) => Promise<void>): Promise<void> {
+	change<T>(handle: number, work: (copy: WorkingCopy) => Promise<T>): Promise<T> {
 		const open = this.#options.inodes.file(handle);
 		return withLock(open.inode, () => this.#change(open, work));
 	}
@@ -90,7 +97,13 @@ export class WrittenFiles {
 
 	async sync(handle: number): Promise<void> {
 		const { inode, content } = this.#options.inodes.file(handle);
-		if (content instanceof WorkingCopy) await withLock(inode, () => this.store(inode, content));
+		if (!(content instanceof WorkingCopy)) return;
+		const earlier = content.failure;
+		await withLock(inode, () => {
+			// Calls that have waited for a failed attempt share its error. Otherwise their timeouts would add up.
+			if (content.isDirty && content.failure !== undefined && content.failure !== earlier) throw content.failure;
+			return this.store(inode, content);
+		});
 	}
 
 	async flush(handle: number): Promise<void> {
@@ -105,8 +118,8 @@ export class WrittenFiles {
 			this.#options.inodes.observe(inode, copy.base);
 			await this.#afterStore(inode, copy);
 		} catch (error) {
-			copy.hasFailed = true;
-			this.#options.log(error as Error);
+			copy.failure = error as Error;
+			if (!this.#isClosed) this.#options.log(error as Error);
 			throw error;
 		}
 	}
@@ -116,14 +129,27 @@ export class WrittenFiles {
 		if (inode !== undefined) await withLock(inode, () => this.#release(handle));
 	}
 
-	/** Waits for the stores in flight. A file that is still open may be incomplete, so it does not replace the stored one. */
-	async close(): Promise<void> {
-		for (const [inode, copy] of this.copies) await withLock(inode, () => this.#end(inode, copy, STILL_OPEN));
+	/**
+	 * Waits for the stores in flight, and returns how many files it has saved for recovery. A file that is still open may be
+	 * incomplete, so it does not replace the stored one.
+	 */
+	async close(): Promise<number> {
+		const [copies, earlier] = [[...this.copies], this.#unstored];
+		const end = (inode: Inode, copy: WorkingCopy) => Array.from(this.#endInSteps(inode, copy, STILL_OPEN));
+		const ended = Promise.all(copies.map(([inode, copy]) => withLock(inode, () => end(inode, copy))));
+		const progress = (): number => copies.reduce((sum, [, copy]) => sum + copy.progress, 0);
+		for (let seen = -1; seen !== progress(); ) {
+			seen = progress();
+			await Promise.race([ended, wait(this.#options.clock, CLOSE_IDLE_MS)]);
+		}
+		this.closeSync("the source had not confirmed it when the mount was closed");
+		return this.#unstored - earlier;
 	}
 
-	/** Like `close`, for a process that is exiting. */
-	closeSync(): void {
-		for (const [inode, copy] of this.copies) Array.from(this.#endInSteps(inode, copy, STILL_OPEN));
+	/** Like `close`, without waiting. */
+	closeSync(reason = STILL_OPEN): void {
+		this.#isClosed = true;
+		for (const [inode, copy] of this.copies) Array.from(this.#endInSteps(inode, copy, reason));
 	}
 
 	async #release(handle: number): Promise<void> {
@@ -134,14 +160,15 @@ export class WrittenFiles {
 		const others = inodes.handlesOf(inode).filter(({ content }) => content === copy);
 		if (others.some(({ writes }) => writes)) return;
 		// Mapped memory can change a file after its last `close`. A failure is logged, and leaves the copy dirty.
-		if (!copy.hasFailed) await this.store(inode, copy).catch(() => undefined);
+		if (copy.failure === undefined) await this.store(inode, copy).catch(() => undefined);
 		if (others.length === 0 || (copy.isDirty && !inode.isRemoved))
-			await this.#end(inode, copy, "the last attempt failed");
+			await runSteps(this.#endInSteps(inode, copy, "the last attempt failed"));
 	}
 
 	/** Readers that opened the file earlier see the changes too. */
 	#begin(inode: Inode, from: WorkingCopyOptions): WorkingCopy {
-		const copy = new WorkingCopy(this.#options.tree, inode, from);
+		if (this.#isClosed) throw fileError("ESTALE", "the mount was closed");
+		const copy = new WorkingCopy(this.#options, inode, from);
 		this.copies.set(inode, copy);
 		for (const open of this.#options.inodes.handlesOf(inode))
 			if (!(open.content instanceof WorkingCopy) && open.content.state.version === from.base?.version)
@@ -161,22 +188,22 @@ export class WrittenFiles {
 		}
 	}
 
-	async #change({ inode, content }: OpenFile, work: (copy: WorkingCopy) => Promise<void>): Promise<void> {
+	async #change<T>({ inode, content }: OpenFile, work: (copy: WorkingCopy) => Promise<T>): Promise<T> {
 		const copy = this.copies.get(inode);
 		if (copy !== content) throw fileError("ESTALE", `${inode.path} changed at its source while it was open`);
 		inode.pages = undefined;
-		await work(copy);
+		const result = await work(copy);
 		this.#options.inodes.observe(inode, copy.state);
-	}
-
-	async #end(inode: Inode, copy: WorkingCopy, reason: string): Promise<void> {
-		for (const _ of this.#endInSteps(inode, copy, reason)) await new Promise<void>(nextTurn);
+		return result;
 	}
 
 	*#endInSteps(inode: Inode, copy: WorkingCopy, reason: string): Generator<void, void> {
-		const { inodes, recovery, log } = this.#options;
+		const { inodes, log } = this.#options;
 		if (copy.isDirty && !inode.isRemoved) {
-			const outcome = yield* saveForRecovery({ path: inode.path, chunks: () => copy.chunks() }, recovery);
+			const outcome = yield* copy.save();
+			// `closeSync` may have saved it in the meantime.
+			if (!copy.isDirty) return;
+			this.#unstored += 1;
 			log(new Error(`${inode.path} was not stored, because ${reason}; ${outcome}`));
 			inodes.observe(inode, undefined);
 		}

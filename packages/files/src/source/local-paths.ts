@@ -44,6 +44,22 @@ export function stateOf(found: Stats): FileState {
 export const versionOf = ({ dev, ino, size, mtimeNs, ctimeNs }: Stats): string =>
 	[dev, ino, size, mtimeNs, ctimeNs].map((part) => part.toString(36)).join("-");
 
+/** Undefined for the versions of other sources. */
+const partsOf = (version: string) => /^(?<file>\w+-\w+)-(?<size>\w+)--?\w+-(?<changed>\w+)$/.exec(version)?.groups;
+
+/** Whether two versions have one inode number. */
+export const isSameFile = (one: string, other: string): boolean =>
+	partsOf(one) !== undefined && partsOf(one)?.file === partsOf(other)?.file;
+
+/** By how many bytes a file has grown since a version. -1 for another file, even if it has reused the inode number. */
+export function growthSince(version: string, current: Stats): number {
+	const { size = "", changed = "" } = partsOf(version) ?? {};
+	const isSame =
+		isSameFile(version, versionOf(current)) &&
+		current.birthtimeNs.toString(36).padStart(changed.length, "0") <= changed;
+	return isSame ? Number(current.size) - Number.parseInt(size, 36) : -1;
+}
+
 export const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException).code;
 
 export const ignoring =

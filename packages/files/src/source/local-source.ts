@@ -3,7 +3,7 @@
  *
  * L1  everything that is read is inside the directory, wherever links point: the path is checked before the file is
  *     opened, and again afterwards.
- * L2  the bytes belong to one version: the file is the same before and after they are read.
+ * L2  the bytes belong to one version: the file is the same before and after they are read, or with `mayGrow` longer.
  */
 import { constants } from "node:fs";
 import { type FileHandle, lstat, open, readdir } from "node:fs/promises";
@@ -15,15 +15,20 @@ import {
 	type IdleTimer,
 	nearestFileHint,
 	type ReadOrder,
+	realClock,
+	wait,
 } from "@skein/kernel";
 import { diskSlots } from "../descriptor-slots.js";
 import { asFileError, fileError, nameBelow } from "../file-error.js";
 import { type MountedPath, shownEntries, shownState } from "../links.js";
-import { checkNames, isDraft, locate, type Stats, stateOf, statOf, versionOf } from "./local-paths.js";
+import { checkNames, growthSince, isDraft, locate, type Stats, stateOf, statOf, versionOf } from "./local-paths.js";
 import { LocalWriting } from "./local-writing.js";
 
 /** How many entries of a directory are examined at the same time. */
 const CONCURRENCY = 64;
+
+/** An append changes a file's times first, and its size within this time. */
+const MAX_APPEND_MS = 64;
 
 export class LocalSource implements FileSource {
 	readonly isHere = true;
@@ -79,18 +84,19 @@ export class LocalSource implements FileSource {
 		return diskSlots.use(() => this.#read(path, order), idleTimer);
 	}
 
-	#read(path: string, { version, offset, length }: ReadOrder): Promise<Uint8Array> {
+	#read(path: string, order: ReadOrder): Promise<Uint8Array> {
+		const { offset, length } = order;
 		return this.#withFileErrors(path, async () => {
 			const real = await this.#locate(path);
 			if (!(await statOf(real)).isFile())
 				throw fileError("EISDIR", `${nameBelow(this.#address, path)} is not a regular file`);
 			const file = await open(real, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
 			try {
-				const opened = await this.#sameVersion(file, path, version);
+				const opened = await this.#sameVersion(file, path, order);
 				const size = Math.max(0, Math.min(length, Number(opened.size) - offset));
 				const [bytes, current] = await Promise.all([readExactly(file, offset, size), this.#locate(path).then(statOf)]);
 				if (current.dev !== opened.dev || current.ino !== opened.ino) throw this.#changed(path);
-				await this.#sameVersion(file, path, version);
+				await this.#sameVersion(file, path, order);
 				return bytes;
 			} finally {
 				await file.close();
@@ -104,10 +110,14 @@ export class LocalSource implements FileSource {
 		return locate(this.#folder, path, nameBelow(this.#address, path));
 	}
 
-	async #sameVersion(file: FileHandle, path: string, version: string): Promise<Stats> {
-		const current = await file.stat({ bigint: true });
-		if (versionOf(current) !== version) throw this.#changed(path);
-		return current;
+	async #sameVersion(file: FileHandle, path: string, { version, mayGrow }: ReadOrder): Promise<Stats> {
+		for (let delay = 1; ; delay *= 4) {
+			const current = await file.stat({ bigint: true });
+			const growth = mayGrow === true ? growthSince(version, current) : -1;
+			if (versionOf(current) === version || growth > 0) return current;
+			if (growth < 0 || delay > MAX_APPEND_MS) throw this.#changed(path);
+			await wait(realClock, delay);
+		}
 	}
 
 	#changed(path: string): Error {

@@ -7,6 +7,7 @@ import { dirname, resolve } from "node:path";
 import { promisify } from "node:util";
 import { SkeinError } from "@skein/kernel";
 import { fileError } from "../file-error.js";
+import { Recovery } from "../mount/recovery.js";
 import { type OpenOptions, readSettings } from "../read/read-settings.js";
 import { createCsiDriver } from "./csi-driver.js";
 import { createDockerPlugin } from "./docker-plugin.js";
@@ -23,6 +24,8 @@ export interface ServeVolumesOptions {
 	readonly reading: OpenOptions;
 	/** The directory for files that could not be stored. */
 	readonly recovery?: string;
+	/** Called for each mount that ends with files that are not stored. */
+	readonly onUnstored: () => void;
 }
 
 /** Calls to nodes use the runtime that is current now. */
@@ -32,32 +35,37 @@ export async function serveVolumes({
 	version,
 	reading,
 	recovery,
+	onUnstored,
 	...options
 }: ServeVolumesOptions): Promise<AsyncDisposable> {
 	const socket = resolve(options.socket);
 	await readSettings(reading);
-	const mounts = new VolumeMounts({ ...reading, ...(recovery !== undefined && { recovery }) });
+	const mounts = new VolumeMounts({ ...reading, onUnstored, ...(recovery !== undefined && { recovery }) });
 	mounts.open = AsyncResource.bind(mounts.open.bind(mounts));
 	await removeStaleSocket(socket);
+	// What a killed process has left is named now, because its volumes may never be mounted again.
+	const earlier = new Recovery({ folder: recovery, log: console.error });
+	await earlier.open();
+	earlier.close();
 	// Anyone with access to the socket can mount at any path.
 	const mask = process.umask(0o077);
 	try {
 		const stop = await (kind === "docker"
 			? serveDocker(mounts, socket, resolve(folder))
 			: serveCsi(mounts, socket, version));
-		return { [Symbol.asyncDispose]: () => stop().then(() => mounts.closeAll()) };
+		return { [Symbol.asyncDispose]: () => mounts.closeAll().finally(stop) };
 	} finally {
 		process.umask(mask);
 	}
 }
 
-async function serveDocker(mounts: VolumeMounts, socket: string, folder: string): Promise<() => Promise<unknown>> {
+async function serveDocker(mounts: VolumeMounts, socket: string, folder: string): Promise<() => void> {
 	const server = createDockerPlugin(mounts, folder).listen(socket);
 	await once(server, "listening");
-	return () => once(server.close(), "close");
+	return () => server.close().closeAllConnections();
 }
 
-async function serveCsi(mounts: VolumeMounts, socket: string, version: string): Promise<() => Promise<unknown>> {
+async function serveCsi(mounts: VolumeMounts, socket: string, version: string): Promise<() => void> {
 	const grpc = await import("@grpc/grpc-js").catch((cause: NodeJS.ErrnoException) => {
 		if (cause.code !== "ERR_MODULE_NOT_FOUND") throw cause;
 		throw new SkeinError("SKEIN_CONFIG_INVALID", "the CSI driver needs a package: `npm install @grpc/grpc-js`", {
@@ -66,7 +74,7 @@ async function serveCsi(mounts: VolumeMounts, socket: string, version: string): 
 	});
 	const server = createCsiDriver(grpc, mounts, version);
 	await promisify(server.bindAsync.bind(server))(`unix:${socket}`, grpc.ServerCredentials.createInsecure());
-	return promisify(server.tryShutdown.bind(server));
+	return () => server.forceShutdown();
 }
 
 /** A killed process leaves its socket file behind. */

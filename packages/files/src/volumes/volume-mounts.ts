@@ -2,8 +2,8 @@
 import { mkdir, rmdir } from "node:fs/promises";
 import { parseFileAddress } from "../file-address.js";
 import { errnoOf, fileError } from "../file-error.js";
-import { prepareMountPoint } from "../mount/kernel-mount.js";
 import { type Mount, type MountOptions, mount } from "../mount/mount.js";
+import { prepareMountPoint } from "../mount/mount-device.js";
 import { sourceOptions } from "../open-source.js";
 
 /** The options with which a volume was created. */
@@ -31,6 +31,7 @@ export class VolumeMounts {
 	readonly #options: MountOptions;
 	readonly #mounts = new Map<string, { readonly view: Mount; readonly fingerprint: string }>();
 	readonly #locks = new Map<string, Promise<unknown>>();
+	#isClosed = false;
 
 	/** @param options the cache and other options that apply to all volumes */
 	constructor(options: MountOptions) {
@@ -44,6 +45,7 @@ export class VolumeMounts {
 	/** Also creates the mount point. Idempotent. @throws EEXIST if it is mounted with different options */
 	open(folder: string, volume: VolumeParameters): Promise<void> {
 		return this.#withLock(folder, async () => {
+			if (this.#isClosed) throw fileError("EIO", `${folder} was not mounted, because the volume server is stopping`);
 			const fingerprint = JSON.stringify(Object.entries(volume).sort());
 			const known = this.#mounts.get(folder);
 			if (known?.fingerprint === fingerprint) return;
@@ -67,8 +69,12 @@ export class VolumeMounts {
 	}
 
 	async closeAll(): Promise<void> {
-		await Promise.allSettled(this.#locks.values());
-		await Promise.all([...this.#mounts.values()].map(({ view }) => view.close()));
+		this.#isClosed = true;
+		// Each waits only for the requests for its own mount point.
+		const folders = [...new Set([...this.#mounts.keys(), ...this.#locks.keys()])];
+		await Promise.all(
+			folders.map((folder) => this.#withLock(folder, async () => this.#mounts.get(folder)?.view.close())),
+		);
 	}
 
 	#withLock(folder: string, work: () => Promise<void>): Promise<void> {

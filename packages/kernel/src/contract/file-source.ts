@@ -33,6 +33,8 @@ export interface ReadOrder {
 	readonly offset: number;
 	/** The length of the range in bytes. */
 	readonly length: number;
+	/** @internal Whether a longer state of the same file will do. Only nodes and `file:` know such states. */
+	readonly mayGrow?: boolean;
 }
 
 /** The idle timeout of one request to a `FileSource`. */

@@ -56,7 +56,7 @@ export const storeOptions = ({
 export const RECOVERY_FLAGS = {
 	recovery: {
 		type: "string",
-		help: "directory for files that could not be stored; default ~/.local/state/skein/recovery",
+		help: "directory for working copies and unstored files; default ~/.local/state/skein/recovery",
 	},
 } as const;
 

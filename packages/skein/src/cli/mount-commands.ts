@@ -12,6 +12,7 @@ import {
 	storeOptions,
 	withFiles,
 } from "./file-flags.js";
+import { MountStop } from "./mount-stop.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { print } from "./terminal.js";
 
@@ -43,6 +44,7 @@ export async function mountCommand(args: string[]): Promise<number> {
 		throw new UsageError(
 			`${folder === undefined ? "missing directory" : "expected a directory and a mount point"}\n${MOUNT_USAGE}`,
 		);
+	const stop = new MountStop();
 	const options: MountOptions = {
 		...cacheOptions(flags),
 		...manifestOptions(flags),
@@ -50,14 +52,10 @@ export async function mountCommand(args: string[]): Promise<number> {
 		write: flags.write === true,
 		...(typeof flags.recovery === "string" && { recovery: flags.recovery }),
 		isForOthers: true,
+		onUnstored: stop.onUnstored,
 		links: flags.links === true,
 		allowOthers: flags["allow-others"] === true,
 	};
-	const told = new Promise((stop) => {
-		// `timeout` and a closing terminal send their signal twice, which must not end the process before open files are saved.
-		for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, stop);
-		process.once("SIGINT", stop);
-	});
 	await askCluster(flags, ({ runtime }) =>
 		runtime.run(async () => {
 			askForRangesDirectly();
@@ -74,13 +72,13 @@ export async function mountCommand(args: string[]): Promise<number> {
 				// that is read. A changed flag invalidates Node's code cache, so it is set after the start.
 				setFlagsFromString("--heap-growing-percent=300");
 				print(`${addresses[0]} is at ${mounted.folder}${health ? `\nhealth: ${health.origin}` : ""}`);
-				await Promise.race([told, mounted.ended]);
+				await Promise.race([stop.requested(), mounted.ended]);
 			} finally {
 				await health?.close();
 			}
 		}),
 	);
-	return 0;
+	return stop.exitCode;
 }
 
 const WARM_FLAGS = {

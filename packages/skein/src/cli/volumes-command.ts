@@ -4,6 +4,7 @@ import { serveVolumes } from "@skein/files/volumes";
 import { serveHealth, version } from "@skein/telemetry";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import { CACHE_FLAGS, cacheOptions, RECOVERY_FLAGS } from "./file-flags.js";
+import { MountStop } from "./mount-stop.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { stopRequested } from "./stop-requested.js";
 import { print } from "./terminal.js";
@@ -31,7 +32,9 @@ export async function volumesCommand(args: string[]): Promise<number> {
 	if ((kind !== "docker" && kind !== "csi") || rest.length > 0) throw new UsageError(USAGE);
 	const socket = String(flags.socket ?? SOCKETS[kind]).replace(/^unix:\/\//, "");
 	const folder = String(flags.folder ?? "/var/lib/skein/docker");
+	const stop = new MountStop();
 	const told = stopRequested();
+	let isStopping = false;
 	await askCluster(flags, ({ runtime }) =>
 		runtime.run(async () => {
 			askForRangesDirectly();
@@ -40,14 +43,16 @@ export async function volumesCommand(args: string[]): Promise<number> {
 				socket,
 				folder,
 				version: version(),
+				onUnstored: () => isStopping && stop.onUnstored(),
 				reading: cacheOptions(flags),
 				...(typeof flags.recovery === "string" && { recovery: flags.recovery }),
 			});
 			const health = typeof flags.health === "string" ? await serveHealth(runtime, flags.health) : undefined;
 			print(`volumes are served at ${socket}${health ? `\nhealth: ${health.origin}` : ""}`);
-			await told;
+			await Promise.race([stop.requested(), told]);
+			isStopping = true;
 			await health?.close();
 		}),
 	);
-	return 0;
+	return stop.exitCode;
 }

@@ -1,0 +1,145 @@
+// Tests a mount's requests in the orders that are hard to cause. The test plays the kernel and the source.
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { nextTurn, wait } from "@skein/kernel";
+import { createVirtualClock } from "@skein/testkit";
+import { expect, it, onTestFinished } from "vitest";
+import { numberAt, Op } from "../src/mount/fuse-protocol.js";
+import { MountedFolder } from "../src/mount/mounted-folder.js";
+import type { MountedTree } from "../src/mount/mounted-tree.js";
+import { Recovery } from "../src/mount/recovery.js";
+
+const FILE = { kind: "file", size: 0, modified: 0, version: "1" } as const;
+
+const DRAFT = { write: async () => undefined, close: async () => FILE, discard: async () => undefined };
+
+/** `ask` sends a request, by default for the root, and resolves with the body of the reply. */
+function mountWith(list?: MountedTree["list"], writing: object = {}) {
+	const folder = mkdtempSync(join(tmpdir(), "skein-mounted-"));
+	const clock = createVirtualClock();
+	const lines: string[] = [];
+	const newRecovery = () => new Recovery({ folder, mountPoint: "/mnt", log: (line) => lines.push(line) });
+	const recovery = newRecovery();
+	let reply = Buffer.alloc(0);
+	const mounted = new MountedFolder({
+		tree: {
+			list,
+			stat: async () => FILE,
+			writing: { begin: async () => DRAFT, hasLink: async () => false, ...writing },
+		} as unknown as MountedTree,
+		owner: { user: 0, group: 0, mayWrite: true },
+		recovery,
+		clock,
+		isOwn: () => false,
+		write(parts) {
+			reply = Buffer.concat(parts.slice(1));
+		},
+		log: ({ message }) => lines.push(message),
+		counts: { errors: 0 },
+	});
+	onTestFinished(() => {
+		mounted.closeSync();
+		rmSync(folder, { recursive: true });
+	});
+	const ask = (op: number, body: Buffer, inode = 1) =>
+		mounted.receive(Buffer.concat([numbers(op * 2 ** 32, 0, inode, 0, 0), body])).then(() => reply);
+	/** Creates a file that contains its name, and returns its handle. */
+	const write = async (name: string, parent = 1): Promise<Buffer> => {
+		const handle = numberAt(await ask(Op.create, withText(name, 0, 0), parent), 128);
+		await ask(Op.write, withText(name, handle, 0, name.length, 0, 0));
+		return numbers(handle);
+	};
+	const saved = () =>
+		lines.flatMap((line) => /saved as (\S+)/.exec(line)?.[1] ?? []).map((path) => readFileSync(path, "utf8"));
+	return { ask, write, saved, mounted, clock, lines, folder, recovery, newRecovery };
+}
+
+const numbers = (...values: number[]): Buffer => Buffer.from(BigUint64Array.from(values, BigInt).buffer);
+const withText = (text: string, ...values: number[]): Buffer =>
+	Buffer.concat([numbers(...values), Buffer.from(`${text}\0`)]);
+
+it("a new file is listed although it is stored while the listing is in flight", async () => {
+	const { ask } = mountWith(async () => {
+		await ask(Op.release, numbers(file));
+		return [];
+	});
+	const file = numberAt(await ask(Op.create, Buffer.concat([numbers(0, 0), Buffer.from("new.txt\0")])), 128);
+	const folder = numberAt(await ask(Op.opendir, numbers(0)), 0);
+	expect(String(await ask(Op.readdirplus, numbers(folder, 0, 4096)))).toContain("new.txt");
+});
+
+it("a directory is listed once when it is opened, and again when it is rewound", async () => {
+	const names = ["first", "second"];
+	const { ask } = mountWith(async () => [{ ...FILE, name: names.shift()! }]);
+	const folder = numberAt(await ask(Op.opendir, numbers(0)), 0);
+	expect(String(await ask(Op.readdirplus, numbers(folder, 0, 4096)))).toContain("first");
+	expect(String(await ask(Op.readdirplus, numbers(folder, 0, 4096)))).toContain("second");
+});
+
+it("the next mount saves the unstored files of a killed one under their last names, and none of a running one", async () => {
+	const { ask, write, saved, lines, folder, recovery, newRecovery } = mountWith();
+	const startAnother = async (): Promise<void> => {
+		const next = newRecovery();
+		await next.open();
+		next.close();
+	};
+	await recovery.open();
+	await ask(Op.flush, await write("stored"));
+	await write("removed");
+	await ask(Op.unlink, withText("removed"));
+	await write("first");
+	await ask(Op.rename, withText("first\0second", 1));
+	await startAnother();
+	expect(lines).toEqual([]);
+	recovery.close();
+	await startAnother();
+	expect(lines).toEqual([expect.stringMatching(/^second was not stored, .* at \/mnt .*\/second$/)]);
+	expect([saved(), readdirSync(folder).length]).toEqual([["first"], 1]);
+});
+
+it("an open file is saved although somebody has emptied the recovery directory", async () => {
+	const { write, saved, mounted, folder } = mountWith();
+	await write("open");
+	rmSync(folder, { recursive: true });
+	expect([await mounted.close(), saved()]).toEqual([1, ["open"]]);
+});
+
+it("a mount that is closing saves a file whose upload makes no progress", async () => {
+	const { ask, write, saved, mounted, clock } = mountWith(undefined, { begin: () => new Promise(() => undefined) });
+	void ask(Op.flush, await write("stuck"));
+	const closing = mounted.close();
+	clock.advance(5_000);
+	await new Promise<void>(nextTurn);
+	expect(saved()).toEqual(["stuck"]);
+	expect(await closing).toBe(1);
+});
+
+it("programs that close one file while its source is down share one attempt, and a later one tries again", async () => {
+	let attempts = 0;
+	const begin = (): never => {
+		attempts += 1;
+		throw new Error("down");
+	};
+	const { ask, write } = mountWith(undefined, { begin });
+	const handle = await write("log");
+	await Promise.all([1, 2, 3].map(() => ask(Op.flush, handle)));
+	await ask(Op.flush, handle);
+	expect(attempts).toBe(2);
+});
+
+it("a file that is written while its directory is renamed is stored under the new name (M3)", async () => {
+	const stored: string[] = [];
+	const { ask, write, clock } = mountWith(undefined, {
+		makeFolder: async () => undefined,
+		rename: (): Promise<unknown> => wait(clock, 1_000),
+		begin: async (path: string) => stored.push(path) && DRAFT,
+	});
+	const parent = numberAt(await ask(Op.mkdir, withText("old", 0)), 0);
+	void ask(Op.rename, withText("old\0new", 1));
+	const closed = write("file", parent).then((handle) => ask(Op.flush, handle));
+	await new Promise<void>(nextTurn);
+	clock.advance(1_000);
+	await closed;
+	expect(stored).toEqual(["new/file"]);
+});
