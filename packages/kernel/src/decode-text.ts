@@ -11,49 +11,53 @@ export function textEncodingOf([first, second]: Uint8Array): string {
 	return (first === 0xfe && second === 0xff) || first === 0 ? "utf-16be" : "utf-8";
 }
 
+/** Decodes whole lines, and keeps a byte-order mark. */
+type LineDecoder = (lines: Buffer) => string;
+
+/** @param encoding a name as `TextDecoder` reports it */
+export function decoderOf(encoding: string): LineDecoder {
+	if (encoding === "utf-8") return decodeUtf8;
+	const decoder = new TextDecoder(encoding, { ignoreBOM: true });
+	// Without `stream`, some versions of Node decode Windows-1252 as Latin-1, which lacks "€".
+	return (lines) => decoder.decode(lines, { stream: true }) + decoder.decode();
+}
+
+const decodeUtf8 = (lines: Buffer): string => lines.toString(isAscii(lines) ? "latin1" : "utf8");
+
+/** A multi-byte character of UTF-8. These patterns match strings that have one character for each byte. */
+export const UTF8_SEQUENCE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}/g;
+/** The beginning of one, at the end of the head. */
+const CUT_SEQUENCE = /[\xc2-\xf4][\x80-\xbf]{0,2}$/;
 /**
- * Decodes a user's text incrementally. Besides the encodings above, it may have that of older Windows programs and
- * spreadsheets: Windows-1252. The first piece that is not ASCII shows which one it is.
+ * Text in Windows-1252 that is valid UTF-8 by accident: an accented letter and punctuation at the end of a word, as in
+ * "Gruß…", "CAFÉ®" and "été »". In UTF-8, that would be a word that changes its script.
  */
-export class TextPieces {
-	#decoder: InstanceType<typeof TextDecoder> | undefined;
-	/**
-	 * What may be the beginning of a character, before the encoding is known. Undefined before the first piece.
-	 */
-	#held: Uint8Array | undefined;
+const LOOKALIKE =
+	/(?:[A-Z][\xc7\xc9-\xcb\xcd\xd1-\xdd]|[A-Za-z]\xdf|\d\xd7)[\x80-\xbf]|[a-z][\xe0-\xef][\x85\x92-\x94\xa0\xab\xae\xbb]{2}/g;
 
-	decode(piece: Uint8Array): string {
-		if (this.#decoder !== undefined) return this.#decoder.decode(piece, { stream: true });
-		const encoding = this.#held === undefined ? textEncodingOf(piece) : "utf-8";
-		const bytes = this.#held === undefined || this.#held.length === 0 ? piece : Buffer.concat([this.#held, piece]);
-		const whole = encoding === "utf-8" ? withoutCutEnd(bytes) : bytes;
-		if (encoding === "utf-8" && isAscii(whole)) {
-			this.#held = bytes.slice(whole.length);
-			return utf8.decode(whole);
-		}
-		this.#decoder = new TextDecoder(encoding !== "utf-8" || isMostlyUtf8(whole) ? encoding : "windows-1252");
-		return this.#decoder.decode(bytes, { stream: true });
-	}
+const countOf = (binary: string, pattern: RegExp): number => binary.match(pattern)?.length ?? 0;
+const countInvalid = (binary: string): number => countOf(binary.replace(UTF8_SEQUENCE, ""), /[\x80-\xff]/g);
 
-	/** What is left of a character that was cut off. */
-	end(): string {
-		return this.#decoder?.decode() ?? new TextDecoder("windows-1252").decode(this.#held);
-	}
+/** Whether there are multi-byte characters, and at least as many as invalid bytes. */
+function isClearlyUtf8(binary: string): boolean {
+	const sequences = countOf(binary, UTF8_SEQUENCE);
+	return sequences > 0 && sequences - countOf(binary, LOOKALIKE) >= Math.max(1, countInvalid(binary));
 }
 
-const utf8 = new TextDecoder();
-
-/** Whether there are at least as many multi-byte characters as damaged ones. */
-function isMostlyUtf8(bytes: Uint8Array): boolean {
-	if (isWholeUtf8(bytes)) return true;
-	const characters = utf8.decode(bytes).match(/\P{ASCII}/gu) ?? [];
-	return 2 * characters.filter((character) => character === "\ufffd").length <= characters.length;
-}
-
-/** Leaves out a character at the end whose other bytes may be in the next piece. */
-function withoutCutEnd(bytes: Uint8Array): Uint8Array {
-	for (let at = bytes.length - 1; at >= 0 && at >= bytes.length - 3 && bytes[at]! >= 0x80; at -= 1) {
-		if (bytes[at]! >= 0xc0) return bytes.subarray(0, at);
-	}
-	return bytes;
+/** Unless the head of a text is clearly UTF-8, each of its lines is UTF-8 or Windows-1252 by itself. */
+export function guessingDecoder(head: Buffer): LineDecoder {
+	const binaryHead = head.toString("latin1");
+	if (isClearlyUtf8(binaryHead)) return decodeUtf8;
+	const isHeadValid = countInvalid(binaryHead.replace(CUT_SEQUENCE, "")) === 0;
+	const decodeWindows = decoderOf("windows-1252");
+	const isTrusted = (bytes: Buffer): boolean => (isHeadValid ? isWholeUtf8(bytes) : isAscii(bytes));
+	return (lines) => {
+		if (isTrusted(lines)) return decodeUtf8(lines);
+		const binary = lines.toString("latin1");
+		if (binary.search(UTF8_SEQUENCE) < 0) return decodeWindows(lines);
+		return binary.replace(/[^\r\n]+/g, (line, at: number) => {
+			const bytes = lines.subarray(at, at + line.length);
+			return isTrusted(bytes) || isClearlyUtf8(line) ? decodeUtf8(bytes) : decodeWindows(bytes);
+		});
+	};
 }

@@ -77,7 +77,7 @@ export {
 	MAX_MEMBERS,
 	MAX_NAME,
 } from "./contract/wire-text.js";
-export { decodeText, isUtf8, TextPieces, textEncodingOf } from "./decode-text.js";
+export { decoderOf, decodeText, guessingDecoder, isUtf8, textEncodingOf, UTF8_SEQUENCE } from "./decode-text.js";
 export { type ErrorCode, errorCodes } from "./error-codes.js";
 export { FailingRunners } from "./failing-runners.js";
 export { findMachine } from "./find-machine.js";

@@ -2,7 +2,7 @@
 
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { TextPieces } from "@skein/kernel";
+import { decodeText, guessingDecoder, isUtf8 } from "@skein/kernel";
 import { defineJob } from "./diffuse.js";
 import { addCounts, countWords } from "./word-service.js";
 
@@ -14,8 +14,7 @@ export async function* readTexts(path: string, onOther: (file: string) => void):
 	let piece: string[] = [];
 	let length = 0;
 	for await (const file of filesIn(path)) {
-		const decoder = new TextPieces();
-		const text = decoder.decode(await readFile(file)) + decoder.end();
+		const text = textOf(await readFile(file));
 		if (text.includes("\0")) {
 			onOther(file);
 			continue;
@@ -33,6 +32,9 @@ export async function* readTexts(path: string, onOther: (file: string) => void):
 	}
 	yield piece;
 }
+
+const textOf = (bytes: Buffer): string =>
+	isUtf8(bytes) ? guessingDecoder(bytes.subarray(0, LENGTH))(bytes).replace(/^\ufeff/, "") : decodeText(bytes);
 
 async function* filesIn(path: string): AsyncGenerator<string> {
 	if (!(await stat(path)).isDirectory()) {
