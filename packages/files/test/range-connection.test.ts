@@ -1,8 +1,11 @@
 // Tests the connections for large ranges with servers on the loopback address that write their responses byte for byte.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import { globalAgent } from "node:https";
 import { type AddressInfo, createServer, type Socket } from "node:net";
+import { createServer as createTlsServer } from "node:tls";
 import { noTimeout } from "@skein/testkit";
+import { type CertificateWithKey, createAuthority, issueCertificate } from "@skein/transport/certificates";
 import { expect, it, onTestFinished, vi } from "vitest";
 
 const LENGTH = 2 * 2 ** 20;
@@ -13,28 +16,28 @@ type Respond = (socket: Socket, range: { head: string; body: Buffer; count: numb
 const plain: Respond = (socket, { head, body }) =>
 	socket.write(Buffer.concat([Buffer.from(`${head}Content-Length: ${body.length}\r\n\r\n`), body]));
 
-async function serve(respond: Respond) {
+async function serve(respond: Respond, certificate?: CertificateWithKey) {
 	// An earlier test's server may have had the same port.
 	vi.resetModules();
-	const { askForRangesDirectly, getRaw } = await import("../src/source/web-request.js");
+	const { getRaw } = await import("../src/source/web-request.js");
 	const { fileOnServer, WebSource } = await import("../src/source/web-source.js");
-	askForRangesDirectly(true);
 	const sockets: Socket[] = [];
 	const starts: number[] = [];
-	const server = createServer((socket) => {
+	const accept = (socket: Socket): void => {
 		sockets.push(socket.on("error", () => undefined));
 		socket.on("data", (request) => {
 			const [, from = 0, to = 0] = /bytes=(\d+)-(\d+)/.exec(String(request))!.map(Number);
 			const head = `HTTP/1.1 206 Partial Content\r\nETag: x\r\nContent-Range: bytes ${from}-${to}/${bytes.length}\r\n`;
 			respond(socket, { head, body: bytes.subarray(from, to + 1), count: starts.push(from) });
 		});
-	});
+	};
+	const server = certificate ? createTlsServer(certificate, accept) : createServer(accept);
 	await once(server.listen(0, "127.0.0.1"), "listening");
 	onTestFinished(() => {
 		for (const socket of sockets) socket.destroy();
 		server.close();
 	});
-	const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+	const url = `${certificate ? "https" : "http"}://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 	const source = new WebSource(fileOnServer(url), { maxBytes: 0 });
 	return {
 		sockets,
@@ -112,4 +115,24 @@ it("an abort fails the body and closes the connection", async () => {
 	stop.abort(new Error("too late"));
 	await expect(response.text()).rejects.toThrow("too late");
 	await closed;
+});
+
+it("over TLS, ranges arrive in place and are resumed, but only from a server that is trusted", async () => {
+	const until = new Date("2099-01-01");
+	const authority = await createAuthority("test", until);
+	const certificateFor = (name: string) => issueCertificate(authority, { names: [name], until });
+	const cutOnce: Respond = (socket, range) => {
+		if (range.count > 1) return plain(socket, range);
+		socket.write(`${range.head}Content-Length: ${LENGTH}\r\n\r\n`);
+		socket.end(range.body.subarray(0, 100_000));
+	};
+	const { expectRange, get, sockets, starts } = await serve(cutOnce, await certificateFor("127.0.0.1"));
+	await expect(expectRange(0)).rejects.toThrow("unable to verify");
+	globalAgent.options.ca = authority.cert;
+	onTestFinished(() => void delete globalAgent.options.ca);
+	for (const offset of [7, 0, 100]) await expectRange(offset);
+	expect(starts).toEqual([7, 100_007, 0, 100]);
+	expect([(await get(noTimeout.signal)).memory?.length, sockets.length]).toEqual([LENGTH, 3]);
+	const other = await serve(plain, await certificateFor("other.test"));
+	await expect(other.expectRange(0)).rejects.toThrow("does not match");
 });

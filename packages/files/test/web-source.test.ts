@@ -5,11 +5,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { gzipSync } from "node:zlib";
+import { brotliCompressSync, constants, deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { noTimeout } from "@skein/testkit";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { openFile } from "../src/open-file.js";
-import { askForRangesDirectly } from "../src/source/web-request.js";
 import { WebSource } from "../src/source/web-source.js";
 import { startWebServer } from "./web-server.js";
 
@@ -18,8 +17,29 @@ const bytes = randomBytes(700_000);
 writeFileSync(join(folder, "data"), bytes);
 afterAll(() => rmSync(folder, { recursive: true }));
 
+// This loads `fetch`, and with it the default dispatcher.
+new Headers();
+const DISPATCHER = Symbol.for("undici.globalDispatcher.1");
+const agent = Reflect.get(globalThis, DISPATCHER);
+const configureFetch = () => Reflect.set(globalThis, DISPATCHER, new agent.constructor({ connect: { ca: [] } }));
+afterEach(() => void Reflect.set(globalThis, DISPATCHER, agent));
+
+it("a mock of fetch gets the requests", async () => {
+	await using server = await startWebServer(folder, { ranges: true });
+	using _ = vi.spyOn(globalThis, "fetch").mockResolvedValue(new Response("mock"));
+	await using file = await openFile(`${server.url}data`);
+	expect([file.size, server.asked]).toEqual([4, []]);
+});
+
 describe.each(["fetch", "node:http"])("with %s", (way) => {
-	beforeAll(() => askForRangesDirectly(way === "node:http"));
+	beforeEach(() => void (way === "fetch" && configureFetch()));
+
+	it("fetch is used only if the program has configured it", async () => {
+		await using server = await startWebServer(folder, { ranges: true });
+		using dispatch = vi.spyOn(Object.getPrototypeOf(agent), "dispatch");
+		await (await openFile(`${server.url}data`)).close();
+		expect(dispatch).toHaveBeenCalledTimes(way === "fetch" ? 1 : 0);
+	});
 
 	it("a server with ranges is asked for what is read alone", async () => {
 		await using server = await startWebServer(folder, { ranges: true });
@@ -165,9 +185,17 @@ describe.each(["fetch", "node:http"])("with %s", (way) => {
 			expect(server.asked).toContain("/data bytes=65536-131071");
 		});
 
-		it("has stored it packed", async () => {
-			await using server = await serve(() => ({ headers: { "content-encoding": "gzip" } }), gzipSync(bytes));
+		it.each<[string, (plain: Buffer) => Buffer]>([
+			["gzip", gzipSync],
+			["deflate", deflateSync],
+			["Deflate", deflateRawSync],
+			["gzip, br", (plain) => brotliCompressSync(gzipSync(plain), { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } })],
+		])("has encoded it with %s, and not at all if that is truncated", async (encoding, encode) => {
+			const reply = () => ({ headers: { "content-encoding": encoding } });
+			await using server = await serve(reply, encode(bytes));
 			expect((await readAll(`${server.url}data`)).equals(bytes)).toBe(true);
+			await using cut = await serve(reply, encode(bytes).subarray(0, 400_000));
+			await expect(readAll(`${cut.url}data`).then(({ length }) => length)).rejects.toThrow("truncated or damaged");
 		});
 
 		it("names signed addresses that expire, and only the first server gets the password", async () => {

@@ -8,6 +8,9 @@ import { fileError } from "../file-error.js";
 /** The formats that can be read as text. */
 export type Compression = "gzip" | "zstd";
 
+/** The values of `Content-Encoding` that can be decoded. */
+type Coding = Compression | "br" | "deflate";
+
 /** Yields the bytes of a file from an offset on. */
 type ReadFrom = (offset: number) => AsyncGenerator<Uint8Array>;
 
@@ -57,10 +60,25 @@ export function compressionOf(head: Buffer, name: string): Compression | undefin
 	);
 }
 
+/** The codings of a `Content-Encoding`, outermost first. As with `fetch`, an unknown one leaves the body as it is. */
+export function codingsOf(header: string): Coding[] {
+	const names = header
+		.toLowerCase()
+		.replaceAll("x-gzip", "gzip")
+		.split(",")
+		.map((name) => name.trim());
+	const isKnown = (name: string): name is Coding =>
+		/^(?:gzip|br|deflate)$/.test(name) || (name === "zstd" && createZstdDecompress !== undefined);
+	return names.every(isKnown) ? names.reverse() : [];
+}
+
 /** @throws EIO if the data is truncated or damaged, and the errors of `read` */
-export async function* decompress(read: ReadFrom, compression: Compression, name: string): AsyncGenerator<Uint8Array> {
+export async function* decompress(read: ReadFrom, compression: Coding, name: string): AsyncGenerator<Uint8Array> {
 	try {
-		yield* compression === "gzip" ? gunzip(read) : unzstd(read(0));
+		if (compression === "gzip") yield* gunzip(read);
+		else if (compression === "zstd") yield* unzstd(read(0));
+		else if (compression === "deflate") yield* inflate(read);
+		else yield* through(read(0), zlib.createBrotliDecompress(STREAM_OPTIONS));
 	} catch (error) {
 		if (isSkeinError(error)) throw error;
 		throw fileError("EIO", `${name} has truncated or damaged ${compression} data: ${(error as Error).message}`, error);
@@ -77,6 +95,12 @@ async function* gunzip(read: ReadFrom): AsyncGenerator<Uint8Array> {
 	// Node takes a zero byte after a member for padding, and ignores all that follows.
 	for await (const rest of read(stream.bytesWritten))
 		if (rest.some((byte) => byte !== 0)) throw new Error("more data follows the padding at its end");
+}
+
+/** Some servers leave out the zlib header. */
+async function* inflate(read: ReadFrom): AsyncGenerator<Uint8Array> {
+	const hasHeader = ((await new ByteReader(read(0)).take(1)).readUInt8() & 0x0f) === 8;
+	yield* through(read(0), hasHeader ? zlib.createInflate(STREAM_OPTIONS) : zlib.createInflateRaw(STREAM_OPTIONS));
 }
 
 const ZSTD_MAGIC = 0xfd2fb528;

@@ -48,15 +48,24 @@ const FALLBACK_MS = 60_000;
 const idle = new Set<RangeConnection>();
 const fallbackOrigins = new Set<string>();
 
+/** An `import` of these modules would also load `fetch` on some versions of Node.js. */
+export const httpFor = (url: string) =>
+	url.startsWith("https:") ? process.getBuiltinModule("node:https") : process.getBuiltinModule("node:http");
+
+/** Whether `node:http` may send requests for this URL through a proxy. */
+export function hasCustomAgent(url: string): boolean {
+	const http = httpFor(url);
+	const agent = http.globalAgent as ConnectingAgent;
+	return agent.constructor !== http.Agent || Reflect.get(agent.options, "proxyEnv") !== undefined;
+}
+
 /** Undefined if the request must be sent with `node:http`. */
 export async function requestRange(url: URL, request: RangeRequest): Promise<RangeResponse | undefined> {
 	const { origin, protocol, username } = url;
-	const { default: http } = await (protocol === "https:" ? import("node:https") : import("node:http"));
-	const agent = http.globalAgent as ConnectingAgent;
-	const mayHaveProxy = agent.constructor !== http.Agent || Reflect.get(agent.options, "proxyEnv") !== undefined;
+	const agent = httpFor(origin).globalAgent as ConnectingAgent;
 	const isPlain =
 		/^https?:$/.test(protocol) && username === "" && !/[^ -~]/.test(Object.values(request.headers).join());
-	if (mayHaveProxy || !isPlain || fallbackOrigins.has(origin)) return undefined;
+	if (hasCustomAgent(origin) || !isPlain || fallbackOrigins.has(origin)) return undefined;
 	request.signal.throwIfAborted();
 	const connection = [...idle].findLast((one) => one.origin === origin) ?? new RangeConnection(url, agent);
 	const response = await connection.send(url, request);

@@ -8,7 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { FileState, IdleTimer } from "@skein/kernel";
-import { fileError } from "../file-error.js";
+import { asWriteError, fileError } from "../file-error.js";
+import { codingsOf, decompress } from "../read/decompress.js";
 import type { WebResponse } from "./web-request.js";
 
 const readInto = promisify(read);
@@ -31,26 +32,14 @@ export interface SpoolOptions {
 	readonly idleTimer: IdleTimer;
 }
 
-/** @throws EFBIG */
-export async function spoolFile(
-	response: WebResponse,
-	{ url, maxBytes, idleTimer }: SpoolOptions,
-): Promise<SpooledFile> {
-	const spool = new Spool(url);
-	try {
-		for await (const chunk of response.body ?? []) {
-			idleTimer.heard();
-			if (spool.size + chunk.length > maxBytes) {
-				throw fileError(
-					"EFBIG",
-					`${url} does not support range requests and has more than ${maxBytes} bytes; raise the limit to read it`,
-				);
-			}
-			await spool.append(chunk);
-		}
-	} catch (error) {
-		spool.close();
-		throw error;
+/** @throws EFBIG, ENOSPC; EIO if a compressed body is truncated or damaged */
+export async function spoolFile(response: WebResponse, options: SpoolOptions): Promise<SpooledFile> {
+	let spool = await fill(response.body ?? [], options);
+	const encoding = response.isRaw && spool.size > 0 ? response.headers.get("content-encoding") : null;
+	for (const coding of codingsOf(encoding ?? "")) {
+		const encoded = spool;
+		const decoded = decompress((offset) => encoded.chunks(offset), coding, options.url);
+		spool = await fill(decoded, options).finally(() => encoded.close());
 	}
 	const { size } = spool;
 	const modified = Date.parse(response.headers.get("last-modified") ?? "") || 0;
@@ -61,6 +50,32 @@ export async function spoolFile(
 	};
 }
 
+async function fill(
+	chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+	{ url, maxBytes, idleTimer }: SpoolOptions,
+): Promise<Spool> {
+	const spool = new Spool(url);
+	try {
+		for await (const chunk of chunks) {
+			idleTimer.signal.throwIfAborted();
+			idleTimer.heard();
+			if (spool.size + chunk.length > maxBytes) {
+				throw fileError(
+					"EFBIG",
+					`${url} does not support range requests and has more than ${maxBytes} bytes; raise the limit to read it`,
+				);
+			}
+			await spool.append(chunk).catch((error) => {
+				throw asWriteError(error, `the download of ${url} into ${tmpdir()}`);
+			});
+		}
+	} catch (error) {
+		spool.close();
+		throw error;
+	}
+	return spool;
+}
+
 class Spool {
 	size = 0;
 	readonly #url: string;
@@ -68,6 +83,8 @@ class Spool {
 	#chunks: Uint8Array[] = [];
 	#file: number | undefined;
 	#isClosed = false;
+	/** The descriptor stays open while reads are in flight, because its number could be given to another file. */
+	#reads = 0;
 
 	constructor(url: string) {
 		this.#url = url;
@@ -91,13 +108,25 @@ class Spool {
 		if (this.#isClosed) throw fileError("EINVAL", `${this.#url} was closed`);
 		if (this.#file === undefined) return new Uint8Array(Buffer.concat(this.#chunks).subarray(offset, offset + length));
 		const bytes = new Uint8Array(Math.max(0, Math.min(length, this.size - offset)));
-		for (let filled = 0; filled < bytes.length; )
-			filled += (await readInto(this.#file, bytes, filled, bytes.length - filled, offset + filled)).bytesRead;
-		return bytes;
+		this.#reads += 1;
+		try {
+			for (let filled = 0; filled < bytes.length; )
+				filled += (await readInto(this.#file, bytes, filled, bytes.length - filled, offset + filled)).bytesRead;
+			return bytes;
+		} finally {
+			this.#reads -= 1;
+			if (this.#isClosed) this.close();
+		}
+	}
+
+	async *chunks(offset: number): AsyncGenerator<Uint8Array> {
+		for (let at = offset; at < this.size; at += MAX_MEMORY_BYTES) yield this.read(at, MAX_MEMORY_BYTES);
 	}
 
 	close(): void {
+		this.#isClosed = true;
+		if (this.#reads > 0) return;
 		if (this.#file !== undefined) closeSync(this.#file);
-		[this.#file, this.#chunks, this.#isClosed] = [undefined, [], true];
+		[this.#file, this.#chunks] = [undefined, []];
 	}
 }

@@ -1,13 +1,14 @@
 /**
- * Sends HTTP requests. Programs use `fetch`, because they may have configured a proxy or certificates for it. Skein's
- * own commands request ranges with `node:http`, which needs less than half the CPU time.
+ * Sends HTTP requests. The content of files is requested without `fetch`, which needs several times the CPU time,
+ * unless the program has configured how requests are sent.
  */
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
-import { requestRange } from "./range-connection.js";
+import { isFetchConfigured, UNDECODED_HEADER, withoutDecoding } from "./configured-fetch.js";
+import { hasCustomAgent, httpFor, requestRange } from "./range-connection.js";
 
 /** The subset of `Response` that is used. */
 export interface WebResponse extends Pick<Response, "ok" | "status" | "statusText" | "redirected" | "url" | "text"> {
@@ -15,6 +16,8 @@ export interface WebResponse extends Pick<Response, "ok" | "status" | "statusTex
 	readonly body: Response["body"] | Readable;
 	/** If present, the chunks of the body are consecutive views of it, so the reader need not copy them. */
 	readonly memory?: Uint8Array;
+	/** Whether the body still has its `Content-Encoding`. */
+	readonly isRaw?: boolean;
 }
 
 export interface WebRequest extends Omit<RequestInit, "headers" | "signal"> {
@@ -26,27 +29,18 @@ const MAX_REDIRECTS = 20;
 /** Only sequential reads grow to this size. For others, one more connection would cost more than it saves. */
 const LARGE_RANGE_BYTES = 2 * 1024 * 1024;
 
-let isDirect = false;
-
-/** Makes range requests bypass `fetch`. By default, they do so unless this process may have configured `fetch`. */
-export function askForRangesDirectly(isWanted = !mayHaveSettings()): void {
-	isDirect = isWanted;
-}
-
-const mayHaveSettings = (): boolean =>
-	process.env.NODE_USE_ENV_PROXY !== undefined || Symbol.for("undici.globalDispatcher.1") in globalThis;
-
 export async function sendRequest(url: string, request: WebRequest): Promise<WebResponse> {
-	if (!isDirect || request.headers.range === undefined) return fetch(url, request);
+	const isContent = (request.method ?? "GET") === "GET" && request.headers["accept-encoding"] === "identity";
+	if (!isContent) return fetch(url, request);
+	if (isFetchConfigured() || hasCustomAgent(url)) return fetchContent(url, request);
 	let { headers } = request;
 	for (let at = new URL(url), count = 0; count <= MAX_REDIRECTS; count += 1) {
 		const response = await getRaw(at.href, { ...request, headers });
 		const isRedirect = /^30[12378]$/.test(String(response.status)) && request.redirect !== "manual";
 		const location = isRedirect ? response.headers.get("location") : null;
-		if (location === null && !isCompressed(response)) return { ...response, redirected: count > 0 };
+		if (location === null) return { ...response, redirected: count > 0 };
 		await dropBody(response);
-		if (location === null) return fetch(url, request);
-		const next = new URL(location, at);
+		const next = new URL(Buffer.from(location, "latin1").toString(), at);
 		const { authorization: _, ...others } = headers;
 		if (next.origin !== at.origin) headers = others;
 		at = next;
@@ -54,7 +48,16 @@ export async function sendRequest(url: string, request: WebRequest): Promise<Web
 	throw new Error(`it redirects more than ${MAX_REDIRECTS} times`);
 }
 
-/** Neither follows redirects nor decompresses. `fetch` cannot be configured to skip decompression. */
+async function fetchContent(address: string, request: WebRequest): Promise<WebResponse> {
+	const response = await fetch(address, { ...request, ...withoutDecoding() });
+	const encoding = response.headers.get(UNDECODED_HEADER);
+	if (!encoding) return response;
+	const { ok, status, statusText, redirected, url, body } = response;
+	const headers = new Headers([...response.headers, ["content-encoding", encoding]]);
+	return { ok, status, statusText, redirected, url, body, headers, isRaw: true, text: () => response.text() };
+}
+
+/** Neither follows redirects nor decompresses. */
 export async function getRaw(url: string, { headers: given, signal }: WebRequest): Promise<WebResponse> {
 	const headers = { accept: "*/*", "user-agent": "node", ...given };
 	const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(given.range ?? "") ?? [];
@@ -66,14 +69,14 @@ export async function getRaw(url: string, { headers: given, signal }: WebRequest
 		url,
 		ok: response.status >= 200 && response.status < 300,
 		redirected: false,
+		isRaw: true,
 		headers: { get: (name) => fields[name]?.toString() ?? null, has: (name) => name in fields },
 		text: () => text(response.body),
 	};
 }
 
 async function getWithNode(url: string, { headers, signal }: WebRequest) {
-	const { get } = await (url.startsWith("https:") ? import("node:https") : import("node:http"));
-	const request = get(url, { headers, signal });
+	const request = httpFor(url).get(url, { headers, signal });
 	const [body] = (await once(request, "response")) as [IncomingMessage];
 	// From now on, the reader of the body gets the errors.
 	request.on("error", () => undefined);

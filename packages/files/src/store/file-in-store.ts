@@ -61,6 +61,9 @@ async function sendWithFallbacks(
 	idleTimer: IdleTimer,
 ): Promise<WebResponse> {
 	const { bucket } = request;
+	// An empty file has no range.
+	const isAccepted = ({ ok, status }: WebResponse): boolean =>
+		ok || (status === 416 && options.headers?.range !== undefined);
 	let found = await findCredentials(idleTimer.signal);
 	let region = regionOf(bucket);
 	const attempt = (credentials = found.credentials): Promise<WebResponse> =>
@@ -95,8 +98,6 @@ async function sendWithFallbacks(
 	throw toFileError(refusal, { name: `s3://${bucket}/${request.key}`, origin, region, found, isWrite });
 }
 
-const isAccepted = ({ ok, status }: WebResponse): boolean => ok || status === 416;
-
 /** A key is valid for one secret, region and day. Deriving it takes twice as long as signing with it. */
 const signingKeys = new Map<string, ArrayBuffer>();
 const MAX_SIGNING_KEYS = 64;
@@ -130,8 +131,8 @@ async function sendOnce(
 	const response = await sendRequest(url, { method, headers, ...sent, ...mode, redirect: "manual", signal });
 	heard();
 	if (request.staysCompressed !== true || method !== "GET" || !response.ok || !isCompressed(response)) return response;
-	await dropBody(response);
-	const raw = await getRaw(url, { headers, signal });
+	if (!response.isRaw) await dropBody(response);
+	const raw = response.isRaw ? response : await getRaw(url, { headers, signal });
 	const get = (name: string) => (name === "content-encoding" ? null : raw.headers.get(name));
 	return { ...raw, headers: { get, has: (name) => get(name) !== null } };
 }

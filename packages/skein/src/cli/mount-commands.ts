@@ -1,6 +1,6 @@
 /** `skein mount` and `skein warm` bring a directory of a node to this machine: as a mount, or into the cache of mounts. */
 import { setFlagsFromString } from "node:v8";
-import { askForRangesDirectly, type Mount, type MountOptions, mount, type WarmProgress, warmCache } from "@skein/files";
+import { type Mount, type MountOptions, mount, type WarmProgress, warmCache } from "@skein/files";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import {
 	CACHE_FLAGS,
@@ -58,7 +58,6 @@ export async function mountCommand(args: string[]): Promise<number> {
 	};
 	await askCluster(flags, ({ runtime }) =>
 		runtime.run(async () => {
-			askForRangesDirectly();
 			let view: Mount | undefined;
 			const findProblem = () => (view === undefined ? "The directory is not mounted yet." : view.metrics().trouble);
 			const health =

@@ -1,5 +1,4 @@
 /** `skein volumes` mounts directories of nodes and stores for containers: as a plugin of Docker, or as a CSI driver. */
-import { askForRangesDirectly } from "@skein/files";
 import { serveVolumes } from "@skein/files/volumes";
 import { serveHealth, version } from "@skein/telemetry";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
@@ -37,7 +36,6 @@ export async function volumesCommand(args: string[]): Promise<number> {
 	let isStopping = false;
 	await askCluster(flags, ({ runtime }) =>
 		runtime.run(async () => {
-			askForRangesDirectly();
 			await using _served = await serveVolumes({
 				kind,
 				socket,
