@@ -82,6 +82,8 @@ export function addressBelow(folder: string, path: string): string {
 	// In a key, every slash counts.
 	if (scheme === "s3") return `${folder.replace(/\/$/, "")}/${path}`;
 	const names = path.split("/").map(scheme === "web" ? encodeURIComponent : escapeName);
+	// This is the working directory, and a slash would make it the root.
+	if (/^file:$/i.test(folder)) return folder + names.join("/");
 	return `${folder.replace(/\/+$/, "")}/${names.join("/")}`;
 }
 

@@ -8,6 +8,8 @@ import {
 	realClock,
 } from "@skein/kernel";
 import { addressBelow } from "./file-address.js";
+import { nameBelow } from "./file-error.js";
+import { isAmong } from "./list/walk-folder.js";
 import { loadSources, openSource, type StoreOptions, sourceOptions } from "./open-source.js";
 import { type WaitLimit, withRetries } from "./with-retries.js";
 
@@ -30,7 +32,7 @@ export async function listFolder(
 		const entries = await withRetries(limit, (idleTimer) => source.list("", idleTimer));
 		return entries
 			.sort((a, b) => (a.name < b.name ? -1 : 1))
-			.map(({ version: _, name, ...rest }) => ({ name, address: addressBelow(trimmed, name), ...rest }));
+			.map(({ version: _, name, ...rest }) => ({ name, address: addressBelow(address, name), ...rest }));
 	} finally {
 		await source.close();
 	}
@@ -44,12 +46,19 @@ export interface FoundFile {
 /** Lists all files in a directory, recursively. */
 export async function filesBelow(source: FileSource, limit: WaitLimit): Promise<FoundFile[]> {
 	const files: FoundFile[] = [];
-	const folders = [""];
 	const known = { ...limit, isKnown: true };
-	for (const folder of folders) {
+	const hasLinks = /^(?:file|skein):/i.test(limit.address);
+	const top = await withRetries(known, (idleTimer) => source.stat("", idleTimer));
+	const folders = [{ folder: "", parents: [top.version] }];
+	for (const { folder, parents } of folders) {
 		for (const { name, ...state } of await withRetries(known, (idleTimer) => source.list(folder, idleTimer))) {
 			const path = folder === "" ? name : `${folder}/${name}`;
-			if (state.kind === "folder") folders.push(path);
+			if (hasLinks && isAmong(state, parents))
+				process.emitWarning(
+					`${nameBelow(limit.address, path)} is skipped, because it is a link that forms a cycle`,
+					"SkeinWarning",
+				);
+			else if (state.kind === "folder") folders.push({ folder: path, parents: [...parents, state.version] });
 			if (state.kind === "file") files.push({ path, state });
 		}
 	}

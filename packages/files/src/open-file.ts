@@ -123,7 +123,7 @@ async function storedManifest(options: OpenFileOptions): Promise<Manifest | Fold
 	const { manifest: address, signer, timeout = "30s" } = options;
 	if (address !== undefined) {
 		await using file = await openFile(address, { timeout });
-		return fetchManifest(file, { address, signer });
+		return await fetchManifest(file, { address, signer });
 	}
 	if (signer === undefined) return undefined;
 	throw new SkeinError("SKEIN_CONFIG_INVALID", "signer: only a manifest can be signed; set `manifest`, too");

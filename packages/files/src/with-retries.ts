@@ -10,6 +10,7 @@ import {
 	realRandom,
 	reconnectBackoff,
 	type Timer,
+	untilAborted,
 	wait,
 } from "@skein/kernel";
 import { fileError, transientOf } from "./file-error.js";
@@ -26,6 +27,8 @@ export interface WaitLimit {
 	readonly inBackground?: boolean;
 	/** Aborts when the data is no longer needed. */
 	readonly signal?: AbortSignal | undefined;
+	/** How many milliseconds a request in flight may still take after the abort. Default: 0. */
+	readonly grace?: number;
 }
 
 /** The upper bound of the backoff. */
@@ -35,7 +38,9 @@ const STEP_MS = 250;
 
 /** @throws the source's last error, or ETIMEDOUT if there was none */
 export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> {
-	const { clock, timeout, address, signal } = limit;
+	const { clock, timeout, address, signal, grace = 0 } = limit;
+	const closed = (): Error => fileError("EIO", `${address} was closed`);
+	if (signal?.aborted) throw closed();
 	const stop = new AbortController();
 	let timer: Timer | undefined;
 	let expire: (error: Error) => void = () => undefined;
@@ -55,7 +60,11 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTim
 		});
 	};
 	const resetTimer = (): void => countDown(timeout);
-	const close = (): void => end(fileError("EIO", `${address} was closed`));
+	let graceTimer: Timer | undefined;
+	const close = (): void => {
+		if (grace === 0) end(closed());
+		else graceTimer = clock.schedule(grace, () => end(closed()));
+	};
 	listenForAbort(signal, close);
 	resetTimer();
 	const onRetry = (error: Error): void => {
@@ -65,6 +74,7 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTim
 		return await Promise.race([retry(limit, { signal: stop.signal, heard: resetTimer }, work, onRetry), expired]);
 	} finally {
 		timer?.cancel();
+		graceTimer?.cancel();
 		signal?.removeEventListener("abort", close);
 	}
 }
@@ -89,7 +99,7 @@ export async function retry<T>(
 			if (clock.now() + backoff - firstFailureAt >= timeout) throw error;
 			const alive = new KeepAlive();
 			if (!inBackground) alive.hold();
-			await wait(clock, backoff);
+			await Promise.race([wait(clock, backoff), untilAborted(idleTimer.signal)]);
 			alive.close();
 			if (idleTimer.signal.aborted) throw error;
 		}

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { listFiles } from "../src/list/list-files.js";
+import { makeManifest } from "../src/manifest/make-manifest.js";
 import { removeFile } from "../src/write/remove-file.js";
 import { KEY_ID, SECRET, startObjectStore } from "./object-store.js";
 import type { WebServer } from "./web-server.js";
@@ -104,4 +105,26 @@ it("fails for an unknown option, and with the reason of an abort", async () => {
 	await expect(found("s3://set/", "", { timout: 1 })).rejects.toThrow('did you mean "timeout"');
 	await expect(removeFile("s3://set/a", { recursive: true } as never)).rejects.toThrow("unknown option");
 	await expect(found("s3://set/", "", { signal: AbortSignal.abort("stop") })).rejects.toBe("stop");
+});
+
+it("ignores . in a glob, and refuses the segments that no path can match", async () => {
+	const root = `file:${folder}/set/`;
+	expect(await found(root, "*/././c.txt")).toEqual(["a/c.txt"]);
+	expect(await found(root, "a*/.")).toEqual(["a/b/deep.csv", "a/c.txt"]);
+	for (const glob of ["*/../a.csv", "*/%2e%2e", "{.,a}/*", "{a,../set}/*"])
+		await expect(found(root, glob)).rejects.toMatchObject({ code: "SKEIN_FILES_INVALID" });
+});
+
+it("keeps the addresses below file: relative", async () => {
+	using _ = vi.spyOn(process, "cwd").mockReturnValue(join(folder, "set/x1"));
+	expect(await found("", "file:")).toEqual(["file:y1.csv"]);
+});
+
+it("a manifest does not follow a cycle of links", async () => {
+	fs.mkdirSync(join(folder, "cycle"));
+	fs.writeFileSync(join(folder, "cycle/a"), "");
+	fs.symlinkSync(".", join(folder, "cycle/self"));
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const { files } = JSON.parse(await makeManifest(`file:${folder}/cycle`));
+	expect([files.length, warn.mock.calls.length]).toEqual([1, 1]);
 });

@@ -31,8 +31,8 @@ export async function startMemoryBucket(texts: Record<string, string> = {}): Pro
 /** It ignores the conditions of writes. */
 class MemoryBucket {
 	readonly objects = new Map<string, Stored>();
-	/** Returns the status with which a request fails. */
-	refuse: (request: IncomingMessage) => number | undefined = () => undefined;
+	/** Returns the status with which a request fails, or the body of a response with status 200. */
+	refuse: (request: IncomingMessage) => number | string | undefined = () => undefined;
 	/** The size that is reported for an object, instead of its real one. */
 	readonly sizes = new Map<string, number>();
 	#upload = { headers: {}, parts: [] as Buffer[] };
@@ -56,6 +56,7 @@ class MemoryBucket {
 		const { pathname, searchParams: query } = new URL(request.url!, "http://127.0.0.1");
 		const key = decodeURIComponent(pathname).split("/").slice(3).join("/");
 		const status = this.refuse(request);
+		if (typeof status === "string") return response.end(status);
 		if (status !== undefined) return response.writeHead(status).end();
 		if (query.has("list-type")) return response.end(this.#list(query.get("prefix")!, query.get("delimiter") ?? "\0"));
 		if (request.method === "GET" || request.method === "HEAD") return this.#read(key, request, response);

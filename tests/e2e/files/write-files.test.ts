@@ -249,3 +249,17 @@ it("`skein cp` copies files, folders and its input between this machine, a node 
 		expect.stringMatching(/^[^\n]*set is a directory; use --recursive to copy its contents\n/),
 	]);
 });
+
+it.each([
+	["cat file:whole > cut", "EFBIG"],
+	["cp - cut < .", "standard input is a directory"],
+	["cp whole ''", "a path is empty"],
+])("`skein %s` fails instead of losing data", async (words, message) => {
+	fs.writeFileSync(join(place, "whole"), large.subarray(0, 100_000));
+	// The limit for file sizes stands for a full disk. It must not truncate the shared compile cache.
+	const line = `cd '${place}'; ulimit -f 8; NODE_DISABLE_COMPILE_CACHE=1 '${process.execPath}' '${CLI}' ${words}; echo $?`;
+	expect(await runCommand("sh", ["-c", line])).toMatchObject({
+		stdout: "2\n",
+		stderr: expect.stringContaining(message),
+	});
+});

@@ -12,6 +12,8 @@ export interface Glob {
 }
 
 const SPECIAL = /[*?[{]/;
+/** `.` or `..` as a segment, or as an alternative for one. No listed path has them. */
+const DOT_SEGMENT = /(?:^|\/)(?:\{(?:[^{}]*,)?)?\.\.?(?:(?:,[^{}]*)?\})?(?:\/|$)/;
 
 /**
  * Returns undefined if the address names one file or directory. A leading segment without `*` is literal if something
@@ -30,8 +32,16 @@ export async function findGlob(
 		if (!SPECIAL.test(segment)) continue;
 		const parent = root + [...segments.slice(0, index), ""].join("/");
 		if (!segment.includes("*") && (await exists(parent + segment))) continue;
-		const pattern = segments.slice(index).join("/").replace(/\/+/g, "/").replace(/\/$/, "/**/*");
-		return { folder: index === 0 ? `${root}./` : parent, ...compile(scheme === "s3" ? pattern : decoded(pattern)) };
+		const rest = segments.slice(index).join("/");
+		const pattern = (scheme === "s3" ? rest : decoded(rest))
+			.replace(/\/(?:\.?(?:\/|$))+/g, "/")
+			.replace(/\/$/, "/**/*");
+		if (DOT_SEGMENT.test(pattern))
+			throw fileError(
+				"EINVAL",
+				`${address}: a glob cannot have ".." after a wildcard, or "." or ".." in braces; name the directory itself`,
+			);
+		return { folder: index === 0 ? `${root}./` : parent, ...compile(pattern) };
 	}
 	return undefined;
 }

@@ -1,10 +1,10 @@
 /** `listFiles` finds the files that an address or a glob names. */
 import { parseFileAddress } from "../file-address.js";
 import { fileError } from "../file-error.js";
-import { openFile } from "../open-file.js";
-import { loadSources, type StoreOptions } from "../open-source.js";
+import { loadSources, openSource, type StoreOptions, sourceOptions } from "../open-source.js";
+import { readSettings } from "../read/read-settings.js";
 import { refuseUnknownOptions } from "../unknown-options.js";
-import { absentOn, existsAt, type RequestOptions, statAt } from "../with-source.js";
+import { absentOn, existsAt, type RequestOptions, request, statAt } from "../with-source.js";
 import { findGlob, type Glob } from "./glob.js";
 import { NOT_A_FILE, walkFolder } from "./walk-folder.js";
 
@@ -55,10 +55,11 @@ async function* filesAt(address: string, options: ListFilesOptions): AsyncGenera
 }
 
 /** If the server does not support ranges, only a download reveals the size. */
-async function webFile(address: string, { signal, ...options }: ListFilesOptions): Promise<ListedFile> {
-	signal?.throwIfAborted();
-	await using file = await openFile(address, options);
-	return { address, size: file.size, modified: file.modified };
+async function webFile(address: string, options: ListFilesOptions): Promise<ListedFile> {
+	const source = openSource(address, sourceOptions(options, (await readSettings(options)).cache.limit));
+	const stat = request(source.nameOf(""), options, (idleTimer) => source.stat("", idleTimer));
+	const { size, modified } = await stat.finally(() => source.close());
+	return { address, size, modified };
 }
 
 async function* filesMatching(

@@ -66,7 +66,8 @@ export async function* walkFolder(
 	}
 }
 
-const isAmong = ({ kind, version }: FileState, parents: readonly string[]): boolean =>
+/** On a disk, this means that a link forms a cycle. @param parents the versions of the directories above */
+export const isAmong = ({ kind, version }: FileState, parents: readonly string[]): boolean =>
 	kind === "folder" && version !== "" && parents.includes(version);
 
 /** @param prefix empty, or ends with a slash */

@@ -195,7 +195,8 @@ export class OpenedFile implements AsyncDisposable {
 			const pending = this.#block(first, ahead);
 			this.#fetchAhead(last, window, ahead);
 			const part = (await pending).subarray(offset - first * block, end - first * block);
-			return isShared ? part : part.slice();
+			// A custom source may return a `Buffer`, whose own `slice` does not copy.
+			return isShared ? part : Uint8Array.prototype.slice.call(part);
 		}
 		let bytes: Uint8Array | undefined;
 		for (let next = first; next <= last; next += MAX_PARALLEL_BLOCKS) {

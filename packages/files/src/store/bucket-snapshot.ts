@@ -3,7 +3,17 @@ import type { FolderEntry, IdleTimer } from "@skein/kernel";
 import { fileError, httpFailureOf } from "../file-error.js";
 import { withHttpErrors } from "../source/web-source.js";
 import { fileInStore, type StoreRequest } from "./file-in-store.js";
-import { elementsOf, FOLDER, type FoundKeys, nameReader, stateOf, textIn, withoutMarkers } from "./list-bucket.js";
+import {
+	checkPage,
+	elementsOf,
+	FOLDER,
+	type FoundKeys,
+	markerChecker,
+	nameReader,
+	stateOf,
+	textIn,
+	withoutMarkers,
+} from "./list-bucket.js";
 
 /** The version that a key had at that time. */
 interface Version {
@@ -78,11 +88,14 @@ export class BucketSnapshot {
 	 */
 	async *#walk(wanted: Query, idleTimer: IdleTimer, only?: string): AsyncGenerator<Version | string> {
 		await this.#check(idleTimer);
+		const name = `s3://${this.#bucket}/${wanted.prefix}`;
+		const checkMarker = markerChecker(name);
 		const newest = new Map<string, Version>();
 		const yielded = new WeakSet<Version>();
 		for (let [key, id]: (string | undefined)[] = []; ; ) {
 			const query = { ...wanted, "encoding-type": "url", "key-marker": key, "version-id-marker": id, versions: "" };
 			const page = await this.#get(query, idleTimer);
+			checkPage(name, page);
 			const keyIn = nameReader(page, "");
 			for (const folder of elementsOf(page, "CommonPrefixes")) yield keyIn(folder, "Prefix");
 			for (const text of page.match(/<(Version|DeleteMarker)>.*?<\/\1>/gs) ?? []) {
@@ -100,6 +113,7 @@ export class BucketSnapshot {
 				yield version;
 			}
 			if (key === undefined || (only !== undefined && !isKey(key, only))) return;
+			checkMarker(key && `${key} ${id}`);
 			for (const done of newest.keys()) if (!isKey(key, done)) newest.delete(done);
 		}
 	}

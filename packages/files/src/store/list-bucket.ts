@@ -1,9 +1,11 @@
 /** Lists the keys of a bucket as directories and files, with `/` as the delimiter. */
 import type { FileState, FolderEntry, IdleTimer } from "@skein/kernel";
+import { fileError } from "../file-error.js";
 import { EMPTY_VERSION } from "../source/spool-file.js";
 import type { WebResponse } from "../source/web-request.js";
 import { withConnection } from "../source/web-source.js";
 import { fileInStore } from "./file-in-store.js";
+import { checkBody, incompleteResponse } from "./store-errors.js";
 
 export interface BucketPrefix {
 	readonly bucket: string;
@@ -57,17 +59,47 @@ async function* pagesOf(
 	{ delimiter, maxKeys }: { readonly delimiter?: string; readonly maxKeys?: number | undefined },
 	{ signal, heard }: IdleTimer,
 ): AsyncGenerator<string> {
-	let next: string | undefined;
-	do {
-		const query = { "continuation-token": next, delimiter, "encoding-type": "url", "list-type": 2 };
+	const name = `s3://${bucket}/${prefix}`;
+	const checkMarker = markerChecker(name);
+	for (let [token, count]: [string | undefined, number] = [undefined, 0]; ; ) {
+		const query = { "continuation-token": token, delimiter, "encoding-type": "url", "list-type": 2 };
 		const page = fileInStore({ bucket, key: "", query: { ...query, "max-keys": maxKeys, prefix } });
-		const text = await withConnection(`s3://${bucket}/${prefix}`, { signal, heard }, async () =>
+		const text: string = await withConnection(name, { signal, heard }, async () =>
 			(await page.request({}, signal)).text(),
 		);
+		// A store that cannot list can still be written.
+		if (maxKeys !== undefined && text === "") return;
+		checkPage(name, text);
 		heard();
 		yield text;
-		next = maxKeys === undefined ? textIn(text, "NextContinuationToken") || undefined : undefined;
-	} while (next !== undefined);
+		// A page may be empty although more follow, as after many deletions in a versioned bucket.
+		count += text.match(/<(?:Contents|CommonPrefixes)>/g)?.length ?? 0;
+		if (maxKeys !== undefined && count >= maxKeys) return;
+		token = textIn(text, "NextContinuationToken") || undefined;
+		if (token === undefined && textIn(text, "IsTruncated") !== "true") return;
+		checkMarker(token);
+	}
+}
+
+/** @throws EIO unless the text is a whole page of a listing */
+export function checkPage(name: string, text: string): void {
+	checkBody(name, text);
+	if (/<ListAllMyBucketsResult/.test(text))
+		throw fileError("EIO", `${name}: the store lists buckets instead of keys; check AWS_ENDPOINT_URL`);
+	if (!/<\/(?:\w+:)?List\w+>|<List\w+[^<>]*\/>/.test(text)) throw incompleteResponse(name);
+}
+
+/** Returns a function that throws EIO if the marker of the next page is missing, or has been followed before. */
+export function markerChecker(name: string): (marker: string | undefined) => void {
+	const followed = new Set<string>();
+	return (marker) => {
+		if (!marker || followed.has(marker))
+			throw fileError(
+				"EIO",
+				`${name} cannot be listed completely, because the store names no new page after a partial one`,
+			);
+		followed.add(marker);
+	};
 }
 
 export const FOLDER = { kind: "folder", size: 0, modified: 0, version: "" } as const;

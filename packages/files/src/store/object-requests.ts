@@ -1,11 +1,12 @@
 /** The requests that inspect and change single objects of a store. */
 import type { FileState, IdleTimer } from "@skein/kernel";
-import { errnoOf, fileError, httpFailureOf } from "../file-error.js";
+import { errnoOf, httpFailureOf } from "../file-error.js";
 import type { WebResponse } from "../source/web-request.js";
 import { withConnection } from "../source/web-source.js";
 import { fileInStore, type SendOptions, type StoreAddress, type StoreRequest } from "./file-in-store.js";
 import { stateOfObject, textIn } from "./list-bucket.js";
 import { type ObjectHeaders, storedHeaders, WRITE_ID_HEADER } from "./object-headers.js";
+import { checkBody, incompleteResponse } from "./store-errors.js";
 
 export interface StoreResponse {
 	readonly text: string;
@@ -23,9 +24,12 @@ export interface StoredObject {
 
 export const EMPTY_FILE: SendOptions = { method: "PUT", body: new Uint8Array() };
 
+/** Confirms a copy, or the start or completion of a multipart upload. */
+const RESULT = /<\/(?:ETag|UploadId|\w+Result)>|Result\b[^<>]*\/>/;
+
 export const nameOf = ({ bucket, key }: StoreAddress): string => `s3://${bucket}/${key}`;
 
-/** During a long operation, a store sends 200 at once and then whitespace. So the body may still contain an error. */
+/** Succeeds only if the response confirms the request, which its status alone does not. */
 export function send(request: StoreRequest, options: SendOptions, idleTimer: IdleTimer): Promise<StoreResponse> {
 	return withConnection(nameOf(request), idleTimer, async (idleTimer) => {
 		const { body, headers } = await fileInStore(request).send(options, idleTimer);
@@ -35,15 +39,10 @@ export function send(request: StoreRequest, options: SendOptions, idleTimer: Idl
 			chunks.push(chunk);
 		}
 		const text = Buffer.concat(chunks).toString();
-		if (!text.includes("<Error>")) return { text, headers };
-		const refusal = /<Code>(\w+)<\/Code>/.exec(text)?.[1] ?? "";
-		const status = /^(?:PreconditionFailed|ConditionalRequestConflict)$/.test(refusal) ? 412 : 200;
-		const transient = /^(?:InternalError|SlowDown|ServiceUnavailable)$/.test(refusal) ? { retryIn: 0 } : {};
-		throw fileError("EIO", `${nameOf(request)}: the store rejected the request: ${refusal}`, undefined, {
-			...transient,
-			status,
-			refusal,
-		});
+		checkBody(nameOf(request), text);
+		const needsResult = options.method === "POST" || options.headers?.["x-amz-copy-source"] !== undefined;
+		if (needsResult && !RESULT.test(text) && !headers.has("etag")) throw incompleteResponse(nameOf(request));
+		return { text, headers };
 	});
 }
 

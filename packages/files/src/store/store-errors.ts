@@ -36,6 +36,25 @@ export async function readStoreError(response: WebResponse): Promise<StoreError>
 	return { status: response.status, code, region: REGION.exec(named ?? "")?.[0], transient };
 }
 
+/** During a long operation, a store sends 200 at once and then whitespace. So the body may still contain an error. */
+export function checkBody(name: string, text: string): void {
+	if (/<html[\s>]/i.test(text))
+		throw fileError("EIO", `${name}: the store responded with a web page; check AWS_ENDPOINT_URL and proxies`);
+	if (!/<Error[\s>]/.test(text)) return;
+	const refusal = /<Code>(\w+)<\/Code>/.exec(text)?.[1] ?? "";
+	const status = /^(?:PreconditionFailed|ConditionalRequestConflict)$/.test(refusal) ? 412 : 200;
+	const transient = /^(?:InternalError|SlowDown|ServiceUnavailable)$/.test(refusal) ? { retryIn: 0 } : {};
+	throw fileError("EIO", `${name}: the store rejected the request: ${refusal}`, undefined, {
+		...transient,
+		status,
+		refusal,
+	});
+}
+
+/** For a response with status 200 that ends before its result. */
+export const incompleteResponse = (name: string): Error =>
+	fileError("EIO", `${name}: the store's response is incomplete`, undefined, { retryIn: 0 });
+
 export const ARCHIVED = "InvalidObjectState";
 
 export const isAuthError = ({ status, code }: StoreError): boolean =>

@@ -26,9 +26,12 @@ export async function copyFile(
 		source instanceof StoreSource ? source.findObject(idleTimer) : undefined,
 	);
 	const mode = object === undefined ? await findMode(from, reading) : modeIn(object.headers);
-	// `fetch` would accept truncated data, and the whole object would have to fit into a temporary file.
-	const isGzip = !isInStore(to) && object?.headers["content-encoding"] === "gzip" && object.state.size > 0;
-	await using file = await open(from, reading, isInStore(to) || isGzip ? object : undefined);
+	// Otherwise the whole object would have to fit into a temporary file.
+	const isEncoded = !isInStore(to) && object?.headers["content-encoding"] === "gzip";
+	await using file = await open(from, reading, isInStore(to) || isEncoded ? object : undefined);
+	const isGzip = isEncoded && file.size > 0;
+	if (object === undefined && isInStore(from) && isInStore(to))
+		throw fileError("EACCES", `${from}: its content type and metadata cannot be read, because the store refuses HEAD`);
 	const attributes = isInStore(to)
 		? { headers: object?.headers ?? headersForMode(mode) }
 		: { mode: await modeFor(to, mode, writing) };
@@ -45,9 +48,9 @@ export async function copyFile(
 		}
 		if (isGzip) onBytes(0, written);
 	}
-	const { signal: _, isKnown, ...options } = writing;
+	const { signal, isKnown, ...options } = writing;
 	const size = isGzip ? undefined : file.size;
-	await writeAll(await openForWriting(to, "w", options, { ...attributes, isKnown, size }), chunks(), writing);
+	await writeAll(await openForWriting(to, "w", options, { ...attributes, isKnown, size, signal }), chunks(), writing);
 }
 
 /** @param object if given, exactly that version is read, as it is stored, so that its headers fit the bytes */
@@ -56,7 +59,10 @@ async function open(address: string, access: Access, object?: StoredObject): Pro
 	const settings = await readSettings(access);
 	const source = openSource(address, sourceOptions(access, object === undefined ? settings.cache.limit : 0));
 	try {
-		const state = object?.state ?? (await request(address, access, (timer) => stateOfFile({ source, address }, timer)));
+		// A response to HEAD may lack the size.
+		const state = object?.state.size
+			? object.state
+			: await request(address, access, (timer) => stateOfFile({ source, address }, timer));
 		return new OpenedFile({
 			...settings,
 			source,

@@ -11,7 +11,7 @@ import { loadSources, type StoreOptions } from "../open-source.js";
 import { refuseUnknownOptions } from "../unknown-options.js";
 import type { RequestOptions } from "../with-source.js";
 import { copyFile, copyFolder, setMode } from "./copy-entry.js";
-import { type CopyPlan, type CopySettings, type Failure, planCopy, withoutPassword } from "./plan-copy.js";
+import { type CopyPlan, type CopySettings, type Failure, inStages, planCopy, withoutPassword } from "./plan-copy.js";
 
 /** The options of `copyFiles`. `at` and `restore` apply to the files that are read. */
 export interface CopyFilesOptions extends RequestOptions, StoreOptions {
@@ -92,7 +92,7 @@ async function runPlan(
 			if (mode !== undefined)
 				finalModes.push(() => attempt(folder.from, () => setMode(folder.to, mode, settings.writing)));
 		});
-	await forEachConcurrently(files, CONCURRENCY, (file) =>
+	const copy = (file: (typeof files)[number]): Promise<void> =>
 		attempt(file.from, async () => {
 			let expected = file.size;
 			// Once a file has arrived, a destination that is unreachable is restarting, and not misspelled.
@@ -105,8 +105,8 @@ async function runPlan(
 			});
 			progress.files += 1;
 			onProgress?.({ ...progress });
-		}),
-	);
+		});
+	for (const stage of inStages(files)) await forEachConcurrently(stage, CONCURRENCY, copy);
 	for (const setFinalMode of finalModes.reverse()) await setFinalMode();
 }
 

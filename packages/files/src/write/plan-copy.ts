@@ -1,5 +1,5 @@
 /** Finds what a copy consists of: its files, its directories, and what cannot be copied. It changes nothing. */
-import { sep } from "node:path";
+import { posix, sep } from "node:path";
 import type { FileState } from "@skein/kernel";
 import { addressBelow, hasDotSegment, parseFileAddress, pathOf } from "../file-address.js";
 import { errnoOf, fileError } from "../file-error.js";
@@ -52,10 +52,37 @@ export async function planCopy(sources: readonly string[], to: string, settings:
 			if (recursive && isInStore(from) && (await existsAt(`${from}/`, reading)))
 				refuse(plan, `${from}/`, "has the same name as a file; copy it separately, with its trailing slash");
 		} else if (recursive) await addFolder(plan, copy, reading);
-		else throw fileError("EISDIR", `${from} is a directory; use --recursive to copy its contents`);
+		else throw needsRecursive(from);
 	}
 	return plan;
 }
+
+/**
+ * Splits copies into groups that run one after another. If source and destination overlap, a file is then read before
+ * another one replaces it.
+ */
+export function inStages<T extends Copy>(copies: readonly T[]): T[][] {
+	const stages: T[][] = [];
+	for (let rest = [...copies]; rest.length > 0; ) {
+		const unread = new Set(rest.map(({ from }) => identityOf(from)));
+		const waiting = new Set(rest.filter(({ to }) => unread.has(identityOf(to))));
+		// Only copies of files onto themselves are left.
+		if (waiting.size === rest.length) waiting.clear();
+		stages.push(rest.filter((copy) => !waiting.has(copy)));
+		rest = [...waiting];
+	}
+	return stages;
+}
+
+/** The same for different spellings of an address. Links are not resolved. */
+function identityOf(address: string): string {
+	const parsed = parseFileAddress(address);
+	if (parsed.scheme === "skein") return `skein://${posix.join(parsed.node, parsed.path)}`;
+	return parsed.scheme === "file" ? parsed.path : address;
+}
+
+const needsRecursive = (address: string): Error =>
+	fileError("EISDIR", `${address} is a directory; use --recursive to copy its contents`);
 
 export const isInStore = (address: string): boolean => parseFileAddress(address).scheme === "s3";
 
@@ -101,7 +128,16 @@ async function addMatches(
 	{ reading, recursive }: CopySettings,
 ): Promise<void> {
 	let hasMatch = false;
-	for await (const entry of walkFolder(glob.folder, reading, glob.enters)) {
+	const enters = (path: string): boolean => {
+		if (glob.enters(path)) return true;
+		if (glob.matches(path)) {
+			hasMatch = true;
+			const address = addressBelow(glob.folder, path);
+			plan.failures.push({ address, error: needsRecursive(address) });
+		}
+		return false;
+	};
+	for await (const entry of walkFolder(glob.folder, reading, enters)) {
 		if (!(recursive && glob.matches(entry.path)) && !(await isSelected(entry, glob, reading))) continue;
 		hasMatch = true;
 		addEntry(plan, entry, to);

@@ -3,7 +3,7 @@ import { type Duration, listenForAbort, parseDuration, realClock, reserveInput }
 import { errnoOf, fileError } from "../file-error.js";
 import { loadSources, openSource } from "../open-source.js";
 import { withRetries } from "../with-retries.js";
-import { WrittenFile, writingOf } from "./written-file.js";
+import { discardDraft, WrittenFile, writingOf } from "./written-file.js";
 
 /** The options of `openFile` for writing. */
 export interface WriteOptions {
@@ -22,6 +22,9 @@ export interface WriteFileOptions extends WriteOptions {
 	/** When it fires before the last piece is written, nothing is stored. */
 	readonly signal?: AbortSignal;
 }
+
+/** After an abort, a healthy destination gets this long to respond, so that what it has created can be removed. */
+const ABORT_GRACE_MS = 1_000;
 
 type Piece = string | ArrayBufferView | ArrayBuffer;
 
@@ -42,14 +45,14 @@ export async function writeFile(
 ): Promise<void> {
 	const all: WriteFileOptions = typeof options === "string" ? { encoding: options } : options;
 	rejectUnknown(all, ["contentType", "encoding", "flag", "signal", "timeout"]);
-	const { flag = "w", signal: _, encoding, ...rest } = all;
+	const { flag = "w", signal, encoding, ...rest } = all;
 	if (!Buffer.isEncoding(encoding ?? "utf8"))
 		throw fileError("EINVAL", `"${encoding}" is not a valid encoding, such as "utf8", "latin1" or "base64"`);
 	const isOne = typeof data === "string" || ArrayBuffer.isView(data) || data instanceof ArrayBuffer;
 	const size = isOne ? Buffer.byteLength(data as string | ArrayBuffer, encoding) : undefined;
 	const release = reserveInput(data);
 	try {
-		await writeAll(await openForWriting(address, flag, rest, { size }), data, all);
+		await writeAll(await openForWriting(address, flag, rest, { size, signal }), data, all);
 	} finally {
 		release();
 	}
@@ -61,12 +64,20 @@ export async function writeAll(
 	data: Piece | Iterable<Piece> | AsyncIterable<Piece>,
 	{ signal, encoding }: WriteFileOptions,
 ): Promise<void> {
-	const stop = (): void => void file.discard();
+	let stop = (): void => undefined;
+	const aborted = new Promise<void>((resolve) => {
+		stop = () => resolve();
+	});
 	listenForAbort(signal, stop);
-	try {
+	const writeChunks = async (): Promise<void> => {
 		const isOne = ArrayBuffer.isView(data) || typeof data !== "object" || !isIterable(data);
 		for await (const chunk of isOne ? [data as Piece] : data)
 			await file.write(typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk);
+	};
+	try {
+		if (signal?.aborted) stop();
+		// The input may never yield again. If it does, the discarded file ends the loop.
+		await Promise.race([writeChunks(), aborted]);
 		signal?.throwIfAborted();
 		await file.close();
 	} catch (error) {
@@ -98,6 +109,7 @@ function headersOf({ contentType }: WriteOptions): FileAttributes["headers"] {
 export interface FileAttributes {
 	/** Whether its destination has responded before, so that it is retried while it is unreachable. */
 	readonly isKnown?: boolean | undefined;
+	readonly signal?: AbortSignal | undefined;
 	readonly mode?: number | undefined;
 	readonly size?: number | undefined;
 	readonly headers?: Readonly<Record<string, string>> | undefined;
@@ -116,21 +128,24 @@ export async function openForWriting(
 			`a file is always written as a whole; use the flag "w", or "wx" if it must be new, not "${flag}"`,
 		);
 	rejectUnknown(options, ["contentType", "timeout"]);
-	const { isKnown = false, mode, size, headers = headersOf(options) } = attributes;
+	const { isKnown = false, signal, mode, size, headers = headersOf(options) } = attributes;
 	if (address.endsWith("/")) throw fileError("EISDIR", `${address} is a directory; name a file in it`);
 	const timeout = parseDuration(options.timeout ?? "30s", "timeout");
 	await loadSources([address]);
 	const source = openSource(address, { maxBytes: 0 });
-	const limit = { clock: realClock, timeout, address, isKnown };
+	const limit = { clock: realClock, timeout, address, isKnown, signal, grace: ABORT_GRACE_MS };
 	try {
 		// A password in a URL must not appear in errors.
 		const writing = writingOf(source, source.nameOf(""));
-		const draft = await withRetries(limit, (idleTimer) =>
-			writing.begin("", flag === "wx" ? null : undefined, idleTimer, mode, { size, headers }),
-		);
+		const draft = await withRetries(limit, async (idleTimer) => {
+			const begun = await writing.begin("", flag === "wx" ? null : undefined, idleTimer, mode, { size, headers });
+			if (idleTimer.signal.aborted) await discardDraft(begun, limit);
+			return begun;
+		});
 		return new WrittenFile({ draft, limit, onEnd: () => source.close() });
 	} catch (error) {
 		await source.close();
+		signal?.throwIfAborted();
 		throw flag === "wx" && errnoOf(error) === "ESTALE" ? fileError("EEXIST", `${address} already exists`) : error;
 	}
 }

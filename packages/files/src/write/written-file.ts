@@ -28,6 +28,15 @@ export function writingOf({ writing }: FileSource, address: string): FileWriting
 	throw fileError("EROFS", `${address} is read-only; only served directories of nodes, s3:// and file: can be written`);
 }
 
+/** Removes the parts of an unfinished file, also after an abort. A failure causes a warning. */
+export function discardDraft(draft: FileDraft, limit: WaitLimit): Promise<void> {
+	const timeout = Math.min(limit.timeout, DISCARD_TIMEOUT_MS);
+	const discardLimit = { ...limit, isKnown: false, signal: undefined, timeout };
+	return withRetries(discardLimit, (idleTimer) => draft.discard(idleTimer)).catch(({ message }: Error) =>
+		process.emitWarning(`temporary parts of ${limit.address} may be left over: ${message}`, "SkeinWarning"),
+	);
+}
+
 /** A file that is open for writing. `openFile(address, "w")` returns it, and only `close()` stores it. */
 export class WrittenFile implements AsyncDisposable {
 	readonly #options: WrittenFileOptions;
@@ -154,10 +163,7 @@ export class WrittenFile implements AsyncDisposable {
 	async #discard(): Promise<void> {
 		const { draft, limit, onEnd } = this.#options;
 		await Promise.all(this.#sending);
-		const discardLimit = { ...limit, isKnown: false, timeout: Math.min(limit.timeout, DISCARD_TIMEOUT_MS) };
-		await withRetries(discardLimit, (idleTimer) => draft.discard(idleTimer)).catch(({ message }: Error) =>
-			process.emitWarning(`temporary parts of ${this.#address} may be left over: ${message}`, "SkeinWarning"),
-		);
+		await discardDraft(draft, limit);
 		await onEnd?.();
 	}
 

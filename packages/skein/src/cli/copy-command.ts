@@ -1,4 +1,5 @@
 /** `skein cp` copies files between this machine, nodes, stores and web servers. */
+import { createReadStream, fstatSync } from "node:fs";
 import { resolve } from "node:path";
 import { addAbortSignal } from "node:stream";
 import { type CopyProgress, copyFiles, MAX_NAMED_FAILURES, writeFile } from "@skein/files";
@@ -30,6 +31,9 @@ export async function copyCommand(args: string[]): Promise<number> {
 	const to = positionals.at(-1);
 	if (to === undefined || from.length === 0)
 		throw new UsageError(`${to === undefined ? "missing source" : "missing destination"}\n${COPY_USAGE}`);
+	if (positionals.includes("")) throw new UsageError("a path is empty; write . for the current directory");
+	if (from[0] === "-" && fstatSync(0).isDirectory())
+		throw new UsageError("standard input is a directory; name it, and use --recursive");
 	if (to === "-") throw new UsageError("to print a file, use `skein cat`");
 	if (from.length > 1 && from.includes("-"))
 		throw new UsageError(`standard input cannot be combined with other sources\n${COPY_USAGE}`);
@@ -62,8 +66,10 @@ export async function copyCommand(args: string[]): Promise<number> {
 }
 
 async function* readInput(signal: AbortSignal, onProgress: (progress: CopyProgress) => void): AsyncGenerator<Buffer> {
+	// For a block device, `process.stdin` is an empty stream.
+	const input = fstatSync(0).isBlockDevice() ? createReadStream("", { fd: 0 }) : process.stdin;
 	let bytes = 0;
-	for await (const chunk of addAbortSignal(signal, process.stdin)) {
+	for await (const chunk of addAbortSignal(signal, input)) {
 		yield chunk;
 		bytes += chunk.length;
 		// The line would overwrite what the user types.
@@ -73,7 +79,7 @@ async function* readInput(signal: AbortSignal, onProgress: (progress: CopyProgre
 
 /** Anything that does not start like an address is a local path. A trailing slash says whether a directory or its content is meant. */
 function addressOf(word: string): string {
-	if (/^(?:file:|[a-z][a-z0-9+.-]+:\/\/)/i.test(word)) return word;
+	if (/^(?:file:|(?:s3|skein):\/|[a-z][a-z0-9+.-]+:\/\/)/i.test(word)) return word;
 	const end = /(?:^|\/)\.\.?\/*$/.test(word) ? "/." : word.endsWith("/") ? "/" : "";
 	return `file:${resolve(word).replaceAll("%", "%25")}${end}`;
 }

@@ -1,4 +1,5 @@
 /** `skein ls`, `cat`, `manifest` and `split` work with files of nodes, stores and web servers. */
+import { fstatSync, writeFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { MessageChannel } from "node:worker_threads";
 import { listFolder, makeManifest, openFile, splitFile } from "@skein/files";
@@ -74,14 +75,18 @@ export async function catCommand(args: string[]): Promise<number> {
  * Returns false if the reader wants no more, like `head`.
  * @param isOwn whether nobody else has the memory of large pieces. A custom source may retain it
  */
-async function writeToStdout(pieces: AsyncIterable<Uint8Array>, isOwn: boolean): Promise<boolean> {
+async function writeToStdout(pieces: AsyncIterable<Uint8Array> | Uint8Array[], isOwn: boolean): Promise<boolean> {
 	const write = promisify<Uint8Array, void>((piece, done) => process.stdout.write(piece, (error) => done(error)));
+	// `process.stdout` ignores a partial write to a full disk, and discards what is written to a block device.
+	const output = fstatSync(1);
+	const isDisk = output.isFile() || output.isBlockDevice();
 	// What is sent to a closed port is freed at once. Collecting the pieces would take a third of the processor time.
 	const { port1: nowhere } = new MessageChannel();
 	nowhere.close();
 	try {
 		for await (const piece of pieces) {
-			await write(piece);
+			if (isDisk) writeFileSync(1, piece);
+			else await write(piece);
 			const { buffer } = piece;
 			if (isOwn && piece.length >= 2 ** 20 && buffer instanceof ArrayBuffer) nowhere.postMessage(null, [buffer]);
 		}
@@ -109,7 +114,7 @@ export async function manifestCommand(args: string[]): Promise<number> {
 	const address = onlyOne(positionals, "file", MANIFEST_USAGE);
 	const options = typeof flags.key === "string" ? { key: flags.key } : {};
 	const text = await withFiles(flags, [address], () => makeManifest(address, options));
-	await new Promise<void>((written) => process.stdout.write(text, () => written()));
+	await writeToStdout([Buffer.from(text)], false);
 	return 0;
 }
 
