@@ -1,11 +1,11 @@
 // Tests the connections for large ranges with servers on the loopback address that write their responses byte for byte.
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { globalAgent } from "node:https";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
 import { noTimeout } from "@skein/testkit";
-import { type CertificateWithKey, createAuthority, issueCertificate } from "@skein/transport/certificates";
 import { expect, it, onTestFinished, vi } from "vitest";
 
 const LENGTH = 2 * 2 ** 20;
@@ -16,7 +16,7 @@ type Respond = (socket: Socket, range: { head: string; body: Buffer; count: numb
 const plain: Respond = (socket, { head, body }) =>
 	socket.write(Buffer.concat([Buffer.from(`${head}Content-Length: ${body.length}\r\n\r\n`), body]));
 
-async function serve(respond: Respond, certificate?: CertificateWithKey) {
+async function serve(respond: Respond, certificate?: string) {
 	// An earlier test's server may have had the same port.
 	vi.resetModules();
 	const { getRaw } = await import("../src/source/web-request.js");
@@ -31,7 +31,7 @@ async function serve(respond: Respond, certificate?: CertificateWithKey) {
 			respond(socket, { head, body: bytes.subarray(from, to + 1), count: starts.push(from) });
 		});
 	};
-	const server = certificate ? createTlsServer(certificate, accept) : createServer(accept);
+	const server = certificate ? createTlsServer({ key: certificate, cert: certificate }, accept) : createServer(accept);
 	await once(server.listen(0, "127.0.0.1"), "listening");
 	onTestFinished(() => {
 		for (const socket of sockets) socket.destroy();
@@ -117,22 +117,27 @@ it("an abort fails the body and closes the connection", async () => {
 	await closed;
 });
 
+/** Returns a key and its certificate as PEM. */
+function selfSigned(name: string): string {
+	const key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout -";
+	const words = `req -x509 ${key} -subj /CN=${name} -addext subjectAltName=${name}`;
+	return execFileSync("openssl", words.split(" "), { encoding: "utf8", stdio: "pipe" });
+}
+
 it("over TLS, ranges arrive in place and are resumed, but only from a server that is trusted", async () => {
-	const until = new Date("2099-01-01");
-	const authority = await createAuthority("test", until);
-	const certificateFor = (name: string) => issueCertificate(authority, { names: [name], until });
+	const [own, foreign] = [selfSigned("IP:127.0.0.1"), selfSigned("DNS:other.test")];
 	const cutOnce: Respond = (socket, range) => {
 		if (range.count > 1) return plain(socket, range);
 		socket.write(`${range.head}Content-Length: ${LENGTH}\r\n\r\n`);
 		socket.end(range.body.subarray(0, 100_000));
 	};
-	const { expectRange, get, sockets, starts } = await serve(cutOnce, await certificateFor("127.0.0.1"));
-	await expect(expectRange(0)).rejects.toThrow("unable to verify");
-	globalAgent.options.ca = authority.cert;
+	const { expectRange, get, sockets, starts } = await serve(cutOnce, own);
+	await expect(expectRange(0)).rejects.toThrow(/self.signed/);
+	globalAgent.options.ca = [own, foreign];
 	onTestFinished(() => void delete globalAgent.options.ca);
 	for (const offset of [7, 0, 100]) await expectRange(offset);
 	expect(starts).toEqual([7, 100_007, 0, 100]);
 	expect([(await get(noTimeout.signal)).memory?.length, sockets.length]).toEqual([LENGTH, 3]);
-	const other = await serve(plain, await certificateFor("other.test"));
+	const other = await serve(plain, foreign);
 	await expect(other.expectRange(0)).rejects.toThrow("does not match");
 });
