@@ -60,6 +60,9 @@ describe("CSV as people save it", () => {
 		["tags\na;b\nc;d\n", { columns: { tags: "string" } }, [{ tags: "a;b" }, { tags: "c;d" }]],
 		["tags\na;b\nc;d\n", { columns: { a: "string" } }, [{ a: "c", b: "d" }]],
 		["Sales\ncity;2024;2025\nOslo;1;2\n", {}, [{ city: "Oslo", 2024: "1", 2025: "2" }]],
+		[",\t,\n", { header: ["a", "b"] }, [{ a: ",", b: "," }]],
+		[";,;\n", { header: ["a", "b"], separator: "," }, [{ a: ";", b: ";" }]],
+		["1,5\n", { header: false, decimal: "," }, [{ column1: "1,5" }]],
 		["Sales\n\ncity;n\n", {}, []],
 		[
 			"a,b\nm,kg\n1,2\nTotal,2\n",

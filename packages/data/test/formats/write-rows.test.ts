@@ -7,7 +7,8 @@ import { read, useScratchFiles } from "./scratch-files.js";
 const { newPath, save, write } = useScratchFiles();
 const textOf = async (path: Promise<string>): Promise<string> => readFileSync(await path, "utf8");
 
-it("escapes formulas in CSV, but never numbers", async () => {
+it("escapes formulas in CSV, but never numbers or bytes", async () => {
+	expect(await textOf(write("csv", [{ a: Uint8Array.of(248, 1) }]))).toBe("a\n+AE=\n");
 	const rows = ["=1+1", "-2+3", "@a", "-12.50", "+1e3", -4].map((value) => ({ "=a": value }));
 	expect(await textOf(write("csv", rows))).toBe("'=a\n'=1+1\n'-2+3\n'@a\n-12.50\n+1e3\n-4\n");
 	expect(await textOf(write("csv", rows.slice(0, 1), { escapeFormulas: false }))).toBe("=a\n=1+1\n");

@@ -25,8 +25,10 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 			return escapeFormulas && FORMULA.test(value) && !SIGNED_NUMBER.test(value) ? `'${value}` : value;
 		if (value === null) return undefined;
 		if (typeof value === "number" || typeof value === "bigint") return String(value);
+		// Base64 may begin with "+", but has no characters with which to call a function.
+		if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
 		const json = toJson(value, row);
-		// Dates, bytes and URLs stand for strings.
+		// Dates and URLs stand for strings.
 		return json?.startsWith('"') ? textOf(JSON.parse(json)) : json;
 	}
 

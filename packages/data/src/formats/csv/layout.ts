@@ -52,7 +52,10 @@ export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOpt
 		for (const [line] of next.value.matchAll(/[^\r\n]*(?:\r\n?|\n)|[^\r\n]+/g)) {
 			const separator = lines === 0 && sample === "" ? /^"?sep=([^" \r\n])"?[,;\s]*$/i.exec(line)?.[1] : undefined;
 			declared ??= separator;
-			if (sample === "" && (separator !== undefined || lines < (options.skipRows ?? 0) || /^[\s,;]*$/.test(line))) {
+			if (
+				sample === "" &&
+				(separator !== undefined || lines < (options.skipRows ?? 0) || isBlank(line, options.separator ?? declared))
+			) {
 				text = text.slice(line.length);
 				skipped += line.length;
 				lines++;
@@ -75,8 +78,13 @@ export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOpt
 	};
 }
 
+const isBlank = (line: string, separator: string | undefined): boolean =>
+	separator === undefined ? /^(?:[ ,]*|[ ;]*)$/.test(line.trim()) : line.replaceAll(separator, "").trim() === "";
+
 function chooseTable(sample: string, options: ReadCsvOptions, fileName: string): Table {
-	const { separator, header = true } = options;
+	const isOneColumn =
+		options.decimal === "," && sample.split(/[\r\n]+/).every((line) => /^[+-]?[\d.]*(?:,\d+)?$/.test(line));
+	const { separator = isOneColumn ? ";" : undefined, header = true } = options;
 	const candidates =
 		separator === undefined ? SEPARATORS.filter((one) => one === "," || sample.includes(one)) : [separator];
 	const tables = candidates

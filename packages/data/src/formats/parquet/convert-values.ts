@@ -38,7 +38,8 @@ function ofGroup({ element, children, path }: SchemaTree, options: ReadParquetOp
 		return (map: Fields) => Object.fromEntries(itemsOf(map).map((entry) => [entry[first!], entry[second!]]));
 	if (isMap) return itemsOf;
 	// A map without values is a list of its keys.
-	if (!isCollection || (type !== "LIST" && type !== "MAP")) return converters.some(([, convert]) => convert) ? ofStruct : undefined;
+	if (!isCollection || (type !== "LIST" && type !== "MAP"))
+		return converters.some(([, convert]) => convert) ? ofStruct : undefined;
 	// In the lists of older writers, the repeated field is the item itself.
 	const isWrapped = parts.length === 1 && repeated.name !== "array" && repeated.name !== `${element.name}_tuple`;
 	return isWrapped ? (list: Fields) => itemsOf(list).map((item) => item[first!]) : itemsOf;
