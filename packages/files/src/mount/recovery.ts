@@ -14,8 +14,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { errorMessage } from "@skein/kernel";
 import { openMounts } from "@skein/runtime/seam";
 import { asWriteError, fileError } from "../file-error.js";
-import { codeOf } from "../source/local-paths.js";
-import { isWithin } from "./inodes.js";
+import { codeOf, isInside } from "../source/local-paths.js";
 import { findOrigin, runSteps, WorkingFile } from "./working-file.js";
 
 export interface RecoveryOptions {
@@ -148,7 +147,7 @@ async function claim(id: string): Promise<Server | undefined> {
 
 /** Whether an absolute path, which need not exist, is at or below another when links are followed. */
 export const leadsInto = async (path: string, top: string): Promise<boolean> =>
-	isWithin(await realPathOf(path), await realPathOf(top));
+	isInside(await realPathOf(path), await realPathOf(top));
 
 const realPathOf = (path: string): Promise<string> =>
 	fs.promises
