@@ -4,7 +4,7 @@
  * O1  while somebody reads, nothing is lost, and the program waits for the reader.
  * O2  while nobody reads, the program never waits. The last bytes are kept, and `dropped` counts those that are lost.
  * O3  a reservation counts as reading, so a consumer that needs time to start loses nothing.
- * O4  when that consumer has ended and no other follows at once, the output is closed, as in a shell's pipeline.
+ * O4  when that consumer has ended and no other follows at once, `sigpipe` closes the output. Without it, O2 holds.
  * O5  a reader that has stopped without leaving its loop does not hide the end of a program that was killed.
  */
 import { type Clock, nextTurn, RESERVE, realClock } from "@skein/kernel";
@@ -29,8 +29,8 @@ type Next = IteratorResult<Buffer, undefined>;
 
 export class KeptOutput implements ProcessOutput {
 	dropped = 0;
-	/** Closes the output on the program's node (O4). */
-	onUnwanted: () => void = () => undefined;
+	/** Closes the output on the program's node, if it has the option `sigpipe` (O4). */
+	onUnwanted: (() => void) | undefined;
 	readonly #pieces: Buffer[] = [];
 	#size = 0;
 	#isRead = false;
@@ -128,8 +128,8 @@ export class KeptOutput implements ProcessOutput {
 
 	#closeIfUnwanted(): void {
 		if (!this.#isUnwanted || this.#reservations > 0 || this.#end !== undefined) return;
-		this.#isClosed = true;
-		this.onUnwanted();
+		this.#isClosed = this.onUnwanted !== undefined;
+		this.onUnwanted?.();
 		this.#leave();
 	}
 
@@ -152,6 +152,10 @@ export class KeptOutput implements ProcessOutput {
 	}
 
 	#drop(): void {
+		if (this.#size > MAX_BUFFERED_BYTES && this.#isUnwanted && this.onUnwanted === undefined) {
+			this.#isUnwanted = false;
+			this.#warnIfUnread("continues after its consumer has ended; to end the program then, give it `sigpipe: true`");
+		}
 		while (this.#size > MAX_BUFFERED_BYTES) {
 			const { length } = this.#pieces.shift()!;
 			this.#size -= length;

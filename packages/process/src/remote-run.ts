@@ -42,8 +42,12 @@ export class RemoteRun implements ProcessRun {
 		this.#call = call;
 		this.#by = by;
 		this.#settled = this.#follow();
-		for (const name of ["stdout", "stderr"] as const) this[name].onUnwanted = () => void this.#closeOutput(name);
 		if (timeout !== undefined) void this.#acceptRestAfter(timeout);
+	}
+
+	/** Closes each output when its consumer has ended. */
+	enableSigpipe(): void {
+		for (const name of ["stdout", "stderr"] as const) this[name].onUnwanted = () => void this.#closeOutput(name);
 	}
 
 	get status(): ProcessStatus {

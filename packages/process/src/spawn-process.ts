@@ -44,6 +44,7 @@ function spawnBy(
 			? placer.spawnStream(runProgram, order)
 			: placer.spawnStream(runProgram, order, inPieces(stdin));
 	const run = new RemoteRun(order, call, where);
+	if (options.sigpipe === true) run.enableSigpipe();
 	run.onSettled(reserveInput(stdin));
 	return run;
 }
@@ -77,6 +78,11 @@ export interface ProcessOptions {
 	 * Default false.
 	 */
 	readonly sandbox?: boolean;
+	/**
+	 * With true, it gets SIGPIPE when the program or `writeFile` that consumes its output has ended, as in a shell.
+	 * Default false: it runs to its end.
+	 */
+	readonly sigpipe?: boolean;
 	/** Its standard input: a string, bytes, or a stream of either. Default: empty. */
 	readonly stdin?: string | Uint8Array | AsyncIterable<Uint8Array | string>;
 }
@@ -96,6 +102,7 @@ const FORMS: Readonly<Record<keyof ProcessOptions, readonly [fits: (value: unkno
 	env: [(value) => typeof value === "object" && value !== null, "an object of strings"],
 	cwd: [isText, "the path of a directory"],
 	sandbox: [(value) => typeof value === "boolean", "true or false"],
+	sigpipe: [(value) => typeof value === "boolean", "true or false"],
 	stdin: [isStdin, "a string, bytes or an async iterable of either, such as a stream"],
 };
 

@@ -28,12 +28,21 @@ it.each(["koffi", "perl"])(
 	},
 );
 
-it("a producer gets SIGPIPE when its consumer has ended (O4)", async () => {
+it("with `sigpipe`, a producer gets SIGPIPE when its consumer has ended (O4)", async () => {
 	await using runtime = await start();
-	const first = runtime.place().spawnProcess("sh", ["-c", "exec yes"]);
+	const first = runtime.place().spawnProcess("sh", ["-c", "exec yes"], { sigpipe: true });
 	const second = runtime.place().spawnProcess("sh", ["-c", "head -1"], { stdin: first.stdout });
 	expect(await text(second.stdout)).toBe("y\n");
 	expect((await first).signal).toBe("SIGPIPE");
+});
+
+it("without it, a producer runs to its end, with a warning (O4)", async () => {
+	await using runtime = await start();
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const first = runtime.place().spawnProcess("sh", ["-c", "head -c 100000000 /dev/zero"]);
+	await runtime.place().spawnProcess("sh", ["-c", "head -c 1"], { stdin: first.stdout });
+	expect((await first).code).toBe(0);
+	expect(warn).toHaveBeenCalledWith(expect.stringContaining("sigpipe: true"), "SkeinWarning");
 });
 
 it.each(["kill", Symbol.asyncDispose] as const)("%s ends a run whose reader has stopped (O5)", async (end) => {
@@ -89,9 +98,9 @@ it("output that is the input of a program is not dropped before that program sta
 
 it("a program does not wait for a reader that could not start", async () => {
 	await using runtime = await start();
-	const first = runtime.place().spawnProcess("sh", ["-c", "exec yes"]);
+	const first = runtime.place().spawnProcess("sh", ["-c", "head -c 20000000 /dev/zero"]);
 	await expect(runtime.place().spawnProcess("wc", [], { stdin: first.stdout })).rejects.toThrow("not allowed");
-	expect((await first).signal).toBe("SIGPIPE");
+	expect((await first).code).toBe(0);
 });
 
 it("warns of a reader that keeps a program waiting, and of one that comes too late", async () => {
