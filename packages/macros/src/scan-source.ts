@@ -112,7 +112,8 @@ function idsOf(
 	const id = found.explicitId ?? `${packageName}/${found.name}`;
 	// The static methods and closures of a default export belong to it. Actors keep their id, by which their state is saved.
 	const isDefault = defaults.has(found.name.replace(/[.~].*/, "")) && found.kind !== "actor" && found.kind !== "method";
-	const hasFullId = found.explicitId === undefined && packageFolder !== undefined && isDefault;
+	const hasFullId =
+		found.explicitId === undefined && packageFolder !== undefined && (isDefault || found.isStep === true);
 	const fullId = hasFullId ? `${packageName}/${placeOf(file, packageFolder)}/${found.name}` : undefined;
 	return { id, fullId };
 }

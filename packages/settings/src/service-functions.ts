@@ -24,7 +24,7 @@ export const serviceFunctions = {
 	],
 	files: under("skein/files", "stat list read hash begin write store discard change hasLink"),
 	"files-in-use": ["$skein/files"],
-	data: ["skein/data/load"],
+	data: ["skein/data/hash", "skein/data/load"],
 	objects: [
 		"$skein/objects",
 		...under("skein/objects", "hold fill open lend give offer take pass-on find pin give-file"),

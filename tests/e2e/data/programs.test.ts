@@ -33,6 +33,19 @@ it("compiles the examples of the guide, and runs the output", async () => {
 	expect(await project.node("dist/shares.js")).toMatchObject({ code: 0, stderr: "", stdout: "[ 0.25, 0.75 ]\n" });
 });
 
+it("tells equal closures of two modules apart", async () => {
+	const region = (name: string) => `import { fromItems } from "skein/data";
+		const parse = (n: number) => "${name}" + n;
+		export const load = () => fromItems([1]).map((n) => parse(n)).toArray();`;
+	using project = userProject({
+		"eu.ts": region("eu"),
+		"us.ts": region("us"),
+		"app.ts": `import * as eu from "./eu.js"; import * as us from "./us.js";
+			console.log(...(await eu.load()), ...(await us.load()));`,
+	});
+	expect(await project.skein("run", "app.ts")).toMatchObject({ code: 0, stderr: "", stdout: "eu1 us1\n" });
+});
+
 it("resumes a killed job after a new comment, but not after a change in a module that it uses", async () => {
 	const double = "export const double = (n: number) => n * 2;";
 	using project = userProject({

@@ -1,6 +1,6 @@
 /** Turns the paths that users write into addresses, and finds the files of a source. */
 import { resolve, sep } from "node:path";
-import { type ListedFile, listFiles } from "@skein/files";
+import { type ListedFile, listFiles, type OpenedFile } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
 import type { Source } from "./format.js";
 
@@ -37,4 +37,8 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 	}
 }
 
-export const versionOf = ({ size, modified }: Omit<ListedFile, "address">): string => `${size}-${modified}`;
+export const isOnWeb = (address: string): boolean => /^https?:/i.test(address);
+
+/** A web server may report no time, but an ETag. */
+export const versionOf = (address: string, file: ListedFile | OpenedFile): string =>
+	(isOnWeb(address) && "remoteVersion" in file && file.remoteVersion) || `${file.size}-${file.modified}`;

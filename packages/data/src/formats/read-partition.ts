@@ -1,8 +1,8 @@
 /** Reads the rows of a partition, with the reader of its format. */
-import { openFile } from "@skein/files";
+import { type OpenedFile, openFile } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
 import { versionOf } from "./addresses.js";
-import type { Reader, ReadPartition, Source } from "./format.js";
+import type { FileRange, Reader, ReadPartition, Source } from "./format.js";
 import { jsonlReader, linesReader } from "./read-lines.js";
 
 export const readPartition: ReadPartition = async function* ({ format, options }, { ranges }, { signal, onBadRow }) {
@@ -14,16 +14,23 @@ export const readPartition: ReadPartition = async function* ({ format, options }
 	for (const range of ranges) {
 		signal.throwIfAborted();
 		await using file = await openFile(range.address);
-		if (range.split !== undefined && versionOf(file) !== range.version)
-			throw new SkeinError("SKEIN_FILES_CHANGED", `ESTALE: ${file.name} changed while its partitions were being read`, {
-				details: { errno: "ESTALE" },
-			});
+		checkUnchanged(range, file);
 		for await (const rows of reader.read({ file, range, options, signal, onBadRow })) {
 			signal.throwIfAborted();
 			if (rows.length > 0) yield rows;
 		}
 	}
 };
+
+/** A log that is read whole may have grown. If it has shrunk, it was rotated, and its rows are in another file. */
+function checkUnchanged({ address, size, version, split }: FileRange, file: OpenedFile): void {
+	// Servers may list the compressed size.
+	const growth = /^(?:file|skein):/i.test(address) ? file.size - size : 0;
+	const message = `${file.name} changed after the dataset had listed it`;
+	if (split === undefined ? growth < 0 : versionOf(address, file) !== version)
+		throw new SkeinError("SKEIN_FILES_CHANGED", `ESTALE: ${message}`, { details: { errno: "ESTALE" } });
+	if (growth > 0) process.emitWarning(`${message}, and is read as it is now`, "SkeinWarning");
+}
 
 /** A thread loads only the parsers that it uses. */
 export async function loadReader(format: Exclude<Source["format"], "files">): Promise<Reader> {

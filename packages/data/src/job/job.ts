@@ -24,6 +24,7 @@ import { locateBadRow } from "../formats/bad-rows.js";
 import type { BadRow } from "../formats/format.js";
 import type { Plan, Stage, UserFunction } from "../plan.js";
 import { encode } from "../task/blocks.js";
+import { hashUsedCode } from "../task/load-functions.js";
 import {
 	type Fold,
 	MAX_REPORTED_ROWS,
@@ -116,7 +117,9 @@ export class Job {
 				sent.push(new SharedValue({ object: this.#kept.own(object) }));
 			}
 		}
-		return { id: entry.fullId ?? entry.id, captured: sent };
+		const id = entry.fullId ?? entry.id;
+		if (this.#options.resume !== true) return { id, captured: sent };
+		return { id, captured: sent, code: { node: this.#caller.node, hash: await hashUsedCode(id) } };
 	}
 
 	async sendFold({ initial, add, merge }: Fold<UserFunction>): Promise<Fold> {

@@ -5,6 +5,7 @@
  * B1  a block that was lost or freed is recomputed when a task needs it. One run restores all blocks of its task.
  * B2  blocks of two runs are used together only if both divided the rows alike.
  */
+import { isDeepStrictEqual } from "node:util";
 import { isSkeinError } from "@skein/kernel";
 import { callerOf, openObjectStore, type Placer, place, SharedValue, type StoredObject } from "@skein/runtime/seam";
 import { invalid } from "../check-arguments.js";
@@ -72,8 +73,8 @@ export async function withLineage(run: () => Promise<Taken>): Promise<TaskResult
 	let spares = Promise.resolve(new Map<number, Block | StoredObject>());
 	const rerun = async () => {
 		const again = (await run()).blocks;
-		if (divisionOf(again) === division) return new Map(again.map(({ data }, at) => [at, data]));
-		throw invalid("a dataset's task", "it gave other rows in its second run; make its functions deterministic");
+		if (isDeepStrictEqual(divisionOf(again), division)) return new Map(again.map(({ data }, at) => [at, data]));
+		throw invalid("dataset", "a task gave other rows or keys in its second run; make the functions deterministic");
 	};
 	const recompute = async (at: number): ReturnType<SharedValue["ready"]> => {
 		const seen = spares;
@@ -95,5 +96,6 @@ export async function withLineage(run: () => Promise<Taken>): Promise<TaskResult
 	};
 }
 
-const divisionOf = (blocks: Taken["blocks"]): string =>
-	blocks.map(({ range, count }) => (blocks.length === 1 ? range : `${range}:${count}`)).join();
+/** A single block has all rows of its task, whatever they are. */
+const divisionOf = (blocks: Taken["blocks"]): unknown[] =>
+	blocks.map(({ range, count, keys }) => (blocks.length === 1 ? range : [range, count, keys]));

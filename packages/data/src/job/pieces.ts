@@ -5,7 +5,7 @@
 import type { ListedFile } from "@skein/files";
 import { type Clock, isThenable } from "@skein/kernel";
 import { invalid } from "../check-arguments.js";
-import { filesOf } from "../formats/addresses.js";
+import { filesOf, isOnWeb } from "../formats/addresses.js";
 import type { Source } from "../formats/format.js";
 import { partitionsOf } from "../formats/partitions.js";
 import type { Plan } from "../plan.js";
@@ -56,7 +56,7 @@ async function choosePartitionBytes(listing: AsyncIterator<ListedFile>, measured
 		measured.push(file);
 		share += file.size / WANTED_PARTITIONS;
 		// Some web servers reveal a size only with a download.
-		if (share >= MAX_PARTITION_BYTES || /^https?:/i.test(file.address)) return MAX_PARTITION_BYTES;
+		if (share >= MAX_PARTITION_BYTES || isOnWeb(file.address)) return MAX_PARTITION_BYTES;
 	}
 	return Math.max(MIN_PARTITION_BYTES, Math.ceil(share));
 }

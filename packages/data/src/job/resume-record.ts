@@ -2,13 +2,13 @@
 import { createHash } from "node:crypto";
 import { hasReference } from "@skein/codec";
 import { openFile } from "@skein/files";
-import { lazyImport, SkeinError } from "@skein/kernel";
+import { SkeinError } from "@skein/kernel";
 import { SharedValue } from "@skein/runtime/seam";
 import { invalid } from "../check-arguments.js";
 import type { Sink } from "../formats/format.js";
 import type { Plan, UserFunction } from "../plan.js";
 import { encode } from "../task/blocks.js";
-import { functionsOfShuffle } from "../task/load-functions.js";
+import { functionsOfShuffle, hashUsedCode } from "../task/load-functions.js";
 
 export const RECORD_NAME = ".skein-dataset.json";
 export const RECORD_VERSION = 1;
@@ -24,8 +24,6 @@ export interface ResumeRecord {
 	/** The numbers of the hidden parts, once all are written. Those that are missing then have been renamed. */
 	readonly parts?: readonly string[];
 }
-
-const macros = lazyImport(() => import("@skein/macros"));
 
 export async function hashCode(plan: Plan, sink: Sink): Promise<string> {
 	return createHash("sha256")
@@ -45,14 +43,14 @@ async function describePlan({ origin, steps, partitionBytes }: Plan): Promise<un
 	return parts;
 }
 
-async function describeFunction({ entry: { id, fn, module }, captured }: UserFunction): Promise<unknown[]> {
+async function describeFunction({ entry: { id, fullId = id, fn }, captured }: UserFunction): Promise<unknown[]> {
 	const values = await Promise.all(captured.map((value) => (value instanceof SharedValue ? value.value() : value)));
 	if (hasReference(values))
 		throw invalid(
 			"resume",
 			`${id} captures a reference, such as an actor or a channel, which cannot be compared with that of an earlier run; look it up inside the function`,
 		);
-	return [id, values, (await macros()).describeUsedCode(module ?? "", id) ?? String(fn)];
+	return [id, values, Object.values(await hashUsedCode(fullId))[0] ?? String(fn)];
 }
 
 export const cannotResume = (directory: string, why: string, cause?: unknown): SkeinError =>

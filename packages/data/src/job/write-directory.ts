@@ -10,6 +10,7 @@ import { Readable } from "node:stream";
 import { invalid } from "../check-arguments.js";
 import { INCOMPLETE_MARKER } from "../formats/addresses.js";
 import type { Sink } from "../formats/format.js";
+import type { ReadLinesOptions } from "../formats/options.js";
 import { writeRows } from "../formats/write-rows.js";
 import type { Plan } from "../plan.js";
 import { encode } from "../task/blocks.js";
@@ -50,6 +51,13 @@ export async function writeDirectory(job: Job, plan: Plan, target: DirectoryTarg
 	const inputs = hash.digest("hex");
 	if (stored !== undefined && stored.inputs !== inputs)
 		throw cannotResume(directory.address, "the inputs have changed");
+
+	if (
+		stored !== undefined &&
+		"source" in plan.origin &&
+		(plan.origin.source.options as ReadLinesOptions).onBadRow === "skip"
+	)
+		process.emitWarning("a resumed dataset does not report bad rows that its earlier runs skipped", "SkeinWarning");
 
 	const record = stored ?? { version: RECORD_VERSION, code, inputs, staging: hasParts ? randomUUID() : "" };
 	const writer = new PartWriter(job, directory, { ...target, record });

@@ -2,7 +2,9 @@
  * Gives a task the functions of its steps. A task names them only by id. Its own node knows their modules, so a caller
  * cannot make a thread import anything else.
  */
-import { SkeinError } from "@skein/kernel";
+import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+import { lazyImport, SkeinError } from "@skein/kernel";
 import { type AnyFunction, findFunctionById } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import {
@@ -13,7 +15,7 @@ import {
 	type NodeService,
 	serviceFunctions,
 } from "@skein/runtime/seam";
-import type { Fold, SentFunction, Shuffle, Task } from "./task.js";
+import type { CodeHash, Fold, SentFunction, Shuffle, Task } from "./task.js";
 
 export class DataService implements NodeService {
 	readonly name = "data";
@@ -38,6 +40,29 @@ const loadInThreads = distributed(
 		currentService<DataService>().runtime!.warmUp(...ids.flatMap((id) => findFunctionById(id)?.fn ?? [])),
 );
 
+const macros = lazyImport(() => import("@skein/macros"));
+/** The files may change while a process runs, but the code that it has loaded does not. */
+const hashes = new Map<string, CodeHash>();
+
+/** Empty if the function is not in a module of the project. */
+export const hashUsedCode = distributed(
+	{ id: "skein/data/hash", module: import.meta.url, service: "data" },
+	async (id: string): Promise<CodeHash> => {
+		const { describeUsedCode } = await macros();
+		const module = findFunctionById(id)?.module ?? "";
+		const text = hashes.has(id) ? undefined : describeUsedCode(module, id);
+		const language = /\.[cm]?tsx?(?:$|\?)/.test(module) ? "ts" : "js";
+		if (text !== undefined) hashes.set(id, { [language]: createHash("sha256").update(text).digest("hex") });
+		return hashes.get(id) ?? {};
+	},
+);
+
+async function isOutdated({ id, code }: SentFunction): Promise<boolean> {
+	if (code === undefined || code.node === currentTask().node) return false;
+	const own = await callHere().spawnFn(hashUsedCode, id);
+	return !isDeepStrictEqual({ ...own, ...code.hash }, { ...code.hash, ...own });
+}
+
 /** @throws SKEIN_FUNCTION_LOAD; SKEIN_FUNCTION_UNKNOWN with the node's name as `details.missingOn` */
 export async function loadFunctions({ input, steps, output }: Task): Promise<void> {
 	const functions = [
@@ -47,13 +72,13 @@ export async function loadFunctions({ input, steps, output }: Task): Promise<voi
 		...functionsOfFold("fold" in output ? output.fold : undefined),
 	];
 	const missing = functions.map(({ id }) => id).filter(isMissing);
-	if (missing.length === 0) return;
-	await callHere().spawnFn(loadInThreads, missing);
-	const id = missing.find(isMissing);
-	if (id === undefined) return;
-	const { node } = currentTask();
-	const message = `node ${node} does not have ${id}, a function of the dataset; start it with the program's current code`;
-	throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", message, { details: { id, missingOn: node } });
+	if (missing.length > 0) await callHere().spawnFn(loadInThreads, missing);
+	for (const fn of functions) {
+		if (!isMissing(fn.id) && !(await isOutdated(fn))) continue;
+		const { node } = currentTask();
+		const message = `node ${node} does not have this version of ${fn.id}, a function of the dataset; start it with the program's current code`;
+		throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", message, { details: { id: fn.id, missingOn: node } });
+	}
 }
 
 /** Returns a loaded function with its captured values. */

@@ -2,10 +2,15 @@
 import type { KeptOffer } from "@skein/runtime/seam";
 import type { BadRow, Partition, Sink, Source } from "../formats/format.js";
 
+/** Source code and its build cannot be compared, so the hash is stored under the language of the module. */
+export type CodeHash = Readonly<Partial<Record<"ts" | "js", string>>>;
+
 /** A user's function. It takes the captured values before its own arguments. */
 export interface SentFunction {
 	readonly id: string;
 	readonly captured: readonly unknown[];
+	/** With `resume`: the code that the program's node has, and that the others must have, too. */
+	readonly code?: { readonly node: string | undefined; readonly hash: CodeHash };
 }
 
 export type Step<F = SentFunction> =

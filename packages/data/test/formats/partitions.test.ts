@@ -1,5 +1,8 @@
+import { once } from "node:events";
 import { mkdirSync } from "node:fs";
-import { expect, it } from "vitest";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, it, onTestFinished } from "vitest";
 import { toAddress } from "../../src/formats/addresses.js";
 import { createSink, createSource } from "../../src/formats/options.js";
 import { readPartition } from "../../src/formats/read-partition.js";
@@ -37,12 +40,35 @@ it("resolves paths in the program, so that tasks do not depend on their working 
 	expect(toAddress("s3://bucket/a%b")).toBe("s3://bucket/a%b");
 });
 
-it("refuses a range of a file that has changed since it was split", async () => {
+it.each([
+	["a split file that has changed", 2, "longer\n"],
+	["a whole file that has shrunk", 9, ""],
+])("refuses %s since it was listed", async (_, partitionBytes, text) => {
 	const path = save("a\nb\n");
-	const { partitions } = await read("lines", path, { partitionBytes: 2 });
-	save("longer\n", path);
-	const batches = readPartition(createSource("lines", path), partitions[1]!, { signal, onBadRow: () => undefined });
+	const { partitions } = await read("lines", path, { partitionBytes });
+	save(text, path);
+	const batches = readPartition(createSource("lines", path), partitions.at(-1)!, { signal, onBadRow: () => undefined });
 	await expect(batches[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: "SKEIN_FILES_CHANGED" });
+});
+
+it("knows a web file by its ETag, and does not split one without a version", async () => {
+	let etag: string | undefined;
+	const server = createServer(({ headers }, response) => {
+		const [start = 0, end = 3] = headers.range?.match(/\d+/g)?.map(Number) ?? [];
+		if (etag === undefined) response.end("a\nb\n");
+		else
+			response.writeHead(206, { etag, "content-range": `bytes ${start}-${end}/4` }).end("a\nb\n".slice(start, end + 1));
+	});
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	onTestFinished(() => void server.close());
+	const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/a`;
+	expect(await read("lines", url, { partitionBytes: 2 })).toMatchObject({
+		rows: ["a", "b"],
+		partitions: [{ bytes: 4 }],
+	});
+	etag = '"one"';
+	for (const partitionBytes of [2, 9])
+		expect((await read("lines", url, { partitionBytes })).partitions[0]!.ranges[0]!.version).toContain("one");
 });
 
 it("skips empty lines of JSON Lines, and names the line of a bad one", async () => {

@@ -110,6 +110,11 @@ export class OpenedFile implements AsyncDisposable {
 		for await (const lines of readLineBatches(this, { encoding, start, end })) for (const line of lines) yield line;
 	}
 
+	/** @internal The version on a server. Undefined for a local file, and for one that had to be downloaded whole. */
+	get remoteVersion(): string | undefined {
+		return this.#options.source.isHere ? undefined : this.#options.state.version;
+	}
+
 	/** @internal The address for messages, without passwords and signatures. */
 	get name(): string {
 		return withoutSecrets(this.#name);

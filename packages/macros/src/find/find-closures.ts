@@ -53,6 +53,7 @@ export function findClosures(module: ParsedModule): FoundFunction[] {
 			return {
 				name: count === 1 ? name : `${name}.${count}`,
 				kind: "closure",
+				isStep: spawn.arity !== undefined,
 				explicitId: undefined,
 				start: node.start,
 				fn: { start: node.start, end: node.end },

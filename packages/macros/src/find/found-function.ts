@@ -7,6 +7,8 @@ import type { SyntaxNode } from "../source/syntax-node.js";
 export type FunctionKind = "call" | "tag" | "static" | "closure" | "actor" | "method";
 
 export interface FoundFunction {
+	/** True for a closure of a dataset. Equal ones, such as `(a, b) => a + b`, are common, so they get full ids. */
+	readonly isStep?: boolean;
 	/** `fib`, `Images.thumbnail` or `default`. For a closure, `main~3f9a2c1b`. */
 	readonly name: string;
 	readonly kind: FunctionKind;

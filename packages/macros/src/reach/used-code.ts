@@ -9,7 +9,7 @@ import { listedExports, neededUnits } from "../slice/choose-units.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
 import { importSource, type SliceUnit, sliceUnits } from "../slice/slice-unit.js";
 import type { ParsedModule } from "../source/parse-module.js";
-import { type SyntaxNode, syntaxText } from "../source/syntax-node.js";
+import type { SyntaxNode } from "../source/syntax-node.js";
 import { createImportResolver } from "./resolve-import.js";
 
 export interface UsedCode {
@@ -22,16 +22,6 @@ export interface UsedCode {
 
 export const pathOf = (module: string): string =>
 	module.startsWith("file:") ? fileURLToPath(module.replace(/[?#].*$/, "")) : module;
-
-/**
- * Returns a string that changes when the function does, or code of the program that it uses. Formatting, comments and
- * types do not count. Undefined if the module is not one of the program's own.
- */
-export function describeUsedCode(module: string, id: string): string | undefined {
-	const file = pathOf(module);
-	const nodes = new CodeReader(new Set()).usedBy(file, id).flatMap((used) => used.nodes);
-	return nodes.length === 0 ? undefined : nodes.map(syntaxText).join("\n");
-}
 
 /** Larger files are bundles, and take too long to parse. */
 const MAX_FILE_BYTES = 500_000;

@@ -1,0 +1,76 @@
+/** Describes the code on which the results of a function may depend. In doubt, code counts. */
+import { existsSync, readFileSync } from "node:fs";
+import { isRuntimeBuild, isUserFile, nearestPackage } from "../project/nearest-package.js";
+import { chooseUnits, neededUnits } from "../slice/choose-units.js";
+import { closureNeeds, rootTest } from "../slice/slice-module.js";
+import { importSource, type SliceUnit } from "../slice/slice-unit.js";
+import { field, forEachChild, isNode, type SyntaxNode, syntaxText } from "../source/syntax-node.js";
+import { createImportResolver } from "./resolve-import.js";
+import { CodeReader, pathOf, type ReadModule } from "./used-code.js";
+
+/**
+ * Returns a string that changes with the function, with what it uses of its module, and with the program's modules and
+ * JSON files that these parts import, directly or not. Formatting, comments and types do not count. Undefined if the
+ * module is not one of the program's own.
+ */
+export function describeUsedCode(module: string, id: string): string | undefined {
+	const reader = new CodeReader(new Set());
+	const resolve = createImportResolver();
+	const imported = new Set<string>();
+	const describe = (root: SyntaxNode, file: string): string => {
+		const visit = (node: SyntaxNode): void => {
+			const specifier = specifierOf(node);
+			const kind = node.type === "CallExpression" ? "require" : "import";
+			const found = typeof specifier === "string" ? resolve(specifier, file, kind) : undefined;
+			if (found !== undefined && isOwn(found)) imported.add(found);
+			forEachChild(node, visit);
+		};
+		visit(root);
+		return syntaxText(root);
+	};
+	const describeFile = (file: string): string => {
+		const program = reader.read(file)?.scanned.module.program;
+		return program === undefined ? readFileSync(file, "utf8") : describe(program, file);
+	};
+	const path = pathOf(module);
+	const own = reader.read(path);
+	if (own === undefined) return isOwn(path) ? describeFile(path) : undefined;
+	const texts = usedNodes(own, id).map((node) => describe(node, path));
+	for (const file of imported) texts.push(describeFile(file));
+	return texts.filter((text) => text !== "").join("\n");
+}
+
+function isOwn(file: string): boolean {
+	if (!isUserFile(file.replace(/\.json$/, ".js")) || !existsSync(file)) return false;
+	return !isRuntimeBuild(file, nearestPackage(file, new Map()).name);
+}
+
+/** A statement counts if it can reach something that the function uses, unless it is the program's work with functions. */
+function usedNodes({ scanned, units }: ReadModule, id: string): SyntaxNode[] {
+	const { functions, found, registering } = scanned;
+	const named = functions.filter((one) => one.id === id || one.fullId === id);
+	const roots = named.length > 0 ? named : found;
+	const closures = roots.flatMap(({ registration }) => (registration.how === "lift" ? [registration] : []));
+	const offsets = roots.filter(({ kind }) => kind !== "closure").map(({ start }) => start);
+	const isRoot = rootTest({ offsets, registering: named.length > 0 ? new Set() : registering });
+	const choice = { isRoot, needs: closureNeeds(closures) };
+	const needed = neededUnits(units, choice);
+	const isWork = rootTest({ offsets: found.map(({ start }) => start), registering });
+	const hasState = (unit: SliceUnit): boolean => !/^(?:node:|skein(?:\/|$))/.test(importSource(unit) ?? "");
+	const used = chooseUnits(units, choice);
+	for (const unit of units) {
+		if (unit.kind !== "statement") continue;
+		const reached = [...neededUnits(units, { isRoot: (one) => one === unit, needs: new Set() })];
+		if (!reached.some(isWork) && reached.some((one) => needed.has(one) && hasState(one)))
+			for (const one of reached) used.add(one);
+	}
+	return [...closures, ...units.filter((unit) => unit.kind === "always" || used.has(unit))].map(({ node }) => node);
+}
+
+/** For static and dynamic imports, re-exports and `require`. */
+function specifierOf(node: SyntaxNode): unknown {
+	if (field(node, "importKind") === "type" || field(node, "exportKind") === "type") return undefined;
+	const isRequire = node.type === "CallExpression" && field(field(node, "callee") as SyntaxNode, "name") === "require";
+	const source = isRequire ? (field(node, "arguments") as unknown[])[0] : field(node, "source");
+	return isNode(source) ? field(source, "value") : undefined;
+}

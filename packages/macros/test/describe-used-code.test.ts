@@ -1,0 +1,36 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, it } from "vitest";
+import { describeUsedCode } from "../src/reach/describe-used-code.js";
+
+const directory = mkdtempSync(join(tmpdir(), "skein-used-code-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+/** Whether the description of a closure that calls `f` depends on the number in place of `@`. */
+function notices(head: string, others: Record<string, string> = {}): boolean {
+	const main = `import { fromItems } from "skein/data"; ${head}\nawait fromItems([@]).map(() => f()).count();`;
+	const [first, second] = ["1", "2"].map((version) => {
+		for (const [name, text] of Object.entries({ ...others, "main.ts": main }))
+			writeFileSync(join(directory, name), text.replaceAll("@", version));
+		return describeUsedCode(join(directory, "main.ts"), "");
+	});
+	return first !== second;
+}
+
+it.each<[string, Record<string, string>?]>([
+	['import c from "./c.json" with { type: "json" }; const f = () => c;', { "c.json": "@" }],
+	['const f = () => import("./a.js");', { "a.ts": 'export * from "./b.js";', "b.ts": "export const b = @;" }],
+	['import f from "./a.cjs";', { "a.cjs": 'module.exports = require("./b.cjs");', "b.cjs": "exports.b = @;" }],
+	['import "./a.js";', { "a.ts": "globalThis.f = () => @;" }],
+	['import { f } from "./a.js";', { "a.ts": "class T {} T.rate = @; export const f = () => T.rate;" }],
+	['import Decimal from "decimal.js"; Decimal.set({ precision: @ }); const f = () => new Decimal(1);'],
+	["const rules = []; function add(rule) { rules.push(rule); } add(@); const f = () => rules;"],
+])("notices a change of what the function uses in %s", (head, others) => {
+	expect(notices(head, others)).toBe(true);
+});
+
+it("ignores comments, types and the rest of the program", () => {
+	const others = { "a.ts": "export const f = (): @ => 0; // @", "b.ts": "export const b = @;" };
+	expect(notices('import { f } from "./a.js"; import { b } from "./b.js"; console.log(b, @);', others)).toBe(false);
+});
