@@ -1,6 +1,6 @@
 /** The stored record that says which job has written the files of a directory. docs/COMPATIBILITY.md lists its format. */
 import { createHash } from "node:crypto";
-import { hasReference } from "@skein/codec";
+import { classTable, hasReference, objectsIn } from "@skein/codec";
 import { openFile } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
 import { SharedValue } from "@skein/runtime/seam";
@@ -19,9 +19,11 @@ export interface ResumeRecord {
 	readonly code: string;
 	/** A hash of the items, or of the addresses, sizes and versions of the files, and of their division into partitions. */
 	readonly inputs: string;
-	/** What the hidden names of its parts end with. Empty if there was no earlier output, so that they are not hidden. */
-	readonly staging: string;
-	/** The numbers of the hidden parts, once all are written. Those that are missing then have been renamed. */
+	/** The hidden names of its parts end with this. */
+	readonly id: string;
+	/** False if the directory had no earlier parts, so that all are this job's. */
+	readonly replaces: boolean;
+	/** If it replaces parts: the numbers of its own, once all are written. Those that are not hidden have been renamed. */
 	readonly parts?: readonly string[];
 }
 
@@ -34,6 +36,7 @@ export async function hashCode(plan: Plan, sink: Sink): Promise<string> {
 async function describePlan({ origin, steps, partitionBytes }: Plan): Promise<unknown[]> {
 	const parts: unknown[] = [origin.name, partitionBytes];
 	if ("source" in origin) parts.push(origin.source.options);
+	if ("items" in origin && Array.isArray(origin.items)) parts.push(classesIn(origin.items));
 	if ("of" in origin) {
 		const { descending, fold } = origin.shuffle;
 		parts.push(await describePlan(origin.of), descending, typeof fold === "object" ? fold.initial : fold);
@@ -50,7 +53,15 @@ async function describeFunction({ entry: { id, fullId = id, fn }, captured }: Us
 			"resume",
 			`${id} captures a reference, such as an actor or a channel, which cannot be compared with that of an earlier run; look it up inside the function`,
 		);
-	return [id, values, Object.values(await hashUsedCode(fullId))[0] ?? String(fn)];
+	return [id, values, classesIn(values), Object.values(await hashUsedCode(fullId))[0] ?? String(fn)];
+}
+
+/** A function can call the methods of sendable instances without naming their classes. */
+function classesIn(values: readonly unknown[]): string[] {
+	const classes = new Set<unknown>();
+	for (const value of values)
+		for (const object of objectsIn(value)) classes.add(classTable.byPrototype.get(Object.getPrototypeOf(object))?.of);
+	return [...classes].map(String);
 }
 
 export const cannotResume = (directory: string, why: string, cause?: unknown): SkeinError =>

@@ -1,8 +1,9 @@
 /**
  * Writes one file for each partition.
  *
- * W1  a part appears whole, under a name that only its partition has. So a retried task adds no second copy.
- * W2  earlier parts are not touched before all new ones are written. Until then, the new ones have hidden names.
+ * W1  a task writes a part under a hidden name that only its job and partition have, and the program renames it. So a
+ *     retried task adds no second copy, and a node that was given up cannot change the output later.
+ * W2  earlier parts are not touched before all new ones are written.
  * W3  while the visible parts are not the whole output of one job, the directory has a marker.
  */
 import { createHash, randomUUID } from "node:crypto";
@@ -59,7 +60,7 @@ export async function writeDirectory(job: Job, plan: Plan, target: DirectoryTarg
 	)
 		process.emitWarning("a resumed dataset does not report bad rows that its earlier runs skipped", "SkeinWarning");
 
-	const record = stored ?? { version: RECORD_VERSION, code, inputs, staging: hasParts ? randomUUID() : "" };
+	const record = stored ?? { version: RECORD_VERSION, code, inputs, id: randomUUID(), replaces: hasParts };
 	const writer = new PartWriter(job, directory, { ...target, record });
 	try {
 		if (stored === undefined) await writer.begin(existing);
@@ -67,7 +68,7 @@ export async function writeDirectory(job: Job, plan: Plan, target: DirectoryTarg
 		await writer.write(pipeline, listed);
 	} catch (error) {
 		const failure = job.fail(error);
-		if (!resume) await writer.discard().catch(warnOfLeftovers);
+		await writer.abort().catch(warnOfLeftovers);
 		throw failure;
 	}
 	await writer.commit();
@@ -80,8 +81,7 @@ class PartWriter {
 	readonly #job: Job;
 	readonly #directory: OutputDirectory;
 	readonly #target: DirectoryTarget & { readonly record: ResumeRecord };
-	/** What comes before and after the number in the name under which a task writes a part. */
-	readonly #affixes: readonly [string, string];
+	readonly #running = new Set<Promise<void>>();
 	/** The current names of the job's parts, by their numbers. */
 	readonly #parts = new Map<string, string>();
 	/** The numbers of the partitions that an earlier run has finished. */
@@ -92,9 +92,6 @@ class PartWriter {
 		this.#job = job;
 		this.#directory = directory;
 		this.#target = target;
-		const { staging } = target.record;
-		// Globs of other tools match hidden files, so these have no extension.
-		this.#affixes = staging === "" ? ["part-", directory.extension] : [".skein-new-", `.${staging}`];
 	}
 
 	/** Removes the hidden files of earlier jobs, beginning with the record that describes them. */
@@ -106,11 +103,13 @@ class PartWriter {
 
 	/** If a partition has several parts, the one with its plain number is written last. */
 	resume(existing: ReadonlySet<string>): void {
-		for (const number of this.#target.record.parts ?? [])
-			if (existing.has(this.#finalName(number))) this.#parts.set(number, this.#finalName(number));
+		const { replaces, parts } = this.#target.record;
+		const renamed = new Set(parts);
 		for (const name of existing) {
 			const number = /\d[\d-]*/.exec(name)?.[0] ?? "";
-			if (name === this.#affixes.join(number)) this.#parts.set(number, name);
+			const isOwn = !replaces || (renamed.has(number) && !existing.has(this.#hiddenName(number)));
+			if (name === this.#hiddenName(number) || (isOwn && name === this.#finalName(number)))
+				this.#parts.set(number, name);
 			if (name === emptyName(number) || (this.#parts.has(number) && !number.includes("-"))) this.#done.add(number);
 		}
 		for (const number of this.#parts.keys()) if (!this.#done.has(number.split("-")[0]!)) this.#parts.delete(number);
@@ -119,7 +118,7 @@ class PartWriter {
 	async write(pipeline: Pipeline, listed: readonly Piece[] | undefined): Promise<void> {
 		const { sink, resume, record } = this.#target;
 		const directory = this.#directory;
-		const addressOf = (number: string): string => directory.address + this.#affixes.join(number);
+		const addressOf = (number: string): string => directory.address + this.#hiddenName(number);
 		let count = 0;
 		const writePartition = async (piece: Piece): Promise<void> => {
 			const partition = numbered(count++);
@@ -131,9 +130,14 @@ class PartWriter {
 				else if (resume && suffix === "") await directory.write(emptyName(partition));
 			}
 		};
+		const start = (piece: Piece): Promise<void> => {
+			const running = writePartition(piece).finally(() => this.#running.delete(running));
+			this.#running.add(running);
+			return running;
+		};
 		if (listed !== undefined) pipeline.setTotal(Math.max(0, listed.length - this.#done.size));
-		if (record.staging === "") await directory.write(INCOMPLETE_MARKER);
-		await collect(mapInOrder(listed ?? pipeline.pieces, writePartition, this.#job.summaryLimits));
+		if (!record.replaces) await directory.write(INCOMPLETE_MARKER);
+		await collect(mapInOrder(listed ?? pipeline.pieces, start, this.#job.summaryLimits));
 		if (this.#parts.size > 0) return;
 		// Readers take a directory without files for a mistake.
 		await writeRows(sink, addressOf(numbered(0)), Readable.from([]));
@@ -147,27 +151,32 @@ class PartWriter {
 		const found = await directory.list();
 		const moves = [...this.#parts].map(([number, name]) => [name, this.#finalName(number)] as const);
 		for (const [name] of moves) if (!found.has(name)) throw directory.missing(name);
-		if (record.staging !== "") {
+		if (record.replaces) {
 			if (resume) await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts: [...this.#parts.keys()] }));
 			await directory.write(INCOMPLETE_MARKER);
-			await directory.rename(moves.filter(([from, to]) => from !== to));
 		}
+		await directory.rename(moves.filter(([from, to]) => from !== to));
 		for (const name of moves.flat()) found.delete(name);
 		await directory.remove([...found].filter((name) => /^(?:part|\.skein-new)-/.test(name)));
 		await directory.remove([INCOMPLETE_MARKER]);
 	}
 
-	async discard(): Promise<void> {
+	async abort(): Promise<void> {
+		const { resume, record } = this.#target;
 		await this.#job.stop();
-		const [before, after] = this.#affixes;
-		const names = [...(await this.#directory.list())];
-		await this.#directory.remove(names.filter((name) => name.startsWith(before) && name.endsWith(after)));
-		if (this.#target.record.staging === "") await this.#directory.remove([INCOMPLETE_MARKER]);
+		await Promise.allSettled(this.#running);
+		if (resume) return;
+		const hidden = [...(await this.#directory.list())].filter((name) => name.endsWith(record.id));
+		await this.#directory.remove([...new Set([...hidden, ...this.#parts.values()])]);
+		if (!record.replaces) await this.#directory.remove([INCOMPLETE_MARKER]);
 	}
 
 	async #add(number: string): Promise<void> {
-		await this.#directory.requireVisible(this.#affixes.join(number));
-		this.#parts.set(number, this.#affixes.join(number));
+		const hidden = this.#hiddenName(number);
+		const name = this.#target.record.replaces ? hidden : this.#finalName(number);
+		await this.#directory.requireVisible(hidden);
+		this.#parts.set(number, name);
+		if (name !== hidden) await this.#directory.rename([[hidden, name]]);
 	}
 
 	#checkColumns(columns: string): void {
@@ -175,6 +184,11 @@ class PartWriter {
 		if (columns === this.#columns) return;
 		const problem = `parts without a header would have different columns, ${this.#columns} and ${columns}`;
 		throw invalid(this.#job.method, `${problem}; list them in the option \`columns\``);
+	}
+
+	/** Globs of other tools match hidden files, so this has no extension. */
+	#hiddenName(number: string): string {
+		return `.skein-new-${number}.${this.#target.record.id}`;
 	}
 
 	#finalName(number: string): string {
