@@ -2,7 +2,7 @@ export { type WarmProgress, warmCache } from "./cache/warm-cache.js";
 export { parseFileAddress } from "./file-address.js";
 export { FileUseService } from "./files-in-use.js";
 export { forEachConcurrently } from "./for-each-concurrently.js";
-export { type ListedFile, type ListFilesOptions, listFiles } from "./list/list-files.js";
+export { type ListedFile, type ListFilesOptions, listFiles, listMatches } from "./list/list-files.js";
 export { type ListedEntry, listFolder } from "./list-folder.js";
 export { makeManifest } from "./manifest/make-manifest.js";
 export { type Mount, type MountOptions, mount } from "./mount/mount.js";

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
@@ -33,4 +33,12 @@ it.each<[string, Record<string, string>?]>([
 it("ignores comments, types and the rest of the program", () => {
 	const others = { "a.ts": "export const f = (): @ => 0; // @", "b.ts": "export const b = @;" };
 	expect(notices('import { f } from "./a.js"; import { b } from "./b.js"; console.log(b, @);', others)).toBe(false);
+});
+
+it("describes a bundle by its text, and trusts no file that changed after the process started", () => {
+	const bundle = join(directory, "bundle.js");
+	writeFileSync(bundle, "rate = 2;".padEnd(600_000));
+	utimesSync(bundle, 5, 5);
+	const [earlier, later] = [4_000, 6_000].map((startedAt) => describeUsedCode(bundle, "", startedAt)?.trim());
+	expect([later, earlier === later]).toEqual(["rate = 2;", false]);
 });

@@ -11,6 +11,7 @@ import {
 	failingAt,
 	indexesByKey,
 	lookedUp,
+	paged,
 	promised,
 	shared,
 	sortedByKey,
@@ -68,6 +69,7 @@ describe("steps", () => {
 		writeFileSync(at("in/0.txt"), range(5_000).join("\n"));
 		expect(await logged(readLines(at("in")), directory).take(2)).toEqual(["0!", "1!"]);
 		expect(read("log")).toBe("0\n1\n");
+		expect(await paged(fromItems([7])).take(1)).toEqual([7]);
 	});
 
 	it("fail with the error of an asynchronous function", async () => {
@@ -83,6 +85,13 @@ describe("steps", () => {
 		await fromItems(lines).writeLines(at("lines"));
 		expect(read("lines")).toBe("a\nb\n");
 		await expect(fromItems(lines).count()).rejects.toThrow("an earlier run has read");
+	});
+
+	it("refuse a cursor that an earlier run has used up", async () => {
+		const stream = Readable.from([1]);
+		const cursor = fromItems({ [Symbol.asyncIterator]: () => stream[Symbol.asyncIterator]() });
+		expect(await cursor.count()).toBe(1);
+		await expect(cursor.count()).rejects.toThrow("an earlier run has read");
 	});
 
 	it("take what has arrived from an idle stream", async () => {

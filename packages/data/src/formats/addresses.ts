@@ -1,6 +1,6 @@
 /** Turns the paths that users write into addresses, and finds the files of a source. */
 import { resolve, sep } from "node:path";
-import { type ListedFile, listFiles, type OpenedFile } from "@skein/files";
+import { type ListedFile, listMatches, type OpenedFile } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
 import type { Source } from "./format.js";
 
@@ -23,7 +23,15 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 	for (const address of addresses) {
 		const directory = address.replace(/\/*$/, "/");
 		let isMissing = true;
-		for await (const file of listFiles(address, { signal })) {
+		let directories = 0;
+		const onDirectory = (path: string): void => {
+			if (format !== "files" && !ignored.test(`/${path}`) && directories++ === 0)
+				process.emitWarning(
+					`${address} matches directories, such as ${path}, whose files are not read`,
+					"SkeinWarning",
+				);
+		};
+		for await (const file of listMatches(address, { signal }, onDirectory)) {
 			if (file.address.endsWith(`/${INCOMPLETE_MARKER}`))
 				process.emitWarning(`${address} is incomplete: the dataset that writes it has not finished`, "SkeinWarning");
 			if (file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1))) continue;

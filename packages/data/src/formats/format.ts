@@ -98,4 +98,9 @@ export type ReadPartition = (
 ) => AsyncIterable<unknown[]>;
 
 /** Writes the whole file, or nothing if `batches` throws. It replaces an existing file and creates missing directories. */
-export type WriteRows = (sink: Sink, address: string, batches: AsyncIterable<readonly unknown[]>) => Promise<void>;
+export type WriteRows = (
+	sink: Sink,
+	address: string,
+	batches: Batches,
+	options?: { readonly signal: AbortSignal },
+) => Promise<void>;

@@ -7,12 +7,12 @@ import type { Batches, Sink, WriteRows } from "./format.js";
 import { toJson } from "./json/encode-json.js";
 import { invalid } from "./options.js";
 
-export const writeRows: WriteRows = async (sink, address, batches) => {
+export const writeRows: WriteRows = async (sink, address, batches, options) => {
 	if (sink.format !== "parquet" && /\.(?:zstd?|bz2|xz|lz4|br|zip)$/i.test(address))
 		throw invalid(`${address}: only gzip can be written; end the name in .gz`);
 	const chunks = encode(sink, batches);
 	const isCompressed = sink.format !== "parquet" && /\.gz$/i.test(address);
-	await writeFile(address, isCompressed ? gzip(chunks) : chunks);
+	await writeFile(address, isCompressed ? gzip(chunks) : chunks, options);
 };
 
 /** Reads no row before the file is open. An error of the rows destroys the stream, whose reader gets it. */

@@ -63,6 +63,9 @@ async function choosePartitionBytes(listing: AsyncIterator<ListedFile>, measured
 
 /** Iterators and streams that a run has read. Another run would silently get no rows. */
 const consumed = new WeakSet<object>();
+/** Others, such as database cursors, show that they are used up only by having no items any more. */
+const hadItems = new WeakSet<object>();
+const READ_TWICE = "an earlier run has read this iterator; pass an array to run a dataset twice";
 
 /** @param clock if given, a partition also ends when the input is slow, so that the reader gets what has arrived */
 export async function* itemPieces(
@@ -70,8 +73,7 @@ export async function* itemPieces(
 	plan: Plan,
 	clock?: Clock,
 ): AsyncGenerator<Piece> {
-	if (consumed.has(input))
-		throw invalid("fromItems", "an earlier run has read this iterator; pass an array to run a dataset twice");
+	if (consumed.has(input)) throw invalid("fromItems", READ_TWICE);
 	if ("next" in input || "pipe" in input || "getReader" in input) consumed.add(input);
 	const batch = plan.steps.find((step) => step.kind === "mapBatches")?.size ?? 1;
 	let writer = new BlockWriter();
@@ -92,6 +94,8 @@ export async function* itemPieces(
 	if (Symbol.asyncIterator in input) {
 		for await (const item of clock === undefined ? input : withTicks(input, clock))
 			if (item === TICK ? writer.count > 0 : fills(item)) yield cut();
+		if (seen > 0) hadItems.add(input);
+		else if (hadItems.has(input)) throw invalid("fromItems", READ_TWICE);
 	} else for (const item of input) if (fills(isThenable(item) ? await item : item)) yield cut();
 	if (writer.count > 0) yield cut();
 }

@@ -7,7 +7,7 @@ import type { AnyFunction } from "@skein/registry";
 import { BATCH_VALUES, copierOf } from "./blocks.js";
 import { comparerOf, identityOf } from "./keys.js";
 import { bind } from "./load-functions.js";
-import { mapRows } from "./steps.js";
+import { mapRows, throwIfAborted } from "./steps.js";
 import type { Batches, Shuffle } from "./task.js";
 
 /** Groups are passed on after exactly this many rows, which bounds their memory and is the same in each run. */
@@ -41,6 +41,7 @@ export async function* toEntries(batches: Batches, { key, fold }: Shuffle): Asyn
 			batch.end = Math.min(rows.length, start + MAX_COMBINED_ROWS - (combined % MAX_COMBINED_ROWS));
 			const waiting = addRows(batch, groups, { initial, add });
 			if (waiting !== undefined) waiting[1] = await waiting[1];
+			throwIfAborted();
 			combined += batch.next - start;
 			if (combined % MAX_COMBINED_ROWS === 0) yield drain(groups);
 		}

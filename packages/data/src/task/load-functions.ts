@@ -50,7 +50,7 @@ export const hashUsedCode = distributed(
 	async (id: string): Promise<CodeHash> => {
 		const { describeUsedCode } = await macros();
 		const module = findFunctionById(id)?.module ?? "";
-		const text = hashes.has(id) ? undefined : describeUsedCode(module, id);
+		const text = hashes.has(id) ? undefined : describeUsedCode(module, id, performance.timeOrigin);
 		const language = /\.[cm]?tsx?(?:$|\?)/.test(module) ? "ts" : "js";
 		if (text !== undefined) hashes.set(id, { [language]: createHash("sha256").update(text).digest("hex") });
 		return hashes.get(id) ?? {};

@@ -91,7 +91,9 @@ async function reduce(batches: Batches, fold: Fold): Promise<unknown> {
 	for await (const rows of batches) {
 		for (const row of rows) {
 			value = add(value, row);
-			if (isThenable(value)) value = await value;
+			if (!isThenable(value)) continue;
+			value = await value;
+			throwIfAborted();
 		}
 	}
 	return value;

@@ -62,9 +62,13 @@ async function* resize(batches: Batches, size: number): AsyncGenerator<unknown[]
 
 async function* flatten(results: readonly unknown[], method: string): AsyncGenerator<unknown[]> {
 	const batch: unknown[] = [];
+	// Batches grow, so that `take(1)` does not wait for thousands of rows of a slow generator.
+	let size = Array.isArray(results[0]) ? MAX_FLATTENED_ROWS : 1;
 	const fills = (row: unknown): boolean => {
 		if (isThenable(row)) throw invalid(method, "a row is a promise; return Promise.all(rows) instead");
-		return batch.push(row) === MAX_FLATTENED_ROWS;
+		if (batch.push(row) < size) return false;
+		size = Math.min(2 * size, MAX_FLATTENED_ROWS);
+		return true;
 	};
 	for (const result of results) {
 		const rows = typeof result === "object" && result !== null ? result : {};

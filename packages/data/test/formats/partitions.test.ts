@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { toAddress } from "../../src/formats/addresses.js";
 import { createSink, createSource } from "../../src/formats/options.js";
 import { readPartition } from "../../src/formats/read-partition.js";
@@ -32,6 +32,15 @@ it("refuses a directory whose files are all ignored, and does not ignore the nam
 	await expect(read("lines", directory)).rejects.toThrow("no file matches");
 	save("row", `${directory}/_year=2026/a`);
 	expect((await read("lines", directory)).rows).toEqual(["row"]);
+});
+
+it("warns of a directory that a glob matches", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	const directory = newPath();
+	mkdirSync(`${directory}/jan.txt`, { recursive: true });
+	save("row", `${directory}/feb.txt`);
+	await read("lines", `${directory}/*.txt`);
+	expect(warn.mock.lastCall?.[0]).toContain("such as jan.txt");
 });
 
 it("resolves paths in the program, so that tasks do not depend on their working directory", () => {

@@ -29,9 +29,18 @@ export interface ListFilesOptions extends RequestOptions, Pick<StoreOptions, "at
  * SKEIN_FILES_INVALID for an unknown option; and the errors of `openFile`
  * @example for await (const { address, size } of listFiles("s3://logs/2026/*.csv")) console.log(address, size);
  */
-export async function* listFiles(
+export function listFiles(
 	addressOrGlob: string,
 	options: ListFilesOptions = {},
+): AsyncGenerator<ListedFile, void, undefined> {
+	return listMatches(addressOrGlob, options);
+}
+
+/** Like `listFiles`. @param onDirectory gets the path of each directory that the glob matches, but does not enter */
+export async function* listMatches(
+	addressOrGlob: string,
+	options: ListFilesOptions,
+	onDirectory?: (path: string) => void,
 ): AsyncGenerator<ListedFile, void, undefined> {
 	refuseUnknownOptions("listFiles", options, ["at", "signal", "timeout"]);
 	if (typeof addressOrGlob !== "string") throw fileError("EINVAL", "listFiles takes one address or glob, as a string");
@@ -39,7 +48,12 @@ export async function* listFiles(
 	const glob = await findGlob(addressOrGlob, (address) => existsAt(address, options));
 	if (glob === undefined) return yield* filesAt(addressOrGlob, options);
 	let isMissing = !addressOrGlob.includes("*");
-	for await (const file of filesMatching(glob, options)) {
+	const enters = (path: string): boolean => {
+		if (glob.enters(path)) return true;
+		if (glob.matches(path)) onDirectory?.(path);
+		return false;
+	};
+	for await (const file of filesMatching({ ...glob, enters }, options)) {
 		isMissing = false;
 		yield file;
 	}

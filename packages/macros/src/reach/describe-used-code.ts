@@ -1,5 +1,6 @@
 /** Describes the code on which the results of a function may depend. In doubt, code counts. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { realDate } from "@skein/kernel";
 import { isRuntimeBuild, isUserFile, nearestPackage } from "../project/nearest-package.js";
 import { chooseUnits, neededUnits } from "../slice/choose-units.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
@@ -12,8 +13,10 @@ import { CodeReader, pathOf, type ReadModule } from "./used-code.js";
  * Returns a string that changes with the function, with what it uses of its module, and with the program's modules and
  * JSON files that these parts import, directly or not. Formatting, comments and types do not count. Undefined if the
  * module is not one of the program's own.
+ * @param startedAt when the process started. If a file has changed since, nobody knows which version it has loaded, so
+ * the string matches that of no other process
  */
-export function describeUsedCode(module: string, id: string): string | undefined {
+export function describeUsedCode(module: string, id: string, startedAt = Infinity): string | undefined {
 	const reader = new CodeReader(new Set());
 	const resolve = createImportResolver();
 	const imported = new Set<string>();
@@ -33,10 +36,12 @@ export function describeUsedCode(module: string, id: string): string | undefined
 		return program === undefined ? readFileSync(file, "utf8") : describe(program, file);
 	};
 	const path = pathOf(module);
+	if (!isOwn(path)) return undefined;
 	const own = reader.read(path);
-	if (own === undefined) return isOwn(path) ? describeFile(path) : undefined;
-	const texts = usedNodes(own, id).map((node) => describe(node, path));
+	const texts = own === undefined ? [describeFile(path)] : usedNodes(own, id).map((node) => describe(node, path));
 	for (const file of imported) texts.push(describeFile(file));
+	const times = [path, ...imported].map((file) => Math.floor(statSync(file).mtimeMs));
+	if (times.some((time) => time > startedAt && time <= realDate())) texts.push(String(startedAt));
 	return texts.filter((text) => text !== "").join("\n");
 }
 
