@@ -32,6 +32,7 @@ it.each([
 	["csv", [{ a: 1 }, { b: 2 }], 'no "b"'],
 	["jsonl", [{ a: Promise.resolve() }], "Promise] would lose its contents"],
 	["jsonl", [[new Date(Number.NaN)]], "a date is invalid"],
+	["csv", [{}], "at least one column"],
 	["csv", [1], "needs objects"],
 	["parquet", [{ a: 1 }, { a: "x" }], "has the type number, not string"],
 	["parquet", [{ a: 2n ** 63n }], "out of range"],

@@ -1,5 +1,5 @@
 /** Encodes rows as CSV, with the quoting of RFC 4180. */
-import { checkSpelling, recordOf } from "../columns.js";
+import { checkSpelling, recordOf, unwritable } from "../columns.js";
 import { toJson } from "../json/encode-json.js";
 import type { WriteCsvOptions } from "../options.js";
 
@@ -45,6 +45,7 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 		const record = recordOf(row, "writeCsv", inferred);
 		if (columns === undefined) {
 			columns = Object.keys(record);
+			if (columns.length === 0) throw unwritable("writeCsv needs at least one column; set `columns`", row);
 			inferred = new Set(columns);
 			return headOf(columns) + encodeRow(row);
 		}
