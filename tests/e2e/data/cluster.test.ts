@@ -20,7 +20,7 @@ vi.setConfig({ testTimeout: 240_000 });
 const directory = mkdtempSync(join(tmpdir(), "skein-data-"));
 /** Three times the memory of a store. */
 const ROWS = Array.from({ length: 1_200 }, (_, n) => ({ key: (n * 7) % 1_200, text: `${n}`.padEnd(10_000) }));
-const compressed = readJsonl<{ key: number }>(join(directory, "rows.gz"), { partitionSize: "1Mi" });
+const compressed = readJsonl<{ key: number }>(join(directory, "rows.gz"), { partitionSize: "1536Ki" });
 const keysIn = async (name: string) =>
 	(await readJsonl<{ key: number }>(join(directory, name)).toArray()).map(({ key }) => key);
 let nodes: NodeProcess[];
@@ -88,7 +88,7 @@ it("reads from a web server, and writes to and reads from a bucket and a node's 
 		const url = `http://127.0.0.1:${(web.address() as AddressInfo).port}/notes.csv`;
 		const split = { partitionSize: 128 };
 		await readCsv(url, split).writeParquet("s3://bucket/notes/");
-		await readParquet("s3://bucket/notes/*.parquet", split).writeJsonl("skein://a/data/notes/");
+		await readParquet("s3://bucket/notes/*.parquet", split).writeJsonl("skein://a/data/notes//");
 		await readJsonl("skein://a/data/notes/", split).writeCsv("s3://bucket/notes.csv");
 		await readCsv("s3://bucket/notes.csv", split).writeCsv("skein://a/data/notes.csv");
 		expect(existsSync(join(directory, "served/notes/part-000002.jsonl"))).toBe(true);

@@ -190,10 +190,10 @@ describe("writers", () => {
 
 	it("replace only their own files in a directory, and never their input", async () => {
 		await write("out/", true);
-		writeFileSync(at("out/notes.txt"), "");
+		writeFileSync(at("out/part-20260101.txt"), "");
 		await fromItems(["new"]).writeLines(at("out/"));
 		await expect(readLines(at("out")).writeLines(at("out/"))).rejects.toThrow("that it would replace");
-		expect(readdirSync(at("out"))).toEqual(["notes.txt", "part-000000.txt"]);
+		expect(readdirSync(at("out"))).toEqual(["part-000000.txt", "part-20260101.txt"]);
 	});
 
 	it("leave a directory as it was if the run fails", async () => {

@@ -22,14 +22,15 @@ export const readPartition: ReadPartition = async function* ({ format, options }
 	}
 };
 
-/** A log that is read whole may have grown. If it has shrunk, it was rotated, and its rows are in another file. */
+/** A log that is read whole may have grown. After any other change, such as a rotation, its rows may be in another file. */
 function checkUnchanged({ address, size, version, split }: FileRange, file: OpenedFile): void {
-	// Servers may list the compressed size.
-	const growth = /^(?:file|skein):/i.test(address) ? file.size - size : 0;
+	// Other sources may list a compressed size, or a time with another precision.
+	const isComparable = split !== undefined || /^(?:file|skein):/i.test(address);
+	if (!isComparable || versionOf(address, file) === version) return;
 	const message = `${file.name} changed after the dataset had listed it`;
-	if (split === undefined ? growth < 0 : versionOf(address, file) !== version)
+	if (split !== undefined || file.size <= size)
 		throw new SkeinError("SKEIN_FILES_CHANGED", `ESTALE: ${message}`, { details: { errno: "ESTALE" } });
-	if (growth > 0) process.emitWarning(`${message}, and is read as it is now`, "SkeinWarning");
+	process.emitWarning(`${message}, and is read as it is now`, "SkeinWarning");
 }
 
 /** A thread loads only the parsers that it uses. */

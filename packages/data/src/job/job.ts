@@ -5,7 +5,16 @@
 import { setMaxListeners } from "node:events";
 import { availableParallelism } from "node:os";
 import { hasReference } from "@skein/codec";
-import { type Clock, findGlobalFlag, isSkeinError, SkeinError, type Timer } from "@skein/kernel";
+import {
+	type Clock,
+	findGlobalFlag,
+	isSkeinError,
+	keepAliveUntil,
+	SkeinError,
+	type Timer,
+	untilAborted,
+	wait,
+} from "@skein/kernel";
 import {
 	callerOf,
 	findCurrentTask,
@@ -60,6 +69,8 @@ const MAX_UNREAD_SUMMARIES = 4096;
 const RANGE_BYTES = 8 * 1024 * 1024;
 /** After a failure, earlier partitions get this long to fail first, or to finish what a resumed job can use. */
 const GRACE_MS = { plain: 2_000, resume: 60_000 };
+/** A store or node that restarts is retried with exponential backoff. Opening a file does not retry, because the address may be wrong. */
+const MAX_OUTAGE_RETRIES = 5;
 
 export class Job {
 	readonly method: string;
@@ -77,6 +88,7 @@ export class Job {
 	readonly #trackers: MapTracker[] = [];
 	readonly #problems: BadRow[] = [];
 	#skipped = 0;
+	#hasSucceeded = false;
 	#failure: { readonly error: unknown } | undefined;
 	#grace: Timer | undefined;
 	readonly clock: Clock = this.#caller.clock;
@@ -132,6 +144,7 @@ export class Job {
 		const task = { ...work, blockBytes: Math.max(2 * SMALL, Math.min(RANGE_BYTES, this.rangeBytes)) };
 		return withLineage(async () => {
 			const result = await this.#start(stage, (placer) => this.#kept.run(task, placer));
+			this.#hasSucceeded = true;
 			if (task.input.kind === "blocks") await this.free(task.input.blocks);
 			return result;
 		}).catch((error: unknown) => {
@@ -211,13 +224,17 @@ export class Job {
 	/** The scheduler does not know which functions a task uses, so a node that lacks one is excluded when it says so. */
 	async #start<T>(stage: Stage | undefined, spawn: (placer: Placer) => Promise<T>): Promise<T> {
 		const refusals = new Map<string, unknown>();
-		for (;;) {
+		for (let outages = 0; ; ) {
 			this.signal.throwIfAborted();
 			const running = spawn(this.#placerOf(stage));
 			this.#running.add(running);
 			try {
 				return await running;
 			} catch (error) {
+				if (isSkeinError(error, "SKEIN_FILES_SOURCE") && this.#hasSucceeded && outages++ < MAX_OUTAGE_RETRIES) {
+					await keepAliveUntil(Promise.race([wait(this.clock, 500 * 2 ** outages), untilAborted(this.signal)]));
+					continue;
+				}
 				const node = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN") ? error.details?.missingOn : undefined;
 				if (isSkeinError(error, "SKEIN_UNSCHEDULABLE") && refusals.size > 0) throw [...refusals.values()][0];
 				if (typeof node !== "string" || refusals.has(node)) throw error;

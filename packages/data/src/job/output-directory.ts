@@ -19,8 +19,9 @@ export class OutputDirectory {
 		this.#method = method;
 		this.address = address;
 		this.extension = format === "lines" ? ".txt" : `.${format}`;
+		// Eight digits are more likely a date in the name of a user's file.
 		this.#ownNames = new RegExp(
-			`^(?:part-\\d{6,}(?:-\\d+-\\d{6,})*\\${this.extension}|\\.skein-(?:dataset|empty|new)[^/]+)$`,
+			`^(?:part-\\d{6,7}(?:-\\d+-\\d{6,})*\\${this.extension}|\\.skein-(?:dataset|empty|new)[^/]+)$`,
 		);
 	}
 
@@ -73,6 +74,7 @@ export class OutputDirectory {
 /** Gives each local file one address, in which no character is a wildcard. Undefined if it does not exist. */
 export async function realAddress(address: string): Promise<string | undefined> {
 	const parsed = parseFileAddress(address);
+	if (parsed.scheme === "skein") return address.replace(/(?<!:)\/+/g, "/");
 	if (parsed.scheme !== "file") return address;
 	const path = await realpath(parsed.path).catch((error): undefined => {
 		if (error.code !== "ENOENT" && error.code !== "ENOTDIR") throw error;

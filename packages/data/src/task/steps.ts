@@ -10,6 +10,7 @@ import type { Batches, Step } from "./task.js";
 /** The calls of an asynchronous function that one task has in flight. */
 const MAX_CONCURRENT_ROWS = 16;
 const MAX_FLATTENED_ROWS = 4096;
+const ROWS_BETWEEN_CHECKS = 32;
 
 export async function* applyStep(batches: Batches, step: Step): AsyncGenerator<unknown[]> {
 	const fn = bind(step.fn);
@@ -40,6 +41,7 @@ export function mapRows(rows: readonly unknown[], fn: AnyFunction): unknown[] | 
 		const result = fn(row);
 		results.push(result);
 		if (isThenable(result)) return mapRemaining(rows, fn, results);
+		if (results.length % ROWS_BETWEEN_CHECKS === 0) throwIfAborted();
 	}
 	return results;
 }
