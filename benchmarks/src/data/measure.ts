@@ -16,7 +16,7 @@ import { writeOrders } from "./write-orders.js";
 const USAGE = `usage: npm run bench:data -- [options]
   --python file a Python with Dask, such as that of \`micromamba create -c conda-forge -p DIR dask-core\`; default: python3
   --quick       one round with few rows: only shows that the programs work
-  --docs file   put the table between the data markers of a Markdown file`;
+  --docs file   put the table between the datasets markers of a Markdown file`;
 
 const { python, quick, docs, help } = parseArgs({
 	options: {
@@ -33,7 +33,7 @@ if (help) {
 
 type Run = Readonly<Record<"s" | "M/s" | "MB", number>>;
 
-const [ROWS, ROUNDS] = quick ? [20_000, 1] : [2_000_000, 3];
+const [ROWS, ROUNDS] = quick ? [20_000, 1] : [2_000_000, 5];
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 const SKEIN = [process.execPath, "--import", "skein/register", pathOf("../../src/data/with-skein.ts")];
 const ONE_THREAD = [process.execPath, pathOf("one-thread.js")];

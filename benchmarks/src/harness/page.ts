@@ -31,9 +31,6 @@ const TABLES: Readonly<Record<string, readonly Choice[]>> = {
 		[`beside Ray: ${CHAIN}, two threads, 1 in flight`],
 		[`beside Ray: ${CHAIN}, two nodes over unix, 1 in flight`],
 		["beside Ray: `share` of 100 MB, and `free`, 1 in flight"],
-		["a command prints 256 MiB, with its start; Skein reads from the same web server, 1 in flight"],
-		["a command prints 256 MiB, with its start; Skein reads from a node, 1 in flight"],
-		["cp takes 256 MiB from a mounted bucket, 1 in flight"],
 	],
 	starts: [
 		["cold start of a thread, 10,000 functions registered, 1 in flight, p50"],
