@@ -5,11 +5,12 @@
  * F2  closing and exiting make one more attempt, and never wait for space. Pino's writer would retry without end.
  * F3  several processes can share a file. Each follows the rotations of the others.
  * F4  a file that cannot be rotated grows.
+ * F5  a pipe never blocks a thread. Without a reader, F1 holds. Closing waits for a reader only while that makes progress.
  */
 import { closeSync, constants, openSync, statSync, writeFileSync } from "node:fs";
 import { type FileHandle, mkdir, open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { type Clock, errorMessage, onProcessEvent, realClock, type Timer } from "@skein/kernel";
+import { type Clock, errorMessage, keepAliveUntil, onProcessEvent, realClock, type Timer, wait } from "@skein/kernel";
 import type { LogSettings } from "@skein/runtime";
 import { rotateLog } from "./rotate-log.js";
 
@@ -17,6 +18,9 @@ import { rotateLog } from "./rotate-log.js";
 const MAX_BUFFERED_BYTES = { failing: 16 * 2 ** 20, working: 256 * 2 ** 20 };
 const MAX_WRITE_BYTES = 4 * 2 ** 20;
 const RETRY_MS = 250;
+const PIPE_BYTES = 64 * 1024;
+const STALLED_PIPE_MS = 5_000;
+const OPEN_FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK;
 
 export class LogFile {
 	readonly #path: string;
@@ -34,6 +38,9 @@ export class LogFile {
 	#inode: number | undefined;
 	#flushing: Promise<void> | undefined;
 	#retry: Timer | undefined;
+	/** How long a full pipe has accepted nothing. */
+	#stalledMs = 0;
+	#isFile = true;
 	#mustOpen = true;
 	#isFirstOpen = true;
 	#hasRotationFailed = false;
@@ -69,7 +76,7 @@ export class LogFile {
 	async close(): Promise<void> {
 		if (this.#isClosed) return;
 		this.#isClosed = true;
-		await this.#flushing;
+		if (this.#flushing !== undefined) await keepAliveUntil(this.#flushing);
 		this.#retry?.cancel();
 		await this.#flush();
 		this.#removeExitListener();
@@ -100,8 +107,9 @@ export class LogFile {
 		this.#mustOpen = false;
 		await this.#handle?.close();
 		await mkdir(dirname(this.#path), { recursive: true });
-		this.#handle = await open(this.#path, "a");
+		this.#handle = await open(this.#path, OPEN_FLAGS);
 		const stats = await this.#handle.stat();
+		this.#isFile = stats.isFile();
 		this.#inode = this.#rotate !== undefined && stats.isFile() ? stats.ino : undefined;
 		// The start of a partly written line has gone with the earlier content.
 		if (stats.size === 0) this.#offset = 0;
@@ -111,7 +119,7 @@ export class LogFile {
 	}
 
 	async #writeOrRotate(): Promise<void> {
-		if (this.#inode === undefined) return this.#writeBatch(MAX_WRITE_BYTES);
+		if (this.#inode === undefined) return this.#writeBatch(this.#isFile ? MAX_WRITE_BYTES : PIPE_BYTES);
 		const stats = statSync(this.#path, { throwIfNoEntry: false });
 		if (stats?.ino === this.#inode) {
 			const capacity = Math.max(1, this.#rotate!.size) - stats.size;
@@ -141,18 +149,32 @@ export class LogFile {
 		for (let bytes = lines[0]!.length; count < lines.length && bytes < limit; count += 1) bytes += lines[count]!.length;
 		const batch = Buffer.concat(lines.slice(0, count)).subarray(this.#offset);
 		this.#inFlight = batch.length;
-		const { bytesWritten } = await this.#handle!.write(batch);
-		this.#inFlight = 0;
-		this.#offset += bytesWritten;
+		try {
+			const { bytesWritten } = await this.#handle!.write(batch);
+			this.#offset += bytesWritten;
+		} catch (error) {
+			if ((error as NodeJS.ErrnoException).code !== "EAGAIN") throw error;
+			return this.#waitForReader();
+		} finally {
+			this.#inFlight = 0;
+		}
+		this.#stalledMs = 0;
 		let whole = 0;
 		for (; whole < count && this.#offset >= lines[whole]!.length; whole += 1) this.#offset -= lines[whole]!.length;
 		for (const { length } of lines.splice(0, whole)) this.#bufferedBytes -= length;
 	}
 
+	async #waitForReader(): Promise<void> {
+		if (this.#isClosed && this.#stalledMs >= STALLED_PIPE_MS) throw new Error("its reader has stopped reading");
+		const delay = Math.min(this.#stalledMs + 1, RETRY_MS);
+		this.#stalledMs += delay;
+		const waiting = wait(this.#clock, delay);
+		await (this.#isClosed || this.#stalledMs < STALLED_PIPE_MS ? keepAliveUntil(waiting) : waiting);
+	}
+
 	#fail(error: unknown): void {
 		if (!this.#isFailing) warn(`cannot write the log file ${this.#path}: ${errorMessage(error)}`);
 		this.#isFailing = true;
-		this.#inFlight = 0;
 		// If somebody deletes the file to free space, that takes effect only once it is closed.
 		this.#mustOpen = true;
 		if (this.#isClosed) return;
@@ -166,9 +188,8 @@ export class LogFile {
 	#flushAtExit(): void {
 		const rest = Buffer.concat(this.#lines).subarray(this.#offset + this.#inFlight);
 		if (rest.length === 0) return;
-		const { O_WRONLY, O_APPEND, O_CREAT, O_NONBLOCK } = constants;
 		try {
-			const descriptor = openSync(this.#path, O_WRONLY | O_APPEND | O_CREAT | O_NONBLOCK);
+			const descriptor = openSync(this.#path, OPEN_FLAGS);
 			writeFileSync(descriptor, rest);
 			closeSync(descriptor);
 		} catch (error) {

@@ -1,9 +1,14 @@
+import { execFileSync } from "node:child_process";
 import {
+	closeSync,
+	constants,
 	existsSync,
 	mkdirSync,
 	mkdtempSync,
+	openSync,
 	readdirSync,
 	readFileSync,
+	readSync,
 	renameSync,
 	rmSync,
 	statSync,
@@ -79,6 +84,30 @@ it("closes on a full disk, with one warning (F2)", async ({ skip }) => {
 	log.write("lost");
 	await log.close();
 	expect(warn).toHaveBeenCalledOnce();
+});
+
+it.each([
+	["no", /ENXIO/],
+	["a stalled", /stopped reading/],
+	["a slow", /^$/],
+])("closes a FIFO that has %s reader (F5)", async (reader, warning) => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const [file, clock] = [join(folder(), "skein.log"), createVirtualClock()];
+	execFileSync("mkfifo", [file]);
+	if (reader !== "no") {
+		const descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
+		onTestFinished(() => closeSync(descriptor));
+		const schedule = clock.schedule.bind(clock);
+		vi.spyOn(clock, "schedule").mockImplementation((delay, work) => {
+			if (reader === "a slow") readSync(descriptor, Buffer.alloc(2 ** 16));
+			queueMicrotask(() => clock.advance(delay));
+			return schedule(delay, work);
+		});
+	}
+	const log = new LogFile(file, undefined, clock);
+	log.write("x".repeat(2 ** 21));
+	await log.close();
+	expect(warn.mock.calls.join()).toMatch(warning);
 });
 
 it("does not append to the unfinished line of an earlier run", async () => {
