@@ -6,6 +6,7 @@
  * O3  a reservation counts as reading, so a consumer that needs time to start loses nothing.
  * O4  when that consumer has ended and no other follows at once, `sigpipe` closes the output. Without it, O2 holds.
  * O5  a reader that has stopped without leaving its loop does not hide the end of a program that was killed.
+ * O6  each chunk goes to one reader, so readers that overlap cause a warning.
  */
 import { type Clock, nextTurn, RESERVE, realClock } from "@skein/kernel";
 
@@ -39,6 +40,10 @@ export class KeptOutput implements ProcessOutput {
 	#isUnwanted = false;
 	#isClosed = false;
 	#isLeaving = false;
+	/** The iterator that read last, and the first one that read during the current reservations (O6). */
+	#lastReader: object | undefined;
+	#reservedReader: object | undefined;
+	#isShared = false;
 	/** With more bytes than this, the program waits for the reader. */
 	#capacity = MAX_BUFFERED_BYTES;
 	#end: { readonly error?: unknown } | undefined;
@@ -50,7 +55,7 @@ export class KeptOutput implements ProcessOutput {
 
 	/**
 	 * @param onRead called when somebody begins to read, because errors are then reported to that reader
-	 * @param name names the output in warnings. Without one, there are none.
+	 * @param name names the output in warnings. Without one, dropped bytes cause none.
 	 */
 	constructor(onRead: () => void, name?: string, clock: Clock = realClock) {
 		this.#onRead = onRead;
@@ -63,6 +68,7 @@ export class KeptOutput implements ProcessOutput {
 		this.#isUnwanted = false;
 		return () => {
 			this.#reservations -= 1;
+			if (this.#reservations === 0) this.#reservedReader = undefined;
 			this.#isUnwanted = true;
 			nextTurn(() => this.#closeIfUnwanted());
 		};
@@ -104,7 +110,16 @@ export class KeptOutput implements ProcessOutput {
 	[Symbol.asyncIterator](): AsyncIterator<Buffer, undefined> {
 		this.#isUnwanted = false;
 		if (this.#isClosed) this.#warnIfUnread("may lack its end, because it was closed when its consumer ended");
-		return { next: () => this.#next(), return: async () => this.#leave() };
+		let hasRead = false;
+		const next = (): Promise<Next> => {
+			const isInterleaved = hasRead && this.#lastReader !== next;
+			if (this.#reservations > 0) this.#reservedReader ??= next;
+			if (isInterleaved || (this.#reservedReader ?? next) !== next) this.#warnOfSharing();
+			hasRead = true;
+			this.#lastReader = next;
+			return this.#next();
+		};
+		return { next, return: async () => this.#leave() };
 	}
 
 	#next(): Promise<Next> {
@@ -120,6 +135,13 @@ export class KeptOutput implements ProcessOutput {
 		this.#size -= piece.length;
 		if (this.#size <= this.#capacity) this.#goOn();
 		return Promise.resolve({ done: false, value: piece });
+	}
+
+	#warnOfSharing(): void {
+		if (this.#isShared) return;
+		this.#isShared = true;
+		const what = "has several readers, and each gets only a part; read it once, and pass the chunks on";
+		process.emitWarning(`${this.#name ?? "an output of a program"} ${what}`, "SkeinWarning");
 	}
 
 	#warnIfUnread(what: string): void {

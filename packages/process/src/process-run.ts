@@ -93,6 +93,11 @@ export interface ProgramStart {
 	readonly closesOutputs?: true;
 }
 
+export interface ProgramEnd extends ProcessEnd {
+	/** Set if the node gave up waiting for children that had its output open. */
+	readonly isOutputCut?: true;
+}
+
 /** The bytes that the program wrote, after the stream's file descriptor. */
 export type ProgramOutput = readonly [stream: 1 | 2, bytes: Uint8Array];
 

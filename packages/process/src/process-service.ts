@@ -5,10 +5,7 @@
  * The service runs on the node's main loop, and only forwards bytes there.
  */
 
-import type { ChildProcess } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import type { Readable } from "node:stream";
-import { nextTurn, realClock } from "@skein/kernel";
 import {
 	currentAmounts,
 	currentService,
@@ -17,7 +14,7 @@ import {
 	type NodeService,
 	serviceFunctions,
 } from "@skein/runtime/seam";
-import type { ProcessEnd, ProgramInput, ProgramNews, ProgramOrder, ProgramOutput, ProgramWord } from "./process-run.js";
+import type { ProgramEnd, ProgramInput, ProgramNews, ProgramOrder, ProgramWord } from "./process-run.js";
 import { type Cgroups, ownCgroups } from "./program-cgroup.js";
 import { ProgramLimits } from "./program-limits.js";
 import { Reaper } from "./reaper.js";
@@ -61,7 +58,7 @@ const origin = { module: import.meta.url, service: "process" };
 
 export const runProgram = distributed(
 	{ id: "skein/process/run", ...origin },
-	async function* (order: ProgramOrder, input?: ProgramInput): AsyncGenerator<ProgramNews, ProcessEnd> {
+	async function* (order: ProgramOrder, input?: ProgramInput): AsyncGenerator<ProgramNews, ProgramEnd> {
 		const { node, gpus, signal } = currentTask();
 		const { allow, cgroups, pipes, programs, reaper } = currentService<ProcessService>();
 		// This is not the caller's id, because that may be any text.
@@ -82,13 +79,11 @@ export const runProgram = distributed(
 		if (input !== undefined) void program.feed(input);
 		try {
 			yield { node, pid: program.pid, limits: limits.inForce, closesOutputs: true };
-			yield* readOutputs(child);
+			yield* program.output.read();
 			return await program.ended;
 		} finally {
 			letGo();
-			// Nobody reads the output of a detached program any more.
-			for (const output of [child.stdout!, child.stderr!])
-				output.removeAllListeners("readable").on("data", () => undefined);
+			program.output.discard();
 			await program.ended.catch(() => undefined);
 			programs.delete(order.id);
 		}
@@ -107,47 +102,3 @@ export const steerProgram = distributed(
 		return true;
 	},
 );
-
-/**
- * In milliseconds. If a program has ended and nothing arrives for this long, its output is complete, even if another
- * process still has the pipe open.
- */
-const SILENCE = 250;
-
-/**
- * The output of a program as one sequence, in the order in which it is written. It is read only as fast as the caller
- * takes it. Meanwhile the program waits, as with any pipe.
- */
-export async function* readOutputs(child: ChildProcess): AsyncGenerator<ProgramOutput, void> {
-	const sources: [1 | 2, Readable][] = [
-		[1, child.stdout!],
-		[2, child.stderr!],
-	];
-	let wake = (_isSilent: boolean): void => undefined;
-	const news = (): void => wake(false);
-	for (const [, source] of sources) source.on("readable", news).on("close", news);
-	child.on("exit", news);
-	for (;;) {
-		// This comes first, because output that arrives during the following check must count, too.
-		const woken = new Promise<boolean>((resolve) => {
-			wake = resolve;
-		});
-		let hadOutput = false;
-		for (const [stream, source] of sources) {
-			const bytes = source.read() as Buffer | null;
-			if (bytes === null) continue;
-			hadOutput = true;
-			yield [stream, bytes];
-		}
-		if (hadOutput) continue;
-		if (sources.every(([, { destroyed }]) => destroyed)) return;
-		const hasEnded = child.exitCode !== null || child.signalCode !== null;
-		const resolve = wake;
-		// After the event loop was blocked, the timer runs before the pipes are polled.
-		const timer = hasEnded ? realClock.schedule(SILENCE, () => nextTurn(() => resolve(true))) : undefined;
-		const isSilent = await woken;
-		timer?.cancel();
-		if (isSilent) break;
-	}
-	for (const [, source] of sources) source.destroy();
-}

@@ -9,6 +9,7 @@ import type {
 	ProcessLimits,
 	ProcessRun,
 	ProcessStatus,
+	ProgramEnd,
 	ProgramNews,
 	ProgramOrder,
 	ProgramStart,
@@ -18,11 +19,14 @@ import { steerProgram } from "./process-service.js";
 
 type Settled = { readonly end: ProcessEnd } | { readonly error: unknown };
 
+const OUTPUT_CUT =
+	"may lack its end, because its children did not finish in time after its exit; let it wait for them, or redirect their stdout and stderr";
+
 export class RemoteRun implements ProcessRun {
 	readonly stdout: KeptOutput;
 	readonly stderr = new KeptOutput(() => this.#watch());
 	readonly #id: string;
-	readonly #call: StreamHandle<ProgramNews, ProcessEnd>;
+	readonly #call: StreamHandle<ProgramNews, ProgramEnd>;
 	readonly #by: Placer;
 	readonly #settled: Promise<Settled>;
 	#started: ProgramStart | undefined;
@@ -36,12 +40,12 @@ export class RemoteRun implements ProcessRun {
 	/** It is true if somebody will get an error. */
 	#isWatched = false;
 
-	constructor({ id, program, timeout }: ProgramOrder, call: StreamHandle<ProgramNews, ProcessEnd>, by: Placer) {
+	constructor({ id, program, timeout }: ProgramOrder, call: StreamHandle<ProgramNews, ProgramEnd>, by: Placer) {
 		this.stdout = new KeptOutput(() => this.#watch(), `the output of "${program}"`);
 		this.#id = id;
 		this.#call = call;
 		this.#by = by;
-		this.#settled = this.#follow();
+		this.#settled = this.#follow(program);
 		if (timeout !== undefined) void this.#acceptRestAfter(timeout);
 	}
 
@@ -150,10 +154,12 @@ export class RemoteRun implements ProcessRun {
 		}
 	}
 
-	async #follow(): Promise<Settled> {
+	async #follow(program: string): Promise<Settled> {
 		let settled: Settled;
 		try {
-			settled = { end: await this.#read() };
+			const { isOutputCut, ...end } = await this.#read();
+			if (isOutputCut) process.emitWarning(`the output of "${program}" ${OUTPUT_CUT}`, "SkeinWarning");
+			settled = { end };
 		} catch (error) {
 			const end = this.#endOf(error);
 			settled = end === undefined ? { error: explained(error) } : { end };
@@ -166,7 +172,7 @@ export class RemoteRun implements ProcessRun {
 		return settled;
 	}
 
-	async #read(): Promise<ProcessEnd> {
+	async #read(): Promise<ProgramEnd> {
 		for (;;) {
 			const { done, value } = await this.#call.next();
 			if (done === true) return value;

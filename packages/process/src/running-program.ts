@@ -6,16 +6,20 @@
  * R2  a program that is told to end has one second to do so.
  * R3  if its input breaks off, the program is ended, because it would otherwise take the incomplete input for all of
  *     it.
+ * R4  if it exits by itself, children that have its output open, such as `tee`, first get five seconds to finish.
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { callClock, type Timer } from "@skein/kernel";
-import type { ProcessEnd, ProgramInput } from "./process-run.js";
+import { OutputReader } from "./output-reader.js";
+import type { ProcessEnd, ProgramEnd, ProgramInput } from "./process-run.js";
 import type { ProgramLimits } from "./program-limits.js";
 import type { Reaper } from "./reaper.js";
 
 /** In milliseconds (R2). */
 const GRACE_PERIOD_MS = 1_000;
+/** The time of R4 is counted in polls, so that a blocked event loop does not use it up. */
+const [POLL_INTERVAL_MS, MAX_POLLS] = [250, 20];
 
 interface ProgramNote {
 	/** The name by which the reaper finds its processes. */
@@ -32,7 +36,8 @@ interface Keepers {
 export class RunningProgram {
 	readonly pid: number;
 	/** Rejects if the input has broken off. */
-	readonly ended: Promise<ProcessEnd>;
+	readonly ended: Promise<ProgramEnd>;
+	readonly output: OutputReader;
 	/** It is true if the program goes on after its caller has ended. */
 	isDetached = false;
 	readonly #child: ChildProcess;
@@ -41,6 +46,8 @@ export class RunningProgram {
 	readonly #timers: Timer[] = [];
 	#isOutOfTime = false;
 	#isEnding = false;
+	#isSignalled = false;
+	#hasExited = false;
 	#isOver = false;
 	#inputError: { readonly error: unknown } | undefined;
 
@@ -49,6 +56,7 @@ export class RunningProgram {
 		this.#name = name;
 		this.#keepers = keepers;
 		this.pid = child.pid!;
+		this.output = new OutputReader(child.stdout!, child.stderr!);
 		keepers.limits.hold(this.pid, () => this.#send("SIGKILL"));
 		keepers.reaper.add(this.pid, keepers.limits.paths);
 		this.ended = once(child, "exit").then(([code, signal]) => this.#over(code, signal));
@@ -71,7 +79,7 @@ export class RunningProgram {
 			}
 			stdin.end();
 		} catch (error) {
-			if (this.#isOver || this.#isEnding) return;
+			if (this.#hasExited || this.#isEnding) return;
 			this.#inputError = { error };
 			this.end();
 		}
@@ -80,6 +88,7 @@ export class RunningProgram {
 	/** Sends a signal to all its processes. Returns false if the program has ended. */
 	signal(signal: NodeJS.Signals): boolean {
 		if (this.#isOver) return false;
+		this.#isSignalled = true;
 		this.#send(signal);
 		return true;
 	}
@@ -102,17 +111,32 @@ export class RunningProgram {
 		this.end();
 	}
 
-	#over(code: number | null, signal: NodeJS.Signals | null): ProcessEnd {
+	async #over(code: number | null, signal: NodeJS.Signals | null): Promise<ProgramEnd> {
+		this.#hasExited = true;
+		const status = this.#isOutOfTime ? "timeout" : statusOf(code, signal);
+		const wasStopped = this.#isEnding || (signal !== null && this.#isSignalled);
+		const isOutputCut = !wasStopped && !(await this.#waitForChildren());
 		this.#isOver = true;
 		for (const timer of this.#timers) timer.cancel();
 		this.#send("SIGKILL");
 		const { limits, reaper } = this.#keepers;
 		const isTooLarge = limits.end();
 		reaper.remove(this.pid);
-		if (signal !== null || this.#isEnding) reaper.sweep(this.#name);
+		if (signal !== null || wasStopped) reaper.sweep(this.#name);
+		if (wasStopped || isOutputCut) await this.output.drain(POLL_INTERVAL_MS);
+		this.output.close();
 		if (this.#inputError !== undefined) throw this.#inputError.error;
-		const status = this.#isOutOfTime ? "timeout" : statusOf(code, signal);
-		return { code, signal, status, ...(isTooLarge ? { exceeded: "memory" } : {}) };
+		return { code, signal, status, ...(isTooLarge && { exceeded: "memory" }), ...(isOutputCut && { isOutputCut }) };
+	}
+
+	/** Resolves with false if they did not finish in time (R4). A daemon outside the group counts only while it writes. */
+	async #waitForChildren(): Promise<boolean> {
+		for (let polls = 0; polls < MAX_POLLS; polls += 1) {
+			const state = await this.output.drain(POLL_INTERVAL_MS);
+			if (this.#isEnding) break;
+			if (state === "closed" || (state === "idle" && !groupExists(this.pid))) return true;
+		}
+		return false;
 	}
 
 	#after(milliseconds: number, then: () => void): void {
@@ -129,6 +153,14 @@ export class RunningProgram {
 			if (code !== "EPERM") throw error;
 			process.emitWarning(`this node is not permitted to send ${signal} to the program ${this.pid}`, "SkeinWarning");
 		}
+	}
+}
+
+function groupExists(group: number): boolean {
+	try {
+		return process.kill(-group, 0);
+	} catch (error) {
+		return (error as NodeJS.ErrnoException).code !== "ESRCH";
 	}
 }
 

@@ -1,20 +1,76 @@
 // Tests the standard streams of programs, on a node in this process.
-import type { ChildProcess } from "node:child_process";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { findSystemCalls, realClock, reserveInput } from "@skein/kernel";
+import { findSystemCalls, reserveInput } from "@skein/kernel";
 import { createRuntime } from "@skein/runtime";
 import { createVirtualClock } from "@skein/testkit";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { findProgram } from "../src/find-program.js";
 import { ProcessService } from "../src/index.js";
+import { OutputReader } from "../src/output-reader.js";
 import { KeptOutput } from "../src/process-output.js";
-import { readOutputs } from "../src/process-service.js";
 
 const start = () => createRuntime({ pool: { threads: 0 }, services: [new ProcessService(["sh"])] });
 
 vi.mock(import("@skein/kernel"), async (load) => {
 	const kernel = await load();
 	return { ...kernel, findSystemCalls: vi.fn(kernel.findSystemCalls) };
+});
+
+vi.mock(import("../src/find-program.js"), { spy: true });
+
+/** Replaces the interval at which a node polls the children of a program that has exited. */
+function pollEvery(intervalMs: number): Disposable {
+	const { drain } = OutputReader.prototype;
+	return vi.spyOn(OutputReader.prototype, "drain").mockImplementation(function (this: OutputReader) {
+		return drain.call(this, intervalMs);
+	});
+}
+
+it("without koffi and perl, programs get sockets, with one warning", async () => {
+	await using runtime = await start();
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	vi.mocked(findSystemCalls).mockReturnValue(undefined);
+	vi.mocked(findProgram).mockImplementation((name) => (name === "sh" ? "/bin/sh" : undefined));
+	onTestFinished(() => void vi.resetAllMocks());
+	for (const stdin of "ab") {
+		const run = runtime.place().spawnProcess("sh", ["-ec", "test -S /dev/stdout; cat; echo done >&2"], { stdin });
+		expect(await Promise.all([text(run.stdout), text(run.stderr)])).toEqual([stdin, "done\n"]);
+	}
+	expect(warn.mock.calls).toEqual([[expect.stringContaining("install perl"), expect.anything()]]);
+});
+
+it("a child finishes the output of a program that has exited (R4)", async () => {
+	await using runtime = await start();
+	using _ = pollEvery(60_000);
+	const script = "(while kill -0 $$; do :; done 2>&-; head -c 3000000 /dev/zero) &";
+	expect((await text(runtime.place().spawnProcess("sh", ["-c", script]).stdout)).length).toBe(3_000_000);
+});
+
+it("a child that stays and a daemon that keeps writing do not keep a run open (R4)", async () => {
+	await using runtime = await start();
+	using _ = pollEvery(0);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const script = "trap 'exit 0' USR1; sleep 600 & setsid sh -c \"kill -USR1 $$; exec yes\" & wait";
+	expect(await runtime.place().spawnProcess("sh", ["-c", script])).toEqual({
+		code: 0,
+		signal: null,
+		status: "completed",
+	});
+	expect(warn).toHaveBeenCalledWith(expect.stringContaining("may lack its end"), "SkeinWarning");
+});
+
+it.each([
+	["aabb", false, 0],
+	["abab", false, 1],
+	["aabb", true, 1],
+])("readers in the order %s, reserved: %s, cause %i warnings (O6)", (order, isReserved, warnings) => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const output = new KeptOutput(() => undefined);
+	if (isReserved) reserveInput(output);
+	const [a, b] = [output[Symbol.asyncIterator](), output[Symbol.asyncIterator]()];
+	for (const name of order) void (name === "a" ? a : b).next();
+	expect(warn).toHaveBeenCalledTimes(warnings);
 });
 
 it.each(["koffi", "perl"])(
@@ -119,11 +175,12 @@ it("warns of a reader that keeps a program waiting, and of one that comes too la
 
 it("a blocked event loop does not cut off the output of a program that has ended", async () => {
 	const clock = createVirtualClock();
-	using _ = vi.spyOn(realClock, "schedule").mockImplementation((delay, work) => clock.schedule(delay, work));
-	const child = { stdout: new PassThrough(), stderr: new PassThrough(), exitCode: 0, on() {} };
-	const next = readOutputs(child as unknown as ChildProcess).next();
+	const stdout = new PassThrough();
+	const output = new OutputReader(stdout, new PassThrough(), clock);
+	const closed = output.drain(250).then(() => output.close());
 	// Timers that are due run before the pipes are polled.
-	setImmediate(() => child.stdout.push("rest"));
+	setImmediate(() => stdout.push("rest"));
 	clock.advance(1_000);
-	expect((await next).value).toEqual([1, Buffer.from("rest")]);
+	await closed;
+	expect((await output.read().next()).value).toEqual([1, Buffer.from("rest")]);
 });
