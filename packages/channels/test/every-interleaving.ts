@@ -9,14 +9,16 @@
 interface Party {
 	/** What its finished acts have returned. */
 	readonly results: readonly unknown[];
-	/** What the steps of the current act have returned. */
-	readonly log: readonly number[];
+	readonly resultsKey: string;
+	/** How far its current act has come. Undefined after its last act. */
+	readonly point: Point | undefined;
 	/** The word at which the party sleeps, or -1. */
 	readonly asleepAt: number;
 }
 
 interface State {
-	readonly words: Int32Array;
+	/** The values of the words that any step had changed by then. Copies of all words would take most of the time. */
+	readonly values: readonly number[];
 	readonly parties: readonly Party[];
 }
 
@@ -56,115 +58,138 @@ export const watched = (words: Int32Array): Int32Array =>
 const always = { load, store };
 let plain: typeof always = always;
 
-/** Stands for the result of a step after which the party sleeps. */
-const ASLEEP = Symbol();
 const SUSPENDED = Symbol();
 
 /** Returns the number of states. Throws if all parties that have not finished are asleep, because then a wake-up was lost. */
 export function everyInterleaving({ words, isOwn, parties, isMortal = false, check }: Programs): number {
 	const seen = new Set<string>();
 	/** The words that any step has changed. All others are the same in every state. */
-	const changed = new Set<number>();
-	const open: State[] = [
-		{ words: words.slice(), parties: parties.map(() => ({ results: [], log: [], asleepAt: -1 })) },
-	];
-	const isOver = ({ results }: Party, i: number): boolean => results.length === parties[i]!.length;
+	const changed: number[] = [];
+	const initial = words.slice();
+	const restore = ({ values }: State): void => {
+		for (const [i, at] of changed.entries()) words[at] = values[i] ?? initial[at]!;
+	};
+	const starts = parties.map((acts) => acts.map((act) => new Point(act)));
+	const partyAfter = (i: number, results: readonly unknown[]): Party => ({
+		results,
+		resultsKey: JSON.stringify(results),
+		point: starts[i]![results.length],
+		asleepAt: -1,
+	});
+	const open: State[] = [{ values: [], parties: parties.map((_, i) => partyAfter(i, [])) }];
 	const follow = (after: readonly Party[]): void => {
-		let key = "";
-		for (const at of changed) key += `${words[at]} `;
-		for (const party of after) key += describe(party);
+		const values = changed.map((at) => words[at]!);
+		let key = values.join();
+		for (const { resultsKey, point, asleepAt } of after) key += `${resultsKey}${point?.id} ${asleepAt}`;
 		if (seen.has(key)) return;
 		seen.add(key);
-		open.push({ words: words.slice(), parties: after });
+		open.push({ values, parties: after });
 	};
+	const world = { words, changed, isOwn, partyAfter };
 	for (let state = open.pop(); state !== undefined; state = open.pop()) {
-		const awake = state.parties.flatMap((party, i) => (isOver(party, i) || party.asleepAt >= 0 ? [] : [i]));
-		if (awake.length === 0) {
-			const stuck = state.parties.findIndex((party, i) => !isOver(party, i));
+		let isAnyAwake = false;
+		for (const [i, { point, asleepAt }] of state.parties.entries()) {
+			if (point === undefined || asleepAt >= 0) continue;
+			isAnyAwake = true;
+			restore(state);
+			follow(advance(state.parties, i, world));
+		}
+		restore(state);
+		if (!isAnyAwake) {
+			const stuck = state.parties.findIndex(({ point }) => point !== undefined);
 			if (stuck >= 0) throw new Error(`party ${stuck} sleeps for ever`);
 			check(state.parties.map(({ results }) => results));
+			// A check may change any word.
+			words.set(initial);
 		}
-		for (const i of awake) {
-			words.set(state.words);
-			follow(advance(state.parties, i, { words, changed, acts: parties[i]!, isOwn }));
-		}
-		const [first, ...others] = state.parties;
-		const results = parties[0]!.slice(1).map((_, act) => first!.results[act] ?? "killed");
-		if (!isMortal || first!.results.length >= results.length) continue;
-		words.set(state.words);
-		follow([{ results, log: [], asleepAt: -1 }, ...others]);
+		const { results } = state.parties[0]!;
+		if (!isMortal || results.length >= parties[0]!.length - 1) continue;
+		const killed = parties[0]!.slice(1).map((_, act) => results[act] ?? "killed");
+		follow(state.parties.with(0, partyAfter(0, killed)));
 	}
 	return seen.size;
 }
 
-const described = new WeakMap<Party, string>();
-
-/** Most parties are the same as in the state before. */
-function describe(party: Party): string {
-	const known = described.get(party);
-	if (known !== undefined) return known;
-	const text = JSON.stringify(party);
-	described.set(party, text);
-	return text;
+interface World extends Pick<Programs, "words" | "isOwn"> {
+	readonly changed: number[];
+	readonly partyAfter: (party: number, results: readonly unknown[]) => Party;
 }
 
-interface Moving extends Pick<Programs, "words" | "isOwn"> {
-	readonly changed: Set<number>;
-	readonly acts: readonly (() => unknown)[];
-}
-
-/** Runs one step of a party. */
-function advance(parties: readonly Party[], moving: number, { words, changed, acts, isOwn }: Moving): Party[] {
-	const after = [...parties];
-	const { results, log: before } = parties[moving]!;
-	const log = [...before];
-	let replayed = 0;
-	let asleepAt = -1;
-	let steps = 0;
-	const step = (at: number, take: () => number | typeof ASLEEP, isPlain = false): number => {
-		if (replayed < log.length) return log[replayed++]!;
+/** Runs one step of a party, and the steps on its own words around that one. */
+function advance(parties: readonly Party[], moving: number, { words, changed, isOwn, partyAfter }: World): Party[] {
+	let after = parties;
+	const party = parties[moving]!;
+	for (let point = party.point!, steps = 0; ; ) {
+		const { next } = point;
+		if ("result" in next) return after.with(moving, partyAfter(moving, [...party.results, next.result]));
+		const { kind, view = words, at, values, isPlain } = next;
 		if (!isOwn(at, isPlain)) steps += 1;
-		if (steps > 1) throw SUSPENDED;
-		const before = words[at];
-		const given = take();
-		if (words[at] !== before) changed.add(at);
-		if (given === ASLEEP) throw SUSPENDED;
-		replayed = log.push(given);
-		return given;
-	};
-	const stepped = {
-		load: (_: Int32Array, at: number) => step(at, () => real.load(words, at)),
-		store: (_: Int32Array, at: number, value: number) => step(at, () => real.store(words, at, value)),
-		add: (to: Int32Array, at: number, value: number) =>
-			step(at, () => Number(real.add(ArrayBuffer.isView(to) ? to : words, at, value))),
-		or: (_: Int32Array, at: number, value: number) => step(at, () => real.or(words, at, value)),
-		compareExchange: (_: Int32Array, at: number, old: number, value: number) =>
-			step(at, () => real.compareExchange(words, at, old, value)),
-		wait: (_: Int32Array, at: number, value: number) =>
-			step(at, () => {
-				if (real.load(words, at) !== value) return 0;
-				asleepAt = at;
-				return ASLEEP;
-			}),
-		notify: (_: Int32Array, at: number) =>
-			step(at, () => {
-				for (const [i, party] of after.entries()) {
-					if (party.asleepAt === at) after[i] = { ...party, asleepAt: -1, log: [...party.log, 0] };
-				}
-				return 0;
-			}),
-	};
-	Object.assign(Atomics, stepped);
-	plain = { load: (_, at) => step(at, () => real.load(words, at), true), store: stepped.store } as typeof always;
+		if (steps > 1) return after.with(moving, { ...party, point });
+		// A counter has a view of its own.
+		const word = (view.byteOffset - words.byteOffset) / 4 + at;
+		const before = words[word];
+		if (kind === "wait" && before === values[0]) return after.with(moving, { ...party, point, asleepAt: at });
+		if (kind === "notify")
+			after = after.map((one) => (one.asleepAt === at ? { ...one, asleepAt: -1, point: one.point!.after(0) } : one));
+		const result = kind === "wait" || kind === "notify" ? 0 : Reflect.apply(real[kind], Atomics, [view, at, ...values]);
+		if (words[word] !== before && !changed.includes(word)) changed.push(word);
+		point = point.after(Number(result));
+	}
+}
+
+interface Step {
+	readonly kind: keyof typeof real;
+	/** Undefined for the watched words. */
+	readonly view: ArrayBufferView | undefined;
+	readonly at: number;
+	readonly values: readonly unknown[];
+	readonly isPlain: boolean;
+}
+
+type Next = Step | { readonly result: unknown };
+
+let points = 0;
+
+/** An act whose first steps have returned certain results. Many states share a point, and its act is replayed only once. */
+class Point {
+	readonly id = points++;
+	readonly next: Next;
+	readonly #act: () => unknown;
+	readonly #log: readonly number[];
+	readonly #successors = new Map<number, Point>();
+
+	constructor(act: () => unknown, log: readonly number[] = []) {
+		this.#act = act;
+		this.#log = log;
+		this.next = replay(act, log);
+	}
+
+	after(result: number): Point {
+		if (!this.#successors.has(result)) this.#successors.set(result, new Point(this.#act, [...this.#log, result]));
+		return this.#successors.get(result)!;
+	}
+}
+
+/** Returns what an act does after the steps whose results are in `log`. It does not touch the words. */
+function replay(act: () => unknown, log: readonly number[]): Next {
+	let replayed = 0;
+	let next: Step | undefined;
+	const stepOf =
+		(kind: Step["kind"], isPlain = false) =>
+		(target: unknown, at: number, ...values: unknown[]): number => {
+			if (replayed < log.length) return log[replayed++]!;
+			next ??= { kind, view: ArrayBuffer.isView(target) ? target : undefined, at, values, isPlain };
+			throw SUSPENDED;
+		};
+	for (const kind of Object.keys(real)) Reflect.set(Atomics, kind, stepOf(kind as Step["kind"]));
+	plain = { load: stepOf("load", true), store: stepOf("store") } as unknown as typeof always;
 	try {
-		const result = acts[results.length]!();
-		after[moving] = { results: [...results, result], log: [], asleepAt };
+		return { result: act() };
 	} catch (thrown) {
 		if (thrown !== SUSPENDED) throw thrown;
-		after[moving] = { results, log, asleepAt };
+		return next!;
 	} finally {
 		Object.assign(Atomics, real);
 		plain = always;
 	}
-	return after;
 }
