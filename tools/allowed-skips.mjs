@@ -9,7 +9,7 @@
 const ALLOWED = [
 	{ file: "packages/durable/test/open-database.test.ts", reason: "this Node has no SQLite of its own", node: 20 },
 	{
-		file: "packages/macros/test/compiler-options.test.ts",
+		file: "packages/macros/test/loader/compiler-options.test.ts",
 		reason: "needs module.registerHooks: Node 22 or later",
 		node: 20,
 	},

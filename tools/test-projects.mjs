@@ -13,10 +13,16 @@
 
 /** Tests of one package that start servers or compilers, or try thousands of orders or inputs. */
 const SLOW = "packages/*/test/{slow,fuzz}/**/*.test.ts";
-/** Tests of the packages that only compute: they load no modules, and have no threads or sockets. */
-const LOGIC = "packages/{mesh,node,scheduler}/test/**/*.test.ts";
-/** Tests of the further parts and of the network transports. `npm test` proves these only end to end, to save time. */
-const FURTHER = "packages/{channels,files,gateway,objects,process,transport-nats,transport-tcp}/test/**/*.test.ts";
+/** Tests of the packages that mostly compute, so one version of Node is enough. They use no module hooks and no SQLite. */
+const LOGIC = "packages/{cluster,node,runtime,scheduler,settings,sync,transport-memory}/test/**/*.test.ts";
+/** Tests of the further parts, of simulated clusters and of networks. `npm test` proves these only end to end, to save time. */
+const FURTHER = [
+	"packages/{channels,files,gateway,mesh,objects,process,skein,telemetry,testkit}/test/**/*.test.ts",
+	"packages/transport-{nats,tcp}/test/**/*.test.ts",
+	"packages/durable/test/jetstream/**/*.test.ts",
+];
+/** Tests of the module hooks, each of which starts programs. */
+const LOADER = "packages/macros/test/loader/**/*.test.ts";
 /** Tests of our own tools that start vitest or compilers. */
 const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
 
@@ -28,13 +34,14 @@ export const testProjects = [
 	{
 		name: "packages",
 		include: ["packages/*/test/**/*.test.ts"],
-		exclude: [SLOW, LOGIC, FURTHER],
+		exclude: [SLOW, LOGIC, LOADER, ...FURTHER],
 		quick: true,
 		node: "both",
 		last: true,
 	},
 	{ name: "packages-logic", include: [LOGIC], exclude: [SLOW], quick: true, node: "own", last: true },
-	{ name: "packages-further", include: [FURTHER], exclude: [SLOW], last: true },
+	{ name: "packages-further", include: FURTHER, exclude: [SLOW], last: true },
+	{ name: "packages-loader", include: [LOADER], node: "both" },
 	{ name: "packages-slow", include: [SLOW] },
 	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true, node: "own" },
 	{ name: "house-slow", include: [SLOW_HOUSE] },

@@ -30,7 +30,7 @@ const tasks = {
 			"tools/test.mjs",
 			"--tests-only",
 			"--passWithNoTests",
-			...projectFlags(({ quick, name }) => quick || name === "packages-further"),
+			...projectFlags(({ quick, name }) => quick || ["packages-further", "packages-loader"].includes(name)),
 			`${workspace}/`,
 		],
 	],

@@ -1,4 +1,4 @@
-// Tests the counts of maps, their text, and how those of tasks reach their node. tests/e2e/programs/progress.test.ts has a terminal.
+// Tests the counts of maps, their text, and how those of tasks reach their node. tests/e2e/operations/progress.test.ts has a terminal.
 import { decodeJsonFrame } from "@skein/pool/thread";
 import { createVirtualClock } from "@skein/testkit";
 import { afterEach, describe, expect, it, vi } from "vitest";

@@ -223,7 +223,7 @@ export const CALL_PROOFS: Proofs = {
 	Startup: real("a program that starts", "tests/e2e/cluster/start-beside-frozen.test.ts"),
 	"Duplicate names": real("nodes with other names", "tests/e2e/cluster/same-names.test.ts"),
 
-	"The end of a program": real("a process", "tests/e2e/programs/command.test.ts"),
+	"The end of a program": real("a process", "tests/e2e/operations/command.test.ts"),
 	"Top-level statements": real("threads", "tests/e2e/programs/which-code-runs.test.ts"),
 	"No orphans": real("processes", "tests/e2e/install/started-by-npm.test.ts"),
 	Printing: real("the output of a process", "tests/e2e/programs/lost-output.test.ts"),

@@ -1,6 +1,6 @@
 import * as nodeModule from "node:module";
 import { describe, expect, it } from "vitest";
-import { createProgram, withMacro } from "./program-fixture.js";
+import { createProgram, withMacro } from "../program-fixture.js";
 
 const DECORATED = `
 import { distributed, registered } from "skein";

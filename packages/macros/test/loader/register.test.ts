@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { createProgram, REGISTER, withMacro } from "./program-fixture.js";
+import { createProgram, REGISTER, withMacro } from "../program-fixture.js";
 
 /** Prints what a thread or a process of the program has. */
 const SAY = `
