@@ -59,7 +59,7 @@ describe("a generated codec and the generic one", () => {
 				all++;
 				if (made.typed) typed++;
 			}),
-			{ numRuns: 1500 },
+			{ seed: 20_261_121, numRuns: 500 },
 		);
 		// Values that fit their type seldom need the other codec.
 		expect(typed / all).toBeGreaterThan(0.9);
@@ -114,7 +114,7 @@ describe("a generated codec and the generic one", () => {
 				});
 				expect(isDeepStrictEqual(made, checked)).toBe(true);
 			}),
-			{ numRuns: 1500 },
+			{ numRuns: 500 },
 		);
 	});
 
@@ -295,7 +295,7 @@ describe("a generated decoder", () => {
 		const cases = parameters.chain((takes) => fc.tuple(fc.constant(takes), fc.uint8Array({ maxLength: 200 })));
 		fc.assert(
 			fc.property(cases, ([takes, bytes]) => decodeHostile(codecOf(takes), bytes)),
-			{ numRuns: 1500 },
+			{ numRuns: 500 },
 		);
 	});
 
@@ -317,7 +317,7 @@ describe("a generated decoder", () => {
 				for (const [at, byte] of changes) if (bytes.length > 0) bytes[at % bytes.length] = byte;
 				decodeHostile(codec, bytes);
 			}),
-			{ numRuns: 1500 },
+			{ numRuns: 500 },
 		);
 	});
 

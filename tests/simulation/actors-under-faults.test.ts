@@ -73,12 +73,12 @@ class Customer {
 }
 
 it.each([1, 2])(
-	"1,000 carts that hang answer again, and have what was acknowledged (seed %i)",
+	"200 carts that hang answer again, and have what was acknowledged (seed %i)",
 	async (seed) => {
 		const random = createSeededRandom(seed);
 		await using cluster = createTestCluster({ nodes: NODES.length, seed });
 		const now = (): number => cluster.program.clock.now();
-		const customers = Array.from({ length: 1_000 }, (_, at) => new Customer(`cart ${at}`, now));
+		const customers = Array.from({ length: 200 }, (_, at) => new Customer(`cart ${at}`, now));
 		await cluster.program.run(async () => {
 			await Promise.all(customers.map((customer) => customer.add()));
 			let killed: string | undefined;

@@ -21,8 +21,9 @@ export async function openPage(): Promise<Page> {
 
 /** What keeps people from reading the page who use a keyboard or a screen reader, or see colours badly, as `axe` finds it. */
 export async function barriersOn(page: Page): Promise<readonly string[]> {
-	await page.evaluate(axe.source);
-	const { violations } = (await page.evaluate("axe.run()")) as axe.AxeResults;
+	if (await page.evaluate("globalThis.axe === undefined")) await page.evaluate(axe.source);
+	// Without this option, axe also describes each element that passes.
+	const { violations } = (await page.evaluate('axe.run({ resultTypes: ["violations"] })')) as axe.AxeResults;
 	return violations.flatMap(({ help, nodes }) => nodes.map(({ html }) => `${page.url()}: ${help}: ${html}`));
 }
 

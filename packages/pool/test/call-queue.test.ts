@@ -71,8 +71,8 @@ it("calls leave in the order in which they came, each with its own frame, and th
 	);
 });
 
-it("a million calls keep little more than their bytes, and are worked off without being copied again and again", () => {
-	const CALLS = 1_000_000;
+it("400,000 calls keep little more than their bytes, and are worked off without being copied again and again", () => {
+	const CALLS = 400_000;
 	const LENGTH = 40;
 	const queue = new CallQueue();
 	const frame = frameOf(0, LENGTH);

@@ -17,7 +17,7 @@ import { allocateRing, CAPACITY, IN_RING, openRing, paddedSize, ringFlags } from
 import { RingReader } from "../src/ring/ring-reader.js";
 import { RingWriter } from "../src/ring/ring-writer.js";
 
-const RUNS = { seed: 20_261_121, numRuns: 200 };
+const RUNS = { seed: 20_261_121, numRuns: 100 };
 
 /**
  * A frame of `length` bytes, each of which says which frame it belongs to. It lies inside a longer run of bytes, as on

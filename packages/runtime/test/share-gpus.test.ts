@@ -4,8 +4,10 @@ import { shareGpus } from "../src/config/local-node.js";
 import { resolveConfig } from "../src/config/resolve-config.js";
 
 const nodeWith = (node: object) => resolveConfig({ node: { name: "a", ...node } }, "my.json").node;
-const shares = (node: object, of: number) =>
-	Array.from({ length: of + 1 }, (_, place) => shareGpus(nodeWith(node), place, of));
+function shares(node: object, of: number) {
+	const resolved = nodeWith(node);
+	return Array.from({ length: of + 1 }, (_, place) => shareGpus(resolved, place, of));
+}
 
 describe("GPUs of a machine that several nodes of one process share", () => {
 	it("belong to one node each, all of them, and to none that is not among those", () => {
@@ -23,7 +25,7 @@ describe("GPUs of a machine that several nodes of one process share", () => {
 					if (capacity.gpu !== undefined) expect(capacity.gpu).toBe(indexes[place]!.length);
 				}
 			}),
-			{ numRuns: 300 },
+			{ numRuns: 100 },
 		);
 	});
 

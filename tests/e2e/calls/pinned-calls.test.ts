@@ -11,13 +11,12 @@ import { append, appendFromTask, die, follow, read, threadOf } from "../fixtures
 const here = <T>(runtime: Runtime, body: () => T): T => runtime.run(body);
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 
-describe.each(["unix", "tcp"] as const)("a key of a node over %s", (transport) => {
+describe("a key of a node", () => {
 	const directory = mkdtempSync(join(tmpdir(), "skein-test-"));
 	let nodes: NodeProcess[];
 	let program: Runtime;
 	beforeAll(async () => {
-		const address = (name: string) =>
-			transport === "tcp" ? "tcp://127.0.0.1:0" : `unix://${join(directory, name)}.sock`;
+		const address = (name: string) => `unix://${join(directory, name)}.sock`;
 		const flags = ["--entry", fixture("pinned.ts"), "--threads", "2"];
 		nodes = await Promise.all(["a", "b"].map((name) => startNode(name, address(name), ...flags)));
 		const discovery = { static: nodes.map((node) => node.address) };

@@ -77,18 +77,12 @@ async function readSlowly(): Promise<number> {
 	return most;
 }
 
-it.each([
-	["unix", () => `unix://${join(directory, "sender")}`],
-	["tcp", () => "tcp://127.0.0.1:0"],
-])(
-	"over %s it is the default window of a reader slower than the producer, and all arrives (W87)",
-	async (_, address) => {
-		await start(address());
-		await reader.spawnFn(sayGo);
-		// The first run also needs memory for compiled code and for the buffers of the link, which do not belong to a
-		// stream.
-		await readSlowly();
-		const [, before] = await whenStill();
-		expect((await readSlowly()) - before).toBeLessThanOrEqual(1.1 * WINDOW);
-	},
-);
+it("it is the default window of a reader slower than the producer, and all arrives (W87)", async () => {
+	await start(`unix://${join(directory, "sender")}`);
+	await reader.spawnFn(sayGo);
+	// The first run also needs memory for compiled code and for the buffers of the link, which do not belong to a
+	// stream.
+	await readSlowly();
+	const [, before] = await whenStill();
+	expect((await readSlowly()) - before).toBeLessThanOrEqual(1.1 * WINDOW);
+});

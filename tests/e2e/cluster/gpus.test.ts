@@ -5,11 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { clusterOf, TRANSPORTS } from "../../support/cluster-of.js";
+import { clusterOf } from "../../support/cluster-of.js";
 import { startNode } from "../../support/start-node.js";
 import { devices } from "../fixtures/functions.js";
 
-describe.each(TRANSPORTS)("over %s", (transport) => {
+// Nodes in this process get their devices from the configuration, and others from a variable.
+describe.each(["memory", "nats"] as const)("over %s", (transport) => {
 	it("a task is told which devices it holds, and no two hold one", async ({ skip }) => {
 		const cluster = await clusterOf(transport, {}, [
 			{ model: "H200", memory: "141Gi" },
