@@ -1,5 +1,6 @@
 export { type WarmProgress, warmCache } from "./cache/warm-cache.js";
 export { parseFileAddress } from "./file-address.js";
+export { asWriteError } from "./file-error.js";
 export { FileUseService } from "./files-in-use.js";
 export { forEachConcurrently } from "./for-each-concurrently.js";
 export { type ListedFile, type ListFilesOptions, listFiles, listMatches } from "./list/list-files.js";
@@ -12,6 +13,7 @@ export { splitFile } from "./parts/split-file.js";
 export type { OpenedFile } from "./read/opened-file.js";
 export { findCompression, type LinesOptions, readLineBatches, readText, type TextOptions } from "./read/read-lines.js";
 export type { OpenOptions } from "./read/read-settings.js";
+export { followGlobalAgent } from "./source/web-request.js";
 export { type CopyFilesOptions, type CopyProgress, copyFiles, MAX_NAMED_FAILURES } from "./write/copy-files.js";
 export { type RemoveFileOptions, removeFile } from "./write/remove-file.js";
 export { renameFile } from "./write/rename-file.js";

@@ -19,6 +19,7 @@ const PATHS = [
 	"x1/y1.csv",
 	"x[1]/y1.csv",
 	"x[1]/y[1].csv",
+	"z/😀",
 ];
 const prefixes: (string | null)[] = [];
 let store: WebServer;
@@ -73,6 +74,10 @@ describe.each([
 		["x{2..10}/*", []],
 		["x{00..12}/*", []],
 		["a/{a..d}.txt", ["a/c.txt"]],
+		["a\\ \\(1\\).csv", ["a (1).csv"]],
+		["z/?", ["z/😀"]],
+		["z/[😁😀]", ["z/😀"]],
+		["z/[😁]*", []],
 		["*.none", []],
 	])("finds the files of '%s' in order", async (glob, paths) => {
 		expect(await found(root, glob)).toEqual(paths);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nextTurn, wait } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { numberAt, Op } from "../src/mount/fuse-protocol.js";
 import { MountedFolder } from "../src/mount/mounted-folder.js";
 import type { MountedTree } from "../src/mount/mounted-tree.js";
@@ -142,4 +142,20 @@ it("a file that is written while its directory is renamed is stored under the ne
 	clock.advance(1_000);
 	await closed;
 	expect(stored).toEqual(["new/file"]);
+});
+
+it("a file whose changes were not stored replaces no other until it is written again (S4)", async () => {
+	const begin = vi.fn(async () => DRAFT);
+	const rename = vi.fn(async () => undefined);
+	const { ask, write, lines } = mountWith(undefined, { begin, rename });
+	const handle = await write("new");
+	await ask(Op.flush, handle);
+	await ask(Op.write, withText("more", numberAt(handle, 0), 3, 4, 0, 0));
+	begin.mockRejectedValueOnce(new Error("full"));
+	await ask(Op.release, handle);
+	await ask(Op.rename, withText("new\0old", 1));
+	expect([rename.mock.calls, lines.at(-1)]).toEqual([[], expect.stringContaining("new was not renamed")]);
+	await ask(Op.release, await write("new"));
+	await ask(Op.rename, withText("new\0old", 1));
+	expect(rename).toHaveBeenCalledOnce();
 });

@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import http from "node:http";
 import { globalAgent } from "node:https";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
@@ -19,7 +20,7 @@ const plain: Respond = (socket, { head, body }) =>
 async function serve(respond: Respond, certificate?: string) {
 	// An earlier test's server may have had the same port.
 	vi.resetModules();
-	const { getRaw } = await import("../src/source/web-request.js");
+	const { followGlobalAgent, getRaw } = await import("../src/source/web-request.js");
 	const { fileOnServer, WebSource } = await import("../src/source/web-source.js");
 	const sockets: Socket[] = [];
 	const starts: number[] = [];
@@ -40,6 +41,7 @@ async function serve(respond: Respond, certificate?: string) {
 	const url = `${certificate ? "https" : "http"}://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 	const source = new WebSource(fileOnServer(url), { maxBytes: 0 });
 	return {
+		followGlobalAgent,
 		sockets,
 		starts,
 		get: (signal: AbortSignal) => getRaw(url, { headers: { range: `bytes=1-${LENGTH}` }, signal }),
@@ -117,6 +119,20 @@ it("an abort fails the body and closes the connection", async () => {
 	await closed;
 });
 
+it("a replaced global agent gets the ranges of commands, and not those of programs", async () => {
+	const { expectRange, followGlobalAgent } = await serve(plain);
+	const original = http.globalAgent;
+	onTestFinished(() => void Reflect.set(http, "globalAgent", original));
+	http.globalAgent = new (class extends http.Agent {})();
+	const connect = vi.fn(Reflect.get(original, "createConnection"));
+	Reflect.set(http.globalAgent, "createConnection", connect);
+	await expectRange(0);
+	expect(connect).not.toHaveBeenCalled();
+	followGlobalAgent();
+	await expectRange(0);
+	expect(connect).toHaveBeenCalledOnce();
+});
+
 /** Returns a key and its certificate as PEM. */
 function selfSigned(name: string): string {
 	const key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout -";
@@ -131,13 +147,16 @@ it("over TLS, ranges arrive in place and are resumed, but only from a server tha
 		socket.write(`${range.head}Content-Length: ${LENGTH}\r\n\r\n`);
 		socket.end(range.body.subarray(0, 100_000));
 	};
-	const { expectRange, get, sockets, starts } = await serve(cutOnce, own);
+	const { expectRange, followGlobalAgent, get, sockets, starts } = await serve(cutOnce, own);
 	await expect(expectRange(0)).rejects.toThrow(/self.signed/);
 	globalAgent.options.ca = [own, foreign];
 	onTestFinished(() => void delete globalAgent.options.ca);
+	await expect(expectRange(0)).rejects.toThrow(/self.signed/);
+	followGlobalAgent();
 	for (const offset of [7, 0, 100]) await expectRange(offset);
 	expect(starts).toEqual([7, 100_007, 0, 100]);
 	expect([(await get(noTimeout.signal)).memory?.length, sockets.length]).toEqual([LENGTH, 3]);
 	const other = await serve(plain, foreign);
+	other.followGlobalAgent();
 	await expect(other.expectRange(0)).rejects.toThrow("does not match");
 });

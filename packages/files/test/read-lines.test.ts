@@ -59,12 +59,13 @@ describe("lines", () => {
 		expect(await linesOf(gzipSync(bytes))).toEqual(["größe;1", "köln;€"]);
 	});
 
-	it.each(["1,Москва\n2,Новосибирск", "1上海不是一个小城市\n北京是中国的首都"])(
-		"of UTF-16 such as %j",
-		async (text) => {
-			for (const encode of [utf16, utf16be]) expect(await linesOf(encode(text))).toEqual(text.split("\n"));
-		},
-	);
+	it.each([
+		"1,Москва\n2,Новосибирск",
+		"1上海不是一个小城市\n北京是中国的首都",
+		...["नमस्ते दुनिया", "一二三　一言"].map((line) => Array(4).fill(line).join("\n")),
+	])("of UTF-16 such as %j", async (text) => {
+		for (const encode of [utf16, utf16be]) expect(await linesOf(encode(text))).toEqual(text.split("\n"));
+	});
 
 	it("of Windows-1252 that are valid UTF-8 by accident, or come late", async () => {
 		const lines = ["Köln", "Gruß…", "CAFÉ®", "café\xa0»"];
@@ -110,6 +111,14 @@ describe("a damaged byte", () => {
 				const bytes = encode([`${mark}Zürich`, ...others].join("\n")).fill(byte, at, at + 1);
 				expect((await linesOf(bytes)).slice(1), `${byte} at ${at}`).toEqual(others);
 			}
+		}
+	});
+
+	it.each(["1;Müller;Köln", "1\x01ann\x0142"])("that is zero does not turn %j into UTF-16", async (line) => {
+		for (const places of [[0], [1], [30, 60]]) {
+			const bytes = windows(`${line}\n`.repeat(20));
+			for (const at of places) bytes[at] = 0;
+			expect((await linesOf(bytes)).slice(-10)).toEqual(Array(10).fill(line));
 		}
 	});
 
@@ -219,6 +228,13 @@ describe("a compressed file", () => {
 		await expect(all(readText({ ...file, chunks }))).rejects.toBe(error);
 	});
 
+	it("causes a warning if it has no signature", async () => {
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const text = Array.from({ length: 900 }, (_, i) => i ** 3).join("\x01\t\r\n");
+		for (const bytes of [utf8(text), gzipSync(text).fill(0x1e, 0, 1)]) await linesOf(bytes);
+		expect(warn.mock.calls).toEqual([[expect.stringContaining("seems to be compressed"), "SkeinWarning"]]);
+	});
+
 	it("is read through all its zstd frames where Node has zstd, and refused elsewhere", async () => {
 		if (zstdCompressSync === undefined)
 			return expect(linesOf(binary("(\xb5/\xfd\0"))).rejects.toThrow("use Node.js 22.15 or newer");
@@ -227,6 +243,7 @@ describe("a compressed file", () => {
 		expect(await linesOf(frames)).toEqual([FILLER.trim(), run, "b"]);
 		for (const end of [15, 100_000, -1])
 			await expect(linesOf(frames.subarray(0, end))).rejects.toThrow("truncated or damaged zstd data");
+		await expect(linesOf(binary("(\xb5/\xfd\0\xa8\x09\0\0a"))).rejects.toThrow("window above 128 MiB");
 	});
 
 	it.each([

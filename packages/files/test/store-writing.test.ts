@@ -1,5 +1,5 @@
 // Tests what writes, edits, renames and removals do to the objects of a bucket.
-import { gzipSync } from "node:zlib";
+import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { noTimeout } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import { openFile } from "../src/open-file.js";
@@ -56,6 +56,31 @@ it.each(["in place", "after truncating", "through a temporary file", "with a bac
 		}
 	},
 );
+
+it.each([
+	["br", brotliCompressSync],
+	["deflate", deflateSync],
+	["deflate", deflateRawSync],
+	["gzip, aws-chunked", gzipSync],
+])("an edit keeps the encoding %s only if the content has it", async (encoding, encode: (text: string) => Buffer) => {
+	const [bucket, { save }] = [await startMemoryBucket(), asMount()];
+	for (const text of ["new\n", Array.from({ length: 900 }, (_, i) => i ** 3).join()]) {
+		bucket.put("a", "old", { "content-encoding": encoding });
+		await save("a", encode(text));
+		expect(bucket.headersOf("a")).toEqual({ "content-encoding": encoding });
+		await save("a", Buffer.from(text));
+		expect(bucket.headersOf("a")).toEqual({});
+	}
+});
+
+it.each(["", "/x"])("the rename of a%s leaves a key that is rewritten meanwhile (R2)", async (rest) => {
+	const bucket = await startMemoryBucket({ "a/x": "old" });
+	bucket.refuse = () => void (bucket.objects.has("c/x") && bucket.objects.has("a/x") && bucket.put("a/x", "new"));
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await asMount().rename(`a${rest}`, `c${rest}`);
+	expect([...bucket.objects.values()].map(({ body }) => String(body))).toEqual(["new", "old"]);
+	expect(warn).toHaveBeenCalledOnce();
+});
 
 it("a renamed object keeps its own headers, and one without any gets the type of its new name", async () => {
 	const [bucket, { save, rename }] = [await startMemoryBucket(), asMount()];
@@ -129,4 +154,15 @@ it("removeFile leaves no marker, and fails for a directory or a missing key", as
 	expect(bucket.keys()).toEqual([]);
 	await expect(removeFile("s3://b/a/x")).rejects.toMatchObject({ code: "SKEIN_FILES_MISSING" });
 	await removeFile("s3://b/a/x", { force: true });
+});
+
+it("mkdir, rmdir and rename succeed although the response to a change is lost", async () => {
+	const [bucket, { source, rename }] = [await startMemoryBucket({ "a/x": "x" }), asMount()];
+	const lost = new Set(["PUT d/", "DELETE d/", "DELETE a/x", "PUT a/"]);
+	bucket.refuse = ({ method, url, socket }) =>
+		void (lost.delete(`${method} ${url!.split("/b/")[1]}`) && socket.destroy());
+	await source.writing!.makeFolder("d", noTimeout);
+	await source.writing!.remove("d", "folder", noTimeout);
+	await rename("a/x", "y");
+	expect([bucket.keys(), lost.size]).toEqual([["a/", "y"], 0]);
 });

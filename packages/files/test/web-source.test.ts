@@ -185,6 +185,21 @@ describe.each(["fetch", "node:http"])("with %s", (way) => {
 			expect(server.asked).toContain("/data bytes=65536-131071");
 		});
 
+		it("sends ranges as if they were the file, but not from one that does the reverse", async () => {
+			await using slices = await startWebServer(folder, {
+				ranges: true,
+				answer: ({ headers }, response) => Boolean(response.end(headers.range ? "a" : "all")),
+			});
+			expect(String(await readAll(`${slices.url}data`))).toBe("all");
+			await using server = await serve(({ from, to }) => ({
+				whole: true,
+				status: 206,
+				headers: { "content-range": `bytes ${from}-${to}/${bytes.length}` },
+			}));
+			await using file = await openFile(`${server.url}data`, { block: "64Ki" });
+			await expect(file.read(200_000, 1)).rejects.toThrow("whole file as a range");
+		});
+
 		it.each<[string, (plain: Buffer) => Buffer]>([
 			["gzip", gzipSync],
 			["deflate", deflateSync],

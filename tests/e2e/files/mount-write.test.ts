@@ -200,6 +200,11 @@ describe("a file of a mount", () => {
 		expect(await shell(stops)).toBe("ended");
 	});
 
+	it.each(["node", "store"])("of the %s stays readable after it was replaced or removed", async (at) => {
+		const line = `cd ${at}; echo old > held; echo new > next; { mv next held; cat; } < held; { rm held; cat; } < held`;
+		expect(await shell(line)).toBe("old\nnew\n");
+	});
+
 	it("is read while it grows elsewhere, but not after it was rewritten", async () => {
 		const reads =
 			perl(`open(W, ">", "data/growing"); syswrite(W, "a" x 4e7); open(F, "node/growing"); sysread(F, $_, 1);
@@ -335,3 +340,9 @@ it.each(["close", "exit", "SIGINT"])(
 		expect(await shell(line)).toMatch(/^\[\]\n0123456789whole\nunfinished.*left was not stored, .* saved as \S+\n$/);
 	},
 );
+
+it("a program that gets kill -9 ends although it has a file open in its own mount", async () => {
+	const words = `'${process.execPath}' --import '${REGISTER}' '${fixture("write-in-mount.ts")}'`;
+	const line = `mkdir SIGKILL; cd SIGKILL; mkdir own at; ${words} own at SIGKILL; echo $?; cat own-recovery/*/content`;
+	expect(await shell(line)).toMatch(/^\[\]\n137\n.*unfinished/);
+});

@@ -11,7 +11,7 @@ export interface Glob {
 	enters(path: string): boolean;
 }
 
-const SPECIAL = /[*?[{]/;
+const SPECIAL = /[*?[{]|\\\W/;
 /** `.` or `..` as a segment, or as an alternative for one. No listed path has them. */
 const DOT_SEGMENT = /(?:^|\/)(?:\{(?:[^{}]*,)?)?\.\.?(?:(?:,[^{}]*)?\})?(?:\/|$)/;
 
@@ -69,12 +69,17 @@ function compile(pattern: string): Omit<Glob, "folder"> {
 }
 
 const OPTIONS = { nonegate: true, noextglob: true, posix: true, windows: false, fastpaths: false, flags: "s" };
+const SURROGATE_PAIR = /[\u{10000}-\u{10ffff}]/gu;
 
 function matcherOf(pattern: string): (path: string) => boolean {
 	// picomatch would give these characters their meaning in regular expressions, but names such as `a (1).csv` are common.
 	const literal = pattern.replace(/\\.|[()|+"]/gs, (found) => (found.length === 1 ? `\\${found}` : found));
-	const matches = picomatch(expandRanges(literal), OPTIONS);
-	return (path) => matches(path);
+	// picomatch counts code units. So a pair of them becomes one lone surrogate, which no name has.
+	const named: string[] = [...new Set(pattern.match(SURROGATE_PAIR))];
+	const narrowed = (text: string): string =>
+		text.replace(SURROGATE_PAIR, (pair) => String.fromCharCode(0xd801 + named.indexOf(pair)));
+	const matches = picomatch(narrowed(expandRanges(literal)), OPTIONS);
+	return (path) => matches(narrowed(path));
 }
 
 const MAX_RANGE_LENGTH = 5_000;

@@ -150,39 +150,58 @@ export class FolderChanges {
 			const copy = await this.#prepareRemoval(path);
 			if (copy === undefined || copy.base !== undefined) await writing.remove(path, kind);
 			inodes.remove(path);
+			this.files.incomplete.delete(path);
 		});
 	}
 
 	#rename(path: string, to: string): Promise<void> {
 		const { writing, inodes } = this.#options;
 		return this.#withLocks([path, to], async (locked) => {
+			await this.#checkComplete(path, to);
 			await this.#prepareRemoval(to);
 			const inode = inodes.findAt(path);
 			const copy = this.#copyAt(path);
 			// If a new file were stored under the name of a link, it would replace the file behind the link.
 			if (copy !== undefined && copy.base === undefined && !(await writing.hasLink(to))) {
 				copy.base = await findState(this.#options.tree, to);
-				return inodes.move(path, to);
+				return this.#move(path, to);
 			}
 			// Otherwise the new name would show an earlier state of the file.
 			if (copy !== undefined) await this.files.store(inode!, copy);
 			const moved = locked.filter((one) => inodes.isAtPath(one) && isWithin(one.path, path));
 			await keepHandles(this.#options, moved, async () => {
 				await writing.rename(path, to);
-				inodes.move(path, to);
+				this.#move(path, to);
 				reopenReaders(this.#options, to);
 			});
 		});
 	}
 
-	/** Prepares to remove or replace a path. A program that has it open for writing keeps its bytes. @throws ENOTEMPTY */
+	/** S4. An empty remainder is not published either, but a log that has lost a line can still be rotated. @throws EIO */
+	async #checkComplete(path: string, to: string): Promise<void> {
+		if (!this.files.incomplete.has(path)) return;
+		const { tree } = this.#options;
+		if ((await tree.stat(path)).size > 0 && (this.#copyAt(to) ?? (await findState(tree, to))) === undefined) return;
+		throw fileError("EIO", `${path} was not renamed, because changes to it were not stored; write it again first`);
+	}
+
+	#move(path: string, to: string): void {
+		const { incomplete } = this.files;
+		this.#options.inodes.move(path, to);
+		incomplete.delete(to);
+		for (const moved of [...incomplete].filter((one) => isWithin(one, path))) {
+			incomplete.delete(moved);
+			incomplete.add(to + moved.slice(path.length));
+		}
+	}
+
+	/** Prepares to remove or replace a path. A program that has it open keeps its bytes. @throws ENOTEMPTY */
 	async #prepareRemoval(path: string): Promise<WorkingCopy | undefined> {
 		if (this.#copiesWithin(path).some(([inode, { isDirty }]) => isDirty && inode.path !== path))
 			throw fileError("ENOTEMPTY", `${path}: the directory is not empty`);
-		const copy = this.#copyAt(path);
-		// If that fails, the program gets the error when it reads.
-		await copy?.fetch().catch(() => undefined);
-		return copy;
+		const inode = this.#options.inodes.findAt(path);
+		if (inode !== undefined) await this.files.retain(inode);
+		return this.#copyAt(path);
 	}
 
 	#copyAt(path: string): WorkingCopy | undefined {

@@ -5,7 +5,7 @@ import { closeSync, statfsSync, writevSync } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
 import { startServiceThread } from "@skein/kernel";
 import { Reader } from "./fuse-protocol.js";
-import { abortConnection, type MountRequest, mountDevice, run, unmountCommand } from "./mount-device.js";
+import { abortConnection, type MountRequest, mountDevice, run, startWatchdog, unmountCommand } from "./mount-device.js";
 
 export interface KernelMountOptions extends MountRequest {
 	readonly receive: (request: Uint8Array) => void;
@@ -21,6 +21,8 @@ export interface KernelMount {
 	close(): Promise<void>;
 	/** An exiting process must call this. It would wait forever for the reader thread, which is blocked in the kernel. */
 	closeSync(): void;
+	/** Makes sure that this process can end if it is killed with a file open in the mount. Idempotent. */
+	watchForKill(): void;
 	/** Resolves when the mount has served its first request. */
 	readonly ready: Promise<void>;
 }
@@ -38,9 +40,11 @@ export async function openKernelMount({ receive, log, ...request }: KernelMountO
 	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", { device, state });
 	reader.on("message", receive);
 	let isOpen = true;
+	let stopWatchdog: (() => void) | undefined;
 	const closeDevice = (): void => {
 		if (!isOpen) return;
 		closeSync(device);
+		stopWatchdog?.();
 		if (latest.get(folder) === device) latest.delete(folder);
 		isOpen = false;
 	};
@@ -76,6 +80,10 @@ export async function openKernelMount({ receive, log, ...request }: KernelMountO
 		ready: startQueue,
 		closeSync() {
 			if (disconnect()) spawnSync(...unmountCommand(folder));
+		},
+		watchForKill() {
+			if (isOpen && minor !== undefined)
+				stopWatchdog ??= startWatchdog(minor, ({ message }) => log(`its watchdog could not be started: ${message}`));
 		},
 		write(parts) {
 			try {

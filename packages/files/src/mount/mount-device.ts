@@ -1,7 +1,7 @@
 /** Attaches `/dev/fuse` to a directory and detaches it, with the programs of the operating system. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, openSync } from "node:fs";
+import { closeSync, openSync, realpathSync } from "node:fs";
 import { stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { findSystemCalls } from "@skein/kernel";
@@ -126,9 +126,31 @@ export async function run(command: string, args: readonly string[], file?: numbe
 
 /** Ends a mount that has no path any more. Returns false if this user cannot. @param minor its device number */
 export function abortConnection(minor: number): boolean {
+	return spawnSync("sh", ["-c", abortScript(minor)], { stdio: "ignore", timeout: 5_000 }).status === 0;
+}
+
+/**
+ * Starts a shell that ends the mount if this process is killed, and returns the function that stops it. The kernel
+ * flushes a dying process's files before it releases its device or pipes, so the only sign is that its memory is gone.
+ */
+export function startWatchdog(minor: number, onError: (error: Error) => void): () => void {
+	// Once all threads are zombies, the device is released, and its number may belong to another mount.
+	const script = `while read size rest < statm && [ "$size" != 0 ]; do sleep 1 || exit; done
+		grep -q '^State:.[RSD]' task/*/status && { ${abortScript(minor)}; }`;
+	try {
+		const cwd = realpathSync("/proc/self");
+		const child = spawn("sh", ["-c", script, "skein-mount-watchdog"], { cwd, stdio: "ignore", detached: true });
+		child.on("error", onError).unref();
+		return () => void child.kill("SIGKILL");
+	} catch (error) {
+		onError(error as Error);
+		return () => undefined;
+	}
+}
+
+function abortScript(minor: number): string {
 	const control = "/sys/fs/fuse/connections";
 	const abort = `echo 1 > ${control}/${minor}/abort`;
 	// Containers do not have the control file system mounted.
-	const line = `${abort} || unshare -m sh -c 'mount -t fusectl none ${control} && ${abort}'`;
-	return spawnSync("sh", ["-c", line], { stdio: "ignore", timeout: 5_000 }).status === 0;
+	return `${abort} || unshare -m sh -c 'mount -t fusectl none ${control} && ${abort}'`;
 }

@@ -121,9 +121,10 @@ async function serve(
 		recovery,
 		clock: realClock,
 		isOwn(thread) {
-			const isOwn = !isForOthers && isOwnThread(thread);
-			if (isOwn) ignoreSignals ??= beforeFatalSignal(closeSync);
-			return isOwn;
+			if (isForOthers || !isOwnThread(thread)) return false;
+			ignoreSignals ??= beforeFatalSignal(closeSync);
+			kernel.watchForKill();
+			return true;
 		},
 		write: kernel.write,
 		log: ({ message }) => openMounts.has(monitor) && log(message),

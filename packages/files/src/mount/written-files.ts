@@ -6,10 +6,12 @@
  * S2  changes are discarded only if a program removes the file. Those that are not stored when its last writer is gone,
  *     or when the mount ends, go to the recovery directory.
  * S3  all handles for one version of a file share one working copy.
+ * S4  what the source has of a file whose changes went to recovery replaces no other file, until it is rewritten.
+ *     Few programs check the result of `close`, so `command > new && mv new old` would otherwise destroy `old`.
  */
 import { constants } from "node:fs";
 import { type Clock, type FileState, wait } from "@skein/kernel";
-import { fileError } from "../file-error.js";
+import { errnoOf, fileError } from "../file-error.js";
 import type { VisibleState } from "./fuse-protocol.js";
 import { type Inode, type Inodes, type OpenFile, withLock } from "./inodes.js";
 import type { MountedTree } from "./mounted-tree.js";
@@ -34,9 +36,14 @@ const STILL_OPEN = "it was still open when the mount was closed";
 /** A mount that is closing gives up its uploads when none has made progress for this long. */
 const CLOSE_IDLE_MS = 5_000;
 
+/** A removal waits while the file is fetched for its readers, so those of a larger file get ESTALE instead. */
+const MAX_RETAINED_BYTES = 256 * 1024 * 1024;
+
 export class WrittenFiles {
 	/** The newest working copy of each file that is open. */
 	readonly copies = new Map<Inode, WorkingCopy>();
+	/** The paths that S4 applies to. The kernel may forget their inodes. */
+	readonly incomplete = new Set<string>();
 	readonly #options: WrittenFilesOptions;
 	readonly #afterStore: (inode: Inode, copy: WorkingCopy) => Promise<void>;
 	#unstored = 0;
@@ -69,6 +76,17 @@ export class WrittenFiles {
 	create(inode: Inode, mode: number | undefined, isOwn: boolean): Promise<number> {
 		const flags = constants.O_TRUNC;
 		return withLock(inode, () => this.#addHandle(inode, this.#begin(inode, { mode }), { flags, isOwn }));
+	}
+
+	/** Fetches a file that is about to be removed, for the programs that have it open. The caller holds its lock. */
+	async retain(inode: Inode): Promise<void> {
+		const base = this.#options.inodes
+			.handlesOf(inode)
+			.flatMap(({ content }) => (content instanceof WorkingCopy ? [] : content.state))
+			.find(({ version, size }) => version === inode.seen?.version && size <= MAX_RETAINED_BYTES);
+		const copy = this.copies.get(inode) ?? (base && this.#begin(inode, { base }));
+		// If that fails, the program gets the error when it reads.
+		await copy?.fetch().catch(() => undefined);
 	}
 
 	read({ inode }: OpenFile, copy: WorkingCopy, offset: number, length: number): Promise<Uint8Array> {
@@ -193,7 +211,9 @@ export class WrittenFiles {
 		if (copy !== content) throw fileError("ESTALE", `${inode.path} changed at its source while it was open`);
 		inode.pages = undefined;
 		const result = await work(copy);
-		this.#options.inodes.observe(inode, copy.state);
+		const { state } = copy;
+		this.#options.inodes.observe(inode, state);
+		if (state.size === 0 && this.#options.inodes.isAtPath(inode)) this.incomplete.delete(inode.path);
 		return result;
 	}
 
@@ -204,6 +224,8 @@ export class WrittenFiles {
 			// `closeSync` may have saved it in the meantime.
 			if (!copy.isDirty) return;
 			this.#unstored += 1;
+			// After a conflict, the source has another writer's file.
+			if (copy.base !== undefined && errnoOf(copy.failure) !== "ESTALE") this.incomplete.add(inode.path);
 			log(new Error(`${inode.path} was not stored, because ${reason}; ${outcome}`));
 			inodes.observe(inode, undefined);
 		}

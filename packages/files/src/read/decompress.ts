@@ -72,7 +72,7 @@ export function codingsOf(header: string): Coding[] {
 	return names.every(isKnown) ? names.reverse() : [];
 }
 
-/** @throws EIO if the data is truncated or damaged, and the errors of `read` */
+/** @throws EIO if the data is truncated or damaged, EINVAL if it needs too much memory, and the errors of `read` */
 export async function* decompress(read: ReadFrom, compression: Coding, name: string): AsyncGenerator<Uint8Array> {
 	try {
 		if (compression === "gzip") yield* gunzip(read);
@@ -81,6 +81,8 @@ export async function* decompress(read: ReadFrom, compression: Coding, name: str
 		else yield* through(read(0), zlib.createBrotliDecompress(STREAM_OPTIONS));
 	} catch (error) {
 		if (isSkeinError(error)) throw error;
+		if ((error as NodeJS.ErrnoException).code === "ZSTD_error_frameParameter_windowTooLarge")
+			throw fileError("EINVAL", `${name} needs a zstd window above 128 MiB; compress it with at most --long=27`, error);
 		throw fileError("EIO", `${name} has truncated or damaged ${compression} data: ${(error as Error).message}`, error);
 	}
 }

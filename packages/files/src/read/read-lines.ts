@@ -120,8 +120,17 @@ async function findText(file: TextFile, options: TextOptions): Promise<EncodedTe
 		latest = { head, label: options.encoding, encoding: detectEncoding(head, name, options.encoding) };
 	const { encoding } = latest;
 	const { unitBytes } = encoding;
+	if (start === 0 && unitBytes === 1 && looksRandom(head))
+		process.emitWarning(`${name} is read as text, but seems to be compressed, encrypted or binary`, "SkeinWarning");
 	const [first, last] = [Math.ceil(start / unitBytes) * unitBytes, Math.ceil(end / unitBytes) * unitBytes];
 	return { chunks: read(Math.max(0, first - unitBytes), last), encoding, start: first, end: last };
+}
+
+/** An eighth of random bytes are control characters, of all kinds. Text has few kinds. */
+function looksRandom(head: Buffer): boolean {
+	const sample = head.subarray(0, 4096);
+	const controls = sample.filter((byte) => byte < 0x20);
+	return controls.length > sample.length / 16 && new Set(controls).size > 24;
 }
 
 function checkRange(name: string, start: number, end: number): void {

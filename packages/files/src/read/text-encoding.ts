@@ -61,6 +61,14 @@ function findUtf16(head: Buffer, binary: string): string | undefined {
 	const big = { encoding: "utf-16be", ...countAscii(head, bigEndianAt) };
 	const [more, fewer] = little.count >= big.count ? [little, big] : [big, little];
 	if (more.count > Math.ceil(head.length / 2) / 2) return more.encoding;
+	// Line feeds are the best evidence: each has a zero byte in UTF-16, and elsewhere only by damage.
+	const lineFeeds = binary.split("\n").length - 1;
+	const byLines = [little, big].find(({ lines }) => lines >= 3 && lines > lineFeeds * 0.75);
+	// Records of 8-bit text may end with a zero too, but it is valid UTF-8 without other control bytes.
+	if (byLines !== undefined && !isPlainText(binary)) return byLines.encoding;
+	// Chinese in UTF-16 has the byte of a line feed too, but also all other control bytes.
+	const hasStrayZeros = more.count < Math.min(lineFeeds / 2, head.length / 32);
+	if (hasStrayZeros && new Set(binary.match(/[\x01-\x08\x0e-\x1f]/g)).size <= 4) return undefined;
 	// Other scripts have few zeros, but many bytes that text in UTF-8 does not have. A run of zeros counts once.
 	const foreign = binary.replace(UTF8_SEQUENCE, "").match(/\0+|[\x01-\x08\x0e-\x1a\x80-\xff]/g)?.length ?? 0;
 	if (foreign < Math.max(3, head.length / 8)) return undefined;
@@ -68,9 +76,16 @@ function findUtf16(head: Buffer, binary: string): string | undefined {
 	return [little, big].find(({ isFirst }) => isFirst)?.encoding;
 }
 
-function countAscii(head: Buffer, unitAt: TextEncoding["unitAt"]): { count: number; isFirst: boolean } {
+/** Every second byte of Devanagari in UTF-16 is that of a tab. */
+const isPlainText = (binary: string): boolean =>
+	!/[\x01-\x08\x0e-\x1a\x80-\xff]|(?:\t[^\t]){5}/.test(binary.replace(UTF8_SEQUENCE, ""));
+
+function countAscii(head: Buffer, unitAt: TextEncoding["unitAt"]): { count: number; lines: number; isFirst: boolean } {
 	const isAsciiAt = (at: number): boolean => unitAt(head, at) >= 0x09 && unitAt(head, at) < 0x80;
-	let count = 0;
-	for (let at = 0; at + 1 < head.length; at += 2) if (isAsciiAt(at)) count += 1;
-	return { count, isFirst: isAsciiAt(0) };
+	let [count, lines] = [0, 0];
+	for (let at = 0; at + 1 < head.length; at += 2) {
+		if (isAsciiAt(at)) count += 1;
+		if (unitAt(head, at) === 0x0a) lines += 1;
+	}
+	return { count, lines, isFirst: isAsciiAt(0) };
 }

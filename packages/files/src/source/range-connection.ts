@@ -53,10 +53,19 @@ export const httpFor = (url: string) =>
 	url.startsWith("https:") ? process.getBuiltinModule("node:https") : process.getBuiltinModule("node:http");
 
 /** Whether `node:http` may send requests for this URL through a proxy. */
-export function hasCustomAgent(url: string): boolean {
+function hasCustomAgent(url: string): boolean {
 	const http = httpFor(url);
 	const agent = http.globalAgent as ConnectingAgent;
 	return agent.constructor !== http.Agent || Reflect.get(agent.options, "proxyEnv") !== undefined;
+}
+
+const DEFAULT_AGENT_OPTION = /^(?:keepAlive|scheduling|timeout|noDelay|path|defaultPort|protocol)$/;
+
+/** Whether the global agent for this URL has a proxy, certificates or other settings that `fetch` does not share. */
+export function isAgentConfigured(url: string): boolean {
+	if (hasCustomAgent(url)) return true;
+	const { options } = httpFor(url).globalAgent as ConnectingAgent;
+	return Object.entries(options).some(([name, value]) => value !== undefined && !DEFAULT_AGENT_OPTION.test(name));
 }
 
 /** Undefined if the request must be sent with `node:http`. */

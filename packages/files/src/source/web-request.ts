@@ -8,7 +8,7 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import { isFetchConfigured, UNDECODED_HEADER, withoutDecoding } from "./configured-fetch.js";
-import { hasCustomAgent, httpFor, requestRange } from "./range-connection.js";
+import { httpFor, isAgentConfigured, requestRange } from "./range-connection.js";
 
 /** The subset of `Response` that is used. */
 export interface WebResponse extends Pick<Response, "ok" | "status" | "statusText" | "redirected" | "url" | "text"> {
@@ -29,12 +29,20 @@ const MAX_REDIRECTS = 20;
 /** Only sequential reads grow to this size. For others, one more connection would cost more than it saves. */
 const LARGE_RANGE_BYTES = 2 * 1024 * 1024;
 
+let followsAgent = false;
+
+/** Lets a configured global agent apply to the content of files. Commands do; a program's agent is for its own requests. */
+export function followGlobalAgent(): void {
+	followsAgent = true;
+}
+
 export async function sendRequest(url: string, request: WebRequest): Promise<WebResponse> {
 	const isContent = (request.method ?? "GET") === "GET" && request.headers["accept-encoding"] === "identity";
 	if (!isContent) return fetch(url, request);
-	if (isFetchConfigured() || hasCustomAgent(url)) return fetchContent(url, request);
+	if (isFetchConfigured()) return fetchContent(url, request);
 	let { headers } = request;
 	for (let at = new URL(url), count = 0; count <= MAX_REDIRECTS; count += 1) {
+		if (!followsAgent && isAgentConfigured(at.href)) return fetchContent(url, request);
 		const response = await getRaw(at.href, { ...request, headers });
 		const isRedirect = /^30[12378]$/.test(String(response.status)) && request.redirect !== "manual";
 		const location = isRedirect ? response.headers.get("location") : null;

@@ -72,11 +72,11 @@ export class WebSource implements FileSource {
 			await (Number(response.headers.get("content-length")) > 1 ? dropBody(response) : response.text());
 			return state;
 		}
-		const whole =
-			response.status === 200 && !response.headers.has("content-range")
-				? response
-				: await this.#requestWhole(response, idleTimer);
-		this.#spooled = await spoolFile(whole, { url: this.#url, maxBytes: this.#maxBytes, idleTimer });
+		const spool = (whole: WebResponse) => spoolFile(whole, { url: this.#url, maxBytes: this.#maxBytes, idleTimer });
+		const first = response.status === 200 && !response.headers.has("content-range") ? await spool(response) : undefined;
+		// Some servers send the requested byte as if it were the whole file.
+		const isWhole = first !== undefined && first.state.size !== 1;
+		this.#spooled = isWhole ? first : await spool(await this.#requestWhole(response, idleTimer));
 		return this.#spooled.state;
 	}
 
@@ -94,20 +94,23 @@ export class WebSource implements FileSource {
 			const isInPlace = filled === 0 && start === offset && memory?.length === length;
 			// Only the filled part is returned, so the memory need not be zeroed.
 			if (filled === 0) bytes = isInPlace ? memory : new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+			const end = rangeOf(response)?.end ?? size;
+			let at = start;
 			try {
-				let at = start;
 				await forEachChunk(response, (chunk) => {
 					idleTimer.heard();
 					const wanted = chunk.subarray(Math.max(0, from - at), Math.max(0, offset + length - at));
 					if (!isInPlace) bytes.set(wanted, filled);
 					filled += wanted.length;
 					at += chunk.length;
-					// Reading a response to its end lets the next request reuse the connection.
-					return at <= offset + length;
+					// Reading a response to its end lets the next request reuse the connection. One that exceeds its range may
+					// be the whole file, which only its length shows.
+					return at <= offset + length || (start > 0 && at > end && at - start < size);
 				});
+				if (start > 0 && at - start >= size) throw fileError("EIO", `${this.#url} sent the whole file as a range`);
 				if (filled === before || offset + filled >= size) break;
 			} catch (error) {
-				if (idleTimer.signal.aborted || filled === before) throw error;
+				if (idleTimer.signal.aborted || filled === before || at > end) throw error;
 			}
 		}
 		return filled === length ? bytes : bytes.slice(0, filled);
@@ -158,9 +161,9 @@ function stateOf(response: WebResponse): FileState | undefined {
 	return { kind: "file", size, modified, version: `${tag} ${size}${isWeak && modified > 0 ? ` @${modified}` : ""}` };
 }
 
-function rangeOf({ headers }: WebResponse): { start: number; size: number } | undefined {
-	const [, start, size] = /^bytes (\d+)-\d+\/(\d+)$/.exec(headers.get("content-range") ?? "") ?? [];
-	return size === undefined ? undefined : { start: Number(start), size: Number(size) };
+function rangeOf({ headers }: WebResponse): { start: number; end: number; size: number } | undefined {
+	const [, start, last, size] = /^bytes (\d+)-(\d+)\/(\d+)$/.exec(headers.get("content-range") ?? "") ?? [];
+	return size === undefined ? undefined : { start: Number(start), end: Number(last) + 1, size: Number(size) };
 }
 
 /** Proxies mark an ETag as weak in some responses and not in others. */

@@ -44,12 +44,19 @@ export async function listBucket(
 	return { exists, entries: withoutMarkers(entries) };
 }
 
+interface ListedKey {
+	readonly key: string;
+	readonly size: number;
+	readonly tag: string;
+}
+
 /** All keys with a prefix, at any depth, including directory markers. */
-export async function keysBelow(where: BucketPrefix, idleTimer: IdleTimer): Promise<{ key: string; size: number }[]> {
-	const keys: { key: string; size: number }[] = [];
+export async function keysBelow(where: BucketPrefix, idleTimer: IdleTimer): Promise<ListedKey[]> {
+	const keys: ListedKey[] = [];
 	for await (const text of pagesOf(where, {}, idleTimer)) {
 		const keyIn = nameReader(text, "");
-		for (const file of elementsOf(text, "Contents")) keys.push({ key: keyIn(file, "Key"), size: stateOf(file).size });
+		for (const file of elementsOf(text, "Contents"))
+			keys.push({ key: keyIn(file, "Key"), size: stateOf(file).size, tag: textIn(file, "ETag") ?? "" });
 	}
 	return keys;
 }

@@ -1,5 +1,6 @@
 /** The HTTP headers that a store keeps with an object: its content type, encoding, caching rules and user metadata. */
 import { posix } from "node:path";
+import { brotliDecompressSync, inflateRawSync, inflateSync } from "node:zlib";
 import { mimes } from "mrmime";
 
 /** The names are in lower case. */
@@ -60,14 +61,8 @@ export const areDefaults = (headers: ObjectHeaders, key: string): boolean =>
 		([name, value]) => name === "content-type" && (NO_TYPE.test(value) || value === headersForName(key)[name]),
 	);
 
-const MAGIC_NUMBERS = new Map([
-	["gzip", [0x1f, 0x8b]],
-	["x-gzip", [0x1f, 0x8b]],
-	["zstd", [0x28, 0xb5, 0x2f, 0xfd]],
-]);
-
 /** How many bytes `inheritedBy` needs. */
-export const MAGIC_BYTES = 4;
+export const START_BYTES = 1024;
 
 /** The checksums and the time that rclone and s3cmd record. They would be wrong for other content. */
 const OF_CONTENT = /^x-amz-meta-(?:md5chksum|mtime|s3cmd-attrs)$/;
@@ -77,10 +72,30 @@ const OF_CONTENT = /^x-amz-meta-(?:md5chksum|mtime|s3cmd-attrs)$/;
  * @param start the first bytes of the new content
  */
 export function inheritedBy(start: Uint8Array, headers: ObjectHeaders): ObjectHeaders {
-	const magic = MAGIC_NUMBERS.get(headers["content-encoding"]?.toLowerCase() ?? "") ?? [];
+	const outermost = headers["content-encoding"]
+		?.toLowerCase()
+		.match(/\b(?:gzip|zstd|br|deflate)\b/g)
+		?.at(-1);
 	// A file may be stored between its truncation and the first write.
-	const isEncoded = start.length === 0 || magic.every((byte, index) => start[index] === byte);
+	const isEncoded =
+		start.length === 0 || outermost === undefined || canBegin(Buffer.from(start.subarray(0, START_BYTES)), outermost);
 	return Object.fromEntries(
 		Object.entries(headers).filter(([name]) => (name === "content-encoding" ? isEncoded : !OF_CONTENT.test(name))),
 	);
+}
+
+function canBegin(start: Buffer, coding: string): boolean {
+	if (coding === "gzip") return start.toString("hex", 0, 2) === "1f8b";
+	if (coding === "zstd") return start.toString("hex", 0, 4) === "28b52ffd";
+	// The others have no signature, and their decoders accept the start of some texts. The last character may be cut.
+	if (!/(?!\s)\p{Cc}|\ufffd./su.test(start.toString())) return false;
+	return (coding === "br" ? [brotliDecompressSync] : [inflateSync, inflateRawSync]).some((decode) => {
+		try {
+			decode(start, { maxOutputLength: 64 * START_BYTES });
+			return true;
+		} catch (error) {
+			const { code } = error as NodeJS.ErrnoException;
+			return code === "ERR_BUFFER_TOO_LARGE" || (code === "Z_BUF_ERROR" && start.length === START_BYTES);
+		}
+	});
 }

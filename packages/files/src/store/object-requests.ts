@@ -1,8 +1,9 @@
 /** The requests that inspect and change single objects of a store. */
-import type { FileState, IdleTimer } from "@skein/kernel";
+import { type FileState, type IdleTimer, realClock } from "@skein/kernel";
 import { errnoOf, httpFailureOf } from "../file-error.js";
 import type { WebResponse } from "../source/web-request.js";
 import { withConnection } from "../source/web-source.js";
+import { retry } from "../with-retries.js";
 import { fileInStore, type SendOptions, type StoreAddress, type StoreRequest } from "./file-in-store.js";
 import { stateOfObject, textIn } from "./list-bucket.js";
 import { type ObjectHeaders, storedHeaders, WRITE_ID_HEADER } from "./object-headers.js";
@@ -45,6 +46,12 @@ export function send(request: StoreRequest, options: SendOptions, idleTimer: Idl
 		return { text, headers };
 	});
 }
+
+const STEP_RETRY_MS = 30_000;
+
+/** Retries an idempotent step of a change. A retry of the whole change would take its own effect for a conflict. */
+export const retryStep = <T>(address: StoreAddress, idleTimer: IdleTimer, step: () => Promise<T>): Promise<T> =>
+	retry({ clock: realClock, timeout: STEP_RETRY_MS, address: nameOf(address), isKnown: true }, idleTimer, step);
 
 export async function headObject(request: StoreRequest, idleTimer: IdleTimer): Promise<StoredObject> {
 	const { headers } = await send(request, { method: "HEAD", headers: { "accept-encoding": "identity" } }, idleTimer);

@@ -2,12 +2,12 @@
  * Renames in a bucket by copying on the server, which preserves headers, and then deleting.
  *
  * R1  no key of a directory is deleted before all of its keys are copied.
+ * R2  a key is checked just before it is deleted, and stays if another client has rewritten it.
  */
-import { type IdleTimer, realClock } from "@skein/kernel";
+import type { IdleTimer } from "@skein/kernel";
 import { hasDotSegment } from "../file-address.js";
 import { errnoOf, fileError } from "../file-error.js";
 import { forEachConcurrently } from "../for-each-concurrently.js";
-import { retry } from "../with-retries.js";
 import { escaped, type StoreAddress } from "./file-in-store.js";
 import { keysBelow, textIn } from "./list-bucket.js";
 import type { ObjectHeaders } from "./object-headers.js";
@@ -19,6 +19,7 @@ import {
 	findObject,
 	headObject,
 	nameOf,
+	retryStep,
 	send,
 } from "./object-requests.js";
 
@@ -26,8 +27,6 @@ import {
 const MAX_COPY_BYTES = 5 * 2 ** 30;
 const COPY_PART_BYTES = 2 ** 30;
 const CONCURRENCY = 8;
-/** How long one request of a directory's rename is retried. */
-const RETRY_MS = 30_000;
 
 interface ObjectCopy {
 	readonly from: StoreAddress;
@@ -43,25 +42,35 @@ export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promis
 	await send(copy.to, { ...EMPTY_FILE, headers: { ...copySource(copy.from), ...replaced } }, idleTimer);
 }
 
+/** R2. Many stores ignore or reject a condition on DELETE. @param tag the ETag before the copy */
+export async function removeOriginal(address: StoreAddress, tag: string, idleTimer: IdleTimer): Promise<void> {
+	const current = await findObject(address, idleTimer);
+	const [before, after] = [tag, current?.tag].map((one) => one?.replace(/^W\/|"/g, ""));
+	// Stores make up the ETags of directory markers.
+	if (before && after && before !== after && !address.key.endsWith("/"))
+		process.emitWarning(`${nameOf(address)} was rewritten during its rename, so it is not removed`, "SkeinWarning");
+	else await send(address, { method: "DELETE" }, idleTimer);
+}
+
 /** Moves every key below a directory, including those that a mount does not show. */
 export async function renameFolder(from: StoreAddress, to: StoreAddress, idleTimer: IdleTimer): Promise<void> {
 	const objects = await keysBelow({ bucket: from.bucket, prefix: `${from.key}/` }, idleTimer);
-	if ((await findObject(from, idleTimer))?.state.size === 0) objects.push({ key: from.key, size: 0 });
+	const marker = await findObject(from, idleTimer);
+	if (marker?.state.size === 0) objects.push({ key: from.key, size: 0, tag: marker.tag });
 	const unreachable = objects.find(({ key }) => hasDotSegment(key));
 	if (unreachable !== undefined)
 		throw fileError(
 			"EINVAL",
 			`${nameOf(from)} was not renamed, because the key "${unreachable.key}" cannot be requested over HTTP`,
 		);
-	const copies = objects.map(({ key, size }) => ({
+	const copies = objects.map(({ key, size, tag }) => ({
 		from: { ...from, key },
 		to: { ...to, key: to.key + key.slice(from.key.length) },
 		size,
+		tag,
 	}));
-	const limit = { clock: realClock, timeout: RETRY_MS, address: nameOf(from), isKnown: true };
-	// Each request is retried by itself. A retry of the whole rename would find that the new directory is not empty.
-	const forEach = (work: (copy: ObjectCopy) => Promise<unknown>, outcome: string): Promise<void> =>
-		forEachConcurrently(copies, CONCURRENCY, (copy) => retry(limit, idleTimer, () => work(copy))).catch(
+	const forEach = (work: (copy: (typeof copies)[number]) => Promise<unknown>, outcome: string): Promise<void> =>
+		forEachConcurrently(copies, CONCURRENCY, (copy) => retryStep(from, idleTimer, () => work(copy))).catch(
 			(error: Error) => {
 				throw fileError(errnoOf(error) ?? "EIO", `${nameOf(from)} ${outcome}: ${error.message}`, error);
 			},
@@ -71,7 +80,7 @@ export async function renameFolder(from: StoreAddress, to: StoreAddress, idleTim
 		`was not renamed, and ${nameOf(to)} may have copies of some files`,
 	);
 	await forEach(
-		(copy) => send(copy.from, { method: "DELETE" }, idleTimer),
+		(copy) => removeOriginal(copy.from, copy.tag, idleTimer),
 		`was copied to ${nameOf(to)}, but not removed`,
 	);
 }

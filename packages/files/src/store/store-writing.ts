@@ -10,12 +10,12 @@ import {
 	areDefaults,
 	headersForName,
 	inheritedBy,
-	MAGIC_BYTES,
 	type ObjectHeaders,
+	START_BYTES,
 	WRITE_ID_HEADER,
 } from "./object-headers.js";
-import { EMPTY_FILE, findObject, headObject, nameOf, type StoredObject, send } from "./object-requests.js";
-import { copyObject, renameFolder } from "./rename-objects.js";
+import { EMPTY_FILE, findObject, headObject, nameOf, retryStep, type StoredObject, send } from "./object-requests.js";
+import { copyObject, removeOriginal, renameFolder } from "./rename-objects.js";
 import { StoreDraft } from "./store-draft.js";
 import { falseIfDenied } from "./store-errors.js";
 
@@ -59,18 +59,20 @@ export class StoreWriting implements FileWriting {
 		const address = this.#at(path);
 		if ((await findObject(address, idleTimer)) !== undefined || (await hasKeysBelow(address, idleTimer)))
 			throw fileError("EEXIST", `${nameOf(address)}: it already exists`);
-		await send(folderKey(address), EMPTY_FILE, idleTimer);
+		await retryStep(address, idleTimer, () => send(folderKey(address), EMPTY_FILE, idleTimer));
 	}
 
 	async remove(path: string, kind: "file" | "folder", idleTimer: IdleTimer): Promise<void> {
 		const address = this.#at(path);
 		if (kind === "folder") {
 			if (!(await checkEmpty(address, idleTimer))) throw fileError("ENOENT", `${nameOf(address)}: no such directory`);
-			// A marker without a slash would remain as an empty file.
-			if ((await findObject(address, idleTimer))?.state.size === 0)
-				await send(address, { method: "DELETE" }, idleTimer);
-		}
-		await send(kind === "folder" ? folderKey(address) : address, { method: "DELETE" }, idleTimer);
+			await retryStep(address, idleTimer, async () => {
+				// A marker without a slash would remain as an empty file.
+				if ((await findObject(address, idleTimer))?.state.size === 0)
+					await send(address, { method: "DELETE" }, idleTimer);
+				await send(folderKey(address), { method: "DELETE" }, idleTimer);
+			});
+		} else await send(address, { method: "DELETE" }, idleTimer);
 		if (path !== "") await keepParent(address, idleTimer);
 	}
 
@@ -86,7 +88,8 @@ export class StoreWriting implements FileWriting {
 		const object = await headObject(from, idleTimer);
 		const headers = await this.#headersAfterRename({ path, newPath, object }, idleTimer);
 		await copyObject({ from, to, size: object.state.size, headers }, idleTimer);
-		await this.remove(path, "file", idleTimer);
+		await retryStep(from, idleTimer, () => removeOriginal(from, object.tag, idleTimer));
+		if (path !== "") await keepParent(from, idleTimer);
 		this.#recordRename(path, object.headers);
 	}
 
@@ -101,7 +104,7 @@ export class StoreWriting implements FileWriting {
 		const { headers, state, writeId } = object;
 		if (writeId === null || !areDefaults(headers, path)) return undefined;
 		const replaced = (await findObject(this.#at(newPath), idleTimer))?.headers ?? this.#previousHeaders(newPath) ?? {};
-		const length = "content-encoding" in replaced ? Math.min(MAGIC_BYTES, state.size) : 0;
+		const length = "content-encoding" in replaced ? Math.min(START_BYTES, state.size) : 0;
 		const start = await this.#source.read(path, { version: state.version, offset: 0, length }, idleTimer);
 		return { ...headers, ...headersForName(newPath), ...inheritedBy(start, replaced), [WRITE_ID_HEADER]: writeId };
 	}
@@ -132,8 +135,10 @@ async function checkEmpty(address: StoreAddress, idleTimer: IdleTimer): Promise<
 /** In a mount, a directory without a marker key would disappear with its last entry. */
 async function keepParent({ bucket, key }: StoreAddress, idleTimer: IdleTimer): Promise<void> {
 	const parent = { bucket, key: key.replace(/\/?[^/]*$/, "") };
-	if (parent.key !== "" && !(await hasKeysBelow(parent, idleTimer)))
-		await send(folderKey(parent), EMPTY_FILE, idleTimer);
+	if (parent.key === "") return;
+	await retryStep(parent, idleTimer, async () => {
+		if (!(await hasKeysBelow(parent, idleTimer))) await send(folderKey(parent), EMPTY_FILE, idleTimer);
+	});
 }
 
 const hasKeysBelow = ({ bucket, key }: StoreAddress, idleTimer: IdleTimer): Promise<boolean> =>

@@ -30,8 +30,6 @@ export async function copyFile(
 	const isEncoded = !isInStore(to) && object?.headers["content-encoding"] === "gzip";
 	await using file = await open(from, reading, isInStore(to) || isEncoded ? object : undefined);
 	const isGzip = isEncoded && file.size > 0;
-	if (object === undefined && isInStore(from) && isInStore(to))
-		throw fileError("EACCES", `${from}: its content type and metadata cannot be read, because the store refuses HEAD`);
 	const attributes = isInStore(to)
 		? { headers: object?.headers ?? headersForMode(mode) }
 		: { mode: await modeFor(to, mode, writing) };
@@ -51,6 +49,11 @@ export async function copyFile(
 	const { signal, isKnown, ...options } = writing;
 	const size = isGzip ? undefined : file.size;
 	await writeAll(await openForWriting(to, "w", options, { ...attributes, isKnown, size, signal }), chunks(), writing);
+	if (object === undefined && isInStore(from) && isInStore(to))
+		throw fileError(
+			"EACCES",
+			`${from} was copied without its content type and metadata, because the store refuses HEAD`,
+		);
 }
 
 /** @param object if given, exactly that version is read, as it is stored, so that its headers fit the bytes */

@@ -1,4 +1,5 @@
 /** `writeFile` and `openFile(address, "w")` store a file atomically on any machine. */
+import { Stream } from "node:stream";
 import { type Duration, listenForAbort, parseDuration, realClock, reserveInput } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { loadSources, openSource } from "../open-source.js";
@@ -51,8 +52,17 @@ export async function writeFile(
 	const isOne = typeof data === "string" || ArrayBuffer.isView(data) || data instanceof ArrayBuffer;
 	const size = isOne ? Buffer.byteLength(data as string | ArrayBuffer, encoding) : undefined;
 	const release = reserveInput(data);
+	// A stream may fail while the destination is being opened. Without a listener, that would end the process.
+	let failure: Error | undefined;
+	if (data instanceof Stream)
+		data.on("error", (error: Error) => {
+			failure ??= error;
+		});
 	try {
-		await writeAll(await openForWriting(address, flag, rest, { size, signal }), data, all);
+		const file = await openForWriting(address, flag, rest, { size, signal });
+		if (failure === undefined) return await writeAll(file, data, all);
+		await file.discard();
+		throw failure;
 	} finally {
 		release();
 	}

@@ -2,7 +2,7 @@
 import { fstatSync, writeFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { MessageChannel } from "node:worker_threads";
-import { listFolder, makeManifest, openFile, splitFile } from "@skein/files";
+import { asWriteError, listFolder, makeManifest, openFile, splitFile } from "@skein/files";
 import { CLUSTER_FLAGS, JOIN_FLAGS } from "./ask-cluster.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
 import { onlyOne, parseFlags, UsageError } from "./parse-flags.js";
@@ -85,7 +85,7 @@ async function writeToStdout(pieces: AsyncIterable<Uint8Array> | Uint8Array[], i
 	nowhere.close();
 	try {
 		for await (const piece of pieces) {
-			if (isDisk) writeFileSync(1, piece);
+			if (isDisk) writeToDisk(piece);
 			else await write(piece);
 			const { buffer } = piece;
 			if (isOwn && piece.length >= 2 ** 20 && buffer instanceof ArrayBuffer) nowhere.postMessage(null, [buffer]);
@@ -94,6 +94,14 @@ async function writeToStdout(pieces: AsyncIterable<Uint8Array> | Uint8Array[], i
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code === "EPIPE") return false;
 		throw error;
+	}
+}
+
+function writeToDisk(piece: Uint8Array): void {
+	try {
+		writeFileSync(1, piece);
+	} catch (error) {
+		throw asWriteError(error, "standard output");
 	}
 }
 

@@ -1,5 +1,5 @@
 /** What several commands for files have in common: their flags, and how they reach the files. */
-import type { OpenOptions } from "@skein/files";
+import { followGlobalAgent, type OpenOptions } from "@skein/files";
 import { loadConfig } from "@skein/runtime/config";
 import { askCluster } from "./ask-cluster.js";
 import type { FlagValues } from "./parse-flags.js";
@@ -10,6 +10,7 @@ export async function withFiles<T>(
 	addresses: readonly string[],
 	work: () => Promise<T>,
 ): Promise<T> {
+	followGlobalAgent();
 	if (!addresses.every((address) => /^(?:https?|s3|file):/i.test(address)))
 		return askCluster(flags, ({ runtime }) => runtime.run(work));
 	await loadConfig({ file: flags.config as string | undefined });

@@ -219,8 +219,9 @@ async function main([name = "--help", ...args]: string[]): Promise<number> {
 
 // The reader of the output may stop reading early, as `head` does.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-	if (error.code !== "EPIPE") throw error;
-	process.exit();
+	if (error.code === "EPIPE") process.exit();
+	printError(`standard output could not be written: ${error.message}`);
+	process.exit(1);
 });
 
 try {

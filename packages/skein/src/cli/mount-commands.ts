@@ -1,6 +1,6 @@
 /** `skein mount` and `skein warm` bring a directory of a node to this machine: as a mount, or into the cache of mounts. */
 import { setFlagsFromString } from "node:v8";
-import { type Mount, type MountOptions, mount, type WarmProgress, warmCache } from "@skein/files";
+import { followGlobalAgent, type Mount, type MountOptions, mount, type WarmProgress, warmCache } from "@skein/files";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import {
 	CACHE_FLAGS,
@@ -56,6 +56,7 @@ export async function mountCommand(args: string[]): Promise<number> {
 		links: flags.links === true,
 		allowOthers: flags["allow-others"] === true,
 	};
+	followGlobalAgent();
 	await askCluster(flags, ({ runtime }) =>
 		runtime.run(async () => {
 			let view: Mount | undefined;

@@ -1,4 +1,5 @@
 /** `skein volumes` mounts directories of nodes and stores for containers: as a plugin of Docker, or as a CSI driver. */
+import { followGlobalAgent } from "@skein/files";
 import { serveVolumes } from "@skein/files/volumes";
 import { serveHealth, version } from "@skein/telemetry";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
@@ -34,6 +35,7 @@ export async function volumesCommand(args: string[]): Promise<number> {
 	const stop = new MountStop();
 	const told = stopRequested();
 	let isStopping = false;
+	followGlobalAgent();
 	await askCluster(flags, ({ runtime }) =>
 		runtime.run(async () => {
 			await using _served = await serveVolumes({
