@@ -67,6 +67,11 @@ describe("lines", () => {
 		for (const encode of [utf16, utf16be]) expect(await linesOf(encode(text))).toEqual(text.split("\n"));
 	});
 
+	it("of ASCII with many NULs", async () => {
+		const lines = ["a,b", "1,\0", "2,\0", "3,\0", "4,\0"];
+		expect(await linesOf(utf8(`${lines.join("\n")}\n`))).toEqual(lines);
+	});
+
 	it("of Windows-1252 that are valid UTF-8 by accident, or come late", async () => {
 		const lines = ["Köln", "Gruß…", "CAFÉ®", "café\xa0»"];
 		expect(await linesOf(windows(lines.join("\n")))).toEqual(lines);

@@ -70,8 +70,8 @@ function findUtf16(head: Buffer, binary: string): string | undefined {
 	const hasStrayZeros = more.count < Math.min(lineFeeds / 2, head.length / 32);
 	if (hasStrayZeros && new Set(binary.match(/[\x01-\x08\x0e-\x1f]/g)).size <= 4) return undefined;
 	// Other scripts have few zeros, but many bytes that text in UTF-8 does not have. A run of zeros counts once.
-	const foreign = binary.replace(UTF8_SEQUENCE, "").match(/\0+|[\x01-\x08\x0e-\x1a\x80-\xff]/g)?.length ?? 0;
-	if (foreign < Math.max(3, head.length / 8)) return undefined;
+	const foreign = binary.replace(UTF8_SEQUENCE, "").match(/\0+|[\x01-\x08\x0e-\x1a\x80-\xff]/g) ?? [];
+	if (foreign.length < Math.max(3, head.length / 8) || foreign.every((bytes) => bytes[0] === "\0")) return undefined;
 	if (more.count >= 2 && more.count > 4 * fewer.count) return more.encoding;
 	return [little, big].find(({ isFirst }) => isFirst)?.encoding;
 }
