@@ -32,6 +32,18 @@ it.each([
 	["csv", [{ a: 1 }, { b: 2 }], 'no "b"'],
 	["jsonl", [{ a: Promise.resolve() }], "Promise] would lose its contents"],
 	["jsonl", [[new Date(Number.NaN)]], "a date is invalid"],
+	[
+		"jsonl",
+		[
+			new (class Money {
+				#cents = 1;
+				get cents(): number {
+					return this.#cents;
+				}
+			})(),
+		],
+		"Money] would lose its contents",
+	],
 	["csv", [{}], "at least one column"],
 	["csv", [1], "needs objects"],
 	["parquet", [{ a: 1 }, { a: "x" }], "has the type number, not string"],
@@ -97,4 +109,15 @@ it("refuses a Parquet column that has fewer values than its row group", async ()
 	writer.row_groups[0]!.num_rows++;
 	await writer.finish();
 	await expect(read("parquet", save(output.getBytes()))).rejects.toThrow('"a" has too few values');
+});
+
+it("verifies the checksums of Parquet pages", async () => {
+	// From pyarrow, with `write_page_checksum` and no compression.
+	const bytes = Buffer.from(
+		"UEFSMRUEFRIVEhX0geDKCzwVAhUAEgAABQAAAGhlbGxvFQAVEhUSFbCCuJcHHBUCFRAVBhUGHAAAAAIAAAACAQECABUEGSw1ABgGc2NoZW1hFQIAFQwlAhgBcyUATBwAAAAWAhkcGRwmABwVDBk1AAYQGRgBcxUAFgIWfhZ+JkImCCksFQQVABUCABUAFRAVAgA8FgoZBhkmAAIAAAAWfhYCJggWfgAoIHBhcnF1ZXQtY3BwLWFycm93IHZlcnNpb24gMjUuMC4wGRwcAAAAjAAAAFBBUjE=",
+		"base64",
+	);
+	expect((await read("parquet", save(bytes))).rows).toEqual([{ s: "hello" }]);
+	bytes.write("j", bytes.indexOf("hello"));
+	await expect(read("parquet", save(bytes))).rejects.toThrow('"s" has a wrong checksum');
 });

@@ -102,3 +102,13 @@ it("rounds a decimal only on request", async () => {
 	expect((await read("parquet", path, { decimals: "string" })).rows).toEqual([{ sums: ["-12345678901234567890.10"] }]);
 	expect((await read("parquet", path, { decimals: "number" })).rows).toEqual([{ sums: [-12345678901234567000] }]);
 });
+
+it.each([
+	["{'a.b': 1, 'a': {'b': 2}}", "two fields with one path"],
+	["1234567890123456789.12::VARIANT", "unsupported type VARIANT"],
+])("refuses the Parquet value %s, which would be misread", async (value, message) => {
+	const path = newPath(".parquet");
+	query(`COPY (SELECT 1 AS id, ${value} AS v) TO '${path}'`);
+	await expect(read("parquet", path)).rejects.toThrow(message);
+	expect((await read("parquet", path, { columns: ["id"] })).rows).toEqual([{ id: 1 }]);
+});

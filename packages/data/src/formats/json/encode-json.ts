@@ -1,7 +1,6 @@
 /** Encodes JSON for all writers. Unlike `JSON.stringify`, it never turns a value with contents into `{}`. */
 import { types } from "node:util";
 import { unwritable } from "../columns.js";
-import { isRecord } from "../options.js";
 
 /** A deeper value may have a cycle, which `JSON.stringify` reports. */
 const MAX_CHECKED_DEPTH = 16;
@@ -39,8 +38,11 @@ function replace(this: Record<string, unknown>, name: string, value: unknown): u
 	if (value instanceof Set || types.isTypedArray(value)) return [...value];
 	if (value instanceof Map) return fromMap(value);
 	if (value instanceof Error) return { ...value, name: value.name, message: value.message };
-	if (isRecord(value) || Object.keys(value).length > 0) return value;
-	throw new Error(`${Object.prototype.toString.call(value)} would lose its contents; convert it with map()`);
+	const type = Object.getPrototypeOf(value)?.constructor?.name ?? "Object";
+	if (Object.keys(value).length > 0 || (type === "Object" && !(Symbol.toStringTag in value))) return value;
+	throw new Error(
+		`[object ${Reflect.get(value, Symbol.toStringTag) ?? type}] would lose its contents; convert it with map()`,
+	);
 }
 
 function fromMap(map: Map<unknown, unknown>): object {

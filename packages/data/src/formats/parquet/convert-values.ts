@@ -19,7 +19,15 @@ export function takeOverConversion(node: SchemaTree, options: ReadParquetOptions
 
 function ofGroup({ element, children, path }: SchemaTree, options: ReadParquetOptions) {
 	const type = annotationOf(element);
-	if (type === "VARIANT") return undefined;
+	// The library rounds the decimals in a variant, and returns some objects as other values.
+	if (type === "VARIANT")
+		throw new Error(
+			`the column "${path[0]}" has the unsupported type VARIANT; store it as JSON, or leave it out with the option \`columns\``,
+		);
+	// The library identifies a field by its path with dots.
+	const paths = children.flatMap(leafPaths);
+	if (new Set(paths).size < paths.length)
+		throw new Error(`the column "${path[0]}" has two fields with one path; leave it out with the option \`columns\``);
 	if (children.some((child) => child.element.name === "__proto__"))
 		throw new Error(`the column "${path[0]}" has a field "__proto__"; leave it out with the option \`columns\``);
 	const { element: repeated, children: parts } = children[0]!;
@@ -44,6 +52,9 @@ function ofGroup({ element, children, path }: SchemaTree, options: ReadParquetOp
 	const isWrapped = parts.length === 1 && repeated.name !== "array" && repeated.name !== `${element.name}_tuple`;
 	return isWrapped ? (list: Fields) => itemsOf(list).map((item) => item[first!]) : itemsOf;
 }
+
+const leafPaths = ({ path, children }: SchemaTree): string[] =>
+	children.length === 0 ? [path.join(".")] : children.flatMap(leafPaths);
 
 /** Whether the values are strings or integers. */
 const isName = (element: SchemaElement): boolean =>

@@ -1,12 +1,20 @@
 /** Reads Parquet with hyparquet. A file is split between its row groups, and only the named columns are fetched. */
 import type { OpenedFile } from "@skein/files";
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import { type AsyncBuffer, type FileMetaData, parquetMetadataAsync, parquetRead, parquetSchema } from "hyparquet";
+import {
+	type AsyncBuffer,
+	type ColumnMetaData,
+	type FileMetaData,
+	parquetMetadataAsync,
+	parquetRead,
+	parquetSchema,
+} from "hyparquet";
 import { compileBuilder, findColumns } from "../columns.js";
 import type { Reader, Reading } from "../format.js";
 import type { ReadParquetOptions } from "../options.js";
 import { takeOverConversion } from "./convert-values.js";
 import { DECOMPRESSORS } from "./decompress.js";
+import { verifyChecksums } from "./verify-checksums.js";
 
 /** The row groups of a range, from `first` up to but not including `last`. */
 interface RowGroups {
@@ -59,13 +67,16 @@ async function* readRowGroups({ file, range, options }: Reading<ReadParquetOptio
 	const onComplete = (decoded: unknown[][]): void => {
 		rows = decoded;
 	};
-	const request = { file: bufferOf(file), metadata, columns, compressors: DECOMPRESSORS, utf8: false, onComplete };
+	const request = { metadata, columns, compressors: DECOMPRESSORS, utf8: false, onComplete };
 	let rowEnd = 0;
 	for (const [index, group] of metadata.row_groups.slice(0, last).entries()) {
 		const rowStart = rowEnd;
 		rowEnd += Number(group.num_rows);
 		if (index < first) continue;
-		await parquetRead({ ...request, rowStart, rowEnd });
+		const chunks = group.columns.flatMap(({ meta_data: chunk }) =>
+			chunk && columns.includes(chunk.path_in_schema[0]!) ? [chunk] : [],
+		);
+		await parquetRead({ ...request, file: bufferOf(file, chunks), rowStart, rowEnd });
 		const short = rows.at(-1)?.indexOf(undefined) ?? -1;
 		if (short >= 0) throw new Error(`the column "${columns[short]}" has too few values, so the file is damaged`);
 		for (let at = 0; at < rows.length; at += BATCH_ROWS)
@@ -80,7 +91,7 @@ const metadataOf = (file: OpenedFile): Promise<FileMetaData> =>
 /** hyparquet asks for all columns at once. */
 const MAX_PARALLEL_READS = 8;
 
-function bufferOf(file: OpenedFile): AsyncBuffer {
+function bufferOf(file: OpenedFile, chunks: readonly ColumnMetaData[] = []): AsyncBuffer {
 	async function read(start: number, end: number): Promise<ArrayBuffer> {
 		const bytes = new Uint8Array(Math.min(end, file.size) - start);
 		let filled = 0;
@@ -88,6 +99,7 @@ function bufferOf(file: OpenedFile): AsyncBuffer {
 			bytes.set(chunk, filled);
 			filled += chunk.length;
 		}
+		verifyChecksums(bytes.buffer, start, chunks);
 		return bytes.buffer;
 	}
 	const recent: Promise<ArrayBuffer>[] = [];
