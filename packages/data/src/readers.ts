@@ -38,11 +38,15 @@ export function fromItems<T>(items: Iterable<T> | AsyncIterable<T>, options: Par
 
 /**
  * Makes a dataset with one row for each file that the paths, addresses or globs name. It does not read the files.
+ * `address` is for `openFile`. A local file also has an absolute `path`, for `node:fs` and other libraries.
  *
  * @throws SKEIN_DATA_INVALID
  * @example fromFiles("photos/*.jpg").map(({ address }) => thumbnail(address));
  */
-export function fromFiles(addresses: string | readonly string[], options: PartitionOptions = {}): Dataset<ListedFile> {
+export function fromFiles(
+	addresses: string | readonly string[],
+	options: PartitionOptions = {},
+): Dataset<ListedFile & { readonly path?: string }> {
 	return read("files", addresses, options);
 }
 

@@ -1,7 +1,7 @@
 /** Turns the paths that users write into addresses, and finds the files of a source. */
 import { resolve, sep } from "node:path";
 import { type ListedFile, listMatches, type OpenedFile } from "@skein/files";
-import { SkeinError } from "@skein/kernel";
+import { BoundedMap, SkeinError } from "@skein/kernel";
 import type { Source } from "./format.js";
 
 /** A directory has this file while its parts are not the whole output of one dataset. */
@@ -16,7 +16,13 @@ export function toAddress(written: string): string {
 	return `file:${resolve(directory, path)}${path.endsWith("/") || path.endsWith(sep) ? "/" : ""}`;
 }
 
-/** @throws SKEIN_FILES_MISSING if an address matches no file, which is usually a mistake */
+/** A file is compared with this many earlier ones, to find links. */
+const MAX_COMPARED_FILES = 100_000;
+
+/**
+ * @throws SKEIN_FILES_MISSING if an address matches no file, which is usually a mistake; SKEIN_DATA_INVALID if a link
+ * would double the rows of a file
+ */
 export async function* filesOf({ addresses, format }: Source, signal: AbortSignal): AsyncGenerator<ListedFile> {
 	// Tools put markers such as `_SUCCESS` and checksums next to their output. `_year=2026` is data.
 	const ignored = format === "files" ? /\/\./ : /\/(?:\.|_(?![^/]*=))/;
@@ -31,20 +37,35 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 					"SkeinWarning",
 				);
 		};
-		for await (const file of listMatches(address, { signal }, onDirectory)) {
+		const onMissing = (path: string): never => {
+			throw noMatch(`${path} in ${address}`);
+		};
+		const earlier = new BoundedMap<string, string>(MAX_COMPARED_FILES);
+		for await (const { version, ...file } of listMatches(address, { signal }, { onDirectory, onMissing })) {
 			if (file.address.endsWith(`/${INCOMPLETE_MARKER}`))
 				process.emitWarning(`${address} is incomplete: the dataset that writes it has not finished`, "SkeinWarning");
 			if (file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1))) continue;
+			if (version && file.size > 0 && format !== "files" && isOnDisk(address)) {
+				if (earlier.has(version)) throw linked(earlier.get(version)!, file.address);
+				earlier.set(version, file.address);
+			}
 			isMissing = false;
 			yield file;
 		}
-		if (isMissing)
-			throw new SkeinError("SKEIN_FILES_MISSING", `ENOENT: no file matches ${address}`, {
-				details: { errno: "ENOENT" },
-			});
+		if (isMissing) throw noMatch(address);
 	}
 }
 
+const noMatch = (what: string): SkeinError =>
+	new SkeinError("SKEIN_FILES_MISSING", `ENOENT: no file matches ${what}`, { details: { errno: "ENOENT" } });
+
+const linked = (first: string, second: string): SkeinError =>
+	new SkeinError(
+		"SKEIN_DATA_INVALID",
+		`${first} and ${second} are one file, so its rows would be read twice; use a glob that leaves out the link, or an array to read both`,
+	);
+
+export const isOnDisk = (address: string): boolean => /^(?:file|skein):/i.test(address);
 export const isOnWeb = (address: string): boolean => /^https?:/i.test(address);
 
 /** A web server may report no time, but an ETag. */

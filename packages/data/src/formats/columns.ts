@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import { compileFunction } from "node:vm";
 import { BoundedMap, SkeinError } from "@skein/kernel";
 import { excerpt } from "./bad-rows.js";
-import { invalid, isRecord } from "./options.js";
+import { invalid, isOrdinaryObject } from "./options.js";
 
 /** The form in which column names are compared. */
 export const foldName = (name: string): string => name.normalize("NFKC").toLowerCase().replace(/\s/g, "");
@@ -31,7 +31,7 @@ export const unwritable = (problem: string, row: unknown): SkeinError =>
 
 /** @param inferred the columns, unless the user has chosen them. Another property would be lost, so it is an error. */
 export function recordOf(row: unknown, writer: string, inferred?: ReadonlySet<string>): Record<string, unknown> {
-	if (!isRecord(row)) throw unwritable(`${writer} needs objects as rows; use map() to name the columns`, row);
+	if (!isOrdinaryObject(row)) throw unwritable(`${writer} needs objects as rows; use map() to name the columns`, row);
 	if (inferred === undefined) return row;
 	for (const name in row)
 		if (!inferred.has(name) && row[name] !== undefined)

@@ -31,6 +31,8 @@ export interface Partition {
 	readonly ranges: readonly FileRange[];
 	/** The stored bytes of the ranges. */
 	readonly bytes: number;
+	/** The names in the header of the source's first file, if later files are checked against them. */
+	readonly firstHeader?: readonly string[] | undefined;
 }
 
 /** A row that `onBadRow: "skip"` has left out. */
@@ -48,7 +50,7 @@ export interface BadRow {
 }
 
 /** A range that is being read. */
-export interface Reading<Options> {
+export interface Reading<Options> extends Pick<Partition, "firstHeader"> {
 	readonly file: OpenedFile;
 	readonly range: FileRange;
 	readonly options: Options;

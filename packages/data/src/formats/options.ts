@@ -92,7 +92,7 @@ type Rules<Options = Record<string, unknown>> = Readonly<Record<keyof Options, R
 
 /** @param others options that the dataset has taken already, for the hint */
 function checked(caller: string, options: object, rules: Rules, others: readonly string[]): object {
-	if (!isRecord(options)) throw invalid(`${caller}: the options must be an object, not ${inspect(options)}`);
+	if (!isOrdinaryObject(options)) throw invalid(`${caller}: the options must be an object, not ${inspect(options)}`);
 	const given = Object.entries(options).filter(([, value]) => value !== undefined);
 	for (const [name, value] of given) {
 		if (!Object.hasOwn(rules, name)) {
@@ -107,7 +107,8 @@ function checked(caller: string, options: object, rules: Rules, others: readonly
 	return structuredClone(Object.fromEntries(given));
 }
 
-export const isRecord = (value: unknown): value is Record<string, unknown> =>
+/** False for arrays, maps, dates, promises and other objects whose contents are not their properties. */
+export const isOrdinaryObject = (value: unknown): value is Record<string, unknown> =>
 	Object.prototype.toString.call(value) === "[object Object]";
 
 const isNames = (value: unknown): boolean =>
@@ -131,7 +132,10 @@ const oneOf = (...values: readonly unknown[]): Rule => [
 
 function typesOf(...more: readonly string[]): Rule {
 	const [expected, accepts] = oneOf("string", "number", "bigint", "boolean", "date", ...more);
-	return [`an object whose values are ${expected}`, (value) => isRecord(value) && Object.values(value).every(accepts)];
+	return [
+		`an object whose values are ${expected}`,
+		(value) => isOrdinaryObject(value) && Object.values(value).every(accepts),
+	];
 }
 
 const BOOLEAN = oneOf(true, false);

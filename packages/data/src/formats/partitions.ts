@@ -1,7 +1,8 @@
 /** Plans the partitions of a source while its files are listed: large files are split, and small ones are bundled. */
-import { openFile } from "@skein/files";
+import { type OpenedFile, openFile } from "@skein/files";
 import { filesOf, isOnWeb, versionOf } from "./addresses.js";
 import type { FileRange, PartitionsOf } from "./format.js";
+import { invalid, type ReadCsvOptions, type ReadLinesOptions } from "./options.js";
 import { loadReader } from "./read-partition.js";
 
 /** Opening a file costs a round trip however small it is, and each row of `fromFiles` may be slow work. */
@@ -9,7 +10,20 @@ const MAX_BUNDLED_FILES = 64;
 /** A bundle has at most this share of the files before it, so that a few files still spread over all threads. */
 const MAX_BUNDLED_SHARE = 1 / 16;
 
-export const partitionsOf: PartitionsOf = async function* (source, { partitionBytes, signal, files }) {
+export const partitionsOf: PartitionsOf = async function* (source, planning) {
+	const { header = true, columns, skipRows }: ReadCsvOptions = source.options;
+	const isHeaderAssumed = source.format === "csv" && header === true && columns === undefined && skipRows === undefined;
+	let first: FileRange | undefined;
+	let firstHeader: readonly string[] | undefined;
+	for await (const partition of splitAndBundle(source, planning)) {
+		first ??= partition.ranges.find(({ size }) => size > 0);
+		if (isHeaderAssumed && first !== undefined && partition.ranges.at(-1)!.address !== first.address)
+			firstHeader ??= await (await import("./csv/read-csv.js")).readHeader(first.address, source.options);
+		yield firstHeader === undefined ? partition : { ...partition, firstHeader };
+	}
+};
+
+const splitAndBundle: PartitionsOf = async function* (source, { partitionBytes, signal, files }) {
 	const { format, options } = source;
 	let bundle = { ranges: [] as FileRange[], bytes: 0 };
 	let count = 0;
@@ -27,6 +41,7 @@ export const partitionsOf: PartitionsOf = async function* (source, { partitionBy
 		}
 		const reader = await loadReader(format);
 		await using file = await openFile(address);
+		if (format !== "parquet") checkCharset(file, options);
 		const whole = { address, size: file.size, modified, version: versionOf(address, file) };
 		// Without ranges of a known version, each download may have other rows.
 		const isWhole = isOnWeb(address) && (size <= partitionBytes || file.remoteVersion === undefined);
@@ -38,3 +53,11 @@ export const partitionsOf: PartitionsOf = async function* (source, { partitionBy
 	}
 	if (bundle.ranges.length > 0) yield bundle;
 };
+
+const DETECTED_CHARSET = /^(?:utf-?(?:8|16).*|(?:us-)?ascii|iso[-_]?8859-1|latin-?1|(?:windows-|cp)1252|binary)$/i;
+
+/** Servers often name one charset for all their files, so it is neither followed nor ignored. */
+function checkCharset({ name, charset }: OpenedFile, { encoding }: ReadLinesOptions): void {
+	if (encoding === undefined && charset !== undefined && !DETECTED_CHARSET.test(charset))
+		throw invalid(`${name}: the server names the charset "${charset}", which is not detected; set \`encoding\``);
+}

@@ -1,13 +1,17 @@
 /** Reads the rows of a partition, with the reader of its format. */
-import { type OpenedFile, openFile } from "@skein/files";
+import { type OpenedFile, openFile, parseFileAddress } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
-import { versionOf } from "./addresses.js";
+import { isOnDisk, versionOf } from "./addresses.js";
 import type { FileRange, Reader, ReadPartition, Source } from "./format.js";
 import { jsonlReader, linesReader } from "./read-lines.js";
 
-export const readPartition: ReadPartition = async function* ({ format, options }, { ranges }, { signal, onBadRow }) {
+export const readPartition: ReadPartition = async function* ({ format, options }, partition, { signal, onBadRow }) {
+	const { ranges, firstHeader } = partition;
 	if (format === "files") {
-		yield ranges.map(({ address, size, modified }) => ({ address, size, modified }));
+		yield ranges.map(({ address, size, modified }) => {
+			const parsed = parseFileAddress(address);
+			return { address, size, modified, ...(parsed.scheme === "file" && { path: parsed.path }) };
+		});
 		return;
 	}
 	const reader = await loadReader(format);
@@ -15,7 +19,7 @@ export const readPartition: ReadPartition = async function* ({ format, options }
 		signal.throwIfAborted();
 		await using file = await openFile(range.address);
 		checkUnchanged(range, file);
-		for await (const rows of reader.read({ file, range, options, signal, onBadRow })) {
+		for await (const rows of reader.read({ file, range, options, signal, onBadRow, firstHeader })) {
 			signal.throwIfAborted();
 			if (rows.length > 0) yield rows;
 		}
@@ -25,7 +29,7 @@ export const readPartition: ReadPartition = async function* ({ format, options }
 /** A log that is read whole may have grown. After any other change, such as a rotation, its rows may be in another file. */
 function checkUnchanged({ address, size, version, split }: FileRange, file: OpenedFile): void {
 	// Other sources may list a compressed size, or a time with another precision.
-	const isComparable = split !== undefined || /^(?:file|skein):/i.test(address);
+	const isComparable = split !== undefined || isOnDisk(address);
 	if (!isComparable || versionOf(address, file) === version) return;
 	const message = `${file.name} changed after the dataset had listed it`;
 	if (split !== undefined || file.size <= size)

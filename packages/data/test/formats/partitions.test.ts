@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, symlinkSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -21,7 +21,9 @@ it("bundles small files and splits large ones, in the order of their names", asy
 	expect(partitions.length).toBeLessThan(45);
 	expect(partitions.slice(-3).map(({ bytes }) => bytes)).toEqual([50, 50, 50]);
 	const listed = await read("files", `${directory}/l*`, { partitionBytes: 50 });
-	expect(listed.rows).toEqual([{ address: expect.stringMatching(/large$/), size: 150, modified: expect.any(Number) }]);
+	expect(listed.rows).toEqual([
+		{ address: expect.stringMatching(/large$/), path: `${directory}/large`, size: 150, modified: expect.any(Number) },
+	]);
 	await expect(read("lines", `${directory}/*.csv`)).rejects.toThrow("no file matches");
 });
 
@@ -41,6 +43,38 @@ it("warns of a directory that a glob matches", async () => {
 	save("row", `${directory}/feb.txt`);
 	await read("lines", `${directory}/*.txt`);
 	expect(warn.mock.lastCall?.[0]).toContain("such as jan.txt");
+});
+
+it("refuses a missing name in braces, and a link that would double rows", async () => {
+	const directory = newPath();
+	mkdirSync(`${directory}/2026`, { recursive: true });
+	for (const name of ["1", "2"]) save(name, `${directory}/2026/${name}.txt`);
+	for (const glob of ["2026/{1,2}.txt", "{2026..2026}/*.{txt,log}", "{2026/*,none}"])
+		expect((await read("lines", `${directory}/${glob}`)).rows).toEqual(["1", "2"]);
+	await expect(read("lines", `${directory}/2026/{1..3}.txt`)).rejects.toThrow("no file matches 3.txt in");
+	await expect(read("lines", `${directory}/{2025,2026}/*`)).rejects.toThrow("no file matches 2025/ in");
+	symlinkSync("2026", `${directory}/latest`);
+	await expect(read("lines", directory)).rejects.toThrow("latest/1.txt are one file");
+});
+
+it("refuses a later CSV file that seems to have no header", async () => {
+	const directory = newPath();
+	mkdirSync(directory);
+	for (const [name, text] of ["", "a,b\n1,2\n", "B,c\n1,2\n", "3,4\n5,6\n"].entries())
+		save(text, `${directory}/${name}`);
+	await expect(read("csv", directory)).rejects.toThrow('"3,4" has no name in common');
+	expect((await read("csv", directory, { skipRows: 0 })).rows).toHaveLength(3);
+});
+
+it("asks for the encoding if a web server names one that is not detected", async () => {
+	const server = createServer((_, response) =>
+		response.setHeader("content-type", "text/plain; charset=windows-1251").end(Buffer.of(0xdf)),
+	);
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	onTestFinished(() => void server.close());
+	const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/a`;
+	await expect(read("lines", url)).rejects.toThrow('"windows-1251", which is not detected');
+	expect((await read("lines", url, { encoding: "windows-1251" })).rows).toEqual(["Я"]);
 });
 
 it("resolves paths in the program, so that tasks do not depend on their working directory", () => {

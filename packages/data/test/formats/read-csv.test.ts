@@ -50,6 +50,8 @@ describe("CSV as people save it", () => {
 		"Customers\nname;city\nAnn;Oslo\n",
 		"Full name,\nAnn Lee,x\nBob Ray,y\n",
 		"name,city\nAnn,Oslo\n\nCy,Bern,CH\nDi,Rome,IT\n",
+		"Sales report\n\nname\nAnn\n",
+		"name,,\nAnn,2020,2021\nBo,2019,2022\n",
 		"Report of March 3, 2026\n\nname,n\nAnn,1\n",
 	])("does not guess whether %j has a title", async (content) => {
 		await expect(rowsOf(content, { onBadRow: "skip" })).rejects.toThrow("the header may be the first row or");
@@ -63,6 +65,12 @@ describe("CSV as people save it", () => {
 		[",\t,\n", { header: ["a", "b"] }, [{ a: ",", b: "," }]],
 		[";,;\n", { header: ["a", "b"], separator: "," }, [{ a: ";", b: ";" }]],
 		["1,5\n", { header: false, decimal: "," }, [{ column1: "1,5" }]],
+		["a\n1,5\n", { decimal: "," }, [{ a: "1,5" }]],
+		["a, net;b, net\n1,5;2,5\n", {}, [{ "a, net": "1,5", "b, net": "2,5" }]],
+		["1,5;2,5\n", { header: false }, [{ column1: "1,5", column2: "2,5" }]],
+		[",\t\n", { header: ["a", "b"] }, [{ a: ",", b: "" }]],
+		['""\nx\n', {}, [{ column1: "x" }]],
+		["Sales\n\ncity;note\nOslo;\n", {}, [{ city: "Oslo", note: "" }]],
 		["Sales\n\ncity;n\n", {}, []],
 		[
 			"a,b\nm,kg\n1,2\nTotal,2\n",
@@ -164,6 +172,15 @@ describe("malformed CSV", () => {
 		["b,c\na,d\n", 'no column "a"; its columns are ["b","c"]'],
 	])("fails for %j even if bad rows are skipped", async (content, message) => {
 		await expect(rowsOf(content, { onBadRow: "skip", columns: { a: "string" } })).rejects.toThrow(message);
+	});
+
+	it.each([
+		["<!DOCTYPE html><html>Sign in</html>", {}, "is HTML"],
+		[",\nx,1\n", { skipRows: 0 }, "has no names"],
+		["Ann,a;b\n", { header: ["name", "tags"] }, "set `separator`"],
+		["a\n9007199254740993\n", { columns: { a: "number" } }, "too large"],
+	] as const)("refuses %j with %j", async (content, options, message) => {
+		await expect(rowsOf(content, { ...options, onBadRow: "skip" })).rejects.toThrow(message);
 	});
 
 	it("refuses a row as soon as it exceeds 64 MiB", () => {

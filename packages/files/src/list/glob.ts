@@ -9,6 +9,8 @@ export interface Glob {
 	matches(path: string): boolean;
 	/** False if nothing below this directory can match. */
 	enters(path: string): boolean;
+	/** Yields the paths that braces spell out before the first name with a wildcard. Directories end with a slash. */
+	namedPaths?(): Iterable<string>;
 }
 
 const SPECIAL = /[*?[{]|\\\W/;
@@ -57,7 +59,9 @@ function compile(pattern: string): Omit<Glob, "folder"> {
 	const leading = segments.slice(0, open).map(matcherOf);
 	const namesHidden = /(?:^|[/{,[])\\?\./.test(pattern);
 	const matches = matcherOf(pattern);
+	const beforeWildcards = pattern.replace(/[^/]*[*?[\\].*/s, "");
 	return {
+		namedPaths: () => (beforeWildcards.includes("{") ? expandBraces(expandRanges(beforeWildcards)) : []),
 		// Wildcards never match the empty segment of a key such as `logs//monday.txt`.
 		matches: (path) => matches(path.replace(/(?<=^|\/)\//g, "")),
 		enters: (path) =>
@@ -80,6 +84,12 @@ function matcherOf(pattern: string): (path: string) => boolean {
 		text.replace(SURROGATE_PAIR, (pair) => String.fromCharCode(0xd801 + named.indexOf(pair)));
 	const matches = picomatch(narrowed(expandRanges(literal)), OPTIONS);
 	return (path) => matches(narrowed(path));
+}
+
+function* expandBraces(pattern: string): Generator<string> {
+	const [, before, choices, after] = /^(.*?)\{([^{}]*,[^{}]*)\}(.*)$/s.exec(pattern) ?? [];
+	if (choices !== undefined) for (const choice of choices.split(",")) yield* expandBraces(before + choice + after);
+	else if (!/\{|^\/|\/\//.test(pattern)) yield pattern;
 }
 
 const MAX_RANGE_LENGTH = 5_000;

@@ -29,19 +29,33 @@ export interface ListFilesOptions extends RequestOptions, Pick<StoreOptions, "at
  * SKEIN_FILES_INVALID for an unknown option; and the errors of `openFile`
  * @example for await (const { address, size } of listFiles("s3://logs/2026/*.csv")) console.log(address, size);
  */
-export function listFiles(
+export async function* listFiles(
 	addressOrGlob: string,
 	options: ListFilesOptions = {},
 ): AsyncGenerator<ListedFile, void, undefined> {
-	return listMatches(addressOrGlob, options);
+	for await (const { address, size, modified } of listMatches(addressOrGlob, options))
+		yield { address, size, modified };
 }
 
-/** Like `listFiles`. @param onDirectory gets the path of each directory that the glob matches, but does not enter */
+interface Match extends ListedFile {
+	/** Set for a file that was found in a directory. On a disk, links to one file have the same. */
+	readonly version?: string;
+}
+
+/** What a glob may have been meant to include. */
+interface Omissions {
+	/** Gets each directory that the glob matches, but does not enter. */
+	onDirectory(path: string): void;
+	/** Gets each path that its braces spell out, but that has no match. */
+	onMissing(path: string): void;
+}
+
+/** Like `listFiles`, with what a caller needs to notice files that are left out or listed twice. */
 export async function* listMatches(
 	addressOrGlob: string,
 	options: ListFilesOptions,
-	onDirectory?: (path: string) => void,
-): AsyncGenerator<ListedFile, void, undefined> {
+	omissions?: Omissions,
+): AsyncGenerator<Match, void, undefined> {
 	refuseUnknownOptions("listFiles", options, ["at", "signal", "timeout"]);
 	if (typeof addressOrGlob !== "string") throw fileError("EINVAL", "listFiles takes one address or glob, as a string");
 	await loadSources([addressOrGlob]);
@@ -50,17 +64,31 @@ export async function* listMatches(
 	let isMissing = !addressOrGlob.includes("*");
 	const enters = (path: string): boolean => {
 		if (glob.enters(path)) return true;
-		if (glob.matches(path)) onDirectory?.(path);
+		if (glob.matches(path)) omissions?.onDirectory(path);
 		return false;
 	};
-	for await (const file of filesMatching({ ...glob, enters }, options)) {
+	const namedPaths = (): Iterable<string> => (omissions && glob.namedPaths?.()) ?? [];
+	const [firstNamed] = namedPaths();
+	const matched = new Set<string>();
+	const matches = (path: string): boolean => {
+		if (!glob.matches(path)) return false;
+		if (firstNamed === undefined) return true;
+		let prefix = "";
+		for (const [name] of path.matchAll(firstNamed.endsWith("/") ? /[^/]+\//g : /[^/]+\/?/g)) {
+			prefix += name;
+			matched.add(prefix);
+		}
+		return true;
+	};
+	for await (const file of filesMatching({ ...glob, matches, enters }, options)) {
 		isMissing = false;
 		yield file;
 	}
 	if (isMissing) throw fileError("ENOENT", `${addressOrGlob}: no file has this name or matches it`);
+	for (const path of namedPaths()) if (!matched.has(path)) omissions?.onMissing(path);
 }
 
-async function* filesAt(address: string, options: ListFilesOptions): AsyncGenerator<ListedFile, void, undefined> {
+async function* filesAt(address: string, options: ListFilesOptions): AsyncGenerator<Match, void, undefined> {
 	if (parseFileAddress(address).scheme === "web") return yield await webFile(address, options);
 	const { kind, size, modified } = await statAt(address, options);
 	if (kind === "other") throw fileError("EINVAL", `${address} is a device, not a regular file`);
@@ -76,10 +104,7 @@ async function webFile(address: string, options: ListFilesOptions): Promise<List
 	return { address, size, modified };
 }
 
-async function* filesMatching(
-	{ folder, matches, enters }: Glob,
-	options: ListFilesOptions,
-): AsyncGenerator<ListedFile> {
+async function* filesMatching({ folder, matches, enters }: Glob, options: ListFilesOptions): AsyncGenerator<Match> {
 	for await (const { path, address, state, error } of walkFolder(folder, options, enters)) {
 		if (error !== undefined) throw error;
 		if (state.kind === "folder") continue;
@@ -87,7 +112,7 @@ async function* filesMatching(
 		const found =
 			state.kind === "file" ? state : await statAt(address, options).catch(absentOn("ENOENT", "ENOTDIR", "EACCES"));
 		if (!(found?.kind === "folder" ? enters(path) : matches(path))) continue;
-		if (found?.kind === "file") yield { address, size: found.size, modified: found.modified };
+		if (found?.kind === "file") yield { address, size: found.size, modified: found.modified, version: found.version };
 		else process.emitWarning(`listFiles skips ${address}, which is ${NOT_A_FILE}`, "SkeinWarning");
 	}
 }

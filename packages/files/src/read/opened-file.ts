@@ -115,6 +115,11 @@ export class OpenedFile implements AsyncDisposable {
 		return this.#options.source.isHere ? undefined : this.#options.state.version;
 	}
 
+	/** @internal The encoding that a web server names. */
+	get charset(): string | undefined {
+		return (this.#options.source as { readonly charset?: string }).charset;
+	}
+
 	/** @internal The address for messages, without passwords and signatures. */
 	get name(): string {
 		return withoutSecrets(this.#name);

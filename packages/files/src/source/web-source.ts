@@ -27,6 +27,8 @@ export interface WebFile {
 }
 
 export class WebSource implements FileSource {
+	/** The encoding that the server named in its response to `stat`. */
+	charset: string | undefined;
 	readonly #file: WebFile;
 	readonly #url: string;
 	readonly #maxBytes: number;
@@ -67,6 +69,7 @@ export class WebSource implements FileSource {
 			throw fileError("ENOTDIR", `${this.#url} is a file; paths below it cannot be listed on a web server`);
 		if (this.#spooled !== undefined) return this.#spooled.state;
 		const response = await this.#request(idleTimer, { range: "bytes=0-0" });
+		this.charset = /;\s*charset="?([\w.:-]+)/i.exec(response.headers.get("content-type") ?? "")?.[1];
 		const state = stateOf(response);
 		if (response.status !== 416 && state !== undefined) {
 			await (Number(response.headers.get("content-length")) > 1 ? dropBody(response) : response.text());

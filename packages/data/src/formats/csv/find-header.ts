@@ -44,7 +44,11 @@ function canBeHeader(rows: readonly SampleRow[], index: number): boolean {
 /** Narrower rows may also be a table of their own, or a single column whose later values contain the separator. */
 function belowNarrowTitle(rows: readonly SampleRow[], separator: string): Header | undefined {
 	const table = rows.filter((row) => !isComment(row));
-	const widths = table.slice(table.length >> 1).map(({ width }) => width);
+	// Below a line without separators, a row is wider even if only its first field has a value.
+	const minWidth = rows[0]?.fields.length === 1 ? 2 : 0;
+	const widths = table
+		.slice(table.length >> 1)
+		.map(({ width, fields }) => Math.max(width, Math.min(minWidth, fields.length)));
 	const usual = widths.sort((a, b) => a - b)[widths.length >> 1] ?? 0;
 	const index = rows.findIndex(({ width }) => width >= usual);
 	if (index <= 0) return undefined;
@@ -52,7 +56,8 @@ function belowNarrowTitle(rows: readonly SampleRow[], separator: string): Header
 	const isText = title.every(({ width }) => width === 1);
 	const isLast = index === rows.length - 1;
 	const numbers = header.fields.filter(isNumber);
-	const hasYears = numbers.length > 1 && numbers.every((field) => /^\s*(?:19|20)\d\d\s*$/.test(field));
+	const areYearsBelow = header.fields.every((field, at) => !isYear(field) || isYear(rows[index + 1]?.fields[at] ?? ""));
+	const hasYears = numbers.length > 1 && numbers.every(isYear) && !areYearsBelow;
 	const hasValues = numbers.length > 0 && !hasYears;
 	const isSetOff = header.followsBlank || title.every(isComment);
 	// The wider rows are then bad rows.
@@ -68,7 +73,10 @@ const MAX_WIDE_TITLE_ROWS = 5;
 /** A title such as `Report of March 3, 2026` can have as many fields as the table. */
 function belowWideTitle(rows: readonly SampleRow[]): Header | undefined {
 	const index = rows.slice(0, MAX_WIDE_TITLE_ROWS + 1).findIndex(({ followsBlank }) => followsBlank);
-	if (index <= 0 || rows[index]!.fields.some(isNumber) || !namesNumbers(rows, index)) return undefined;
+	if (index <= 0 || rows[index]!.fields.some(isNumber)) return undefined;
+	const isOneColumn = rows.every(({ width, followsBlank }, at) => width === 1 && followsBlank === (at === 1));
+	if (isOneColumn && /\S\s+\S/.test(rows[0]!.fields[0]!)) return { index, isAmbiguous: true };
+	if (!namesNumbers(rows, index)) return undefined;
 	const isTitle = isProse(rows[0]!) && !isProse(rows[index]!);
 	return isTitle || rows[0]!.fields.some(isNumber) ? { index, isAmbiguous: true } : undefined;
 }
@@ -82,4 +90,5 @@ function namesNumbers(rows: readonly SampleRow[], index: number): boolean {
 }
 
 const isNumber = (field: string): boolean => /^\s*[+-]?\d[\d.,:/\s-]*$/.test(field);
+const isYear = (field: string): boolean => /^\s*(?:19|20)\d\d\s*$/.test(field);
 const isProse = ({ fields }: SampleRow): boolean => fields.slice(1).some((field) => field.startsWith(" "));

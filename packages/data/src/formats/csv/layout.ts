@@ -1,4 +1,5 @@
 /** Finds the separator and the header of a CSV file. Only a fixed sample at its start decides, however it is split. */
+import { type OpenedFile, readText } from "@skein/files";
 import { excerpt } from "../bad-rows.js";
 import { findColumns, foldName } from "../columns.js";
 import { invalid, type ReadCsvOptions } from "../options.js";
@@ -39,6 +40,11 @@ const SAMPLE_ROWS = 100;
 /** In a tie, the earlier one wins: values have commas more often than tabs. */
 const SEPARATORS = ["\t", ";", ",", "|"];
 
+export async function readLayout(file: OpenedFile, options: ReadCsvOptions): Promise<Layout | undefined> {
+	const texts = readText(file, { encoding: options.encoding, once: true });
+	return (await readHead(texts, options, file.name).finally(() => texts.return())).layout;
+}
+
 /** @throws SKEIN_DATA_INVALID if the header is malformed, or lacks one of `columns` */
 export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOptions, name: string): Promise<Head> {
 	let [text, sample, lines, skipped] = ["", "", 0, 0];
@@ -54,7 +60,7 @@ export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOpt
 			declared ??= separator;
 			if (
 				sample === "" &&
-				(separator !== undefined || lines < (options.skipRows ?? 0) || isBlank(line, options.separator ?? declared))
+				(separator !== undefined || lines < (options.skipRows ?? 0) || isBlank(line, declared, options, name))
 			) {
 				text = text.slice(line.length);
 				skipped += line.length;
@@ -78,13 +84,30 @@ export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOpt
 	};
 }
 
-const isBlank = (line: string, separator: string | undefined): boolean =>
-	separator === undefined ? /^(?:[ ,]*|[ ;]*)$/.test(line.trim()) : line.replaceAll(separator, "").trim() === "";
+/** For the lines before the first row. */
+function isBlank(line: string, declared: string | undefined, options: ReadCsvOptions, fileName: string): boolean {
+	const { separator = declared, header = true, skipRows } = options;
+	if (line.trim() === "") return true;
+	const isBare =
+		separator === undefined ? /^(?:[ ,]*|[ ;]*)[\r\n]*$/.test(line) : line.replaceAll(separator, "").trim() === "";
+	if (isBare && header === true && skipRows !== undefined)
+		throw invalid(
+			`${fileName}: the header "${excerpt(line.trim())}" has no names; add its line to \`skipRows\`, and set \`header\` if data follows`,
+		);
+	return isBare;
+}
+
+const COMMA_NUMBER = /^[+-]?[\d.]*(?:,\d+)?$/;
 
 function chooseTable(sample: string, options: ReadCsvOptions, fileName: string): Table {
-	const isOneColumn =
-		options.decimal === "," && sample.split(/[\r\n]+/).every((line) => /^[+-]?[\d.]*(?:,\d+)?$/.test(line));
-	const { separator = isOneColumn ? ";" : undefined, header = true } = options;
+	const { header = true, skipRows, decimal } = options;
+	if (skipRows === undefined && /^\s*<(?:!doctype\s|html[\s>]|\?xml\s)/i.test(sample))
+		throw invalid(
+			`${fileName} is HTML or XML, such as a sign-in page, and not CSV. It begins with: ${excerpt(sample)}`,
+		);
+	const isOneField = (line: string, index: number): boolean =>
+		header === true && index === 0 ? !SEPARATORS.some((one) => line.includes(one)) : COMMA_NUMBER.test(line);
+	const { separator = decimal === "," && sample.split(/[\r\n]+/).every(isOneField) ? ";" : undefined } = options;
 	const candidates =
 		separator === undefined ? SEPARATORS.filter((one) => one === "," || sample.includes(one)) : [separator];
 	const tables = candidates
@@ -96,17 +119,17 @@ function chooseTable(sample: string, options: ReadCsvOptions, fileName: string):
 		throw invalid(
 			`${fileName}: the header may be the first row or "${textOf(best)}"; set \`skipRows\` to the number of lines above it`,
 		);
-	const widthOf = ({ rows }: Table): number => rows[0]?.fields.length ?? 0;
-	if (
-		header === false &&
-		best.separator !== "\t" &&
-		second?.rank.join() === best.rank.join() &&
-		widthOf(second) > widthOf(best)
-	)
+	if (header !== true && second !== undefined && fitsAsWell(second, best))
 		throw invalid(
 			`${fileName}: "${best.separator}" or "${second.separator}" may separate the fields of "${textOf(best)}"; set \`separator\``,
 		);
 	return best;
+}
+
+/** Tabs are rare in values, so they win a tie. */
+function fitsAsWell(other: Table, { separator, rows, rank }: Table): boolean {
+	const [width, otherWidth] = [rows[0]?.fields.length ?? 0, other.rows[0]?.fields.length ?? 0];
+	return separator !== "\t" && other.rank.join() === rank.join() && otherWidth >= Math.max(2, width);
 }
 
 function tableOf(sample: string, separator: string, options: ReadCsvOptions): Table {
@@ -126,9 +149,15 @@ function tableOf(sample: string, separator: string, options: ReadCsvOptions): Ta
 		isDivided,
 		!isAmbiguous,
 		isDivided ? fitting : separator === ",",
+		";\t".includes(separator) && width > 1 && hasOnlyDecimalCommas(rows.slice(header === true ? 1 : 0)),
 		header === true && width,
 	];
 	return { separator, rows, isAmbiguous, rank: rank.map(Number) };
+}
+
+function hasOnlyDecimalCommas(rows: readonly SampleRow[]): boolean {
+	const withComma = rows.flatMap(({ fields }) => fields.filter((field) => field.includes(",")));
+	return withComma.length > 0 && withComma.every((field) => COMMA_NUMBER.test(field.trim()));
 }
 
 function sampleRows(sample: string, dialect: Dialect): SampleRow[] {
@@ -174,7 +203,7 @@ function namesOf(row: SampleRow | undefined, isHeader: boolean, fileName: string
 		throw invalid(
 			`${fileName}: the first row has unbalanced quotes; set \`skipRows\`, \`separator\` or \`quotes: false\``,
 		);
-	const written = isHeader ? row.fields.slice(0, row.width) : row.fields.map(() => "");
+	const written = isHeader && row.width > 0 ? row.fields.slice(0, row.width) : row.fields.map(() => "");
 	const names = written.map((name, index) => name.trim() || `column${index + 1}`);
 	if (new Set(names).size === names.length) return names;
 	const repeated = excerpt(names.find((name, index) => names.indexOf(name) < index)!);

@@ -15,11 +15,12 @@ export type Notation = Pick<ReadCsvOptions, "decimal" | "dateOrder"> & DecimalEv
 /** Why a field cannot be converted. It is not an `Error`, because a stack trace for each skipped row would be slow. */
 export class BadValue {
 	readonly reason: string;
-	readonly isAmbiguous: boolean;
+	/** Whether the value is good data that another option would read, so that its row must not be skipped. */
+	readonly isFatal: boolean;
 
-	constructor(reason: string, isAmbiguous = false) {
+	constructor(reason: string, isFatal = false) {
 		this.reason = reason;
-		this.isAmbiguous = isAmbiguous;
+		this.isFatal = isFatal;
 	}
 }
 
@@ -32,7 +33,7 @@ export function createConverter(column: string, type: Exclude<ColumnType, "strin
 		const text = field.trim();
 		const value = text === "" ? null : parse(text, notation);
 		if (!(value instanceof BadValue)) return value;
-		throw new BadValue(`"${excerpt(text)}" in the column "${column}" ${value.reason}`, value.isAmbiguous);
+		throw new BadValue(`"${excerpt(text)}" in the column "${column}" ${value.reason}`, value.isFatal);
 	};
 	return type === "number" ? (field) => smallInteger(field) ?? convert(field) : convert;
 }
@@ -92,7 +93,7 @@ function parseNumber(text: string, notation: Notation): number | BadValue {
 	const digits = Math.abs(value) > Number.MAX_SAFE_INTEGER ? /^[+-]?(\d+)(?:\.\d*)?$/.exec(plain)?.[1] : undefined;
 	const isRounded = digits !== undefined && String(Math.abs(value)) !== digits;
 	return isRounded || !Number.isFinite(value)
-		? new BadValue('is too large for "number"; use "bigint" or "string"')
+		? new BadValue('is too large for "number"; use "bigint" or "string"', isRounded)
 		: value;
 }
 

@@ -1,10 +1,11 @@
 /** Reads a range of a CSV file. A row belongs to the range in which its first line begins. */
-import { readText } from "@skein/files";
-import { reportBadRows } from "../bad-rows.js";
+import { openFile, readText } from "@skein/files";
+import { excerpt, reportBadRows } from "../bad-rows.js";
+import { foldName } from "../columns.js";
 import type { Reader, Reading } from "../format.js";
-import type { ReadCsvOptions } from "../options.js";
+import { invalid, type ReadCsvOptions } from "../options.js";
 import { textOptionsOf } from "../read-lines.js";
-import { type Head, readHead } from "./layout.js";
+import { type Head, readHead, readLayout } from "./layout.js";
 import { RowParser } from "./row-parser.js";
 import { countLineEndings, endOfOpenRow } from "./row-scanner.js";
 import { type CsvSplit, splitCsv } from "./split-csv.js";
@@ -19,6 +20,7 @@ export const csvReader: Reader<ReadCsvOptions> = {
 				? readHead(texts, options, file.name)
 				: skipToFirstRow(texts, reading));
 			if (layout === undefined) return;
+			checkHeader(layout.names, reading);
 			const parser = new RowParser(layout, options, lines + 1);
 			const parse = async (text: string): Promise<unknown[]> => {
 				const rows = parser.push(text);
@@ -40,6 +42,21 @@ export const csvReader: Reader<ReadCsvOptions> = {
 		}
 	},
 };
+
+/** Returns no names if the file has no rows. */
+export async function readHeader(address: string, options: ReadCsvOptions): Promise<readonly string[]> {
+	await using file = await openFile(address);
+	return (await readLayout(file, options))?.names ?? [];
+}
+
+/** If a file was cut into pieces, only the first has a header, and the others would lose a row. */
+function checkHeader(names: readonly string[], { file, firstHeader = [] }: Reading<object>): void {
+	const known = new Set(firstHeader.map(foldName));
+	if (known.size === 0 || names.some((name) => known.has(foldName(name)))) return;
+	throw invalid(
+		`${file.name}: the header "${excerpt(names.join())}" has no name in common with that of the first file, "${excerpt(firstHeader.join())}"; set \`header\` if it is data, or \`skipRows\` to accept it`,
+	);
+}
 
 /** Passes over the header, or over the rest of a row that began in an earlier range. */
 async function skipToFirstRow(texts: AsyncIterator<string>, { range }: Reading<object>): Promise<Head> {

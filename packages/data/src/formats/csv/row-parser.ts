@@ -84,7 +84,7 @@ export class RowParser {
 				if (!(error instanceof BadValue)) throw error;
 				const row = text.slice(scanner.start, scanner.position).replace(/\r?\n?$/, "");
 				// A stray quote has joined these lines, and skipping them would drop good rows uncounted.
-				const isFatal = error.isAmbiguous || (scanner.lines > 1 && (scanner.isMalformed || !this.#hasWidth(scanner)));
+				const isFatal = error.isFatal || (scanner.lines > 1 && (scanner.isMalformed || !this.#hasWidth(scanner)));
 				this.problems.push({ line: this.#line, text: row, reason: error.reason, isFatal });
 			}
 		}

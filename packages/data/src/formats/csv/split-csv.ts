@@ -9,7 +9,7 @@ import { readText } from "@skein/files";
 import type { Split, Splitting } from "../format.js";
 import type { ReadCsvOptions } from "../options.js";
 import { splitText } from "../read-lines.js";
-import { type Layout, readHead } from "./layout.js";
+import { type Layout, readLayout } from "./layout.js";
 import { endsInQuotes } from "./row-scanner.js";
 
 export interface CsvSplit {
@@ -26,8 +26,7 @@ const MAX_CHARACTER_BYTES = 4;
 
 export async function* splitCsv(splitting: Splitting<ReadCsvOptions>): AsyncGenerator<Split> {
 	const { file, options } = splitting;
-	const texts = readText(file, { encoding: options.encoding, once: true });
-	const { layout } = await readHead(texts, options, file.name).finally(() => texts.return());
+	const layout = await readLayout(file, options);
 	if (layout === undefined) return yield { start: 0, end: file.size };
 	let previous: CsvRange | undefined;
 	for await (const { end } of splitText(splitting)) {
