@@ -15,6 +15,7 @@ import { configFromFlags, loadConfig, mergeConfig, type ResolvedConfig } from "@
 import { storedRuns } from "../internal/dashboard-jobs.js";
 import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
+import { exitIfUnread } from "./standard-output.js";
 import { stopRequested } from "./stop-requested.js";
 import { print, printError } from "./terminal.js";
 
@@ -106,6 +107,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		await runtime.shutdown();
 		if (output !== undefined) isWhole = await closeAgentOutput(output);
 	}
+	if (output !== undefined) exitIfUnread([process.stdout, process.stderr]);
 	return isWhole ? 0 : 1;
 }
 
