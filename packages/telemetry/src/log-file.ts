@@ -113,9 +113,15 @@ export class LogFile {
 		this.#inode = this.#rotate !== undefined && stats.isFile() ? stats.ino : undefined;
 		// The start of a partly written line has gone with the earlier content.
 		if (stats.size === 0) this.#offset = 0;
-		else if (this.#isFirstOpen && stats.isFile() && (await endsInsideLine(this.#path, stats.size)))
-			await this.#handle.write("\n");
+		else if ((this.#isFirstOpen || this.#isFailing) && stats.isFile()) await this.#alignLines(stats.size);
 		this.#isFirstOpen = false;
+	}
+
+	/** After a full disk, the file may end inside a line. Only the process that began that line continues it. */
+	async #alignLines(size: number): Promise<void> {
+		if (this.#offset > 0 && (await endsWith(this.#path, size, this.#lines[0]!.subarray(0, this.#offset)))) return;
+		this.#offset = 0;
+		if (!(await endsWith(this.#path, size, Buffer.from("\n")))) await this.#handle!.write("\n");
 	}
 
 	async #writeOrRotate(): Promise<void> {
@@ -200,15 +206,16 @@ export class LogFile {
 	}
 }
 
-/** A run that ended on a full disk leaves such a file. False if the file may only be written. */
-async function endsInsideLine(path: string, size: number): Promise<boolean> {
+/** True if the file may only be written. */
+async function endsWith(path: string, size: number, end: Buffer): Promise<boolean> {
+	if (size < end.length) return false;
 	await using file = await open(path).catch((error: NodeJS.ErrnoException) => {
 		if (error.code !== "EACCES") throw error;
 		return undefined;
 	});
-	const last = Buffer.from("\n");
-	await file?.read(last, 0, 1, size - 1);
-	return last.toString() !== "\n";
+	const last = Buffer.from(end);
+	await file?.read(last, 0, end.length, size - end.length);
+	return last.equals(end);
 }
 
 const warn = (message: string): void => process.emitWarning(message, { type: "SkeinWarning" });

@@ -16,6 +16,7 @@ import {
 	utimesSync,
 	writeFileSync,
 } from "node:fs";
+import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createVirtualClock } from "@skein/testkit";
@@ -117,6 +118,24 @@ it("does not append to the unfinished line of an earlier run", async () => {
 	log.write("whole");
 	await log.close();
 	expect(read(file)).toBe("cu\nwhole\n");
+});
+
+it.each([
+	["wh", "whole\n"],
+	["wh\nother\ncu", "wh\nother\ncu\nwhole\n"],
+])("after a full disk, a partly written line becomes whole in a file with %j (F3)", async (before, after) => {
+	using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const file = join(folder(), "skein.log");
+	await using handle = await open(file, "w");
+	using write = vi.spyOn(Object.getPrototypeOf(handle) as { write(): Promise<unknown> }, "write");
+	write.mockResolvedValueOnce({ bytesWritten: 2 }).mockImplementationOnce(async () => {
+		writeFileSync(file, before);
+		throw new Error("ENOSPC");
+	});
+	const log = new LogFile(file, undefined, createVirtualClock());
+	log.write("whole");
+	await log.close();
+	expect(read(file)).toBe(after);
 });
 
 it("follows the rotations of another writer (F3)", async () => {
