@@ -233,3 +233,12 @@ it("writeFile rejects with the error of a stream that fails before it is read", 
 	await expect(written).rejects.toThrow("early");
 	expect(namesIn("")).toEqual([]);
 });
+
+it("copies an object that its store decompresses", async () => {
+	const bucket = await startMemoryBucket();
+	bucket.put("a", gzipSync("plain"), { "content-encoding": "gzip", "content-type": "text/x-own" });
+	bucket.refuse = ({ method, url }) => (method === "GET" && url!.endsWith("/b/a") ? "plain" : undefined);
+	for (const to of ["s3://b/c", `file:${folder}/c`]) await copyFiles("s3://b/a", to);
+	expect([bucket.objects.get("c")?.body, fs.readFileSync(`${folder}/c`)].map(String)).toEqual(["plain", "plain"]);
+	expect(bucket.headersOf("c")).toEqual({ "content-type": "text/x-own" });
+});

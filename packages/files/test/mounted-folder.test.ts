@@ -159,3 +159,12 @@ it("a file whose changes were not stored replaces no other until it is written a
 	await ask(Op.rename, withText("new\0old", 1));
 	expect(rename).toHaveBeenCalledOnce();
 });
+
+it("a directory is not moved into what its failed rename has left", async () => {
+	const rename = vi.fn().mockRejectedValueOnce(new Error("denied"));
+	const { ask, lines } = mountWith(undefined, { makeFolder: async () => undefined, rename });
+	await ask(Op.mkdir, withText("old", 0));
+	await ask(Op.rename, withText("old\0new", 1));
+	await ask(Op.rename, withText("old\0old", numberAt(await ask(Op.lookup, withText("new")), 0)));
+	expect([rename.mock.calls.length, lines[0]]).toEqual([1, expect.stringContaining("may be incomplete: denied")]);
+});

@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { posix } from "node:path";
 import type { FolderEntry } from "@skein/kernel";
-import { fileError } from "../file-error.js";
+import { errnoOf, fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
 import { AttributeChanges, type AttributeChangesOptions } from "./attribute-changes.js";
 import {
@@ -37,6 +37,7 @@ export class FolderChanges {
 	readonly #renames = new Map<Promise<unknown>, string>();
 	readonly #options: FolderChangesOptions;
 	readonly #attributes: AttributeChanges;
+	#failedRename: { readonly thread: number; readonly nested: string; readonly error: Error } | undefined;
 
 	constructor(options: FolderChangesOptions) {
 		this.#options = options;
@@ -75,7 +76,7 @@ export class FolderChanges {
 				return done(this.#remove(below(inodes.get(inode).path, nameIn(body)), op === Op.rmdir ? "folder" : "file"));
 			case Op.rename: {
 				const path = below(inodes.get(inode).path, nameIn(body, 8));
-				const renaming = this.#rename(path, pathAt(body.indexOf(0, 8) + 1, numberAt(body, 0)));
+				const renaming = this.#renameOnce(path, pathAt(body.indexOf(0, 8) + 1, numberAt(body, 0)), thread);
 				const settled: Promise<unknown> = Promise.allSettled([renaming]).then(() => this.#renames.delete(settled));
 				this.#renames.set(settled, path);
 				return done(renaming);
@@ -151,6 +152,19 @@ export class FolderChanges {
 			if (copy === undefined || copy.base !== undefined) await writing.remove(path, kind);
 			inodes.remove(path);
 			this.files.incomplete.delete(path);
+		});
+	}
+
+	/** A failed rename on S3 may have created its destination. `mv` would then move the directory into it, and exit with 0. */
+	async #renameOnce(path: string, to: string, thread: number): Promise<void> {
+		if (this.#failedRename?.thread === thread && this.#failedRename.nested === to) throw this.#failedRename.error;
+		const isFolder = this.#options.inodes.findAt(path)?.seen?.kind === "folder";
+		await this.#rename(path, to).catch((error: Error) => {
+			if (isFolder && !/^(?:ENOTEMPTY|EEXIST|EPERM)$/.test(errnoOf(error) ?? "")) {
+				this.#failedRename = { thread, nested: below(to, posix.basename(path)), error };
+				this.#options.warn(`the rename of ${path} to ${to} failed, and may be incomplete: ${error.message}`);
+			}
+			throw error;
 		});
 	}
 

@@ -59,6 +59,7 @@ export interface Mount extends AsyncDisposable {
  * manifest. Linux only. Without root, it needs `fusermount3` and the package `koffi`.
  *
  * This program serves the mount while it runs, so it must not read from it with blocking calls such as `readFileSync`.
+ * Starting a child whose executable or `cwd` is in the mount blocks too.
  *
  * @throws SKEIN_FILES_DENIED, SKEIN_FILES_MISSING, SKEIN_FILES_KIND, SKEIN_FILES_SOURCE, SKEIN_FILES_TIMEOUT
  * @example await using view = await mount("skein://node-a/data", "/mnt/data");

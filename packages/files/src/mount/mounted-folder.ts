@@ -244,7 +244,7 @@ export class MountedFolder {
 			if (this.#changes === undefined || errnoOf(error) !== "ENOENT") throw error;
 		});
 		if (state !== undefined && state.kind !== "file" && state.link === undefined)
-			throw fileError("EISDIR", `${inode.path} is not a regular file`);
+			throw fileError(state.kind === "folder" ? "EISDIR" : "EINVAL", `${inode.path} is not a regular file`);
 		if (inode.isStale || state?.kind !== "file") throw fileError("ESTALE", `${inode.path} changed`);
 		if (state.version === inode.seen?.version) return state;
 		// The kernel tries only twice, and a growing file may have changed again by then.

@@ -28,10 +28,14 @@ export async function copyFile(
 	const mode = object === undefined ? await findMode(from, reading) : modeIn(object.headers);
 	// Otherwise the whole object would have to fit into a temporary file.
 	const isEncoded = !isInStore(to) && object?.headers["content-encoding"] === "gzip";
-	await using file = await open(from, reading, isInStore(to) || isEncoded ? object : undefined);
-	const isGzip = isEncoded && file.size > 0;
+	// A store that decompresses an object by itself sends no ranges of it.
+	const stored =
+		object && (isInStore(to) || isEncoded) ? await open(from, reading, object).catch(absentOn("EFBIG")) : undefined;
+	await using file = stored ?? (await open(from, reading));
+	const { "content-encoding": _, ...decodedHeaders } = object?.headers ?? headersForMode(mode);
+	const isGzip = stored !== undefined && isEncoded && file.size > 0;
 	const attributes = isInStore(to)
-		? { headers: object?.headers ?? headersForMode(mode) }
+		? { headers: stored === undefined ? decodedHeaders : object?.headers }
 		: { mode: await modeFor(to, mode, writing) };
 	async function* read(offset: number): AsyncGenerator<Uint8Array> {
 		yield* file.chunks(offset, file.size, true);
@@ -62,10 +66,11 @@ async function open(address: string, access: Access, object?: StoredObject): Pro
 	const settings = await readSettings(access);
 	const source = openSource(address, sourceOptions(access, object === undefined ? settings.cache.limit : 0));
 	try {
-		// A response to HEAD may lack the size.
-		const state = object?.state.size
-			? object.state
-			: await request(address, access, (timer) => stateOfFile({ source, address }, timer));
+		// A response to HEAD may lack the size, and does not show whether an encoded object has ranges.
+		const known = object?.state.size ? object.state : undefined;
+		const stat = () => request(address, access, (timer) => stateOfFile({ source, address }, timer));
+		if (known !== undefined && object?.headers["content-encoding"] !== undefined) await stat();
+		const state = known ?? (await stat());
 		return new OpenedFile({
 			...settings,
 			source,

@@ -99,6 +99,8 @@ async function resolve(address: string, reading: Access): Promise<Pick<FileState
 	try {
 		return await statAt(address, reading);
 	} catch (error) {
+		// Only a download reveals the size of an object that its store decompresses.
+		if (errnoOf(error) === "EFBIG") return { kind: "file", size: 0 };
 		const isAbsent = errnoOf(error) === "ENOENT" || errnoOf(error) === "EACCES";
 		const glob = isAbsent ? await findGlob(address, (part) => existsAt(part, reading)) : undefined;
 		if (glob === undefined) throw error;

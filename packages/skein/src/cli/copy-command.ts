@@ -1,9 +1,10 @@
 /** `skein cp` copies files between this machine, nodes, stores and web servers. */
 import { createReadStream, fstatSync } from "node:fs";
+import { constants } from "node:os";
 import { resolve } from "node:path";
 import { addAbortSignal } from "node:stream";
 import { type CopyProgress, copyFiles, MAX_NAMED_FAILURES, writeFile } from "@skein/files";
-import { type Duration, isSkeinError, realClock } from "@skein/kernel";
+import { type Duration, isSkeinError, keepAliveUntil, nextTurn, realClock, wait } from "@skein/kernel";
 import { JOIN_FLAGS } from "./ask-cluster.js";
 import { createProgressLine } from "./copy-progress.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
@@ -37,9 +38,11 @@ export async function copyCommand(args: string[]): Promise<number> {
 	if (to === "-") throw new UsageError("to print a file, use `skein cat`");
 	if (from.length > 1 && from.includes("-"))
 		throw new UsageError(`standard input cannot be combined with other sources\n${COPY_USAGE}`);
-	// After the first signal, the parts of unfinished files are removed. A second one ends the command at once.
+	// After the first signal, the parts of unfinished files are removed. A second Ctrl-C ends the command at once.
 	const told = new AbortController();
-	for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => told.abort(signal));
+	process.once("SIGINT", () => told.abort("SIGINT"));
+	// `timeout` and a closing terminal send these twice.
+	for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, () => told.abort(signal));
 	const options = { timeout: (flags.timeout ?? "30s") as Duration, signal: told.signal };
 	const line =
 		process.stderr.isTTY && process.env.TERM !== "dumb" ? createProgressLine(process.stderr, realClock) : undefined;
@@ -57,13 +60,16 @@ export async function copyCommand(args: string[]): Promise<number> {
 		await withFiles(flags, positionals.map(addressOf), copy).finally(() => line?.erase());
 		return 0;
 	} catch (error) {
-		if (error === told.signal.reason) return error === "SIGINT" ? 130 : 143;
+		if (error === told.signal.reason) return 128 + constants.signals[error as NodeJS.Signals];
 		// The message of the error names only the first ones.
 		const missing = isSkeinError(error) && Array.isArray(error.details.missing) ? error.details.missing : [];
 		for (const { reason } of missing.slice(MAX_NAMED_FAILURES)) printError(`skein: not copied: ${plainText(reason)}`);
 		throw error;
 	}
 }
+
+/** A signal for a whole pipeline ends the input too, and may reach this process a little later. */
+const SIGNAL_DELAY_MS = 100;
 
 async function* readInput(signal: AbortSignal, onProgress: (progress: CopyProgress) => void): AsyncGenerator<Buffer> {
 	// For a block device, `process.stdin` is an empty stream.
@@ -75,6 +81,10 @@ async function* readInput(signal: AbortSignal, onProgress: (progress: CopyProgre
 		// The line would overwrite what the user types.
 		if (!process.stdin.isTTY) onProgress({ files: 0, totalFiles: 1, bytes, totalBytes: 0 });
 	}
+	if (fstatSync(0).isFile()) return;
+	await keepAliveUntil(wait(realClock, SIGNAL_DELAY_MS));
+	// Timers run before pending signals are handled.
+	await new Promise<void>(nextTurn);
 }
 
 /** Anything that does not start like an address is a local path. A trailing slash says whether a directory or its content is meant. */
