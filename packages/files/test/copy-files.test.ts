@@ -242,3 +242,9 @@ it("copies an object that its store decompresses", async () => {
 	expect([bucket.objects.get("c")?.body, fs.readFileSync(`${folder}/c`)].map(String)).toEqual(["plain", "plain"]);
 	expect(bucket.headersOf("c")).toEqual({ "content-type": "text/x-own" });
 });
+
+it("names a path in braces that does not exist (C1)", async () => {
+	await startMemoryBucket({ "a/x": "x" });
+	expect(await missingAfter(copyFiles("s3://b/a/{x,y}", `file:${folder}`))).toEqual(["s3://b/a/y"]);
+	expect(await missingAfter(copyFiles("s3://b/{a,c}/*", `file:${folder}`))).toEqual(["s3://b/c/"]);
+});

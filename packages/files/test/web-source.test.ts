@@ -9,7 +9,7 @@ import { brotliCompressSync, constants, deflateRawSync, deflateSync, gzipSync } 
 import { noTimeout } from "@skein/testkit";
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { openFile } from "../src/open-file.js";
-import { WebSource } from "../src/source/web-source.js";
+import { fileOnServer, WebSource } from "../src/source/web-source.js";
 import { startWebServer } from "./web-server.js";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-web-"));
@@ -86,7 +86,7 @@ describe.each(["fetch", "node:http"])("with %s", (way) => {
 		expect(Buffer.compare(await read(1_000), bytes.subarray(100, 1_100))).toBe(0);
 	});
 
-	it("a server that ends each answer before its first byte is EIO after the time limit", async () => {
+	it("a server that ends each answer before its first byte causes an EIO that is retried", async () => {
 		await using server = await startWebServer(folder, {
 			ranges: true,
 			answer({ headers }, response) {
@@ -101,8 +101,10 @@ describe.each(["fetch", "node:http"])("with %s", (way) => {
 				return true;
 			},
 		});
-		await using file = await openFile(`${server.url}data`, { block: "64Ki", timeout: "300ms" });
-		await expect(file.read(0, 10)).rejects.toMatchObject({ code: "SKEIN_FILES_SOURCE", details: { errno: "EIO" } });
+		const source = new WebSource(fileOnServer(`${server.url}data`), { maxBytes: 0 });
+		const { version } = await source.stat("", noTimeout);
+		const read = source.read("", { version, offset: 0, length: 65_536 }, noTimeout);
+		await expect(read).rejects.toMatchObject({ code: "SKEIN_FILES_SOURCE", details: { errno: "EIO", retryIn: 0 } });
 	});
 
 	it("a user and a password in the address are sent, and stand in no error", async () => {

@@ -121,7 +121,7 @@ async function addFolder(plan: CopyPlan, copy: Copy, reading: Access): Promise<v
 function withContents(glob: Glob): Glob {
 	const matches = (path: string): boolean =>
 		glob.matches(path) || (path.includes("/") && matches(path.slice(0, path.lastIndexOf("/"))));
-	return { folder: glob.folder, matches, enters: (path) => glob.enters(path) || matches(path) };
+	return { ...glob, matches, enters: (path) => glob.enters(path) || matches(path) };
 }
 
 async function addMatches(
@@ -130,7 +130,9 @@ async function addMatches(
 	{ reading, recursive }: CopySettings,
 ): Promise<void> {
 	let hasMatch = false;
+	const seen = new Set<string>();
 	const enters = (path: string): boolean => {
+		seen.add(path);
 		if (glob.enters(path)) return true;
 		if (glob.matches(path)) {
 			hasMatch = true;
@@ -140,11 +142,17 @@ async function addMatches(
 		return false;
 	};
 	for await (const entry of walkFolder(glob.folder, reading, enters)) {
+		seen.add(entry.path);
 		if (!(recursive && glob.matches(entry.path)) && !(await isSelected(entry, glob, reading))) continue;
 		hasMatch = true;
 		addEntry(plan, entry, to);
 	}
 	if (!hasMatch) throw fileError("ENOENT", `${from}: no file has this name or matches it`);
+	for (const path of glob.namedPaths?.() ?? []) {
+		if (seen.has(path.replace(/\/$/, ""))) continue;
+		const address = addressBelow(glob.folder, path);
+		plan.failures.push({ address, error: fileError("ENOENT", `${address}: no such file or directory`) });
+	}
 }
 
 /** A directory counts only if it cannot be searched, because matches may then be missing. */
