@@ -13,6 +13,7 @@ export { splitFile } from "./parts/split-file.js";
 export type { OpenedFile } from "./read/opened-file.js";
 export { findCompression, type LinesOptions, readLineBatches, readText, type TextOptions } from "./read/read-lines.js";
 export type { OpenOptions } from "./read/read-settings.js";
+export { removeDrafts } from "./source/local-drafts.js";
 export { followGlobalAgent } from "./source/web-request.js";
 export { type CopyFilesOptions, type CopyProgress, copyFiles, MAX_NAMED_FAILURES } from "./write/copy-files.js";
 export { type RemoveFileOptions, removeFile } from "./write/remove-file.js";

@@ -95,6 +95,14 @@ it("reads from a web server, and writes to and reads from a bucket and a node's 
 		expect(readFileSync(join(directory, "served/notes.csv"), "utf8")).toBe(csv);
 	}));
 
+it("keeps the rows of a directory that it reads and writes under two addresses", () =>
+	runtime.run(async () => {
+		await fromItems([{ key: 1 }, { key: 2 }]).writeJsonl(`${directory}/served/own/`);
+		await readJsonl(`${directory}/served/own/`).writeJsonl("skein://a/data/own/");
+		await expect(readJsonl("skein://a/data//own/").writeJsonl("skein://a/data/own/")).rejects.toThrow("would replace");
+		expect(await keysIn("served/own")).toEqual([1, 2]);
+	}));
+
 it("takes a partition that exceeds the stores' memory through a placed stage, in order", () =>
 	runtime.run(async () => {
 		await passedOn(compressed, runtime.place().onNode("b")).writeJsonl(`${directory}/placed/`);

@@ -1,5 +1,16 @@
 // Runs datasets in the default runtime of a test. cluster.test.ts has real nodes, and programs.test.ts whole programs.
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { randomUUID } from "node:crypto";
+import {
+	existsSync,
+	mkdirSync,
+	mkdtempSync,
+	readdirSync,
+	readFileSync,
+	rmSync,
+	statSync,
+	utimesSync,
+	writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -8,6 +19,7 @@ import fc from "fast-check";
 import { type DatasetKey, fromItems, readJsonl, readLines, readParquet } from "skein/data";
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";
 import {
+	blocking,
 	failingAt,
 	indexesByKey,
 	lookedUp,
@@ -106,6 +118,16 @@ describe("steps", () => {
 		await vi.waitUntil(() => readdirSync(directory).includes("started"), 60_000);
 		stop.abort();
 		await expect(counting).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
+	});
+
+	it("stop for a signal within a batch of synchronous calls", async () => {
+		const stop = new AbortController();
+		writeFileSync(at("in/0.txt"), range(300).join("\n"));
+		const counting = blocking(readLines(at("in/0.txt")), at("log")).count({ signal: stop.signal });
+		await vi.waitUntil(() => existsSync(at("log")), 60_000);
+		stop.abort();
+		await expect(counting).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
+		expect(read("log").length).toBeLessThanOrEqual(32);
 	});
 
 	it("close an endless input when a loop ends, and refuse to read it again", async () => {
@@ -233,6 +255,41 @@ describe("writers", () => {
 			{ b: 2, a: 1 },
 		]);
 		await expect(rows.writeCsv(at("out/"), { header: false })).rejects.toThrow("different columns");
+		await expect(rows.writeCsv(at("out/"), { header: false, resume: true })).rejects.toThrow("to resume");
+	});
+
+	it("warn once of parts with different columns or types", async () => {
+		const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		await fromItems([{ a: "9" }, { a: 10 }, { a: 11 }, { a: "8" }]).writeParquet(at("out/"));
+		await fromItems([{ a: 1 }, { b: 2 }]).writeCsv(at("out/"));
+		expect(warn.mock.calls.map(([text]) => text)).toEqual([
+			expect.stringContaining('["a: string"]'),
+			expect.stringContaining('["b"]'),
+		]);
+	});
+
+	it("give way to a later job in their directory (W4)", async () => {
+		const live = new PassThrough({ objectMode: true });
+		live.write("old");
+		const earlier = fromItems(live).writeLines(at("out/"));
+		await vi.waitUntil(() => existsSync(at("out/part-000000.txt")), 60_000);
+		await fromItems(["new", "new"]).writeLines(at("out/"));
+		live.end("old");
+		await expect(earlier).rejects.toMatchObject({ code: "SKEIN_FILES_CONFLICT" });
+		expect(readdirSync(at("out")).map((name) => read(`out/${name}`))).toEqual(["new\n", "new\n"]);
+	});
+
+	it("remove the drafts of a killed job, but not one that is being written", async () => {
+		await write("out/");
+		const drafts = [-3_600, 3_600].map((seconds) => {
+			const draft = at(`out/.skein-draft-${randomUUID()}`);
+			writeFileSync(draft, "");
+			utimesSync(draft, 0, statSync(draft).mtimeMs / 1_000 + seconds);
+			return draft;
+		});
+		writeFileSync(at("out/.skein-writer-killed"), "");
+		await write("out/");
+		expect(drafts.map(existsSync)).toEqual([false, true]);
 	});
 
 	it("leave a readable directory if there are no rows", async () => {

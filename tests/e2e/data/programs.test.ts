@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, vi } from "vitest";
+import { startNode } from "../../support/start-node.js";
 import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 
 vi.setConfig({ testTimeout: 240_000 });
@@ -44,6 +45,31 @@ it("tells equal closures of two modules apart", async () => {
 			console.log(...(await eu.load()), ...(await us.load()));`,
 	});
 	expect(await project.skein("run", "app.ts")).toMatchObject({ code: 0, stderr: "", stdout: "eu1 us1\n" });
+});
+
+it("uses a node in another directory, and notices if it has an older helper or another program", async () => {
+	const step = (result: string) => `import { fromItems } from "skein/data";
+		const enrich = () => "${result}";
+		export const rows = () => fromItems([1, 2]).map(() => enrich());`;
+	const entry = 'import "./same.js"; import "./edited.js";';
+	using old = userProject({ "same.ts": step("same"), "edited.ts": step("old"), "entry.ts": entry });
+	await using node = await startNode("far", `unix://${old.folder}/far`, "--entry", join(old.folder, "entry.ts"));
+	using project = userProject({
+		"same.ts": step("same"),
+		"edited.ts": step("new"),
+		"other.ts": step("other"),
+		"skein.config.json": JSON.stringify({ discovery: { static: [node.address] } }),
+		"app.ts": `import { place } from "skein";
+			import * as same from "./same.js"; import * as edited from "./edited.js"; import * as other from "./other.js";
+			const far = { place: place().onNode("far") };
+			await same.rows().writeLines("same/", { ...far, resume: true });
+			console.log(await edited.rows().count(far));
+			await edited.rows().writeLines("edited/", { ...far, resume: true }).catch(({ code }) => console.log(code));
+			await other.rows().count(far).catch(({ code }) => console.log(code));`,
+	});
+	const run = await project.node("--import", "skein/register", "app.ts");
+	expect(run, run.stderr).toMatchObject({ code: 0, stdout: "2\nSKEIN_FUNCTION_UNKNOWN\nSKEIN_FUNCTION_UNKNOWN\n" });
+	expect(run.stderr.match(/node far runs my-app\/\w+/g)).toEqual(["node far runs my-app/edited"]);
 });
 
 it("resumes a killed job after a new comment, but not after a change in a module that it uses", async () => {

@@ -75,6 +75,9 @@ export interface Reader<Options = object> {
 /** The rows that a writer gets. */
 export type Batches = AsyncIterable<readonly unknown[]>;
 
+/** Describes each column of a written file. */
+export type Columns = readonly string[];
+
 /** What a writer was asked to write. */
 export interface Sink {
 	readonly format: "lines" | "jsonl" | "csv" | "parquet";
@@ -99,10 +102,13 @@ export type ReadPartition = (
 	options: { readonly signal: AbortSignal; readonly onBadRow: (row: BadRow) => void },
 ) => AsyncIterable<unknown[]>;
 
-/** Writes the whole file, or nothing if `batches` throws. It replaces an existing file and creates missing directories. */
+/**
+ * Writes the whole file, or nothing if `batches` throws. It replaces an existing file and creates missing directories.
+ * @returns the columns of a CSV or Parquet file, with their types if it stores them
+ */
 export type WriteRows = (
 	sink: Sink,
 	address: string,
 	batches: Batches,
 	options?: { readonly signal: AbortSignal },
-) => Promise<void>;
+) => Promise<Columns | undefined>;

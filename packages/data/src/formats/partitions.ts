@@ -3,6 +3,7 @@ import { type OpenedFile, openFile } from "@skein/files";
 import { filesOf, isOnWeb, versionOf } from "./addresses.js";
 import type { FileRange, PartitionsOf } from "./format.js";
 import { invalid, type ReadCsvOptions, type ReadLinesOptions } from "./options.js";
+import { retryOutages } from "./outages.js";
 import { loadReader } from "./read-partition.js";
 
 /** Opening a file costs a round trip however small it is, and each row of `fromFiles` may be slow work. */
@@ -40,7 +41,7 @@ const splitAndBundle: PartitionsOf = async function* (source, { partitionBytes, 
 			continue;
 		}
 		const reader = await loadReader(format);
-		await using file = await openFile(address);
+		await using file = await retryOutages(() => openFile(address), { signal });
 		if (format !== "parquet") checkCharset(file, options);
 		const whole = { address, size: file.size, modified, version: versionOf(address, file) };
 		// Without ranges of a known version, each download may have other rows.

@@ -1,7 +1,7 @@
 /** Reads the rows of a partition, with the reader of its format. */
 import { type OpenedFile, openFile, parseFileAddress } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
-import { isOnDisk, versionOf } from "./addresses.js";
+import { isOnDisk, isOnWeb, versionOf } from "./addresses.js";
 import type { FileRange, Reader, ReadPartition, Source } from "./format.js";
 import { jsonlReader, linesReader } from "./read-lines.js";
 
@@ -26,13 +26,21 @@ export const readPartition: ReadPartition = async function* ({ format, options }
 	}
 };
 
-/** A log that is read whole may have grown. After any other change, such as a rotation, its rows may be in another file. */
-function checkUnchanged({ address, size, version, split }: FileRange, file: OpenedFile): void {
-	// Other sources may list a compressed size, or a time with another precision.
-	const isComparable = split !== undefined || isOnDisk(address);
-	if (!isComparable || versionOf(address, file) === version) return;
+/**
+ * A log that is read whole may have grown, and web servers may give one file several ETags. After any other change, such
+ * as a rotation, the file's rows may be in another file.
+ */
+function checkUnchanged({ address, size, modified, version, split }: FileRange, file: OpenedFile): void {
+	if (versionOf(address, file) === version) return;
+	if (split === undefined && !isOnDisk(address)) {
+		// A whole download has no version, and may have been listed with its compressed size.
+		if (file.remoteVersion === undefined) return;
+		// A store may round the times in listings and headers differently.
+		const isSameTime = modified === 0 || file.modified === 0 || Math.abs(file.modified - modified) <= 1_000;
+		if (!isOnWeb(address) && file.size === size && isSameTime) return;
+	}
 	const message = `${file.name} changed after the dataset had listed it`;
-	if (split !== undefined || file.size <= size)
+	if (split !== undefined || !(isOnWeb(address) || (isOnDisk(address) && file.size > size)))
 		throw new SkeinError("SKEIN_FILES_CHANGED", `ESTALE: ${message}`, { details: { errno: "ESTALE" } });
 	process.emitWarning(`${message}, and is read as it is now`, "SkeinWarning");
 }

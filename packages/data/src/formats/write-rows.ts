@@ -3,16 +3,20 @@ import { pipeline } from "node:stream";
 import { createGzip } from "node:zlib";
 import { writeFile } from "@skein/files";
 import { unwritable } from "./columns.js";
-import type { Batches, Sink, WriteRows } from "./format.js";
+import type { Batches, Columns, Sink, WriteRows } from "./format.js";
 import { toJson } from "./json/encode-json.js";
 import { invalid } from "./options.js";
 
 export const writeRows: WriteRows = async (sink, address, batches, options) => {
 	if (sink.format !== "parquet" && /\.(?:zstd?|bz2|xz|lz4|br|zip)$/i.test(address))
 		throw invalid(`${address}: only gzip can be written; end the name in .gz`);
-	const chunks = encode(sink, batches);
+	let columns: Columns | undefined;
+	async function* chunks(): AsyncGenerator<string | Uint8Array> {
+		columns = yield* encode(sink, batches);
+	}
 	const isCompressed = sink.format !== "parquet" && /\.gz$/i.test(address);
-	await writeFile(address, isCompressed ? gzip(chunks) : chunks, options);
+	await writeFile(address, isCompressed ? gzip(chunks()) : chunks(), options);
+	return columns;
 };
 
 /** Reads no row before the file is open. An error of the rows destroys the stream, whose reader gets it. */
@@ -23,7 +27,10 @@ async function* gzip(chunks: AsyncIterable<string | Uint8Array>): AsyncGenerator
 /** Far below the longest string that V8 allows, however large a batch is. */
 const CHUNK_LENGTH = 64 * 1024;
 
-async function* encode({ format, options }: Sink, batches: Batches): AsyncGenerator<string | Uint8Array> {
+async function* encode(
+	{ format, options }: Sink,
+	batches: Batches,
+): AsyncGenerator<string | Uint8Array, Columns | undefined> {
 	if (format === "parquet") return yield* (await import("./parquet/encode-parquet.js")).encodeParquet(batches, options);
 	const csv = format === "csv" ? (await import("./csv/encode-csv.js")).createCsvEncoder(options) : undefined;
 	const encodeRow = csv?.encodeRow ?? (format === "jsonl" ? encodeJsonLine : encodeLine);
@@ -37,6 +44,7 @@ async function* encode({ format, options }: Sink, batches: Batches): AsyncGenera
 		}
 	}
 	yield text;
+	return csv?.getColumns();
 }
 
 function encodeLine(row: unknown): string {

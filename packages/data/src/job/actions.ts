@@ -120,7 +120,7 @@ export async function write(
 		if (real !== undefined && piece.input.kind === "files" && !piece.input.source.addresses.includes(address))
 			await refuseOverlap(method, piece, (input) => input === real);
 	};
-	return withJob(new Job(method, plan, options), (job) =>
+	await withJob(new Job(method, plan, options), (job) =>
 		writeRows(sink, address, batchesOf(job, plan, { onInput }), { signal: job.signal }),
 	);
 }

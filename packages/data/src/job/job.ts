@@ -5,16 +5,7 @@
 import { setMaxListeners } from "node:events";
 import { availableParallelism } from "node:os";
 import { hasReference } from "@skein/codec";
-import {
-	type Clock,
-	findGlobalFlag,
-	isSkeinError,
-	keepAliveUntil,
-	SkeinError,
-	type Timer,
-	untilAborted,
-	wait,
-} from "@skein/kernel";
+import { type Clock, findGlobalFlag, isSkeinError, SkeinError, type Timer } from "@skein/kernel";
 import {
 	callerOf,
 	findCurrentTask,
@@ -31,11 +22,13 @@ import {
 import { invalid } from "../check-arguments.js";
 import { locateBadRow } from "../formats/bad-rows.js";
 import type { BadRow } from "../formats/format.js";
+import { retryOutages } from "../formats/outages.js";
 import type { Plan, Stage, UserFunction } from "../plan.js";
 import { encode } from "../task/blocks.js";
-import { hashUsedCode } from "../task/load-functions.js";
+import { hashUsedCode, isOtherCode, PROCESS_ID } from "../task/load-functions.js";
 import {
 	type Fold,
+	type LoadedCode,
 	MAX_REPORTED_ROWS,
 	type SentFunction,
 	type Summary,
@@ -69,8 +62,6 @@ const MAX_UNREAD_SUMMARIES = 4096;
 const RANGE_BYTES = 8 * 1024 * 1024;
 /** After a failure, earlier partitions get this long to fail first, or to finish what a resumed job can use. */
 const GRACE_MS = { plain: 2_000, resume: 60_000 };
-/** A store or node that restarts is retried with exponential backoff. Opening a file does not retry, because the address may be wrong. */
-const MAX_OUTAGE_RETRIES = 5;
 
 export class Job {
 	readonly method: string;
@@ -87,6 +78,7 @@ export class Job {
 	readonly #kept = new KeptBlocks();
 	readonly #trackers: MapTracker[] = [];
 	readonly #problems: BadRow[] = [];
+	readonly #outdatedNodes = new Set<string>();
 	#skipped = 0;
 	#hasSucceeded = false;
 	#failure: { readonly error: unknown } | undefined;
@@ -139,12 +131,18 @@ export class Job {
 	}
 
 	/** Frees the blocks of the input afterwards. */
-	async run(work: Omit<Task<BlockReference>, "blockBytes">, stage?: Stage): Promise<TaskResult<BlockReference>> {
+	async run(
+		work: Omit<Task<BlockReference>, "blockBytes" | "program">,
+		stage?: Stage,
+	): Promise<TaskResult<BlockReference>> {
 		// Smaller blocks would travel through the program.
-		const task = { ...work, blockBytes: Math.max(2 * SMALL, Math.min(RANGE_BYTES, this.rangeBytes)) };
+		const blockBytes = Math.max(2 * SMALL, Math.min(RANGE_BYTES, this.rangeBytes));
+		const task = { ...work, blockBytes, program: PROCESS_ID };
+		const outages = { signal: this.signal, clock: this.clock, isKnown: () => this.#hasSucceeded };
 		return withLineage(async () => {
-			const result = await this.#start(stage, (placer) => this.#kept.run(task, placer));
+			const result = await retryOutages(() => this.#start(stage, (placer) => this.#kept.run(task, placer)), outages);
 			this.#hasSucceeded = true;
+			for (const code of result.code ?? []) await this.#warnIfOutdated(code);
 			if (task.input.kind === "blocks") await this.free(task.input.blocks);
 			return result;
 		}).catch((error: unknown) => {
@@ -207,6 +205,16 @@ export class Job {
 		if (this.#skipped > 0) await this.#reportSkipped();
 	}
 
+	/** It is no error, because two bundles of the same source differ, too. */
+	async #warnIfOutdated({ node, id, hash }: LoadedCode): Promise<void> {
+		if (!isOtherCode(hash, await hashUsedCode(id)) || this.#outdatedNodes.has(node)) return;
+		this.#outdatedNodes.add(node);
+		process.emitWarning(
+			`node ${node} runs ${id} from other code than the program has, so the dataset may mix the results of two versions; start both with the same code`,
+			"SkeinWarning",
+		);
+	}
+
 	async #reportSkipped(): Promise<void> {
 		// If a file cannot be read again, the message still has the row's position in its partition.
 		const locate = (row: BadRow): Promise<string> => locateBadRow(row, this.#options.signal).catch(() => row.message);
@@ -224,17 +232,13 @@ export class Job {
 	/** The scheduler does not know which functions a task uses, so a node that lacks one is excluded when it says so. */
 	async #start<T>(stage: Stage | undefined, spawn: (placer: Placer) => Promise<T>): Promise<T> {
 		const refusals = new Map<string, unknown>();
-		for (let outages = 0; ; ) {
+		for (;;) {
 			this.signal.throwIfAborted();
 			const running = spawn(this.#placerOf(stage));
 			this.#running.add(running);
 			try {
 				return await running;
 			} catch (error) {
-				if (isSkeinError(error, "SKEIN_FILES_SOURCE") && this.#hasSucceeded && outages++ < MAX_OUTAGE_RETRIES) {
-					await keepAliveUntil(Promise.race([wait(this.clock, 500 * 2 ** outages), untilAborted(this.signal)]));
-					continue;
-				}
 				const node = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN") ? error.details?.missingOn : undefined;
 				if (isSkeinError(error, "SKEIN_UNSCHEDULABLE") && refusals.size > 0) throw [...refusals.values()][0];
 				if (typeof node !== "string" || refusals.has(node)) throw error;

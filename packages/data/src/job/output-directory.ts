@@ -1,34 +1,86 @@
 /** The files that a writer of one format makes in a directory. No other file is touched. */
+import { randomUUID } from "node:crypto";
 import { mkdir, realpath } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
-import { forEachConcurrently, listFiles, parseFileAddress, removeFile, renameFile, writeFile } from "@skein/files";
-import { isSkeinError } from "@skein/kernel";
+import {
+	forEachConcurrently,
+	type ListedFile,
+	listFiles,
+	parseFileAddress,
+	removeDrafts,
+	removeFile,
+	renameFile,
+	writeFile,
+} from "@skein/files";
+import { isSkeinError, SkeinError } from "@skein/kernel";
 import { invalid } from "../check-arguments.js";
 import type { Sink } from "../formats/format.js";
+import { retryOutages } from "../formats/outages.js";
+import type { Job } from "./job.js";
+import { collect } from "./map-in-order.js";
 import type { Piece } from "./pieces.js";
 
 const CONCURRENCY = 16;
+const CLAIM_PREFIX = ".skein-writer-";
 
 export class OutputDirectory {
 	readonly address: string;
 	readonly extension: string;
-	readonly #method: string;
+	readonly #job: Job;
 	readonly #ownNames: RegExp;
+	readonly #claim = CLAIM_PREFIX + randomUUID();
+	#hadWriter = false;
 
-	private constructor(method: string, address: string, { format }: Sink) {
-		this.#method = method;
+	private constructor(job: Job, address: string, { format }: Sink) {
+		this.#job = job;
 		this.address = address;
 		this.extension = format === "lines" ? ".txt" : `.${format}`;
 		// Eight digits are more likely a date in the name of a user's file.
 		this.#ownNames = new RegExp(
-			`^(?:part-\\d{6,7}(?:-\\d+-\\d{6,})*\\${this.extension}|\\.skein-(?:dataset|empty|new)[^/]+)$`,
+			`^(?:part-\\d{6,7}(?:-\\d+-\\d{6,})*\\${this.extension}|\\.skein-(?:dataset|empty|new|writer)[^/]+)$`,
 		);
 	}
 
-	static async open(method: string, address: string, sink: Sink): Promise<OutputDirectory> {
+	/** Claims the directory, until `close`. */
+	static async open(job: Job, address: string, sink: Sink): Promise<OutputDirectory> {
 		const parsed = parseFileAddress(address);
 		if (parsed.scheme === "file") await mkdir(parsed.path, { recursive: true });
-		return new OutputDirectory(method, ((await realAddress(address)) ?? address).replace(/\/?$/, "/"), sink);
+		const directory = new OutputDirectory(job, ((await realAddress(address)) ?? address).replace(/\/?$/, "/"), sink);
+		// An empty object in a bucket costs more requests.
+		await writeFile(directory.address + directory.#claim, "\n", { signal: job.signal });
+		return directory;
+	}
+
+	/** A claim does not show whether its job is alive, so the later job wins. Returns the other files. */
+	async takeOver(): Promise<Set<string>> {
+		const names = await this.list();
+		names.delete(this.#claim);
+		const claims = [...names].filter((name) => name.startsWith(CLAIM_PREFIX));
+		if (claims.length === 0) return names;
+		this.#hadWriter = true;
+		await this.remove(claims);
+		return new Set([...(await this.list())].filter((name) => !name.startsWith(CLAIM_PREFIX)));
+	}
+
+	async isClaimed(): Promise<boolean> {
+		return (await this.#find(this.#claim)).length > 0;
+	}
+
+	async requireClaim(): Promise<void> {
+		if (await this.isClaimed()) return;
+		const problem = `another job has begun to write to ${this.address}, or the directory was removed`;
+		throw new SkeinError("SKEIN_FILES_CONFLICT", `EBUSY: ${problem}`, { details: { errno: "EBUSY" } });
+	}
+
+	/** Removes what a killed job was writing: the drafts that nobody has changed since this job began. */
+	async removeDrafts(): Promise<void> {
+		const parsed = parseFileAddress(this.address);
+		if (!this.#hadWriter || parsed.scheme !== "file") return;
+		for (const { modified } of await this.#find(this.#claim)) await removeDrafts(parsed.path, modified);
+	}
+
+	close(): Promise<void> {
+		return this.remove([this.#claim]);
 	}
 
 	owns(address: string): boolean {
@@ -36,22 +88,18 @@ export class OutputDirectory {
 	}
 
 	async list(): Promise<Set<string>> {
-		const names = new Set<string>();
-		try {
-			for await (const { address } of listFiles(this.address))
-				if (this.owns(address)) names.add(address.slice(this.address.length));
-		} catch (error) {
-			if (!isSkeinError(error, "SKEIN_FILES_MISSING") || names.size > 0) throw error;
-		}
-		return names;
+		const own = (await this.#find("")).filter(({ address }) => this.owns(address));
+		return new Set(own.map(({ address }) => address.slice(this.address.length)));
 	}
 
 	write(name: string, text = ""): Promise<void> {
-		return writeFile(this.address + name, text);
+		return retryOutages(() => writeFile(this.address + name, text), this.#job);
 	}
 
 	remove(names: readonly string[]): Promise<void> {
-		return forEachConcurrently(names, CONCURRENCY, (name) => removeFile(this.address + name, { force: true }));
+		return forEachConcurrently(names, CONCURRENCY, (name) =>
+			retryOutages(() => removeFile(this.address + name, { force: true }), this.#job),
+		);
 	}
 
 	rename(moves: readonly (readonly [from: string, to: string])[]): Promise<void> {
@@ -65,9 +113,16 @@ export class OutputDirectory {
 
 	missing(name: string): Error {
 		return invalid(
-			this.#method,
-			`a task has written ${this.address}${name}, but the program does not find that file. Only one job may write to a directory at a time. On a cluster, write to a shared file system, a skein:// address or a bucket`,
+			this.#job.method,
+			`a task has written ${this.address}${name}, but the program does not find that file. On a cluster, write to a shared file system, a skein:// address or a bucket`,
 		);
+	}
+
+	#find(name: string): Promise<ListedFile[]> {
+		return retryOutages(() => collect(listFiles(this.address + name)), this.#job).catch((error: unknown) => {
+			if (name !== "" && isSkeinError(error, "SKEIN_FILES_MISSING")) return [];
+			throw error;
+		});
 	}
 }
 

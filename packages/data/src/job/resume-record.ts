@@ -53,15 +53,16 @@ async function describeFunction({ entry: { id, fullId = id, fn }, captured }: Us
 			"resume",
 			`${id} captures a reference, such as an actor or a channel, which cannot be compared with that of an earlier run; look it up inside the function`,
 		);
-	return [id, values, classesIn(values), Object.values(await hashUsedCode(fullId))[0] ?? String(fn)];
+	return [fullId, values, classesIn(values), Object.values(await hashUsedCode(fullId))[0] ?? String(fn)];
 }
 
-/** A function can call the methods of sendable instances without naming their classes. */
+/** A function can call the methods of sendable instances without naming their classes or base classes. */
 function classesIn(values: readonly unknown[]): string[] {
 	const classes = new Set<unknown>();
 	for (const value of values)
 		for (const object of objectsIn(value)) classes.add(classTable.byPrototype.get(Object.getPrototypeOf(object))?.of);
-	return [...classes].map(String);
+	for (const one of classes) if (typeof one === "function") classes.add(Object.getPrototypeOf(one));
+	return [...classes].filter((one) => typeof one === "function").map(String);
 }
 
 export const cannotResume = (directory: string, why: string, cause?: unknown): SkeinError =>

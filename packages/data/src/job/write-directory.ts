@@ -5,13 +5,14 @@
  *     retried task adds no second copy, and a node that was given up cannot change the output later.
  * W2  earlier parts are not touched before all new ones are written.
  * W3  while the visible parts are not the whole output of one job, the directory has a marker.
+ * W4  a job that has lost its claim to a later one fails, and leaves the visible parts alone.
  */
 import { createHash, randomUUID } from "node:crypto";
 import { Readable } from "node:stream";
 import { invalid } from "../check-arguments.js";
 import { INCOMPLETE_MARKER } from "../formats/addresses.js";
-import type { Sink } from "../formats/format.js";
-import type { ReadLinesOptions } from "../formats/options.js";
+import type { Columns, Sink } from "../formats/format.js";
+import type { ReadLinesOptions, WriteCsvOptions } from "../formats/options.js";
 import { writeRows } from "../formats/write-rows.js";
 import type { Plan } from "../plan.js";
 import { encode } from "../task/blocks.js";
@@ -33,9 +34,28 @@ export interface DirectoryTarget {
 const emptyName = (partition: string): string => `.skein-empty-${partition}`;
 
 export async function writeDirectory(job: Job, plan: Plan, target: DirectoryTarget): Promise<void> {
-	const { sink, resume } = target;
-	const directory = await OutputDirectory.open(job.method, target.address, sink);
-	const existing = await directory.list();
+	if (target.resume && hasUnnamedColumns(target.sink))
+		throw invalid(job.method, "to resume parts without a header, list their columns in the option `columns`");
+	const directory = await OutputDirectory.open(job, target.address, target.sink);
+	try {
+		await writeParts(job, plan, { ...target, directory });
+	} finally {
+		await directory.close().catch(warnOfLeftovers);
+	}
+}
+
+function hasUnnamedColumns({ options }: Sink): boolean {
+	const { header, columns }: WriteCsvOptions = options;
+	return header === false && columns === undefined;
+}
+
+async function writeParts(
+	job: Job,
+	plan: Plan,
+	target: DirectoryTarget & { directory: OutputDirectory },
+): Promise<void> {
+	const { sink, resume, directory } = target;
+	const existing = await directory.takeOver();
 	const code = resume ? await hashCode(plan, sink) : "";
 	const stored = resume && existing.has(RECORD_NAME) ? await readRecord(directory.address, code) : undefined;
 	const hasParts = [...existing].some((name) => name.startsWith("part-"));
@@ -62,6 +82,7 @@ export async function writeDirectory(job: Job, plan: Plan, target: DirectoryTarg
 
 	const record = stored ?? { version: RECORD_VERSION, code, inputs, id: randomUUID(), replaces: hasParts };
 	const writer = new PartWriter(job, directory, { ...target, record });
+	await directory.requireClaim();
 	try {
 		if (stored === undefined) await writer.begin(existing);
 		else writer.resume(existing);
@@ -75,7 +96,7 @@ export async function writeDirectory(job: Job, plan: Plan, target: DirectoryTarg
 }
 
 const warnOfLeftovers = ({ message }: Error): void =>
-	process.emitWarning(`the files of a failed dataset were not removed: ${message}`, "SkeinWarning");
+	process.emitWarning(`some temporary files of a dataset were not removed: ${message}`, "SkeinWarning");
 
 class PartWriter {
 	readonly #job: Job;
@@ -86,7 +107,8 @@ class PartWriter {
 	readonly #parts = new Map<string, string>();
 	/** The numbers of the partitions that an earlier run has finished. */
 	readonly #done = new Set<string>();
-	#columns: string | undefined;
+	#columns: Columns | undefined;
+	#hasWarned = false;
 
 	constructor(job: Job, directory: OutputDirectory, target: DirectoryTarget & { readonly record: ResumeRecord }) {
 		this.#job = job;
@@ -124,8 +146,8 @@ class PartWriter {
 			const partition = numbered(count++);
 			if (this.#done.has(partition)) return;
 			const outputOf = (suffix: string) => ({ kind: "file", sink, address: addressOf(partition + suffix) }) as const;
-			for (const { summary, suffix, value } of await pipeline.process(piece, outputOf)) {
-				if (typeof value === "string") this.#checkColumns(value);
+			for (const { summary, suffix, columns } of await pipeline.process(piece, outputOf)) {
+				if (columns !== undefined) this.#checkColumns(columns);
 				if (summary.rows > 0) await this.#add(partition + suffix);
 				else if (resume && suffix === "") await directory.write(emptyName(partition));
 			}
@@ -149,6 +171,7 @@ class PartWriter {
 		const { resume, record } = this.#target;
 		const directory = this.#directory;
 		const found = await directory.list();
+		await directory.requireClaim();
 		const moves = [...this.#parts].map(([number, name]) => [name, this.#finalName(number)] as const);
 		for (const [name] of moves) if (!found.has(name)) throw directory.missing(name);
 		if (record.replaces) {
@@ -158,6 +181,8 @@ class PartWriter {
 		await directory.rename(moves.filter(([from, to]) => from !== to));
 		for (const name of moves.flat()) found.delete(name);
 		await directory.remove([...found].filter((name) => /^(?:part|\.skein-new)-/.test(name)));
+		await directory.removeDrafts();
+		await directory.requireClaim();
 		await directory.remove([INCOMPLETE_MARKER]);
 	}
 
@@ -167,23 +192,29 @@ class PartWriter {
 		await Promise.allSettled(this.#running);
 		if (resume) return;
 		const hidden = [...(await this.#directory.list())].filter((name) => name.endsWith(record.id));
-		await this.#directory.remove([...new Set([...hidden, ...this.#parts.values()])]);
-		if (!record.replaces) await this.#directory.remove([INCOMPLETE_MARKER]);
+		await this.#directory.remove(hidden);
+		if (record.replaces || !(await this.#directory.isClaimed())) return;
+		await this.#directory.remove([...this.#parts.values()]);
+		await this.#directory.remove([INCOMPLETE_MARKER]);
 	}
 
 	async #add(number: string): Promise<void> {
 		const hidden = this.#hiddenName(number);
 		const name = this.#target.record.replaces ? hidden : this.#finalName(number);
+		await this.#directory.requireClaim();
 		await this.#directory.requireVisible(hidden);
 		this.#parts.set(number, name);
 		if (name !== hidden) await this.#directory.rename([[hidden, name]]);
 	}
 
-	#checkColumns(columns: string): void {
+	#checkColumns(columns: Columns): void {
 		this.#columns ??= columns;
-		if (columns === this.#columns) return;
-		const problem = `parts without a header would have different columns, ${this.#columns} and ${columns}`;
-		throw invalid(this.#job.method, `${problem}; list them in the option \`columns\``);
+		const [first, other] = [this.#columns, columns].map((one) => JSON.stringify(one));
+		if (first === other || this.#hasWarned) return;
+		const problem = `the parts have different columns, ${first} and ${other}, so other tools may misread them; set the option \`columns\``;
+		if (hasUnnamedColumns(this.#target.sink)) throw invalid(this.#job.method, problem);
+		this.#hasWarned = true;
+		process.emitWarning(`${this.#job.method}: ${problem}`, "SkeinWarning");
 	}
 
 	/** Globs of other tools match hidden files, so this has no extension. */

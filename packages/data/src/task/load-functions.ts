@@ -3,6 +3,7 @@
  * cannot make a thread import anything else.
  */
 import { createHash } from "node:crypto";
+import { hostname } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import { lazyImport, SkeinError } from "@skein/kernel";
 import { type AnyFunction, findFunctionById } from "@skein/registry";
@@ -15,7 +16,7 @@ import {
 	type NodeService,
 	serviceFunctions,
 } from "@skein/runtime/seam";
-import type { CodeHash, Fold, SentFunction, Shuffle, Task } from "./task.js";
+import type { CodeHash, Fold, LoadedCode, SentFunction, Shuffle, Task } from "./task.js";
 
 export class DataService implements NodeService {
 	readonly name = "data";
@@ -57,14 +58,23 @@ export const hashUsedCode = distributed(
 	},
 );
 
-async function isOutdated({ id, code }: SentFunction): Promise<boolean> {
-	if (code === undefined || code.node === currentTask().node) return false;
-	const own = await callHere().spawnFn(hashUsedCode, id);
-	return !isDeepStrictEqual({ ...own, ...code.hash }, { ...code.hash, ...own });
+/** The same in all threads. Unlike the name of the node, it is known before the runtime has started. */
+export const PROCESS_ID = `${hostname()} ${process.pid}`;
+
+/** False if the two cannot be compared. */
+export const isOtherCode = (a: CodeHash, b: CodeHash): boolean => !isDeepStrictEqual({ ...a, ...b }, { ...b, ...a });
+
+async function hashOnNode(id: string): Promise<CodeHash> {
+	if (!hashes.has(id)) hashes.set(id, await callHere().spawnFn(hashUsedCode, id));
+	return hashes.get(id)!;
 }
 
+const isOutdated = async ({ id, code }: SentFunction): Promise<boolean> =>
+	code !== undefined && code.node !== currentTask().node && isOtherCode(await hashOnNode(id), code.hash);
+
 /** @throws SKEIN_FUNCTION_LOAD; SKEIN_FUNCTION_UNKNOWN with the node's name as `details.missingOn` */
-export async function loadFunctions({ input, steps, output }: Task): Promise<void> {
+export async function loadFunctions({ input, steps, output, program }: Task): Promise<LoadedCode[]> {
+	const { node } = currentTask();
 	const functions = [
 		...functionsOfShuffle("shuffle" in input ? input.shuffle : undefined),
 		...steps.map(({ fn }) => fn),
@@ -75,10 +85,11 @@ export async function loadFunctions({ input, steps, output }: Task): Promise<voi
 	if (missing.length > 0) await callHere().spawnFn(loadInThreads, missing);
 	for (const fn of functions) {
 		if (!isMissing(fn.id) && !(await isOutdated(fn))) continue;
-		const { node } = currentTask();
 		const message = `node ${node} does not have this version of ${fn.id}, a function of the dataset; start it with the program's current code`;
 		throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", message, { details: { id: fn.id, missingOn: node } });
 	}
+	if (program === PROCESS_ID) return [];
+	return Promise.all(functions.map(async ({ id }) => ({ node, id, hash: await hashOnNode(id) })));
 }
 
 /** Returns a loaded function with its captured values. */

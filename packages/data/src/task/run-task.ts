@@ -1,7 +1,7 @@
 /** The one distributed function of datasets. It reads a partition, applies the fused steps, and makes the output. */
 import { isThenable } from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
-import type { WriteCsvOptions } from "../formats/options.js";
+import type { Columns } from "../formats/format.js";
 import { readPartition } from "../formats/read-partition.js";
 import { writeRows } from "../formats/write-rows.js";
 import { copierOf, readBlocks } from "./blocks.js";
@@ -21,13 +21,13 @@ import {
 } from "./task.js";
 
 export async function runTask(task: Task): Promise<TaskResult> {
-	await loadFunctions(task);
+	const code = await loadFunctions(task);
 	const { input, steps, output } = task;
 	const summary: Summary = { rowsRead: 0, rows: 0, skipped: 0, problems: [] };
 	let batches = read(input, summary);
 	if (output.kind === "rows" && output.limit !== undefined) batches = startSmall(batches, output.limit);
 	batches = steps.reduce<Batches>(applyStep, counted(batches, summary, "rowsRead"));
-	return { blocks: [], ...(await makeOutput(counted(batches, summary, "rows"), task)), summary };
+	return { blocks: [], ...(await makeOutput(counted(batches, summary, "rows"), task)), summary, code };
 }
 
 function read(input: Input, summary: Summary): Batches {
@@ -35,17 +35,22 @@ function read(input: Input, summary: Summary): Batches {
 		const batches = readBlocks(input.blocks);
 		return input.shuffle === undefined ? batches : toSortedRows(batches, input.shuffle);
 	}
-	const task = findCurrentTask()!;
-	const aborted = new AbortController();
-	// The task's signal also fires when its node begins to drain.
-	task.signal.addEventListener("abort", () => task.aborted && aborted.abort(task.signal.reason));
 	return readPartition(input.source, input.partition, {
-		signal: aborted.signal,
+		signal: abortSignal(),
 		onBadRow(row) {
 			summary.skipped += 1;
 			if (summary.skipped <= MAX_REPORTED_ROWS) summary.problems.push(row);
 		},
 	});
+}
+
+/** The task's own signal also fires when its node begins to drain. */
+function abortSignal(): AbortSignal {
+	throwIfAborted();
+	const task = findCurrentTask()!;
+	const aborted = new AbortController();
+	task.signal.addEventListener("abort", () => task.aborted && aborted.abort(task.signal.reason));
+	return aborted.signal;
 }
 
 /** Doubles the size of batches, so that `take(3)` does not call a slow function for a thousand rows. */
@@ -81,7 +86,7 @@ async function makeOutput(
 			return { blocks: await toEntryBlocks(entries, output, blockBytes) };
 		}
 		case "file":
-			return { value: await writeUnlessEmpty(batches, output) };
+			return { columns: await writeUnlessEmpty(batches, output) };
 	}
 }
 
@@ -99,14 +104,11 @@ async function reduce(batches: Batches, fold: Fold): Promise<unknown> {
 	return value;
 }
 
-/**
- * A file without rows would have no columns, and other tools would refuse the directory because of it.
- * @returns the columns, if neither the file nor the options name them
- */
+/** A file without rows would have no columns, and other tools would refuse the directory because of it. */
 async function writeUnlessEmpty(
 	batches: AsyncGenerator<unknown[]>,
 	{ sink, address }: Output & { kind: "file" },
-): Promise<string | undefined> {
+): Promise<Columns | undefined> {
 	const first = await batches.next();
 	if (first.done === true) return undefined;
 	async function* all(): AsyncGenerator<unknown[]> {
@@ -114,9 +116,8 @@ async function writeUnlessEmpty(
 		yield* batches;
 	}
 	try {
-		await writeRows(sink, address, all());
-		const { header, columns }: WriteCsvOptions = sink.options;
-		return header === false && columns === undefined ? JSON.stringify(Object.keys(first.value[0]!)) : undefined;
+		// A store may never respond. A write to a disk is awaited, so that the job finds all files that it must remove.
+		return await writeRows(sink, address, all(), /^file:/i.test(address) ? undefined : { signal: abortSignal() });
 	} finally {
 		await batches.return(undefined);
 	}

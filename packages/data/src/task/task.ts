@@ -1,9 +1,16 @@
 /** What a job sends to its tasks, and what they return. All of it is plain data. */
 import type { KeptOffer } from "@skein/runtime/seam";
-import type { BadRow, Partition, Sink, Source } from "../formats/format.js";
+import type { BadRow, Columns, Partition, Sink, Source } from "../formats/format.js";
 
 /** Source code and its build cannot be compared, so the hash is stored under the language of the module. */
 export type CodeHash = Readonly<Partial<Record<"ts" | "js", string>>>;
+
+/** The version of a function that a node has. */
+export interface LoadedCode {
+	readonly node: string;
+	readonly id: string;
+	readonly hash: CodeHash;
+}
 
 /** A user's function. It takes the captured values before its own arguments. */
 export interface SentFunction {
@@ -75,6 +82,8 @@ export interface Task<Data = Block> {
 	readonly steps: readonly Step[];
 	readonly output: Output;
 	readonly blockBytes: number;
+	/** Identifies the process that runs the job. */
+	readonly program: string;
 }
 
 export interface Summary {
@@ -90,6 +99,9 @@ export interface TaskResult<Data = Block | string> {
 	readonly summary: Summary;
 	readonly blocks: readonly OutputBlock<Data>[];
 	readonly value?: unknown;
+	readonly columns?: Columns | undefined;
+	/** Empty if the task ran in the process of the job. */
+	readonly code?: readonly LoadedCode[];
 }
 
 export type Batches = AsyncIterable<unknown[]> | Iterable<unknown[]>;

@@ -112,6 +112,14 @@ it("knows a web file by its ETag, and does not split one without a version", asy
 	etag = '"one"';
 	for (const partitionBytes of [2, 9])
 		expect((await read("lines", url, { partitionBytes })).partitions[0]!.ranges[0]!.version).toContain("one");
+	const { partitions } = await read("lines", url);
+	etag = '"two"';
+	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	for await (const _ of readPartition(createSource("lines", url), partitions[0]!, {
+		signal,
+		onBadRow: () => undefined,
+	}));
+	expect(warn.mock.lastCall?.[0]).toContain("changed after the dataset had listed it");
 });
 
 it("skips empty lines of JSON Lines, and names the line of a bad one", async () => {

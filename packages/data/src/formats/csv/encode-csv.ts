@@ -7,6 +7,7 @@ export interface CsvEncoder {
 	/** The header line, if it is known without a row. */
 	readonly head: string;
 	encodeRow(row: unknown): string;
+	getColumns(): readonly string[] | undefined;
 }
 
 const FORMULA = /^(?:[\t\r]|\s*[=+\-@＝＋－＠])/;
@@ -56,5 +57,5 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 		return line.length < columns.length ? `""${line}` : line;
 	}
 
-	return { head: columns === undefined ? "" : headOf(columns), encodeRow };
+	return { head: columns === undefined ? "" : headOf(columns), encodeRow, getColumns: () => columns };
 }

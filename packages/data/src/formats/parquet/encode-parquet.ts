@@ -24,7 +24,10 @@ const STORED: Record<StoredType, Omit<SchemaElement, "name">> = {
 	json: { type: "BYTE_ARRAY", converted_type: "JSON" },
 };
 
-export async function* encodeParquet(batches: Batches, options: WriteParquetOptions): AsyncGenerator<Uint8Array> {
+export async function* encodeParquet(
+	batches: Batches,
+	options: WriteParquetOptions,
+): AsyncGenerator<Uint8Array, string[]> {
 	const output = new ByteWriter();
 	const columns: Columns = new Map(Object.entries(options.columns ?? {}));
 	const writer = new ParquetWriter({ writer: output, schema: [] });
@@ -46,6 +49,8 @@ export async function* encodeParquet(batches: Batches, options: WriteParquetOpti
 		for (const [at, chunk] of group.columns.entries()) chunk.meta_data!.type = writer.schema[at + 1]!.type!;
 	await writer.finish();
 	yield output.getBytes();
+	// Readers find columns by name, so their order does not matter.
+	return Array.from(columns, ([name, type]) => `${name}: ${type}`).sort();
 }
 
 async function* rowGroups(batches: Batches): AsyncGenerator<Row[]> {
