@@ -122,12 +122,13 @@ describe("steps", () => {
 
 	it("stop for a signal within a batch of synchronous calls", async () => {
 		const stop = new AbortController();
-		writeFileSync(at("in/0.txt"), range(300).join("\n"));
-		const counting = blocking(readLines(at("in/0.txt")), at("log")).count({ signal: stop.signal });
+		const counting = blocking(fromItems(range(300), { partitionSize: "1Mi" }), at("log")).count({
+			signal: stop.signal,
+		});
 		await vi.waitUntil(() => existsSync(at("log")), 60_000);
 		stop.abort();
 		await expect(counting).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
-		expect(read("log").length).toBeLessThanOrEqual(32);
+		expect(read("log")).toBe(".");
 	});
 
 	it("close an endless input when a loop ends, and refuse to read it again", async () => {

@@ -2,7 +2,7 @@
  * The work of a shuffle inside tasks: giving rows their keys, combining groups, and sorting one range. An entry is a key
  * with the user's row or the value of the group. In a batch of entries, keys and values alternate.
  */
-import { isThenable } from "@skein/kernel";
+import { checkpoint, isThenable } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
 import { BATCH_VALUES, copierOf } from "./blocks.js";
 import { comparerOf, identityOf } from "./keys.js";
@@ -78,6 +78,7 @@ function addRows(
 		}
 		group[1] = add(group[1], rows[batch.next++]);
 		if (isThenable(group[1])) return group;
+		checkpoint();
 	}
 	return undefined;
 }

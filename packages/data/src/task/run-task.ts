@@ -1,5 +1,5 @@
 /** The one distributed function of datasets. It reads a partition, applies the fused steps, and makes the output. */
-import { isThenable } from "@skein/kernel";
+import { checkpoint, isThenable } from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
 import type { Columns } from "../formats/format.js";
 import { readPartition } from "../formats/read-partition.js";
@@ -95,6 +95,7 @@ async function reduce(batches: Batches, fold: Fold): Promise<unknown> {
 	let value = copierOf(fold.initial)();
 	for await (const rows of batches) {
 		for (const row of rows) {
+			checkpoint();
 			value = add(value, row);
 			if (!isThenable(value)) continue;
 			value = await value;

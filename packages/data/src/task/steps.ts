@@ -1,6 +1,6 @@
 /** Applies users' functions to batches of rows. A synchronous function costs no promise for each row. */
 import { forEachConcurrently } from "@skein/files";
-import { isThenable } from "@skein/kernel";
+import { checkpoint, isThenable } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { invalid, show } from "../check-arguments.js";
@@ -10,7 +10,6 @@ import type { Batches, Step } from "./task.js";
 /** The calls of an asynchronous function that one task has in flight. */
 const MAX_CONCURRENT_ROWS = 16;
 const MAX_FLATTENED_ROWS = 4096;
-const ROWS_BETWEEN_CHECKS = 32;
 
 export async function* applyStep(batches: Batches, step: Step): AsyncGenerator<unknown[]> {
 	const fn = bind(step.fn);
@@ -31,6 +30,8 @@ export async function* applyStep(batches: Batches, step: Step): AsyncGenerator<u
 
 /** A task's signal also fires when its node begins to drain. The task should finish then, so this does not throw. */
 export function throwIfAborted(): void {
+	checkpoint();
+	// Tasks on the main thread have no checkpoints.
 	const task = findCurrentTask();
 	if (task?.aborted === true) task.signal.throwIfAborted();
 }
@@ -41,7 +42,7 @@ export function mapRows(rows: readonly unknown[], fn: AnyFunction): unknown[] | 
 		const result = fn(row);
 		results.push(result);
 		if (isThenable(result)) return mapRemaining(rows, fn, results);
-		if (results.length % ROWS_BETWEEN_CHECKS === 0) throwIfAborted();
+		checkpoint();
 	}
 	return results;
 }
