@@ -16,7 +16,7 @@ import { storedRuns } from "../internal/dashboard-jobs.js";
 import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { exitIfUnread } from "./standard-output.js";
-import { stopRequested } from "./stop-requested.js";
+import { hasTerminal, stopRequested } from "./stop-requested.js";
 import { print, printError } from "./terminal.js";
 
 const FLAGS = {
@@ -53,6 +53,8 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	// The gateway has its defaults, whatever the configuration says.
 	const asked = mergeConfig({ gateway: {} }, configFromFlags(flags));
 	const config = await loadConfig({ file: flags.config as string | undefined, flags: asked });
+	// The log service reopens its file on SIGHUP only if that signal has a listener.
+	if (config.log?.file !== undefined && flags.mcp !== true && !hasTerminal()) process.on("SIGHUP", () => undefined);
 	const http = (flags.http as string | undefined) ?? (flags.mcp === true ? undefined : "127.0.0.1:8080");
 	const httpAddress = http === undefined ? undefined : addressOf("--http", http, config);
 	const rpcAddress = flags.grpc === undefined ? undefined : addressOf("--grpc", flags.grpc as string, config);

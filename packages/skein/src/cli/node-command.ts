@@ -14,7 +14,7 @@ import { adoptProgram } from "./adopt-program.js";
 import { findStopGrace } from "./cluster-file.js";
 import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, type FlagValues, listOf, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
-import { LOCAL_GRACE_MS, stopRequested } from "./stop-requested.js";
+import { hasTerminal, LOCAL_GRACE_MS, stopRequested } from "./stop-requested.js";
 import { print, printError } from "./terminal.js";
 
 const FLAGS = {
@@ -111,9 +111,6 @@ export async function nodeCommand(args: string[]): Promise<number> {
 
 const describeDropped = (node: string, count: number): string =>
 	`skein: node ${node} dropped ${count} ${count === 1 ? "message" : "messages"} to actors while it was shutting down, and exits with 1. Give it a longer --grace, and keep another node running for the receivers`;
-
-/** With a terminal, SIGHUP says that it was closed, and ends the node. */
-const hasTerminal = (): boolean => [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
 
 type Say = (level: "info" | "error", message: string) => void;
 

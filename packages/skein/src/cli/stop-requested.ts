@@ -12,6 +12,9 @@ export const stopRequested = (): Promise<string> =>
 		void npmEnds().then(() => stop("SIGTERM"));
 	});
 
+/** With a terminal, SIGHUP says that it was closed, and ends the command. */
+export const hasTerminal = (): boolean => [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
+
 /** In milliseconds. */
 const POLL_MS = 1_000;
 
