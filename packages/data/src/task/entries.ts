@@ -2,12 +2,12 @@
  * The work of a shuffle inside tasks: giving rows their keys, combining groups, and sorting one range. An entry is a key
  * with the user's row or the value of the group. In a batch of entries, keys and values alternate.
  */
-import { checkpoint, isThenable } from "@skein/kernel";
+import { isThenable } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
 import { BATCH_VALUES, copierOf } from "./blocks.js";
 import { comparerOf, identityOf } from "./keys.js";
 import { bind } from "./load-functions.js";
-import { mapRows, throwIfAborted } from "./steps.js";
+import { checkpointAt, mapRows, throwIfAborted } from "./steps.js";
 import type { Batches, Shuffle } from "./task.js";
 
 /** Groups are passed on after exactly this many rows, which bounds their memory and is the same in each run. */
@@ -78,7 +78,7 @@ function addRows(
 		}
 		group[1] = add(group[1], rows[batch.next++]);
 		if (isThenable(group[1])) return group;
-		checkpoint();
+		checkpointAt(batch.next);
 	}
 	return undefined;
 }

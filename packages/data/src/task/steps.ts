@@ -36,13 +36,18 @@ export function throwIfAborted(): void {
 	if (task?.aborted === true) task.signal.throwIfAborted();
 }
 
+/** A checkpoint costs as much as a simple function. So after the first rows of a batch, only every 16th has one. */
+export function checkpointAt(row: number): void {
+	if (row < 16 || row % 16 === 0) checkpoint();
+}
+
 export function mapRows(rows: readonly unknown[], fn: AnyFunction): unknown[] | Promise<unknown[]> {
 	const results: unknown[] = [];
 	for (const row of rows) {
 		const result = fn(row);
 		results.push(result);
 		if (isThenable(result)) return mapRemaining(rows, fn, results);
-		checkpoint();
+		checkpointAt(results.length);
 	}
 	return results;
 }
