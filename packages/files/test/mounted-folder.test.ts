@@ -1,5 +1,5 @@
 // Tests a mount's requests in the orders that are hard to cause. The test plays the kernel and the source.
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nextTurn, wait } from "@skein/kernel";
@@ -96,6 +96,19 @@ it("the next mount saves the unstored files of a killed one under their last nam
 	await startAnother();
 	expect(lines).toEqual([expect.stringMatching(/^second was not stored, .* at \/mnt .*\/second$/)]);
 	expect([saved(), readdirSync(folder).length]).toEqual([["first"], 1]);
+});
+
+it("saves a working copy of format 1, and leaves one of another format", async () => {
+	const { saved, folder, recovery } = mountWith();
+	const pathOf = (version: number): string => join(folder, `skein-working-${version}-0123456789abcdef-x`);
+	for (const version of [1, 2]) {
+		mkdirSync(pathOf(version));
+		writeFileSync(join(pathOf(version), "content"), `format ${version}`);
+		writeFileSync(join(pathOf(version), "origin.json"), '{"mountPoint":"/mnt","path":"a"}');
+	}
+	await recovery.open();
+	recovery.close();
+	expect([saved(), readdirSync(pathOf(2))]).toEqual([["format 1"], ["content", "origin.json"]]);
 });
 
 it("an open file is saved although somebody has emptied the recovery directory", async () => {

@@ -1,8 +1,8 @@
 /**
  * Where a mount's working copies are, and how those that were not stored are saved, also after the process was killed.
  *
- * R1  the name of a working directory has an id. Its mount holds an abstract socket with that id, which the kernel
- *     releases however the process ends.
+ * R1  a working directory's name has its format version and an id. Its mount holds an abstract socket with that id,
+ *     which the kernel releases however the process ends.
  * R2  a mount of another machine or network namespace looks dead. It loses nothing by that, because its files are open.
  */
 import { randomBytes } from "node:crypto";
@@ -60,7 +60,7 @@ export class Recovery {
 	createFile(): WorkingFile {
 		const { mountPoint = "", log } = this.#options;
 		return this.#inWorkingFolder((parent) => {
-			const folder = fs.mkdtempSync(join(parent, `skein-working-${this.#id}-`));
+			const folder = fs.mkdtempSync(join(parent, `skein-working-1-${this.#id}-`));
 			try {
 				return new WorkingFile({ folder, mountPoint, log }, "wx+");
 			} catch (error) {
@@ -105,7 +105,7 @@ export class Recovery {
 
 	async #saveAbandoned(parent: string): Promise<void> {
 		for (const name of await fs.promises.readdir(parent)) {
-			const id = /^skein-working-([0-9a-f]{16})-/.exec(name)?.[1];
+			const id = /^skein-working-1-([0-9a-f]{16})-/.exec(name)?.[1];
 			const claimed = id === undefined ? undefined : await claim(id);
 			if (claimed === undefined) continue;
 			const folder = join(parent, name);
