@@ -46,7 +46,12 @@ export function fromItems<T>(items: Iterable<T> | AsyncIterable<T>, options: Par
 export function fromFiles(
 	addresses: string | readonly string[],
 	options: PartitionOptions = {},
-): Dataset<ListedFile & { readonly path?: string }> {
+): Dataset<
+	ListedFile & {
+		/** The path of a local file, for `node:fs`. Absent for other addresses. */
+		readonly path?: string;
+	}
+> {
 	return read("files", addresses, options);
 }
 
