@@ -1,5 +1,5 @@
 /** Lets a dataset outlast a restart of a store or node. Opening a file does not retry, because its address may be wrong. */
-import { type Clock, isSkeinError, keepAliveUntil, realClock, untilAborted, wait } from "@skein/kernel";
+import { backoff, type Clock, isSkeinError, keepAliveUntil, realClock, untilAborted, wait } from "@skein/kernel";
 
 const MAX_RETRIES = 5;
 
@@ -21,7 +21,7 @@ export async function retryOutages<T>(
 		} catch (error) {
 			const isOutage = isSkeinError(error, "SKEIN_FILES_SOURCE") && error.details.retryIn !== undefined;
 			if (!isOutage || !isKnown() || retries === MAX_RETRIES || signal.aborted) throw error;
-			await keepAliveUntil(Promise.race([wait(clock, 1_000 * 2 ** retries), untilAborted(signal)]));
+			await keepAliveUntil(Promise.race([wait(clock, backoff(retries, 1_000, 16_000)), untilAborted(signal)]));
 		}
 	}
 }
