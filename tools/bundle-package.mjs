@@ -16,6 +16,7 @@ import { isBuiltin } from "node:module";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
+import { asciiOnly } from "./ascii-only.mjs";
 import { bundleTypes } from "./bundle-types.mjs";
 import { emitNamedFiles } from "./emit-named-files.mjs";
 import { importApart } from "./import-apart.mjs";
@@ -84,6 +85,7 @@ async function bundle() {
 		chunkFileNames: "internal/[name]-[hash].js",
 		assetFileNames: "internal/[name][extname]",
 		comments: false,
+		plugins: [asciiOnly()],
 		footer: ({ name }) => (name === "thread-entry" ? AT_THREAD_START : ""),
 		// Each file costs a starting thread about half a millisecond, so all that it needs is one.
 		codeSplitting: { groups: [WORDS, { name: "core", test: (id) => core.has(id) }] },
