@@ -34,7 +34,8 @@ const RECENT_MS = 300_000;
 const REPORT_INTERVAL_MS = 1_000;
 /** The limit for the files that a thread tracks, and for those that a node lists. */
 const MAX_FILES = 200;
-const CHANNEL_NAME = "skein.files";
+/** Worker threads do not listen to the reports: the first message that a thread receives makes Node.js load all of `fetch`. */
+const CHANNELS = { reports: "skein.files.reports", requests: "skein.files.requests" };
 
 const localUses = new Map<string, Use>();
 /** The latest report of each worker thread, by thread id. */
@@ -65,7 +66,7 @@ function startTracking(address: string): Use {
 	const where = { ...(!isMainThread && { thread: threadId }), ...(node !== undefined && { node }) };
 	const use = { id: crypto.randomUUID(), address: withoutSecrets(address), read: 0, written: 0, at: 0, ...where };
 	localUses.set(address, use);
-	if (!isMainThread) open();
+	if (!isMainThread) listen(CHANNELS.requests, report);
 	return use;
 }
 
@@ -76,21 +77,21 @@ export const withoutSecrets = (address: string): string =>
 function report(): void {
 	isScheduled = false;
 	reportedAt = realDate();
-	open().postMessage([threadId, [...localUses.values()]]);
+	post(CHANNELS.reports, [threadId, [...localUses.values()]]);
 }
 
-/** The main thread requests reports by posting null. */
-function open(): BroadcastChannel {
-	if (channel !== undefined) return channel;
-	channel = new BroadcastChannel(CHANNEL_NAME);
+function post(name: string, message: unknown): void {
+	const sender = new BroadcastChannel(name);
+	sender.postMessage(message);
+	sender.close();
+}
+
+/** A thread listens to one channel, and only once. */
+function listen<T>(name: string, onMessage: (message: T) => void): void {
+	if (channel !== undefined) return;
+	channel = new BroadcastChannel(name);
 	(channel as unknown as { unref(): void }).unref();
-	channel.onmessage = (message: unknown) => {
-		const { data } = message as { data: [number, Use[]] | null };
-		if (data === null) {
-			if (localUses.size > 0) report();
-		} else if (isMainThread) reported.set(...data);
-	};
-	return channel;
+	channel.onmessage = (event: unknown) => onMessage((event as { data: T }).data);
 }
 
 export class FileUseService implements NodeService {
@@ -101,7 +102,8 @@ export class FileUseService implements NodeService {
 
 	/** Requests the reports again, because nothing was listening to earlier ones. */
 	start(): void {
-		open().postMessage(null);
+		if (isMainThread) listen<[number, Use[]]>(CHANNELS.reports, (message) => reported.set(...message));
+		post(CHANNELS.requests, null);
 	}
 
 	async drain(): Promise<void> {}
