@@ -95,7 +95,8 @@ export async function loadFunctions({ input, steps, output, program }: Task): Pr
 /** Returns a loaded function with its captured values. */
 export function bind({ id, captured }: SentFunction): AnyFunction {
 	const { fn, owner } = findFunctionById(id)!;
-	return fn.bind(owner, ...captured);
+	// V8 inlines a function only while each partition calls the same one.
+	return owner === undefined && captured.length === 0 ? fn : fn.bind(owner, ...captured);
 }
 
 export const functionsOfShuffle = <F>(shuffle: Shuffle<F> | undefined): F[] =>
