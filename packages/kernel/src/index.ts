@@ -1,6 +1,7 @@
 export { backoff, reconnectBackoff, withJitter } from "./backoff.js";
 export { BoundedMap } from "./bounded-map.js";
 export { callClock, followCallTime, skipCallTime } from "./call-clock.js";
+export { findCompileCache, useCompileCache } from "./compile-cache.js";
 export type { CallClaim } from "./contract/call-claim.js";
 export { findClaimProblem, MAX_CLAIMED } from "./contract/call-claim.js";
 export type { Clock, Random, Timer } from "./contract/clock.js";

@@ -1,5 +1,6 @@
 /** `node --import skein/register app.ts` adds TypeScript and the macro to this thread and to the threads that it starts. */
 import { workerData } from "node:worker_threads";
+import { useCompileCache } from "@skein/kernel";
 import { installHooks, takeOrders } from "./install-hooks.js";
 
 /** Here the runtime sees that this thread has the macro, and what further threads must `--import`. */
@@ -13,6 +14,7 @@ const realm = globalThis as unknown as Record<symbol, string | undefined>;
 
 if (realm[MARK] === undefined) {
 	realm[MARK] = import.meta.url;
+	useCompileCache();
 	takeOrders();
 	process.setSourceMapsEnabled(true);
 	await installHooks({ slicedEntries: slicedEntries() });

@@ -15,7 +15,7 @@
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
-import { allowThreadOutput, realClock, wait } from "@skein/kernel";
+import { allowThreadOutput, findCompileCache, realClock, wait } from "@skein/kernel";
 import type { Piscina } from "piscina";
 import { type LaneEnds, type LaneOpening, LEAVES, type OpenHere, type ProgramEnd } from "../lane-messages.js";
 import type { RequireGuard } from "../require-guard.js";
@@ -135,7 +135,11 @@ function startThreads<L extends HostedLane>(
 	const piscina = startPiscina(args, {
 		filename: fileURLToPath(new URL("../thread/start-thread.cjs", import.meta.url)),
 		// A thread may load the loader before its lane opens, and the loader needs these values, too.
-		workerData: { entry: options.entry.href, slicedEntry: options.opening.slicedEntry },
+		workerData: {
+			entry: options.entry.href,
+			slicedEntry: options.opening.slicedEntry,
+			compileCache: findCompileCache(),
+		},
 		name: "openLane",
 		minThreads: options.threads,
 		maxThreads: options.threads,

@@ -5,7 +5,6 @@
  * while it loads a required ES module, the whole process ends with "FATAL ERROR: v8::Module::IsGraphAsync".
  */
 
-const { join, sep } = require("node:path") as typeof import("node:path");
 const { workerData } = require("node:worker_threads") as typeof import("node:worker_threads");
 
 /** Node has these two from 22.10 on. They concern only the thread that calls them. */
@@ -14,18 +13,7 @@ const { enableCompileCache, flushCompileCache } = require("node:module") as {
 	flushCompileCache?: () => void;
 };
 
-/**
- * Lets V8 take the code that it has compiled in an earlier thread. Whoever can write to that folder decides what the thread runs, so it
- * lies in the `node_modules` from which the code comes. Node goes on without the folder if it cannot write there.
- */
-function useCompiledCode(): void {
-	const packages = __filename.lastIndexOf(`${sep}node_modules${sep}`);
-	// V8 reports less exactly which parts of such code have run.
-	if (packages < 0 || flushCompileCache === undefined || process.env.NODE_V8_COVERAGE) return;
-	enableCompileCache!(join(__filename.slice(0, packages), "node_modules", ".cache", "skein"));
-}
-
-useCompiledCode();
+if (workerData.compileCache !== undefined) enableCompileCache!(workerData.compileCache);
 
 /** The import begins at once, because piscina asks for the lane only after the host's event loop has turned. */
 const entry: Promise<{ openLane(opening: unknown): number }> = import(workerData.entry);

@@ -1,0 +1,22 @@
+/** Lets V8 reuse the code that it has compiled in an earlier thread or process. */
+import nodeModule from "node:module";
+import { join, sep } from "node:path";
+import { fileURLToPath } from "node:url";
+
+/**
+ * Whoever can write to this directory decides what the program runs, so it lies in the `node_modules` from which the code comes.
+ * Undefined before Node 22.10, and while coverage is collected, which is less exact for cached code.
+ */
+export function findCompileCache(): string | undefined {
+	if (!("flushCompileCache" in nodeModule) || process.env.NODE_V8_COVERAGE) return undefined;
+	const file = fileURLToPath(import.meta.url);
+	const packages = file.lastIndexOf(`${sep}node_modules${sep}`);
+	return packages < 0 ? undefined : join(file.slice(0, packages), "node_modules", ".cache", "skein");
+}
+
+/** Affects only this thread. Node goes on without the cache if it cannot write there. */
+export function useCompileCache(): void {
+	const directory = findCompileCache();
+	if (directory === undefined) return;
+	(nodeModule as unknown as { enableCompileCache(directory: string): void }).enableCompileCache(directory);
+}
