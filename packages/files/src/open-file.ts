@@ -12,7 +12,7 @@ import { loadSources, openSource, sourceOptions, stateOfFile } from "./open-sour
 import { OpenedFile } from "./read/opened-file.js";
 import { type OpenOptions, readSettings } from "./read/read-settings.js";
 import { warnOfUnknownOptions } from "./unknown-options.js";
-import { withRetries } from "./with-retries.js";
+import { type Access, request } from "./with-source.js";
 import { openForWriting, type WriteOptions } from "./write/write-file.js";
 import type { WrittenFile } from "./write/written-file.js";
 
@@ -78,7 +78,15 @@ export function openFile(
 		: openForWriting(address as string, flagOrOptions, options);
 }
 
-async function openForReading(address: string | readonly string[], options: OpenFileOptions): Promise<OpenedFile> {
+/** Opens a file that a listing has found. Its address is known to be right, so an unreachable source is retried. */
+export const openListedFile = (address: string, signal?: AbortSignal): Promise<OpenedFile> =>
+	openForReading(address, {}, { isKnown: true, ...(signal && { signal }) });
+
+async function openForReading(
+	address: string | readonly string[],
+	options: OpenFileOptions,
+	access?: Access,
+): Promise<OpenedFile> {
 	warnOfUnknownOptions("openFile", options, READ_OPTIONS);
 	const settings = await readSettings(options, address);
 	const addresses = [...new Set([address].flat())];
@@ -91,8 +99,9 @@ async function openForReading(address: string | readonly string[], options: Open
 		const stored = fileIn(await storedManifest(options), addresses);
 		const manifest = stored ?? (files.length > 1 ? await manifestFromFirst(files, settings) : undefined);
 		const file = { source: joinSources(files, manifest), address: addresses.join(", ") };
-		const limit = { clock: realClock, timeout: settings.timeout, address: file.address };
-		const state = await withRetries(limit, (idleTimer) => stateOfFile(file, idleTimer));
+		const state = await request(file.address, { ...access, timeout: settings.timeout }, (idleTimer) =>
+			stateOfFile(file, idleTimer),
+		);
 		const block = manifest?.block ?? settings.block;
 		return new OpenedFile({
 			...settings,

@@ -32,8 +32,11 @@ export function refuseUnknownOptions(fn: string, options: object, known: readonl
 	if (name !== undefined) throw fileError("EINVAL", `${fn}: unknown option "${name}"; ${hintFor(name, known)}`);
 }
 
-const unknownNames = (options: object, known: readonly string[]): string[] =>
-	Object.entries(options).flatMap(([name, value]) => (value === undefined || known.includes(name) ? [] : [name]));
+/** `isKnown` is internal, so no hint names it. */
+export const unknownNames = (options: object, known: readonly string[]): string[] =>
+	Object.entries(options).flatMap(([name, value]) =>
+		value === undefined || name === "isKnown" || known.includes(name) ? [] : [name],
+	);
 
 function hintFor(name: string, known: readonly string[]): string {
 	const nearest = nearestName(name, known);

@@ -17,12 +17,11 @@ export interface RequestOptions {
 	readonly timeout?: Duration;
 	/** Aborts the operation, which then fails with the signal's reason. */
 	readonly signal?: AbortSignal;
-}
-
-export interface Access extends RequestOptions, StoreOptions {
-	/** Whether the source has responded before, so that it is retried while it is unreachable. Default: false. */
+	/** @internal Whether the source has responded before, so that it is retried while it is unreachable. Default: false. */
 	readonly isKnown?: boolean;
 }
+
+export interface Access extends RequestOptions, StoreOptions {}
 
 /** Runs a request with an idle timeout and retries. */
 export async function request<T>(

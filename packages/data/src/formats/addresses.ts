@@ -1,6 +1,6 @@
 /** Turns the paths that users write into addresses, and finds the files of a source. */
 import { resolve, sep } from "node:path";
-import { type ListedFile, listMatches, type OpenedFile } from "@skein/files";
+import { listMatches, type Match } from "@skein/files";
 import { BoundedMap, SkeinError } from "@skein/kernel";
 import type { Source } from "./format.js";
 
@@ -23,27 +23,23 @@ const MAX_COMPARED_FILES = 100_000;
  * @throws SKEIN_FILES_MISSING if an address matches no file, which is usually a mistake; SKEIN_DATA_INVALID if a link
  * would double the rows of a file
  */
-export async function* filesOf({ addresses, format }: Source, signal: AbortSignal): AsyncGenerator<ListedFile> {
+export async function* filesOf({ addresses, format }: Source, signal: AbortSignal): AsyncGenerator<Match> {
 	// Tools put markers such as `_SUCCESS` and checksums next to their output. `_year=2026` is data.
 	const ignored = format === "files" ? /\/\./ : /\/(?:\.|_(?![^/]*=))/;
+	const includes = (path: string): boolean => format !== "files" && (isMarker(path) || !ignored.test(`/${path}`));
 	for (const address of addresses) {
 		const directory = address.replace(/\/*$/, "/");
 		let isMissing = true;
-		let directories = 0;
-		const onDirectory = (path: string): void => {
-			if (format !== "files" && !ignored.test(`/${path}`) && directories++ === 0)
-				process.emitWarning(
-					`${address} matches directories, such as ${path}, whose files are not read`,
-					"SkeinWarning",
-				);
-		};
 		const onMissing = (path: string): never => {
 			throw noMatch(`${path} in ${address}`);
 		};
 		const earlier = new BoundedMap<string, string>(MAX_COMPARED_FILES);
-		for await (const { version, ...file } of listMatches(address, { signal }, { onDirectory, onMissing })) {
-			if (file.address.endsWith(`/${INCOMPLETE_MARKER}`))
+		for await (const file of listMatches(address, { signal }, { includes, onMissing })) {
+			const { version } = file;
+			if (isMarker(file.address)) {
 				process.emitWarning(`${address} is incomplete: the dataset that writes it has not finished`, "SkeinWarning");
+				continue;
+			}
 			if (file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1))) continue;
 			if (version && file.size > 0 && format !== "files" && isOnDisk(address)) {
 				if (earlier.has(version)) throw linked(earlier.get(version)!, file.address);
@@ -56,6 +52,8 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 	}
 }
 
+const isMarker = (path: string): boolean => path.endsWith(`/${INCOMPLETE_MARKER}`);
+
 const noMatch = (what: string): SkeinError =>
 	new SkeinError("SKEIN_FILES_MISSING", `ENOENT: no file matches ${what}`, { details: { errno: "ENOENT" } });
 
@@ -67,7 +65,3 @@ const linked = (first: string, second: string): SkeinError =>
 
 export const isOnDisk = (address: string): boolean => /^(?:file|skein):/i.test(address);
 export const isOnWeb = (address: string): boolean => /^https?:/i.test(address);
-
-/** A web server may report no time, but an ETag. */
-export const versionOf = (address: string, file: ListedFile | OpenedFile): string =>
-	(isOnWeb(address) && "remoteVersion" in file && file.remoteVersion) || `${file.size}-${file.modified}`;

@@ -1,5 +1,5 @@
 /** Reports malformed rows with their file, line and text. The lines before a range are counted only for a report. */
-import { openFile, readLineBatches } from "@skein/files";
+import { openListedFile, readLineBatches } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
 import type { BadRow, Reading } from "./format.js";
 import type { ReadLinesOptions } from "./options.js";
@@ -39,7 +39,7 @@ export async function reportBadRows(
 /** Returns the row's message with its line number in the file. This reads the file up to the row's range. */
 export async function locateBadRow({ message, place }: BadRow, signal?: AbortSignal): Promise<string> {
 	if (place === undefined || place.start > MAX_COUNTED_BYTES) return message;
-	await using file = await openFile(place.address);
+	await using file = await openListedFile(place.address, signal);
 	let { line } = place;
 	for await (const lines of readLineBatches(file, { encoding: place.encoding, end: place.start, once: true })) {
 		signal?.throwIfAborted();

@@ -1,5 +1,5 @@
 /** The contract between datasets and file formats. Sources, partitions and sinks are plain data, so tasks can get them. */
-import type { ListedFile, OpenedFile } from "@skein/files";
+import type { Match, OpenedFile, WriteFileOptions } from "@skein/files";
 
 /** What a reader was asked to read. */
 export interface Source {
@@ -10,16 +10,22 @@ export interface Source {
 	readonly options: object;
 }
 
-/** A range of one file. */
-export interface FileRange {
+/** A file as it was when it was listed. */
+export interface FileVersion {
 	/** Does not depend on the working directory. */
 	readonly address: string;
 	/** The size of the whole file, in bytes. */
 	readonly size: number;
 	/** In milliseconds since 1970. */
 	readonly modified: number;
-	/** Changes when the file does. */
+	/** Changes when the file does. Empty if only the size and the time show a change. */
 	readonly version: string;
+	/** On a disk, tells a file that has grown from a larger one that has replaced it. */
+	readonly inode?: string | undefined;
+}
+
+/** A range of one file. */
+export interface FileRange extends FileVersion {
 	readonly start: number;
 	readonly end: number;
 	/** Set if the file is split: what its format needs to know to read this range alone. */
@@ -91,7 +97,7 @@ export type PartitionsOf = (
 	options: {
 		readonly partitionBytes: number;
 		readonly signal: AbortSignal;
-		readonly files?: AsyncIterable<ListedFile>;
+		readonly files?: AsyncIterable<Match>;
 	},
 ) => AsyncIterable<Partition>;
 
@@ -110,5 +116,5 @@ export type WriteRows = (
 	sink: Sink,
 	address: string,
 	batches: Batches,
-	options?: { readonly signal: AbortSignal },
+	options?: Pick<WriteFileOptions, "signal" | "isKnown">,
 ) => Promise<Columns | undefined>;

@@ -1,10 +1,10 @@
 /** Plans the partitions of a source while its files are listed: large files are split, and small ones are bundled. */
-import { type OpenedFile, openFile } from "@skein/files";
-import { filesOf, isOnWeb, versionOf } from "./addresses.js";
+import type { OpenedFile } from "@skein/files";
+import { filesOf, isOnWeb } from "./addresses.js";
 import type { FileRange, PartitionsOf } from "./format.js";
 import { invalid, type ReadCsvOptions, type ReadLinesOptions } from "./options.js";
-import { retryOutages } from "./outages.js";
 import { loadReader } from "./read-partition.js";
+import { openUnchanged, versionOf } from "./versions.js";
 
 /** Opening a file costs a round trip however small it is, and each row of `fromFiles` may be slow work. */
 const MAX_BUNDLED_FILES = 64;
@@ -19,7 +19,11 @@ export const partitionsOf: PartitionsOf = async function* (source, planning) {
 	for await (const partition of splitAndBundle(source, planning)) {
 		first ??= partition.ranges.find(({ size }) => size > 0);
 		if (isHeaderAssumed && first !== undefined && partition.ranges.at(-1)!.address !== first.address)
-			firstHeader ??= await (await import("./csv/read-csv.js")).readHeader(first.address, source.options);
+			firstHeader ??= await (await import("./csv/read-csv.js")).readHeader(
+				first.address,
+				source.options,
+				planning.signal,
+			);
 		yield firstHeader === undefined ? partition : { ...partition, firstHeader };
 	}
 };
@@ -29,23 +33,23 @@ const splitAndBundle: PartitionsOf = async function* (source, { partitionBytes, 
 	let bundle = { ranges: [] as FileRange[], bytes: 0 };
 	let count = 0;
 	for await (const listed of files ?? filesOf(source, signal)) {
-		const { address, size, modified } = listed;
+		const { address, size } = listed;
 		const isFull = bundle.ranges.length >= Math.min(MAX_BUNDLED_FILES, count++ * MAX_BUNDLED_SHARE);
 		if (bundle.ranges.length > 0 && (isFull || isOnWeb(address) || bundle.bytes + size > partitionBytes)) {
 			yield bundle;
 			bundle = { ranges: [], bytes: 0 };
 		}
 		if (format === "files" || (size <= partitionBytes && !isOnWeb(address))) {
-			bundle.ranges.push({ address, size, modified, version: versionOf(address, listed), start: 0, end: size });
+			bundle.ranges.push({ ...versionOf(address, listed), start: 0, end: size });
 			bundle.bytes += size;
 			continue;
 		}
 		const reader = await loadReader(format);
-		await using file = await retryOutages(() => openFile(address), { signal });
+		await using file = await openUnchanged(versionOf(address, listed), signal);
 		if (format !== "parquet") checkCharset(file, options);
-		const whole = { address, size: file.size, modified, version: versionOf(address, file) };
+		const whole = versionOf(address, file);
 		// Without ranges of a known version, each download may have other rows.
-		const isWhole = isOnWeb(address) && (size <= partitionBytes || file.remoteVersion === undefined);
+		const isWhole = isOnWeb(address) && (size <= partitionBytes || file.isHere);
 		const ranges = isWhole ? [{ start: 0, end: file.size }] : reader.split({ file, options, partitionBytes, signal });
 		for await (const range of ranges) {
 			signal.throwIfAborted();

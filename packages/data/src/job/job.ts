@@ -22,7 +22,6 @@ import {
 import { invalid } from "../check-arguments.js";
 import { locateBadRow } from "../formats/bad-rows.js";
 import type { BadRow } from "../formats/format.js";
-import { retryOutages } from "../formats/outages.js";
 import type { Plan, Stage, UserFunction } from "../plan.js";
 import { encode } from "../task/blocks.js";
 import { hashUsedCode, isOtherCode, PROCESS_ID } from "../task/load-functions.js";
@@ -80,7 +79,6 @@ export class Job {
 	readonly #problems: BadRow[] = [];
 	readonly #outdatedNodes = new Set<string>();
 	#skipped = 0;
-	#hasSucceeded = false;
 	#failure: { readonly error: unknown } | undefined;
 	#grace: Timer | undefined;
 	readonly clock: Clock = this.#caller.clock;
@@ -138,10 +136,8 @@ export class Job {
 		// Smaller blocks would travel through the program.
 		const blockBytes = Math.max(2 * SMALL, Math.min(RANGE_BYTES, this.rangeBytes));
 		const task = { ...work, blockBytes, program: PROCESS_ID };
-		const outages = { signal: this.signal, clock: this.clock, isKnown: () => this.#hasSucceeded };
 		return withLineage(async () => {
-			const result = await retryOutages(() => this.#start(stage, (placer) => this.#kept.run(task, placer)), outages);
-			this.#hasSucceeded = true;
+			const result = await this.#start(stage, (placer) => this.#kept.run(task, placer));
 			for (const code of result.code ?? []) await this.#warnIfOutdated(code);
 			if (task.input.kind === "blocks") await this.free(task.input.blocks);
 			return result;

@@ -15,7 +15,6 @@ import {
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import { invalid } from "../check-arguments.js";
 import type { Sink } from "../formats/format.js";
-import { retryOutages } from "../formats/outages.js";
 import type { Job } from "./job.js";
 import { collect } from "./map-in-order.js";
 import type { Piece } from "./pieces.js";
@@ -93,12 +92,12 @@ export class OutputDirectory {
 	}
 
 	write(name: string, text = ""): Promise<void> {
-		return retryOutages(() => writeFile(this.address + name, text), this.#job);
+		return writeFile(this.address + name, text, this.#retries);
 	}
 
 	remove(names: readonly string[]): Promise<void> {
 		return forEachConcurrently(names, CONCURRENCY, (name) =>
-			retryOutages(() => removeFile(this.address + name, { force: true }), this.#job),
+			removeFile(this.address + name, { force: true, ...this.#retries }),
 		);
 	}
 
@@ -118,8 +117,13 @@ export class OutputDirectory {
 		);
 	}
 
+	/** The clean-up after a failure does not wait for an unreachable store. */
+	get #retries(): { readonly isKnown: boolean } {
+		return { isKnown: !this.#job.signal.aborted };
+	}
+
 	#find(name: string): Promise<ListedFile[]> {
-		return retryOutages(() => collect(listFiles(this.address + name)), this.#job).catch((error: unknown) => {
+		return collect(listFiles(this.address + name, this.#retries)).catch((error: unknown) => {
 			if (name !== "" && isSkeinError(error, "SKEIN_FILES_MISSING")) return [];
 			throw error;
 		});

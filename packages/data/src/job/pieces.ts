@@ -2,7 +2,7 @@
  * Divides files and items into the inputs of tasks. The division depends only on the data, and not on the cluster, so
  * sums of floats and the files of a resumed job are the same everywhere.
  */
-import type { ListedFile } from "@skein/files";
+import type { Match } from "@skein/files";
 import { type Clock, isThenable } from "@skein/kernel";
 import { invalid } from "../check-arguments.js";
 import { filesOf, isOnWeb } from "../formats/addresses.js";
@@ -33,22 +33,25 @@ const TICK_MS = 100;
 
 export async function* filePieces(source: Source, plan: Plan, signal: AbortSignal): AsyncGenerator<Piece> {
 	const listing = filesOf(source, signal);
-	const measured: ListedFile[] = [];
-	async function* files(): AsyncGenerator<ListedFile> {
+	const measured: Match[] = [];
+	async function* files(): AsyncGenerator<Match> {
 		yield* measured;
 		yield* listing;
 	}
 	try {
 		const partitionBytes = plan.partitionBytes ?? (await choosePartitionBytes(listing, measured));
-		for await (const partition of partitionsOf(source, { partitionBytes, signal, files: files() }))
-			yield { input: { kind: "files", source, partition }, bytes: partition.bytes, identity: partition };
+		for await (const partition of partitionsOf(source, { partitionBytes, signal, files: files() })) {
+			// A copy of a file has the same rows.
+			const identity = { ...partition, ranges: partition.ranges.map(({ inode: _, ...range }) => range) };
+			yield { input: { kind: "files", source, partition }, bytes: partition.bytes, identity };
+		}
 	} finally {
 		await listing.return(undefined);
 	}
 }
 
 /** Moves the first files of the listing to `measured`. */
-async function choosePartitionBytes(listing: AsyncIterator<ListedFile>, measured: ListedFile[]): Promise<number> {
+async function choosePartitionBytes(listing: AsyncIterator<Match>, measured: Match[]): Promise<number> {
 	let share = 0;
 	while (measured.length < MAX_MEASURED_FILES) {
 		const { done, value: file } = await listing.next();

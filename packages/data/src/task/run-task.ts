@@ -118,7 +118,12 @@ async function writeUnlessEmpty(
 	}
 	try {
 		// A store may never respond. A write to a disk is awaited, so that the job finds all files that it must remove.
-		return await writeRows(sink, address, all(), /^file:/i.test(address) ? undefined : { signal: abortSignal() });
+		return await writeRows(
+			sink,
+			address,
+			all(),
+			/^file:/i.test(address) ? undefined : { signal: abortSignal(), isKnown: true },
+		);
 	} finally {
 		await batches.return(undefined);
 	}

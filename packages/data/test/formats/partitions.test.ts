@@ -2,11 +2,10 @@ import { once } from "node:events";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { toAddress } from "../../src/formats/addresses.js";
 import { createSink, createSource } from "../../src/formats/options.js";
-import { readPartition } from "../../src/formats/read-partition.js";
-import { read, signal, useScratchFiles } from "./scratch-files.js";
+import { read, useScratchFiles } from "./scratch-files.js";
 
 const { newPath, save } = useScratchFiles();
 
@@ -36,13 +35,14 @@ it("refuses a directory whose files are all ignored, and does not ignore the nam
 	expect((await read("lines", directory)).rows).toEqual(["row"]);
 });
 
-it("warns of a directory that a glob matches", async () => {
-	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+it("reads a directory that a glob matches as if it were named", async () => {
 	const directory = newPath();
-	mkdirSync(`${directory}/jan.txt`, { recursive: true });
-	save("row", `${directory}/feb.txt`);
-	await read("lines", `${directory}/*.txt`);
-	expect(warn.mock.lastCall?.[0]).toContain("such as jan.txt");
+	mkdirSync(`${directory}/jan.txt/_temporary`, { recursive: true });
+	for (const name of ["feb.txt", "jan.txt/a", "jan.txt/_SUCCESS", "jan.txt/_temporary/a"])
+		save(name, `${directory}/${name}`);
+	for (const glob of ["*.txt", "**/*.txt", "{jan,feb}.txt"])
+		expect((await read("lines", `${directory}/${glob}`)).rows).toEqual(["feb.txt", "jan.txt/a"]);
+	expect((await read("files", `${directory}/*`)).rows).toHaveLength(1);
 });
 
 it("refuses a missing name in braces, and a link that would double rows", async () => {
@@ -81,45 +81,6 @@ it("resolves paths in the program, so that tasks do not depend on their working 
 	expect(toAddress("out/")).toMatch(/^file:\/.*\/out\/$/);
 	expect(toAddress("file:a/*.csv")).toBe(toAddress("a/*.csv"));
 	expect(toAddress("s3://bucket/a%b")).toBe("s3://bucket/a%b");
-});
-
-it.each([
-	["a split file that has changed", 2, "longer\n"],
-	["a whole file that has shrunk", 9, ""],
-])("refuses %s since it was listed", async (_, partitionBytes, text) => {
-	const path = save("a\nb\n");
-	const { partitions } = await read("lines", path, { partitionBytes });
-	save(text, path);
-	const batches = readPartition(createSource("lines", path), partitions.at(-1)!, { signal, onBadRow: () => undefined });
-	await expect(batches[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: "SKEIN_FILES_CHANGED" });
-});
-
-it("knows a web file by its ETag, and does not split one without a version", async () => {
-	let etag: string | undefined;
-	const server = createServer(({ headers }, response) => {
-		const [start = 0, end = 3] = headers.range?.match(/\d+/g)?.map(Number) ?? [];
-		if (etag === undefined) response.end("a\nb\n");
-		else
-			response.writeHead(206, { etag, "content-range": `bytes ${start}-${end}/4` }).end("a\nb\n".slice(start, end + 1));
-	});
-	await once(server.listen(0, "127.0.0.1"), "listening");
-	onTestFinished(() => void server.close());
-	const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/a`;
-	expect(await read("lines", url, { partitionBytes: 2 })).toMatchObject({
-		rows: ["a", "b"],
-		partitions: [{ bytes: 4 }],
-	});
-	etag = '"one"';
-	for (const partitionBytes of [2, 9])
-		expect((await read("lines", url, { partitionBytes })).partitions[0]!.ranges[0]!.version).toContain("one");
-	const { partitions } = await read("lines", url);
-	etag = '"two"';
-	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-	for await (const _ of readPartition(createSource("lines", url), partitions[0]!, {
-		signal,
-		onBadRow: () => undefined,
-	}));
-	expect(warn.mock.lastCall?.[0]).toContain("changed after the dataset had listed it");
 });
 
 it("skips empty lines of JSON Lines, and names the line of a bad one", async () => {

@@ -37,15 +37,15 @@ export async function* listFiles(
 		yield { address, size, modified };
 }
 
-interface Match extends ListedFile {
-	/** Set for a file that was found in a directory. On a disk, links to one file have the same. */
-	readonly version?: string;
+/** A listed file with its version. On a disk, links to one file have the same. */
+export interface Match extends ListedFile {
+	readonly version: string;
 }
 
 /** What a glob may have been meant to include. */
 interface Omissions {
-	/** Gets each directory that the glob matches, but does not enter. */
-	onDirectory(path: string): void;
+	/** Whether to include a path in a directory that the glob matches. It begins with the name of that directory. */
+	includes(path: string): boolean;
 	/** Gets each path that its braces spell out, but that has no match. */
 	onMissing(path: string): void;
 }
@@ -62,16 +62,17 @@ export async function* listMatches(
 	const glob = await findGlob(addressOrGlob, (address) => existsAt(address, options));
 	if (glob === undefined) return yield* filesAt(addressOrGlob, options);
 	let isMissing = !addressOrGlob.includes("*");
-	const enters = (path: string): boolean => {
-		if (glob.enters(path)) return true;
-		if (glob.matches(path)) omissions?.onDirectory(path);
-		return false;
-	};
+	const isInMatch = (path: string): boolean =>
+		omissions !== undefined &&
+		[...path.matchAll(/[^/]+(?=\/)/g)].some(
+			({ 0: name, index }) => glob.matches(path.slice(0, index) + name) && omissions.includes(path.slice(index)),
+		);
+	const enters = (path: string): boolean => glob.enters(path) || isInMatch(`${path}/`);
 	const namedPaths = (): Iterable<string> => (omissions && glob.namedPaths?.()) ?? [];
 	const [firstNamed] = namedPaths();
 	const matched = new Set<string>();
 	const matches = (path: string): boolean => {
-		if (!glob.matches(path)) return false;
+		if (!glob.matches(path) && !isInMatch(path)) return false;
 		if (firstNamed === undefined) return true;
 		let prefix = "";
 		for (const [name] of path.matchAll(firstNamed.endsWith("/") ? /[^/]+\//g : /[^/]+\/?/g)) {
@@ -85,23 +86,23 @@ export async function* listMatches(
 		yield file;
 	}
 	if (isMissing) throw fileError("ENOENT", `${addressOrGlob}: no file has this name or matches it`);
-	for (const path of namedPaths()) if (!matched.has(path)) omissions?.onMissing(path);
+	for (const path of namedPaths()) if (!matched.has(path) && !matched.has(`${path}/`)) omissions?.onMissing(path);
 }
 
 async function* filesAt(address: string, options: ListFilesOptions): AsyncGenerator<Match, void, undefined> {
 	if (parseFileAddress(address).scheme === "web") return yield await webFile(address, options);
-	const { kind, size, modified } = await statAt(address, options);
+	const { kind, size, modified, version } = await statAt(address, options);
 	if (kind === "other") throw fileError("EINVAL", `${address} is a device, not a regular file`);
-	if (kind === "file") yield { address, size, modified };
+	if (kind === "file") yield { address, size, modified, version };
 	else yield* filesMatching({ folder: address, matches: () => true, enters: () => true }, options);
 }
 
 /** If the server does not support ranges, only a download reveals the size. */
-async function webFile(address: string, options: ListFilesOptions): Promise<ListedFile> {
+async function webFile(address: string, options: ListFilesOptions): Promise<Match> {
 	const source = openSource(address, sourceOptions(options, (await readSettings(options)).cache.limit));
 	const stat = request(source.nameOf(""), options, (idleTimer) => source.stat("", idleTimer));
-	const { size, modified } = await stat.finally(() => source.close());
-	return { address, size, modified };
+	const { size, modified, version } = await stat.finally(() => source.close());
+	return { address, size, modified, version };
 }
 
 async function* filesMatching({ folder, matches, enters }: Glob, options: ListFilesOptions): AsyncGenerator<Match> {

@@ -110,9 +110,14 @@ export class OpenedFile implements AsyncDisposable {
 		for await (const lines of readLineBatches(this, { encoding, start, end })) for (const line of lines) yield line;
 	}
 
-	/** @internal The version on a server. Undefined for a local file, and for one that had to be downloaded whole. */
-	get remoteVersion(): string | undefined {
-		return this.#options.source.isHere ? undefined : this.#options.state.version;
+	/** @internal The version that the source reported when the file was opened. */
+	get version(): string {
+		return this.#options.state.version;
+	}
+
+	/** @internal True for a local file, and for one that had to be downloaded whole. */
+	get isHere(): boolean {
+		return this.#options.source.isHere === true;
 	}
 
 	/** @internal The encoding that a web server names. */

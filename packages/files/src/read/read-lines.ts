@@ -150,7 +150,8 @@ async function headOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
 	return Buffer.concat(parts, Math.min(length, HEAD_BYTES));
 }
 
-function splitLines(text: string): string[] {
+/** Returns the lines without their endings. */
+export function splitLines(text: string): string[] {
 	// Searching for a fixed string is many times faster than searching for a pattern.
 	const unified = text.includes("\r") ? text.replaceAll("\r\n", "\n").replaceAll("\r", "\n") : text;
 	const lines: string[] = [];

@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 import type { FileState, IdleTimer } from "@skein/kernel";
 import { asWriteError, fileError } from "../file-error.js";
 import { codingsOf, decompress } from "../read/decompress.js";
-import type { WebResponse } from "./web-request.js";
+import { isCompressed, type WebResponse } from "./web-request.js";
 
 const readInto = promisify(read);
 const writeFrom = promisify(write);
@@ -35,6 +35,7 @@ export interface SpoolOptions {
 /** @throws EFBIG, ENOSPC; EIO if a compressed body is truncated or damaged */
 export async function spoolFile(response: WebResponse, options: SpoolOptions): Promise<SpooledFile> {
 	let spool = await fill(response.body ?? [], options);
+	const version = `${storedVersion(response, spool.size)}#${randomUUID()}`;
 	const encoding = response.isRaw && spool.size > 0 ? response.headers.get("content-encoding") : null;
 	for (const coding of codingsOf(encoding ?? "")) {
 		const encoded = spool;
@@ -44,10 +45,21 @@ export async function spoolFile(response: WebResponse, options: SpoolOptions): P
 	const { size } = spool;
 	const modified = Date.parse(response.headers.get("last-modified") ?? "") || 0;
 	return {
-		state: { kind: "file", size, modified, version: size === 0 ? EMPTY_VERSION : randomUUID() },
+		state: { kind: "file", size, modified, version: size === 0 ? EMPTY_VERSION : version },
 		read: (offset, length) => spool.read(offset, length),
 		close: () => spool.close(),
 	};
+}
+
+/** Each download has a version of its own. This returns the part that stays the same until the file changes, or "". */
+export const lastingVersion = (version: string): string => version.replace(/#[\da-f-]{36}$/, "");
+
+/** A response that is generated for each request may have a weak ETag, or the current time. */
+function storedVersion(response: WebResponse, size: number): string {
+	const { headers, isRaw } = response;
+	const tag = headers.get("etag") ?? headers.get("last-modified");
+	const isStrong = tag !== null && !tag.startsWith("W/") && tag !== headers.get("date");
+	return isStrong && (isRaw || !isCompressed(response)) ? `${tag} ${size}` : "";
 }
 
 async function fill(

@@ -3,6 +3,7 @@ import { Stream } from "node:stream";
 import { type Duration, listenForAbort, parseDuration, realClock, reserveInput } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { loadSources, openSource } from "../open-source.js";
+import { unknownNames } from "../unknown-options.js";
 import { withRetries } from "../with-retries.js";
 import { discardDraft, WrittenFile, writingOf } from "./written-file.js";
 
@@ -22,6 +23,8 @@ export interface WriteFileOptions extends WriteOptions {
 	readonly encoding?: BufferEncoding;
 	/** When it fires before the last piece is written, nothing is stored. */
 	readonly signal?: AbortSignal;
+	/** @internal Whether the destination has responded before, so that it is retried while it is unreachable. */
+	readonly isKnown?: boolean;
 }
 
 /** After an abort, a healthy destination gets this long to respond, so that what it has created can be removed. */
@@ -46,7 +49,7 @@ export async function writeFile(
 ): Promise<void> {
 	const all: WriteFileOptions = typeof options === "string" ? { encoding: options } : options;
 	rejectUnknown(all, ["contentType", "encoding", "flag", "signal", "timeout"]);
-	const { flag = "w", signal, encoding, ...rest } = all;
+	const { flag = "w", signal, encoding, isKnown, ...rest } = all;
 	if (!Buffer.isEncoding(encoding ?? "utf8"))
 		throw fileError("EINVAL", `"${encoding}" is not a valid encoding, such as "utf8", "latin1" or "base64"`);
 	const isOne = typeof data === "string" || ArrayBuffer.isView(data) || data instanceof ArrayBuffer;
@@ -59,7 +62,7 @@ export async function writeFile(
 			failure ??= error;
 		});
 	try {
-		const file = await openForWriting(address, flag, rest, { size, signal });
+		const file = await openForWriting(address, flag, rest, { size, signal, isKnown });
 		if (failure === undefined) return await writeAll(file, data, all);
 		await file.discard();
 		throw failure;
@@ -104,7 +107,7 @@ const isIterable = (data: object | null): data is Iterable<Piece> | AsyncIterabl
 function rejectUnknown(options: object, known: readonly string[]): void {
 	if (typeof options !== "object" || options === null)
 		throw fileError("EINVAL", `the write options must be an object, not ${String(options)}`);
-	const [name] = Object.entries(options).find(([name, value]) => value !== undefined && !known.includes(name)) ?? [];
+	const [name] = unknownNames(options, known);
 	if (name !== undefined) throw fileError("EINVAL", `unknown option "${name}"; this call takes ${known.join(", ")}`);
 }
 

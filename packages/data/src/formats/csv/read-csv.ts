@@ -1,5 +1,5 @@
 /** Reads a range of a CSV file. A row belongs to the range in which its first line begins. */
-import { openFile, readText } from "@skein/files";
+import { openListedFile, readText } from "@skein/files";
 import { excerpt, reportBadRows } from "../bad-rows.js";
 import { foldName } from "../columns.js";
 import type { Reader, Reading } from "../format.js";
@@ -44,8 +44,12 @@ export const csvReader: Reader<ReadCsvOptions> = {
 };
 
 /** Returns no names if the file has no rows. */
-export async function readHeader(address: string, options: ReadCsvOptions): Promise<readonly string[]> {
-	await using file = await openFile(address);
+export async function readHeader(
+	address: string,
+	options: ReadCsvOptions,
+	signal: AbortSignal,
+): Promise<readonly string[]> {
+	await using file = await openListedFile(address, signal);
 	return (await readLayout(file, options))?.names ?? [];
 }
 
