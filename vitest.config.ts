@@ -57,10 +57,10 @@ export default defineConfig({
 			reporter: ["html", "json-summary"],
 			reportOnFailure: true,
 		},
-		projects: testProjects.map(({ name, include, exclude = [] }) => ({
+		projects: testProjects.map(({ name, include, exclude = [], shared = false }) => ({
 			// What is tested here are programs, which have threads.
 			plugins: [skein({ threads: true })],
-			test: { ...everyProject, name, include, exclude: ["**/node_modules/**", ...exclude] },
+			test: { ...everyProject, name, include, isolate: !shared, exclude: ["**/node_modules/**", ...exclude] },
 		})),
 	},
 });

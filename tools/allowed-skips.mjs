@@ -7,14 +7,18 @@
  * @type {readonly { file: string, reason: string, node?: number }[]}
  */
 const ALLOWED = [
-	{ file: "packages/durable/test/open-database.test.ts", reason: "this Node has no SQLite of its own", node: 20 },
+	{
+		file: "packages/durable/test/isolated/open-database.test.ts",
+		reason: "this Node has no SQLite of its own",
+		node: 20,
+	},
 	{
 		file: "packages/macros/test/loader/compiler-options.test.ts",
 		reason: "needs module.registerHooks: Node 22 or later",
 		node: 20,
 	},
 	{
-		file: "packages/macros/test/to-commonjs.test.ts",
+		file: "packages/macros/test/loader/to-commonjs.test.ts",
 		reason: "needs module.registerHooks: Node 22 or later",
 		node: 20,
 	},

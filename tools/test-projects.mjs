@@ -2,19 +2,30 @@
 /**
  * The vitest projects of this repository, and which command runs each. The directory of a test file decides its project.
  *
- * - `quick`: `npm test` runs it. `npm run test:all` runs every project.
+ * - `quick`: `npm test` runs it. `npm run test:all` runs the others, too.
+ * - `release`: it runs only when it is named, as before a release. Then each project also runs on both versions of Node.
  * - `node`: where `npm run test:all` runs it: on the Node that started the command ("own", which is 20 in CI), or on
  *   "both". The default is Node 24, whose processes start fastest. Node's versions differ most in how they load
  *   modules and in SQLite, so the projects about these also run on the own Node.
  * - `last`: its files start after those of other projects. They are many and short, so no worker is idle at the end.
+ * - `shared`: a worker runs several of its files in one process, because a new process costs more than most of these files.
+ *   They must pass in any order. One that mocks modules or leaves global state behind goes into `test/isolated`.
  *
- * @typedef {{ name: string, include: string[], exclude?: string[], quick?: true, node?: "own" | "both", last?: true }} TestProject
+ * @typedef {{ name: string, include: string[], exclude?: string[], quick?: true, node?: "own" | "both", last?: true, shared?: boolean, release?: true }} TestProject
  */
 
 /** Tests of one package that start servers or compilers, or try thousands of orders or inputs. */
 const SLOW = "packages/*/test/{slow,fuzz}/**/*.test.ts";
-/** Tests of the packages that mostly compute, so one version of Node is enough. They use no module hooks and no SQLite. */
-const LOGIC = "packages/{cluster,node,runtime,scheduler,settings,sync,transport-memory}/test/**/*.test.ts";
+/** Tests that need a process of their own, in packages whose other tests share one. */
+const ISOLATED = "packages/*/test/isolated/*.test.ts";
+/** Groups that cannot share a process with each other: one would load a package's source, and another its built files. */
+const SHARED = {
+	"packages-logic": "packages/{cluster,node,scheduler,sync,transport-memory}/test/*.test.ts",
+	"packages-runtime": "packages/runtime/test/*.test.ts",
+	"packages-core": "packages/{durable,kernel,macros,pool,transport}/test/*.test.ts",
+};
+/** Node 20 has its SQLite from `libsql`. The end-to-end tests of workflows use that of Node 24. */
+const LIBSQL = "packages/durable/test/slow/folder-conformance.test.ts";
 /** Tests of the further parts, of simulated clusters and of networks. `npm test` proves these only end to end, to save time. */
 const FURTHER = [
 	"packages/{channels,files,gateway,mesh,objects,process,skein,telemetry,testkit}/test/**/*.test.ts",
@@ -29,27 +40,28 @@ const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
 /** @param {string} directory below `tests`; its last part names the project */
 const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`tests/${directory}/**/*.test.ts`] });
 
+const UNIT = /** @type {const} */ ({ quick: true, node: "own", last: true });
+
 /** @type {readonly TestProject[]} */
 export const testProjects = [
 	{
+		...UNIT,
 		name: "packages",
 		include: ["packages/*/test/**/*.test.ts"],
-		exclude: [SLOW, LOGIC, LOADER, ...FURTHER],
-		quick: true,
-		node: "both",
-		last: true,
+		exclude: [SLOW, ISOLATED, LOADER, ...Object.values(SHARED), ...FURTHER],
 	},
-	{ name: "packages-logic", include: [LOGIC], exclude: [SLOW], quick: true, node: "own", last: true },
+	...Object.entries(SHARED).map(([name, files]) => ({ ...UNIT, name, include: [files], shared: true })),
+	{ ...UNIT, name: "packages-isolated", include: [ISOLATED], node: "both" },
 	{ name: "packages-further", include: FURTHER, exclude: [SLOW], last: true },
 	{ name: "packages-loader", include: [LOADER], node: "both" },
-	{ name: "packages-slow", include: [SLOW] },
+	{ name: "packages-slow", include: [SLOW], exclude: [LIBSQL] },
+	{ name: "packages-libsql", include: [LIBSQL], node: "own" },
 	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true, node: "own" },
 	{ name: "house-slow", include: [SLOW_HOUSE] },
-	{ ...under("e2e/smoke"), quick: true, node: "both" },
+	{ ...under("e2e/smoke"), quick: true, node: "own" },
 	{ ...under("e2e/actors"), last: true },
-	{ ...under("e2e/programs"), node: "both" },
-	{ ...under("e2e/testing"), node: "both" },
-	{ ...under("e2e/workflows"), node: "own" },
+	{ ...under("e2e/testing"), node: "own" },
+	{ ...under("release"), release: true },
 	under("e2e/calls"),
 	under("e2e/channels"),
 	under("e2e/cluster"),
@@ -62,6 +74,8 @@ export const testProjects = [
 	under("e2e/objects"),
 	under("e2e/operations"),
 	under("e2e/processes"),
+	under("e2e/programs"),
+	under("e2e/workflows"),
 	under("bundlers"),
 	under("chaos"),
 	under("compiler"),

@@ -91,7 +91,7 @@ async function runOnNode24() {
 	const cache = join(directory, "compile-cache");
 	rmSync(cache, { recursive: true, force: true });
 	process.env.NODE_COMPILE_CACHE = cache;
-	const projects = projectFlags(({ node }) => node !== "own");
+	const projects = projectFlags(({ node, release }) => node !== "own" && !release);
 	return runTests("tests on Node 24", projects, join(bin, "node"));
 }
 

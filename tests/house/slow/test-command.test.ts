@@ -90,7 +90,7 @@ describe("npm test", () => {
 			it("needs SQLite", (context) => context.skip("this Node has no SQLite of its own"));
 			it("has another reason", (context) => context.skip("needs root"));
 		`);
-		const files = { ...skips, "packages/durable/test/open-database.test.ts": listed, "b.test.ts": listed };
+		const files = { ...skips, "packages/durable/test/isolated/open-database.test.ts": listed, "b.test.ts": listed };
 		const run = runTests(files, "--tests-only", "--strict");
 		const lastLine = ALLOWS_NODE_20_SKIPS ? "3 passed, 6 failed, 1 skipped" : "3 passed, 7 failed, 0 skipped";
 		expect(run).toMatchObject({ code: 1, lastLine });

@@ -7,7 +7,7 @@ beforeEach(() => void vi.useFakeTimers().resetModules());
 afterEach(() => void vi.useRealTimers());
 
 it("a timer of 60 days fires on time, and can be cancelled at any point", async () => {
-	const { realClock } = await import("../src/real-world.js");
+	const { realClock } = await import("../../src/real-world.js");
 	const fired: string[] = [];
 	const [, early, late] = ["kept", "early", "late"].map((name) => realClock.schedule(60 * DAY, () => fired.push(name)));
 	early!.cancel();
@@ -20,7 +20,7 @@ it("a timer of 60 days fires on time, and can be cancelled at any point", async 
 
 it("a deadline that has passed gives Node.js no negative delay to warn of", async () => {
 	using set = vi.spyOn(globalThis, "setTimeout");
-	const { realClock } = await import("../src/real-world.js");
+	const { realClock } = await import("../../src/real-world.js");
 	realClock.schedule(-322, () => undefined).cancel();
 	expect(set.mock.calls.map(([, delay]) => delay)).toEqual([0]);
 });

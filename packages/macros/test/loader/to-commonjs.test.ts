@@ -1,6 +1,6 @@
 import * as nodeModule from "node:module";
 import { describe, expect, it } from "vitest";
-import { createProgram, withMacro } from "./program-fixture.js";
+import { createProgram, withMacro } from "../program-fixture.js";
 
 /** If hooks run on a thread of their own, `require` does not use them. */
 const REQUIRE = "needs module.registerHooks: Node 22 or later";

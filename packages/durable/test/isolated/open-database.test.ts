@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { networkOf } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
-import { STATE } from "../src/sql/tables.js";
-import { type Database, openDatabase } from "../src/sqlite/open-folder.js";
-import { SqliteHost } from "../src/sqlite/sqlite-host.js";
-import { valueBytes } from "../src/stored-record.js";
-import { textOf } from "./conformance/fake-node.js";
-import { newRun } from "./conformance/store-under-test.js";
+import { STATE } from "../../src/sql/tables.js";
+import { type Database, openDatabase } from "../../src/sqlite/open-folder.js";
+import { SqliteHost } from "../../src/sqlite/sqlite-host.js";
+import { valueBytes } from "../../src/stored-record.js";
+import { textOf } from "../conformance/fake-node.js";
+import { newRun } from "../conformance/store-under-test.js";
 
 vi.mock("@skein/kernel", async (original) => {
 	const kernel = await original<typeof import("@skein/kernel")>();
@@ -28,7 +28,7 @@ it("runs in a file of version 1 are read: one that waits, one that has ended wit
 }) => {
 	const folder = mkdtempSync(join(tmpdir(), "skein-version-1-"));
 	onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-	copyFileSync(join(import.meta.dirname, "fixtures/runs-1.sqlite"), join(folder, "runs.sqlite"));
+	copyFileSync(join(import.meta.dirname, "../fixtures/runs-1.sqlite"), join(folder, "runs.sqlite"));
 	const database = openDatabase({ folder, sync: "normal" });
 	const rowIn = (state: number) =>
 		database.prepare("SELECT head, args, result FROM runs WHERE state = ?").all(state)[0] as Row;

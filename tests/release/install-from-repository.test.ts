@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { it } from "vitest";
-import { install, ROOT, run } from "../../support/install-skein.js";
+import { install, ROOT, run } from "../support/install-skein.js";
 
 it("skein installs with one command from the repository", { timeout: 1_200_000 }, async () => {
 	const folder = mkdtempSync(join(tmpdir(), "skein-install-"));
