@@ -18,6 +18,8 @@ export interface DraftTicket {
 	readonly replaces: string | null;
 	/** Permissions that are set only at the end, because they would prevent writing the parts. */
 	readonly mode?: number;
+	/** Whether the writer has changed the content of `replaces`, as a mount does, instead of writing a new file. */
+	readonly isEdit?: boolean;
 }
 
 /**
@@ -58,21 +60,28 @@ export function draftPath(target: string, { name }: DraftTicket): string {
 	throw fileError("EINVAL", "this is not the name of a file that is being written");
 }
 
+/** The name of a draft while it is copied into its file. No UUID ends with a dash. */
+export const appliedPath = (draft: string): string => `${draft.slice(0, -1)}-`;
+
 /** A draft that has not been written for this long was left by a program that has exited. */
 const ABANDONED_AFTER_MS = 24 * 3_600_000;
 
 /** Syncs the part to disk and returns the draft's size, or undefined if there is no draft. */
-export async function writeInto(draft: string, { offset, bytes }: DraftPart): Promise<number | undefined> {
+export async function writeInto(draft: string, part: DraftPart): Promise<number | undefined> {
 	const file = await fs.open(draft, constants.O_WRONLY | constants.O_NOFOLLOW).catch(ignoring("ENOENT"));
 	if (file === undefined) return undefined;
 	try {
-		for (let done = 0; done < bytes.length; )
-			done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
+		await writeAll(file, part);
 		await file.datasync();
 		return (await file.stat()).size;
 	} finally {
 		await file.close();
 	}
+}
+
+export async function writeAll(file: fs.FileHandle, { offset, bytes }: Omit<DraftPart, "index">): Promise<void> {
+	for (let done = 0; done < bytes.length; )
+		done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
 }
 
 /** Returns false if the name of a new file is taken. A hard link detects that atomically, even across processes. */

@@ -1,5 +1,5 @@
-/** Path resolution and file versions, for reading and writing on this machine. */
-import { lstat, realpath, stat } from "node:fs/promises";
+/** Path resolution, file versions and exact reads, for reading and writing on this machine. */
+import { type FileHandle, lstat, realpath, stat } from "node:fs/promises";
 import { join, sep } from "node:path";
 import type { FileState } from "@skein/kernel";
 import { fileError } from "../file-error.js";
@@ -70,3 +70,16 @@ export const ignoring =
 
 export const findState = (path: string): Promise<Stats | undefined> =>
 	lstat(path, { bigint: true }).catch(ignoring("ENOENT"));
+
+export async function readExactly(file: FileHandle, offset: number, length: number): Promise<Uint8Array> {
+	// Only the filled part is returned, so the memory need not be zeroed.
+	const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+	let filled = 0;
+	while (filled < length) {
+		const { bytesRead } = await file.read(bytes, filled, length - filled, offset + filled);
+		// The file is shorter than before. The next check of its version will notice this.
+		if (bytesRead === 0) break;
+		filled += bytesRead;
+	}
+	return filled === length ? bytes : bytes.slice(0, filled);
+}

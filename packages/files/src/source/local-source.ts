@@ -27,6 +27,7 @@ import {
 	ignoring,
 	isDraft,
 	locate,
+	readExactly,
 	type Stats,
 	stateOf,
 	statOf,
@@ -177,17 +178,4 @@ async function entriesOf(folder: string, statEntry: (name: string) => Promise<Fi
 		);
 	}
 	return entries;
-}
-
-async function readExactly(file: FileHandle, offset: number, length: number): Promise<Uint8Array> {
-	// Only the filled part is returned, so the memory need not be zeroed.
-	const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
-	let filled = 0;
-	while (filled < length) {
-		const { bytesRead } = await file.read(bytes, filled, length - filled, offset + filled);
-		// The file is shorter than before. The next check of its version will notice this.
-		if (bytesRead === 0) break;
-		filled += bytesRead;
-	}
-	return filled === length ? bytes : bytes.slice(0, filled);
 }

@@ -1,5 +1,6 @@
 /**
- * Changes a directory on this machine. A file is written under a hidden name in its directory, and then renamed.
+ * Changes a directory on this machine. A file is written under a hidden name in its directory, and then renamed,
+ * unless `edit-in-place.ts` stores it.
  *
  * W1  everything that is changed is inside the directory, wherever links point, and is not the directory itself.
  * W2  a draft's whole state is in its ticket and on disk. So a restarted node can resume it, and can tell whether it
@@ -20,8 +21,10 @@ import {
 } from "@skein/kernel";
 import { diskSlots } from "../descriptor-slots.js";
 import { asWriteError, fileError, nameBelow, writeConflict } from "../file-error.js";
+import { editInPlace } from "./edit-in-place.js";
 import { changeMode, changeModified, type TimeChange } from "./local-attributes.js";
 import {
+	appliedPath,
 	commitDraft,
 	createDraft,
 	type DraftTicket,
@@ -88,7 +91,7 @@ export class LocalWriting implements FileWriting {
 				);
 			if (replaces !== undefined && replaces !== (current === undefined ? null : versionOf(current)))
 				throw writeConflict(nameBelow(this.#address, path));
-			return createDraft(target, current, mode);
+			return { ...(await createDraft(target, current, mode)), isEdit: typeof replaces === "string" };
 		});
 	}
 
@@ -106,13 +109,15 @@ export class LocalWriting implements FileWriting {
 			const size = await writeInto(draft, last);
 			if (size !== undefined && size !== last.offset + last.bytes.length) throw this.#lost(path);
 			const stored = await withLock(target, async () => {
+				const where = nameBelow(this.#address, path);
+				const edited = ticket.isEdit && (await editInPlace({ ...ticket, draft, target, last, where }));
+				if (edited) return edited;
 				const current = await findState(target);
 				// If the draft is already in place, this is a retry of a call whose response was lost.
 				if (current === undefined || identityOf(current) !== ticket.identity) {
 					if (size === undefined) throw this.#lost(path);
 					const isSame = (current === undefined ? null : versionOf(current)) === ticket.replaces;
-					if (!isSame || !(await commitDraft(draft, target, current === undefined)))
-						throw writeConflict(nameBelow(this.#address, path));
+					if (!isSame || !(await commitDraft(draft, target, current === undefined))) throw writeConflict(where);
 				}
 				await fs.rm(draft, { force: true });
 				if (ticket.mode !== undefined) await fs.chmod(target, ticket.mode & 0o777).catch(ignoring("EPERM", "ENOTSUP"));
@@ -124,7 +129,10 @@ export class LocalWriting implements FileWriting {
 	}
 
 	discardDraft(path: string, ticket: DraftTicket): Promise<void> {
-		return this.#withFileErrors(path, async () => fs.rm(draftPath(await this.#target(path), ticket), { force: true }));
+		return this.#withFileErrors(path, async () => {
+			const draft = draftPath(await this.#target(path), ticket);
+			for (const name of [draft, appliedPath(draft)]) await fs.rm(name, { force: true });
+		});
 	}
 
 	makeFolder(path: string, _?: IdleTimer, mode?: number): Promise<void> {

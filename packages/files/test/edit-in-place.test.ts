@@ -1,0 +1,75 @@
+// Tests when the edit of a local file keeps its inode, and how it is retried.
+import * as fs from "node:fs";
+import { open } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { appliedPath } from "../src/source/local-drafts.js";
+import { LocalSource } from "../src/source/local-source.js";
+
+/** Begins to change a file from "old" to the text. */
+async function beginEdit(text: string, mode = 0o644) {
+	const folder = fs.mkdtempSync(join(tmpdir(), "skein-edit-"));
+	onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+	const path = join(folder, "file");
+	fs.writeFileSync(path, "old");
+	fs.chmodSync(path, mode);
+	const source = new LocalSource(folder, "data");
+	const ticket = await source.writing.beginDraft("file", (await source.stat("file")).version);
+	const store = () => source.writing.storeDraft("file", ticket, { index: 0, offset: 0, bytes: Buffer.from(text) });
+	const contents = () => fs.readdirSync(folder).map((name) => fs.readFileSync(join(folder, name), "utf8"));
+	const interrupt = (left: string): void => {
+		fs.rmSync(join(folder, ticket.name));
+		fs.writeFileSync(appliedPath(join(folder, ticket.name)), text);
+		fs.writeFileSync(path, left);
+	};
+	return { path, source, ticket, store, contents, interrupt };
+}
+
+it.each(["older", "old", "new", "longer", "n", ""])("a writer continues after the edit to %j (E1)", async (text) => {
+	const { path, source, ticket, store, contents } = await beginEdit(text);
+	await using writer = await open(path, "a");
+	const stored = await store();
+	expect([stored, stored.version === ticket.replaces]).toEqual([await source.stat("file"), false]);
+	await writer.write("!");
+	expect(contents()).toEqual([`${text}!`]);
+});
+
+it.each([
+	["older", "older"],
+	["new", process.platform === "linux" && fs.existsSync("/usr/bin/perl") ? "old" : "new"],
+])("after the edit to %j, an earlier reader gets %j", async (text, seen) => {
+	const { path, store, contents } = await beginEdit(text);
+	await using reader = await open(path);
+	await store();
+	expect([await reader.readFile("utf8"), contents()]).toEqual([seen, [text]]);
+});
+
+it("an edit removes setuid", async () => {
+	const { path, store } = await beginEdit("older", 0o4755);
+	await store();
+	expect(fs.statSync(path).mode & 0o7777).toBe(0o755);
+});
+
+it("a retry appends nothing, and does not claim another writer's bytes (E2, E3)", async () => {
+	const { path, source, store, contents } = await beginEdit("older");
+	expect(await store()).toEqual(await store());
+	fs.appendFileSync(path, "!");
+	await expect(source.writing.beginDraft("file", (await store()).version)).rejects.toThrow("ESTALE");
+	expect(contents()).toEqual(["older!"]);
+});
+
+it("the same append by another writer is a conflict", async () => {
+	const { path, store } = await beginEdit("older");
+	fs.appendFileSync(path, "er");
+	await expect(store()).rejects.toThrow("ESTALE");
+});
+
+it("after a restart, an append is finished, and an unfinished overwrite is reported (E3)", async () => {
+	const [append, overwrite] = [await beginEdit("older"), await beginEdit("newer")];
+	append.interrupt("olde");
+	await append.store();
+	expect(append.contents()).toEqual(["older"]);
+	overwrite.interrupt("older");
+	await expect(overwrite.store()).rejects.toThrow("may be partly written");
+});
