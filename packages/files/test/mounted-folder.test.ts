@@ -179,5 +179,5 @@ it("a directory is not moved into what its failed rename has left", async () => 
 	await ask(Op.mkdir, withText("old", 0));
 	await ask(Op.rename, withText("old\0new", 1));
 	await ask(Op.rename, withText("old\0old", numberAt(await ask(Op.lookup, withText("new")), 0)));
-	expect([rename.mock.calls.length, lines[0]]).toEqual([1, expect.stringContaining("may be incomplete: denied")]);
+	expect([rename.mock.calls.length, lines[0]]).toEqual([1, expect.stringContaining("failed: denied")]);
 });

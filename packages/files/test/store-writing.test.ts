@@ -1,7 +1,9 @@
 // Tests what writes, edits, renames and removals do to the objects of a bucket.
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from "node:zlib";
-import { noTimeout } from "@skein/testkit";
+import { createVirtualClock, noTimeout } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
+import { MountMonitor } from "../src/mount/mount-monitor.js";
+import { openTree } from "../src/mount/mounted-tree.js";
 import { openFile } from "../src/open-file.js";
 import { partLength } from "../src/store/store-draft.js";
 import { StoreSource } from "../src/store/store-source.js";
@@ -17,7 +19,9 @@ function asMount() {
 	const source = new StoreSource({ bucket: "b", key: "" }, { maxBytes: 0 });
 	return {
 		source,
-		rename: (from: string, to: string) => source.writing!.rename(from, to, noTimeout),
+		async rename(from: string, to: string) {
+			await source.writing!.rename(from, to, noTimeout).finally(() => source.writing!.undoRename!(from, noTimeout));
+		},
 		async save(path: string, bytes: Buffer) {
 			const current = (await source.list("", noTimeout)).find(({ name }) => name === path);
 			const draft = await source.writing!.begin(path, current?.version ?? null, noTimeout);
@@ -109,6 +113,22 @@ it("a renamed directory keeps all keys and headers, and loses nothing if a copy 
 	bucket.refuse = ({ url }) => (url!.endsWith("d/huge") ? 403 : undefined);
 	await expect(rename("c", "d")).rejects.toThrow("s3://b/c was not renamed");
 	expect(bucket.keys("c")).toEqual(moved);
+});
+
+it.each([
+	[/PUT .*c\/2/, [], undefined],
+	[/DELETE .*a\/2/, [], undefined],
+	[/DELETE/, ["c/1", "c/2", "c/3"], "s3://b/a has all files"],
+])("a mount rolls back the rename of a directory if %s is denied (R3)", async (denied, left, warning) => {
+	const bucket = await startMemoryBucket({ "a/": "", "a/1": "1", "a/2": "2", "a/3": "3", "c/": "" });
+	const before = bucket.keys();
+	const monitor = new MountMonitor({ folder: "/mnt", clock: createVirtualClock(), log: vi.fn() });
+	const tree = await openTree("s3://b", { write: true }, monitor);
+	bucket.refuse = ({ method, url }) => (denied.test(`${method} ${url}`) ? 403 : undefined);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await expect(tree.writing!.rename("a", "c").finally(tree.close)).rejects.toThrow("s3://b/a was not renamed");
+	expect(bucket.keys()).toEqual([...before, ...left]);
+	expect(warn.mock.calls[0]?.[0]).toEqual(warning && expect.stringContaining(warning));
 });
 
 it("a directory with keys that a mount cannot show causes a warning, and is not removed", async () => {

@@ -155,14 +155,14 @@ export class FolderChanges {
 		});
 	}
 
-	/** A failed rename on S3 may have created its destination. `mv` would then move the directory into it, and exit with 0. */
+	/** If its rollback fails, a rename on S3 leaves its destination. `mv` would then move the directory into it, and exit with 0. */
 	async #renameOnce(path: string, to: string, thread: number): Promise<void> {
 		if (this.#failedRename?.thread === thread && this.#failedRename.nested === to) throw this.#failedRename.error;
 		const isFolder = this.#options.inodes.findAt(path)?.seen?.kind === "folder";
 		await this.#rename(path, to).catch((error: Error) => {
 			if (isFolder && !/^(?:ENOTEMPTY|EEXIST|EPERM)$/.test(errnoOf(error) ?? "")) {
 				this.#failedRename = { thread, nested: below(to, posix.basename(path)), error };
-				this.#options.warn(`the rename of ${path} to ${to} failed, and may be incomplete: ${error.message}`);
+				this.#options.warn(`the rename of ${path} to ${to} failed: ${error.message}`);
 			}
 			throw error;
 		});

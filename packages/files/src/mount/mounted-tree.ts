@@ -146,7 +146,15 @@ function treeWritingOf(writing: FileWriting, limit: WaitLimit, counts: MountMoni
 		makeLink:
 			writing.makeLink && ((path, target) => retrying((idleTimer) => writing.makeLink!(path, target, idleTimer))),
 		remove: (path, kind) => retrying((idleTimer) => writing.remove(path, kind, idleTimer)),
-		rename: (path, to) => retrying((idleTimer) => writing.rename(path, to, idleTimer)),
+		async rename(path, to) {
+			try {
+				await retrying((idleTimer) => writing.rename(path, to, idleTimer));
+			} catch (error) {
+				// The rollback has its own timeout, because that of the rename may have expired.
+				await retrying(async (idleTimer) => writing.undoRename?.(path, idleTimer));
+				throw error;
+			}
+		},
 		hasLink: (path) => retrying(async (idleTimer) => (await writing.hasLink?.(path, idleTimer)) === true),
 	};
 }

@@ -3,8 +3,9 @@
  *
  * R1  no key of a directory is deleted before all of its keys are copied.
  * R2  a key is checked just before it is deleted, and stays if another client has rewritten it.
+ * R3  a rollback restores all originals before it deletes a copy, and deletes none whose original is missing.
  */
-import type { IdleTimer } from "@skein/kernel";
+import { errorMessage, type IdleTimer } from "@skein/kernel";
 import { hasDotSegment } from "../file-address.js";
 import { errnoOf, fileError } from "../file-error.js";
 import { forEachConcurrently } from "../for-each-concurrently.js";
@@ -36,14 +37,20 @@ interface ObjectCopy {
 	readonly headers?: ObjectHeaders | undefined;
 }
 
-export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promise<void> {
+/** Returns the ETag of the copy, or "" if the store does not name it. */
+export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promise<string> {
 	if (copy.size > MAX_COPY_BYTES) return copyInParts(copy, idleTimer);
 	const replaced = copy.headers && { ...copy.headers, "x-amz-metadata-directive": "REPLACE" };
-	await send(copy.to, { ...EMPTY_FILE, headers: { ...copySource(copy.from), ...replaced } }, idleTimer);
+	const { text } = await send(
+		copy.to,
+		{ ...EMPTY_FILE, headers: { ...copySource(copy.from), ...replaced } },
+		idleTimer,
+	);
+	return textIn(text, "ETag") ?? "";
 }
 
-/** R2. Many stores ignore or reject a condition on DELETE. @param tag the ETag before the copy */
-export async function removeOriginal(address: StoreAddress, tag: string, idleTimer: IdleTimer): Promise<void> {
+/** R2. Many stores ignore or reject a condition on DELETE. @param tag the ETag that it must still have */
+export async function removeUnchanged(address: StoreAddress, tag: string, idleTimer: IdleTimer): Promise<void> {
 	const current = await findObject(address, idleTimer);
 	const [before, after] = [tag, current?.tag].map((one) => one?.replace(/^W\/|"/g, ""));
 	// Stores make up the ETags of directory markers.
@@ -52,8 +59,22 @@ export async function removeOriginal(address: StoreAddress, tag: string, idleTim
 	else await send(address, { method: "DELETE" }, idleTimer);
 }
 
-/** Moves every key below a directory, including those that a mount does not show. */
-export async function renameFolder(from: StoreAddress, to: StoreAddress, idleTimer: IdleTimer): Promise<void> {
+interface KeyMove extends ObjectCopy {
+	readonly tag: string;
+	/** Set before the request, which may take effect although it fails. */
+	step?: "copy" | "delete";
+	copyTag?: string;
+}
+
+/** The keys of a directory's rename, with the progress of each. */
+export interface FolderRename {
+	readonly from: StoreAddress;
+	readonly to: StoreAddress;
+	readonly moves: readonly KeyMove[];
+}
+
+/** Lists every key below a directory, including those that a mount does not show. */
+export async function planRename(from: StoreAddress, to: StoreAddress, idleTimer: IdleTimer): Promise<FolderRename> {
 	const objects = await keysBelow({ bucket: from.bucket, prefix: `${from.key}/` }, idleTimer);
 	const marker = await findObject(from, idleTimer);
 	if (marker?.state.size === 0) objects.push({ key: from.key, size: 0, tag: marker.tag });
@@ -63,29 +84,58 @@ export async function renameFolder(from: StoreAddress, to: StoreAddress, idleTim
 			"EINVAL",
 			`${nameOf(from)} was not renamed, because the key "${unreachable.key}" cannot be requested over HTTP`,
 		);
-	const copies = objects.map(({ key, size, tag }) => ({
+	const moves = objects.map(({ key, size, tag }) => ({
 		from: { ...from, key },
 		to: { ...to, key: to.key + key.slice(from.key.length) },
 		size,
 		tag,
 	}));
-	const forEach = (work: (copy: (typeof copies)[number]) => Promise<unknown>, outcome: string): Promise<void> =>
-		forEachConcurrently(copies, CONCURRENCY, (copy) => retryStep(from, idleTimer, () => work(copy))).catch(
-			(error: Error) => {
-				throw fileError(errnoOf(error) ?? "EIO", `${nameOf(from)} ${outcome}: ${error.message}`, error);
-			},
-		);
-	await forEach(
-		(copy) => copyObject(copy, idleTimer),
-		`was not renamed, and ${nameOf(to)} may have copies of some files`,
-	);
-	await forEach(
-		(copy) => removeOriginal(copy.from, copy.tag, idleTimer),
-		`was copied to ${nameOf(to)}, but not removed`,
-	);
+	return { from, to, moves };
 }
 
-async function copyInParts({ from, to, headers }: ObjectCopy, idleTimer: IdleTimer): Promise<void> {
+export async function renameFolder({ from, moves }: FolderRename, idleTimer: IdleTimer): Promise<void> {
+	try {
+		await forEachKey(moves, idleTimer, async (move) => {
+			move.step = "copy";
+			move.copyTag = await copyObject(move, idleTimer);
+		});
+		await forEachKey(moves, idleTimer, (move) => {
+			move.step = "delete";
+			return removeUnchanged(move.from, move.tag, idleTimer);
+		});
+	} catch (error) {
+		// Not transient, because a retry would find its own copies at the destination.
+		throw fileError(errnoOf(error) ?? "EIO", `${nameOf(from)} was not renamed: ${errorMessage(error)}`, error);
+	}
+}
+
+/** R3. If this fails too, a warning says which of the two directories is complete. */
+export async function rollBack({ from, to, moves }: FolderRename, idleTimer: IdleTimer): Promise<void> {
+	const exists = async (key: StoreAddress) => (await findObject(key, idleTimer)) !== undefined;
+	let [complete, partial] = [to, from];
+	try {
+		await forEachKey(moves, idleTimer, async (move) => {
+			if (move.step === "delete" && !(await exists(move.from)))
+				await copyObject({ from: move.to, to: move.from, size: move.size }, idleTimer);
+		});
+		[complete, partial] = [from, to];
+		const confirmed = moves.filter(({ copyTag }) => copyTag !== undefined);
+		// The keys that have failed come last, because they may fail again.
+		for (const some of [confirmed, moves.filter(({ step, copyTag }) => step !== undefined && copyTag === undefined)])
+			await forEachKey(some, idleTimer, async (move) => {
+				if ((await exists(move.to)) && (await exists(move.from)))
+					await removeUnchanged(move.to, move.copyTag ?? "", idleTimer);
+			});
+	} catch (error) {
+		const state = `${nameOf(complete)} has all files, and ${nameOf(partial)} may have duplicates of some`;
+		process.emitWarning(`a failed rename could not be rolled back; ${state}: ${errorMessage(error)}`, "SkeinWarning");
+	}
+}
+
+const forEachKey = (moves: readonly KeyMove[], idleTimer: IdleTimer, work: (move: KeyMove) => Promise<void>) =>
+	forEachConcurrently(moves, CONCURRENCY, (move) => retryStep(move.from, idleTimer, () => work(move)));
+
+async function copyInParts({ from, to, headers }: ObjectCopy, idleTimer: IdleTimer): Promise<string> {
 	const { state, tag, headers: own } = await headObject(from, idleTimer);
 	const upload = await beginUpload(to, headers ?? own, idleTimer);
 	const tags = new Array<string>(Math.ceil(state.size / COPY_PART_BYTES));
@@ -96,7 +146,7 @@ async function copyInParts({ from, to, headers }: ObjectCopy, idleTimer: IdleTim
 			const part = { ...to, query: { partNumber: index + 1, ...upload.query } };
 			tags[index] = textIn((await send(part, { ...EMPTY_FILE, headers: source }, idleTimer)).text, "ETag") ?? "";
 		});
-		await completeUpload(upload, { tags }, idleTimer);
+		return textIn((await completeUpload(upload, { tags }, idleTimer)).text, "ETag") ?? "";
 	} catch (error) {
 		await abortUpload(upload, idleTimer).catch(({ message }: Error) =>
 			process.emitWarning(`temporary parts of ${nameOf(to)} may be left over: ${message}`, "SkeinWarning"),

@@ -15,7 +15,14 @@ import {
 	WRITE_ID_HEADER,
 } from "./object-headers.js";
 import { EMPTY_FILE, findObject, headObject, nameOf, retryStep, type StoredObject, send } from "./object-requests.js";
-import { copyObject, removeOriginal, renameFolder } from "./rename-objects.js";
+import {
+	copyObject,
+	type FolderRename,
+	planRename,
+	removeUnchanged,
+	renameFolder,
+	rollBack,
+} from "./rename-objects.js";
 import { StoreDraft } from "./store-draft.js";
 import { falseIfDenied } from "./store-errors.js";
 
@@ -27,6 +34,8 @@ export class StoreWriting implements FileWriting {
 	readonly #at: (path: string) => StoreAddress;
 	/** The headers of recently renamed objects, by their previous paths, oldest first. */
 	readonly #renamed = new Map<string, { readonly headers: ObjectHeaders; readonly until: number }>();
+	/** The renames of directories that have not succeeded, by their old paths. */
+	readonly #unfinished = new Map<string, FolderRename & { readonly replacesFolder: boolean }>();
 
 	constructor(source: FileSource, at: (path: string) => StoreAddress) {
 		this.#source = source;
@@ -81,16 +90,27 @@ export class StoreWriting implements FileWriting {
 		const { kind } = await this.#source.stat(path, idleTimer);
 		if (from.key === to.key) return;
 		if (kind === "folder") {
-			await checkEmpty(to, idleTimer);
-			await renameFolder(from, to, idleTimer);
+			const replacesFolder = await checkEmpty(to, idleTimer);
+			const plan = await planRename(from, to, idleTimer);
+			this.#unfinished.set(path, { ...plan, replacesFolder });
+			await renameFolder(plan, idleTimer);
+			this.#unfinished.delete(path);
 			return keepParent(from, idleTimer);
 		}
 		const object = await headObject(from, idleTimer);
 		const headers = await this.#headersAfterRename({ path, newPath, object }, idleTimer);
 		await copyObject({ from, to, size: object.state.size, headers }, idleTimer);
-		await retryStep(from, idleTimer, () => removeOriginal(from, object.tag, idleTimer));
+		await retryStep(from, idleTimer, () => removeUnchanged(from, object.tag, idleTimer));
 		if (path !== "") await keepParent(from, idleTimer);
 		this.#recordRename(path, object.headers);
+	}
+
+	async undoRename(path: string, idleTimer: IdleTimer): Promise<void> {
+		const plan = this.#unfinished.get(path);
+		if (plan === undefined) return;
+		this.#unfinished.delete(path);
+		await rollBack(plan, idleTimer);
+		if (plan.replacesFolder) await keepParent(folderKey(plan.to), idleTimer);
 	}
 
 	/**

@@ -116,6 +116,8 @@ export interface FileWriting {
 	remove(path: string, kind: "file" | "folder", idleTimer: IdleTimer): Promise<void>;
 	/** Replaces what is at `to`. Fails with EXDEV if the source cannot do it, so that the caller has to copy. */
 	rename(path: string, to: string, idleTimer: IdleTimer): Promise<void>;
+	/** @internal Rolls back what a failed `rename` of this path has changed. Implement it if renames are not atomic. */
+	undoRename?(path: string, idleTimer: IdleTimer): Promise<void>;
 	/** Whether the path is a link, or leads through one. A source implements this if `begin` follows links. */
 	hasLink?(path: string, idleTimer: IdleTimer): Promise<boolean>;
 }
