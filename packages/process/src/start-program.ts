@@ -3,8 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { SkeinError } from "@skein/kernel";
-import { openMounts } from "@skein/runtime/seam";
-import { findProgram } from "./find-program.js";
+import { findInOwnMount, findProgram, isInOwnMount } from "./find-program.js";
 import { programGpus } from "./gpu/read-gpus.js";
 import type { ProgramOrder } from "./process-run.js";
 import type { ProgramLimits } from "./program-limits.js";
@@ -33,11 +32,12 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 	const { program, args, env } = order;
 	const { node, allow, gpus, mark, limits, pipes, hasInput } = options;
 	const cwd = resolve(order.cwd ?? ".");
-	const isMounted = program.includes("/") && isInOwnMount(resolve(cwd, program));
-	const file = isMounted ? undefined : findProgram(program, cwd);
+	const mounted = await findInOwnMount(program, cwd);
+	const file = mounted ?? findProgram(program, cwd);
 	// A caller who may not start a program must not learn whether it exists.
 	if (!isAllowed(allow, file ?? resolve(cwd, program))) throw denied(program, node, allow);
-	if (isMounted || isInOwnMount(cwd))
+	// Starting a program blocks this thread, which could not reply to the requests for its mount.
+	if (mounted !== undefined || (await isInOwnMount(cwd)))
 		throw failed(program, node, "it or its directory is in a mount that this process serves; use `sh -c` to go there");
 	if (file === undefined) throw failed(program, node, "no such executable was found");
 	if (!existsSync(cwd)) throw failed(program, node, `the directory ${cwd} does not exist`);
@@ -63,10 +63,6 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 		throw failed(program, node, (cause as Error).message, cause);
 	}
 }
-
-/** Starting a program blocks this thread, which would wait forever for its own reply. */
-const isInOwnMount = (path: string): boolean =>
-	[...openMounts].some((mount) => `${path}/`.startsWith(`${mount.metrics().folder}/`));
 
 function denied(program: string, node: string, allow: readonly string[]): SkeinError {
 	const allowed = allow.length === 0 ? "no program" : allow.join(", ");

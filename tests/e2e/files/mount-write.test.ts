@@ -122,6 +122,11 @@ describe("a file of a mount", () => {
 		expect(await shell("cat data/last")).toBe("one\ntwo\nthree\n");
 	});
 
+	it("does not cut off a program that writes it at its source", async () => {
+		const line = "exec 3>> data/live; echo 1 >&3; echo 2 >> node/live; echo 3 >&3; cat data/live";
+		expect(await shell(`${line}; : > node/live; echo 4 >&3; cat data/live`), logged).toBe("1\n2\n3\n4\n");
+	});
+
 	it("can be open while its program starts a child", async () => {
 		const writes = perl('open(F, ">", "node/parent"); syswrite(F, "a"); system("true"); syswrite(F, "b"); close(F)');
 		expect(await shell(`${writes}; cat data/parent`)).toBe("ab");
@@ -345,4 +350,12 @@ it("a program that gets kill -9 ends although it has a file open in its own moun
 	const words = `'${process.execPath}' --import '${REGISTER}' '${fixture("write-in-mount.ts")}'`;
 	const line = `mkdir SIGKILL; cd SIGKILL; mkdir own at; ${words} own at SIGKILL; echo $?; cat own-recovery/*/content`;
 	expect(await shell(line)).toMatch(/^\[\]\n137\n.*unfinished/);
+});
+
+it("a program is refused what would block it on its own mount, with the cause", async () => {
+	const tool = "echo 'echo ran' > own/tool; chmod +x own/tool; ln -s at/tool link";
+	const program = `PATH=$PWD/at:$PATH '${process.execPath}' '${fixture("block-on-mount.mjs")}'`;
+	expect(await shell(`mkdir blocks; cd blocks; mkdir own own/folder at; ${tool}; ${program}; ls at`)).toMatch(
+		/^(?:EACCES\n){4}ran\n\S+ this program serves the mount.*\n$/,
+	);
 });

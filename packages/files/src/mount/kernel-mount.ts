@@ -3,9 +3,11 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, statfsSync, writevSync } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
+import type { Worker } from "node:worker_threads";
 import { startServiceThread } from "@skein/kernel";
 import { Reader } from "./fuse-protocol.js";
 import { abortConnection, type MountRequest, mountDevice, run, startWatchdog, unmountCommand } from "./mount-device.js";
+import { currentThread } from "./own-threads.js";
 
 export interface KernelMountOptions extends MountRequest {
 	readonly receive: (request: Uint8Array) => void;
@@ -37,8 +39,7 @@ export async function openKernelMount({ receive, log, ...request }: KernelMountO
 	const device = await mountDevice(request);
 	latest.set(folder, device);
 	const state = new Int32Array(new SharedArrayBuffer(4));
-	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", { device, state });
-	reader.on("message", receive);
+	const reader = startReader({ device, state, folder }, receive);
 	let isOpen = true;
 	let stopWatchdog: (() => void) | undefined;
 	const closeDevice = (): void => {
@@ -101,6 +102,20 @@ export async function openKernelMount({ receive, log, ...request }: KernelMountO
 			await ended;
 		},
 	};
+}
+
+function startReader(
+	shared: { readonly device: number; readonly state: Int32Array; readonly folder: string },
+	receive: KernelMountOptions["receive"],
+): Worker {
+	const pong = new Int32Array(new SharedArrayBuffer(4));
+	const data = { ...shared, pong, server: currentThread() };
+	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", data);
+	return reader.on("message", (message: Uint8Array | "ping") => {
+		if (message !== "ping") return receive(message);
+		Atomics.store(pong, 0, 1);
+		Atomics.notify(pong, 0);
+	});
 }
 
 /** Sends the request that the reader thread waits for. */

@@ -1,7 +1,7 @@
 /** Attaches `/dev/fuse` to a directory and detaches it, with the programs of the operating system. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, openSync, realpathSync } from "node:fs";
+import { closeSync, existsSync, openSync, realpathSync } from "node:fs";
 import { stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { findSystemCalls } from "@skein/kernel";
@@ -43,9 +43,14 @@ const DEVICE = "/dev/fuse";
 /** Root mounts with `mount`, and other users with the setuid helper `fusermount3`. */
 const isRoot = (): boolean => process.geteuid?.() === 0;
 
+/** A search of PATH fails at a directory of a mount that has ended. */
+const systemProgram = (name: string): string => (existsSync(`/bin/${name}`) ? `/bin/${name}` : name);
+
 /** The command for a lazy unmount, which works while files are open. */
 export const unmountCommand = (folder: string): [command: string, words: string[]] =>
-	isRoot() ? ["umount", ["-i", "-c", "-f", "-l", folder]] : ["fusermount3", ["-u", "-z", "--", folder]];
+	isRoot()
+		? [systemProgram("umount"), ["-i", "-c", "-f", "-l", folder]]
+		: [systemProgram("fusermount3"), ["-u", "-z", "--", folder]];
 
 /** Returns the file descriptor from which the kernel's requests are read. @throws EACCES */
 export async function mountDevice({ name, folder, allowOthers, write }: MountRequest): Promise<number> {
@@ -126,7 +131,7 @@ export async function run(command: string, args: readonly string[], file?: numbe
 
 /** Ends a mount that has no path any more. Returns false if this user cannot. @param minor its device number */
 export function abortConnection(minor: number): boolean {
-	return spawnSync("sh", ["-c", abortScript(minor)], { stdio: "ignore", timeout: 5_000 }).status === 0;
+	return spawnSync("/bin/sh", ["-c", abortScript(minor)], { stdio: "ignore", timeout: 5_000 }).status === 0;
 }
 
 /**
@@ -135,11 +140,12 @@ export function abortConnection(minor: number): boolean {
  */
 export function startWatchdog(minor: number, onError: (error: Error) => void): () => void {
 	// Once all threads are zombies, the device is released, and its number may belong to another mount.
-	const script = `while read size rest < statm && [ "$size" != 0 ]; do sleep 1 || exit; done
+	const script = `PATH=/usr/bin:/bin:$PATH
+		while read size rest < statm && [ "$size" != 0 ]; do sleep 1 || exit; done
 		grep -q '^State:.[RSD]' task/*/status && { ${abortScript(minor)}; }`;
 	try {
 		const cwd = realpathSync("/proc/self");
-		const child = spawn("sh", ["-c", script, "skein-mount-watchdog"], { cwd, stdio: "ignore", detached: true });
+		const child = spawn("/bin/sh", ["-c", script, "skein-mount-watchdog"], { cwd, stdio: "ignore", detached: true });
 		child.on("error", onError).unref();
 		return () => void child.kill("SIGKILL");
 	} catch (error) {

@@ -58,8 +58,8 @@ export interface Mount extends AsyncDisposable {
  * Mounts a remote directory as a local file system, with FUSE. If several sources have it, pass all addresses and its
  * manifest. Linux only. Without root, it needs `fusermount3` and the package `koffi`.
  *
- * This program serves the mount while it runs, so it must not read from it with blocking calls such as `readFileSync`.
- * Starting a child whose executable or `cwd` is in the mount blocks too.
+ * This program serves the mount while it runs, so blocking calls such as `readFileSync` fail there with EACCES. So does
+ * starting a child whose executable or `cwd` is in the mount.
  *
  * @throws SKEIN_FILES_DENIED, SKEIN_FILES_MISSING, SKEIN_FILES_KIND, SKEIN_FILES_SOURCE, SKEIN_FILES_TIMEOUT
  * @example await using view = await mount("skein://node-a/data", "/mnt/data");

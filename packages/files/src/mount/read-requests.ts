@@ -2,16 +2,37 @@
  * The reader thread of a mount. It reads the kernel's requests and forwards them. It is blocked in the kernel, where no
  * message reaches it, so another thread writes the replies.
  */
-import { readSync, writevSync } from "node:fs";
+import { readSync, writeSync, writevSync } from "node:fs";
 import { constants } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { initReply, MAX_WRITE_BYTES, numberAt, Op, Reader, readRequest, replyHeader } from "./fuse-protocol.js";
-import { isOwnThread } from "./own-threads.js";
+import { createSpawnTest, isOwnThread } from "./own-threads.js";
 
 /** The kernel rejects a read into a buffer that is too small for the largest possible request. */
 const BUFFER_BYTES = MAX_WRITE_BYTES + 8 * 1024;
 
-const { device, state } = workerData as { readonly device: number; readonly state: Int32Array };
+/** No program waits for the replies to these. */
+const BACKGROUND_OPS: readonly number[] = [Op.release, Op.releasedir, Op.forget, Op.forgetMany, Op.interrupt];
+
+const REFUSED =
+	"this program serves the mount, so its blocking calls there fail with EACCES, and it cannot start a child whose " +
+	"executable or directory is there, also through PATH; use asynchronous calls, `sh -c`, or `skein mount`";
+
+const { folder, device, state, pong, server } = workerData as {
+	readonly folder: string;
+	readonly device: number;
+	readonly state: Int32Array;
+	/** Set by the serving thread when it gets a ping. */
+	readonly pong: Int32Array;
+	/** The thread that serves the mount. */
+	readonly server: number;
+};
+const isBeingSpawned = createSpawnTest(server, (timeout) => {
+	Atomics.store(pong, 0, 0);
+	parentPort?.postMessage("ping");
+	return Atomics.wait(pong, 0, 0, timeout) !== "timed-out" || Atomics.load(state, 0) !== Reader.serving;
+});
+let hasExplained = false;
 const buffer = new Uint8Array(BUFFER_BYTES);
 try {
 	for (let length = readNext(); length > 0 && handle(buffer.slice(0, length)); ) length = readNext();
@@ -35,8 +56,28 @@ function handle(request: Uint8Array<ArrayBuffer>): boolean {
 	// When this process spawns a child, the child closes its copies of all open files while the main thread waits for it.
 	// So the main thread cannot reply then. The handles of this process have odd numbers.
 	else if (op === Op.flush && numberAt(body, 0) % 2 === 1 && !isOwnThread(thread)) reply(id, 0);
-	else parentPort?.postMessage(request, [request.buffer]);
+	else if (wouldDeadlock(op, thread)) {
+		explainRefusal();
+		// After EACCES, a search of PATH continues with the next directory.
+		reply(id, constants.errno.EACCES);
+	} else parentPort?.postMessage(request, [request.buffer]);
 	return true;
+}
+
+/** Whether the serving thread is blocked until this request has its reply. */
+function wouldDeadlock(op: number, thread: number): boolean {
+	if (BACKGROUND_OPS.includes(op)) return false;
+	return thread === server || (op !== Op.read && op !== Op.write && isBeingSpawned(thread));
+}
+
+/** Writes directly, because the error may end the program before its thread handles another message. */
+function explainRefusal(): void {
+	try {
+		if (!hasExplained) writeSync(2, `${folder}: ${REFUSED}\n`);
+		hasExplained = true;
+	} catch {
+		// Standard error is full or closed. The call still gets its error.
+	}
 }
 
 function reply(id: bigint, error: number, body: Uint8Array = new Uint8Array()): void {
